@@ -80,7 +80,7 @@ func (f *finder) lostRun(g *autoscaling.Group, t *autoscaling.ScheduledTask) {
 	found.Problem = fmt.Sprintf("the run of scheduled task %s at %s is %s", t.ID, formatTime(run.Time), run.Outcome)
 	found.Cause = run.Reason.String()
 	found.Next = "the run is not repeated"
-	found.Advice = "make its change yourself; a longer `launchWindow` lets a run start later"
+	found.Advice = "make its change yourself, unless you have chosen other sizes since; a longer `launchWindow` lets a run start later"
 	if run.Outcome == autoscaling.RunRefused {
 		found.Advice = "remove the cause, and make its change yourself"
 	}
@@ -90,6 +90,9 @@ func (f *finder) lostRun(g *autoscaling.Group, t *autoscaling.ScheduledTask) {
 // catchUpCommand returns the command that makes the change of the task's last run. It leaves out what the group has, and
 // what has been decided anew since; "": nothing is left.
 func (f *finder) catchUpCommand(g *autoscaling.Group, t *autoscaling.ScheduledTask) string {
+	if t.UpdateTime > t.LastRun.Time.Add(t.LaunchWindow) {
+		return "" // the task may no longer have the change of that run
+	}
 	moved := f.lastMove(g)
 	hasMoved := moved.StartTime > t.LastRun.Time
 	if t.Capacity == nil {
@@ -110,6 +113,7 @@ func (f *finder) catchUpCommand(g *autoscaling.Group, t *autoscaling.ScheduledTa
 	least := wanted(g.Min, func(c *autoscaling.Capacity) *int32 { return c.Min })
 	most := wanted(g.Max, func(c *autoscaling.Capacity) *int32 { return c.Max })
 	desired := wanted(g.Desired, func(c *autoscaling.Capacity) *int32 { return c.Desired })
+	least, most = f.boundsToCatchUp(g, t.LastRun.Time, least, most)
 	var flags []string
 	add := func(flag string, is, size int32) {
 		if size != is {
@@ -125,6 +129,25 @@ func (f *finder) catchUpCommand(g *autoscaling.Group, t *autoscaling.ScheduledTa
 		return ""
 	}
 	return asctl(g.Namespace, "group update", g.ID) + " " + strings.Join(flags, " ")
+}
+
+// boundsToCatchUp returns the bounds of a lost run, as far as they agree with those that the user has set since. Only an
+// update that has moved the desired capacity to a bound leaves a record of that.
+func (f *finder) boundsToCatchUp(g *autoscaling.Group, since autoscaling.Time, least, most int32) (int32, int32) {
+	for a := range f.recent(g) {
+		isLaterUpdate := a.StartTime > since && control.MovedDesired(a) && mentions(a.Cause, note.GroupUpdated("", ""))
+		switch {
+		case !isLaterUpdate:
+		case a.From < g.Min && a.To >= g.Min:
+			least = g.Min
+		case a.From > g.Max && a.To <= g.Max:
+			most = g.Max
+		}
+	}
+	if least == g.Min {
+		return least, max(least, most)
+	}
+	return min(least, most), most
 }
 
 // leftOver adds capacity that a scheduled minimum or a former window has brought, and that nothing takes away.
@@ -158,7 +181,13 @@ func (f *finder) leftOver(g *autoscaling.Group) {
 // last set min_size.
 func (f *finder) scheduledMinimum(g *autoscaling.Group) (raiser *autoscaling.ScheduledTask, lastRun autoscaling.Time) {
 	for t := range f.ScheduledTasks(g.UID) {
-		if t.Capacity == nil || t.Capacity.Min == nil || t.LastRun == nil {
+		if t.Capacity == nil || t.Capacity.Min == nil {
+			continue
+		}
+		if t.LastRun == nil {
+			if f.isRenamedRaiser(g, t) {
+				raiser = t
+			}
 			continue
 		}
 		lastRun = max(lastRun, t.LastRun.Time)
@@ -170,6 +199,17 @@ func (f *finder) scheduledMinimum(g *autoscaling.Group) (raiser *autoscaling.Sch
 		}
 	}
 	return raiser, lastRun
+}
+
+// isRenamedRaiser reports whether a task that is gone has raised the desired capacity to the min_size of t.
+func (f *finder) isRenamedRaiser(g *autoscaling.Group, t *autoscaling.ScheduledTask) bool {
+	moved := f.lastMove(g)
+	for other := range f.ScheduledTasks(g.UID) {
+		if moved.Trigger.Source == autoscaling.ScheduledTaskARI(f.ClusterName(), g.Namespace, g.ID, other.ID) {
+			return false
+		}
+	}
+	return moved.Trigger.Kind == autoscaling.TriggerScheduled && moved.To > moved.From && *t.Capacity.Min == g.Desired
 }
 
 // isKeptByRule reports whether an active rule may need the desired capacity.
