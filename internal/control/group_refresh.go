@@ -178,10 +178,7 @@ func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.
 		Source: lifecycle.RefOf(tx.Reader, cmp.Or(outdated, launch)), Target: lifecycle.RefOf(tx.Reader, target),
 		Progress: note.RefreshStarts(), StartTime: tx.Now(), ProgressTime: tx.Now(),
 	}
-	// A group that scales to zero may be waking for the refresh before, and one without spare room be in its gap.
-	wantsInstances := g.Desired > 0 && !migrates
-	mayHaveGap := g.ScalesToZero() || g.Exclusive || wantsInstances
-	inGap := mayHaveGap && g.Refresh.Runs()
+	inGap := isInGapOfRefresh(tx.Reader, g)
 	awaitsSuccessor := g.Exclusive && tx.Counts(g.UID).ToLaunch > 0
 	onDemand := servesOnDemand(tx.Reader, g) || inGap || awaitsSuccessor || lifecycle.IsBetweenInstances(tx.Reader, g)
 	needsNoCanary := fast || !onDemand
@@ -203,10 +200,10 @@ func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.
 	switch {
 	case needsJob: // the end of the job decides how it goes on
 		f.Promoted = false
-	case replacesNothing && migrates: // it only waits for the job of an earlier refresh
+	case replacesNothing && migrates && g.Desired == 0: // it only waits for the job of an earlier refresh
 		f.State, f.Fast, f.Promoted = autoscaling.RefreshReplacing, true, true
 	case replacesNothing:
-		f.State, f.Progress = autoscaling.RefreshSuccessful, note.RefreshNothingServes()
+		f = lifecycle.WithoutCanary(g, f)
 	case fast:
 		f.State = autoscaling.RefreshReplacing
 	}
@@ -217,6 +214,17 @@ func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.
 	}
 	lifecycle.SetRefresh(tx, g, f)
 	return true
+}
+
+// isInGapOfRefresh reports whether the running refresh may be why nothing serves: a group that scales to zero wakes for
+// it, and an exclusive one stops its instance.
+func isInGapOfRefresh(r fsm.Reader, g *autoscaling.Group) bool {
+	f := g.Refresh
+	mayHaveGap := g.ScalesToZero() || g.Exclusive
+	if !mayHaveGap || !f.Runs() {
+		return false
+	}
+	return f.Is(autoscaling.RefreshCanary) || lifecycle.HasServed(r, g.UID, lifecycle.MatchVersion(r, f.Source.Digest), f.StartTime)
 }
 
 // servesOnDemand reports whether the group is asleep or waking. Its users rely on it although no instance is in service.

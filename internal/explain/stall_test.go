@@ -64,11 +64,15 @@ func TestWhatHoldsAGroupIsTold(t *testing.T) {
 			"WARNING TASK_NOT_RUN", "EXPIRED", "rule execute web/add"},
 		{missed, "WARNING TASK_NOT_RUN", "MISSED", "group update web --min 6"},
 		{"task web/day in=1m desired=6; advance 20m; run web; update web max=3", "WARNING TASK_NOT_RUN", "--desired 3"},
+		{missed + "; update web max=3", "WARNING TASK_NOT_RUN", "--min 3"},
+		{missed + "; update web min=8; drive"},
+		{missed + "; update web min=4; drive"},
 		{missed + "; update web min=6; drive"},
 		{missed + "; task web/night in=1m min=1; advance 1m; run web"},
 		{"task web/old in=-8760h min=6"},
 		{minima, in, "stays at 4", "set-desired web 1"},
 		{minima + "; set-desired web 3; set-desired web 4; drive; advance 1h"},
+		{minima + "; delete-task web/day; task web/early in=23h min=4", in, "stays at 4", "set-desired web 1"},
 		{twoAlarms + minima},
 		{"pause web; advance 1h"},
 		{"pause web; update web desired=4; advance 5m", out, "group resume web"},
@@ -148,4 +152,21 @@ func TestAFailedLaunchIsToldBehindALaterOneThatWorked(t *testing.T) {
 	s := script.After(twoWorkers + "hook web/up LAUNCHING timeout=10m default=ABANDON; set-desired web 3; drive; " +
 		"set-desired web 4; drive; complete web CONTINUE instance=i4 hook=up; drive; advance 10m; drive; advance 10s; drive")
 	wantFinding(t, s, nil, "WARNING SCALE_OUT_HELD")
+}
+
+func TestARefreshNamesTheQuotaThatAStandbyFills(t *testing.T) {
+	s := script.After("configuration web; group web max=2 desired=1 configuration=web; drive; " +
+		"quotas instances=1; enter-standby web instances=i1; drive")
+	deployImage(s, "next")
+	s.ExecAll("drive; advance 6m; drive")
+	wantFinding(t, s, nil, "WARNING REFRESH_HELD", "--quota instances=N")
+}
+
+func TestARefreshWhoseCanariesAreScaledInIsTold(t *testing.T) {
+	s := script.After(twoWorkers + "drive")
+	deployImage(s, "next")
+	for range 18 {
+		s.ExecAll("drive; advance 20s; set-desired web 1; drive; set-desired web 2; drive")
+	}
+	wantFinding(t, s, nil, "WARNING REFRESH_HELD", "canaries", "continue-refresh web")
 }

@@ -11,7 +11,7 @@ import (
 var replacingKinds = []autoscaling.ActivityKind{autoscaling.Replace, autoscaling.Refresh, autoscaling.Remove, autoscaling.Detach}
 
 // IsBetweenInstances reports whether a group without an instance in service only waits for the successor of a sound one.
-// It then has a version that works, so a new one has to be tried.
+// It then has a version that works, so a new one gets a canary.
 func IsBetweenInstances(r fsm.Reader, g *autoscaling.Group) bool {
 	if g.Desired == 0 {
 		return false

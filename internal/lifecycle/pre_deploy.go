@@ -154,7 +154,9 @@ func refreshAfterPreDeploy(tx *fsm.Tx, g *autoscaling.Group, f autoscaling.Refre
 		return EnterRollback(f, failure, tx.Now())
 	case failure != "":
 		f.State, f.Cause, f.Progress, f.HoldsBack = autoscaling.RefreshFailed, failure, "", true
-	case nothingServes && isFirstVersion, nothingServes && !expectsGap:
+	case nothingServes && !expectsGap && hasSource:
+		return WithoutCanary(g, f)
+	case nothingServes && isFirstVersion, nothingServes && !expectsGap: // the group has no other version to run
 		f.State, f.Progress = autoscaling.RefreshSuccessful, note.RefreshNothingServes()
 	case onlyRedoesPreDeploy(g) && !StopsToRedoPreDeploy(tx.Reader, g):
 		f.State = autoscaling.RefreshSuccessful

@@ -31,7 +31,7 @@ func (t *RefreshTally) Due(traffic Traffic) (*RefreshStep, autoscaling.Time) {
 	if hasOwnTraffic || t.watches() {
 		d.wakeAt(t.now.Add(autoscaling.RefreshInterval))
 	}
-	step := d.next()
+	step := d.requireTrial(d.next())
 	if step != nil {
 		step.tally, step.traffic = d.RefreshTally, traffic.RefreshTraffic
 	}
@@ -151,6 +151,9 @@ func (d *refreshDecision) launchCanaries() *RefreshStep {
 	missing := min(d.g.RolloutOrDefault().Canaries, d.g.Surge()) - int32(len(d.canaries))
 	if missing <= 0 || !d.steady {
 		return nil
+	}
+	if d.onlyTries() && d.capacity == 0 {
+		return d.wave([]*autoscaling.Instance{d.kept}, 1)
 	}
 	return d.wave(slices.Concat(d.victims, d.protected), missing)
 }
@@ -277,6 +280,9 @@ func (d *refreshDecision) describeWait(state autoscaling.RefreshState, checkpoin
 }
 
 func (d *refreshDecision) endWait() *RefreshStep {
+	if d.onlyTries() { // the canary has no place to take, and leaves
+		return &RefreshStep{kind: stepEndWait, state: autoscaling.RefreshSuccessful}
+	}
 	if d.f.State != autoscaling.RefreshBaking {
 		return &RefreshStep{kind: stepEndWait, state: autoscaling.RefreshReplacing, instances: d.canaries}
 	}

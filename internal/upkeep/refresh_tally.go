@@ -44,6 +44,8 @@ type RefreshTally struct {
 	replaced, remaining, skipped int32
 	victims                      []*autoscaling.Instance // can be replaced now
 	protected                    []*autoscaling.Instance // are replaced when their protections expire
+	kept                         *autoscaling.Instance   // is in service, and protected without an end
+	keptCapacity                 int32                   // of all such instances
 	keepsClients                 bool                    // an old instance drains, and has clients that stay with it
 	lingering                    *autoscaling.Instance   // is out of service, and keeps its room until its task or hook ends
 }
@@ -168,7 +170,8 @@ func (t *RefreshTally) isUnwanted(i *autoscaling.Instance) bool {
 	case t.g.NeedsPreDeploy(f.Goal().Digest): // the source is all that can start until the job has succeeded
 		return t.g.Exclusive || !t.source.Matches(i)
 	}
-	return f.Fast || !t.source.Matches(i)
+	delaysRecovery := f.Promoted && t.r.Counts(t.g.UID).Serving == 0
+	return f.Fast || delaysRecovery || !t.source.Matches(i)
 }
 
 // isSurplusSuccessor reports whether the instance and the one that it was to replace both stay for their tasks. Like a
@@ -225,6 +228,10 @@ func (t *RefreshTally) isHostSilent(i *autoscaling.Instance) bool {
 func (t *RefreshTally) addOld(i *autoscaling.Instance) {
 	staysProtected := i.Protected && i.ProtectionEnd() == autoscaling.Never
 	outOfService := !i.State.Counted() || i.HostLost
+	if staysProtected && i.State == autoscaling.InService && i.Origin != autoscaling.OriginAttached {
+		t.kept = i
+		t.keptCapacity += i.Capacity()
+	}
 	if i.Origin == autoscaling.OriginAttached || outOfService || staysProtected {
 		t.skipped++
 		return

@@ -252,10 +252,10 @@ func TestGroupThatServesNothingHasNothingToProtect(t *testing.T) {
 	d.Exec("set-desired web 2")
 	d.Advance(time.Second)
 	d.apply("v2")
-	d.want("1 SUCCESSFUL: 2×v2, launches v2")
+	d.want("1 BAKING: 2×v2, launches v2")
 }
 
-func TestLaunchOfTheOldVersionDoesNotOutrunASuccessfulRefresh(t *testing.T) {
+func TestLaunchOfTheOldVersionDoesNotHoldAGroupThatServesNothing(t *testing.T) {
 	const update = "update-configuration web ports=80 image=v2"
 	onChange := func(d deployment, on bool) {
 		d.edit(func(g *autoscaling.GroupSpec) {
@@ -277,15 +277,12 @@ func TestLaunchOfTheOldVersionDoesNotOutrunASuccessfulRefresh(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := newDeployment(t, "desired=0", nil)
-			d.Exec("set-desired web 2")
+			d.run(slowStart + "; set-desired web 2")
 			start(d)
-			for i := range d.View().Instances(d.Group("web").UID) {
-				if lifecycle.IsStaying(i) {
-					t.Errorf("%s of %s is %s, and may enter service before the next pass", i.ID, d.image(i), i.State)
-				}
-			}
 			d.Drive()
-			d.want("1 SUCCESSFUL: 2×v2, launches v2")
+			d.wantState(autoscaling.Terminated, "i1", "i2")
+			d.run("advance 30s")
+			d.want("1 BAKING: 2×v2, launches v2")
 		})
 	}
 }

@@ -133,7 +133,7 @@ func (d *refreshDecision) describeBlock() note.Note {
 		return note.RefreshWaitsForRoom(lifecycle.RemovalsInBound(d.r, g).Why)
 	case !d.steady && f.Advances() && !f.Promoted && f.Owed == 0:
 		return note.RefreshWaitsForSource(f.Source.String(), g.LastLaunchError)
-	case !d.steady:
+	case !d.steady, d.remaining == 0: // with nothing to replace, maintenance is not in the way
 		return note.RefreshWaitsForDesired(g.LastLaunchError)
 	case len(d.victims) == 0 && len(d.protected) > 0 && !d.obstacle.Is(lifecycle.ByRemovals):
 		return note.RefreshWaitsForProtection(d.protected[0].ID)

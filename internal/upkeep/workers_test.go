@@ -187,11 +187,13 @@ func TestRefreshWaitsForABusyCanaryAtStateLevel5(t *testing.T) {
 
 func TestVersionIsTriedBetweenTwoInstances(t *testing.T) {
 	for name, leaveGap := range map[string]func(deployment){
-		"deploy":  func(d deployment) { d.apply("v2") },
-		"removal": func(d deployment) { d.run("remove web instances=i1") },
-		"detach":  func(d deployment) { d.run("detach web instances=i1") },
-		"standby": func(d deployment) { d.run("quotas instances=2; enter-standby web instances=i1") },
-		"age":     func(d deployment) { d.run("update web lifetime=1h; drive; advance 1h") },
+		"deploy":        func(d deployment) { d.apply("v2") },
+		"removal":       func(d deployment) { d.run("remove web instances=i1") },
+		"detach":        func(d deployment) { d.run("detach web instances=i1") },
+		"standby":       func(d deployment) { d.run("quotas instances=2; enter-standby web instances=i1") },
+		"age":           func(d deployment) { d.run("update web lifetime=1h; drive; advance 1h") },
+		"crash":         func(d deployment) { d.Gone(d.InstanceNamed("i1")); d.Drive() },
+		"growth from 0": func(d deployment) { d.run("set-desired web 0; drive; set-desired web 1") },
 		"withdrawn canary": func(d deployment) {
 			d.apply("v2")
 			d.run("advance 30s")
@@ -242,4 +244,29 @@ func TestRefreshNamesAWithdrawnCanaryThatFillsTheBound(t *testing.T) {
 	}
 	d.apply("v4")
 	d.want("3 CANARY: 1×v1, launches v1", "protection of "+string(d.InstanceNamed("i2").ID))
+}
+
+func TestFastRefreshWaitsForRoomToTryItsVersion(t *testing.T) {
+	d := newWorkers(t, 1, 2)
+	d.run("quotas instances=1; enter-standby web instances=i1")
+	d.apply("v2")
+	d.want("1 CANARY:, launches v1", "desired")
+	d.wantReason(d.refresh(false, true), "")
+	d.want("2 REPLACING:, launches v2", "desired")
+	d.run("quotas instances=2; advance 1m")
+	d.want("2 SUCCESSFUL: 1×v2, launches v2")
+}
+
+func TestVersionIsTriedBesideInstancesThatStayProtected(t *testing.T) {
+	d := newWorkers(t, 1, 1)
+	d.run("protect web i1")
+	d.failLaunchesOf("bad")
+	d.apply("bad")
+	d.want("1 ROLLED_BACK: 1×v1, launches v1, not rolled out")
+	d.apply("v2")
+	d.run("advance 30s")
+	d.want("2 SUCCESSFUL: 1×v1, launches v2")
+	d.run("quotas instances=1")
+	d.apply("v3")
+	d.want("3 SUCCESSFUL: 1×v1, launches v3", "not tried")
 }

@@ -28,8 +28,8 @@
 //   - The user's order: a schedule that only lowers minSize leaves the desired capacity as it is.
 //
 // No time counts while no node leads, and a scale-in window starts again with a new leader. A hung launch or a failed
-// dependency may fail a good version. A bad one may be deployed to a group with nothing in service, or one that scales
-// to 0 before its canary has passed. A refresh skips instances on standby. Of two instances that fail their checks for
+// dependency may fail a good version. A bad one may be deployed to a group of size 0, or to one that scales
+// to 0 before its refresh has ended. A refresh skips instances on standby. Of two instances that fail their checks for
 // over a minute, one may be replaced. As the lifecycle says, a launch that ends before it is through its launch hooks
 // passes no terminating hook. A lost run of a schedule needs a warning only while the group lacks its change, and
 // nothing else has set the size since.

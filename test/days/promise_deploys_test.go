@@ -9,8 +9,7 @@ type deploy struct {
 	version     int
 	isRegretted bool // the user has rolled it back
 	metAccident bool // which may fail a good version
-	wasAtCanary bool // at the last tick
-	wasEmpty    bool // no instance was in service, so there may have been no canary
+	wasEmpty    bool // the group wanted no instance, so the version may not have been tried
 }
 
 // checkDeploy judges G4.
@@ -23,13 +22,7 @@ func (d *days) checkDeploy() {
 	p.metAccident = p.metAccident || hungLaunch.applies(d) || d.trouble.isRecent()
 	refresh := d.group.GetRefresh()
 	isAtCanary := refresh.GetState() == pb.Refresh_CANARY
-	hasOld := len(d.serving) > count(d.serving, isNew)
-	hasEmptied := p.wasAtCanary && d.desired == 0
-	p.wasAtCanary = isAtCanary
-	lacksOld := isAtCanary && !hasOld
-	if lacksOld || hasEmptied {
-		p.wasEmpty = true
-	}
+	p.wasEmpty = p.wasEmpty || d.desired == 0
 	if int(refresh.GetTarget().GetVersion()) == p.version && !d.isRefreshing() {
 		d.deploy = nil
 		d.checkOutcome(p, refresh)

@@ -3,6 +3,7 @@ package days
 import (
 	"fmt"
 	"slices"
+	"time"
 )
 
 func (d *days) apply(flags ...string) {
@@ -40,7 +41,7 @@ func (d *days) editFiles(r dice) {
 func (d *days) newVersion(f flaw) {
 	d.files.version++
 	d.flaws[d.files.version] = f
-	d.deploy = &deploy{version: d.files.version, wasEmpty: len(d.serving) == 0}
+	d.deploy = &deploy{version: d.files.version, wasEmpty: d.desired == 0}
 	d.logf("== version %d %s", d.files.version, f)
 }
 
@@ -55,9 +56,14 @@ func (d *days) deployBad(r dice) {
 	if d.program.hasCheck && r.oneIn(2) {
 		f = hangs
 	}
+	d.after(r.minutes(3, 15, 45), func() { d.deployGood(r) })
+	if len(d.serving) == 1 && !d.serving[0].isBusy() && r.oneIn(2) {
+		d.logf("== the only worker crashes")
+		d.exit(d.serving[0], 1)
+		d.unlocked(func() { time.Sleep(time.Second) })
+	}
 	d.newVersion(f)
 	d.apply()
-	d.after(r.minutes(3, 15, 45), func() { d.deployGood(r) })
 }
 
 func (d *days) deployTwice(r dice) {
