@@ -1,8 +1,11 @@
 package main
 
 import (
+	"errors"
 	"fmt"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 )
@@ -35,4 +38,28 @@ func withPackages(programs []string) ([]string, error) {
 		return nil, fmt.Errorf("list the packages of the programs: %w", err)
 	}
 	return slices.Concat(programs, words(string(packages))), nil
+}
+
+// brought are the programs that others depend on, so that a fresh machine may have them although a part does not name them.
+var brought = words("curl dnsmasq gcc ip iptables man mkfs.ext4 nft node openssl ps python3 ssh sudo systemctl tini")
+
+// hideUnnamed fills the directory, which is for the front of PATH, with a failing stand-in for each installed program that
+// only other parts name. So a test fails as it would on a fresh machine, however it starts the program.
+func hideUnnamed(directory string, p part) error {
+	if err := errors.Join(os.RemoveAll(directory), os.MkdirAll(directory, 0o755)); err != nil {
+		return err
+	}
+	for _, other := range allParts() {
+		for _, program := range other.programs {
+			_, err := exec.LookPath(program)
+			if err != nil || slices.Contains(p.programs, program) || slices.Contains(brought, program) {
+				continue
+			}
+			script := fmt.Sprintf("#!/bin/sh\necho 'part %s does not name %s: add it in tools/suite' >&2\nexit 127\n", p.name, program)
+			if err := os.WriteFile(filepath.Join(directory, program), []byte(script), 0o755); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"go/token"
 	"go/types"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -99,4 +100,18 @@ func programOf(call *ast.CallExpr) string {
 		return ""
 	}
 	return strings.Trim(name.Value, "\"`")
+}
+
+func TestAScriptCannotStartAProgramThatItsPartDoesNotName(t *testing.T) {
+	installed := t.TempDir()
+	must(t, os.WriteFile(installed+"/haproxy", []byte("#!/bin/sh\n"), 0o755))
+	t.Setenv("PATH", installed+":"+os.Getenv("PATH"))
+	standIns := t.TempDir()
+	for _, named := range []string{"socat", "haproxy"} {
+		must(t, hideUnnamed(standIns, part{name: "one", programs: words(named)}))
+		output, err := exec.Command("sh", "-c", "PATH="+standIns+":$PATH; haproxy").CombinedOutput()
+		if (err == nil) != (named == "haproxy") {
+			t.Errorf("in a part with %s: %v: %s", named, err, output)
+		}
+	}
 }

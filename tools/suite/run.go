@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -206,6 +207,16 @@ func (r *runner) environment(p part, s step) ([]string, error) {
 	env = append(env, "MAKEFLAGS=") // "make -i soak" would let the steps of make pass
 	if s.race {
 		env = append(env, "CGO_ENABLED=1")
+	}
+	if s.tiers != nil { // steps of make install what they need
+		standIns, err := filepath.Abs(filepath.Join(logDirectory, "unnamed", p.name, cmp.Or(s.name, "tests")))
+		if err != nil {
+			return nil, err
+		}
+		if err := hideUnnamed(standIns, p); err != nil {
+			return nil, err
+		}
+		env = append(env, "PATH="+standIns+":"+os.Getenv("PATH"))
 	}
 	named, err := withPackages(p.programs)
 	return append(env, tier.ProgramsVariable+"="+strings.Join(named, " ")), err
