@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -40,26 +41,52 @@ func withPackages(programs []string) ([]string, error) {
 	return slices.Concat(programs, words(string(packages))), nil
 }
 
-// brought are the programs that others depend on, so that a fresh machine may have them although a part does not name them.
-var brought = words("curl dnsmasq gcc ip iptables man mkfs.ext4 nft node openssl ps python3 ssh sudo systemctl tini")
+var (
+	// basePrograms come with each Debian, or are needed for all targets.
+	basePrograms = words("bash cat cp env find fsfreeze git go make mount nsenter prlimit sh sleep tar true umount unshare")
+	// brought are the programs that others depend on, so that a fresh machine may have them although a part does not name them.
+	brought = words("curl dnsmasq gcc ip iptables man mkfs.ext4 nft node openssl ps python3 ssh sudo systemctl tini")
+)
 
-// hideUnnamed fills the directory, which is for the front of PATH, with a failing stand-in for each installed program that
-// only other parts name. So a test fails as it would on a fresh machine, however it starts the program.
-func hideUnnamed(directory string, p part) error {
-	if err := errors.Join(os.RemoveAll(directory), os.MkdirAll(directory, 0o755)); err != nil {
-		return err
-	}
+// unnamedBy returns the installed programs that a fresh machine would have only for other parts.
+func unnamedBy(p part) []string {
+	var all []string
 	for _, other := range allParts() {
-		for _, program := range other.programs {
-			_, err := exec.LookPath(program)
-			if err != nil || slices.Contains(p.programs, program) || slices.Contains(brought, program) {
-				continue
-			}
-			script := fmt.Sprintf("#!/bin/sh\necho 'part %s does not name %s: add it in tools/suite' >&2\nexit 127\n", p.name, program)
-			if err := os.WriteFile(filepath.Join(directory, program), []byte(script), 0o755); err != nil {
-				return err
-			}
+		all = append(all, other.programs...)
+	}
+	slices.Sort(all)
+	available := slices.Concat(basePrograms, brought, p.programs)
+	return slices.DeleteFunc(slices.Compact(all), func(program string) bool {
+		_, err := exec.LookPath(program)
+		return err != nil || slices.Contains(available, program)
+	})
+}
+
+// hideUnnamed returns a directory for the front of PATH, with a failing stand-in for each program of unnamedBy. So a test
+// fails as it would on a fresh machine, also in a script. Runs share the directory, so it appears whole and never changes.
+func hideUnnamed(p part) (string, error) {
+	unnamed := unnamedBy(p)
+	sum := crc32.ChecksumIEEE([]byte(strings.Join(unnamed, " ")))
+	directory, err := filepath.Abs(fmt.Sprintf("%s/.unnamed-%s-%08x", logDirectory, p.name, sum))
+	if err != nil {
+		return "", err
+	}
+	draft, err := os.MkdirTemp(logDirectory, ".draft-")
+	if err != nil {
+		return "", err
+	}
+	defer os.RemoveAll(draft)
+	if err := os.Chmod(draft, 0o755); err != nil { // tests also start programs as other users
+		return "", err
+	}
+	for _, program := range unnamed {
+		script := fmt.Sprintf("#!/bin/sh\necho 'part %s does not name %s: add it in tools/suite' >&2\nexit 127\n", p.name, program)
+		if err := os.WriteFile(filepath.Join(draft, program), []byte(script), 0o755); err != nil {
+			return "", err
 		}
 	}
-	return nil
+	if err := os.Rename(draft, directory); err != nil && !errors.Is(err, os.ErrExist) {
+		return "", err
+	}
+	return directory, nil
 }

@@ -14,12 +14,8 @@ import (
 	"testing"
 )
 
-var (
-	// basePrograms come with each Debian, or are needed for all targets.
-	basePrograms = words("bash cat cp env find fsfreeze git go make mount nsenter prlimit sh sleep tar true umount unshare")
-	// installedAs has the programs that come with another one.
-	installedAs = map[string]string{"docker": "dockerd", "promtool": "prometheus", "ssh-keygen": "ssh"}
-)
+// installedAs has the programs that come with another one.
+var installedAs = map[string]string{"docker": "dockerd", "promtool": "prometheus", "ssh-keygen": "ssh"}
 
 // A test that does not call NeedProgram would pass wherever its program happens to be installed.
 func TestEachPartNamesTheProgramsThatItsTestsStart(t *testing.T) {
@@ -106,12 +102,27 @@ func TestAScriptCannotStartAProgramThatItsPartDoesNotName(t *testing.T) {
 	installed := t.TempDir()
 	must(t, os.WriteFile(installed+"/haproxy", []byte("#!/bin/sh\n"), 0o755))
 	t.Setenv("PATH", installed+":"+os.Getenv("PATH"))
-	standIns := t.TempDir()
-	for _, named := range []string{"socat", "haproxy"} {
-		must(t, hideUnnamed(standIns, part{name: "one", programs: words(named)}))
-		output, err := exec.Command("sh", "-c", "PATH="+standIns+":$PATH; haproxy").CombinedOutput()
+	t.Chdir(t.TempDir())
+	must(t, os.MkdirAll(logDirectory, 0o755))
+	var runs []string // side by side, so none may change the stand-ins of another
+	names := words("socat socat haproxy")
+	for _, named := range names {
+		standIns, err := hideUnnamed(part{name: "one", programs: words(named)})
+		must(t, err)
+		runs = append(runs, standIns)
+	}
+	for i, named := range names {
+		output, err := exec.Command("sh", "-c", "PATH="+runs[i]+":$PATH; haproxy").CombinedOutput()
 		if (err == nil) != (named == "haproxy") {
 			t.Errorf("in a part with %s: %v: %s", named, err, output)
+		}
+	}
+}
+
+func TestNoPartLosesWhatAllTargetsNeed(t *testing.T) {
+	for _, program := range unnamedBy(part{}) {
+		if slices.Contains(basePrograms, program) {
+			t.Errorf("%s is hidden, since one part names it", program)
 		}
 	}
 }

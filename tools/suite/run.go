@@ -9,7 +9,6 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -209,11 +208,8 @@ func (r *runner) environment(p part, s step) ([]string, error) {
 		env = append(env, "CGO_ENABLED=1")
 	}
 	if s.tiers != nil { // steps of make install what they need
-		standIns, err := filepath.Abs(filepath.Join(logDirectory, "unnamed", p.name, cmp.Or(s.name, "tests")))
+		standIns, err := hideUnnamed(p)
 		if err != nil {
-			return nil, err
-		}
-		if err := hideUnnamed(standIns, p); err != nil {
 			return nil, err
 		}
 		env = append(env, "PATH="+standIns+":"+os.Getenv("PATH"))
