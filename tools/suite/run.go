@@ -145,7 +145,8 @@ func (r *runner) runStep(ctx context.Context, p part, s step, log io.Writer) ste
 	if err != nil {
 		return stepResult{Name: name, Failures: []string{err.Error()}}
 	}
-	if r.isCI || r.seed != "" { // CI and soak take no pass from Go's cache, which does not see what a test's child processes read
+	// Go's cache does not see what a test's child processes read. CI, soak and a test that the user names take no pass from it.
+	if r.isCI || r.seed != "" || r.only != "" {
 		s.flags = slices.Concat(words("-count=1"), s.flags)
 	}
 	line := s.commandLine(chosen, r.only, p.timeout())
