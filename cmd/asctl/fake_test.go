@@ -262,6 +262,9 @@ func (f *fake) list(method, prefix string, r protoreflect.Message) (proto.Messag
 		if a, ok := m.(*pb.Activity); ok && strings.HasPrefix(filter, "status = IN_PROGRESS") && a.Status != pb.Activity_IN_PROGRESS {
 			continue
 		}
+		if i, ok := m.(*pb.Instance); ok && strings.HasSuffix(filter, "finishing = true") && !i.Finishing {
+			continue
+		}
 		if rest, ok := strings.CutPrefix(resource.NameOf(m), prefix); ok && !strings.Contains(rest, "/") {
 			if total++; items.Len() < size {
 				items.Append(protoreflect.ValueOfMessage(m.ProtoReflect()))

@@ -14,7 +14,7 @@ import (
 const maxBlockers = 10
 
 // DrainBlockers returns why instances stay on a host that is being drained, one sentence for
-// each. Instances that are on their way out are left out, unless a hook holds them.
+// each. Instances that are on their way out are left out, unless a hook or a task holds them.
 func DrainBlockers(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) (blockers []string) {
 	if h.Drain == nil {
 		return nil
@@ -28,7 +28,7 @@ func DrainBlockers(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) (blo
 			leaving = lifecycle.BeingReplaced(r, g.UID)
 			kept = upkeep.WhyWornStay(r, g, now)
 		}
-		why := hookBlocker(g, i)
+		why := cmp.Or(hookBlocker(g, i), taskBlocker(g, i))
 		// Any other leaves, or it is replaced when it serves.
 		if (i.State == autoscaling.Standby || i.State == autoscaling.InService) && !leaving[i.ID] {
 			why = cmp.Or(instanceBlocker(h, i, now), groupBlocker(kept[i.ID]))
@@ -85,6 +85,15 @@ func hookBlocker(g *autoscaling.Group, i *autoscaling.Instance) string {
 		}
 	}
 	return ""
+}
+
+// taskBlocker returns how long a finishing instance may stay.
+func taskBlocker(g *autoscaling.Group, i *autoscaling.Instance) string {
+	if !i.IsFinishing() || i.Finish().SignalTime == 0 {
+		return ""
+	}
+	return fmt.Sprintf("it may finish its task until %s, or until `%s`",
+		formatTime(i.Finish().KillTime()), asctl(g.Namespace, "instance remove", g.ID+"/"+string(i.ID), "--force"))
 }
 
 // instanceBlocker returns why the instance stays whatever its group does.

@@ -89,7 +89,7 @@ func (d *RebootDrain) addInstances(
 			staying[i.ID] = true
 		} else if i.ProtectionEnd() > now {
 			d.waits("Instance %s/%s is protected until %s.", g.ID, i.ID, formatTime(i.ProtectionEnd()))
-		} else if delay := cmp.Or(hookBlocker(g, i), groupBlocker(kept[i.ID])); delay != "" {
+		} else if delay := cmp.Or(hookBlocker(g, i), taskBlocker(g, i), groupBlocker(kept[i.ID])); delay != "" {
 			d.waits("Instance %s/%s has not left yet: %s.", g.ID, i.ID, delay)
 		} else {
 			d.waits("Instance %s/%s has not left yet.", g.ID, i.ID)

@@ -114,6 +114,29 @@ spec:
     - {name: register, transition: LAUNCHING}
 ---
 kind: Group
+metadata: {name: mailers}
+spec:
+  maxSize: 10
+  configuration: web
+  busyCheck: {http: /busy, port: 8080, maxBusyTime: 6h}
+---
+kind: Group
+metadata: {name: encoders}
+spec:
+  maxSize: 10
+  configuration: web
+  busyCheck: {command: [test, -e, /tmp/busy]}
+---
+kind: Group
+metadata: {name: runners}
+spec:
+  maxSize: 10
+  configuration: machine
+  busyCheck: {metric: busy}
+  singleUse: true
+  maxLaunchesPerHour: 60
+---
+kind: Group
 metadata: {name: singleton}
 spec:
   maxSize: 1

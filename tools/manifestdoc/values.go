@@ -77,8 +77,8 @@ func accepts(field protoreflect.FieldDescriptor, value protoreflect.EnumValueDes
 
 var (
 	sharedUnit   = regexp.MustCompile(`^([\d.]+) to ([\d.]+) (\w+)`)
-	spokenTime   = regexp.MustCompile(`([\d.]+) (ms|s|min|h|hour|days)\b`)
-	unitSuffixes = map[string]string{"ms": "ms", "s": "s", "min": "m", "h": "h", "hour": "h", "days": "d"}
+	spokenTime   = regexp.MustCompile(`([\d.]+) (ms|s|second|min|h|hour|days)\b`)
+	unitSuffixes = map[string]string{"ms": "ms", "s": "s", "second": "s", "min": "m", "h": "h", "hour": "h", "days": "d"}
 )
 
 // respellDurations writes the durations of a comment as a manifest does: "0 to 86400 s" becomes "0s to 24h".

@@ -43,6 +43,8 @@ type App struct {
 	conn *client.Cluster
 	// dryRunShown reports that the output says that nothing was changed.
 	dryRunShown bool
+	// finishingNamed has the groups whose finishing instances were named.
+	finishingNamed map[string]bool
 }
 
 // Connect returns the connection to the cluster. The first call opens it.

@@ -51,6 +51,11 @@ func (b *blockers) news(ctx context.Context, conn grpc.ClientConnInterface) []st
 	lines, key := b.conditions(ctx, conn)
 	for _, m := range items {
 		i := m.(*pb.Instance)
+		if i.Finishing {
+			lines = append(lines, "  "+waitsForTask(i))
+			key = append(key, waitsForTask(i))
+			continue
+		}
 		words := []string{"  " + resource.ShortName(i.Name), i.State.String()}
 		if hooks := resource.HeldBy(i); hooks != "" {
 			words = append(words, "held by "+hooks)

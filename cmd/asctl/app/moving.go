@@ -22,6 +22,8 @@ const (
 	movingRead = 100
 	// ordinaryStep is how long an instance may wait before the reason is shown. Every program fails its first checks.
 	ordinaryStep = 5 * time.Second
+	// finishingStage is the stage of an instance that runs only to end its task.
+	finishingStage = "finishing a task"
 )
 
 // moving has what the instances of an activity wait for.
@@ -35,6 +37,8 @@ type moving struct {
 	told   string
 	// isHeld reports that a launch waits for something else than its machine.
 	isHeld bool
+	// onlyFinish reports that all instances which have not arrived are finishing their tasks.
+	onlyFinish bool
 }
 
 // read reads the instances if the last time was a while ago. It never fails: waiting works without it.
@@ -67,6 +71,7 @@ func (m *moving) read(ctx context.Context, conn grpc.ClientConnInterface, activi
 		}
 		counts[what]++
 	}
+	m.onlyFinish = len(order) == 1 && order[0] == finishingStage
 	slices.SortStableFunc(order, func(x, y string) int { return counts[y] - counts[x] })
 	for i, what := range order {
 		order[i] = fmt.Sprintf("%d %s", counts[what], what)
@@ -79,16 +84,22 @@ func stageOf(i *pb.Instance) string {
 	if hooks := resource.HeldBy(i); hooks != "" {
 		return "held by " + hooks
 	}
+	if i.Finishing {
+		return finishingStage
+	}
 	if i.State == pb.Instance_PENDING && statusCode(i) == "LAUNCH_WAITS" {
 		return i.StatusReason
 	}
 	return strings.TrimSuffix(i.State.String(), "_PROCEED") // which only says that no hook holds it
 }
 
-// reasonOf returns why a launch takes long, or "" if it does not, or stageOf says why.
+// reasonOf returns why a launch or a stop takes long, or "" if it does not, or stageOf says why.
 func reasonOf(i *pb.Instance, now time.Time) string {
 	isLaunching := i.State == pb.Instance_PENDING || i.State == pb.Instance_PENDING_PROCEED
 	isLate := now.Sub(i.UpdateTime.AsTime()) >= ordinaryStep
+	if i.Finishing && isLate {
+		return waitsForTask(i)
+	}
 	if !isLaunching || !isLate || i.StatusReason == "" || stageOf(i) == i.StatusReason {
 		return ""
 	}

@@ -30,6 +30,19 @@ const (
 // WaitForActivity shows the activity's progress until it ends, and returns the ended activity. The error says why it
 // did not succeed. If the waiting ends first, the activity is nil; it goes on, since waiting only reads.
 func (a *App) WaitForActivity(ctx context.Context, activity *pb.Activity) (*pb.Activity, error) {
+	return a.followActivity(ctx, activity, untilEnd)
+}
+
+// activityGoal is how long an activity is waited for.
+type activityGoal int
+
+const (
+	untilEnd activityGoal = iota
+	// untilFinishing is also reached, by an activity in progress, once it has only finishing instances left.
+	untilFinishing
+)
+
+func (a *App) followActivity(ctx context.Context, activity *pb.Activity, goal activityGoal) (*pb.Activity, error) {
 	conn, err := a.Connect()
 	if err != nil {
 		return nil, err
@@ -46,6 +59,9 @@ func (a *App) WaitForActivity(ctx context.Context, activity *pb.Activity) (*pb.A
 	hold := a.watchBackupHold(activity.Group)
 	for {
 		members.read(waiting, conn, activity, a.Now())
+		if goal == untilFinishing && members.onlyFinish {
+			return activity, nil
+		}
 		a.showProgress(bar, activity, members.text)
 		if reason := members.news(); reason != "" {
 			bar.Done()
@@ -122,7 +138,7 @@ func (a *App) WaitForGroup(ctx context.Context, asked *pb.Group) (*pb.Group, err
 		next := slices.IndexFunc(running, func(m proto.Message) bool {
 			activity := m.(*pb.Activity)
 			isFollowed := activity.Kind != pb.Activity_REFRESH && !mayLinger(activity, asked)
-			return isFollowed && !slices.Contains(cancelled, activity.Name)
+			return isFollowed && !slices.Contains(cancelled, activity.Name) && !a.onlyAwaitsTasks(ctx, asked, activity)
 		})
 		if next < 0 {
 			break
@@ -131,7 +147,7 @@ func (a *App) WaitForGroup(ctx context.Context, asked *pb.Group) (*pb.Group, err
 		if failure != nil && activity.Kind == pb.Activity_DELETE_GROUP {
 			return nil, failure
 		}
-		ended, err := a.WaitForActivity(ctx, activity)
+		ended, err := a.followActivity(ctx, activity, untilFinishing)
 		if err == nil || isOutdated(ended, asked) && ended.Status != pb.Activity_CANCELLED {
 			break
 		}

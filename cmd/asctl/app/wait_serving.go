@@ -62,6 +62,7 @@ func (a *App) WaitUntilServing(ctx context.Context, g *pb.Group) (*pb.Group, err
 		}
 		g = next
 	}
+	a.NameFinishing(ctx, g)
 	return g, gaveUp(ctx, conn, g, desired)
 }
 
@@ -88,7 +89,10 @@ func (w *servingWait) follow(ctx context.Context, g *pb.Group, v verdict) error 
 	if err != nil {
 		return err
 	}
-	running = slices.DeleteFunc(running, func(m proto.Message) bool { return !mayLaunch(m.(*pb.Activity), g) })
+	running = slices.DeleteFunc(running, func(m proto.Message) bool {
+		activity := m.(*pb.Activity)
+		return !mayLaunch(activity, g) || w.app.onlyAwaitsTasks(ctx, g, activity)
+	})
 	launches := len(running) > 0 && !slices.ContainsFunc(g.Conditions, isLoop)
 	isStalled := v.isShort && !launches && wait < 0
 	reasons, limit := blockedBy(g)
@@ -131,7 +135,7 @@ func describeUnready(g *pb.Group, v verdict) string {
 func (a *App) followLaunches(ctx context.Context, g *pb.Group, running []proto.Message) error {
 	for _, m := range running {
 		if activity := m.(*pb.Activity); activity.Kind != pb.Activity_REFRESH && !mayLinger(activity, g) {
-			ended, err := a.WaitForActivity(ctx, activity)
+			ended, err := a.followActivity(ctx, activity, untilFinishing)
 			if ended.GetStatus() == pb.Activity_CANCELLED || isOutdated(ended, g) {
 				return nil
 			}

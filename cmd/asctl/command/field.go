@@ -2,11 +2,13 @@ package command
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/asctl/as/cmd/asctl/resource"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
 // honorCooldown is the flag of the verbs that change capacity.
@@ -60,8 +62,15 @@ func (c *call) paths() []string {
 	return paths
 }
 
+// clearsBusyCheck are the values of --clear that remove a group's busy check, which cannot be without a form.
+var clearsBusyCheck = []string{"busy-check", "busy-command", "busy-http", "busy-metric"}
+
 // pathOf returns the path of the field that a flag sets.
 func (c *call) pathOf(flag string) (string, error) {
+	_, isGroup := c.request.(*pb.Group)
+	if isGroup && slices.Contains(clearsBusyCheck, strings.TrimPrefix(flag, "--")) {
+		return "busy_check", nil
+	}
 	for _, value := range c.values {
 		if value.Field.Flag == strings.TrimPrefix(flag, "--") {
 			return strings.TrimSuffix(value.Field.Path, ".command"), nil // a job goes with its command

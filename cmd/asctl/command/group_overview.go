@@ -26,7 +26,10 @@ not read. To see other groups, select them with --filter or --selector, or scrol
 
 const instanceListHelp = `CONFIG is the version that the instance was launched from, and IMAGE is that version's image.
 HOST and IMAGE appear if they apply to a listed instance and fit the terminal; -o wide shows both. --watch shows no
-image. "?" marks an image that could not be read. If an image fits only without its registry and path, they are omitted.`
+image. "?" marks an image that could not be read. If an image fits only without its registry and path, they are omitted.
+
+BUSY is the last answer to the group's busy check, and ASKED is its age. Instances are asked only when one is to leave,
+or by --check-busy. A FINISHING instance runs only to end its task, for at most KILL-IN.`
 
 // readImages reads the images of the groups and instances among the items. Output is of use without them, so it returns
 // no error, but a note that says what is missing.

@@ -60,6 +60,7 @@ func listAs(verbName string, k *resource.Kind, short, example string) verb {
 		case resource.Instances:
 			flags.BoolVar(&query.IncludeFinal, "all", false, "include instances that are gone")
 			flags.StringVar(&host, "host", "", "list only instances on this `host`, by its id")
+			flags.Bool("check-busy", false, "run the group's busy check in its instances first; needs the role editor")
 		case resource.Hosts:
 			flags.BoolVar(&query.MeasureUsage, "usage", false,
 				"measure the CPU, memory and disk in use on Docker hosts, which takes a second (default: true for a table)")
@@ -156,6 +157,11 @@ func showList(ctx context.Context, c *call, k *resource.Kind, query resource.Que
 	conn, err := c.Connect()
 	if err != nil {
 		return err
+	}
+	if asks, _ := c.command.Flags().GetBool("check-busy"); asks {
+		if err := c.checkBusy(ctx, query); err != nil {
+			return err
+		}
 	}
 	if c.Flags.Watch {
 		return c.Watch(ctx, query.Parent, k, func(ctx context.Context) ([]proto.Message, error) {

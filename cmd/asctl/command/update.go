@@ -87,7 +87,7 @@ type update struct {
 }
 
 func (u *update) check(c *call) error {
-	u.paths = c.paths()
+	u.paths = manifest.WithOtherBusyForms(c.paths())
 	if r, ok := c.request.(*pb.Configuration); ok && len(r.Command) > 0 && !slices.Contains(u.paths, "command") {
 		u.paths = append(u.paths, "command") // after --
 	}

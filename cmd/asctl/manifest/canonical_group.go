@@ -10,8 +10,8 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// canonicalGroupOptions fills in the defaults of rollout, warm_pool and scale_to_zero, as the server does. They matter for
-// an empty message, which is compared as a whole, and for zero values that stand for a default.
+// canonicalGroupOptions fills in the defaults of rollout, busy_check, warm_pool and scale_to_zero, as the server does. They
+// matter for an empty message, which is compared as a whole, and for zero values that stand for a default.
 func canonicalGroupOptions(m *pb.Group) {
 	if r := m.Rollout; r != nil {
 		d := autoscaling.DefaultRollout()
@@ -21,6 +21,9 @@ func canonicalGroupOptions(m *pb.Group) {
 		r.BakeTime = cmp.Or(r.BakeTime, durationpb.New(d.BakeTime))
 		r.MaxErrorPercent = cmp.Or(r.MaxErrorPercent, &d.MaxErrorPercent)
 		r.AutoRollback = cmp.Or(r.AutoRollback, &d.AutoRollback)
+	}
+	if c := m.BusyCheck; c != nil {
+		c.MaxBusyTime = cmp.Or(c.MaxBusyTime, durationpb.New(autoscaling.DefaultMaxBusyTime))
 	}
 	if m.Exclusive {
 		m.ReplaceUnknown = new(false)

@@ -164,5 +164,5 @@ func (d *Document) completePaths() {
 			add(path)
 		}
 	}
-	d.Paths = paths
+	d.Paths = WithOtherBusyForms(paths)
 }

@@ -42,6 +42,13 @@ func ColIfSet[M proto.Message](title string, value func(M) string) Column {
 	return c
 }
 
+// ColIfSetAt returns a column for a feature that most resources do not use, whose values depend on the time.
+func ColIfSetAt[M proto.Message](title string, value func(M, time.Time) string) Column {
+	c := ColAt(title, value)
+	c.IfSet = true
+	return c
+}
+
 // Fixed returns the columns that do not depend on the rows, for a table that is written a few rows at a time.
 func Fixed(columns []Column) []Column {
 	fixed := slices.DeleteFunc(slices.Clone(columns), func(c Column) bool { return c.IfSet })

@@ -47,6 +47,7 @@ var Groups = &Kind{
 		output.ColIfSet("LAUNCHES", launchVersion),
 		output.ColIfSet("REFRESH", refreshCell),
 		output.ColIfSet("WARMED", warmedCell),
+		output.ColIfSet("WORK", workCell),
 	)...),
 	describeWithImages: describeGroup,
 }
@@ -148,6 +149,7 @@ func describeGroup(d *output.Description, m proto.Message, images Images) {
 	d.Fact("Image digest", g.ImageDigest)
 	describeRefresh(d, g, images)
 	describeIdle(d, g)
+	describeWork(d, g)
 	d.Fact("PreDeploy job", g.PreDeployStatus.GetJob())
 	d.Fact("  Failure", g.PreDeployStatus.GetFailure())
 	if g.Exclusive {

@@ -55,6 +55,9 @@ var Instances = &Kind{
 		output.Col("STEP", func(i *pb.Instance) string { return i.Step }),
 		output.ColAt("DUE-IN", func(i *pb.Instance, now time.Time) string { return output.Until(i.Deadline, now) }),
 		output.Col("REASON", func(i *pb.Instance) string { return i.StatusReason }),
+		output.ColIfSet("BUSY", busyCell),
+		output.ColIfSetAt("ASKED", func(i *pb.Instance, now time.Time) string { return output.Age(i.Busy.GetCheckTime(), now) }),
+		output.ColIfSetAt("KILL-IN", killCell),
 	)...),
 	describeWithImages: describeInstance,
 }
@@ -64,6 +67,9 @@ func instanceStatus(i *pb.Instance) string {
 	words := []string{i.State.String()}
 	if i.Canary {
 		words = append(words, "CANARY")
+	}
+	if i.Finishing {
+		words = append(words, "FINISHING")
 	}
 	if i.Pool == pb.Instance_WARM && i.State != pb.Instance_WARMED {
 		words = append(words, "WARM")

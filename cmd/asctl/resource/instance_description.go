@@ -28,6 +28,7 @@ func describeInstance(d *output.Description, m proto.Message, images Images) {
 	d.Fact("Health", i.Health.String())
 	d.When("Unhealthy since", i.UnhealthyTime)
 	d.Fact("Reason", i.StatusReason)
+	describeBusy(d, i)
 	d.Fact("Zone", i.Zone)
 	d.Fact("Host", i.Host)
 	d.Fact("Addresses", strings.Join(i.Addresses, ", "))

@@ -201,6 +201,17 @@ func TestGroupUpdateLeavesWhatOnlyAsctlCanSet(t *testing.T) {
 	}
 }
 
+func TestGroupUpdateLeavesTheFieldsOfWorkers(t *testing.T) {
+	f := newGroupFixture(t)
+	f.create("web")
+	workers := &pb.Group{BusyCheck: &pb.BusyCheck{Metric: "busy"}, SingleUse: true, MaxLaunchesPerHour: 60}
+	f.edit(workers, "busy_check", "single_use", "max_launches_per_hour")
+	f.do("UpdateAutoScalingGroup", groupWeb, "MinSize=3")
+	if g := f.native(); g.GetMinSize() != 3 || g.BusyCheck.GetMetric() != "busy" || !g.SingleUse || g.MaxLaunchesPerHour != 60 {
+		t.Error(g)
+	}
+}
+
 func TestGroupZonesThatAreSentBackChangeNothing(t *testing.T) {
 	f := newGroupFixture(t)
 	f.create("web", "VPCZoneIdentifier=subnet-0a,subnet-0b")
