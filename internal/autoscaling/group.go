@@ -172,6 +172,10 @@ type GroupStatus struct {
 	VolumeRestoreTime Time `cbor:"112,keyasint,omitempty" time:"since" level:"5"`
 	// Reservation is nil unless the group is exclusive, and has served since it last had the desired capacity 0.
 	Reservation *Reservation `cbor:"120,keyasint,omitempty" level:"6"`
+	// SingleUseStatus may be nil. Read it with Uses.
+	SingleUseStatus *SingleUseStatus `cbor:"125,keyasint,omitempty" level:"6"`
+	// LaunchLog is written while the group has a MaxLaunchesPerHour.
+	LaunchLog LaunchLog `cbor:"126,keyasint,omitempty" level:"6"`
 }
 
 // Maintenance bounds the effect of the service's own replacements (health,

@@ -65,6 +65,8 @@ func ValidateGroup(g *GroupSpec) error {
 		ValidateExclusive(g),
 		checkBackup(g),
 		checkBusyCheck(g),
+		checkSingleUse(g),
+		checkLaunchLimit(g),
 		checkPreDeploy(g),
 		checkLifetime(g.MaxInstanceLifetime),
 		checkUptime(g),

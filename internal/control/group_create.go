@@ -163,7 +163,7 @@ func (o Operations) checkSpec(tx *fsm.Tx, g, was *autoscaling.Group) error {
 	if err := checkSharedVolumes(tx.Reader, g, old); err != nil {
 		return err
 	}
-	if err := cmp.Or(o.checkParkMode(g, old, v), o.checkHostVersion(tx.Reader, g, v)); err != nil {
+	if err := cmp.Or(o.checkParkMode(g, old, v), o.checkHostVersion(tx.Reader, g, v), checkLaunchLimit(tx.Reader, g, v)); err != nil {
 		return err
 	}
 	if err := o.checkServiceNames(tx, g, old, v); err != nil {

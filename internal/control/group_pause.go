@@ -39,7 +39,7 @@ func (o Operations) ResumeGroup(tx *fsm.Tx, req GroupRequest) (*autoscaling.Grou
 	if err != nil {
 		return nil, err
 	}
-	isHeldBack := lifecycle.HasWaste(tx.Reader, was) || len(was.Mismatches) > 0
+	isHeldBack := lifecycle.HasWaste(tx.Reader, was) || len(was.Mismatches) > 0 || lifecycle.TakesNoTasks(was)
 	if was.State != autoscaling.GroupPaused && was.CooldownUntil <= tx.Now() && !isHeldBack {
 		return was, nil
 	}

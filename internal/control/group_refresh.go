@@ -181,7 +181,9 @@ func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.
 	inGap := isInGapOfRefresh(tx.Reader, g)
 	awaitsSuccessor := g.Exclusive && tx.Counts(g.UID).ToLaunch > 0
 	onDemand := servesOnDemand(tx.Reader, g) || inGap || awaitsSuccessor || lifecycle.IsBetweenInstances(tx.Reader, g)
-	needsNoCanary := fast || !onDemand
+	awaitsSample := tx.Now() < lifecycle.EmptyFrom(g)
+	isIdle := !onDemand && !awaitsSample
+	needsNoCanary := fast || isIdle
 	replacesNothing := tx.Counts(g.UID).Serving == 0 && lifecycle.ReturningInstance(tx.Reader, g) == nil && needsNoCanary
 	if before := g.Refresh; before != nil {
 		f.ID = before.ID + 1

@@ -46,6 +46,8 @@ var causeTable = []causeRow{
 	{class: "list", like: note.ListProblem("", "", ""), word: unusableList},
 	{class: "host", like: note.HostIsLost(""), word: lostHost},
 	{class: "host", like: note.HostIsSilent(""), word: lostHost},
+	{class: "exit", like: note.EndedBeforeService(""), word: endedBeforeService},
+	{class: "backlog", like: note.NoTaskTaken(), word: noTaskTaken},
 
 	{class: "secret", pattern: regexp.MustCompile(phrase.Pattern(phrase.MalformedLogin, 1)), word: malformedLogin},
 	{class: "image", pattern: regexp.MustCompile(phrase.Pattern(phrase.NotBuiltFor, 1)), word: wrongArchitecture},

@@ -27,6 +27,11 @@ func wordsOfCondition(r fsm.Reader, g *autoscaling.Group, c autoscaling.Conditio
 				Error, "no instance is removed until the process TERMINATE is resumed", "group resume-processes GROUP TERMINATE",
 			}
 		}
+		if c.Reason == "SINGLE_USE" {
+			return conditionWords{
+				Notice, "they leave when they finish, when a load rule's metric has been 0 for its idleAfter, or at maxInstanceLifetime", "",
+			}
+		}
 		return conditionWords{
 			Warning, "the surplus instances are removed as soon as their protection ends",
 			unprotectCommand(r, g),
@@ -126,6 +131,8 @@ func wordsBelowDesired(reason string) conditionWords {
 			Error, "nothing is launched until max_size leaves room for an instance, or a smaller type is available",
 			"group describe GROUP",
 		}
+	case "LAUNCH_LIMIT":
+		return conditionWords{Warning, "launches continue when earlier ones are an hour old", "activity list GROUP"}
 	case "QUOTA_REACHED":
 		return conditionWords{
 			Warning, "launches continue when other instances of the namespace are gone, or when its quota is raised", "namespace list",

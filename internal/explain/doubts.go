@@ -58,7 +58,9 @@ func (t *explainer) capacityDoubts() (doubts []Doubt) {
 			serving += max(i.Weight, 1)
 		}
 	}
-	if serving >= g.Desired {
+	// Under a backlog, some single-use instances are always starting.
+	isTurningOver := g.SingleUse && serving > 0 && g.LaunchFailures == 0 && !lifecycle.TakesNoTasks(g)
+	if serving >= g.Desired || isTurningOver {
 		return nil
 	}
 	hosts := t.silentHostsOfGroup()
@@ -83,7 +85,8 @@ func (t *explainer) capacityDoubts() (doubts []Doubt) {
 // versionDoubts names the first instance that stays although it has other content than the group's version.
 func (t *explainer) versionDoubts() []Doubt {
 	g := t.group
-	if g.Refresh.Runs() || lifecycle.OutdatedCount(t.Reader, g) == 0 {
+	leaveByThemselves := g.SingleUse && g.BusyCheck == nil && !g.Refresh.Governs()
+	if g.Refresh.Runs() || leaveByThemselves || lifecycle.OutdatedCount(t.Reader, g) == 0 {
 		return nil
 	}
 	named, _ := lifecycle.NamedVersion(t.Reader, g)

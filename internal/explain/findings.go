@@ -84,6 +84,7 @@ func (f *finder) inGroup(g *autoscaling.Group) {
 	f.hostGroup(g)
 	f.uselessHosts(g)
 	f.waste(g)
+	f.singleUse(g)
 	f.retiredTypes(g)
 	f.mismatches(g)
 	f.outdated(g)

@@ -116,6 +116,10 @@ func (f *finder) adviseOnObstacle(found *Finding, g *autoscaling.Group, why note
 		f.adviseOnLaunches(found, g, why)
 		return
 	}
+	if why.SameCode(note.LaunchLimitReached("")) {
+		f.adviseOnLaunchLimit(found, g, why)
+		return
+	}
 	found.Cause = why.String()
 	found.class = classObstacle
 	provider := lifecycle.ProviderOf(f.Reader, g)

@@ -30,6 +30,9 @@ func (f *finder) serving(g *autoscaling.Group) {
 		if i.Warm || g.ScalesToZero() && i.State.LeavingForGood() && i.Health != autoscaling.HealthUnhealthy {
 			continue // parked, or left over from the last sleep
 		}
+		if lifecycle.HasDoneTask(g, i) {
+			continue
+		}
 		began := i.CreateTime
 		if a := f.Activity(i.Activity); a != nil && i.Resumed() {
 			began = a.StartTime

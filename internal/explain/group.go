@@ -23,6 +23,7 @@ func Group(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, statuses ..
 	t.outdated()
 	t.refresh()
 	t.warmPool()
+	t.singleUse()
 	t.sleep()
 	t.serviceNames()
 	t.restraints()
@@ -97,6 +98,9 @@ func (t *explainer) desired() {
 			since := "hooks that kept instances with ROLLBACK have raised it since"
 			if g.Desired < a.To { // the mode was FOLLOWS then
 				since = "it followed the capacity since"
+			}
+			if g.Desired < a.To && g.SingleUse {
+				since = "instances that finished have lowered it since"
 			}
 			t.add(Origin, fmt.Sprintf("%s: %s set it to %d, and %s", bounds, t.activityName(a.ID), a.To, since), 0, t.linksOf(a.ID)...)
 			return

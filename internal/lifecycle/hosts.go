@@ -182,6 +182,9 @@ func leaveHost(tx *fsm.Tx, i *autoscaling.Instance) {
 func BeginLaunch(tx *fsm.Tx, i *autoscaling.Instance) {
 	c := *i
 	leaveHost(tx, &c)
+	if tx.Group(i.Group).MaxLaunchesPerHour > 0 { // other groups are not copied
+		tx.ChangeGroup(i.Group, func(g *autoscaling.Group) bool { return logLaunch(g, i, tx.Now()) })
+	}
 	EnterState(tx, &c, autoscaling.Pending, "")
 }
 

@@ -68,8 +68,8 @@ func launchPortion(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, ad
 			launched = l.resumeWarmed(min(a.ToLaunch, Portion))
 		}
 		for l != nil && launched < min(a.ToLaunch, Portion) {
-			if l.quota == 0 {
-				AddNote(a, DescribeInstanceQuota(tx.Reader, g))
+			if why := l.whyExhausted(); why != "" {
+				AddNote(a, why)
 				l = nil
 				break
 			}

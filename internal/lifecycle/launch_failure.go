@@ -135,7 +135,7 @@ func forgetLaunchFailures(tx *fsm.Tx, i *autoscaling.Instance) {
 
 // HasFailures reports whether ResetLaunchFailures has something to forget.
 func HasFailures(r fsm.Reader, g *autoscaling.Group) bool {
-	return g.LaunchFailures+g.WarmFailures > 0 || len(g.Backoffs)+len(g.Mismatches) > 0 || HasWaste(r, g)
+	return g.LaunchFailures+g.WarmFailures+g.Uses().FutileWaves > 0 || len(g.Backoffs)+len(g.Mismatches) > 0 || HasWaste(r, g)
 }
 
 // ResetLaunchFailures forgets the failed launches of the caller's own copy of a group,
@@ -146,6 +146,7 @@ func ResetLaunchFailures(tx *fsm.Tx, g *autoscaling.Group) {
 		g.WasteResetTime = tx.Now()
 	}
 	g.Mismatches = nil
+	g.ChangeUses(func(u *autoscaling.SingleUseStatus) { u.FutileWaves = 0 })
 	g.RebalanceTime = 0
 	g.WarmFailures, g.WarmError, g.WarmRetryTime = 0, "", 0
 	ClearCondition(tx, g, autoscaling.ConditionLaunchSuspended)

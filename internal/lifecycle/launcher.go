@@ -25,6 +25,9 @@ type launcher struct {
 	room       int32                            // capacity that the runaway bound leaves
 	quota      int32                            // instances that the namespace's quota leaves
 	placements placements
+	// budget is how many more instances may be recorded, and whyNoMore the reason.
+	budget    int32
+	whyNoMore note.Note
 	// unsuitable are the placements that the next launch must not fall back to.
 	unsuitable []autoscaling.Placement
 }
@@ -55,6 +58,7 @@ func prepareLaunch(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity) *l
 		return nil
 	}
 	l := &launcher{tx: tx, group: g, activity: a, version: v, room: room, quota: RoomInQuota(tx.Reader, g)}
+	l.budget, l.whyNoMore = launchBudget(tx.Reader, g, tx.Now())
 	l.canaries = launchesCanaries(g, a)
 	l.balancers, l.accessLists = newAttachments(g.ForVersion(v), v)
 	l.findPlacements()
@@ -168,10 +172,21 @@ func (p *placements) find(zones []string, most int32) (zone string, found autosc
 	return "", autoscaling.InstanceType{}, false
 }
 
+// whyExhausted returns the quota or the limit that allows no further instance, or "".
+func (l *launcher) whyExhausted() note.Note {
+	switch {
+	case l.quota == 0:
+		return DescribeInstanceQuota(l.tx.Reader, l.group)
+	case l.budget == 0:
+		return l.whyNoMore
+	}
+	return ""
+}
+
 // launch records an instance, which may replace another one, and returns its
-// capacity; 0 if the quota is reached or no host of the zone has room.
+// capacity; 0 if a limit is reached or no host of the zone has room.
 func (l *launcher) launch(zone string, t autoscaling.InstanceType, replaces autoscaling.InstanceID) int32 {
-	if l.quota == 0 {
+	if l.whyExhausted() != "" {
 		return 0
 	}
 	if l.group.HostGroup != nil && replaces != "" {
@@ -182,6 +197,7 @@ func (l *launcher) launch(zone string, t autoscaling.InstanceType, replaces auto
 		return 0
 	}
 	l.quota--
+	l.budget--
 	tryHost(l.tx, l.version.Template.Provider, host)
 	i := autoscaling.Instance{
 		InstanceSpec: l.spec(zone, t), ID: l.tx.NewInstanceID(), Host: host,
@@ -204,6 +220,7 @@ func (l *launcher) launch(zone string, t autoscaling.InstanceType, replaces auto
 	}
 	passTo(l.tx, l.group, &i, autoscaling.Initial, message)
 	if l.admit != nil && l.admit(&i) {
+		logLaunch(l.group, &i, l.tx.Now())
 		passTo(l.tx, l.group, &i, autoscaling.Pending, "")
 	}
 	l.tx.PutInstance(&i)

@@ -30,6 +30,7 @@ const (
 	ByPredecessor // of an exclusive group
 	ByPreDeploy
 	ByFailedPreDeploy
+	ByLaunchLimit
 	ByRentalLimit
 	ByBackoff
 	ByQuota
@@ -67,8 +68,8 @@ const (
 	Halts = ByPause | ByLaunchSuspension | ByDeletion
 	// Barriers keep instances from being recorded; see BarrierOf.
 	Barriers = ByPredecessor | ByPreDeploy | ByFailedPreDeploy
-	// Delays follow failures, and end at the obstacle's Wake.
-	Delays = ByRentalLimit | ByBackoff
+	// Delays follow failures or many launches, and end at the obstacle's Wake.
+	Delays = ByLaunchLimit | ByRentalLimit | ByBackoff
 	// LackOfHosts says that no host can take the instance now.
 	LackOfHosts = ByComingHost | ByFullHosts | ByVolume
 )
@@ -88,6 +89,7 @@ var conditionReasons = map[ObstacleKind]string{
 	ByPredecessor:      "EXCLUSIVE",
 	ByPreDeploy:        "PRE_DEPLOY",
 	ByFailedPreDeploy:  "PRE_DEPLOY_FAILED",
+	ByLaunchLimit:      "LAUNCH_LIMIT",
 	ByRentalLimit:      "BACK_OFF",
 	ByBackoff:          "BACK_OFF",
 	ByQuota:            "QUOTA_REACHED",
@@ -135,8 +137,10 @@ func ObstacleOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, ignore
 		{ByProvider, unreachableProvider},
 		{ByPredecessor, predecessor},
 		{ByPreDeploy | ByFailedPreDeploy, preDeploy},
+		{ByLaunchLimit, launchLimit},
 		{ByRentalLimit, rentalLimit},
 		{ByBackoff, backoff},
+		{ByBackoff, futileBackoff},
 		{ByQuota, reachedQuota},
 		{ByComingHost, comingHost},
 		{ByFullHosts | ByVolume, fullHosts},

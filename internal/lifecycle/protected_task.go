@@ -97,7 +97,12 @@ func canStepAside(g *autoscaling.Group, i *autoscaling.Instance) bool {
 
 // WithdrawalDue reports whether RemoveForRefresh has more to do for an instance that it has withdrawn.
 func WithdrawalDue(g *autoscaling.Group, i *autoscaling.Instance) bool {
-	return !i.HasProtectedTask() || canStepAside(g, i)
+	return !staysForTask(g, i) || canStepAside(g, i)
+}
+
+// staysForTask reports whether a refresh can only withdraw the instance.
+func staysForTask(g *autoscaling.Group, i *autoscaling.Instance) bool {
+	return i.HasProtectedTask() || g.MayHaveTask(i)
 }
 
 // BesideBusyCanaries returns the instances whose canaries have a task. A scale-in cannot take such a canary. It spares the

@@ -62,7 +62,9 @@ func ZoneBalanceOf(r fsm.Reader, g *autoscaling.Group) ZoneBalance {
 	for i := range r.Instances(g.UID) {
 		if i.Counted() && !replaced[i.ID] {
 			z.spread.Add(i)
-			z.movable = append(z.movable, i)
+			if !g.MayHaveTask(i) {
+				z.movable = append(z.movable, i)
+			}
 		}
 	}
 	return z

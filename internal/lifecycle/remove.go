@@ -104,7 +104,7 @@ func RemoveNext(tx *fsm.Tx, id autoscaling.ActivityID, victims []placement.Choic
 // replace are spared.
 func PickVictims(r fsm.Reader, platform Platform, g *autoscaling.Group,
 	a *autoscaling.Activity, now autoscaling.Time, o Occupancy) []placement.Choice {
-	if a.Decision != nil && a.Decision.NewestFail {
+	if a.Decision != nil && a.Decision.NewestFail && !g.SingleUse {
 		return placement.PickNewest(slices.DeleteFunc(slices.Collect(r.Instances(g.UID)), o.keeps), a.ToRemove)
 	}
 	rules := placement.VictimRules{Group: WithZones(r, g), Load: platform.Load, Clients: platform.Clients, Staying: r.StayingOnHost}
@@ -118,6 +118,7 @@ func PickVictims(r fsm.Reader, platform Platform, g *autoscaling.Group,
 	for _, i := range WarmingUp(r, g) {
 		rules.Spare[i.ID] = i.Protected && i.Served // it may have taken a job
 	}
+	spareSingleUse(r, g, rules.Spare)
 	for _, i := range BesideBusyCanaries(r, g.UID) {
 		rules.Spare[i.ID] = true
 	}
@@ -139,6 +140,7 @@ func removableSurplus(r fsm.Reader, g *autoscaling.Group) (live []*autoscaling.I
 		}
 		live = append(live, i)
 	}
+	spareSingleUse(r, g, spared)
 	return live, spared
 }
 
@@ -166,7 +168,7 @@ func SurplusCapacity(r fsm.Reader, g *autoscaling.Group, n int32, o Occupancy) i
 func removeVictims(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, victims []placement.Choice) (removed int32) {
 	for _, victim := range victims {
 		now := LiveInstance(tx, g.UID, victim.ID)
-		if now == nil || !placement.CanLeave(now) || now.Capacity() > a.ToRemove {
+		if now == nil || !placement.CanLeave(now) || g.MayHaveTask(now) || now.Capacity() > a.ToRemove {
 			continue // the state has changed since the victims were picked
 		}
 		c := *now

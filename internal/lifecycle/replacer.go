@@ -75,7 +75,7 @@ type Replacer struct {
 // NewReplacer starts the decisions of one pass. For a refresh, g is the group at its goal.
 func NewReplacer(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, cause Cause) *Replacer {
 	p := &Replacer{r: r, g: g, now: now, cause: cause, halt: launchSuspension(r, g, now)}
-	p.dip = g.Dip() - r.Counts(g.UID).Unhealthy
+	p.dip = min(g.Dip()-r.Counts(g.UID).Unhealthy, LaunchesLeft(g, now))
 	p.replaced = BeingReplaced(r, g.UID)
 	p.stop = p.findStop(r, g, now)
 	return p
@@ -155,6 +155,8 @@ func (p *Replacer) Decide(i *autoscaling.Instance) Verdict {
 		return waitFor(canaryIsWatched) // it or its instance leaves when the wait for the canary ends
 	case p.cause == ForAge && i.HasProtectedTask():
 		return waitFor(protectsItsTask)
+	case p.cause == ForDrain && p.g.MayHaveTask(i):
+		return waitFor(mayHaveTask)
 	case p.prepare() != nil:
 		return waitFor(p.blocked)
 	case rule.mayReturn && p.yields:
@@ -219,6 +221,9 @@ func (p *Replacer) leaveFirst(rule *causeRule, i *autoscaling.Instance, why *Obs
 	roomMatters := rule.isRequested || p.planner.lacksRoom()
 	if p.cause == ForRefresh && i.Protected {
 		return waitFor(protectsItsTask)
+	}
+	if p.cause == ForRefresh && p.g.MayHaveTask(i) {
+		return waitFor(p.asWait(why))
 	}
 	if rule.keepsMinimum && least >= 100 {
 		return waitFor(p.asWait(why))

@@ -41,7 +41,7 @@ func instanceExited(i *autoscaling.Instance, m providers.Machine) Fact {
 		if live := lifecycle.LiveInstance(tx, i.Group, i.ID); live != nil && live.Step != autoscaling.StepStop {
 			reports.RecordMemoryKills(tx, kills)
 		}
-		lifecycle.EndMachineFor(tx, i.Group, i.ID, reason)
+		lifecycle.EndMachineFor(tx, i.Group, i.ID, endReason(tx.Reader, lifecycle.LiveInstance(tx, i.Group, i.ID), &m, reason))
 	}
 }
 

@@ -244,7 +244,7 @@ func (v *Inventory) compareGroup(l *Listing, group autoscaling.UID) (machines in
 		if m != nil {
 			machines++
 		}
-		if m != nil && (m.State != providers.MachineCreated || !i.MachineRunning) {
+		if m != nil && (m.State != providers.MachineCreated || !hasRun(l.Now.Reader, i)) {
 			delete(v.Missing, i.ID)
 			if f := newKills(l.Now.Reader, i, m); f != nil {
 				facts = append(facts, f)
@@ -270,7 +270,7 @@ func (v *Inventory) compareGroup(l *Listing, group autoscaling.UID) (machines in
 			continue // it says nothing
 		}
 		was := host.Before.Instance(group, i.ID)
-		if was != nil && expected(was) && (m == nil || was.MachineRunning) && v.lost(i, host.Began) {
+		if was != nil && expected(was) && (m == nil || hasRun(l.Now.Reader, was)) && v.lost(i, host.Began) {
 			facts = append(facts, gone(i, true, ""))
 		}
 	}

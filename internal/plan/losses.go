@@ -29,11 +29,12 @@ func (v *Inventory) Suspects() []Suspect {
 func (v *Inventory) Confirm(s Suspect, m providers.Machine, err error) Fact {
 	i := s.Instance
 	delete(v.Missing, i.ID)
-	startIsForgotten := m.State == providers.MachineCreated && i.MachineRunning
+	startIsForgotten := m.State == providers.MachineCreated && hasRun(v.state.Reader, i)
+	mayBeDone := m.PoweredOff && isSingleUse(v.state.Reader, i)
 	switch {
 	case err != nil && providers.ClassOf(err) != providers.NotFound:
 		return nil
-	case err != nil, instanceOf(&m) != i.ID, startIsForgotten && m.Message == "":
+	case err != nil, instanceOf(&m) != i.ID, startIsForgotten && m.Message == "" && !mayBeDone:
 		return gone(i, true, "")
 	case m.State == providers.MachineStopped, startIsForgotten:
 		return exited(i, m.Clean())

@@ -72,6 +72,9 @@ func Observe(r fsm.Reader, g *autoscaling.Group, rule *autoscaling.Rule, now aut
 	case from < level.WholeSince:
 		o.Why = note.PeriodPartial(metric.Series())
 	}
+	if g.SingleUse {
+		o.Time = level.Time
+	}
 	o.LowerBound = o.Why != ""
 	if metric.Source == autoscaling.MetricSourceProvider && metric.Name == autoscaling.MetricCPU {
 		requests := autoscaling.Metric{Source: autoscaling.MetricSourceBalancer, Name: autoscaling.MetricRequests}

@@ -31,6 +31,8 @@ type RuleOutcome struct {
 	Latency Fact
 	// DemandSize writes the demand size. It may be nil, and is to be written before Change, which could rent hosts.
 	DemandSize Fact
+	// Backlog writes what a single-use group knows of its tasks. It may be nil, and is to be written before Change.
+	Backlog Fact
 	// Statuses are set if a period has ended or desired is to change.
 	Statuses []autoscaling.RuleStatus
 	// WasDue is set if a period has ended. Load rules that were not due have then not read their newest sample.
@@ -43,6 +45,7 @@ type Rules struct {
 	rules  []*autoscaling.Rule
 	floor  int32 // the largest active recommendation of the last evaluation
 	slot   runningSlot
+	watch  backlogWatch
 
 	launchTime time.Duration
 	timedAt    *fsm.Counts // the group's when launchTime was measured; it takes a launch to change that
@@ -99,6 +102,7 @@ func (s *Rules) Evaluate(r fsm.Reader, g *autoscaling.Group, now autoscaling.Tim
 		outcome.Latency = s.latencyStatus(r, g, to)
 	}
 	outcome.DemandSize = s.demandSize(r, g)
+	outcome.Backlog = s.judgeBacklog(r, g, now, in.AlarmInputs)
 	outcome.Slots = s.endSlots(r, g, to, now)
 	return outcome
 }
@@ -191,6 +195,7 @@ func (s *Rules) fleet(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, 
 		Version: version, Launching: r.Counts(g.UID).Serving < g.Desired, Refreshing: g.Refresh.Runs(),
 		Desired: g.Desired, Min: g.AutomaticMin(), Max: g.Max, LaunchTime: s.launchTime, Asleep: g.IsAsleep(),
 		HasAllotment: v != nil && v.Template.CPUMillis > 0,
+		FinishTime:   g.Uses().FinishTime,
 		Handover:     control.HandoverOf(r, g, now),
 		FromWindow:   s.windowCapacity(r, g),
 		Objection:    cmp.Or(in.Operations.RuleChangeObstacle(r, g, g.Desired-1), AlarmObjection(r, g, now, in.AlarmInputs)),

@@ -125,6 +125,9 @@ type Machine struct {
 	Exit Exit `json:",omitzero"`
 	// Interrupted is set if it is STOPPED because its platform or its host has restarted, which Message says.
 	Interrupted bool `json:",omitempty"`
+	// PoweredOff is set if a machine without an exit status is off, and the platform knows of no crash. A platform that
+	// does not remember starts lists such a machine as CREATED.
+	PoweredOff bool `json:",omitempty"`
 	// WrongArchitecture is set if it is STOPPED because its host cannot execute the programs of its image.
 	WrongArchitecture bool `json:",omitempty"`
 	// MemoryKills is nil unless processes of the machine were killed for memory. It may still run.

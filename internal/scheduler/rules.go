@@ -172,6 +172,9 @@ func (r *rules) turn() (demands []plan.Fact, changes []control.RuleChange) {
 		if outcome.DemandSize != nil {
 			demands = append(demands, outcome.DemandSize)
 		}
+		if outcome.Backlog != nil {
+			demands = append(demands, outcome.Backlog)
+		}
 		if outcome.Slots != nil {
 			r.slots.put(outcome.Slots)
 		}

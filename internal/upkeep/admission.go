@@ -17,6 +17,7 @@ type Admission struct {
 	held autoscaling.Time // no launch begins before
 
 	limit *lifecycle.RentalLimit
+	left  int32 // of max_launches_per_hour
 }
 
 // AdmissionOf looks at a group. While LAUNCH_SUSPENDED holds, one instance at a time
@@ -26,6 +27,7 @@ type Admission struct {
 func AdmissionOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, s Survey) Admission {
 	a := Admission{g: g, now: now, room: -1, held: s.heldUntil, open: g.State != autoscaling.GroupDeleted &&
 		!lifecycle.HasCondition(g, autoscaling.ConditionProviderDown)}
+	a.left = lifecycle.LaunchesLeft(g, now)
 	if lifecycle.HasCondition(g, autoscaling.ConditionLaunchSuspended) {
 		by := r.Counts(g.UID).ByState
 		a.room = max(0, 1-by[autoscaling.Pending]-by[autoscaling.PendingWait]-by[autoscaling.PendingProceed])
@@ -49,7 +51,11 @@ func (a *Admission) Admit(i *autoscaling.Instance) (bool, autoscaling.Time) {
 	if kind, until := a.check(i); kind != 0 {
 		return false, until
 	}
-	if a.room > 0 && i.Origin != autoscaling.OriginAttached {
+	if i.Origin == autoscaling.OriginAttached {
+		return true, 0
+	}
+	a.left--
+	if a.room > 0 {
 		a.room--
 	}
 	return true, 0
@@ -65,6 +71,8 @@ func (a *Admission) check(i *autoscaling.Instance) (lifecycle.ObstacleKind, auto
 		return 0, 0 // its machine exists, so that failed launches say nothing about it
 	case lifecycle.DescribeLaunchHold(a.g) != "":
 		return lifecycle.Halts, 0
+	case a.left == 0:
+		return lifecycle.ByLaunchLimit, a.now.Add(lifecycle.RoomInterval)
 	case a.room == 0:
 		return lifecycle.ByTrialLaunch, 0
 	case a.now < a.held && a.limit != nil && a.limit.Next == a.held:

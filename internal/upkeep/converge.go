@@ -185,7 +185,8 @@ func (w *gap) findSurplus(r fsm.Reader, g *autoscaling.Group, now autoscaling.Ti
 	case hasBusy:
 		w.awaitIdle(g, now, s.excess-s.removable)
 	default:
-		w.add(autoscaling.ConditionAboveDesired, "PROTECTED", note.SurplusStays(s.excess-s.removable))
+		reason, why := whySurplusStays(g, s.excess-s.removable)
+		w.add(autoscaling.ConditionAboveDesired, reason, why)
 	}
 	w.remove = min(excess, s.removable)
 }

@@ -64,6 +64,9 @@ func (d drains) forces(g *autoscaling.Group, i *autoscaling.Instance, now autosc
 	if h != nil && h.Bought.Leaving {
 		return h.Fenced || h.Drain.Forces(now) // even without capacity
 	}
+	if h != nil && g.SingleUse { // it is never at rest, and its instances would stay for their tasks
+		return h.Drain.Forces(now)
+	}
 	return h != nil && h.Drain.Forces(now) && (i.State == autoscaling.Standby || g.State == autoscaling.GroupPaused ||
 		g.Refresh.HasCanaries() ||
 		lifecycle.Suspends(g, autoscaling.ProcessLaunch) || lifecycle.Suspends(g, autoscaling.ProcessTerminate))

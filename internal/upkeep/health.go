@@ -23,7 +23,7 @@ func judgeHealth(g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.
 	switch {
 	case i.State != autoscaling.InService && i.State != autoscaling.Standby:
 		return is
-	case lifecycle.Suspends(g, autoscaling.ProcessHealthCheck):
+	case lifecycle.Suspends(g, autoscaling.ProcessHealthCheck), lifecycle.HasDoneTask(g, i):
 		return is
 	case !i.MachineRunning:
 		return verdict{autoscaling.HealthUnhealthy, autoscaling.SourceProvider, i.HealthMessage()}

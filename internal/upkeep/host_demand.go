@@ -206,6 +206,8 @@ func (c *census) addInstance(g *autoscaling.Group, i *autoscaling.Instance, w *h
 	}
 	if i.Protected {
 		immobile = note.IsProtected()
+	} else if g.MayHaveTask(i) {
+		immobile = note.MayHaveTask()
 	} else if i.State == autoscaling.Standby {
 		immobile = note.IsOnStandby()
 	} else if c.movedInVain(i) || c.movedBack(i) {

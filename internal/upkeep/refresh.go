@@ -72,7 +72,7 @@ func (d *refreshDecision) next() *RefreshStep {
 	switch {
 	case !f.Runs():
 		return nil
-	case f.Owed > 0 && lifecycle.StandingCapacity(d.r, d.g.UID) >= d.g.Desired:
+	case f.Owed > 0 && !awaitsSingleUseCanary(d.g) && lifecycle.StandingCapacity(d.r, d.g.UID) >= d.g.Desired:
 		return &RefreshStep{kind: stepOwe, message: f.Progress}
 	case frozen != "":
 		return d.update(&RefreshStep{kind: stepFreeze, message: frozen})
@@ -122,6 +122,9 @@ func describeFreeze(g *autoscaling.Group) note.Note {
 
 // canary launches the canaries, again if they have left, and watches them.
 func (d *refreshDecision) canary() *RefreshStep {
+	if d.g.SingleUse {
+		return d.singleUseCanary()
+	}
 	if d.f.Finished > 0 { // canaries come and go by design, so the wait runs through the gaps between them
 		return cmp.Or(d.wait(), d.launchCanaries())
 	}
@@ -328,7 +331,9 @@ func (d *refreshDecision) withLingering(why note.Note) note.Note {
 }
 
 // taskWaits are the notes of a refresh that waits for old instances to end their work.
-var taskWaits = []note.Note{note.RefreshWaitsForProtection(""), note.WaitsForRemovals(), note.WaitsForHook("", "")}
+var taskWaits = []note.Note{
+	note.CanaryAwaitsLaunch(), note.RefreshWaitsForProtection(""), note.WaitsForRemovals(), note.WaitsForHook("", ""),
+}
 
 // awaitsTasks reports whether that is the progress of a refresh. Such a wait says nothing against the new version.
 func awaitsTasks(progress note.Note) bool {

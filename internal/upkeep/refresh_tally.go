@@ -48,6 +48,7 @@ type RefreshTally struct {
 	keptCapacity                 int32                   // of all such instances
 	keepsClients                 bool                    // an old instance drains, and has clients that stay with it
 	lingering                    *autoscaling.Instance   // is out of service, and keeps its room until its task or hook ends
+	working                      []*autoscaling.Instance // are single-use, in service, and skipped
 }
 
 // NewRefreshTally starts a tally of the group.
@@ -61,6 +62,9 @@ func NewRefreshTally(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) R
 		}
 		settled := isAtRest(r, g) || isOutOfRoom(r, g, now)
 		t.steady = settled && t.f.Owed == 0
+		if g.SingleUse {
+			t.steady = isBetweenWaves(r, g)
+		}
 		t.restarts = !t.steady && lifecycle.AwaitsRestart(r, g)
 	case t.f.Is(autoscaling.RefreshSuccessful):
 		t.goal = lifecycle.MatchVersion(r, t.f.Target.Digest)
@@ -157,6 +161,8 @@ func (t *RefreshTally) isUnwanted(i *autoscaling.Instance) bool {
 		return lifecycle.WithdrawalDue(t.g, i)
 	case i.Canary:
 		return lifecycle.IsLeftoverCanary(t.g, i) || !t.goal.Matches(i)
+	case t.g.MayHaveTask(i):
+		return isTakenBack(t.g, i) && !t.goal.Matches(i)
 	case f.Runs() && isSurplusSuccessor(t.r, t.g, i):
 		return !t.goal.Matches(i) && !t.source.Matches(i)
 	case !lifecycle.IsFirstLaunch(i):
@@ -234,6 +240,10 @@ func (t *RefreshTally) addOld(i *autoscaling.Instance) {
 	}
 	if i.Origin == autoscaling.OriginAttached || outOfService || staysProtected {
 		t.skipped++
+		return
+	}
+	if t.g.MayHaveTask(i) {
+		t.addWorking(i)
 		return
 	}
 	t.remaining++

@@ -14,6 +14,7 @@ func (d *refreshDecision) requireTrial(step *RefreshStep) *RefreshStep {
 		return step
 	}
 	switch skipsAll := d.capacity == 0 && d.r.Counts(d.g.UID).Serving >= d.g.Desired; {
+	case d.awaitsSample():
 	case d.g.Desired == 0 && d.skipped == 0:
 		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshSuccessful, message: note.RefreshNothingServes()}
 	case skipsAll:

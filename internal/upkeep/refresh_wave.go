@@ -67,7 +67,7 @@ func promoteCanaries(tx *fsm.Tx, g *autoscaling.Group, canaries []autoscaling.In
 	for _, id := range canaries {
 		tx.ChangeInstance(g.UID, id, func(i *autoscaling.Instance) bool {
 			victim := tx.Instance(g.UID, i.Replaces)
-			if i.Canary && victim != nil && victim.State.Counted() && !victim.Protected {
+			if i.Canary && victim != nil && victim.State.Counted() && !victim.Protected && !g.MayHaveTask(victim) {
 				replaced = append(replaced, victim.ID)
 			}
 			i.Canary = false
@@ -95,7 +95,8 @@ func removeUnwanted(tx *fsm.Tx, g *autoscaling.Group, ids []autoscaling.Instance
 	}
 	still := slices.DeleteFunc(slices.Collect(named(tx.Reader, g.UID, ids)), func(i *autoscaling.Instance) bool {
 		enteredService := i.Served && !i.Canary && i.WithdrawTime() == 0 && !isSurplusSuccessor(tx.Reader, g, i)
-		return enteredService || !lifecycle.IsStaying(i)
+		stays := enteredService && !isTakenBack(g, i)
+		return stays || !lifecycle.IsStaying(i)
 	})
 	why := note.RefreshTakesBack(g.Refresh.ID, string(g.Refresh.State))
 	lifecycle.RemoveForRefresh(tx, g, still, why, why)
@@ -125,6 +126,8 @@ func (d *refreshDecision) describeBlock() note.Note {
 		return note.RefreshWarmsUp(f.Warmup)
 	case d.awaitsPreDeploy():
 		return lifecycle.DescribePreDeployWait(d.r, g)
+	case awaitsSingleUseCanary(g):
+		return note.CanaryAwaitsLaunch(d.obstacle.Note())
 	case d.awaited != nil:
 		return note.RefreshWaitsForProtection(d.awaited.ID)
 	case g.Exclusive && d.r.Counts(g.UID).Counted == 0 && lifecycle.BarrierOf(d.r, g) != nil:

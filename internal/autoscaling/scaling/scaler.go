@@ -14,6 +14,8 @@ type Observation struct {
 	// Value is, for a tracking rule, the mean for each unit of capacity in the period that ends now. For a load rule
 	// it is the newest sample.
 	Value float64
+	// Time is that of the newest sample. Only single-use groups need it.
+	Time autoscaling.Time
 	// Serving is the capacity that took load then, warming instances included. Only tracking rules use it.
 	Serving float64
 	Known   bool
@@ -39,6 +41,8 @@ type Fleet struct {
 	Asleep            bool      // the group has scaled to zero, so a rule is expected to have no data
 	Objection         note.Note // why the group must not shrink now
 	Hold              note.Note // why desired must not change at all
+	// FinishTime is when a single-use instance last finished; Never in other groups.
+	FinishTime autoscaling.Time
 
 	// These are only for a latency rule and for the canary.
 	Version         string    // the digest of what the group launches
@@ -156,7 +160,9 @@ func (s *Scaler) Raise(now autoscaling.Time, f Fleet, observe func(*autoscaling.
 	s.begin(now, &f)
 	for _, r := range s.rules {
 		if r.rule.Load != nil {
-			r.raiseLoad(now, observe(r.rule))
+			o := observe(r.rule)
+			r.renewLoad(now, &f, o)
+			r.raiseLoad(now, o)
 		}
 	}
 	return s.decide(s.canary.moved < 0)
@@ -188,6 +194,7 @@ func (s *Scaler) decide(mayScaleIn bool) int32 {
 	scalesIn := false
 	for _, r := range s.rules {
 		r.recommend(f.Desired)
+		r.awaitFreshSample(f)
 		s.obeyCanary(r)
 		if r.rule.Observes {
 			continue

@@ -83,6 +83,8 @@ func (s *Scaler) reason(r *ruleState) note.Note {
 		why = r.withExtras(s.demand.describe(s.now))
 	case r.isBlind():
 		return note.RecommendsBlind(r.whyBlind(), r.blindAction, r.capacity)
+	case r.isOutdated(f) && r.capacity < r.out:
+		return note.AwaitsFreshSample(r.arithmetic())
 	default:
 		why = r.arithmetic()
 	}

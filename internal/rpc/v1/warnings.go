@@ -46,6 +46,7 @@ func (a *api) warn(ctx context.Context, response proto.Message) {
 			view := a.node.View()
 			for g := range view.GroupsUsing(autoscaling.UID(m.GetUid())) {
 				warnOfVolumes(ctx, view.Reader, g, &autoscaling.ConfigurationVersion{Template: t})
+				warnOfSingleUse(ctx, view.Reader, g, &autoscaling.ConfigurationVersion{Template: t})
 			}
 			if field, _ := a.operations.Platform.UnusedField(&t); field != "" {
 				rpc.Warn(ctx, fmt.Sprintf("configuration %s: provider %q does not give %s to its machines",
@@ -104,6 +105,15 @@ func warnOfVersion(ctx context.Context, r fsm.Reader, g *autoscaling.Group) {
 	}
 	warnOfVolumes(ctx, r, g, v)
 	warnOfWriters(ctx, g, v)
+	warnOfSingleUse(ctx, r, g, v)
+}
+
+func warnOfSingleUse(ctx context.Context, r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) {
+	for _, warning := range explain.SingleUseWarnings(r, g, v) {
+		if rpc.CallOf(ctx).Sees(autoscaling.GroupResource(g.Namespace, g.ID)) {
+			rpc.Warn(ctx, "group "+g.ID+": "+warning)
+		}
+	}
 }
 
 func warnOfWriters(ctx context.Context, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) {

@@ -54,6 +54,6 @@ func (s Server) machine() providers.Machine {
 		Incarnation: s.Labels[incarnationLabel], Zone: s.Labels[zoneLabel], Type: s.Type,
 		Group: autoscaling.GroupResource(s.Labels[namespaceLabel], s.Labels[groupLabel]),
 		State: machineStates[s.State], Addresses: s.Addresses, CreateTime: s.CreateTime, Message: s.Message,
-		ImageDigest: s.Image,
+		ImageDigest: s.Image, PoweredOff: s.PoweredOff,
 	}
 }

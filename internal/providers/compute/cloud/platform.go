@@ -65,5 +65,6 @@ type Server struct {
 	Addresses  []string // the private one first
 	CreateTime time.Time
 	Message    string // why it is Stopped
+	PoweredOff bool   // it is Stopped by a shutdown, or Off on a platform that does not remember starts
 	Err        error  // why it has Failed, with a class; only Get has to set it
 }

@@ -82,6 +82,7 @@ func (p *platform) describe(ctx context.Context, from *hcloud.Server) (cloud.Ser
 	if s.State == cloud.Running {
 		p.launching.Delete(s.ID)
 	}
+	s.PoweredOff = s.State == cloud.Off
 	awaitsNetwork := s.Labels[networkLabel] != "" && len(from.PrivateNet) == 0 && time.Since(s.CreateTime) < time.Hour
 	if s.State == cloud.Off && awaitsNetwork {
 		s.State = cloud.Building // it would boot without the interface

@@ -84,6 +84,7 @@ func (p *platform) observe(i instance, ops operations) cloud.Server {
 		}
 		if last.stopped = cmp.Or(last.stopped, now); now.Sub(last.stopped) >= rebootTime {
 			s.State, s.Message = cloud.Stopped, "it was shut down"
+			s.PoweredOff = true
 		}
 	}
 	p.seen[i.Name] = sighting{server: s, time: now, started: i.Started, stopped: last.stopped}

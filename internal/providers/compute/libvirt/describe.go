@@ -64,6 +64,7 @@ func (s *session) machine(d *domain, state libvirt.DomainState, reason int32) pr
 		m.State = providers.MachineCreated
 	default:
 		m.State, m.Message = providers.MachineStopped, whyEnded(state, why)
+		m.PoweredOff = state == libvirt.DomainShutoff && why == libvirt.DomainShutoffShutdown
 	}
 	if ended {
 		s.mu.Lock()

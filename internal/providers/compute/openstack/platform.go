@@ -165,6 +165,7 @@ func (s server) convert() cloud.Server {
 	}
 	if c.State == cloud.Stopped {
 		c.Message = cmp.Or(s.Fault.Message, s.Task, "Nova reports "+s.Status)
+		c.PoweredOff = s.Status == "SHUTOFF"
 	}
 	if c.State == cloud.Failed && s.Fault.Message != "" {
 		c.Err = classify(s.Fault.Message, providers.Errorf(providers.Failed, "%s", s.Fault.Message))

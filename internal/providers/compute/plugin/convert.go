@@ -72,5 +72,6 @@ func machineOf(m *providerv1.Machine) providers.Machine {
 		Group: m.GetGroup(), Zone: m.GetZone(), Host: m.GetHost(), State: providers.MachineState(m.GetState().String()),
 		Addresses: m.GetAddresses(), Endpoints: endpoints,
 		CreateTime: timeOf(m.GetCreateTime()), Message: m.GetMessage(), MinUptime: m.GetMinUptime().AsDuration(),
+		PoweredOff: m.GetState().String() == string(providers.MachineStopped), // the protocol has no exit status
 	}
 }
