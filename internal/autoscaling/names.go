@@ -72,6 +72,7 @@ const (
 	KindLifecycleHook      = "lifecycle-hook"
 	KindNotification       = "notification"
 	KindNotificationTarget = "notification-target"
+	KindMetricSource       = "metric-source"
 )
 
 // ARIs of the resources of a cluster, which is identified by its name.

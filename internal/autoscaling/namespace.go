@@ -38,12 +38,14 @@ const (
 
 	QuotaHostnames QuotaName = "hostnames" // different ones in all groups; it needs state level 4
 	QuotaImageMiB  QuotaName = "imageMib"  // of the compressed layers of pushed images; it needs state level 5
+
+	QuotaMetricSources QuotaName = "metricSources" // it needs state level 6
 )
 
 // QuotaNames are the names of all quotas.
 var QuotaNames = []QuotaName{
 	QuotaGroups, QuotaInstances, QuotaConfigurations, QuotaTokens, QuotaRules, QuotaTasks, QuotaHooks, QuotaHostnames,
-	QuotaImageMiB,
+	QuotaImageMiB, QuotaMetricSources,
 }
 
 // Quota returns the limit of a quota, and whether there is one. A nil namespace has no quotas.

@@ -27,6 +27,7 @@ type flatTables struct {
 	backups      table[string, *autoscaling.BackupRecord]
 	repositories table[string, *autoscaling.BackupRepository] // at most one
 	alertLedgers table[string, *autoscaling.AlertLedger]      // by target
+	sources      table[string, *autoscaling.MetricSource]     // by namespace, id
 	tokens       table[string, *autoscaling.Token]
 	bootstrap    table[string, *autoscaling.Bootstrap] // at most one
 	staged       table[string, *autoscaling.StagedPart]

@@ -40,6 +40,7 @@ const (
 	goldenAlerts     = "entry-v1-alerts.cbor"     // as goldenOwners, with alerts
 	goldenBackups    = "entry-v1-backups.cbor"    // as goldenAlerts, with backups
 	goldenImages     = "entry-v1-images.cbor"     // as goldenBackups, with pushed images
+	goldenSources    = "entry-v1-sources.cbor"    // as goldenImages, with metric sources
 
 	// goldenRepaired is that state with its strings repaired: the files of version 1
 	// hold what was not refused then. Every version must repair in the same way.
@@ -63,7 +64,7 @@ func TestGoldenEntriesAreReadAndWrittenInTheSameBytes(t *testing.T) {
 		writeGolden(t)
 	}
 	seen := map[recordKey]bool{}
-	for _, file := range []string{goldenPuts, goldenDeletes, goldenHosts, goldenPlaces, goldenNamespaces, goldenTokens, goldenRestore, goldenKeys, goldenLevel, goldenSlots, goldenSecrets, goldenACME, goldenVolumes, goldenOwners, goldenAlerts, goldenBackups, goldenImages} {
+	for _, file := range []string{goldenPuts, goldenDeletes, goldenHosts, goldenPlaces, goldenNamespaces, goldenTokens, goldenRestore, goldenKeys, goldenLevel, goldenSlots, goldenSecrets, goldenACME, goldenVolumes, goldenOwners, goldenAlerts, goldenBackups, goldenImages, goldenSources} {
 		entry := golden(t, file)
 		head, changes := decodeEntry(t, entry)
 		again, err := encodeEntry(head.before, head.at, head.stamp, changes)
@@ -177,7 +178,7 @@ func writeGolden(t *testing.T) {
 	writeGoldenFile(t, goldenOwners, puts)
 	writeGoldenFile(t, goldenAlerts, puts)
 	writeGoldenFile(t, goldenBackups, puts)
-	writeGoldenFile(t, goldenImages, puts)
+	writeGoldenFile(t, goldenSources, puts)
 	writeGoldenFile(t, goldenSnapshot, snapshotOf(t, m))
 	writeGoldenFile(t, goldenDeletes, batch(func(tx *Tx) {
 		tx.DeleteInstance(g, "i-0a1b2c3d4e5f60718")
@@ -310,6 +311,8 @@ func putEachKind(tx *Tx, r *rand.Rand) {
 			tx.PutBackupRepository(record)
 		case *autoscaling.PushedImage:
 			tx.PutPushedImage(record)
+		case *autoscaling.MetricSource:
+			tx.PutMetricSource(record)
 		case *autoscaling.AlertLedger:
 			tx.PutAlertLedger(record)
 		case *autoscaling.InstanceKey:

@@ -50,6 +50,7 @@ const (
 	kindBackup
 	kindRepository
 	kindImage
+	kindMetricSource
 	kindCount
 )
 
@@ -74,6 +75,7 @@ var kinds = []*recordKind{
 	newKind(kindInstanceKey, "instance key", fromRunning, topicNone, instanceKeys),
 	newKind(kindSecret, "secret", fromSnapshot, topicNone, secrets),
 	newKind(kindImage, "image", fromSnapshot, topicNone, pushedImages),
+	newKind(kindMetricSource, "metric source", fromSnapshot, topicNone, metricSources),
 	newKind(kindCertificate, "certificate", fromRunning, topicNodes, certificates),
 	newKind(kindACMEAccount, "ACME account", fromRunning, topicNone, acmeAccounts),
 	newKind(kindConfiguration, "configuration", fromSnapshot, topicConfiguration, configurations),

@@ -58,7 +58,7 @@ func (r Reader) HostGroups(namespace string) (groups []*autoscaling.Group) {
 	return groups
 }
 
-// UsesNamespace reports whether a group, configuration, secret or notification target is in the namespace.
+// UsesNamespace reports whether a group, configuration, secret, metric source or notification target is in the namespace.
 func (r Reader) UsesNamespace(id string) bool {
 	for range r.Secrets(id) {
 		return true
@@ -68,13 +68,16 @@ func (r Reader) UsesNamespace(id string) bool {
 			return true
 		}
 	}
-	return false
+	return r.HasMetricSources(id)
 }
 
-// NamespacesInUse returns the ids of the namespaces with a group, configuration, secret or notification
-// target, in order.
+// NamespacesInUse returns the ids of the namespaces with a group, configuration, secret, metric source or
+// notification target, in order.
 func (r Reader) NamespacesInUse() []string {
 	used := map[string]bool{}
+	for s := range r.MetricSources("") {
+		used[s.Namespace] = true
+	}
 	for s := range r.Secrets("") {
 		used[s.Namespace] = true
 	}

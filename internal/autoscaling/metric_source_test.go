@@ -1,0 +1,15 @@
+package autoscaling
+
+import "testing"
+
+func TestOnlyAPathWithAnOptionalLengthIsNoProgram(t *testing.T) {
+	paths := []string{".", ".a", ".a.b_2[0].c", ".[-1]", `."a b"["c/d"]`, ".a.[0]", ".jobs | length", ".|length", "length", " .a\n"}
+	programs := []string{"..", ".a[]", ".a + 1", "env", "$ENV.a", `."\(range(9))"`, ".a | length | range(.)", ".a\n| repeat(.)", ".[.a]"}
+	for want, expressions := range map[bool][]string{false: paths, true: programs} {
+		for _, jq := range expressions {
+			if got := (&MetricSource{JQ: jq}).RunsProgram(); got != want {
+				t.Errorf("RunsProgram is %v for %q", got, jq)
+			}
+		}
+	}
+}
