@@ -18,3 +18,12 @@ type KeySource interface {
 	// QueryKeys is Query, and also returns the keys that do not exist.
 	QueryKeys(ctx context.Context, query string) (value float64, missing []string, err error)
 }
+
+// QuerySource queries any source. Only a KeySource has missing keys.
+func QuerySource(ctx context.Context, source MetricSource, query string) (value float64, missing []string, err error) {
+	if keys, ok := source.(KeySource); ok {
+		return keys.QueryKeys(ctx, query)
+	}
+	value, err = source.Query(ctx, query)
+	return value, nil, err
+}

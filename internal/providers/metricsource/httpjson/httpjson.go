@@ -14,6 +14,7 @@ import (
 	"github.com/itchyny/gojq"
 
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/metricsource/service"
 	"github.com/asctl/as/internal/providers/metricsource/web"
 )
 
@@ -38,15 +39,26 @@ func (s *Settings) Validate(nodes int) []error {
 
 // Open implements providers.Settings.
 func (s *Settings) Open(d providers.Dependencies) (providers.MetricSource, error) {
+	return s.OpenWith(s.Dialer(d))
+}
+
+// OpenWith returns a source that connects only through dial, unless that is nil.
+func (s *Settings) OpenWith(dial service.Dial) (providers.MetricSource, error) {
 	code, err := compile(s.JQ)
 	if err != nil {
 		return nil, fmt.Errorf("jq: %w", err)
 	}
-	transport, err := s.RoundTripper(d)
+	transport, err := s.RoundTripperWith(dial)
 	if err != nil {
 		return nil, err
 	}
 	return &source{url: s.URL, code: code, client: &http.Client{Transport: transport}, timeout: s.Timeout}, nil
+}
+
+// CheckJQ checks the syntax of an expression.
+func CheckJQ(expression string) error {
+	_, err := compile(expression)
+	return err
 }
 
 func compile(expression string) (*gojq.Code, error) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/metricsource/promapi"
+	"github.com/asctl/as/internal/providers/metricsource/service"
 	"github.com/asctl/as/internal/providers/metricsource/web"
 )
 
@@ -24,7 +25,12 @@ type Settings struct {
 
 // Open implements providers.Settings.
 func (s *Settings) Open(d providers.Dependencies) (providers.MetricSource, error) {
-	transport, err := s.RoundTripper(d)
+	return s.OpenWith(s.Dialer(d))
+}
+
+// OpenWith returns a source that connects only through dial, unless that is nil.
+func (s *Settings) OpenWith(dial service.Dial) (providers.MetricSource, error) {
+	transport, err := s.RoundTripperWith(dial)
 	if err != nil {
 		return nil, err
 	}

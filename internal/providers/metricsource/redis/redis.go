@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net"
 	"regexp"
+	"sync"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -58,13 +59,10 @@ func (s *Settings) Validate(int) (errs []error) {
 
 // Open implements providers.Settings. It does not connect, since the server may be an instance of this cluster.
 func (s *Settings) Open(d providers.Dependencies) (providers.MetricSource, error) {
-	logging.Disable() // the library would print each failure that it returns
-	options, err := redis.ParseURL(s.URL)
+	options, err := optionsOf(s.URL)
 	if err != nil {
 		return nil, err
 	}
-	options.Protocol, options.DisableIdentity, options.ContextTimeoutEnabled = 2, true, true
-	options.MaxRetries, options.DialerRetries = -1, 1 // the next query is the retry
 	if options.TLSConfig != nil {
 		options.TLSConfig, err = secret.ClientTLS(s.TLS)
 	}
@@ -72,6 +70,20 @@ func (s *Settings) Open(d providers.Dependencies) (providers.MetricSource, error
 		options.Dialer = withTLS(dial, options.TLSConfig)
 	}
 	return &source{options: *options, password: s.Password}, err
+}
+
+// disableLogging keeps the library from printing each failure that it returns.
+var disableLogging = sync.OnceFunc(logging.Disable)
+
+func optionsOf(url string) (*redis.Options, error) {
+	disableLogging()
+	options, err := redis.ParseURL(url)
+	if err != nil {
+		return nil, err
+	}
+	options.Protocol, options.DisableIdentity, options.ContextTimeoutEnabled = 2, true, true
+	options.MaxRetries, options.DialerRetries = -1, 1 // the next query is the retry
+	return options, nil
 }
 
 // withTLS adds the handshake, which the library leaves to a dialer that is not its own. config may be nil.

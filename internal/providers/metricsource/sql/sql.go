@@ -4,8 +4,10 @@ package sql
 import (
 	"context"
 	"database/sql"
+	"database/sql/driver"
 	"errors"
 	"fmt"
+	"io"
 	"math"
 	"net"
 	"strconv"
@@ -60,12 +62,21 @@ func (s *Settings) Validate(int) (errs []error) {
 
 // Open implements providers.Settings. The database may be down.
 func (s *Settings) Open(d providers.Dependencies) (providers.MetricSource, error) {
-	return &source{settings: *s, dial: s.Dialer(d)}, nil
+	dial := s.Dialer(d)
+	return &source{settings: *s, connector: func() (driver.Connector, error) { return s.connector(dial) }}, nil
 }
 
 type source struct {
-	settings Settings
-	dial     service.Dial // nil: that of the driver
+	settings  Settings
+	connector func() (driver.Connector, error)
+}
+
+// connection is what both drivers implement. They are called directly: database/sql would also call them from
+// goroutines of its own, where nothing can recover from a panic over a malformed reply.
+type connection interface {
+	driver.ConnBeginTx
+	driver.ExecerContext
+	driver.QueryerContext
 }
 
 func (s *source) TakesQueries() bool { return false }
@@ -74,24 +85,25 @@ func (s *source) TakesQueries() bool { return false }
 func (s *source) Query(ctx context.Context, _ string) (value float64, err error) {
 	ctx, cancel := context.WithTimeout(ctx, s.settings.Timeout)
 	defer cancel()
-	dsn, err := s.settings.DSN.Read()
+	connector, err := s.connector()
 	if err != nil {
 		return 0, providers.Errorf(providers.InvalidConfiguration, "dsn: %w", err)
 	}
-	db, err := s.open(dsn)
+	opened, err := connector.Connect(ctx)
 	if err != nil {
-		return 0, providers.Errorf(providers.InvalidConfiguration, "dsn: %w", err)
+		return 0, providers.Errorf(providers.Unavailable, "%w", err)
 	}
-	defer func() { _ = db.Close() }()
-	tx, err := db.BeginTx(ctx, &sql.TxOptions{ReadOnly: true})
+	defer func() { _ = opened.Close() }()
+	conn := opened.(connection)
+	tx, err := conn.BeginTx(ctx, driver.TxOptions{ReadOnly: true})
 	if err != nil {
 		return 0, providers.Errorf(providers.Unavailable, "%w", err)
 	}
 	defer func() { _ = tx.Rollback() }()
 	if s.settings.Driver == "mariadb" {
-		limitStatements(ctx, tx, s.settings.Timeout)
+		limitStatements(ctx, conn, s.settings.Timeout)
 	}
-	rows, err := tx.QueryContext(ctx, s.settings.Query)
+	rows, err := conn.QueryContext(ctx, s.settings.Query, nil)
 	if err != nil {
 		return 0, providers.Errorf(providers.Unavailable, "%w", err)
 	}
@@ -99,23 +111,32 @@ func (s *source) Query(ctx context.Context, _ string) (value float64, err error)
 	return number(rows)
 }
 
-func (s *source) open(dsn string) (*sql.DB, error) {
-	if s.settings.Driver == "mariadb" {
-		return s.openMariaDB(dsn)
+// connector reads the data source name as it is now. If dial is nil, the driver uses its own.
+func (s *Settings) connector(dial service.Dial) (driver.Connector, error) {
+	dsn, err := s.DSN.Read()
+	if err != nil {
+		return nil, err
+	}
+	if s.Driver == "mariadb" {
+		return s.mariaDBConnector(dsn, dial)
 	}
 	config, err := pgx.ParseConfig(dsn)
 	if err != nil { // the error may quote the password
-		return nil, fmt.Errorf("%s cannot be read as a connection string: check its syntax, sslmode and files", s.settings.DSN)
+		return nil, fmt.Errorf("%s cannot be read as a connection string: check its syntax, sslmode and files", s.DSN)
 	}
+	return postgresConnector(config, dial), nil
+}
+
+func postgresConnector(config *pgx.ConnConfig, dial service.Dial) driver.Connector {
 	// Behind PgBouncer, a named statement outlives the connection, and the next query cannot prepare it again.
 	if config.DefaultQueryExecMode == pgx.QueryExecModeCacheStatement {
 		config.DefaultQueryExecMode = pgx.QueryExecModeExec
 	}
-	if s.dial != nil {
-		config.DialFunc = withCancels(s.dial)
+	if dial != nil {
+		config.DialFunc = withCancels(dial)
 		config.LookupFunc = func(_ context.Context, name string) ([]string, error) { return []string{name}, nil }
 	}
-	return stdlib.OpenDB(*config), nil
+	return stdlib.GetConnector(*config)
 }
 
 // withCancels also dials the addresses that the name has led to. The driver cancels a query over a second connection,
@@ -134,53 +155,48 @@ func withCancels(dial service.Dial) service.Dial {
 	}
 }
 
-func (s *source) openMariaDB(dsn string) (*sql.DB, error) {
-	unreadable := fmt.Errorf("%s cannot be read as a data source name", s.settings.DSN) // without the password
+func (s *Settings) mariaDBConnector(dsn string, dial service.Dial) (driver.Connector, error) {
+	unreadable := fmt.Errorf("%s cannot be read as a data source name", s.DSN) // without the password
 	config, err := mysql.ParseDSN(dsn)
 	if err != nil {
 		return nil, unreadable
 	}
-	config.DialFunc = s.dial
+	config.DialFunc = dial
 	connector, err := mysql.NewConnector(config)
 	if err != nil {
 		return nil, unreadable
 	}
-	return sql.OpenDB(connector), nil
+	return connector, nil
 }
 
 // limitStatements makes MariaDB or MySQL stop a query after the timeout, because their driver only closes its socket. A
 // shorter limit stays. A server that has neither variable is asked without a limit.
-func limitStatements(ctx context.Context, tx *sql.Tx, timeout time.Duration) {
+func limitStatements(ctx context.Context, conn connection, timeout time.Duration) {
 	const set = "set session %[1]s = if(@@%[1]s > 0, least(@@%[1]s, %[2]v), %[2]v)"
 	limit := timeout + time.Second/2 // the client gives up first: an interrupted function may return a value
-	if _, err := tx.ExecContext(ctx, fmt.Sprintf(set, "max_statement_time", limit.Seconds())); err != nil {
-		_, _ = tx.ExecContext(ctx, fmt.Sprintf(set, "max_execution_time", limit.Milliseconds()))
+	if _, err := conn.ExecContext(ctx, fmt.Sprintf(set, "max_statement_time", limit.Seconds()), nil); err != nil {
+		_, _ = conn.ExecContext(ctx, fmt.Sprintf(set, "max_execution_time", limit.Milliseconds()), nil)
 	}
 }
 
 // number returns the only value of the only row.
-func number(rows *sql.Rows) (float64, error) {
-	columns, err := rows.Columns()
-	if err != nil {
+func number(rows driver.Rows) (float64, error) {
+	row := make([]driver.Value, len(rows.Columns()))
+	if len(row) != 1 {
+		return 0, providers.Errorf(providers.InvalidConfiguration, "the query yields %d columns, not one", len(row))
+	}
+	if err := rows.Next(row); errors.Is(err, io.EOF) {
+		return 0, providers.Errorf(providers.NotFound, "the query yields no row")
+	} else if err != nil {
 		return 0, providers.Errorf(providers.Unavailable, "%w", err)
 	}
-	if len(columns) != 1 {
-		return 0, providers.Errorf(providers.InvalidConfiguration, "the query yields %d columns, not one", len(columns))
-	}
-	if !rows.Next() {
-		if err := rows.Err(); err != nil {
-			return 0, providers.Errorf(providers.Unavailable, "%w", err)
-		}
-		return 0, providers.Errorf(providers.NotFound, "the query yields no row")
-	}
 	var text sql.NullString
-	if err := rows.Scan(&text); err != nil {
+	if err := text.Scan(row[0]); err != nil {
 		return 0, providers.Errorf(providers.InvalidConfiguration, "%w", err)
 	}
-	if rows.Next() {
+	if err := rows.Next(row); err == nil {
 		return 0, providers.Errorf(providers.InvalidConfiguration, "the query yields several rows, not one")
-	}
-	if err := rows.Err(); err != nil {
+	} else if !errors.Is(err, io.EOF) {
 		return 0, providers.Errorf(providers.Unavailable, "%w", err)
 	}
 	if !text.Valid {

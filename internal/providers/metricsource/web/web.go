@@ -73,6 +73,11 @@ func (s *Settings) Validate(int) (errs []error) {
 // RoundTripper returns a transport that adds the headers and the credentials to each request to the source. A redirect to
 // another address gets neither.
 func (s *Settings) RoundTripper(d providers.Dependencies) (http.RoundTripper, error) {
+	return s.RoundTripperWith(s.Dialer(d))
+}
+
+// RoundTripperWith returns such a transport that connects only through dial, unless that is nil.
+func (s *Settings) RoundTripperWith(dial service.Dial) (http.RoundTripper, error) {
 	source, err := url.Parse(s.URL)
 	if err != nil {
 		return nil, err
@@ -83,7 +88,7 @@ func (s *Settings) RoundTripper(d providers.Dependencies) (http.RoundTripper, er
 	}
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.TLSClientConfig = config
-	if dial := s.Dialer(d); dial != nil {
+	if dial != nil {
 		transport.DialContext = dial
 		transport.Proxy = nil              // it would not know the name
 		transport.DisableKeepAlives = true // an open connection would stay with an instance that has left the name
