@@ -101,7 +101,7 @@ func (o Operations) checkAlarm(tx *fsm.Tx, g *autoscaling.Group, a, was *autosca
 			return err
 		}
 	}
-	if err := o.checkMetricSource(g, a.Metric); err != nil {
+	if err := o.checkMetricSource(tx.Reader, g, a.Metric); err != nil {
 		return err
 	}
 	if err := checkMetricLevel(tx.Reader, a.Metric); err != nil {
@@ -121,12 +121,11 @@ func (o Operations) checkAlarm(tx *fsm.Tx, g *autoscaling.Group, a, was *autosca
 
 // checkMetricSource refuses a source that the cluster does not have or keeps for another namespace, and a query that
 // it does not take.
-func (o Operations) checkMetricSource(g *autoscaling.Group, m autoscaling.Metric) error {
+func (o Operations) checkMetricSource(r fsm.Reader, g *autoscaling.Group, m autoscaling.Metric) error {
 	if autoscaling.HasNames(m.Source) {
 		return nil
 	}
-	reader := o.Ownership.Sources[m.Source]
-	switch source := o.Platform.MetricSource(m.Source); {
+	switch source, reader := o.sourceFor(r, g.Namespace, m.Source); {
 	case !source.Exists:
 		return autoscaling.FieldErrorf("metric.source", "metric source %q does not exist", m.Source)
 	case reader != "" && reader != g.Namespace:

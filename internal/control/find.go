@@ -96,6 +96,7 @@ var collections = map[string]string{
 	"configurations": "configuration", "groups": "group", "instances": "instance", "activities": "activity", "rules": "rule",
 	"alarmTasks": "alarm task", "scheduledTasks": "scheduled task", "lifecycleHooks": "lifecycle hook",
 	"notifications": "notification", "notificationTargets": "notification target", "secrets": "secret",
+	"metricSources": "metric source",
 }
 
 // describe returns a sentence about a resource, such as "rule add-two of group web does not

@@ -127,6 +127,8 @@ func (o Operations) DeleteNamespace(tx *fsm.Tx, req DeleteNamespaceRequest) erro
 	switch {
 	case n.ID == autoscaling.DefaultNamespace:
 		return refuse("namespace %s cannot be deleted")
+	case tx.HasMetricSources(n.ID):
+		return refuse("namespace %s has metric sources; delete them first")
 	case len(slices.Collect(tx.Secrets(n.ID))) > 0:
 		return refuse("namespace %s has secrets; delete them first")
 	case tx.UsesNamespace(n.ID):
@@ -157,6 +159,11 @@ func checkNamespace(tx *fsm.Tx, n *autoscaling.Namespace) error {
 	}
 	if _, limited := n.Quota(autoscaling.QuotaImageMiB); limited {
 		if err := needLevel(tx.Reader, 5, "the quota imageMib"); err != nil {
+			return err
+		}
+	}
+	if _, limited := n.Quota(autoscaling.QuotaMetricSources); limited {
+		if err := needLevel(tx.Reader, 6, "the quota metricSources"); err != nil {
 			return err
 		}
 	}

@@ -64,16 +64,8 @@ func checkTargetSecret(tx *fsm.Tx, t *autoscaling.NotificationTarget) error {
 	if id == "" {
 		return nil
 	}
-	if tx.Secret(t.Namespace, id) == nil {
-		return lifecycle.MissingDependency(field, note.SecretMissing(id))
-	}
-	if err := checkControlsSecret(tx, "use", t.Namespace, id); err != nil {
+	if err := checkMaySendSecret(tx, field, t.Namespace, id); err != nil {
 		return err
-	}
-	if BelongsToHostGroup(tx.Reader, autoscaling.SecretResource(t.Namespace, id)) {
-		if err := checkAdministersHosts(tx, "use secret "+id+", which is part of a host group"); err != nil {
-			return err
-		}
 	}
 	if !t.AllNamespaces {
 		return nil
@@ -81,6 +73,20 @@ func checkTargetSecret(tx *fsm.Tx, t *autoscaling.NotificationTarget) error {
 	if reader := readerOfSecret(tx.Reader, t, id); reader != "" {
 		return autoscaling.FieldErrorf(field, "%s names secret %s, so its editors can read it: "+
 			"a target with all_namespaces needs a secret of its own", reader, id)
+	}
+	return nil
+}
+
+// checkMaySendSecret refuses a secret that is missing, or that the caller must not send to a receiver of their choice.
+func checkMaySendSecret(tx *fsm.Tx, field, namespace, id string) error {
+	if tx.Secret(namespace, id) == nil {
+		return lifecycle.MissingDependency(field, note.SecretMissing(id))
+	}
+	if err := checkControlsSecret(tx, "use", namespace, id); err != nil {
+		return err
+	}
+	if BelongsToHostGroup(tx.Reader, autoscaling.SecretResource(namespace, id)) {
+		return checkAdministersHosts(tx, "use secret "+id+", which is part of a host group")
 	}
 	return nil
 }
@@ -96,6 +102,9 @@ func readerOfSecret(r fsm.Reader, t *autoscaling.NotificationTarget, secret stri
 		if other.ID != t.ID {
 			return "notification target " + other.ID
 		}
+	}
+	if sources := SourcesOfSecret(r, t.Namespace, secret); len(sources) > 0 {
+		return "metric source " + sources[0].ID
 	}
 	for c := range r.Configurations(t.Namespace) {
 		for v := range r.ConfigurationVersions(c.UID) {

@@ -23,6 +23,8 @@ func QuotaUse(r fsm.Reader, namespace string, quota autoscaling.QuotaName) (use 
 		return int32(r.ConfigurationList(namespace).Len), true
 	case autoscaling.QuotaHostnames:
 		return countHostnames(r, namespace, nil), true
+	case autoscaling.QuotaMetricSources:
+		return count(r.MetricSources(namespace)), true
 	case autoscaling.QuotaImageMiB:
 		return inMiB(imageBytes(slices.Collect(r.PushedImages(namespace)))), true
 	}

@@ -43,7 +43,7 @@ func (o Operations) checkRule(tx *fsm.Tx, g *autoscaling.Group, rule, was *autos
 	metric, _ := rule.Measures()
 	before, _ := was.Measures()
 	if metric != nil && !reflect.DeepEqual(metric, before) {
-		if err := o.checkMetricSource(g, *metric); err != nil {
+		if err := o.checkMetricSource(tx.Reader, g, *metric); err != nil {
 			return autoscaling.Within(kindField(rule), err)
 		}
 		if err := checkMetricLevel(tx.Reader, *metric); err != nil {

@@ -68,6 +68,9 @@ func (o Operations) SetSecret(tx *fsm.Tx, req SetSecretRequest) (*autoscaling.Se
 	} else if err := checkLimit("secrets", tx.Secrets(s.Namespace), MaxSecrets); err != nil {
 		return nil, err
 	}
+	if err := checkKeepsExternalSources(tx, req.Name); err != nil {
+		return nil, err
+	}
 	s.Version, s.KeyID, s.Sealed, s.UpdateTime = s.Version+1, req.KeyID, req.Sealed, tx.Now()
 	tx.PutSecret(&s)
 	for _, t := range TargetsOfSecret(tx.Reader, s.Namespace, s.ID) {
@@ -77,8 +80,8 @@ func (o Operations) SetSecret(tx *fsm.Tx, req SetSecretRequest) (*autoscaling.Se
 	return &s, nil
 }
 
-// DeleteSecret deletes a secret. It is refused with IN_USE while a group or a target uses it or the newest version of a configuration
-// names it. Other versions do not count, because they cannot be deleted singly.
+// DeleteSecret deletes a secret. It is refused with IN_USE while a group, target or metric source uses it or the newest version
+// of a configuration names it. Other versions do not count, because they cannot be deleted singly.
 func (o Operations) DeleteSecret(tx *fsm.Tx, name SecretName) error {
 	s, err := FindSecret(tx.Reader, name)
 	if err != nil {
@@ -94,6 +97,9 @@ func (o Operations) DeleteSecret(tx *fsm.Tx, name SecretName) error {
 	}
 	if targets := TargetsOfSecret(tx.Reader, s.Namespace, s.ID); len(targets) > 0 {
 		return inUse("secret %s is used by notification target %s", targets[0].ID)
+	}
+	if sources := SourcesOfSecret(tx.Reader, s.Namespace, s.ID); len(sources) > 0 {
+		return inUse("secret %s is used by metric source %s", sources[0].ID)
 	}
 	for c := range tx.Configurations(s.Namespace) {
 		v := tx.ConfigurationVersion(c.UID, c.Latest)

@@ -90,7 +90,7 @@ func whyBlind(
 	r fsm.Reader, g *autoscaling.Group, alarm *autoscaling.AlarmTask, now autoscaling.Time, in AlarmInputs,
 ) note.Note {
 	if in.SourceFailure != nil {
-		if failure := in.SourceFailure(alarm.Metric); failure != "" {
+		if failure := in.SourceFailure(g.Namespace, alarm.Metric); failure != "" {
 			return failure
 		}
 	}

@@ -58,7 +58,7 @@ func stepScalesIn(g *autoscaling.Group, rule *autoscaling.Rule, alarm *autoscali
 // whyUnread returns why a query or measurement for the alarm has failed, wholly or in part, or "". It goes by the samples
 // that are due and missing, so it also knows of calls that hang and of failures in an earlier term.
 func whyUnread(r fsm.Reader, g *autoscaling.Group, alarm *autoscaling.AlarmTask, now autoscaling.Time, in AlarmInputs) note.Note {
-	if failure := in.queryFailure(&alarm.Metric); failure != "" {
+	if failure := in.queryFailure(g, &alarm.Metric); failure != "" {
 		return failure
 	}
 	if !isMeasured(r, g, alarm.Metric.Source, now) ||

@@ -20,7 +20,7 @@ type Samples interface {
 type AlarmInputs struct {
 	Samples Samples
 	// SourceFailure returns why the last query for the metric failed, or "". It may be nil.
-	SourceFailure func(autoscaling.Metric) note.Note
+	SourceFailure func(namespace string, m autoscaling.Metric) note.Note
 	// UsageAnswers reports whether all hosts of a compute provider say what their machines use. A metric that has no samples
 	// then is one that the provider does not measure. It may be nil.
 	UsageAnswers func(provider string) bool
@@ -32,11 +32,11 @@ type AlarmInputs struct {
 }
 
 // queryFailure returns why the last query for the metric failed, or "".
-func (in AlarmInputs) queryFailure(m *autoscaling.Metric) note.Note {
+func (in AlarmInputs) queryFailure(g *autoscaling.Group, m *autoscaling.Metric) note.Note {
 	if in.SourceFailure == nil || autoscaling.HasNames(m.Source) {
 		return ""
 	}
-	return in.SourceFailure(*m)
+	return in.SourceFailure(g.Namespace, *m)
 }
 
 // Observe returns what a continuous rule knows of its metric now. A rule without a metric knows nothing.
@@ -49,7 +49,7 @@ func Observe(r fsm.Reader, g *autoscaling.Group, rule *autoscaling.Rule, now aut
 	if serving == 0 && rule.TargetTracking != nil {
 		return scaling.Observation{Why: note.NoneMeasured()}
 	}
-	level, failure := ruleLevel(g, metric, period, now, in.Samples), in.queryFailure(metric)
+	level, failure := ruleLevel(g, metric, period, now, in.Samples), in.queryFailure(g, metric)
 	switch {
 	case !level.Present && failure != "":
 		return scaling.Observation{Why: failure}

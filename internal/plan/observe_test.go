@@ -51,7 +51,7 @@ func newMeasuredWorld(t testing.TB, instances int32, warmup time.Duration) *meas
 }
 
 func (w *measuredWorld) inputs() plan.AlarmInputs {
-	return plan.AlarmInputs{Samples: w.store, SourceFailure: func(autoscaling.Metric) note.Note { return w.failure }}
+	return plan.AlarmInputs{Samples: w.store, SourceFailure: func(string, autoscaling.Metric) note.Note { return w.failure }}
 }
 
 // sample stores the values, two seconds apart.

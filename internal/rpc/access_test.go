@@ -63,6 +63,7 @@ func mayCall(role autoscaling.Role, method string) bool {
 	read := begins("Get List Find Watch Explain Forecast Query Inspect StreamInstanceLogs StreamJobLogs")
 	edit := begins("Create Update Delete RotateNotificationTargetSecret ForgetHost ExecInstance SetSecret RunJob ReleaseVolume") ||
 		begins("MoveVolume CancelVolumeMove BackUpVolume RestoreVolumes ReclaimBackups TryBackup PushImage MarkProject CheckBusy")
+	edit = edit || method == "TestMetricSource"
 	cluster := strings.Contains(method, "Token") || method == "RotateInstanceKey" || method != "ListNamespaces" && method != "GetNamespace" && strings.Contains(method, "Namespace") ||
 		begins("CreateHost DeleteHost EnsureHostSshKey") ||
 		begins("SetCertificate DeleteCertificate TestBackupRepository ReadStateBackup") ||

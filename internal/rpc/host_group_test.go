@@ -85,7 +85,7 @@ func TestEveryChangeOfAHostGroupNeedsTheClustersAdministrator(t *testing.T) {
 		resources = append(resources, hostsGroup+"/"+children+"/a")
 	}
 	namesNoPart := regexp.MustCompile(`^Batch|^PutMetrics|^CreateGroup|^CreateConfiguration|^MarkProject|` +
-		`NotificationTarget|DeadLetters|Move|Image$|Backup|(Delete|BackUp|Restore)Volume`)
+		`MetricSource|NotificationTarget|DeadLetters|Move|Image$|Backup|(Delete|BackUp|Restore)Volume`)
 	for _, m := range rpc.Methods() {
 		mutates := m.Input().Fields().ByName("validate_only") != nil
 		if !mutates || rpc.PermissionOf(m) == pb.Permission_ADMINISTER || namesNoPart.MatchString(string(m.Name())) {

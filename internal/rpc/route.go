@@ -43,6 +43,7 @@ var repeatable = map[string]bool{
 	pb.BackupService_FindBackups_FullMethodName:                           true,
 	pb.ConfigurationService_InspectImage_FullMethodName:                   true,
 	pb.InstanceService_CheckBusy_FullMethodName:                           true,
+	pb.MetricSourceService_TestMetricSource_FullMethodName:                true,
 	pb.MetricService_QueryMetrics_FullMethodName:                          true,
 	pb.RequestService_QueryRequests_FullMethodName:                        true,
 	pb.LifecycleHookService_RecordLifecycleActionHeartbeat_FullMethodName: true,

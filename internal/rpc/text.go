@@ -25,6 +25,10 @@ var multiline = map[protoreflect.FullName]bool{
 	"autoscaling.v1.Metric.query":            true,
 	"google.protobuf.Value.string_value":     true, // in provider_config
 
+	"autoscaling.v1.SqlSource.query":               true,
+	"autoscaling.v1.HttpJsonSource.jq":             true,
+	"autoscaling.v1.TestMetricSourceRequest.query": true,
+
 	"autoscaling.v1.Configuration.dialect_fields": true,
 	"autoscaling.v1.Group.dialect_fields":         true,
 	"autoscaling.v1.Rule.dialect_fields":          true,
@@ -42,7 +46,8 @@ const fileContent = "autoscaling.v1.File.content"
 
 // isVerbatim reports whether a field is for the user's own programs, and reaches them byte for byte.
 func isVerbatim(f protoreflect.FieldDescriptor) bool {
-	return multiline[f.FullName()] && f.Name() != "query" && f.Name() != "ca_cert" || f.Name() == "labels" && f.ContainingMessage().Name() != "Host"
+	isReadByNodes := f.Name() == "query" || f.Name() == "jq" || f.Name() == "ca_cert"
+	return multiline[f.FullName()] && !isReadByNodes || f.Name() == "labels" && f.ContainingMessage().Name() != "Host"
 }
 
 // textRules are the rules for the strings of requests.

@@ -2,13 +2,13 @@ package scheduler
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/metrics"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
@@ -29,10 +29,25 @@ type queries struct {
 // maxQueries bounds the queries to one source that are under way.
 const maxQueries = 32
 
-type query struct{ source, text string }
+// sourceKey identifies a source. Those of the nodes' settings have no namespace.
+type sourceKey struct{ namespace, source string }
+
+type query struct {
+	sourceKey
+	text string
+}
+
+// queryFor returns what a metric asks for in a namespace, whose own source hides one of the nodes' settings.
+func queryFor(r fsm.Reader, namespace string, m autoscaling.Metric) query {
+	if r.MetricSource(namespace, m.Source) == nil {
+		namespace = ""
+	}
+	return query{sourceKey{namespace, m.Source}, m.Query}
+}
 
 type inquiry struct {
-	next    time.Time // when to ask again
+	slots   chan struct{} // shared by the queries to one source; an element for each that is under way
+	next    time.Time     // when to ask again
 	asking  bool
 	failure string   // of the last query
 	missing []string // the keys that it did not find
@@ -48,42 +63,38 @@ func newQueries(t *term) *queries {
 	return &queries{t: t, known: map[query]*inquiry{}}
 }
 
+// run asks the sources until ctx ends. A source that hangs delays no other one.
 func (q *queries) run(ctx context.Context) {
-	var sources sync.WaitGroup
-	for source := range q.t.MetricSources {
-		sources.Go(func() { q.follow(ctx, source) })
-	}
-	sources.Wait()
-}
-
-// follow asks one source until ctx ends. A source that hangs delays no other one.
-func (q *queries) follow(ctx context.Context, source string) {
-	var asked errgroup.Group
-	asked.SetLimit(maxQueries)
+	var asked sync.WaitGroup
 	// The first pause is short, since the term may be.
 	for pause := q.t.Limits.AlarmInterval / 4; providers.Pause(ctx, pause) == nil; pause = q.t.Limits.AlarmInterval {
-		for one, w := range q.due(source) {
-			asked.Go(func() error { q.ask(ctx, one, w); return nil })
+		for one, w := range q.due() {
+			asked.Go(func() { q.ask(ctx, one, w) })
 		}
 	}
-	_ = asked.Wait() // never fails
+	asked.Wait()
 }
 
-// due returns the queries to the source whose time has come, and forgets those that nothing needs.
-func (q *queries) due(source string) map[query]*wanted {
-	all := q.wanted(source)
+// due returns the queries whose time has come, and forgets those that nothing needs.
+func (q *queries) due() map[query]*wanted {
+	all := q.wanted()
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	slots := map[sourceKey]chan struct{}{}
 	for one, a := range q.known {
-		if one.source == source && all[one] == nil && !a.asking {
+		slots[one.sourceKey] = a.slots
+		if all[one] == nil && !a.asking {
 			delete(q.known, one)
 		}
 	}
 	now := time.Now()
 	for one, w := range all {
+		if slots[one.sourceKey] == nil {
+			slots[one.sourceKey] = make(chan struct{}, maxQueries)
+		}
 		a := q.known[one]
 		if a == nil {
-			a = &inquiry{}
+			a = &inquiry{slots: slots[one.sourceKey]}
 			q.known[one] = a
 		}
 		if a.asking || now.Before(a.next) {
@@ -95,29 +106,35 @@ func (q *queries) due(source string) map[query]*wanted {
 	return all
 }
 
-func (q *queries) wanted(source string) map[query]*wanted {
+func (q *queries) wanted() map[query]*wanted {
+	view := q.t.State.View()
+	if len(q.t.MetricSources) == 0 && !view.HasMetricSources("") {
+		return nil
+	}
 	all := map[query]*wanted{}
-	want := func(group autoscaling.UID, m *autoscaling.Metric, period time.Duration) {
-		if m == nil || m.Source != source {
+	want := func(g *autoscaling.Group, m *autoscaling.Metric, period time.Duration) {
+		if m == nil || autoscaling.HasNames(m.Source) {
 			return
 		}
-		one := query{source, m.Query}
+		one := queryFor(view.Reader, g.Namespace, *m)
+		if one.namespace == "" && q.t.MetricSources[one.source] == nil {
+			return
+		}
 		w := all[one]
 		if w == nil {
 			w = &wanted{groups: map[autoscaling.UID]struct{}{}, every: q.t.Limits.QueryInterval}
 			all[one] = w
 		}
-		w.groups[group] = struct{}{}
+		w.groups[g.UID] = struct{}{}
 		w.every = min(w.every, period/2) // a slow reply must not leave a period without a value
 	}
-	view := q.t.State.View()
 	for g, alarm := range plan.EnabledAlarms(view.Reader, q.t.alarms.watched()) {
-		want(g.UID, &alarm.Metric, alarm.Period)
+		want(g, &alarm.Metric, alarm.Period)
 	}
 	for _, group := range q.t.rules.watched() {
 		for rule := range view.Rules(group) {
 			if m, period := rule.Measures(); !rule.Disabled {
-				want(group, m, period)
+				want(view.Group(group), m, period)
 			}
 		}
 	}
@@ -126,9 +143,7 @@ func (q *queries) wanted(source string) map[query]*wanted {
 
 // ask makes one query and stores its value for all groups that need it.
 func (q *queries) ask(ctx context.Context, one query, w *wanted) {
-	calling, cancel := context.WithTimeout(ctx, q.t.Limits.CallTimeout)
-	defer cancel()
-	value, missing, err := querySource(calling, q.t.MetricSources[one.source], one.text)
+	value, missing, err := q.poll(ctx, one)
 	if ctx.Err() != nil {
 		return // says nothing about the source
 	}
@@ -144,12 +159,28 @@ func (q *queries) ask(ctx context.Context, one query, w *wanted) {
 	q.end(one, missing, err)
 }
 
-func querySource(ctx context.Context, source providers.MetricSource, text string) (float64, []string, error) {
-	if keys, ok := source.(providers.KeySource); ok {
-		return keys.QueryKeys(ctx, text)
+// poll waits for a free slot of the source, and queries it as the state has it then.
+func (q *queries) poll(ctx context.Context, one query) (value float64, missing []string, err error) {
+	q.mu.Lock()
+	slots := q.known[one].slots
+	q.mu.Unlock()
+	select {
+	case slots <- struct{}{}:
+		defer func() { <-slots }()
+	case <-ctx.Done():
+		return 0, nil, ctx.Err()
 	}
-	value, err := source.Query(ctx, text)
-	return value, nil, err
+	ctx, cancel := context.WithTimeout(ctx, q.t.Limits.CallTimeout)
+	defer cancel()
+	if one.namespace == "" {
+		return providers.QuerySource(ctx, q.t.MetricSources[one.source], one.text)
+	}
+	view := q.t.State.View()
+	source := view.MetricSource(one.namespace, one.source)
+	if source == nil {
+		return 0, nil, errors.New("it was deleted")
+	}
+	return q.t.PollSource(ctx, view.Reader, source, one.text)
 }
 
 func (q *queries) end(one query, missing []string, err error) {
@@ -165,18 +196,18 @@ func (q *queries) end(one query, missing []string, err error) {
 	switch {
 	case !changed:
 	case err != nil:
-		q.t.log.Warn("metric source has no value", "source", one.source, "query", one.text, "error", err)
+		q.t.log.Warn("metric source has no value", "namespace", one.namespace, "source", one.source, "query", one.text, "error", err)
 	default:
-		q.t.log.Info("metric source has values again", "source", one.source, "query", one.text)
+		q.t.log.Info("metric source has values again", "namespace", one.namespace, "source", one.source, "query", one.text)
 	}
 }
 
 // MissingKeys returns the keys that the last query for the metric did not find, if this node leads.
-func (s *Scheduler) MissingKeys(m autoscaling.Metric) []string {
+func (s *Scheduler) MissingKeys(namespace string, m autoscaling.Metric) []string {
 	if t := s.current.Load(); t != nil {
 		t.queries.mu.Lock()
 		defer t.queries.mu.Unlock()
-		if a := t.queries.known[query{m.Source, m.Query}]; a != nil {
+		if a := t.queries.known[queryFor(t.State.View().Reader, namespace, m)]; a != nil {
 			return a.missing
 		}
 	}
@@ -184,10 +215,10 @@ func (s *Scheduler) MissingKeys(m autoscaling.Metric) []string {
 }
 
 // failure says why the metric's source had no value last; it is empty if it had one.
-func (q *queries) failure(m autoscaling.Metric) note.Note {
+func (q *queries) failure(namespace string, m autoscaling.Metric) note.Note {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if a := q.known[query{m.Source, m.Query}]; a != nil && a.failure != "" {
+	if a := q.known[queryFor(q.t.State.View().Reader, namespace, m)]; a != nil && a.failure != "" {
 		return note.SourceFails(m.Source, a.failure)
 	}
 	return ""

@@ -64,6 +64,8 @@ type Config struct {
 	// Measured stores the samples that the leader reads from a source, and does not keep the
 	// slice. Nil: Samples stores them.
 	Measured func(group autoscaling.UID, source string, batch []metrics.Sample) error
+	// PollSource asks a source of a namespace, and also returns the missing keys. It is required if there is one.
+	PollSource func(ctx context.Context, r fsm.Reader, s *autoscaling.MetricSource, query string) (float64, []string, error)
 	// Accepts tries a port behind a service name. Nil: probe.Accepts.
 	Accepts func(ctx context.Context, address string, timeout time.Duration) error
 

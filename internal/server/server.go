@@ -36,6 +36,8 @@ import (
 	"github.com/asctl/as/internal/oidc"
 	"github.com/asctl/as/internal/pki"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/metricsource/httpjson"
+	"github.com/asctl/as/internal/providers/metricsource/redis"
 	"github.com/asctl/as/internal/providers/notify"
 	"github.com/asctl/as/internal/rpc"
 	"github.com/asctl/as/internal/rpc/rest"
@@ -165,6 +167,8 @@ func (n *Node) build() error {
 	operations := control.Operations{Platform: n.platform, CheckKey: n.keys.Check, Ownership: c.Providers.ownership()}
 	operations.Ownership.AccessControl = c.AuthEnabled
 	operations.TakesHosts = c.Providers.takesBoughtHosts
+	operations.CheckRedisQuery = redis.CheckQuery
+	operations.CheckJQ = httpjson.CheckJQ
 	if err := cmp.Or(n.openACMEPools(), n.openTraces()); err != nil {
 		return err
 	}
@@ -174,7 +178,7 @@ func (n *Node) build() error {
 		Compute: n.outside.compute, Balancers: n.outside.balancers, AccessLists: n.outside.accessLists,
 		MetricSources: n.outside.metricSources, Notifier: notify.Sender{Webhooks: n.outside.webhooks}, OpenSecret: n.keys.Open,
 		Checks: n.platform, Samples: store, Measured: n.shipper.PutMeasured, Logger: n.log, Metrics: n.registry,
-		Tracer: n.tracer, Replaced: n.cluster.MeetIncarnation, Peers: n.cluster,
+		Tracer: n.tracer, Replaced: n.cluster.MeetIncarnation, Peers: n.cluster, PollSource: n.pollSource,
 		Backups: keeper.Backups{
 			Location: c.Repository.Location, Settings: c.repositorySettings,
 			WriteState: n.writeState, StateInterval: c.Backup.Interval,
@@ -218,6 +222,7 @@ func (n *Node) buildAPI(node rpc.Node, operations control.Operations) (err error
 		ProbeHost: n.probeHost, HostProviders: n.hostProviders(), Exec: n.outside.exec, Engines: engines{n.outside.compute, n.disks},
 		TagHasMoved: n.newTagLookup(), MissingKeys: n.scheduler.MissingKeys, GroupWarnings: n.config.Providers.groupWarnings,
 		Uncovered: n.uncovered(false), Awaited: n.uncovered(true), Repository: n.scheduler.Repository(), Busy: n.scheduler,
+		PollSource: n.pollSource,
 		InspectImage: images.inspect, ContainerProviders: images.providerNames(), MayHaveEnded: n.outside.mayHaveEnded,
 		CloudsWithCPU: n.cloudsWithCPU(), NodeID: n.config.NodeID, Requests: n.outside.requests, Layers: n.layers,
 	})

@@ -67,6 +67,13 @@ func TestRESTAnswersAsRecorded(t *testing.T) {
 		"PUT /v1/{name=certificates/*}":    true,
 		"GET /v1/certificates":             true,
 		"DELETE /v1/{name=certificates/*}": true,
+		// They need state level 6: see TestMetricSourcesOverREST.
+		"POST /v1/{parent=namespaces/*}/metricSources":                true,
+		"GET /v1/{parent=namespaces/*}/metricSources":                 true,
+		"GET /v1/{name=namespaces/*/metricSources/*}":                 true,
+		"PATCH /v1/{metric_source.name=namespaces/*/metricSources/*}": true,
+		"DELETE /v1/{name=namespaces/*/metricSources/*}":              true,
+		"POST /v1/{name=namespaces/*/metricSources/*}:test":           true,
 		// They need a push: see TestImagesOverREST.
 		"GET /v1/{name=namespaces/*/images/*}":    true,
 		"GET /v1/{parent=namespaces/*}/images":    true,

@@ -114,6 +114,7 @@ func (h *handler) newGateway() (http.Handler, error) {
 		pb.RegisterBackupServiceHandlerClient(ctx, gateway, pb.NewBackupServiceClient(channel)),
 		pb.RegisterVolumeServiceHandlerClient(ctx, gateway, pb.NewVolumeServiceClient(channel)),
 		pb.RegisterSecretServiceHandlerClient(ctx, gateway, pb.NewSecretServiceClient(channel)),
+		pb.RegisterMetricSourceServiceHandlerClient(ctx, gateway, pb.NewMetricSourceServiceClient(channel)),
 		pb.RegisterImageServiceHandlerClient(ctx, gateway, pb.NewImageServiceClient(channel)),
 		pb.RegisterTokenServiceHandlerClient(ctx, gateway, pb.NewTokenServiceClient(channel)),
 		pb.RegisterClusterServiceHandlerClient(ctx, gateway, pb.NewClusterServiceClient(channel)),

@@ -20,7 +20,7 @@ type decisionService struct {
 	pb.UnimplementedDecisionServiceServer
 	*api
 	shortages    explain.Shortages
-	missingKeys  func(autoscaling.Metric) []string
+	missingKeys  func(namespace string, m autoscaling.Metric) []string
 	objection    func(fsm.Reader, *autoscaling.Group) note.Note
 	mayHaveEnded func(context.Context, *autoscaling.Instance) bool
 	// isImageMissing may be nil.

@@ -107,7 +107,7 @@ func (s metricService) QueryMetrics(
 	if err != nil {
 		return nil, err
 	}
-	q, err := s.query(ctx, req)
+	q, err := s.query(ctx, req, v.MetricSource(g.Namespace, req.GetSource()) != nil)
 	if err != nil {
 		return nil, err
 	}
@@ -120,8 +120,8 @@ func (s metricService) QueryMetrics(
 	})}, nil
 }
 
-// query reads the query of a request.
-func (s metricService) query(ctx context.Context, req *pb.QueryMetricsRequest) (metrics.Query, error) {
+// query reads the query of a request. isResource is whether the group's namespace has the source.
+func (s metricService) query(ctx context.Context, req *pb.QueryMetricsRequest, isResource bool) (metrics.Query, error) {
 	q := metrics.Query{
 		Source:    cmp.Or(req.GetSource(), autoscaling.MetricSourcePush),
 		Metric:    req.GetMetric(),
@@ -139,7 +139,7 @@ func (s metricService) query(ctx context.Context, req *pb.QueryMetricsRequest) (
 	if err := autoscaling.CheckMeasured("metric", q.Source, q.Metric); err != nil {
 		rpc.Warn(ctx, err.Error())
 	}
-	if !autoscaling.HasNames(q.Source) && !s.isOwnSource(q.Source) && !s.operations.Platform.MetricSource(q.Source).Exists {
+	if !isResource && !autoscaling.HasNames(q.Source) && !s.isOwnSource(q.Source) && !s.operations.Platform.MetricSource(q.Source).Exists {
 		rpc.Warn(ctx, fmt.Sprintf("metric source %q does not exist", q.Source))
 	}
 	switch {

@@ -140,5 +140,7 @@ func secretMessage(r fsm.Reader, s *autoscaling.Secret, users map[string][]strin
 		CreateTime: timestamp(s.CreateTime), UpdateTime: timestamp(s.UpdateTime),
 		NotificationTargets: convertAll(control.TargetsOfSecret(r, s.Namespace, s.ID),
 			func(t *autoscaling.NotificationTarget) string { return t.ID }),
+		MetricSources: convertAll(control.SourcesOfSecret(r, s.Namespace, s.ID),
+			func(source *autoscaling.MetricSource) string { return source.ID }),
 	}
 }

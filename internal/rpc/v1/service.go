@@ -39,7 +39,9 @@ type Config struct {
 	// Busy may be nil: no instance has answered a busy check.
 	Busy BusyChecks
 	// MissingKeys returns the keys of a query that its source does not have, on the leader. It may be nil.
-	MissingKeys func(autoscaling.Metric) []string
+	MissingKeys func(namespace string, m autoscaling.Metric) []string
+	// PollSource may be nil: no metric source can be tested.
+	PollSource PollSource
 	// Refresh looks at the dependencies of a request, so that Operations.Platform knows
 	// them when the request is decided. It is called on the leader, before the writer,
 	// and must end with ctx. Nil: Platform always knows enough.
@@ -169,6 +171,7 @@ func Register(server *rpc.Server, cfg Config) alerting.Source {
 		{pb.ActivityService_ServiceDesc, activityService{api: a}},
 		{pb.DecisionService_ServiceDesc, decisions},
 		{pb.MetricService_ServiceDesc, metricService{api: a, sizes: sizes}},
+		{pb.MetricSourceService_ServiceDesc, sourceService{api: a, poll: cfg.PollSource}},
 		{pb.RequestService_ServiceDesc, requestService{api: a, log: cfg.Requests, self: cfg.NodeID}},
 		{pb.EventService_ServiceDesc, events},
 		{pb.AuditService_ServiceDesc, auditService{api: a}},
