@@ -285,6 +285,63 @@ spec:
   notificationTarget: ops
   metadata: bucket=logs
 ---
+kind: MetricSource
+metadata: {name: queue}
+spec:
+  redis:
+    url: redis://redis:6379/0
+    passwordSecret: redis-password
+---
+kind: MetricSource
+metadata: {name: managed}
+spec:
+  redis:
+    urlSecret: source-url
+  external: true
+---
+kind: MetricSource
+metadata: {name: jobs}
+spec:
+  sql:
+    driver: postgres
+    dsnSecret: jobs-dsn
+    query: select count(*) from jobs
+    timeout: 10s
+---
+kind: MetricSource
+metadata: {name: rabbit}
+spec:
+  httpJson:
+    url: http://rabbitmq:15672/api/queues/%2f/jobs
+    jq: .messages
+    basicAuthSecret: source-login
+    headers: {User-Agent: as}
+    timeout: 10s
+---
+kind: MetricSource
+metadata: {name: forge}
+spec:
+  httpJson:
+    urlSecret: source-url
+    jq: .total_count
+    bearerTokenSecret: source-token
+---
+kind: MetricSource
+metadata: {name: monitoring}
+spec:
+  prometheus:
+    url: http://prometheus:9090
+    basicAuthSecret: source-login
+    headers: {X-Scope-OrgID: shop}
+    timeout: 10s
+---
+kind: MetricSource
+metadata: {name: mimir}
+spec:
+  prometheus:
+    urlSecret: source-url
+    bearerTokenSecret: source-token
+---
 kind: NotificationTarget
 metadata: {name: ops}
 spec:

@@ -85,7 +85,8 @@ func TestTheServerAgreesWithThePage(t *testing.T) {
 			t.Errorf("%s has warnings: %v", d, d.Notes)
 		}
 	}
-	for _, secret := range []string{"registry", "shop-db", "shop-key", "team-url", "smtp"} {
+	for _, secret := range []string{"registry", "shop-db", "shop-key", "team-url",
+		"redis-password", "jobs-dsn", "source-url", "source-login", "source-token", "smtp"} {
 		must(t, n.asctl("user:password", "secret", "set", secret))
 	}
 	must(t, n.asctl(pauseGroups(examples), "apply", "-f", "-"))
@@ -118,6 +119,7 @@ var untriedDefaults = []string{
 	"Configuration.files.mode", "Group.rebalanceDelay", "Group.balancers.concurrency", "Group.balancers.affinity",
 	"Group.rollout.preDeploy.timeout", "Rule.targetTracking.timeZone", "Rule.latency.timeZone",
 	"NotificationTarget.webhook.format", "Group.backup.method", "Group.backup.timeZone", "Group.backup.try", "Group.backup.mayShrink",
+	"MetricSource.sql.timeout", "MetricSource.httpJson.timeout", "MetricSource.prometheus.timeout",
 	// The default is another field.
 	"Group.desiredCapacity", "AlarmTask.datapointsToAlarm",
 	// Another field of the example rules the default out.

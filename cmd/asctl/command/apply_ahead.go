@@ -41,7 +41,7 @@ func (a *applier) sendAhead(ctx context.Context) error {
 
 // aheadKinds are the rounds of sendAhead. Rules move instances too, so they follow the hooks.
 var aheadKinds = [][]*resource.Kind{
-	{resource.NotificationTargets, resource.Hooks, resource.Notifications},
+	{resource.NotificationTargets, resource.MetricSources, resource.Hooks, resource.Notifications},
 	{resource.Rules, resource.AlarmTasks, resource.ScheduledTasks},
 }
 

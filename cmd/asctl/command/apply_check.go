@@ -157,5 +157,8 @@ func references(d *manifest.Document, spec proto.Message) []string {
 			add(targets, h.NotificationTarget)
 		}
 	}
+	if source := sourceReadBy(spec); source != "" {
+		add(namespace+"/metricSources/", source)
+	}
 	return names
 }

@@ -58,6 +58,9 @@ func createVerb(k *resource.Kind) verb {
 		v.examples = append(v.examples, alertExamples...)
 		v.check = checkNewTarget
 	}
+	if k == resource.MetricSources {
+		v.check = checkOneSourceType
+	}
 	return v
 }
 

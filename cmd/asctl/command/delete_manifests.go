@@ -21,7 +21,7 @@ func deleteManifestsVerb() verb {
 	return verb{
 		name: "delete", short: "Delete the resources that manifests or Compose files describe",
 		long: `Resources are deleted in the opposite order of apply. A group is deleted with its rules, tasks, hooks and notifications.
-Configurations and notification targets are deleted after the groups that use them, so delete waits for these groups.
+Configurations, metric sources and notification targets are deleted after their groups, so delete waits for these groups.
 A resource that does not exist is not an error.
 
 The services of a Compose file are deleted in the opposite order of depends_on, with their secrets. Their volumes and the
@@ -59,7 +59,7 @@ func deleteFiles(ctx context.Context, c *call, files []string, how resource.Dele
 		return err
 	}
 	wait := c.Flags.Wait || slices.ContainsFunc(documents, func(d *manifest.Document) bool {
-		return d.Kind.Name == resource.Configurations.Manifest || d.Kind.Name == resource.NotificationTargets.Manifest
+		return !d.Kind.InGroup && d.Kind.Name != resource.Groups.Manifest
 	})
 	c.Converges = true
 	for _, d := range deletionOrder(documents) {

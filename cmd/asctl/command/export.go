@@ -17,8 +17,10 @@ import (
 func exportVerbs() []verb {
 	return []verb{
 		exportVerb(resource.Groups, "Write manifests of groups with everything that belongs to them",
-			"The manifests include the groups' configurations, hooks, rules, tasks and notifications, and the notification targets.\n"),
+			"The manifests include the groups' configurations, hooks, rules, tasks and notifications,\n"+
+				"and the metric sources and notification targets.\n"),
 		exportVerb(resource.Configurations, "Write manifests of configurations", ""),
+		exportVerb(resource.MetricSources, "Write manifests of metric sources, without their secrets", ""),
 		exportVerb(resource.NotificationTargets, "Write manifests of notification targets, without their secrets", ""),
 	}
 }
@@ -122,8 +124,11 @@ func isSpent(t *pb.ScheduledTask, now time.Time) bool {
 	return last != nil && !last.AsTime().After(now)
 }
 
-// exportReferences writes the configuration or the notification target that a resource refers to.
+// exportReferences writes the configuration, metric source or notification target that a resource refers to.
 func (e *exporter) exportReferences(ctx context.Context, m proto.Message) error {
+	if source := sourceReadBy(m); source != "" {
+		return e.exportSource(ctx, resource.NamespaceIn(resource.NameOf(m)), source)
+	}
 	k, reference := resource.NotificationTargets, ""
 	switch m := m.(type) {
 	case *pb.Group:

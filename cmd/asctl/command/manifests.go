@@ -18,6 +18,7 @@ import (
 // manifestKinds are the kinds of manifests in the order of apply: a resource comes after those that it refers to.
 var manifestKinds = []manifest.Kind{
 	manifestKind(resource.NotificationTargets, "kind"),
+	manifestKind(resource.MetricSources, "kind"),
 	manifestKind(resource.Configurations, ""),
 	manifestKind(resource.Groups, ""),
 	manifestKind(resource.Hooks, ""),
@@ -102,7 +103,8 @@ func sortDocuments(documents []*manifest.Document) {
 	}
 	order := func(d *manifest.Document) int {
 		n := slices.IndexFunc(manifestKinds, func(k manifest.Kind) bool { return k.Name == d.Kind.Name })
-		if isEarly[documentName(d)] || d.Kind.Name == resource.NotificationTargets.Manifest {
+		needsNothing := d.Kind.Name == resource.NotificationTargets.Manifest || d.Kind.Name == resource.MetricSources.Manifest
+		if isEarly[documentName(d)] || needsNothing {
 			return n - len(manifestKinds)
 		}
 		return n

@@ -31,6 +31,7 @@ func ownVerbs() map[*resource.Kind][]verb {
 		resource.Hosts:               append(hostVerbs(), hostAddVerb()),
 		resource.Notifications:       {testTargetVerb("notification")},
 		resource.NotificationTargets: notificationTargetVerbs(),
+		resource.MetricSources:       {testSourceVerb()},
 		resource.Secrets:             {setSecretVerb()},
 		resource.PushedImages:        {pushImageVerb()},
 	}

@@ -77,6 +77,9 @@ func setSecret(ctx context.Context, c *call, file string) error {
 	for _, target := range response.(*pb.Secret).NotificationTargets {
 		c.Note("notification target %s uses it from now on; try it with: asctl notification test %[1]s%s", target, where)
 	}
+	for _, source := range response.(*pb.Secret).MetricSources {
+		c.Note("metric source %s uses it from its next poll on", source)
+	}
 	mayBeLogin := bytes.Contains(line, []byte(":")) && !bytes.Contains(line, []byte("://"))
 	if mayBeLogin && len(response.(*pb.Secret).Groups) > 0 {
 		c.Note("an imagePullSecret needs no refresh: the next pull uses the value")

@@ -13,7 +13,7 @@ var sections = []struct {
 }{
 	{"Everyday commands:", []string{"apply", "diff", "doctor", "example", "explain", "group", "instance", "top"}},
 	{"Applications:", []string{"certificate", "configuration", "convert", "delete", "export", "hook", "image", "job", "secret"}},
-	{"Scaling:", []string{"alarm-task", "forecast", "metric", "rule", "scheduled-task", "simulate"}},
+	{"Scaling:", []string{"alarm-task", "forecast", "metric", "metric-source", "rule", "scheduled-task", "simulate"}},
 	{"History and notifications:", []string{"activity", "audit", "event", "notification", "notification-target"}},
 	{"Cluster and hosts:", []string{"cluster", "debug", "host", "node", "offering", "provider", "snapshot", "volume"}},
 	{"Access:", []string{"access-key", "auth", "context", "namespace", "tls", "token"}},

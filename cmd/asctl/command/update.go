@@ -62,6 +62,9 @@ func updateVerb(k *resource.Kind) verb {
 	if k == resource.Configurations {
 		v.args = append(v.args, commandAfterDashes())
 	}
+	if k == resource.MetricSources {
+		v.check = func(c *call) error { return errors.Join(checkOneSourceType(c), u.check(c)) }
+	}
 	return v
 }
 

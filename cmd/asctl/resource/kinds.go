@@ -11,7 +11,7 @@ import (
 // Kinds are the kinds that are nouns of the command line.
 var Kinds = []*Kind{
 	Namespaces, Configurations, Groups, Rules, ScheduledTasks, AlarmTasks, Hooks, Instances, Activities, Notifications, NotificationTargets, Hosts,
-	Secrets, Jobs, PushedImages,
+	Secrets, Jobs, PushedImages, MetricSources,
 }
 
 // OfManifest returns the kind with a name in manifests, or nil.

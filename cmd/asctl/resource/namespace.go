@@ -17,7 +17,7 @@ var Namespaces = &Kind{
 	Example:    Example{Name: "team-a", Create: "--quota groups=20 --quota instances=500", Update: "--quota groups=30"},
 	Fields: []Field{
 		{Flag: "quota", Path: "quotas",
-			Usage: "how many there may be of groups, instances, configurations, tokens, hostnames and imageMib, or of rules, " +
+			Usage: "how many there may be of groups, instances, configurations, tokens, hostnames, metricSources and imageMib, or of rules, " +
 				"tasks and hooks in each group, as groups=20; may be repeated"},
 		labelsField,
 	},
@@ -36,6 +36,7 @@ var Namespaces = &Kind{
 		output.Col("ARI", func(n *pb.Namespace) string { return n.Ari }),
 		output.ColIfSet("HOSTNAMES", func(n *pb.Namespace) string { return usedIfLimited(n, "hostnames") }),
 		output.ColIfSet("IMAGE MIB", func(n *pb.Namespace) string { return usedIfLimited(n, "imageMib") }),
+		output.ColIfSet("SOURCES", func(n *pb.Namespace) string { return usedIfLimited(n, "metricSources") }),
 	)...),
 }
 

@@ -24,5 +24,6 @@ var Secrets = &Kind{
 		output.ColAt("UPDATED", func(s *pb.Secret, now time.Time) string { return output.Age(s.UpdateTime, now) }),
 	}, output.InWide(
 		output.Col("TARGETS", func(s *pb.Secret) string { return strings.Join(s.NotificationTargets, ",") }),
+		output.ColIfSet("SOURCES", func(s *pb.Secret) string { return strings.Join(s.MetricSources, ",") }),
 	)...),
 }
