@@ -8,6 +8,7 @@ import "./access";
 import "./markup";
 import "./requests";
 import "./actions";
+import "./workers";
 import "./live";
 import "./expiry";
 import "./failures";

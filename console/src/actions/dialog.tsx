@@ -15,7 +15,7 @@ import { missingRole } from "./permission";
 // The dialog lives beside the page, so that it outlasts the button that opened it.
 const opened = new Store<{ action?: Action }>({});
 
-function useOffline(): boolean {
+export function useOffline(): boolean {
   return useStore(link, (l) => !l.reachable || l.leaderless);
 }
 

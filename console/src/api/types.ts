@@ -16,6 +16,7 @@ export type { InstanceJson as Instance } from "../gen/autoscaling/v1/instance_pb
 export type { JobJson as Job } from "../gen/autoscaling/v1/job_pb";
 export type { LifecycleHookJson as Hook } from "../gen/autoscaling/v1/lifecycle_hook_pb";
 export type { MetricJson as Metric, QueryMetricsResponseJson as Points } from "../gen/autoscaling/v1/metric_pb";
+export type { MetricSourceJson as MetricSource } from "../gen/autoscaling/v1/metric_source_pb";
 export type { PermissionJson as Permission } from "../gen/autoscaling/v1/permission_pb";
 export type {
   QueryRequestsResponseJson as RecentRequests,

@@ -3,6 +3,7 @@ import type { Configuration, Group } from "../api/types";
 import { duration, last, list, number, pairs, seconds, version, words } from "../format";
 import { Command, Data, Facts, Headline, Section } from "../parts/basics";
 import { scopeOf } from "../routes";
+import { Sources } from "./sources";
 import { Triggers } from "./triggers";
 import { Volumes } from "./volumes";
 
@@ -13,11 +14,22 @@ function poolOf(b: NonNullable<Group["balancers"]>[number]): string {
     ...(b.hostnames ?? []),
     ...(b.redirectHostnames ?? []).map((name) => `redirect from ${name}`),
     b.healthPath && `health path ${b.healthPath}`,
+    seconds(b.healthTimeout) > 0 && `health timeout ${duration(b.healthTimeout)}`,
     seconds(b.slowStart) > 0 && `slow start ${duration(b.slowStart)}`,
     b.concurrency !== undefined && `concurrency ${b.concurrency}`,
     seconds(b.queueTimeout) > 0 && `queue timeout ${duration(b.queueTimeout)}`,
     b.affinity && `affinity ${words(b.affinity)}`,
     b.requestHeaders && "request headers",
+  ]);
+}
+
+function busyCheckOf({ command, http, port, metric, maxBusyTime }: NonNullable<Group["busyCheck"]>): string {
+  return list([
+    command?.join(" ").replace(/^(.{100}).+/s, "$1…"), // it may be a whole script
+    http,
+    port && `port ${port}`,
+    metric && `metric ${metric}`,
+    `for at most ${duration(maxBusyTime ?? "3600s")}`,
   ]);
 }
 
@@ -36,6 +48,9 @@ function settingsOf(g: Group) {
       check.probe?.http,
       seconds(check.gracePeriod) > 0 && `grace period ${duration(check.gracePeriod)}`,
     ]),
+    "Busy check": g.busyCheck && busyCheckOf(g.busyCheck),
+    "Single use": g.singleUse && "one task for each instance",
+    Launches: g.maxLaunchesPerHour ? `at most ${number(g.maxLaunchesPerHour)} an hour` : "",
     "Launch timeout": duration(g.launchTimeout),
     Cooldown: duration(g.defaultCooldown),
     Termination: list(g.terminationPolicies?.map(words) ?? []),
@@ -104,6 +119,7 @@ export function Definition({ group }: { group: Group }) {
       </div>
       <Volumes group={group} />
       <Triggers group={group.name ?? ""} />
+      <Sources group={group} />
     </>
   );
 }

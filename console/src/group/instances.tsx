@@ -6,6 +6,7 @@ import { Choices, NoMatch } from "../parts/filters";
 import { type Column, Pager, Table } from "../parts/table";
 import { useParams } from "../routes";
 import { cellsOf, instanceState, sleeps } from "../states";
+import { CheckBusy, Work } from "./busy";
 import { Image } from "./image";
 import { InstancePanel } from "./instance";
 
@@ -50,6 +51,7 @@ const columns: Column<Instance>[] = [
           <code>{version(i.configuration)}</code>
         </p>
         {imageOf(i)}
+        <Work of={i} />
         <p>{remarksOf(i)}</p>
       </>
     ),
@@ -58,7 +60,15 @@ const columns: Column<Instance>[] = [
   { title: "Zone and host", width: 130, order: "zone", cell: (i) => list([i.zone, i.host]) },
   { title: "Address", width: 164, cell: (i) => <code>{addressOf(i)}</code> },
   { title: "Launched", numeric: true, width: 100, order: "create_time", cell: (i) => <Time at={i.createTime} /> },
-  { title: "Remarks", cell: remarksOf },
+  {
+    title: "Remarks",
+    cell: (i) => (
+      <>
+        <Work of={i} />
+        {remarksOf(i)}
+      </>
+    ),
+  },
 ];
 
 function sentence(g: Group): string {
@@ -82,6 +92,7 @@ export function Instances({ group }: { group: Group }) {
   return (
     <>
       <Headline title={`Instances of ${last(group.name)}`}>{sentence(group)}</Headline>
+      {group.busyCheck && <CheckBusy group={group.name ?? ""} />}
       <Choices
         label="State"
         name="state"

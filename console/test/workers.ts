@@ -1,0 +1,47 @@
+import { describe, expect, onTestFinished, test } from "vitest";
+import { manifest } from "./harness/cluster";
+import { button, cluster, newGroup, newProfile, newToken, open, shows, table } from "./world";
+
+describe("workers", () => {
+  test("the definition has the settings of work, and the sources that the group reads", async () => {
+    await newGroup("runner", 0, { busyCheck: { metric: "busy" }, singleUse: true, maxLaunchesPerHour: 20 });
+    await cluster.apply(
+      manifest("MetricSource", "jobs", { httpJson: { url: "http://forge/jobs?key=hidden", jq: ".total" } }),
+      manifest("MetricSource", "unread", { redis: { url: "redis://redis" } }),
+      manifest("Rule", "runner/jobs", { enabled: false, load: { metric: { source: "jobs" }, perInstance: 1 } }),
+    );
+    const page = await open("default/groups/runner/definition");
+    await shows(page.getByRole("main"), /Busy check metric busy, for at most 60 min Single use .* at most 20 an hour/);
+    await shows(table(page, "Metric sources"), /jobs JSON http:\/\/forge\/jobs \.total ?$/);
+  });
+
+  test("an editor asks who is busy, and a removed worker is finishing", async () => {
+    // Processes outlive the nodes, so this one ends with the cluster's directory.
+    const worker = `
+      process.on("SIGTERM", () => {});
+      require("http").createServer((_, response) => response.end("1")).listen(process.env.PORT, process.env.AS_ADDRESS);
+      setInterval(() => require("fs").existsSync("${cluster.directory}") || process.exit(), 1000);`;
+    const command = [process.execPath, "-e", worker];
+    await cluster.apply(
+      manifest("Configuration", "worker", { provider: "local", command, ports: [8080], stopTimeout: "1s" }),
+    );
+    const [id = ""] = await newGroup("worker", 1, {
+      configuration: "worker",
+      busyCheck: { http: "/busy" },
+      healthCheck: { probe: { http: "/" } },
+    });
+    onTestFinished(
+      async () => void (await cluster.asctl("group", "delete", "worker", "--force", "--skip-hooks", "--yes")),
+    );
+    const path = "default/groups/worker/instances";
+    const viewer = await open(path, await newProfile(await newToken("viewer@default")));
+    await shows(viewer.getByRole("main"), "Needs the role editor@default");
+    expect(await button(viewer, "Check who is busy").isDisabled()).toBe(true);
+
+    const page = await open(path);
+    await button(page, "Check who is busy").click();
+    await shows(table(page, "Instances"), /busy (just now|\d+ s ago)/);
+    await cluster.asctl("instance", "remove", `worker/${id}`, "--yes");
+    await shows(table(page, "Instances"), /finishing until \w+ \d+/);
+  });
+});
