@@ -101,7 +101,7 @@ func (x Index) hasNameOf(b autoscaling.BackupRecord, v Volume) bool {
 	case was.Path != v.Path:
 		return false
 	case was.Group == v.Group.ID:
-		return was.Below == v.below || !x.isFollowed(was.Below)
+		return was.Below == v.below || isTakenOut(was) || !x.isFollowed(was.Below)
 	}
 	// The group may have been renamed. A shared volume tells nothing about that, since any of its groups may have saved it.
 	liesInOwn := was.Below == "" && !v.Group.Shares(v.below) && slices.Contains(x.LiesIn(was), v.below)
@@ -190,7 +190,7 @@ func shareName(a, b autoscaling.BackupSummary) bool {
 	switch {
 	case a.Volume == b.Volume:
 		return true
-	case a.Within != "" && b.Within != "":
+	case a.Within != "" && b.Within != "" && !isTakenOut(a) && !isTakenOut(b):
 		return a.Below == b.Below && a.Within == b.Within
 	}
 	return a.Path != "" && a.Group == b.Group && a.Path == b.Path
@@ -208,7 +208,9 @@ func (x Index) isOutdated(b autoscaling.BackupRecord) bool {
 
 // mounts returns the volumes of a group's version, which may be nil, and the kept ones of which only backups are left.
 func (x Index) mounts(m mountReader, g *autoscaling.Group, version *autoscaling.ConfigurationVersion) mountSet {
-	mounts := m.of(g, version)
+	mounts := slices.DeleteFunc(m.of(g, version), func(v Volume) bool { // a borrower has only the backups that it has made
+		return x.isBorrowed(v) && !isTakenOut(x.r.BackupRecord(v.Key).Newest)
+	})
 	for _, b := range x.records {
 		if b.Newest.Path == "" || version == nil {
 			continue

@@ -16,20 +16,14 @@ type mountReader struct {
 	r     fsm.Reader
 	inner map[string][]*autoscaling.VolumeHome // the kept volumes, by the volume in which they lie
 
-	savedTwins []autoscaling.BackupRecord // that are awaited
-	unplaced   unplacedBackups
+	claims claims
 }
 
 func newMountReader(r fsm.Reader) mountReader {
-	m := mountReader{r: r, inner: map[string][]*autoscaling.VolumeHome{}, unplaced: unplacedBackupsOf(r)}
+	m := mountReader{r: r, inner: map[string][]*autoscaling.VolumeHome{}, claims: claimsOf(r)}
 	for home := range r.VolumeHomes() {
 		if home.Kept && home.Below != "" {
 			m.inner[home.Below] = append(m.inner[home.Below], home)
-		}
-	}
-	for b := range r.BackupRecords() {
-		if isAwaitedTwin(*b) && !isFormer(r, *b) {
-			m.savedTwins = append(m.savedTwins, *b)
 		}
 	}
 	return m

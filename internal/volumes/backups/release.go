@@ -24,7 +24,7 @@ func ReleaseGroup(tx *fsm.Tx, namespace, id string) bool {
 		hasSaved = true
 		// The group may only have taken over the name. Of the volumes in use, it gives up those that it needs itself.
 		outer := cmp.Or(record.Newest.Below, record.Newest.Volume)
-		mayBeOfAnother := isConfigured && !g.Shares(outer) && x.isFollowed(outer) && !isOfTwin(record.Newest)
+		mayBeOfAnother := isConfigured && !g.Shares(outer) && x.isFollowed(outer)
 		if !mayBeOfAnother {
 			keys = append(keys, record.Key)
 		}

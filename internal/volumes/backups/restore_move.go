@@ -52,16 +52,20 @@ func (restore *Restore) record(r fsm.Reader) *autoscaling.VolumeHome {
 	if restore.IsUnnamed {
 		home.Mount = autoscaling.VolumeMount{Namespace: g.Namespace, Group: g.ID, Path: restore.Path}
 	}
-	if lifecycle.VolumeState(r, restore.Home).HasData() {
+	hasData := lifecycle.VolumeState(r, restore.Home).HasData()
+	isKeptAnew := home.Kept && restore.Replaces == nil
+	if getsPlace := !hasData || isKeptAnew; getsPlace && restore.IsUnnamed {
+		home.Below = restore.below
+		if r.HasLevel(6) {
+			home.Within = restore.within
+		}
+	}
+	if hasData {
 		return home
 	}
 	home.Doubt = lifecycle.DoubtOfNewVolume(r, restore.Provider)
 	if restore.IsUnnamed {
 		home.Kept = home.Kept || restore.Home == nil
-		home.Below = restore.below
-		if r.HasLevel(6) {
-			home.Within = restore.within
-		}
 		return home
 	}
 	home.Group = g.UID

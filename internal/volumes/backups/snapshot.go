@@ -43,10 +43,7 @@ func (v Volume) NewSnapshot(r fsm.Reader, stopped []Volume, hasSecret func(comma
 	}
 	if v.IsUnnamed {
 		s.Path = v.Path
-		s.Below = v.below
-	}
-	if !v.isTwin {
-		s.Within = v.within
+		s.Below, s.Within = v.savedPlace(r)
 	}
 	s.contains = newMountReader(r).twinsIn(v)
 	for _, other := range Volumes(r, v.Group.Namespace) {

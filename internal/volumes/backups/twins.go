@@ -14,7 +14,10 @@ import (
 // Twins are kept volumes of several groups at one place in a shared volume. Sharers that started together before 0.7.0
 // have them. The place cannot name a twin, so its backups omit Within, and only its group and path find them.
 
-func isOfTwin(b autoscaling.BackupSummary) bool { return b.Below != "" && b.Within == "" }
+func isOfTwin(b autoscaling.BackupSummary) bool {
+	lacksPlace := b.Within == "" || isTakenOut(b)
+	return b.Below != "" && lacksPlace
+}
 
 func isAwaitedTwin(b autoscaling.BackupRecord) bool {
 	return isOfTwin(b.Newest) && !b.Newest.Left && IsAwaited(b)
@@ -22,14 +25,14 @@ func isAwaitedTwin(b autoscaling.BackupRecord) bool {
 
 // isTwin reports whether another group has a volume, or an awaited backup, in the place of this one.
 func (m mountReader) isTwin(home *autoscaling.VolumeHome) bool {
-	if home == nil || home.Left {
+	if home == nil || home.Left || home.Below == "" {
 		return false
 	}
-	hasSavedTwin := slices.ContainsFunc(m.savedTwins, func(b autoscaling.BackupRecord) bool {
-		isAtPlace := b.Key.Namespace == home.Mount.Namespace && b.Newest.Below == home.Below && b.Newest.Path == home.Mount.Path
-		return isAtPlace && IDOf(b.Key) != home.ID
+	contested := m.claims.contested(NameKey(home.Mount.Namespace, home.Below))
+	hasRival := slices.ContainsFunc(contested, func(b autoscaling.BackupRecord) bool {
+		return b.Newest.Path == home.Mount.Path && IDOf(b.Key) != home.ID
 	})
-	return hasSavedTwin || m.unplaced.haveTwinOf(home) || slices.ContainsFunc(m.inner[home.Below], func(other *autoscaling.VolumeHome) bool {
+	return hasRival || slices.ContainsFunc(m.inner[home.Below], func(other *autoscaling.VolumeHome) bool {
 		isBeside := other.Store == home.Store && other.Mount.Namespace == home.Mount.Namespace
 		pathsAgree := home.Within != "" || other.Mount.Path == home.Mount.Path
 		hasPlace := other.Within == home.Within && pathsAgree
@@ -39,10 +42,8 @@ func (m mountReader) isTwin(home *autoscaling.VolumeHome) bool {
 
 // twinsIn returns the ids of the saved twins in a volume. One counts until a person gives it up, also without its group.
 func (m mountReader) twinsIn(outer Volume) (ids []string) {
-	for _, b := range m.savedTwins {
-		if b.Key.Namespace == outer.Key.Namespace && b.Newest.Below == outer.Name {
-			ids = append(ids, IDOf(b.Key))
-		}
+	for _, b := range m.claims.knownTwins(NameKey(outer.Key.Namespace, outer.Name)) {
+		ids = append(ids, IDOf(b.Key))
 	}
 	return ids
 }
@@ -56,6 +57,17 @@ func mayBeRenamed(r fsm.Reader, g *autoscaling.Group) bool {
 // hasSavedTwin reports whether the volume's group has saved a twin at its path.
 func (x Index) hasSavedTwin(v Volume) bool {
 	return slices.ContainsFunc(x.records, func(b autoscaling.BackupRecord) bool { return isAwaitedTwin(b) && x.hasNameOf(b, v) })
+}
+
+// mayHaveBeenTwin is for a volume that is not shared now. It may have been, unless its backup has stopped its only writer,
+// or the other groups have had named volumes of their own.
+func (x Index) mayHaveBeenTwin(b autoscaling.BackupRecord, outer string) bool {
+	key := NameKey(x.namespace, outer)
+	isAsOld := func(name string) bool { return x.r.BackupRecord(NameKey(x.namespace, name)).Newest.Time != 0 }
+	mayHaveShared := func(other autoscaling.BackupRecord) bool {
+		return areRivals(b, other) && !slices.ContainsFunc(x.LiesIn(other.Newest), isAsOld)
+	}
+	return x.r.BackupRecord(key).Newest.Method != autoscaling.BackupStop && slices.ContainsFunc(claimsOf(x.r).on(key), mayHaveShared)
 }
 
 // displaces reports whether a group needs the record's volume, though it would get another group's at that path.
@@ -77,14 +89,22 @@ func (x Index) displaces(own autoscaling.BackupRecord, present Volume) bool {
 func ObstacleAmongTwins(r fsm.Reader, g *autoscaling.Group, needs []Need, isJob bool, declares func(path string) bool) note.Note {
 	x := IndexOf(r, g.Namespace)
 	isNew := !isJob && mayBeRenamed(r, g)
+	c := claimsOf(r)
 	for _, outer := range needs {
-		twins := slices.DeleteFunc(slices.Clone(x.records), func(b autoscaling.BackupRecord) bool {
-			return !isAwaitedTwin(b) || b.Newest.Below != outer.Name
-		})
-		if isNew {
-			twins = append(twins, x.unplacedFor(g, outer.Volume, declares)...)
+		if outer.Name == "" || outer.Path == "" {
+			continue
 		}
-		if len(twins) == 0 || outer.Path == "" {
+		key := NameKey(g.Namespace, outer.Name)
+		twins := slices.DeleteFunc(c.contested(key), func(b autoscaling.BackupRecord) bool {
+			if b.Newest.Below == outer.Name {
+				return false
+			}
+			return !isNew || !strings.HasPrefix(b.Key.Path, outer.Path+"/") || !declares(b.Key.Path)
+		})
+		isOpen := func(b autoscaling.BackupRecord) bool {
+			return b.Newest.Below == outer.Name || r.GroupByID(g.Namespace, b.Newest.Group) == nil || c.outsider(b, key) != nil
+		}
+		if !slices.ContainsFunc(twins, isOpen) {
 			continue
 		}
 		isChoiceOpen := len(twins) > 1 || !x.isOfAnother(twins[0], Volume{})
@@ -101,7 +121,7 @@ func ObstacleAmongTwins(r fsm.Reader, g *autoscaling.Group, needs []Need, isJob 
 			return strings.HasPrefix(n.Path, outer.Path+"/") && isOwn
 		}
 		if !slices.ContainsFunc(needs, settles) {
-			return describeTwins(g, outer.Name, twins)
+			return c.describe(g, outer.Name, twins)
 		}
 	}
 	return ""
@@ -111,12 +131,16 @@ func (x Index) hasKeptIn(outer string) bool {
 	return slices.ContainsFunc(x.homes, func(home *autoscaling.VolumeHome) bool { return home.Below == outer && !home.Left })
 }
 
-func describeTwins(g *autoscaling.Group, outer string, twins []autoscaling.BackupRecord) note.Note {
+func (c claims) describe(g *autoscaling.Group, outer string, twins []autoscaling.BackupRecord) note.Note {
 	var owners []string
+	released := "GROUP"
 	for _, b := range twins {
 		owners = append(owners, b.Newest.Group+" at "+b.Newest.Path)
+		if c.outsider(b, NameKey(g.Namespace, outer)) != nil {
+			released = g.ID
+		}
 	}
 	return note.Text(fmt.Sprintf("groups have their own kept volumes in %s (%s), and none is known to be that of %s: "+
-		"restore them under these names, mount one by its name, or give one up with `asctl group release-volume GROUP -n %s`",
-		outer, strings.Join(owners, ", "), g.ID, g.Namespace))
+		"restore them under these names, mount one by its name, or give one up with `asctl group release-volume %s -n %s`",
+		outer, strings.Join(owners, ", "), g.ID, released, g.Namespace))
 }

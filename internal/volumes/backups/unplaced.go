@@ -19,12 +19,11 @@ import (
 func UnplacedNeeds(r fsm.Reader, g *autoscaling.Group, version *autoscaling.ConfigurationVersion, needs []Need) (found []Need) {
 	x := IndexOf(r, g.Namespace)
 	for _, b := range x.records {
-		beganWithoutID := b.Key.Path != ""
-		if !beganWithoutID || hasLaterName(x.records, b) {
+		if unplacedPath(b) == "" || hasLaterName(x.records, b) {
 			continue
 		}
 		for _, outer := range needs {
-			for _, within := range tails(b.Key.Path) { // its group may have mounted the outer volume elsewhere
+			for _, within := range tails(unplacedPath(b)) { // its group may have mounted the outer volume elsewhere
 				v := Volume{Group: g, Path: outer.Path + "/" + within, IsUnnamed: true, below: outer.Name, within: within}
 				isTaken := slices.ContainsFunc(needs, func(n Need) bool {
 					isOnlyReleased := n.Name == "" && n.Record.Key == b.Key && b.Released
@@ -40,6 +39,14 @@ func UnplacedNeeds(r fsm.Reader, g *autoscaling.Group, version *autoscaling.Conf
 		}
 	}
 	return found
+}
+
+// unplacedPath returns the path at which a group has saved the line without naming the volume around it, or "".
+func unplacedPath(b autoscaling.BackupRecord) string {
+	if isTakenOut(b.Newest) {
+		return b.Newest.Path
+	}
+	return b.Key.Path
 }
 
 // tails returns b/c and c for /a/b/c.
@@ -59,8 +66,9 @@ func (x Index) unplacedNeed(b autoscaling.BackupRecord, v Volume, outer autoscal
 		return n, false
 	}
 	if isAsOld := IsAwaited(outer) && outer.Key == NameKey(x.namespace, v.below); !isAsOld {
-		isUnclaimed := b.Newest.Below == "" && !n.isNameTaken(x.r)
-		return n, isUnclaimed && v.Path == b.Key.Path // the outer volume's own backups may have failed
+		lacksOuter := b.Newest.Below == "" || isTakenOut(b.Newest)
+		isUnclaimed := lacksOuter && !n.isNameTaken(x.r)
+		return n, isUnclaimed && v.Path == unplacedPath(b) // the outer volume's own backups may have failed
 	}
 	// The only proof: the group has run since the backup, and the very volume that was saved lies elsewhere.
 	last := lifecycle.LastServed(x.r, v.Group)

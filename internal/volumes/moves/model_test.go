@@ -17,7 +17,10 @@ import (
 	"github.com/asctl/as/internal/volumes/moves"
 )
 
-var modelSeeds = flag.Uint64("model.seeds", 30, "how many histories of backups are drawn")
+var (
+	modelSeeds = flag.Uint64("model.seeds", 30, "how many histories of backups are drawn")
+	firstSeed  = flag.Uint64("model.first", 0, "the seed of the first history")
+)
 
 // groupNames has the two names between which each service is renamed.
 var groupNames = [3][2]string{{"cron", "timer"}, {"web", "app"}, {"agent", "worker"}}
@@ -47,9 +50,9 @@ func TestHistoriesLoseNoBackedUpData(t *testing.T) {
 		(*model).changeImage, (*model).release, (*model).deleteAll, (*model).prune, (*model).loseHost, (*model).newCluster,
 		(*model).restoreMissing, (*model).restoreMissing, (*model).restoreMissing, (*model).restoreInPlace,
 	}
-	seeds := []uint64{210} // has found a bug
+	seeds := []uint64{210, 267} // have found bugs
 	for seed := range *modelSeeds {
-		seeds = append(seeds, seed)
+		seeds = append(seeds, *firstSeed+seed)
 	}
 	for _, seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

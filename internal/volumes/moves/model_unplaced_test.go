@@ -12,13 +12,26 @@ import (
 
 // TestHistoriesLoseNoDataOfAnEarlierRelease begins with the loss of a cluster whose backups have no ids.
 func TestHistoriesLoseNoDataOfAnEarlierRelease(t *testing.T) {
+	drawReusedNames(t, []uint64{40, 154, 196}, func(m *model) {
+		m.dropIDs()
+		m.rename()
+		m.newCluster()
+	})
+}
+
+func TestHistoriesLoseNoDataToAReusedName(t *testing.T) {
+	drawReusedNames(t, []uint64{13}, (*model).rename)
+}
+
+// drawReusedNames runs histories in which unrelated services take former names. seeds have found bugs.
+func drawReusedNames(t *testing.T, seeds []uint64, begin func(*model)) {
 	restore := func(m *model) { m.fill() }
 	steps := []func(*model){
 		(*model).rename, (*model).rename, (*model).reuseName, (*model).reuseName, (*model).backUp,
 		(*model).prune, (*model).loseHost, (*model).newCluster, (*model).restoreInPlace, restore, restore,
 	}
-	seeds := []uint64{40, 154} // have found bugs
-	for seed := range *modelSeeds {
+	for n := range *modelSeeds {
+		seed := *firstSeed + n
 		if hasKeptVolume := seed%4 < 3; hasKeptVolume {
 			seeds = append(seeds, seed)
 		}
@@ -27,9 +40,7 @@ func TestHistoriesLoseNoDataOfAnEarlierRelease(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			m := newModel(t, seed)
 			m.reused = map[string]bool{}
-			m.dropIDs()
-			m.rename()
-			m.newCluster()
+			begin(m)
 			for range 12 {
 				m.Advance(time.Minute)
 				steps[m.random.IntN(len(steps))](m)

@@ -48,6 +48,10 @@ func (w *saving) save(name string) {
 	r := w.View().Reader
 	all := w.volume(name).WithCompanions(r)
 	for _, v := range all {
+		if r.Host(v.Provider, v.Home.Host).IsSilent() {
+			w.t.Log(v.Name, "is not saved:", v.Obstacle(r))
+			continue
+		}
 		s := v.NewSnapshot(r, all, func(command []string) bool { return slices.Contains(command, "hunter2") })
 		id := fmt.Sprint(v.Name, len(w.catalog)+w.expired)
 		w.catalog = append(w.catalog, backups.ParseSnapshot(id, w.Now, 1, slices.Concat(s.Tags(), s.GoodTags())))

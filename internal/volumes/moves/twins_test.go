@@ -86,11 +86,13 @@ func TestARenamedSharerGetsNoTwinOfAnEarlierRelease(t *testing.T) {
 
 func TestTheLastSharerGetsNoTwinOfAnEarlierReleaseAfterARename(t *testing.T) {
 	_, earlier := savedTwins(t)
-	w := earlier.nextCluster()
+	w := &model{saving: earlier.nextCluster(), declared: []string{rowsPath}}
 	w.group("app", idle(), "site:/site")
 	w.expect(w.restore(plainly), "[/site=site0] <nil>")
 	w.finishRestore()
-	w.expect(w.waitsAmongTwins("app"), "true")
+	w.disk = disk{host: "h2", volumes: map[string]content{site: {}}}
+	w.expect(w.launch("app"), "may belong in volume site")
+	w.stop("app")
 	w.Write(func(tx *fsm.Tx) { backups.ReleaseGroup(tx, "default", "web") })
 	w.expect(w.restore(plainly), "[/site/rows=of-cron1] <nil>")
 }

@@ -155,7 +155,7 @@ func TestANamesakesReleaseGivesUpNothingOfARenamedWriter(t *testing.T) {
 	m.expectStart("app")
 }
 
-func TestABackupOfAnUnrelatedGroupEndsTheDoubtAboutItsKeptVolume(t *testing.T) {
+func TestOnlyAPersonEndsTheClaimOfAKeptVolumeThatAnOutsiderHas(t *testing.T) {
 	m := afterEarlierRelease(t, "web", "web", "other")
 	m.create("web")
 	m.create("cron")
@@ -165,5 +165,9 @@ func TestABackupOfAnUnrelatedGroupEndsTheDoubtAboutItsKeptVolume(t *testing.T) {
 	m.expect(m.launch("cron"), "none is known to be that of cron")
 	m.stop("cron")
 	m.save(m.disk.names()[0])
+	m.releaseGroup("other")
+	m.expect(m.launch("cron"), "release-volume cron")
+	m.stop("cron")
+	m.releaseGroup("cron")
 	m.expectStart("cron")
 }
