@@ -15,6 +15,7 @@ type Candidate struct {
 	Alarms []*autoscaling.AlarmTask
 	Tasks  []*autoscaling.ScheduledTask
 	// Hosts is the host group under the group, or nil. Template then says what an instance needs of a host.
+	// Its StopTimeout is for a run of Work.
 	Hosts    *autoscaling.GroupSpec
 	Template autoscaling.Template
 }

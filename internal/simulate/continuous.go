@@ -13,6 +13,8 @@ type continuous struct {
 	sensors []sensor
 	// raises is set if a load rule gets samples between its periods.
 	raises bool
+	// sampleTime is when the load was measured. Only single-use groups need it.
+	sampleTime autoscaling.Time
 }
 
 // sensor has the samples of a rule's metric since the rule last read it.
@@ -62,7 +64,7 @@ func (c *continuous) observe(rule *autoscaling.Rule) (o scaling.Observation) {
 		case s.rule != rule:
 			continue
 		case rule.Load != nil:
-			o = scaling.Observation{Value: s.newest, Known: !math.IsNaN(s.newest)}
+			o = scaling.Observation{Value: s.newest, Time: c.sampleTime, Known: !math.IsNaN(s.newest)}
 		case s.serving > 0:
 			o = scaling.Observation{
 				Value: s.total / s.serving, Serving: s.serving / float64(s.samples), Known: true, LowerBound: s.samples < s.steps,

@@ -18,5 +18,8 @@
 // Each decision sees the desired capacity that the one before has left. An instance that is ordered at the end of step k
 // is billed from step k+1, and serves one launch time later. Scale-in acts from step k+1, on the newest instances first.
 //
+// Work replays the tasks of a queue instead. It follows each task and each instance, and the load is the tasks that wait
+// or run. Points 3 to 6 are the same.
+//
 // The package is pure: the same input gives the same result. It does not modify its input.
 package simulate

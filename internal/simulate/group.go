@@ -21,6 +21,7 @@ type group struct {
 	tasks      []*task
 
 	hasActiveRule bool
+	finishTime    autoscaling.Time // when a single-use instance last finished
 }
 
 func newGroup(w *Workload, c Candidate) *group {
@@ -55,6 +56,11 @@ func (g *group) Decide(k int, load float64, f *Fleet) {
 	if g.balanced != nil {
 		load, serving = g.serveRequests(k, load, f)
 	}
+	g.react(load, serving, f)
+}
+
+// react gives the metrics the sample of a step, and lets schedules, rules and alarms decide.
+func (g *group) react(load, serving float64, f *Fleet) {
 	for _, a := range g.alarms {
 		a.evaluate(load, serving)
 	}
@@ -81,7 +87,7 @@ var held = note.Text("held")
 func (g *group) fleetForRules(f *Fleet) scaling.Fleet {
 	in := scaling.Fleet{
 		Desired: f.Desired, Min: g.spec.Min, Max: g.spec.Max, Launching: f.Pending() > 0,
-		LaunchTime: g.workload.options.LaunchTime, HasAllotment: true,
+		LaunchTime: g.workload.options.LaunchTime, HasAllotment: true, FinishTime: g.finishTime,
 		MaxErrorPercent: g.spec.RolloutOrDefault().MaxErrorPercent,
 	}
 	for _, a := range g.alarms {

@@ -20,10 +20,12 @@ func simulateVerb() verb {
 		name: "simulate", short: "Replay load against rules, and show what they cost and how much load they leave unserved",
 		long: "Each -f is a candidate: one group with its rules, alarm tasks and scheduled tasks. The load comes from --trace,\n" +
 			"--group or --prometheus; only --group needs a server. --peak or --capacity says how many instances it needs.\n" +
+			"--tasks replays the tasks of a queue instead, and shows how long they wait and how many are cut.\n" +
 			"Exit codes: 1 also if a candidate exceeds --max-unserved or misses --sweep.",
 		examples: []string{
 			"simulate -f web.yaml -f other.yaml --trace load.csv --peak 50 --launch-time 3m --out report.html",
 			"simulate -f web.yaml --group web --since 7d --capacity 100 --sweep 0.1%",
+			"simulate -f worker.yaml --tasks tasks.csv --workers 4 --launch-time 10s",
 			"simulate -f web-and-hosts.yaml --trace load.csv --peak 50 --host-size 4cpu,8GiB --host-price 0.02",
 			"simulate -f web.yaml --prometheus http://127.0.0.1:9090 --query 'sum(rate(requests_total[1m]))' --since 7d --capacity 200",
 		},
@@ -39,11 +41,14 @@ func (s *simulation) run(ctx context.Context, c *call) error {
 	}
 	var candidates []simulate.Candidate
 	for _, file := range s.files {
-		candidate, err := loadCandidate(c, file)
+		candidate, err := s.loadCandidate(c, file)
 		if err != nil {
 			return err
 		}
 		candidates = append(candidates, candidate)
+	}
+	if s.taskFile != "" {
+		return s.runTasks(ctx, c, candidates)
 	}
 	if s.sweep.given && !slices.ContainsFunc(candidates, simulate.Candidate.CanSweep) {
 		return app.Usagef("--sweep needs a candidate with an active targetTracking or load rule")
@@ -93,16 +98,21 @@ func (s *simulation) simulate(load recordedLoad, candidate simulate.Candidate) (
 	} else {
 		r, err = simulate.Run(load.Trace, candidate, s.model)
 	}
+	return r, blameInput(err, candidate, load.name)
+}
+
+// blameInput adds to an error of the simulator which candidate, trace or flag it is about.
+func blameInput(err error, candidate simulate.Candidate, traceName string) error {
 	refusal, refused := errors.AsType[*autoscaling.Error](err)
 	switch {
 	case err == nil:
-		return r, nil
+		return nil
 	case !refused || refusal.Field == "":
-		return r, fmt.Errorf("%s: %w", candidate.Name, err)
+		return fmt.Errorf("%s: %w", candidate.Name, err)
 	case refusal.Field == "trace":
-		return r, fmt.Errorf("%s: %s", load.name, refusal.Problem)
+		return fmt.Errorf("%s: %s", traceName, refusal.Problem)
 	}
-	return r, app.Usagef("--%s: %s", refusal.Field, refusal.Problem)
+	return app.Usagef("--%s: %s", refusal.Field, refusal.Problem)
 }
 
 // checkLevels returns an error for each candidate that leaves too much unserved.

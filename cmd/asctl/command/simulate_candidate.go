@@ -17,7 +17,7 @@ import (
 
 // loadCandidate reads the manifests of one group into records, with the defaults and the checks of the servers. It
 // ignores the kinds that do not scale.
-func loadCandidate(c *call, file string) (simulate.Candidate, error) {
+func (s *simulation) loadCandidate(c *call, file string) (simulate.Candidate, error) {
 	candidate := simulate.Candidate{Name: cmp.Or(strings.TrimPrefix(file, "-"), "stdin")}
 	all, err := loadManifests(c, []string{file})
 	if err != nil {
@@ -49,12 +49,14 @@ func loadCandidate(c *call, file string) (simulate.Candidate, error) {
 		}
 	}
 	for _, d := range all {
-		if warnOfUnmodelled(c, d, hasHosts); isHostGroup(d) {
+		warnOfUnmodelled(c, d, hasHosts, s.taskFile != "")
+		if isHostGroup(d) {
 			if err := addHostGroup(&candidate, d, group.Namespace, all); err != nil {
 				return candidate, fmt.Errorf("%s: %s: %w", d.Position(""), d, err)
 			}
 		}
 	}
+	candidate.Template.StopTimeout = stopTimeoutIn(all, group.Namespace, candidate.Group.Configuration.ID)
 	return candidate, nil
 }
 

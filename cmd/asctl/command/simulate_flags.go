@@ -21,6 +21,7 @@ import (
 type simulation struct {
 	files []string
 
+	taskFile          string
 	traceFile, zone   string
 	reading           trace.Options
 	group, rule       string
@@ -38,6 +39,7 @@ var sourceFlags = []struct {
 	required, optional []string
 }{
 	{"trace", nil, []string{"column", "time-column", "time-zone", "date-order", "decimal"}},
+	{"tasks", nil, []string{"column", "time-column", "time-zone", "date-order", "decimal"}},
 	{"group", []string{"since"}, []string{"rule"}},
 	{"prometheus", []string{"query", "since"}, nil},
 }
@@ -46,7 +48,8 @@ func (s *simulation) addFlags(c *call) {
 	addFiles(c, &s.files)
 	f := c.command.Flags()
 	f.StringVar(&s.traceFile, "trace", "", "CSV `file` with the total load over time, or - for standard input")
-	f.StringVar(&s.reading.Column, "column", "", "`title` or number of the column with the load, if the trace has several")
+	f.StringVar(&s.taskFile, "tasks", "", "CSV `file` with the arrival and the duration of each task, or - for standard input")
+	f.StringVar(&s.reading.Column, "column", "", "`title` or number of the column with the load or the durations, if the trace has several")
 	f.StringVar(&s.reading.TimeColumn, "time-column", "", "`title` or number of the column with the times, if the trace has several")
 	f.StringVar(&s.zone, "time-zone", "", "IANA `name` of the zone of times that have none (default UTC)")
 	f.StringVar(&s.reading.DateOrder, "date-order", "", "`order` in dates such as 03/04/2026: dmy, mdy or ymd")
@@ -67,6 +70,7 @@ func (s *simulation) addFlags(c *call) {
 	s.addHostFlags(c)
 	s.addQueueFlags(c)
 	_ = c.command.MarkFlagFilename("trace", "csv", "tsv", "txt")
+	_ = c.command.MarkFlagFilename("tasks", "csv", "tsv", "txt")
 }
 
 func (s *simulation) checkFlags(c *call) error {
@@ -79,6 +83,12 @@ func (s *simulation) checkFlags(c *call) error {
 	}
 	if err := checkSourceFlags(c); err != nil {
 		return err
+	}
+	if c.Flags.Format == output.Name {
+		return errors.New("-o name is not possible: the results are a table, JSON or YAML")
+	}
+	if s.taskFile != "" {
+		return s.checkTaskFlags(c)
 	}
 	switch hasCapacity, err := s.checkQueueFlags(c); {
 	case err != nil:
@@ -95,8 +105,6 @@ func (s *simulation) checkFlags(c *call) error {
 		return errors.New("-f and --trace cannot both read standard input")
 	case given("out") && !report.CanWrite(s.out):
 		return fmt.Errorf("--out: %q must end in one of %s", s.out, strings.Join(report.Extensions, ", "))
-	case c.Flags.Format == output.Name:
-		return errors.New("-o name is not possible: the results are a table, JSON or YAML")
 	}
 	return s.checkSource()
 }
@@ -114,7 +122,7 @@ func checkSourceFlags(c *call) error {
 		}
 	}
 	if len(sources) != 1 {
-		return errors.New("give the load with one of --trace, --group and --prometheus")
+		return errors.New("give the load with one of --trace, --group and --prometheus, or tasks with --tasks")
 	}
 	for _, name := range all {
 		switch {

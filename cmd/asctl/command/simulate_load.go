@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"math"
 	"net/url"
 	"os"
@@ -53,19 +54,24 @@ func (s *simulation) readLoad(ctx context.Context, c *call) (recordedLoad, error
 }
 
 func (s *simulation) readFile(c *call) (load recordedLoad, err error) {
-	in := c.In
-	load.name = "stdin"
-	if s.traceFile != "-" {
-		f, err := os.Open(c.Path(s.traceFile))
-		if err != nil {
-			return load, app.FileError(s.traceFile, err)
-		}
-		defer f.Close()
-		in, load.name = f, s.traceFile
+	in, name, err := s.openTable(c, s.traceFile)
+	if err != nil {
+		return load, err
 	}
-	s.reading.Warn = func(warning string) { c.Note("warning: %s: %s", load.name, warning) }
-	load.Trace, load.unit, err = trace.Read(load.name, in, s.reading)
+	defer in.Close()
+	load.name = name
+	load.Trace, load.unit, err = trace.Read(name, in, s.reading)
 	return load, err
+}
+
+// openTable opens a file, or standard input for -, and makes the reader's warnings name it.
+func (s *simulation) openTable(c *call, file string) (in io.ReadCloser, name string, err error) {
+	s.reading.Warn = func(warning string) { c.Note("warning: %s: %s", name, warning) }
+	if file == "-" {
+		return io.NopCloser(c.In), "stdin", nil
+	}
+	in, err = os.Open(c.Path(file))
+	return in, file, app.FileError(file, err)
 }
 
 // prometheusTimeout is longer than that of other requests: a range of days takes a while.

@@ -11,7 +11,7 @@ import (
 func (s *simulation) addQueueFlags(c *call) {
 	f, o := c.command.Flags(), &s.model.Queue
 	f.Var((*daysFlag)(&o.ServiceTime), "service-time", "model a queue: mean time of a request at a worker, such as 50ms")
-	f.IntVar(&o.Workers, "workers", 1, "requests that an instance works on at once")
+	f.IntVar(&o.Workers, "workers", 1, "requests or tasks that an instance works on at once")
 	f.Var((*daysFlag)(&o.Latency), "latency", "count the minutes in which requests take longer, such as 300ms")
 	f.Var((*daysFlag)(&o.ClientTimeout), "client-timeout",
 		"time after which a client gives up; adds the column FAILED (default 10s, or twice --latency if that is more)")

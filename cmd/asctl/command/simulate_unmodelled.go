@@ -30,12 +30,16 @@ var modelled = map[protoreflect.Name]string{
 	"ScheduledTask":      "enabled startTime cron timeZone endTime launchWindow rule capacity",
 }
 
+// modelledForTasks are the fields of a group that only a simulation of tasks follows.
+var modelledForTasks = []string{"busyCheck", "singleUse", "maxLaunchesPerHour"}
+
 // warnOfUnmodelled names the settings of a document that the result does not reflect.
-func warnOfUnmodelled(c *call, d *manifest.Document, hasHosts bool) {
+func warnOfUnmodelled(c *call, d *manifest.Document, hasHosts, hasTasks bool) {
 	settings := unmodelledFields(d.Spec.ProtoReflect(), "")
 	switch m := d.Spec.(type) {
 	case *pb.Group:
 		settings = slices.DeleteFunc(settings, func(name string) bool { return hasHosts && name == "antiAffinity" })
+		settings = slices.DeleteFunc(settings, func(name string) bool { return hasTasks && slices.Contains(modelledForTasks, name) })
 	case *pb.LifecycleHook:
 		settings = append(settings, "hooks")
 	case *pb.Configuration:

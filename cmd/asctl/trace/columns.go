@@ -89,7 +89,7 @@ func (t *table) chooseTime(wanted string) (err error) {
 func (t *table) chooseLoad(wanted string) (err error) {
 	if wanted != "" {
 		if t.load, err = t.column("--column", wanted); err == nil && t.load == t.time {
-			return t.errorAt(t.sample.line, t.load, "--column %s has the times: choose the column with the load", quote(wanted))
+			return t.errorAt(t.sample.line, t.load, "--column %s has the times: choose the column with the %s", quote(wanted), t.noun)
 		}
 		return err
 	}
@@ -105,7 +105,7 @@ func (t *table) chooseLoad(wanted string) (err error) {
 			return err
 		}
 		others = slices.DeleteFunc(others, func(i int) bool {
-			is := isNumber(r.cell(i))
+			is := t.isValue(r.cell(i))
 			if is {
 				numeric = append(numeric, i)
 			}
@@ -116,6 +116,9 @@ func (t *table) chooseLoad(wanted string) (err error) {
 		}
 	}
 	slices.Sort(numeric)
+	if titled := slices.DeleteFunc(slices.Clone(numeric), t.lacksUsualTitle); len(titled) == 1 {
+		numeric = titled
+	}
 	switch len(numeric) {
 	case 0:
 		return t.errorAt(t.sample.line, t.time, "no column beside the times has numbers")
@@ -124,6 +127,10 @@ func (t *table) chooseLoad(wanted string) (err error) {
 		return nil
 	}
 	return t.errorAt(t.sample.line, numeric[1], "several columns have numbers: choose %s with --column", t.titles(numeric))
+}
+
+func (t *table) lacksUsualTitle(column int) bool {
+	return t.title == nil || !t.title.MatchString(t.header.cell(column))
 }
 
 // column returns the column with a title in any letter case, or else with a number.

@@ -42,8 +42,17 @@ func (r row) width() int {
 	return n
 }
 
+// quantity is what a table has beside its times.
+type quantity struct {
+	noun    string
+	isValue func(cell string) bool
+	// title matches the usual titles of its column. It may be nil.
+	title *regexp.Regexp
+}
+
 // table is the part of a file that has the data.
 type table struct {
+	quantity
 	file      string
 	text      []byte
 	delimiter rune
@@ -70,9 +79,9 @@ var (
 
 // findTable finds the delimiter, the header and the first row. The delimiter is the one that first yields a row with a
 // time and a number.
-func findTable(name string, text []byte) (*table, error) {
+func findTable(name string, text []byte, q quantity) (*table, error) {
 	if jsonStart.Match(text) {
-		return nil, &Error{File: name, Message: "this is JSON: convert it to rows of time and load, as with jq's @csv"}
+		return nil, &Error{File: name, Message: "this is JSON: convert it to rows of time and " + q.noun + ", as with jq's @csv"}
 	}
 	delimiters := []rune{'\t', ';', ',', '|'}
 	if m := separatorLine.FindSubmatch(text); m != nil {
@@ -80,7 +89,7 @@ func findTable(name string, text []byte) (*table, error) {
 	}
 	var found *table
 	for _, delimiter := range delimiters {
-		t := &table{file: name, text: text, delimiter: delimiter}
+		t := &table{quantity: q, file: name, text: text, delimiter: delimiter}
 		if t.findStart() && (found == nil || t.sample.line < found.sample.line) {
 			found = t
 		}
@@ -89,11 +98,11 @@ func findTable(name string, text []byte) (*table, error) {
 		return found, nil
 	}
 	for _, space := range []func([]byte, byte) int{bytes.LastIndexByte, bytes.IndexByte} {
-		if t := (&table{file: name, text: splitAtSpace(text, space), delimiter: '\t'}); t.findStart() {
+		if t := (&table{quantity: q, file: name, text: splitAtSpace(text, space), delimiter: '\t'}); t.findStart() {
 			return t, nil
 		}
 	}
-	return nil, noTable(name, text, delimiters)
+	return nil, noTable(name, text, q, delimiters)
 }
 
 // splitAtSpace replaces one space of each line with a tab. Times have spaces too, so there can be only two columns.
@@ -129,11 +138,11 @@ func (t *table) findStart() bool {
 	head := t.head()
 	for i, r := range head {
 		times := timeColumns(r)
-		if len(times) == 0 || !hasNumberBeside(r, times[0]) {
+		if len(times) == 0 || !t.hasValueBeside(r, times[0]) {
 			continue
 		}
 		// Rows above it with a gap or a mistake are data too, and must not pass for titles.
-		for i > 0 && isData(head[i-1], times[0]) {
+		for i > 0 && t.isData(head[i-1], times[0]) {
 			i--
 		}
 		t.sample, t.first = r, head[i]
@@ -145,9 +154,9 @@ func (t *table) findStart() bool {
 	return false
 }
 
-func hasNumberBeside(r row, time int) bool {
+func (q quantity) hasValueBeside(r row, time int) bool {
 	for i, cell := range r.cells {
-		if i != time && isNumber(cell) {
+		if i != time && q.isValue(cell) {
 			return true
 		}
 	}
@@ -155,18 +164,18 @@ func hasNumberBeside(r row, time int) bool {
 }
 
 // isData tells a row of data from a header, whose titles may be numbers: Time,200,500.
-func isData(r row, time int) bool {
+func (q quantity) isData(r row, time int) bool {
 	cell := r.cell(time)
 	if cell != "" && len(r.cells) > 1 && unicode.IsDigit(rune(cell[0])) || isTime(cell) {
 		return true
 	}
-	return hasNumberBeside(r, time) && !timeTitle.MatchString(cell)
+	return q.hasValueBeside(r, time) && !timeTitle.MatchString(cell)
 }
 
 // noTable explains why no row has a time and a number, at the first row that has one of them.
-func noTable(name string, text []byte, delimiters []rune) error {
+func noTable(name string, text []byte, q quantity, delimiters []rune) error {
 	for _, delimiter := range delimiters {
-		t := &table{file: name, text: text, delimiter: delimiter}
+		t := &table{quantity: q, file: name, text: text, delimiter: delimiter}
 		head := t.head()
 		if placed, ok := errors.AsType[*Error](t.headErr); ok {
 			return placed
@@ -179,10 +188,10 @@ func noTable(name string, text []byte, delimiters []rune) error {
 			case len(times) > 0:
 				beside := 1 - min(times[0], 1)
 				if r.cell(beside) == "" {
-					return t.errorAt(r.line, beside, "the load is empty, and none of the first %d rows has one", headRows)
+					return t.errorAt(r.line, beside, "the %s is empty, and none of the first %d rows has one", q.noun, headRows)
 				}
 				return t.errorAt(r.line, beside, "%s is not a number, and no other row has one", quote(r.cell(beside)))
-			case hasNumberBeside(r, 0):
+			case q.hasValueBeside(r, 0):
 				return t.errorAt(r.line, 0, "%s", notATime(r.cell(0)))
 			}
 		}

@@ -16,6 +16,8 @@ type timeReader struct {
 	convention[stamp]
 	layouts layouts
 	zone    *time.Location // nil: UTC
+	// mayRepeat is set if several rows can have one time.
+	mayRepeat bool
 
 	previous, oldest, newest point
 	rose, fell               bool // from any row to the next
@@ -91,6 +93,9 @@ func (tr *timeReader) inZone(r row, shown autoscaling.Time) (autoscaling.Time, e
 		return 0, tr.table.errorAt(r.line, tr.column, "the clocks of %s skip %s: check --time-zone", tr.zone, quote(tr.text(r)))
 	case 1:
 		return instants[0], nil
+	}
+	if tr.mayRepeat && slices.Contains(instants, tr.previous.time) {
+		return tr.previous.time, nil
 	}
 	if tr.fell {
 		slices.Reverse(instants)

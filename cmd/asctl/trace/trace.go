@@ -1,5 +1,5 @@
-// Package trace reads load over time: from files as people save them, and from Prometheus. It never guesses. A cell
-// that can be read in two ways is settled by other cells of its column or by a flag, or else it is refused.
+// Package trace reads load over time, and tasks: from files as people save them, and from Prometheus. It never guesses.
+// A cell that can be read in two ways is settled by other cells of its column or by a flag, or else it is refused.
 package trace
 
 import (
@@ -63,7 +63,7 @@ func Read(name string, in io.Reader, o Options) (_ simulate.Trace, unit string, 
 	if err != nil {
 		return simulate.Trace{}, "", err
 	}
-	t, err := findTable(name, text)
+	t, err := findTable(name, text, quantity{noun: "load", isValue: isNumber})
 	if err != nil {
 		return simulate.Trace{}, "", err
 	}
