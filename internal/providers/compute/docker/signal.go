@@ -82,6 +82,9 @@ func (e *engine) signalOnce(ctx context.Context, c *container.InspectResponse) e
 		if !errdefs.IsNotFound(err) {
 			return e.failed(err, "read volume %s", name)
 		}
+		if last == nil && e.isLoading(ctx, c) {
+			return providers.Errorf(providers.Throttled, "its program does not handle the stop signal yet")
+		}
 		if last != nil {
 			if unused, err := e.isUnused(ctx, *last, c.ID); !unused {
 				return err

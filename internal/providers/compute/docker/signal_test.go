@@ -71,3 +71,19 @@ func TestSignalAfterANodeHasDiedWithItsClaim(t *testing.T) {
 		t.Errorf("%d signals", got)
 	}
 }
+
+func TestSignalWaitsForItsHandler(t *testing.T) {
+	tier.Soak(t, "docker")
+	p := newShellBox(t).p
+	spec := specOf("i-2", "/busybox sleep 5; trap 'exit 0' TERM; while :; do /busybox sleep 0.1; done")
+	spec.Image = "box"
+	spec.Command = []string{"/busybox", "sh", "-c"}
+	orPanic(p.Ensure(t.Context(), fence(1), spec))
+	id := orPanic(p.Start(t.Context(), fence(1), testHost, "i-2")).ID
+	awaitCount(t, "running containers", 0, func() int {
+		if p.Signal(t.Context(), fence(1), testHost, "i-2") == nil && !isAlive(orPanic(p.engine(testHost).inspect(t.Context(), id))) {
+			return 0
+		}
+		return 1
+	})
+}
