@@ -141,32 +141,7 @@ func (f *finder) heldRefresh(g *autoscaling.Group) {
 			s.why = note.Because(s.why, o.Why)
 		}
 	}
-	hasOtherCause := f.now.Sub(s.since) >= stallPatience || r.FrozenTime != 0
-	if taken := f.canariesTaken(g); taken > 1 && !hasOtherCause {
-		s.since = r.StartTime.Add(g.RolloutOrDefault().CheckpointDelay)
-		s.why = note.Text(fmt.Sprintf("scale-ins have removed %d canaries, and the wait starts again with each new one", taken))
-		s.fallback = remedy{"end the wait, or raise min_size during the deploy", asctl(g.Namespace, "group continue-refresh", g.ID)}
-	}
 	f.addStall(g, s)
-}
-
-// canariesTaken returns how many canaries scale-ins have lately removed from a refresh that still waits for one.
-func (f *finder) canariesTaken(g *autoscaling.Group) (taken int) {
-	if !g.Refresh.Is(autoscaling.RefreshCanary) || g.Refresh.Finished > 0 || g.NeedsApproval() {
-		return 0
-	}
-	goal := lifecycle.MatchRefreshGoal(f.Reader, g.Refresh)
-	read := 0
-	for i := range f.FinalInstances(g.UID) { // the newest first
-		if read++; read > maxRecent {
-			break
-		}
-		wasCanary := i.CreateTime >= g.Refresh.StartTime && goal.Matches(i)
-		if a := f.Activity(i.Leaving); wasCanary && a != nil && a.Kind == autoscaling.ScaleIn {
-			taken++
-		}
-	}
-	return taken
 }
 
 // withdrawn adds an instance that a refresh has taken back, and that works on for as long as it renews its protection.

@@ -161,12 +161,3 @@ func TestARefreshNamesTheQuotaThatAStandbyFills(t *testing.T) {
 	s.ExecAll("drive; advance 6m; drive")
 	wantFinding(t, s, nil, "WARNING REFRESH_HELD", "--quota instances=N")
 }
-
-func TestARefreshWhoseCanariesAreScaledInIsTold(t *testing.T) {
-	s := script.After(twoWorkers + "drive")
-	deployImage(s, "next")
-	for range 18 {
-		s.ExecAll("drive; advance 20s; set-desired web 1; drive; set-desired web 2; drive")
-	}
-	wantFinding(t, s, nil, "WARNING REFRESH_HELD", "canaries", "continue-refresh web")
-}

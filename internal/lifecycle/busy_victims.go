@@ -85,7 +85,7 @@ func (o Occupancy) pick(rules placement.VictimRules, live []*autoscaling.Instanc
 func (o Occupancy) spareBesideCanaries(r fsm.Reader, group autoscaling.UID, spare map[autoscaling.InstanceID]bool) (capacity int32) {
 	for i := range r.ReplacingInstances(group) {
 		old := r.Instance(group, i.Replaces)
-		if i.Canary && o.keeps(i) && old != nil && old.State.Counted() {
+		if i.Canary && o.keeps(i) && !spare[i.ID] && old != nil && old.State.Counted() {
 			spare[old.ID] = true
 			capacity += old.Capacity()
 		}

@@ -1,6 +1,8 @@
 package lifecycle
 
 import (
+	"iter"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
@@ -105,14 +107,25 @@ func staysForTask(g *autoscaling.Group, i *autoscaling.Instance) bool {
 	return i.HasProtectedTask() || g.MayHaveTask(i)
 }
 
-// BesideBusyCanaries returns the instances whose canaries have a task. A scale-in cannot take such a canary. It spares the
-// instance too, and counts the two as one, or only the untried version might be left.
-func BesideBusyCanaries(r fsm.Reader, group autoscaling.UID) (found []*autoscaling.Instance) {
-	for i := range r.ReplacingInstances(group) {
-		old := r.Instance(group, i.Replaces)
-		if i.Canary && i.HasProtectedTask() && old != nil && old.State.Counted() {
-			found = append(found, old)
+// StayingCanaries returns the canaries that a scale-in does not take, each with the instance that it replaces. The two
+// count as one, or only the untried version might be left. A canary stays for its task, and for its wait while the desired
+// capacity has room: that wait would never end in a group that often shrinks.
+func StayingCanaries(r fsm.Reader, g *autoscaling.Group) iter.Seq2[*autoscaling.Instance, *autoscaling.Instance] {
+	return func(yield func(canary, old *autoscaling.Instance) bool) {
+		room := min(g.Desired, g.Surge())
+		for i := range r.ReplacingInstances(g.UID) {
+			old := r.Instance(g.UID, i.Replaces)
+			if !i.Canary || old == nil || !old.State.Counted() {
+				continue
+			}
+			isWatched := g.Refresh.Is(autoscaling.RefreshCanary) && g.Refresh.Warmup == 0 && old.Capacity() <= room
+			if !isWatched && !i.HasProtectedTask() {
+				continue
+			}
+			room -= old.Capacity()
+			if !yield(i, old) {
+				return
+			}
 		}
 	}
-	return found
 }

@@ -119,8 +119,9 @@ func PickVictims(r fsm.Reader, platform Platform, g *autoscaling.Group,
 		rules.Spare[i.ID] = i.Protected && i.Served // it may have taken a job
 	}
 	spareSingleUse(r, g, rules.Spare)
-	for _, i := range BesideBusyCanaries(r, g.UID) {
-		rules.Spare[i.ID] = true
+	for canary, old := range StayingCanaries(r, g) {
+		rules.Spare[canary.ID] = true
+		rules.Spare[old.ID] = true
 	}
 	paired := o.spareBesideCanaries(r, g.UID, rules.Spare)
 	return o.pick(rules, slices.Collect(r.Instances(g.UID)), a.ToRemove-paired)

@@ -167,15 +167,13 @@ func TestSecondApplyKeepsTheSource(t *testing.T) {
 	d.want("2 ROLLED_BACK: 4×v1, launches v1, not rolled out", "rolled it back")
 }
 
-func TestScaleInTakesTheCanaryWhichIsLaunchedAgain(t *testing.T) {
+func TestScaleInLeavesTheCanaryItsWait(t *testing.T) {
 	d := newDeployment(t, "desired=4", nil)
 	d.apply("v2")
 	d.run("advance 20s; set-desired web 2")
-	d.run("advance 20s")
 	d.want("1 CANARY: 2×v1 1×v2, launches v1")
-	if d.InstanceNamed("i5").State != autoscaling.Terminated {
-		t.Error("the first canary has stayed")
-	}
+	d.run("advance 10s")
+	d.want("1 BAKING: 2×v2, launches v2")
 }
 
 func TestFrozenRefreshKeepsItsWait(t *testing.T) {
