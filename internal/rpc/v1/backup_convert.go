@@ -6,6 +6,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/volumes/backups"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
+	"path"
 )
 
 func backupPolicyMessage(p *autoscaling.BackupPolicy) *pb.BackupPolicy {
@@ -26,7 +27,10 @@ func backupMessage(r fsm.Reader, s backups.Snapshot) *pb.Backup {
 	m := &pb.Backup{
 		Id: s.ID, Volume: s.Volume, Group: s.Group, KeptPath: s.Path, Time: timestamp(s.Time), SizeBytes: s.SizeBytes,
 		Method: string(s.Method), Cluster: s.Cluster, Shrank: s.Shrank,
-		VolumeId: backups.IDOf(s.Key), InnerPath: s.Within, Image: s.Image, Former: s.Former,
+		VolumeId: backups.IDOf(s.Key), Image: s.Image, Former: s.Former,
+	}
+	if !path.IsAbs(s.Within) { // an absolute one lies in no volume of its writer
+		m.InnerPath = s.Within
 	}
 	if s.Below != "" {
 		m.LiesIn = []string{s.Below}
