@@ -182,7 +182,7 @@ func (w *composeWorld) pass(steps int) {
 					m.Advance(tx, w.advanceRestore)
 				}
 				for _, g := range slices.Collect(tx.Groups("")) {
-					for _, portion := range upkeep.Portions(tx.Reader, w.Operations().Platform, g.UID, tx.Now()) {
+					for _, portion := range upkeep.Portions(tx.Reader, w.Operations().Platform, g.UID, tx.Now(), nil) {
 						portion(tx)
 					}
 					for _, i := range slices.Collect(tx.InstancesAndJobs(g.UID)) {

@@ -38,6 +38,7 @@ var parents = map[protoreflect.Name][]string{
 	"ListJobs":                  {rpctest.Web},
 	"ListLifecycleActions":      {rpctest.Web},
 	"ListLifecycleHooks":        {rpctest.Web},
+	"ListMetricSources":         {rpctest.Namespace, "namespaces/-"},
 	"ListNamespaces":            {""},
 	"ListNotificationTargets":   {rpctest.Namespace, "namespaces/-"},
 	"ListNotifications":         {rpctest.Web},

@@ -11,7 +11,7 @@ import (
 // putEveryKind puts a few dozen records of every kind that has a list, with many equal
 // values. Group "web" and notification target "n01" have the records that belong to others.
 func putEveryKind(c *rpctest.Cluster) {
-	c.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(5, "test"); return nil })
+	c.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(6, "test"); return nil })
 	c.Do(func(tx *fsm.Tx) error {
 		for i := range 30 {
 			putSome(tx, i)
@@ -49,6 +49,7 @@ func putSome(tx *fsm.Tx, i int) {
 	tx.PutGroup(&group)
 	tx.PutCertificate(&autoscaling.Certificate{ID: group.ID + ".test", Hostnames: []string{group.ID + ".test"}})
 	tx.PutSecret(&autoscaling.Secret{Namespace: group.Namespace, ID: group.ID, Version: int64(1 + i%3), KeyID: "k", Sealed: []byte{1}})
+	tx.PutMetricSource(&autoscaling.MetricSource{Meta: meta("m"), Type: autoscaling.RedisSource, URL: "redis://redis", External: even})
 	putImage(tx, group.Namespace, i)
 	tx.PutRule(&autoscaling.Rule{Meta: meta("r"), Group: web, Disabled: even})
 	tx.PutAlarmTask(&autoscaling.AlarmTask{Meta: meta("a"), Group: web, Disabled: even, Threshold: float64(i%3) / 2})

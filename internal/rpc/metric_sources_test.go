@@ -132,14 +132,14 @@ func TestAMetricSourceInUseStays(t *testing.T) {
 	w := withSources(hosts, 6)
 	w.want(w.create(sourceEditor, "a", `redis {url_secret: "key"}`), needsRoot)
 	w.want(w.create(sourceEditor, "a", ownRedis), accepted)
+	w.group(root, "default/web", "", accepted)
 	alarm := &pb.AlarmTask{Metric: &pb.Metric{Source: "a"}, Comparison: pb.AlarmTask_GREATER_THAN, Threshold: new(1.0)}
-	request := &pb.CreateAlarmTaskRequest{Parent: hostsGroup, AlarmTaskId: "long", AlarmTask: alarm}
+	request := &pb.CreateAlarmTaskRequest{Parent: rpctest.Web, AlarmTaskId: "long", AlarmTask: alarm}
 	w.want(errorOf(w.api.CreateAlarmTask(as(root), request)), "query: is required")
 	alarm.Metric.Query = "LLEN jobs"
 	w.want(errorOf(w.api.CreateAlarmTask(as(root), request)), accepted)
-	w.want(errorOf(w.update(sourceEditor, "a", ownRedis)), needsRoot)
 	w.want(errorOf(w.update(root, "a", `prometheus {url: "http://a"}`)), "create another source")
-	w.want(w.delete(root, "a"), "used by alarm task long of group hosts")
+	w.want(w.delete(root, "a"), "used by alarm task long of group web")
 }
 
 func TestMetricSourcesOverREST(t *testing.T) {

@@ -2,6 +2,7 @@ package containers_test
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -68,7 +69,7 @@ func TestAGroupScalesOnTheRedisOfItsNamespace(t *testing.T) {
 	w := startWithRedisImage(t)
 	file := func(text string) string {
 		name := filepath.Join(t.TempDir(), "input.yaml")
-		w.writeFile(name, text)
+		w.must(os.WriteFile(name, []byte(text), 0o600))
 		return name
 	}
 	fails := func(want string, args ...string) {
@@ -82,6 +83,7 @@ func TestAGroupScalesOnTheRedisOfItsNamespace(t *testing.T) {
 		w.asctl("secret", "set", "password", "--from-file", file("hunter2\n"), "-n", namespace)
 		w.asctl("apply", "-f", file(text), "-n", namespace)
 	}
+	w.serving("redis", 1)
 	w.awaitOutput(`missing key "jobs"`, "explain", "group", "worker")
 	w.asctl("instance", "exec", "redis", "--", "redis-cli", "rpush", "jobs", "a", "b")
 	w.wantText(w.asctl("metric-source", "test", "queue", "--query", "LLEN jobs"), "2\n")
