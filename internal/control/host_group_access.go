@@ -24,8 +24,8 @@ func checkAdministersHosts(tx *fsm.Tx, action string) error {
 	return HostGroupDenial(tx.Principal, action)
 }
 
-// BelongsToHostGroup reports whether the resource is a host group, is below one, is one of its hosts, is a metric source
-// that it reads, or is a configuration or a secret that decides what its machines run.
+// BelongsToHostGroup reports whether the resource is a host group, is below one, is one of its hosts, or is a
+// configuration or a secret that decides what its machines run.
 func BelongsToHostGroup(r fsm.Reader, resource string) bool {
 	parts := strings.Split(resource, "/")
 	if len(parts) == 3 && parts[0] == "hosts" {
@@ -47,9 +47,6 @@ func BelongsToHostGroup(r fsm.Reader, resource string) bool {
 			return err == nil && slices.ContainsFunc(reachableVersions(r, g), func(v *autoscaling.ConfigurationVersion) bool {
 				return v != nil && v.Configuration == c.UID
 			})
-		case "metricSources":
-			s, err := FindMetricSource(r, MetricSourceName{n.ID, id})
-			return err == nil && ReaderOfSource(r, g, s.ID) != ""
 		case "secrets":
 			return slices.ContainsFunc(reachableVersions(r, g), func(v *autoscaling.ConfigurationVersion) bool {
 				return slices.Contains(secretsOf(v), id)
