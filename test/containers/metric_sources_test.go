@@ -93,7 +93,7 @@ func TestAGroupScalesOnTheRedisOfItsNamespace(t *testing.T) {
 	w.wantText(exported, "kind: MetricSource")
 	w.asctl("diff", "--prune", "-f", file(exported))
 	fails("is used by rule backlog", "metric-source", "delete", "queue", "--yes")
-	fails(`"DEL" is not one of`, "rule", "update", "worker/backlog", "--query", "DEL jobs")
+	fails(`"DEL" is not one of`, "apply", "-f", file(strings.Replace(sourceReader, "LLEN", "DEL", 1)))
 	fails(`key "jobs" is not a sorted set`, "metric-source", "test", "queue", "--query", "ZCARD jobs")
 
 	// With a wrong password, an empty queue scales nothing in.

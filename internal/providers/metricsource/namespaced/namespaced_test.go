@@ -79,7 +79,9 @@ func TestOnlyAnExternalSourceLeavesItsNamespace(t *testing.T) {
 	app := httptest.NewServer(http.RedirectHandler("http://"+outside, http.StatusFound))
 	defer app.Close()
 	instance := app.Listener.Addr().String()
-	direct := []string{"http://" + outside, "redis://:hunter2@" + outside, "postgres://u:hunter2@" + outside, "u:hunter2@tcp(" + outside + ")/"}
+	direct := []string{
+		"http://" + outside, "redis://:hunter2@" + outside, "postgres://u:hunter2@" + outside, "u:hunter2@tcp(" + outside + ")/",
+	}
 	for _, address := range append([]string{"http://app"}, direct...) {
 		expect(t, sourceAt(instance, address), "LLEN a", "127.0.0.1 is not a service name")
 	}
