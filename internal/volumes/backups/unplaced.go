@@ -18,11 +18,13 @@ import (
 // UnplacedNeeds returns the backups that may belong where the needs have no volume.
 func UnplacedNeeds(r fsm.Reader, g *autoscaling.Group, version *autoscaling.ConfigurationVersion, needs []Need) (found []Need) {
 	x := IndexOf(r, g.Namespace)
+	savesNothing := g.BackupOrDefault().Method == autoscaling.BackupNone
+	saved := slices.DeleteFunc(slices.Clone(needs), func(n Need) bool { return savesNothing && !g.Shares(n.Name) })
 	for _, b := range x.records {
 		if unplacedPath(b) == "" || hasLaterName(x.records, b) {
 			continue
 		}
-		for _, outer := range needs {
+		for _, outer := range saved {
 			for _, within := range tails(unplacedPath(b)) { // its group may have mounted the outer volume elsewhere
 				v := Volume{Group: g, Path: outer.Path + "/" + within, IsUnnamed: true, below: outer.Name, within: within}
 				isTaken := slices.ContainsFunc(needs, func(n Need) bool {

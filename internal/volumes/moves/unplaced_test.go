@@ -171,3 +171,17 @@ func TestOnlyAPersonEndsTheClaimOfAKeptVolumeThatAnOutsiderHas(t *testing.T) {
 	m.releaseGroup("cron")
 	m.expectStart("cron")
 }
+
+func TestAnUnsavedVolumeWaitsForNoKeptOneOfAnEarlierRelease(t *testing.T) {
+	m := afterEarlierRelease(t, "web", "web")
+	unsaved := func(shared ...string) func(*autoscaling.GroupSpec) {
+		return func(s *autoscaling.GroupSpec) {
+			idle(shared...)(s)
+			s.Backup = &autoscaling.BackupPolicy{Method: autoscaling.BackupNone}
+		}
+	}
+	m.group("test-db", unsaved(), "scratch:/site")
+	m.expectStart("test-db")
+	m.group("sharer", unsaved(site), "site:/site")
+	m.expect(m.launch("sharer"), "release-volume web")
+}
