@@ -38,6 +38,7 @@ var multiline = map[protoreflect.FullName]bool{
 	"autoscaling.v1.RunJobRequest.command":        true,
 	"autoscaling.v1.JobSpec.command":              true,
 	"autoscaling.v1.BackupPolicy.dump":            true,
+	"autoscaling.v1.BusyCheck.command":            true,
 	"autoscaling.v1.BackupPolicy.restore":         true,
 	"autoscaling.v1.ExecInstanceRequest.command":  true,
 }
