@@ -140,7 +140,7 @@ func (s *source) QueryKeys(ctx context.Context, query string) (sum float64, miss
 	client := redis.NewClient(&options)
 	defer client.Close()
 	for _, t := range terms {
-		length, err := client.Do(ctx, t.command, t.key).Int64()
+		length, err := t.count(ctx, client)
 		if redis.HasErrorPrefix(err, "WRONGTYPE") {
 			return 0, nil, providers.Errorf(providers.InvalidConfiguration,
 				"key %q is not a %s, which %s needs", t.key, keyTypes[t.command], t.command)
@@ -150,7 +150,7 @@ func (s *source) QueryKeys(ctx context.Context, query string) (sum float64, miss
 		sum += float64(length)
 		// Only a stream exists while it is empty.
 		isStream := t.command == "XLEN" && client.Type(ctx, t.key).Val() != "none"
-		if length == 0 && !isStream {
+		if length == 0 && !isStream && t.countsAll() {
 			missing = append(missing, t.key)
 		}
 	}

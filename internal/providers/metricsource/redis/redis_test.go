@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"encoding/json"
 	"encoding/pem"
+	"fmt"
 	"net"
 	"net/http/httptest"
 	"net/netip"
@@ -104,6 +105,17 @@ func TestQueriesOfARealServer(t *testing.T) {
 		"LLEN list + ZCARD text": contracttest.Fails(providers.InvalidConfiguration, `key "text" is not a sorted set`),
 		"DEL list":               contracttest.Fails(providers.InvalidConfiguration, `"DEL" is not one of`),
 	})
+	now := time.Now()
+	run(fmt.Sprintf("ZADD seconds %d a %d b", now.Unix()-1, now.Unix()+600),
+		fmt.Sprintf("ZADD millis 1 a %d b %d c", now.UnixMilli()-1000, now.UnixMilli()+600_000),
+		"SADD processes p1 p2 dead", "HSET p1 busy 2 info x", "HSET p2 busy 3", "SADD lists list")
+	contracttest.Queries(t, query, map[string]float64{
+		"ZDUE seconds": 1, "zdue millis 1000": 2, "ZDUE seconds+LLEN list": 4, "ZDUE absent + HSUM absent busy": 0,
+		`HSUM "processes" busy + ZDUE seconds`: 6,
+	}, map[string]contracttest.Failure{
+		"HSUM lists busy":     contracttest.Fails(providers.InvalidConfiguration, "not a set of the keys of hashes"),
+		"HSUM processes info": contracttest.Fails(providers.Unavailable, "not a count"),
+	})
 	_, missing, err := source.(providers.KeySource).QueryKeys(t.Context(), "LLEN list + LLEN a + XLEN trimmed + XLEN b")
 	if err != nil || !slices.Equal(missing, []string{"a", "b"}) {
 		t.Errorf("the missing keys are %q, %v", missing, err)
@@ -187,7 +199,7 @@ func TestInvalidQueriesAreRefused(t *testing.T) {
 		"FLUSHALL": `"FLUSHALL" is not one of`, "LLEN a + GET b": `"GET" is not one of`, "LLEN a + 1": `"1" is not one of`,
 		" ": "one key", "LLEN": "one key", "LLEN a b": "one key", "LLEN a +": "one key", "LLEN a\nDEL a": "one key",
 		"LLEN a - LLEN b": "one key", `LLEN "a`: "one key", "LLEN 'a'": "one key", `LLEN a\x06`: "one key",
-		`LLEN "App\Jobs"`: "invalid escape",
+		`LLEN "App\Jobs"`: "invalid escape", "HSUM a": "a field", "ZDUE a ms": "units", "ZDUE a 0": "units",
 	} {
 		if err := source.CheckQuery(query); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", query, err, want)
