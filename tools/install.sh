@@ -74,6 +74,7 @@ debian_packages() {
 	qemu-aarch64) echo qemu-user ;;
 	qemu-img) echo qemu-utils ;;
 	qemu-system-x86_64) echo qemu-system-x86 ;;
+	sidekiq) echo ruby-sidekiq ;;
 	ssh) echo openssh-client ;;
 	sshd) echo openssh-server ;;
 	systemctl) echo systemd ;;

@@ -47,6 +47,7 @@ import (
 //	break|hold|mend GROUP   its machines fail, or wait for a volume, or work again
 //	die GROUP               its next machine ends, which no listing shows until the host is asked; then as break
 //	linger GROUP            its jobs run until it is mended
+//	busy GROUP              its instances that may finish do so only when it is mended
 //	slow GROUP OTHER        for ten minutes, the machines of the first wait and those of the other fail
 //	started [GROUP...]      check which machines have started since the last time; GROUP=VALUE has the secret KEY
 //	frozen asctl...         run it, and check that it succeeds and changes nothing
@@ -81,6 +82,7 @@ func TestComposeScripts(t *testing.T) {
 			"break":   fault("break"),
 			"hold":    fault("hold"),
 			"linger":  fault("linger"),
+			"busy":    fault("busy"),
 			"die":     fault("die"),
 			"mend":    fault(""),
 		},
@@ -208,6 +210,8 @@ func (w *composeWorld) move(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Ins
 		lifecycle.ExitJob(tx, g.UID, i.ID, 3, "exit code 3")
 	case i.ID.IsJob() && i.State == autoscaling.InService:
 		lifecycle.ExitJob(tx, g.UID, i.ID, 0, "")
+	case i.IsFinishing() && w.faults[g.ID] == "busy":
+		lifecycle.RecordSignal(tx, g.UID, i.ID, true)
 	case w.holdForBackup(tx, g, i):
 	case starts && w.faults[g.ID] == "hold":
 		held := *i

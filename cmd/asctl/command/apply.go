@@ -160,6 +160,8 @@ type applier struct {
 	results []proto.Message
 	// beforeCheck changes the copy of a resource that a dry run sends. It may be nil.
 	beforeCheck func(proto.Message)
+	// awaitsSecret reports whether a resource names a secret that the command sets later. It may be nil.
+	awaitsSecret func(proto.Message) bool
 }
 
 // applyAll takes and prints the steps.

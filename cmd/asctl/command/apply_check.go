@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/client"
 	"github.com/asctl/as/cmd/asctl/manifest"
 	"github.com/asctl/as/cmd/asctl/resource"
 	"github.com/asctl/as/internal/autoscaling"
@@ -85,6 +86,9 @@ func (a *applier) checkStep(ctx context.Context, s *step, earlier map[string]*st
 		return nil
 	}
 	s.checked = nil
+	if client.Reason(err) == "DEPENDENCY_MISSING" && a.awaitsSecret != nil && a.awaitsSecret(spec) {
+		return nil
+	}
 	waits := func(name string) bool { return earlier[name] != nil }
 	refusal := slices.Contains([]codes.Code{codes.InvalidArgument, codes.NotFound, codes.FailedPrecondition}, status.Code(err))
 	needed := references(d, spec)

@@ -181,7 +181,7 @@ func (a *applier) warnScheduledSizes(group *step, tasks []proto.Message) {
 }
 
 // deployPaths returns the paths by which the step changes preDeploy or watch, makes a group exclusive, shares another
-// volume or gives the first service name, and those they need.
+// volume or gives the first service name or busy check, and those they need.
 func deployPaths(s *step) []string {
 	below := func(prefixes ...string) []string {
 		return slices.DeleteFunc(slices.Clone(s.paths), func(path string) bool {
@@ -199,6 +199,9 @@ func deployPaths(s *step) []string {
 		want := s.document.Spec.(*pb.Group)
 		if len(apply.Union(have.SharedVolumes, want.SharedVolumes)) > len(have.SharedVolumes) {
 			paths = append(paths, below("shared_volumes")...)
+		}
+		if have.BusyCheck == nil {
+			paths = append(paths, below("busy_check")...)
 		}
 		if len(have.ServiceNames) == 0 {
 			paths = append(paths, below("service_names")...)

@@ -55,6 +55,8 @@ func (p *project) carryOut(ctx context.Context, whole *applier) error {
 	err = q.run(ctx)
 	if err != nil {
 		q.retreat(ctx)
+	} else {
+		err = p.deleteSources(ctx, p.plan.PrunedSources, "pruned")
 	}
 	if err := errors.Join(whole.showResults(), err); err != nil || p.Flags.DryRun {
 		return err

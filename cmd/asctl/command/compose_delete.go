@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/compose/translate"
 	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -65,10 +66,18 @@ func (p *project) deleteServices(ctx context.Context, services []*translate.Serv
 		return err
 	}
 	_, volumes, _ := resource.Volumes.List(ctx, p.conn, resource.Query{Parent: p.namespace}, 0) // only for the note
+	slices.SortStableFunc(services, func(a, b *translate.Service) int {
+		return apply.WorkersFirst(p.cluster.Groups[a.ID], p.cluster.Groups[b.ID])
+	})
+	var ids []string
 	for _, s := range services {
 		if err := p.deleteService(ctx, s, how); err != nil {
 			return err
 		}
+		ids = append(ids, s.ID)
+	}
+	if err := p.deleteSources(ctx, p.owner().SourcesOf(&p.cluster, ids), "deleted"); err != nil {
+		return err
 	}
 	if !p.Flags.DryRun {
 		if err := p.deleteUnusedSecrets(ctx, "deleted"); err != nil {
@@ -157,14 +166,15 @@ func (p *project) noteContents(ctx context.Context, s *translate.Service) {
 // deleteService waits until the group is gone, so that the services which it depends on outlast it.
 func (p *project) deleteService(ctx context.Context, s *translate.Service, how resource.Deletion) error {
 	group := p.documentOf(resource.Groups, s)
+	patient := p.patientWith(s.ID)
 	resumes := p.cluster.Groups[s.ID].GetState() == pb.Group_DELETING && !how.SkipHooks
 	if !resumes {
-		if err := deleteDocument(ctx, p.call, group, how, !p.Flags.DryRun); err != nil && !isGoneOrGoing(err) {
+		if err := deleteDocument(ctx, patient, group, how, !p.Flags.DryRun); err != nil && !isGoneOrGoing(err) {
 			return atDocument(group, err)
 		}
 	}
 	if !p.Flags.DryRun {
-		a := applier{call: p.call, conn: p.conn}
+		a := applier{call: patient, conn: p.conn}
 		if err := a.awaitDeletion(ctx, p.groupName(s.ID)); err != nil {
 			return atDocument(group, err)
 		}

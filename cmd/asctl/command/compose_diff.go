@@ -62,5 +62,8 @@ func (p *project) otherDifferences() (texts []string) {
 			texts = append(texts, fmt.Sprintf("--- server Group %s\n+++ %s\n", o.Service, what))
 		}
 	}
+	for _, id := range p.plan.PrunedSources {
+		texts = append(texts, fmt.Sprintf("--- server MetricSource %s\n+++ is deleted\n", id))
+	}
 	return append(texts, restoreDifferences(p.plan.Backup)...)
 }

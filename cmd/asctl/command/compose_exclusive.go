@@ -37,7 +37,7 @@ func (p *project) shrink(ctx context.Context, s *translate.Service) error {
 		return err
 	}
 	p.Note("%s: waiting until it has one container", s.Name)
-	deadline := p.Now().Add(cmp.Or(p.Flags.Timeout, shrinkTimeout))
+	deadline := p.Now().Add(cmp.Or(p.patientWith(s.ID).Flags.Timeout, shrinkTimeout))
 	for p.Now().Before(deadline) {
 		g, err = groups.GetGroup(ctx, request)
 		if err != nil || !mustShrink(g) {

@@ -85,6 +85,9 @@ func (q *sequence) awaitRerun(ctx context.Context, t *turn) error {
 
 // findObstacle reads what the operation would break now. The reason is empty if there is nothing.
 func (q *sequence) findObstacle(ctx context.Context, o apply.Operation) (reason string, hasJob bool, _ error) {
+	if reason, err := q.findFinishing(ctx, o); err != nil || reason != "" {
+		return reason, true, err
+	}
 	leaving := q.leavingWith(o)
 	spared := apply.Union(leaving, o.Spares)
 	var sparedIfStale []string

@@ -30,6 +30,9 @@ func (p *project) finish(ctx context.Context, refreshes *rollout) error {
 	}
 	p.warnDifferentImages(groups)
 	for _, g := range groups {
+		if p.Flags.Wait {
+			p.NameFinishing(ctx, g)
+		}
 		if warning := g.Refresh.GetWatchWarning(); warning != "" && refreshes.started(g) {
 			p.Note("warning: service %s: %s", output.Last(g.Name), warning)
 		}

@@ -81,7 +81,7 @@ func errorOfRefusals(refusals []apply.Refusal) error {
 func (p *project) compare(ctx context.Context, c *call, turns ...*apply.Turn) (*applier, error) {
 	a := &applier{
 		call: c, conn: p.conn, prune: true, withGroup: map[string]bool{}, changed: map[string]*pb.Group{},
-		beforeCheck: p.withoutFutureParts,
+		beforeCheck: p.withoutFutureParts, awaitsSecret: p.sourceAwaitsSecret,
 	}
 	for _, t := range turns {
 		for _, d := range t.Documents {
@@ -104,6 +104,9 @@ func (p *project) compare(ctx context.Context, c *call, turns ...*apply.Turn) (*
 
 // serviceOf returns the id of the service that a step belongs to.
 func serviceOf(s *step) string {
+	if s.kind == resource.MetricSources {
+		return s.document.Labels[translate.ServiceLabel]
+	}
 	if group := resource.GroupIn(s.name); group != "" {
 		return group
 	}

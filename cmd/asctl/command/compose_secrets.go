@@ -12,6 +12,7 @@ import (
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/asctl/as/cmd/asctl/client"
 	"github.com/asctl/as/cmd/asctl/compose/apply"
@@ -143,6 +144,17 @@ func (p *project) withoutNewSecrets(c *pb.Configuration) {
 	if isNew[c.ImagePullSecret] {
 		c.ImagePullSecret = ""
 	}
+}
+
+// sourceAwaitsSecret reports whether the resource is a metric source with a secret that does not exist yet.
+func (p *project) sourceAwaitsSecret(m proto.Message) bool {
+	source, isSource := m.(*pb.MetricSource)
+	for _, s := range p.cluster.Secrets {
+		if isSource && !s.Exists && slices.Contains(translate.SecretsOf(source), s.ID) {
+			return true
+		}
+	}
+	return false
 }
 
 // deleteUnusedSecrets deletes the secrets of Compose files that no group can run or roll back to.

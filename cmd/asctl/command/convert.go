@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -95,11 +94,14 @@ func convertedHeader(p *translate.Project) []string {
 		for _, secret := range s.Secrets {
 			line := "  asctl secret set -n " + p.Namespace + " " + secret.ID
 			if secret.File != "" {
-				line += " --from-file " + shellWord(secret.File)
+				line += " --from-file " + translate.ShellWords(secret.File)
 			}
 			lines = append(lines, line+"   # "+secret.Variable+secret.Path+" of "+s.Name)
 		}
 		hasOrder = hasOrder || len(s.DependsOn) > 0
+		if s.QueueNote != "" {
+			notes = append(notes, s.QueueNote+".")
+		}
 		if s.Once {
 			notes = append(notes, s.Name+" runs once for each version of its configuration, and no other group waits for it.")
 		}
@@ -124,13 +126,4 @@ func maskedNote(s *translate.Service) string {
 	names := "${" + strings.Join(slices.Sorted(maps.Keys(s.Credentials)), "}, ${") + "}"
 	return fmt.Sprintf("service %s is printed with %s in place of what may be a secret: "+
 		"put the value back before you apply the manifest", s.Name, names)
-}
-
-var plainWord = regexp.MustCompile(`^[\w./-]+$`)
-
-func shellWord(word string) string {
-	if plainWord.MatchString(word) {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }

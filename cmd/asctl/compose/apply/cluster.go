@@ -24,6 +24,8 @@ type Cluster struct {
 	// Groups and Configurations are all of the namespace, by id.
 	Groups         map[string]*pb.Group
 	Configurations map[string]*pb.Configuration
+	// Sources are its metric sources, by id.
+	Sources map[string]*pb.MetricSource
 	// Unsettled has the ids of the groups whose last deploy runs, has failed, or was rolled back.
 	Unsettled map[string]bool
 	// Elsewhere are the groups of other namespaces.

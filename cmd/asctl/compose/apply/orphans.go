@@ -75,6 +75,7 @@ func (p *planner) planOrphans() {
 		}
 		p.handOverFromBystander(g, true)
 	}
+	slices.SortStableFunc(p.Orphans, func(a, b *Orphan) int { return WorkersFirst(p.Groups[a.ID], p.Groups[b.ID]) })
 	p.checkRenames()
 	if !p.RemoveOrphans && len(p.Orphans) > 0 {
 		p.note("--remove-orphans deletes the services that are not in the files, and keeps their volumes")

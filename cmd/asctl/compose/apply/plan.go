@@ -24,6 +24,8 @@ type Plan struct {
 	Turns   []*Turn
 	Orphans []*Orphan
 	Backup  *BackupPlan
+	// PrunedSources are the ids of the metric sources that are deleted after the operations.
+	PrunedSources []string
 
 	Messages
 	// Hints may explain a refusal of the server, in terms of the command's flags.
@@ -107,6 +109,7 @@ func Make(project *translate.Project, r Request, c *Cluster) (*Plan, error) {
 		p.addDefaults(t, d, public)
 		p.checkLosses(t)
 		p.checkBuild(t)
+		p.checkWorker(t)
 		p.checkHostnames(t)
 		p.checkRedirects(t)
 		p.checkPathLevel(t)
@@ -117,6 +120,7 @@ func Make(project *translate.Project, r Request, c *Cluster) (*Plan, error) {
 		p.noteResets(t)
 	}
 	p.planOrphans()
+	p.pruneSources()
 	p.reserve()
 	p.awaitStores()
 	p.orderOperations()

@@ -68,6 +68,9 @@ func (t *translator) publicTexts() publicTexts {
 		if dumps.Of(s.dumpBackup.GetDump()) != "" {
 			given = slices.Concat(given, s.dumpBackup.Dump, s.dumpBackup.Restore)
 		}
+		if s.x.queue != nil {
+			given = append(given, rqCheck, rqStop, celeryCheck, sidekiqCheck)
+		}
 		for name := range s.compose.Environment {
 			if s.origin.Find("environment", name) == nil { // it is from env_file
 				given = append(given, name)
@@ -210,6 +213,7 @@ func (s *service) keepCredentials(candidates []credential) {
 
 // commandKeys are those of the commands that run in a service's container.
 var commandKeys = [][]string{
+	{"x-as", "group", "busyCheck", "command"},
 	{"entrypoint"}, {"command"}, {"healthcheck", "test"}, {"x-as", "group", "backup", "dump"}, {"x-as", "group", "backup", "restore"},
 }
 

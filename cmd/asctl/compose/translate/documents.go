@@ -20,10 +20,11 @@ var (
 	configurationKind = manifest.Kind{Name: "Configuration", Empty: &pb.Configuration{}}
 	groupKind         = manifest.Kind{Name: "Group", Empty: &pb.Group{}}
 	ruleKind          = manifest.Kind{Name: "Rule", Empty: &pb.Rule{}, InGroup: true, OneOf: "kind"}
+	sourceKind        = manifest.Kind{Name: "MetricSource", Empty: &pb.MetricSource{}, OneOf: "kind"}
 	taskKind          = manifest.Kind{Name: "ScheduledTask", Empty: &pb.ScheduledTask{}, InGroup: true, OneOf: "action"}
 )
 
-// Manifest returns the service's configuration, its group, its rules and its tasks as YAML, in that order.
+// Manifest returns the service's configuration, its group, its sources, its rules and its tasks as YAML, in that order.
 func (s *Service) Manifest(namespace string, secretID func(Secret) string) ([]byte, error) {
 	c := s.ConfigurationWith(secretID)
 	c.Name = "namespaces/" + namespace + "/configurations/" + s.ID
@@ -41,6 +42,11 @@ func (s *Service) Manifest(namespace string, secretID func(Secret) string) ([]by
 	}
 	write(configurationKind, c)
 	write(groupKind, g)
+	for _, source := range s.Sources {
+		m := s.sourceWith(source, secretID)
+		m.Name = "namespaces/" + namespace + "/metricSources/" + source.ID
+		write(sourceKind, m)
+	}
 	for _, rule := range s.Rules {
 		r := proto.CloneOf(rule.Spec)
 		r.Name = g.Name + "/rules/" + rule.ID
@@ -80,7 +86,7 @@ func (s *Service) Documents(namespace string, secretID func(Secret) string) ([]*
 	if err != nil {
 		return nil, err
 	}
-	documents, err := manifest.Parse(s.At.File, text, []manifest.Kind{configurationKind, groupKind, ruleKind, taskKind})
+	documents, err := manifest.Parse(s.At.File, text, []manifest.Kind{configurationKind, groupKind, sourceKind, ruleKind, taskKind})
 	for i, d := range documents {
 		documents[i] = &manifest.Document{
 			File: s.At.File, Line: s.At.Line, Kind: d.Kind, Namespace: d.Namespace, Group: d.Group, Name: d.Name,

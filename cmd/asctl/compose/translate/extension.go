@@ -25,11 +25,13 @@ type extension struct {
 	// disposablePaths are clean, and in order.
 	disposablePaths   []string
 	redirectHostnames []string
+	// queue is nil without that key.
+	queue map[string]any
 }
 
 var extensionKeys = []string{
 	"hostnames", "healthPath", "once", "group", "rules", "scheduledTasks", "imagePullSecret", "hostSelector",
-	"disposablePaths", "redirectHostnames",
+	"disposablePaths", "redirectHostnames", "queue", "metricSources",
 }
 
 func (s *service) readExtension() {
@@ -40,7 +42,7 @@ func (s *service) readExtension() {
 	}
 	for _, key := range sortedKeys(keys) {
 		value := keys[key]
-		if value == nil && slices.Contains(extensionKeys, key) {
+		if value == nil && slices.Contains(extensionKeys, key) && key != "queue" { // which would look as if it were on
 			continue
 		}
 		switch key {
@@ -65,6 +67,10 @@ func (s *service) readExtension() {
 			s.readDisposablePaths(value)
 		case "rules":
 			s.readList(key, ruleKind, "rule", value, s.addRule)
+		case "queue":
+			s.readQueue(value)
+		case "metricSources":
+			s.readList(key, sourceKind, "source", value, s.addSource)
 		case "scheduledTasks":
 			s.readList(key, taskKind, "task", value, s.addTask)
 		case "imagePullSecret", "hostSelector":

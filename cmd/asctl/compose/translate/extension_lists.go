@@ -14,7 +14,7 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// readList reads a list of x-as whose items are resources of the group, each with a name.
+// readList reads a list of x-as whose items are resources, each with a name.
 func (s *service) readList(list string, kind manifest.Kind, noun string, value any, add func(string, proto.Message) error) {
 	isTaken := map[string]bool{}
 	for i, item := range listOf(value) {

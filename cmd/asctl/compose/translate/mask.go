@@ -65,6 +65,10 @@ func (s *Service) Masked() *Service {
 	masked := *s
 	masked.Configuration = rewritten(s.Configuration, s.hide)
 	masked.Group = rewritten(s.Group, s.hide)
+	masked.Sources = nil
+	for _, source := range s.Sources {
+		masked.Sources = append(masked.Sources, Source{ID: source.ID, Spec: rewritten(source.Spec, s.hide)})
+	}
 	masked.Rules = nil
 	for _, rule := range s.Rules {
 		masked.Rules = append(masked.Rules, Rule{ID: rule.ID, Spec: rewritten(rule.Spec, s.hide)})

@@ -8,7 +8,7 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// The labels of every configuration, group, rule and task. Their values are the project's name and the service's id.
+// The labels of every configuration, group, source, rule and task. Their values are the project's name and the service's id.
 const (
 	ProjectLabel = "compose-project"
 	ServiceLabel = "compose-service"
@@ -64,6 +64,7 @@ type Service struct {
 	Group         *pb.Group
 	Rules         []Rule
 	Tasks         []Task
+	Sources       []Source
 	Secrets       []Secret
 	DependsOn     []Dependency
 	Build
@@ -83,6 +84,10 @@ type Service struct {
 	CommandSecret Secret
 	// ConnectionLimit is the default of the group's max_connections, which needs state level 5; 0: none.
 	ConnectionLimit int32
+	// QueueNote says what x-as.queue has found, and what the program must do. It is empty without that key.
+	QueueNote string
+	// UnusedLibrary is the library of queues that a service without a busy check runs, or "".
+	UnusedLibrary string
 
 	// credentials are the uses of Credentials, and maskedFields the names of the fields that have one.
 	credentials  []credential

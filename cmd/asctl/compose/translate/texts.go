@@ -86,6 +86,9 @@ func (change rewriter) value(at place, value protoreflect.Value) protoreflect.Va
 // resources returns all that the service is translated to.
 func (s *Service) resources() []proto.Message {
 	all := []proto.Message{s.Configuration, s.Group}
+	for _, source := range s.Sources {
+		all = append(all, source.Spec)
+	}
 	for _, rule := range s.Rules {
 		all = append(all, rule.Spec)
 	}

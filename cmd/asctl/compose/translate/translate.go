@@ -42,6 +42,8 @@ type service struct {
 	mounts   []mount
 	// givenPorts are those of the files and of this command's flags.
 	givenPorts []int32
+	// database identifies the library and the Redis database of x-as.queue.
+	database string
 }
 
 // Translate returns the manifests of a project. The error is of type manifest.Problems and has all refusals.
@@ -61,6 +63,7 @@ func Translate(in *Input, options Options) (*Project, error) {
 		s.decideOnce()
 		s.translateContainer()
 		s.translateEnvironment()
+		s.resolveSourceSecrets()
 		s.translateMounts()
 	}
 	for _, s := range t.services {
@@ -71,10 +74,12 @@ func Translate(in *Input, options Options) (*Project, error) {
 	t.checkHostnames()
 	t.checkRedirects()
 	for _, s := range t.services {
+		s.translateQueue()
 		s.translateBackup()
 		s.ConnectionLimit = s.connectionLimit()
 		s.finish()
 	}
+	t.checkSources()
 	t.findConfidential()
 	for _, s := range t.services {
 		s.checkManifests()

@@ -1,0 +1,89 @@
+package load
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// translatedWorker returns the refusals, or else what matters of the worker in one line, and its warnings.
+func translatedWorker(t *testing.T, keys, queue string) string {
+	const extension = "\n    env_file: [env]\n    x-as: {group: {minSize: 0, maxSize: 8}, queue: %s}"
+	all := files{"compose.yaml": web(keys + fmt.Sprintf(extension, queue)), "env": "REDIS_URL=redis://:hunter22@redis\nQUEUES=hunter22"}
+	p, err := convert(t, all)
+	if err != nil {
+		return err.Error()
+	}
+	s := p.Services[0]
+	line := func(words []string) string {
+		return strings.Join(slices.DeleteFunc(words, func(word string) bool { return len(word) > 300 }), " ")
+	}
+	load := s.Rules[0].Spec.GetLoad()
+	source := s.Sources[0].Spec
+	return fmt.Sprintf("runs %s. checks %s. counts %s / %v at %s%s, external %t %s",
+		line(slices.Concat(s.Configuration.Command, s.Configuration.Args)), line(s.Group.BusyCheck.GetCommand()),
+		load.Metric.Query, load.GetPerInstance(), source.GetRedis().Url, source.GetRedis().UrlSecret, source.External, p.Warnings)
+}
+
+func TestAWorkersCommandIsRead(t *testing.T) {
+	for command, want := range map[string]string{
+		`rq worker`: "counts LLEN rq:queue:default + ZCARD rq:wip:default + ZDUE rq:scheduled:default / 1 at web-as-queue-url",
+		`rq worker -v a --max-jobs 5 -u redis://other/2`:      "ZDUE rq:scheduled:a / 1 at redis://other/2, external false",
+		`rq worker-pool -n 3 a`:                               "rq:scheduled:a / 3",
+		`rq worker --url=rediss://a.invalid?db=3`:             "at rediss://a.invalid/3, external true",
+		`rq worker --url redis://:written@redis`:              "at web-as-queue-url",
+		`rq worker -c settings`:                               "set x-as.queue.names",
+		`rq worker -w rq.SimpleWorker`:                        "set x-as.group.busyCheck",
+		`rq worker -u redis://localhost`:                      "no host that all workers share",
+		`python manage.py rqworker a --with-scheduler`:        "runs sh -c sh python manage.py rqworker",
+		`sh -c 'rq worker $$QUEUES'`:                          "set x-as.queue.names",
+		`sh -c 'rq worker -u "$$REDIS_URL" $${Q:-a}'`:         "rq:scheduled:a / 1 at web-as-queue-url",
+		`sh -c 'rq worker | tee log'`:                         "would not pass the stop signal on",
+		`sh -c 'while true; do rq worker; done'`:              "would not pass the stop signal on",
+		`sh -c 'rq worker a & rq worker b'`:                   "would not pass the stop signal on",
+		`celery -A shop worker -Q b,a -c4`:                    `LLEN "b\x06\x169" + HLEN unacked / 4`,
+		`celery -A worker worker --autoscale=6,2 -Q a`:        `LLEN "a\x06\x169" + HLEN unacked / 6`,
+		`celery worker`:                                       "set x-as.queue.perInstance",
+		`uv run celery worker -n mail@%h`:                     "sh uv run python3 -c mail@%h.",
+		`/venv/bin/celery worker`:                             "sh /venv/bin/python3 -c celery@%h.",
+		`celery worker -n one`:                                "need names of their own",
+		`celery -b amqp://hunter22@broker worker`:             "for another broker",
+		`celery beat`:                                         "set x-as.queue.library",
+		`bundle exec sidekiq -q a,2 -q b`:                     "counts LLEN queue:a + LLEN queue:b + HSUM processes busy",
+		`sidekiq -t 25`:                                       "Sidekiq cuts its tasks",
+		`sidekiq -C config/sidekiq.yml`:                       "set x-as.queue.names",
+		`bash -ec "cd /app && A=1 bundle exec sidekiq 2>&1;"`: "cd /app && A=1 exec bundle exec sidekiq --timeout 3600 2>&1;.",
+		`sh -c "exec sidekiq"`:                                "runs sh -c exec sidekiq --timeout 3600.",
+	} {
+		got := translatedWorker(t, "command: "+command, "{}")
+		if !strings.Contains(got, want) || strings.Contains(got, "hunter22") {
+			t.Errorf("%s:\n got %s\nwant %s", command, got, want)
+		}
+	}
+}
+
+func TestTheKeysOfAQueueSayWhatTheCommandDoesNot(t *testing.T) {
+	for _, c := range []struct{ keys, queue, want string }{
+		{"", "{library: celery}", "set x-as.queue.names"},
+		{"", "{library: rq, names: a b, url: 'redis://b', perInstance: 7}", `ZDUE "rq:scheduled:a b" / 7 at redis://b/0`},
+		{"", "{library: BullMQ, names: [a]}", "cannot tell when BullMQ is busy"},
+		{"", "{library: huey}", "must be one of bullmq, celery, rq, sidekiq"},
+		{"entrypoint: [sidekiq]", "{}", "runs sidekiq --timeout 3600."},
+		{"command: sidekiq", "{library: rq}", "says RQ, but the command runs Sidekiq"},
+		{"command: sidekiq", "{name: a}", "names"},
+		{"command: sidekiq", "{names: []}", "must be a list of queues"},
+		{"command: sidekiq", "{perInstance: 0}", "x-as.queue: "},
+		{"command: sidekiq", "{idleAfter: soon}", "x-as.queue: "},
+		{"command: sidekiq", "true", "must be a mapping"},
+		{"command: sidekiq", "{}, once: true", "it runs once"},
+		{"command: sidekiq\n    environment: {REDIS_URL: ''}", "{}", "set x-as.queue.url"},
+		{"command: sidekiq", "{}, metricSources: [{name: web-queue, redis: {url: 'redis://a'}}]", "has a source web-queue already"},
+		{"command: sidekiq", "{}, metricSources: [{redis: {urlSecret: 'redis://:hunter22@a'}}]", "not its value"},
+	} {
+		got := translatedWorker(t, c.keys, c.queue)
+		if !strings.Contains(got, c.want) || strings.Contains(got, "hunter22") {
+			t.Errorf("%s, %s:\n got %s\nwant %s", c.keys, c.queue, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,288 @@
+package translate
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"os"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/asctl/as/cmd/asctl/manifest"
+	"github.com/asctl/as/internal/autoscaling"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// x-as.queue gives a worker a metric source, a load rule and a busy check, and lets the stop signal reach it.
+
+const (
+	queueRuleID = "queue"
+	// minWorkerStop is how long a worker has to act on its signal. Until then, it may be idle and still take a task.
+	minWorkerStop = 30 * time.Second
+)
+
+var (
+	queueKey = at("x-as", "queue")
+	// loadKeys are passed on to the rule.
+	loadKeys  = []string{"perInstance", "period", "scaleInWindow", "idleAfter"}
+	queueKeys = append([]string{"library", "names", "url"}, loadKeys...)
+)
+
+// worker is a service that takes tasks from queues.
+type worker struct {
+	*service
+	library *queueLibrary
+	// line starts the worker, with the library's command at the index program. It is empty if only the image tells.
+	line    commandLine
+	program int
+	args    arguments
+	// hasSibling reports that the script starts another worker before it.
+	hasSibling bool
+
+	// url, names and concurrency are as the command has them. Each may be empty.
+	url, concurrency string
+	names            []string
+	// defaultName is the queue of a worker that names none, or "" if a file may name others.
+	defaultName string
+	// check is the busy check. obstacle says why the library's does not fit.
+	check    []string
+	obstacle string
+	// wrapper goes before the worker's command, and options behind it.
+	wrapper, options []string
+	// needs is what the files cannot show.
+	needs string
+}
+
+func (w *worker) isInCommand() bool { return len(w.line.words) > 0 }
+
+// findWorker looks for a library's command. The last one counts. Without any, the worker has no library.
+func (s *service) findWorker() *worker {
+	found := &worker{service: s}
+	for _, line := range commandLines(s.Configuration) {
+		if w := s.workerIn(line); w != nil {
+			w.hasSibling = found.library != nil
+			found = w
+		}
+	}
+	return found
+}
+
+func (s *service) workerIn(line commandLine) *worker {
+	for n, word := range line.words {
+		for _, library := range queueLibraries {
+			verbs, isProgram := library.programs[path.Base(word)]
+			args := arguments(slices.Clone(line.words[n+1:]))
+			verb := slices.IndexFunc(args, func(arg string) bool { return slices.Contains(verbs, arg) })
+			if verb >= 0 {
+				args = slices.Delete(args, verb, verb+1)
+			}
+			isWorker := verb >= 0 || verbs == nil
+			if isProgram && isWorker {
+				return &worker{service: s, library: library, line: line, program: n, args: args}
+			}
+		}
+	}
+	return nil
+}
+
+func (s *service) readQueue(value any) {
+	keys, isMapping := value.(map[string]any)
+	if !isMapping {
+		s.refuse(queueKey, "x-as.queue must be a mapping, such as {} or {names: [mail]}")
+	}
+	for _, key := range sortedKeys(keys) {
+		if !slices.Contains(queueKeys, key) {
+			s.refuse(at("x-as", "queue", key), "x-as.queue has no key %.80q%s", key,
+				cmp.Or(manifest.Suggest(key, queueKeys), ": it has "+strings.Join(queueKeys, ", ")))
+			return
+		}
+	}
+	s.x.queue = keys
+}
+
+func (s *service) translateQueue() {
+	c := s.Configuration
+	c.Command = slices.Clone(c.Command) // the input keeps its own
+	c.Args = slices.Clone(c.Args)
+	w := s.findWorker()
+	switch {
+	case s.x.queue == nil:
+		if w.library != nil && !s.Once && s.Group.BusyCheck == nil {
+			s.UnusedLibrary = w.library.title
+		}
+	case s.Once:
+		s.refuse(queueKey, "it runs once, so it cannot have x-as.queue")
+	case w.chooseLibrary():
+		w.library.read(w)
+		w.addQueueRule(w.addQueueSource())
+		w.addBusyCheck()
+		w.passSignal()
+	}
+}
+
+// chooseLibrary reports whether the worker has one.
+func (w *worker) chooseLibrary() bool {
+	given := w.x.queue["library"]
+	named := queueLibraries[strings.ToLower(fmt.Sprint(given))]
+	choices := strings.Join(sortedKeys(queueLibraries), ", ")
+	switch key := at("x-as", "queue", "library"); {
+	case given == nil && w.library == nil:
+		w.refuse(key, "its command shows no library of queues: set x-as.queue.library to one of %s", choices)
+	case given != nil && named == nil:
+		w.refuse(key, "x-as.queue.library must be one of %s; for another, use x-as.metricSources and x-as.rules", choices)
+	case named != nil && w.library != nil && named != w.library:
+		w.refuse(key, "x-as.queue.library says %s, but the command runs %s: remove the key", named.title, w.library.title)
+	default:
+		w.library = cmp.Or(named, w.library)
+		return true
+	}
+	return false
+}
+
+// expand replaces the variables in a word of a script. It leaves a $ for each that it cannot or may not tell.
+func (w *worker) expand(word string, withSecrets bool) string {
+	if w.line.script == nil {
+		return word
+	}
+	return os.Expand(word, func(reference string) string {
+		name, otherwise, _ := strings.Cut(reference, ":-")
+		if !withSecrets && w.Configuration.SecretEnv[name] != "" {
+			return "$"
+		}
+		return cmp.Or(w.variable(name), otherwise, "$")
+	})
+}
+
+// number returns 0 for a word that is none.
+func (w *worker) number(word string) int {
+	n, _ := strconv.Atoi(w.expand(word, true))
+	return n
+}
+
+// queueNames returns nil after a refusal.
+func (w *worker) queueNames() (names []string) {
+	key := at("x-as", "queue", "names")
+	if given := w.x.queue["names"]; given != nil {
+		for _, item := range listOf(given) {
+			name, _ := item.(string)
+			names = append(names, name)
+		}
+		if len(names) == 0 || slices.Contains(names, "") {
+			w.refuse(key, "x-as.queue.names must be a list of queues, such as [default, mail]")
+			return nil
+		}
+		return sortedSet(names)
+	}
+	list := w.expand(cmp.Or(strings.Join(w.names, ","), w.defaultName), false)
+	names = strings.Fields(strings.ReplaceAll(list, ",", " "))
+	if len(names) == 0 || !w.isInCommand() || strings.ContainsAny(list, "$`") {
+		w.refuse(key, "its command does not show its queues: set x-as.queue.names, such as [default, mail]")
+		return nil
+	}
+	return sortedSet(names)
+}
+
+// query counts the waiting, running and due tasks of the queues.
+func (l *queueLibrary) query(names []string) string {
+	var terms []string
+	for _, name := range names {
+		for _, term := range l.terms {
+			words := strings.Split(term, " ")
+			key := strings.Replace(words[1], "Q", name, 1)
+			words[1] = strconv.Quote(key)
+			if !strings.ContainsAny(words[1], ` '\+`) {
+				words[1] = key
+			}
+			terms = append(terms, strings.Join(words, " "))
+		}
+	}
+	return strings.Join(append(terms, l.sharedTerms...), " + ")
+}
+
+func (w *worker) addQueueRule(source string) {
+	names := w.queueNames()
+	if names == nil {
+		return
+	}
+	if slices.ContainsFunc(w.Rules, func(r Rule) bool { return r.ID == queueRuleID }) {
+		w.refuse(at("x-as", "rules"), "x-as.queue adds the rule %s: remove yours, or give it another name", queueRuleID)
+		return
+	}
+	load := maps.Clone(w.x.queue)
+	maps.DeleteFunc(load, func(key string, _ any) bool { return !slices.Contains(loadKeys, key) })
+	load["metric"] = map[string]any{"source": source, "query": w.library.query(names)}
+	if load["perInstance"] == nil {
+		concurrency := w.number(w.concurrency)
+		load["perInstance"] = max(concurrency, 1)
+		if concurrency < 1 {
+			w.warn(queueKey, "its command does not show how many tasks it runs at a time; if more than 1, set x-as.queue.perInstance")
+		}
+	}
+	if d := w.parseSpec(queueKey, ruleKind, map[string]any{"load": load}); d != nil {
+		if err := w.addRule(queueRuleID, d.Spec); err != nil {
+			w.refuse(queueKey, "x-as.queue: %v", err)
+		}
+	}
+	if size := w.Group.GetMaxSize(); size > 0 && size == w.Group.GetMinSize() {
+		w.warn(queueKey, "its size stays %d; to follow the queue, add group: {minSize: 0, maxSize: N} to x-as", size)
+	}
+	w.QueueNote = strings.TrimSuffix(fmt.Sprintf("service %s follows the %s queue %s, with perInstance %v; %s",
+		w.Name, w.library.title, strings.Join(names, " + "), load["perInstance"], w.needs), "; ")
+}
+
+func (w *worker) maxBusyTime() time.Duration {
+	return cmp.Or(w.Group.BusyCheck.GetMaxBusyTime().AsDuration(), autoscaling.DefaultMaxBusyTime)
+}
+
+// addBusyCheck completes x-as.group.busyCheck.
+func (w *worker) addBusyCheck() {
+	check := cmp.Or(w.Group.BusyCheck, &pb.BusyCheck{})
+	switch {
+	case len(check.Command) > 0, check.Http != "", check.Metric != "":
+	case w.obstacle != "":
+		w.refuse(queueKey, "AS cannot tell when it is busy: %s; change that, or set x-as.group.busyCheck", w.obstacle)
+	case w.check == nil:
+		w.warn(queueKey, "AS cannot tell when %s is busy, and cuts a task after stop_grace_period: "+
+			"set x-as.group.busyCheck, as in docs/guide/workers.md", w.library.title)
+	default:
+		check.Command = w.check
+		w.Group.BusyCheck = check
+	}
+}
+
+// passSignal lets the one stop signal reach the worker. A shell does not pass it on, and process 1 misses it until it
+// has a handler. Such a worker would go on taking tasks until it is killed.
+func (w *worker) passSignal() {
+	c := w.Configuration
+	c.StopTimeout = durationpb.New(max(c.StopTimeout.AsDuration(), minWorkerStop))
+	if !w.isInCommand() {
+		w.QueueNote += "; a script must start the worker with exec"
+		return
+	}
+	first := slices.IndexFunc(w.line.words[:w.program], func(word string) bool { return !assignment.MatchString(word) })
+	if first < 0 {
+		first = w.program
+	}
+	lacksExec := w.line.script != nil && w.line.words[first] != "exec"
+	if !w.line.isLast || w.hasSibling {
+		w.refuse(at("command"), "its shell would not pass the stop signal on: make the only worker the script's last command, without | or &")
+		return
+	}
+	if w.options != nil {
+		w.line.insert(c, len(w.line.words), w.options...)
+	}
+	if w.wrapper != nil {
+		w.line.insert(c, w.start(), w.wrapper...)
+	}
+	if lacksExec {
+		w.line.insert(c, first, "exec")
+	}
+	if w.compose.Init == nil {
+		w.settings["init"] = true
+	}
+}

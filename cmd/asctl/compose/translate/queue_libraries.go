@@ -1,0 +1,186 @@
+package translate
+
+import (
+	"cmp"
+	_ "embed"
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// queueLibrary describes a library of task queues on Redis.
+type queueLibrary struct {
+	title string
+	// programs are the names of its commands. Each may need one of some words behind it to be a worker.
+	programs map[string][]string
+	// urlVariables are where it, or most programs that use it, have the URL of Redis.
+	urlVariables []string
+	// terms count the tasks of the queue Q. sharedTerms count further ones, of all queues of the database.
+	terms, sharedTerms []string
+	// read fills in what the command and the environment say.
+	read func(w *worker)
+}
+
+var queueLibraries = map[string]*queueLibrary{
+	"rq": {
+		title:        "RQ",
+		programs:     map[string][]string{"rq": {"worker", "worker-pool"}, "rq.cli": {"worker", "worker-pool"}, "rqworker": nil},
+		urlVariables: []string{"RQ_REDIS_URL", "REDIS_URL"},
+		terms:        []string{"LLEN rq:queue:Q", "ZCARD rq:wip:Q", "ZDUE rq:scheduled:Q"},
+		read:         (*worker).readRQ,
+	},
+	"celery": {
+		title:        "Celery",
+		programs:     map[string][]string{"celery": {"worker"}},
+		urlVariables: []string{"CELERY_BROKER_URL", "CELERY_BROKER", "BROKER_URL", "REDIS_URL"},
+		terms:        []string{"LLEN Q", "LLEN Q\x06\x163", "LLEN Q\x06\x166", "LLEN Q\x06\x169"}, // one list for each priority
+		sharedTerms:  []string{"HLEN unacked"},
+		read:         (*worker).readCelery,
+	},
+	"sidekiq": {
+		title:        "Sidekiq",
+		programs:     map[string][]string{"sidekiq": nil},
+		urlVariables: []string{"SIDEKIQ_REDIS_URL", "REDIS_URL"},
+		terms:        []string{"LLEN queue:Q"},
+		sharedTerms:  []string{"HSUM processes busy", "ZDUE schedule", "ZDUE retry"},
+		read:         (*worker).readSidekiq,
+	},
+	"bullmq": {
+		title:        "BullMQ",
+		urlVariables: []string{"REDIS_URL"},
+		terms:        []string{"LLEN bull:Q:wait", "ZCARD bull:Q:prioritized", "LLEN bull:Q:active", "ZDUE bull:Q:delayed 4096000"},
+		read:         func(w *worker) { w.needs = "the program must call worker.close() on SIGTERM" },
+	},
+}
+
+// The scripts need only sh and tr, or Celery's own Python. A check exits with 1 only if it has seen an idle worker.
+var (
+	//go:embed scripts/rq.sh
+	rqCheck string
+	//go:embed scripts/rq-stop.sh
+	rqStop string
+	//go:embed scripts/celery.py
+	celeryCheck string
+	//go:embed scripts/sidekiq.sh
+	sidekiqCheck string
+)
+
+// byAnswer runs a program that prints busy or idle. Python and its launchers exit with 1 after any error.
+const byAnswer = `case $("$@") in *busy) exit 0 ;; *idle) exit 1 ;; esac; exit 2`
+
+var (
+	pythonName = regexp.MustCompile(`(^|/)python[\d.]*$`)
+	// hostProgram matches the programs that take a library's command as an argument, and run it in their own process.
+	hostProgram = regexp.MustCompile(`(^|/)(python[\d.]*|manage\.py|django-admin|flask)$`)
+)
+
+// start returns the index of the word that starts the worker: its program, or the one that runs that.
+func (w *worker) start() int {
+	if n := slices.IndexFunc(w.line.words[:w.program], hostProgram.MatchString); n >= 0 {
+		return n
+	}
+	return w.program
+}
+
+func (w *worker) readRQ() {
+	w.url = w.args.value("-u", "--url")
+	w.names = w.args.operands("--", "-b", "--burst", "-v", "--verbose", "-q", "--quiet", "-s", "--with-scheduler",
+		"-d", "--disable-default-exception-handler", "--disable-job-desc-logging")
+	hasSettings := cmp.Or(w.args.value("-c", "--config"), w.variable("RQ_CONFIG")) != ""
+	if !hasSettings {
+		w.defaultName = "default"
+	}
+	w.concurrency = "1"
+	isPool := slices.Contains(w.line.words, "worker-pool")
+	if isPool {
+		w.concurrency = cmp.Or(w.args.value("-n", "--num-workers"), "1")
+	}
+	schedules := w.args.has("-s", "--with-scheduler")
+	if !schedules && !isPool {
+		w.needs = "delayed tasks and timed retries need --with-scheduler"
+	}
+	class := cmp.Or(w.args.value("-w", "--worker-class"), w.variable("RQ_WORKER_CLASS"))
+	if !slices.Contains([]string{"", "rq.Worker", "rq.worker.Worker"}, class) {
+		w.obstacle = "its worker class may not fork for each task"
+		return
+	}
+	w.check = []string{"sh", "-c", rqCheck}
+	if schedules && w.compose.StopSignal == "" {
+		w.wrapper = []string{"sh", "-c", rqStop, "sh"}
+	}
+}
+
+func (w *worker) readCelery() {
+	w.url = w.args.value("-b", "--broker")
+	if queues := w.args.value("-Q", "--queues"); queues != "" {
+		w.names = []string{queues}
+	}
+	if w.args.value("-X", "--exclude-queues") == "" {
+		w.defaultName = "celery"
+	}
+	most, _, _ := strings.Cut(w.args.value("--autoscale"), ",")
+	w.concurrency = cmp.Or(most, w.args.value("-c", "--concurrency"), w.variable("CELERY_WORKER_CONCURRENCY"))
+	if w.args.value("-P", "--pool") == "solo" {
+		w.concurrency = "1"
+	}
+	w.needs = "the program must set task_acks_late = True, and should set worker_prefetch_multiplier = 1"
+	if w.args.has("-B", "--beat") {
+		w.warn(at("command"), "with --beat, each worker sends the periodic tasks, and at size 0 none does: give beat a service of its own")
+	}
+	node := cmp.Or(w.args.value("-n", "--hostname"), "%h")
+	name, host, hasName := strings.Cut(node, "@")
+	if !hasName {
+		name = ""
+		host = node
+	}
+	node = cmp.Or(name, "celery") + "@" + cmp.Or(host, "%h")
+	hasHost := strings.Contains(node, "%h") || strings.Contains(node, "%n")
+	isUnique := hasHost && w.compose.Hostname == ""
+	if !isUnique || strings.Contains(node, "$") {
+		w.obstacle = "its Celery nodes need names of their own, such as -n mail@%h without the key hostname"
+		return
+	}
+	w.check = slices.Concat([]string{"sh", "-c", byAnswer, "sh"}, w.python(), []string{"-c", celeryCheck, node})
+}
+
+// python returns the command for the Python that has the worker's packages.
+func (w *worker) python() []string {
+	if !w.isInCommand() {
+		return []string{"python3"}
+	}
+	before := w.line.words[:w.start()]
+	program := w.line.words[w.start()]
+	if !pythonName.MatchString(program) {
+		directory, _ := path.Split(program)
+		program = directory + "python3"
+	}
+	if n := slices.Index(before, "run"); n > 0 { // of poetry, uv or pipenv
+		return append(slices.Clone(before[n-1:]), program)
+	}
+	return []string{program}
+}
+
+func (w *worker) readSidekiq() {
+	w.url = w.variable(w.variable("REDIS_PROVIDER"))
+	for _, weighted := range w.args.values("-q", "--queue") {
+		name, _, _ := strings.Cut(weighted, ",")
+		w.names = append(w.names, name)
+	}
+	w.concurrency = cmp.Or(w.args.value("-c", "--concurrency"), w.variable("RAILS_MAX_THREADS"))
+	if w.args.value("-C", "--config") == "" {
+		w.defaultName = "default"
+		w.concurrency = cmp.Or(w.concurrency, "5")
+	}
+	w.check = []string{"sh", "-c", sidekiqCheck}
+	limit := int(w.maxBusyTime().Seconds())
+	switch given := w.args.value("-t", "--timeout"); {
+	case !w.isInCommand():
+		w.needs = fmt.Sprintf("the program must start Sidekiq with --timeout %d", limit)
+	case given == "":
+		w.options = []string{"--timeout", fmt.Sprint(limit)}
+	case w.number(given) < limit:
+		w.warn(at("command"), "Sidekiq cuts its tasks after its --timeout, which is below maxBusyTime: remove that option")
+	}
+}

@@ -1,0 +1,119 @@
+package translate
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// queueVariable has the URL of a worker's Redis, for its source and its check. It also makes the removal of x-as.queue
+// a deploy, in which the old instances keep their check.
+const queueVariable = "AS_QUEUE_URL"
+
+var (
+	redisDatabase = regexp.MustCompile(`^\d+$`)
+	ownHost       = regexp.MustCompile(`^(|localhost|127\.[\d.]+|::1|0\.0\.0\.0|host\.docker\.internal)$`)
+)
+
+// findURL returns the URL of the worker's Redis and where it is from, or nothing.
+func (w *worker) findURL() (text, origin string) {
+	if given := w.x.queue["url"]; given != nil {
+		return fmt.Sprint(given), "x-as.queue.url"
+	}
+	if w.url != "" {
+		return w.expand(w.url, true), "the URL in its command"
+	}
+	for _, name := range w.library.urlVariables {
+		for _, word := range w.line.words[:w.program] {
+			if value, isSet := strings.CutPrefix(word, name+"="); isSet {
+				return w.expand(value, true), name
+			}
+		}
+		if w.variable(name) != "" {
+			return w.variable(name), name
+		}
+	}
+	return "", ""
+}
+
+// parseRedisURL returns the URL without the options of a client, or nil.
+func parseRedisURL(text string) *url.URL {
+	u, err := url.Parse(text)
+	if err != nil || !slices.Contains([]string{"redis", "rediss"}, u.Scheme) || strings.ContainsAny(u.Host, "$;,") {
+		return nil
+	}
+	database := cmp.Or(u.Query().Get("db"), strings.Trim(u.Path, "/"), "0")
+	if !redisDatabase.MatchString(database) {
+		return nil
+	}
+	return &url.URL{Scheme: u.Scheme, User: u.User, Host: u.Host, Path: "/" + database}
+}
+
+// addQueueSource returns the id of the source. No message quotes the URL.
+func (w *worker) addQueueSource() string {
+	id := queueSourceID(w.ID)
+	text, origin := w.findURL()
+	u := parseRedisURL(text)
+	switch key := at("x-as", "queue", "url"); {
+	case origin == "":
+		w.refuse(key, "neither its command nor %s names its Redis: set x-as.queue.url, such as redis://redis:6379/0",
+			strings.Join(w.library.urlVariables, " or "))
+	case u == nil:
+		w.refuse(key, "%s is not redis[s]://[USER:PASSWORD@]HOST[:PORT][/DATABASE]: set x-as.queue.url; "+
+			"for another broker, use x-as.metricSources and x-as.rules", origin)
+	case ownHost.MatchString(u.Hostname()):
+		w.refuse(key, "%s names no host that all workers share: set x-as.queue.url, such as redis://redis:6379/0", origin)
+	case w.compose.Environment[queueVariable] != nil:
+		w.refuse(at("environment", queueVariable), "x-as.queue sets the variable %s itself: remove it", queueVariable)
+	default:
+		source := &pb.MetricSource{
+			Labels: w.labels(), External: w.t.isExternal(u.Hostname()), Kind: &pb.MetricSource_Redis{Redis: w.shareURL(text, u)},
+		}
+		w.Sources = append(w.Sources, Source{ID: id, Spec: source})
+		w.warnOfSharedDatabase(u)
+	}
+	return id
+}
+
+// shareURL gives the URL to the container and the source. It is a secret unless the files have it, without a password.
+func (w *worker) shareURL(written string, u *url.URL) *pb.RedisSource {
+	isInFiles := slices.ContainsFunc(w.t.Texts, func(file string) bool { return strings.Contains(file, written) })
+	if isInFiles && u.User == nil {
+		w.Configuration.Env[queueVariable] = u.String()
+		return &pb.RedisSource{Url: u.String()}
+	}
+	id := w.addSecret(Secret{Variable: queueVariable, Value: Value(u.String())})
+	w.Configuration.SecretEnv[queueVariable] = id
+	return &pb.RedisSource{UrlSecret: id}
+}
+
+// isExternal reports whether a host is no service name. One without a dot may be that of another project's service.
+func (t *translator) isExternal(host string) bool {
+	hasName := func(s *service) bool { return slices.Contains(s.Group.ServiceNames, strings.ToLower(host)) }
+	return strings.ContainsAny(host, ".:") && !slices.ContainsFunc(t.services, hasName)
+}
+
+func (w *worker) warnOfSharedDatabase(u *url.URL) {
+	w.database = fmt.Sprintln(w.library.title, u.Hostname(), cmp.Or(u.Port(), "6379"), u.Path)
+	for _, other := range w.t.services {
+		if other != w.service && other.database == w.database && w.library.sharedTerms != nil {
+			w.warn(queueKey, "%s counts running tasks for a whole Redis database, so it and %s also get workers for each other's",
+				w.library.title, other.Name)
+		}
+	}
+}
+
+func queueSourceID(service string) string {
+	const maxService = 57
+	if len(service) > maxService {
+		sum := sha256.Sum256([]byte(service))
+		service = fmt.Sprintf("%.*s-%x", maxService-9, service, sum[:4])
+	}
+	return service + "-queue"
+}
