@@ -44,7 +44,7 @@ func TestQueuesLoseNoTask(t *testing.T) {
 		contracttest.NeedProgram(t, program, debian)
 	}
 	t.Parallel()
-	page, err := os.ReadFile("../../docs/providers/metric-sources.md")
+	page, err := os.ReadFile("../../docs/guide/workers.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,13 +60,14 @@ func TestQueuesLoseNoTask(t *testing.T) {
 	}
 	t.Run("RQ", func(t *testing.T) {
 		query := strings.ReplaceAll(quote("\\| RQ \\| `(.*?)`"), ":Q", ":default")
-		startQueue(t, "rq", query, quote("`(rq worker.*?)`"), "").losesNoTask()
+		startQueue(t, "rq", query, quote("`(rq worker --.*?)`"), "").losesNoTask()
 	})
 	t.Run("Celery", func(t *testing.T) {
 		tier.Soak(t, "crashes")
 		command := strings.Replace(quote("`(tini .*?)`"), "APP", "queues", 1) + " --concurrency 1"
 		settings := quote("`((?:task|worker)_\\w+ = \\w+)`")
-		startQueue(t, "celery", quote("\\| Celery \\| `(.*?)`"), command, settings).losesNoTask()
+		query := strings.ReplaceAll(quote("\\| Celery \\| `(.*?)`"), "Q", "celery")
+		startQueue(t, "celery", query, command, settings).losesNoTask()
 	})
 }
 
