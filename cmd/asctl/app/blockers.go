@@ -51,7 +51,7 @@ func (b *blockers) news(ctx context.Context, conn grpc.ClientConnInterface) []st
 	lines, key := b.conditions(ctx, conn)
 	for _, m := range items {
 		i := m.(*pb.Instance)
-		if i.Finishing {
+		if mayFinish(i) {
 			lines = append(lines, "  "+waitsForTask(i))
 			key = append(key, waitsForTask(i))
 			continue

@@ -84,7 +84,7 @@ func stageOf(i *pb.Instance) string {
 	if hooks := resource.HeldBy(i); hooks != "" {
 		return "held by " + hooks
 	}
-	if i.Finishing {
+	if mayFinish(i) {
 		return finishingStage
 	}
 	if i.State == pb.Instance_PENDING && statusCode(i) == "LAUNCH_WAITS" {
@@ -97,7 +97,7 @@ func stageOf(i *pb.Instance) string {
 func reasonOf(i *pb.Instance, now time.Time) string {
 	isLaunching := i.State == pb.Instance_PENDING || i.State == pb.Instance_PENDING_PROCEED
 	isLate := now.Sub(i.UpdateTime.AsTime()) >= ordinaryStep
-	if i.Finishing && isLate {
+	if mayFinish(i) && isLate {
 		return waitsForTask(i)
 	}
 	if !isLaunching || !isLate || i.StatusReason == "" || stageOf(i) == i.StatusReason {
