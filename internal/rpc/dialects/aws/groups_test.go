@@ -204,6 +204,7 @@ func TestGroupUpdateLeavesWhatOnlyAsctlCanSet(t *testing.T) {
 func TestGroupUpdateLeavesTheFieldsOfWorkers(t *testing.T) {
 	f := newGroupFixture(t)
 	f.create("web")
+	f.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(6, "test"); return nil })
 	workers := &pb.Group{BusyCheck: &pb.BusyCheck{Metric: "busy"}, SingleUse: true, MaxLaunchesPerHour: 60}
 	f.edit(workers, "busy_check", "single_use", "max_launches_per_hour")
 	f.do("UpdateAutoScalingGroup", groupWeb, "MinSize=3")
