@@ -163,7 +163,7 @@ bench-short: build ## Check in a few minutes that every measurement works; a par
 	tools/install.sh caddy postgres rclone redis-server restic $(RIG)
 	$(BUILD) -o bin/as-bench ./bench
 	$(call IN_TURN,0) bin/as-bench --short --before bin/asserver
-	$(call IN_TURN,1) bin/as-bench --short --before bin/asserver --only POOL,POOL-TARGETS,POOL-DEPLOY,WAKE-CONTAINER,CLUSTER-UP,LAUNCH-SSH,JOB,SERVICE-NAMES,VOLUME-MOVE,BACKUP,IMAGES,COMPOSE-PLAN
+	$(call IN_TURN,1) bin/as-bench --short --before bin/asserver --only POOL,POOL-TARGETS,POOL-DEPLOY,WAKE-CONTAINER,CLUSTER-UP,LAUNCH-SSH,JOB,SERVICE-NAMES,VOLUME-MOVE,BACKUP,IMAGES,COMPOSE-PLAN,WORK-SCALE-IN,WORK-WAITING
 
 .PHONY: bench-peers
 bench-peers: build ## The same with etcd beside it, in the same run (BEFORE: an earlier asserver, too).
@@ -190,6 +190,11 @@ bench-pool: build $(if $(BEFORE),,$(RELEASED_SERVER)) ## Measure the built-in ba
 bench-deploys: build ## Measure the first response of a sleeping group, warm pools and a refresh. The container needs root and dockerd.
 	$(BUILD) -o bin/as-bench ./bench
 	bin/as-bench --only WAKE,WAKE-CONTAINER,WARM,REFRESH
+
+.PHONY: bench-work
+bench-work: build $(if $(BEFORE),,$(RELEASED_SERVER)) ## Measure busy checks beside a long stopTimeout and a model of KEDA, and a launch beside the previous release. Takes a quarter of an hour (BEFORE: another asserver).
+	$(BUILD) -o bin/as-bench ./bench
+	bin/as-bench --only WORK-SCALE-IN,WORK-DAY,WORK-WAITING,LAUNCH --launch 100000 --before $(or $(BEFORE),$(RELEASED_SERVER))
 
 .PHONY: bench-setup
 bench-setup: build ## Measure "asctl cluster up" on three hosts, beside one; a launch over SSH, beside TLS; a job, beside "docker run"; a volume's move, beside tar (root; installs what is missing).

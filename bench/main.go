@@ -49,6 +49,9 @@ func main() {
 		case targetMode:
 			serveTarget()
 			return
+		case workerMode:
+			workOnQueue()
+			return
 		case burnMode:
 			burnUntilEOF()
 			return
@@ -142,6 +145,9 @@ func measuringSteps() []measuringStep {
 		{[]string{backupGoal, backupRequestsGoal}, measureBackups},
 		{[]string{imagesGoal}, measureImages},
 		{[]string{composePlanGoal}, measureComposePlan},
+		{[]string{workScaleInGoal}, measureWorkScaleIn},
+		{[]string{workDayGoal}, measureWorkDay},
+		{[]string{workWaitingGoal}, measureWorkWaiting},
 	}
 }
 
