@@ -43,13 +43,17 @@ func (f *finder) waste(g *autoscaling.Group) {
 	if until != 0 {
 		next = "the next one is not rented before " + formatTime(until)
 	}
+	when := "immediately"
+	if lifecycle.LaunchesLeft(g, f.now) == 0 {
+		when = "as soon as maxLaunchesPerHour allows"
+	}
 	name := autoscaling.GroupResource(g.Namespace, g.ID)
 	f.add(Finding{
 		Kind: KindMachinesWasted, Severity: Warning, Resource: name, Group: name, Since: lifecycle.RentalTime(w.Machines[0]),
 		Problem: fmt.Sprintf("group %s has rented %d machines in a row that did no useful work; they cost %s",
 			g.ID, len(w.Machines), f.describeCost(w.Machines)),
 		Cause:   w.Cause(g).String(),
-		Next:    next + "; fix the cause, and a new version or the command below tries again immediately",
+		Next:    next + "; fix the cause, and a new version or the command below tries again " + when,
 		Command: asctl(g.Namespace, "group", "resume", g.ID),
 	})
 }

@@ -92,6 +92,9 @@ func (t *explainer) sizeByActivity() string {
 		if !control.MovedDesired(a) {
 			continue
 		}
+		if a.To > t.group.Desired && t.group.SingleUse {
+			return "instances have finished their tasks since it was set"
+		}
 		if a.To != t.group.Desired {
 			return "it followed the number of instances"
 		}
