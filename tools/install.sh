@@ -41,6 +41,7 @@ other_source() {
 	docker-buildx) echo "docker-buildx of Debian's testing release, only unpacked, into /opt/docker-buildx and /usr/local" ;;
 	# Debian 12 has the predecessor of Compose, and Node.js 18. The console needs 20.19.
 	docker-compose | node) ! command -v micromamba >/dev/null || echo "$1 from conda-forge, into /opt/$1 and /usr/local" ;;
+	gitea) echo "Gitea from conda-forge, with micromamba, into /opt/$1 and /usr/local/bin" ;;
 	guest-cloud-init) echo "Debian's cloud-init, only unpacked, into /opt/cloud-init" ;;
 	guest-kernel) echo "Debian's cloud kernel, only unpacked, into $guest_kernel" ;;
 	node-programs) echo "npm packages into test/programs/node/node_modules" ;;
@@ -143,6 +144,7 @@ install_other() {
 		mkdir -p /usr/local/lib/docker/cli-plugins
 		ln -sf /opt/docker-compose/bin/docker-compose /usr/local/lib/docker/cli-plugins
 		;;
+	gitea) install_conda gitea gitea=1.25 ;;
 	guest-cloud-init) # installed, it would configure this machine at its next boot
 		unpack cloud-init /opt/cloud-init
 		/usr/bin/python3 -m compileall -q /opt/cloud-init/usr/lib/python3

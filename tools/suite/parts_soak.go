@@ -205,7 +205,7 @@ func outsideParts() []part {
 				packages: words("internal/providers/compute/... internal/..."), except: words(dockerProvider),
 			}},
 		},
-		marked("clouds", lxd).watching(cloudCode, "internal/providers/compute/hetzner internal/providers/compute/incus"),
+		marked("clouds", lxd, "gitea").watching(cloudCode, "internal/providers/compute/hetzner internal/providers/compute/incus"),
 		partOf("openstack", openstack, "curl ip").inHalves().
 			watching(cloudCode, "internal/providers/compute/openstack"),
 		partOf("dialects", dialects, "aws-clients python3-boto3 prometheus ip").watching("internal/rpc/dialects"),
