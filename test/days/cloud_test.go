@@ -37,6 +37,7 @@ func (c cloud) Ensure(_ context.Context, fence providers.Fence, spec providers.M
 	if err != nil {
 		return providers.Machine{}, err
 	}
+	c.d.checkLaunch(spec.Warm)
 	n := len(c.d.workers) + 1
 	w := &worker{id: spec.Instance, token: spec.Token, version: version, isWarm: spec.Warm, exited: make(chan struct{})}
 	w.machine = providers.Machine{
@@ -108,6 +109,7 @@ func (c cloud) Park(
 ) (providers.Machine, error) {
 	return c.change(instance, func(w *worker) {
 		if w.runs() {
+			c.d.checkPark(w)
 			c.d.cutTask(w)
 			w.machine.State = providers.MachineParked
 		}

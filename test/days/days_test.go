@@ -58,6 +58,8 @@ type days struct {
 	transcript
 	observation
 	accidents
+	busyHistory
+	useHistory
 	program    program
 	queue      queue
 	workers    map[string]*worker // all that there have been
@@ -84,6 +86,7 @@ func runSeed(t *testing.T, seed uint64, length time.Duration) {
 				delays: map[string]*delay{}, transcript: transcript{reported: map[string]bool{}},
 			}
 			d.files = drawFiles(newDice(seed, 3), d.program)
+			d.drawWork(newDice(seed, 5))
 			d.live(length)
 		})
 	})
@@ -100,6 +103,7 @@ func (d *days) live(length time.Duration) {
 	d.logFiles()
 	d.apply()
 	d.planSteps(newDice(d.seed, 4))
+	d.planBusySteps(newDice(d.seed, 6))
 	for at := tick; at < length; at += tick {
 		d.unlocked(func() { time.Sleep(time.Until(start.Add(at))) })
 		d.passTick()
@@ -120,6 +124,8 @@ func (d *days) passTick() {
 		d.checkReturn()
 		d.checkDeploy()
 		d.checkHealth()
+		d.checkBusy()
+		d.checkFinished()
 		d.logEvidence()
 		d.keepAppointment()
 	}

@@ -7,11 +7,16 @@
 //	G1  Growth      If a rule, an alarm or a schedule asks for more, below maxSize, a launch begins within one cooldown.
 //	G2  Return      When the demand has passed, the group returns to what its rules and schedules ask for.
 //	G3  Tasks       A worker that has protected itself loses its task only if it is unhealthy, or the user removes it.
+//	                With a busy check, a scale-in and parking take idle workers, and only a departure causes checks. The
+//	                signal comes once. The kill waits for stopTimeout and an idle answer to that leader, or for maxBusyTime.
+//	                A single-use worker without a busy check stays until the queue has been empty for idleAfter.
 //	G4  Deploys     A good version is deployed under any backlog. A bad one is rolled back, and does not hold up the next.
 //	G5  Hooks       Each instance passes the hooks of the files that were last applied, and waits for no other.
 //	G6  Health      Instances are not replaced for a brief trouble that all of them share.
 //	G7  No silence  If G1, G2 or G4 waits for five minutes, or a scheduled change is lost, explain has the cause, and
 //	                doctor a warning with a command.
+//	G8  Single use  A worker that has finished is not unhealthy, and is replaced only as far as minSize or a fresh sample
+//	                asks. No hour has more launches than maxLaunchesPerHour.
 //
 // AS gets three minutes to notice a change, and the times that the files prescribe. G7 is judged by the words of the
 // cause and of the remedy. The test does not run doctor's command.
@@ -22,8 +27,12 @@
 //
 //   - One cooldown. It begins when a scale-out is complete, so alarms and scheduled rules also wait for its launches.
 //   - A protection, which keeps an instance through a scale-in or a wave. It does not delay a canary.
+//   - Busy instances, which hold a scale-in for maxBusyTime, and single-use ones that may have a task. Here explain is enough.
+//   - As many finishing instances as maxSize, which hold a canary or a wave, but no rollback.
+//   - maxLaunchesPerHour.
 //   - A blind source.
-//   - The runaway bound: more than maxSize instances are leaving, or stay for their protections.
+//   - The runaway bound: more than maxSize instances are leaving, or stay for their protections. Up to maxSize
+//     finishing ones do not count.
 //   - Machines that cannot work: one that hangs, a failed dependency, or a bad version that the group launches.
 //   - The user's order: a schedule that only lowers minSize leaves the desired capacity as it is.
 //
@@ -39,9 +48,10 @@
 // Three nodes have the real API with access control, the state machine, the samples and the scheduler. They share a log
 // without Raft, whose upkeep would take most of the time: the test elects the leader, and a node that is down keeps
 // its older samples. Package virtual tests real elections. The group has no pool, so its check is that of its machines.
+// From seed 5000 on, half of the groups have a busy check, which is a command, and a third are single-use.
 //
 // To add a behavior of workers, extend program and work. A way of scaling is a feature, and a command or an accident
-// is one of steps. checkCutTask decides which tasks AS knows of. Any new draw changes the seeds of seeds_test.go, unless
+// is one of steps. checkCutTask, checkVictim and checkKill judge G3. Any new draw changes the seeds of seeds_test.go, unless
 // it comes last from its dice.
 //
 // # Failures

@@ -1,11 +1,15 @@
 package days
 
+import "time"
+
 // exception is a reason for which a goal may wait. doc.go lists them.
 type exception struct {
 	name    string
 	applies func(*days) bool
 	// words is a pattern for a text that names this cause, and remedy one for the commands that end it.
 	words, remedy string
+	// isOrdinary is set if explain is enough, and doctor need not warn.
+	isOrdinary bool
 }
 
 var cooldown = &exception{
@@ -30,7 +34,7 @@ var blindness = &exception{
 
 var runawayBound = &exception{
 	name: "the runaway bound", words: "hook|leaving|remov|terminat",
-	applies: func(d *days) bool { return len(d.leaving)+d.withdrawn > d.maxSize },
+	applies: func(d *days) bool { return len(d.leaving)-min(d.finishing, d.maxSize)+d.withdrawn > d.maxSize },
 }
 
 var protectedAboveMax = &exception{
@@ -62,4 +66,32 @@ var nothingScalesIn = &exception{
 
 var badDeploy = &exception{
 	name: "a bad version that had no canary", words: badVersion.words, remedy: "group rollback", applies: badVersion.applies,
+}
+
+var allBusy = &exception{
+	name: "busy instances", words: "busy", isOrdinary: true,
+	applies: func(d *days) bool {
+		paired := 2 * d.canaries // a canary stays with the instance that it replaces
+		return count(d.serving, d.seemsBusy) >= max(1, len(d.serving)-paired)
+	},
+}
+
+var manyFinish = &exception{
+	name: "maxSize instances that finish", words: "finish", remedy: "--force",
+	applies: func(d *days) bool { return d.finishing > 0 && len(d.leaving) >= d.maxSize },
+}
+
+var hiddenTasks = &exception{
+	name: "single-use instances that may have tasks", words: "task", isOrdinary: true,
+	applies: func(d *days) bool {
+		seesNoWork := d.files.has(loadRule) && min(time.Since(d.workTime), time.Since(d.blindUntil), time.Since(d.downUntil)) > idleAfter
+		return d.files.hidesTasks() && !seesNoWork
+	},
+}
+
+var launchLimit = &exception{
+	name: "the limit on launches", words: "maxLaunchesPerHour",
+	applies: func(d *days) bool {
+		return d.files.maxLaunches > 0 && d.launchesWithin(time.Hour) >= d.files.maxLaunches
+	},
 }

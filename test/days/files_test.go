@@ -43,6 +43,7 @@ var hookNames = []string{launchHook, "save-logs", "sign-off"}
 
 // files are the user's manifests. An edit replaces their slices.
 type files struct {
+	workFields
 	version          int
 	minSize, maxSize int
 	features         []feature

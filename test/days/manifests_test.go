@@ -47,7 +47,7 @@ func (f *files) renderGroup() string {
 	if f.has(warmPool) {
 		spec += fmt.Sprintf(", warmPool: {size: 2, reuse: %t}", f.reusesWarm)
 	}
-	return document("Group", "worker", "%s", spec)
+	return document("Group", "worker", "%s", spec+f.renderWork())
 }
 
 func (f *files) renderFeature(one feature) string {
@@ -60,7 +60,7 @@ func (f *files) renderFeature(one feature) string {
 		return document("Rule", "up", "step: {steps: [{lowerBound: 0, upperBound: 9, adjustment: 1}, {lowerBound: 9, adjustment: 3}]}") +
 			document("Rule", "down", "step: {steps: [{upperBound: 0, adjustment: -1}]}") + renderAlarms("up", "down")
 	case loadRule:
-		return document("Rule", "load", "load: {metric: {source: queue}, perInstance: %d, period: 1m}", tasksPerInstance)
+		return document("Rule", "load", "load: {metric: {source: queue}, perInstance: %d, period: 1m}", f.perInstance())
 	case trackingRule:
 		return document("Rule", "cpu",
 			"targetTracking: {metric: {source: provider, name: cpu_utilization}, target: 70, period: 1m, predictive: false}")

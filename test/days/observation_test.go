@@ -16,6 +16,7 @@ type observation struct {
 	desired, minSize, maxSize   int
 	launching, serving, leaving []*worker // the warm pool is in none of them
 	canaries                    int       // in service, of a refresh that runs
+	finishing                   int       // among those that leave
 	onStandby, withdrawn        int       // by the user, and by a refresh
 	// isScalingOut is set from a rise of the desired capacity until nothing launches.
 	isScalingOut bool
@@ -24,15 +25,19 @@ type observation struct {
 
 // history is what the promises remember of an instance.
 type history struct {
-	state        pb.Instance_State
-	openWaits    []*pb.Instance_Wait
-	hooksAtStart []string
-	awaited      []string // hooks that have held it
-	completed    []string
-	hasLaunched  bool
-	wasOnStandby bool
-	isForced     bool // the user has removed it
-	lastRefusal  string
+	state         pb.Instance_State
+	openWaits     []*pb.Instance_Wait
+	hooksAtStart  []string
+	awaited       []string // hooks that have held it
+	completed     []string
+	hasLaunched   bool
+	wasOnStandby  bool
+	isRemoved     bool   // by the user
+	isForced      bool   // by the user, with --force
+	wasUnhealthy  bool   // perhaps, when it left service
+	isSignalShown bool   // by the API
+	idleTerm      uint64 // in which it last answered that it is idle
+	lastRefusal   string
 }
 
 func (d *days) observe() {
@@ -66,6 +71,13 @@ func (d *days) getGroup() *pb.Group {
 }
 
 func (d *days) observeInstance(w *worker, instance *pb.Instance) {
+	w.isSignalShown = instance.GetSignalTime() != nil
+	if instance.GetFinishing() {
+		d.finishing++
+	}
+	if instance.GetState() == pb.Instance_TERMINATING_WAIT {
+		d.checkVictim(w)
+	}
 	if w.state != instance.GetState() {
 		w.state = instance.GetState()
 		d.logf("%s (v%d) is %s %s", w.id, w.version, w.state, instance.GetStatusReason())

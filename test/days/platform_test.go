@@ -15,7 +15,7 @@ func (platform) ValidateTemplate(*autoscaling.Template, bool) error { return nil
 func (platform) HasEndpoints(*autoscaling.Template) bool            { return false }
 func (platform) UnusedField(*autoscaling.Template) (string, bool)   { return "", false }
 func (platform) RunsJobs(string) bool                               { return false }
-func (platform) RunsJobsInInstances(string) bool                    { return false }
+func (platform) RunsJobsInInstances(string) bool                    { return true }
 func (platform) KeepsNames(string) bool                             { return false }
 
 func (platform) ParkModes(string) []autoscaling.ParkMode {

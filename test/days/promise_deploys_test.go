@@ -31,11 +31,13 @@ func (d *days) checkDeploy() {
 	g := goal{
 		promise: deploys, what: "a deploy does not advance",
 		takes:      d.files.canaryTime + d.program.startTime(),
-		exceptions: []*exception{runawayBound, protectedAboveMax, hungLaunch, failingChecks},
+		exceptions: []*exception{runawayBound, protectedAboveMax, hungLaunch, failingChecks, launchLimit},
 	}
 	isGoal := isNew
 	if refresh.GetState() == pb.Refresh_ROLLING_BACK {
 		isGoal = func(w *worker) bool { return w.version == int(refresh.GetSource().GetVersion()) }
+	} else {
+		g.exceptions = append(g.exceptions, manyFinish)
 	}
 	launched := count(d.launching, isGoal) + count(d.serving, isGoal)
 	g.progress = [...]int{p.version, int(refresh.GetState()), int(refresh.GetRemaining()), launched}
@@ -69,7 +71,7 @@ func (d *days) checkOutcome(p *deploy, refresh *pb.Refresh) {
 		d.breakf(deploys, "a good version ends as %s: %s", refresh.GetState(), refresh.GetMessage())
 	case !isWanted && isDeployed && !p.wasEmpty:
 		d.breakf(deploys, "a version that %s is not rolled back", d.flaws[p.version])
-	case refresh.GetState() != pb.Refresh_FAILED:
+	case refresh.GetState() != pb.Refresh_FAILED && !d.files.hidesTasks():
 		for _, w := range d.serving {
 			isLeftOver := (w.version == p.version) != isDeployed
 			if isLeftOver && w.runs() && !w.wasOnStandby && !w.isProtected() {

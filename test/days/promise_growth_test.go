@@ -6,7 +6,7 @@ func (d *days) checkGrowth() {
 	if len(d.launching)+len(d.serving) < d.desired {
 		d.expect(goal{
 			promise: growth, what: "nothing launches below the desired capacity", progress: len(d.workers),
-			exceptions: []*exception{runawayBound, badVersion, failingChecks},
+			exceptions: []*exception{runawayBound, badVersion, failingChecks, launchLimit},
 		})
 	}
 	d.checkBrokenGroup()
@@ -15,7 +15,7 @@ func (d *days) checkGrowth() {
 	}
 	rise := func(who string, awaitsCooldown bool, exceptions ...*exception) {
 		d.expect(goal{
-			promise: growth, what: who + " asks for more in vain", progress: d.desired,
+			promise: growth, what: who + " asks for more in vain", progress: [...]any{d.desired, d.finishTime},
 			awaitsCooldown: awaitsCooldown, exceptions: exceptions,
 		})
 	}
@@ -35,7 +35,9 @@ func (d *days) checkGrowth() {
 }
 
 // loadSize returns the capacity that a load rule asks for.
-func (d *days) loadSize() int { return (d.metric() + tasksPerInstance - 1) / tasksPerInstance }
+func (d *days) loadSize() int {
+	return (d.metric() + d.files.perInstance() - 1) / d.files.perInstance()
+}
 
 // checkBrokenGroup expects the advice to roll back once a bad version, which had no canary, keeps the group from working.
 func (d *days) checkBrokenGroup() {

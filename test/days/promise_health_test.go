@@ -53,16 +53,18 @@ func (d *days) checkHealth() {
 
 func (d *days) isReplacedForChecks(w *worker) bool {
 	hasExitedByItself := !w.runs() && !w.isSignaled
-	if hasExitedByItself {
-		return false
-	}
+	return !hasExitedByItself && d.removalTrigger(w) == pb.Activity_Trigger_HEALTH_CHECK
+}
+
+// removalTrigger returns what has caused a recent removal of the worker, if there is one.
+func (d *days) removalTrigger(w *worker) pb.Activity_Trigger_Kind {
 	listed := call(d, pb.NewActivityServiceClient(d).ListActivities, &pb.ListActivitiesRequest{Parent: groupName, PageSize: 20})
 	for _, activity := range listed.GetActivities() {
 		for _, entry := range activity.GetInstances() {
 			if path.Base(entry.GetInstance()) == w.id && entry.GetDirection() == pb.Activity_InstanceEntry_TERMINATE {
-				return activity.GetTrigger().GetKind() == pb.Activity_Trigger_HEALTH_CHECK
+				return activity.GetTrigger().GetKind()
 			}
 		}
 	}
-	return false
+	return pb.Activity_Trigger_KIND_UNSPECIFIED
 }

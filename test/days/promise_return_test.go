@@ -15,13 +15,17 @@ func (d *days) checkReturn() {
 		d.checkReturnByClock()
 	}
 	if len(d.serving)-d.canaries > d.desired {
-		d.expect(goal{
+		g := goal{
 			promise: comeback, what: "more instances serve than are desired", progress: len(d.serving),
 			exceptions: []*exception{protection},
-		})
+		}
+		d.checkBusySurplus(g)
+		g.exceptions = append(g.exceptions, allBusy, hiddenTasks)
+		d.expect(g)
 	}
 	for _, w := range d.leaving {
-		d.expect(goal{promise: comeback, what: w.id + " does not end", takes: d.files.hookTimeout + d.files.stopTimeout})
+		takes := d.files.hookTimeout + max(d.files.stopTimeout, d.files.maxBusyTime)
+		d.expect(goal{promise: comeback, what: w.id + " does not end", takes: takes})
 	}
 }
 

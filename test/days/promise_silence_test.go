@@ -15,13 +15,13 @@ func (d *days) checkDiagnosis(what string, causes []*exception) {
 	}
 	decisions := pb.NewDecisionServiceClient(d)
 	explanation := call(d, decisions.ExplainGroup, &pb.ExplainGroupRequest{Name: groupName})
-	findings := call(d, decisions.ListFindings, &pb.ListFindingsRequest{Parent: "namespaces/default"}).GetFindings()
+	findings := d.findings()
 	var names []string
 	var isExplained, isWarnedOf bool
 	for _, cause := range causes {
 		names = append(names, cause.name)
 		isExplained = isExplained || matches(cause.words, presentText(explanation))
-		isWarnedOf = isWarnedOf || slices.ContainsFunc(findings, cause.isReportedBy)
+		isWarnedOf = isWarnedOf || cause.isOrdinary || slices.ContainsFunc(findings, cause.isReportedBy)
 	}
 	why := strings.Join(names, " and ")
 	d.logf("%s, with %s", what, why)
@@ -30,6 +30,16 @@ func (d *days) checkDiagnosis(what string, causes []*exception) {
 	}
 	if !isWarnedOf {
 		d.breakf(noSilence, "doctor has no warning with a remedy: %s, with %s", what, why)
+	}
+}
+
+func (d *days) findings() []*pb.Finding {
+	return call(d, pb.NewDecisionServiceClient(d).ListFindings, &pb.ListFindingsRequest{Parent: "namespaces/default"}).GetFindings()
+}
+
+func (d *days) expectFinding(kind string) {
+	if !slices.ContainsFunc(d.findings(), func(f *pb.Finding) bool { return f.GetKind() == kind }) {
+		d.breakf(noSilence, "doctor does not report %s", kind)
 	}
 }
 

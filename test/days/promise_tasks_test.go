@@ -1,8 +1,8 @@
 package days
 
-// checkCutTask judges G3 when a worker loses its task. AS knows of a task only by the worker's protection.
+// checkCutTask judges G3 when a worker that has protected itself loses its task.
 func (d *days) checkCutTask(w *worker) {
-	if !w.isProtected() || w.isForced {
+	if !w.isProtected() || w.isRemoved {
 		return
 	}
 	taken := w.taskEnd.Add(-w.task)

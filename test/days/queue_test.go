@@ -70,5 +70,9 @@ func (s queueSource) Query(context.Context, string) (float64, error) {
 	if isAhead(s.d.blindUntil) {
 		return 0, providers.Errorf(providers.Unavailable, "the queue's exporter is down")
 	}
-	return float64(s.d.metric()), nil
+	s.d.sampled = s.d.metric()
+	if s.d.sampled > 0 {
+		s.d.workTime = time.Now()
+	}
+	return float64(s.d.sampled), nil
 }

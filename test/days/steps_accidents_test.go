@@ -10,6 +10,8 @@ type accidents struct {
 	blindUntil      time.Time
 	nextLaunchHangs bool
 	trouble         trouble
+
+	busyFailsFrom, busyFailsUntil time.Time
 }
 
 func (d *days) killLeader(dice) {

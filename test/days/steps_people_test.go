@@ -23,6 +23,7 @@ func (d *days) editFiles(r dice) {
 		flags = []string{"--prune"}
 		if r.oneIn(4) {
 			f.features = drawFeatures(r)
+			f.suitSingleUse()
 			d.run = nil
 		}
 	}
@@ -103,7 +104,7 @@ func (d *days) standBy(r dice) {
 	d.acceptSize()
 	d.after(r.minutes(5, 40), func() {
 		if !d.asctl("instance", "exit-standby", name) {
-			w.isForced = true
+			w.isRemoved = true
 			d.asctl("instance", "remove", name, "--yes")
 		}
 		d.acceptSize()

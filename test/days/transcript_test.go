@@ -21,6 +21,7 @@ const (
 	hooks     promise = "G5 Hooks"
 	health    promise = "G6 Health"
 	noSilence promise = "G7 No silence"
+	singleUse promise = "G8 Single use"
 )
 
 // excerptLength is how many entries of the transcript the first breach of a promise prints.

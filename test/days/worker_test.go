@@ -26,6 +26,8 @@ type program struct {
 	hasCheck         bool // like the HEALTHCHECK of an image
 	countsRunning    bool // the queue's metric includes the tasks that run
 	startSeconds     int
+	lingers          bool // after its signal it takes no task, but does not exit
+	fallsSilent      bool // after its signal its busy check fails
 }
 
 func drawProgram(r dice) program {
@@ -58,6 +60,8 @@ type worker struct {
 	started        time.Time
 	isWarm         bool // as AS_WARM_FILE says
 	isSignaled     bool
+	signalTime     time.Time
+	hasSignalMark  bool          // the provider's record of Signal
 	task           time.Duration // 0: it is idle
 	taskEnd        time.Time
 	tasksDone      int
@@ -70,6 +74,14 @@ type worker struct {
 func (w *worker) runs() bool        { return w.machine.State == providers.MachineRunning }
 func (w *worker) isBusy() bool      { return w.task > 0 }
 func (w *worker) isProtected() bool { return w.runs() && isAhead(w.protectedUntil) }
+
+// taskAge returns for how long the worker has had its task; 0: it is idle.
+func (w *worker) taskAge() time.Duration {
+	if !w.isBusy() {
+		return 0
+	}
+	return w.task - time.Until(w.taskEnd)
+}
 
 func (d *days) startWorker(w *worker) {
 	if w.machine.State != providers.MachineCreated {
@@ -124,7 +136,7 @@ func (d *days) work(w *worker) {
 		d.finishTask(w)
 	}
 	d.completeHooks(w)
-	isReady := w.machine.Check != providers.CheckStarting && !w.isWarm
+	isReady := w.machine.Check != providers.CheckStarting && !w.isWarm && !w.isSignaled
 	wantsTask := isReady && w.state != pb.Instance_TERMINATING_WAIT && len(d.queue.waiting) > 0
 	keepsProtection := wantsTask && d.program.renews && !isAhead(w.retryTime)
 	if w.isProtected() && !keepsProtection {
@@ -172,7 +184,9 @@ func (d *days) finishTask(w *worker) {
 	w.task = 0
 	w.tasksDone++
 	d.queue.done++
-	if w.isSignaled || w.tasksDone == d.program.maxTasks {
+	obeys := w.isSignaled && !d.program.lingers
+	if obeys || w.tasksDone == d.program.maxTasks {
+		d.noteFinish(w)
 		d.exit(w, 0)
 	}
 }
@@ -220,11 +234,18 @@ func (d *days) completeHooks(w *worker) {
 
 // signal is SIGTERM.
 func (d *days) signal(w *worker) {
+	if w.runs() && w.hasSignalMark {
+		d.breakf(tasks, "%s gets a second signal", w.id)
+	}
 	if w.runs() && !w.isSignaled {
+		d.checkVictim(w)
 		w.isSignaled = true
+		w.signalTime = time.Now()
 		d.checkHooksAtStop(w)
 	}
-	if !w.isBusy() || !d.program.finishesOnSignal {
+	finishes := w.isBusy() && d.program.finishesOnSignal
+	lingers := w.runs() && d.program.lingers
+	if !finishes && !lingers {
 		d.exit(w, exitTerminated)
 	}
 }
@@ -232,6 +253,9 @@ func (d *days) signal(w *worker) {
 func (d *days) exit(w *worker, code int32) {
 	if w.machine.State == providers.MachineStopped {
 		return
+	}
+	if code == exitKilled && w.runs() {
+		d.checkKill(w)
 	}
 	d.cutTask(w)
 	d.logf("%s (v%d) exits with %d", w.id, w.version, code)
