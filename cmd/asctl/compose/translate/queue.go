@@ -41,8 +41,10 @@ type worker struct {
 	line    commandLine
 	program int
 	args    arguments
-	// hasSibling reports that the script starts another worker before it.
+	// hasSibling reports that the script starts another worker beside it.
 	hasSibling bool
+	// assigned has the variables that the command sets before the worker starts. They may have a $, as from expand.
+	assigned map[string]string
 
 	// url, names and concurrency are as the command has them. Each may be empty.
 	url, concurrency string
@@ -63,13 +65,32 @@ func (w *worker) isInCommand() bool { return len(w.line.words) > 0 }
 // findWorker looks for a library's command. The last one counts. Without any, the worker has no library.
 func (s *service) findWorker() *worker {
 	found := &worker{service: s}
+	var assignments []string
 	for _, line := range commandLines(s.Configuration) {
 		if w := s.workerIn(line); w != nil {
-			w.hasSibling = found.library != nil
+			w.hasSibling = found.hasSibling || found.line.isInBackground
+			w.assign(slices.Concat(assignments, line.words[:w.program]))
 			found = w
+		}
+		if len(line.words) > 0 && line.words[0] == "export" {
+			assignments = append(assignments, line.words...)
 		}
 	}
 	return found
+}
+
+func (w *worker) assign(words []string) {
+	w.assigned = map[string]string{}
+	for _, word := range words {
+		if name, value, _ := strings.Cut(word, "="); assignment.MatchString(word) {
+			w.assigned[name] = w.expand(value, true)
+		}
+	}
+}
+
+// variable returns the value that the worker sees.
+func (w *worker) variable(name string) string {
+	return cmp.Or(w.assigned[name], w.service.variable(name))
 }
 
 func (s *service) workerIn(line commandLine) *worker {
@@ -82,7 +103,8 @@ func (s *service) workerIn(line commandLine) *worker {
 				args = slices.Delete(args, verb, verb+1)
 			}
 			isWorker := verb >= 0 || verbs == nil
-			if isProgram && isWorker {
+			isUser := n > 0 && slices.Contains([]string{"gosu", "su-exec"}, path.Base(line.words[n-1]))
+			if isProgram && isWorker && !isUser {
 				return &worker{service: s, library: library, line: line, program: n, args: args}
 			}
 		}
@@ -122,6 +144,7 @@ func (s *service) translateQueue() {
 		w.addQueueRule(w.addQueueSource())
 		w.addBusyCheck()
 		w.passSignal()
+		w.checkSignal()
 	}
 }
 
@@ -151,7 +174,8 @@ func (w *worker) expand(word string, withSecrets bool) string {
 	}
 	return os.Expand(word, func(reference string) string {
 		name, otherwise, _ := strings.Cut(reference, ":-")
-		if !withSecrets && w.Configuration.SecretEnv[name] != "" {
+		mayBeSecret := w.Configuration.SecretEnv[name] != "" || w.assigned[name] != ""
+		if mayBeSecret && !withSecrets {
 			return "$"
 		}
 		return cmp.Or(w.variable(name), otherwise, "$")
@@ -162,6 +186,13 @@ func (w *worker) expand(word string, withSecrets bool) string {
 func (w *worker) number(word string) int {
 	n, _ := strconv.Atoi(w.expand(word, true))
 	return n
+}
+
+// hidesOptions reports whether a variable of the script has options for the worker.
+func (w *worker) hidesOptions() bool {
+	return slices.ContainsFunc(w.args, func(word string) bool {
+		return strings.HasPrefix(word, "$") && strings.HasPrefix(w.expand(word, true), "-")
+	})
 }
 
 // queueNames returns nil after a refusal.
@@ -180,9 +211,12 @@ func (w *worker) queueNames() (names []string) {
 	}
 	list := w.expand(cmp.Or(strings.Join(w.names, ","), w.defaultName), false)
 	names = strings.Fields(strings.ReplaceAll(list, ",", " "))
-	if len(names) == 0 || !w.isInCommand() || strings.ContainsAny(list, "$`") {
+	if len(names) == 0 || !w.isInCommand() || strings.ContainsAny(list, "$`") || w.hidesOptions() {
 		w.refuse(key, "its command does not show its queues: set x-as.queue.names, such as [default, mail]")
 		return nil
+	}
+	if len(w.names) == 0 && w.library.queueSetting != "" {
+		w.warn(key, "only the queue %s starts workers; if %s has others, list all in x-as.queue.names", list, w.library.queueSetting)
 	}
 	return sortedSet(names)
 }
@@ -252,6 +286,27 @@ func (w *worker) addBusyCheck() {
 	default:
 		check.Command = w.check
 		w.Group.BusyCheck = check
+	}
+}
+
+// checkSignal warns of what turns the stop signal into the end of a task.
+func (w *worker) checkSignal() {
+	signal := strings.TrimPrefix(strings.ToUpper(w.compose.StopSignal), "SIG")
+	if slices.Contains([]string{"QUIT", "KILL", "3", "9"}, signal) {
+		w.warn(at("stop_signal"), "its stop_signal cuts the running tasks: remove that key")
+	}
+	for _, word := range w.line.words[:w.program] {
+		if name := path.Base(word); slices.Contains([]string{"watchmedo", "su", "runuser"}, name) {
+			w.warn(at("command"), "%s kills the worker seconds after the stop signal, and so cuts its tasks: start the worker without it", name)
+		}
+	}
+}
+
+// spareChildren keeps dumb-init, the entry point of many images, from signalling the worker's whole process group.
+func (w *worker) spareChildren() {
+	const name = "DUMB_INIT_SETSID"
+	if w.compose.Environment[name] == nil {
+		w.Configuration.Env[name] = "0"
 	}
 }
 

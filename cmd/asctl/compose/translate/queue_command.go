@@ -20,25 +20,31 @@ type commandLine struct {
 	offsets []int
 	// isLast reports that nothing follows it, so that it can take the place of the shell.
 	isLast bool
+	// isInBackground reports that the script goes on while it, or a command behind it, runs.
+	isInBackground bool
 }
 
 var (
-	shellName  = regexp.MustCompile(`^(ba|da|a|z)?sh$`)
-	scriptFlag = regexp.MustCompile(`^-[a-z]*c[a-z]*$`)
-	assignment = regexp.MustCompile(`^\w+=`)
-	bareWord   = regexp.MustCompile(`^[\w./-]+$`)
+	shellName   = regexp.MustCompile(`^(ba|da|a|z)?sh$`)
+	scriptFlag  = regexp.MustCompile(`^-[a-z]*c[a-z]*$`)
+	namedOption = regexp.MustCompile(`^-[a-zA-Z]*[oO]$`)
+	assignment  = regexp.MustCompile(`^\w+=`)
+	bareWord    = regexp.MustCompile(`^[\w./-]+$`)
 	// shellToken matches what is skipped (a comment, a continued line, a redirection), then a word, then an operator.
 	shellToken = regexp.MustCompile(`#.*|\\\n|[\d&]?[<>]+&? *[^\s;&|]+|` +
-		`((?:\$\([^)]*\)|[^\s'"\\;&|<>()]|\\.|'[^']*'|"(?:[^"\\]|\\.)*")+)|([;&|()\n])`)
+		`((?:\$\([^)]*\)|[^\s'"\\;&|<>()]|\\.|'[^']*'|"(?:[^"\\]|\\.)*")+)|(&&|[;&|()\n])`)
 )
 
 // commandLines returns the commands that a configuration runs, as far as it tells.
 func commandLines(c *pb.Configuration) []commandLine {
 	words := slices.Concat(c.Command, c.Args)
-	shell := slices.IndexFunc(words, func(word string) bool { return shellName.MatchString(path.Base(word)) })
-	for n := shell + 2; shell >= 0 && n < len(words); n++ {
+	isShellOption := false // the -c in "sh start.sh celery worker -c 4" is none
+	for n, word := range words {
 		switch {
+		case !isShellOption:
+			isShellOption = shellName.MatchString(path.Base(word))
 		case !scriptFlag.MatchString(words[n-1]):
+			isShellOption = strings.HasPrefix(word, "-") || namedOption.MatchString(words[n-1])
 		case n < len(c.Command):
 			return splitScript(&c.Command[n])
 		default:
@@ -58,6 +64,9 @@ func splitScript(script *string) (lines []commandLine) {
 		joinsLines := isOperator && token != ";" && token != "\n"
 		if len(lines) > 0 && (startsLine || joinsLines) {
 			lines[len(lines)-1].isLast = false
+		}
+		for n := 0; token == "&" && n < len(lines); n++ {
+			lines[n].isInBackground = true
 		}
 		if startsLine {
 			lines = append(lines, commandLine{script: script, isLast: true})

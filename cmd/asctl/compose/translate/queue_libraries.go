@@ -17,6 +17,8 @@ type queueLibrary struct {
 	programs map[string][]string
 	// urlVariables are where it, or most programs that use it, have the URL of Redis.
 	urlVariables []string
+	// queueSetting is where a program can name queues without a sign of it in the command.
+	queueSetting string
 	// terms count the tasks of the queue Q. sharedTerms count further ones, of all queues of the database.
 	terms, sharedTerms []string
 	// read fills in what the command and the environment say.
@@ -25,8 +27,10 @@ type queueLibrary struct {
 
 var queueLibraries = map[string]*queueLibrary{
 	"rq": {
-		title:        "RQ",
-		programs:     map[string][]string{"rq": {"worker", "worker-pool"}, "rq.cli": {"worker", "worker-pool"}, "rqworker": nil},
+		title: "RQ",
+		programs: map[string][]string{
+			"rq": {"worker", "worker-pool"}, "rq.cli": {"worker", "worker-pool"}, "rqworker": nil, "rqworker-pool": nil,
+		},
 		urlVariables: []string{"RQ_REDIS_URL", "REDIS_URL"},
 		terms:        []string{"LLEN rq:queue:Q", "ZCARD rq:wip:Q", "ZDUE rq:scheduled:Q"},
 		read:         (*worker).readRQ,
@@ -36,6 +40,7 @@ var queueLibraries = map[string]*queueLibrary{
 		programs:     map[string][]string{"celery": {"worker"}},
 		urlVariables: []string{"CELERY_BROKER_URL", "CELERY_BROKER", "BROKER_URL", "REDIS_URL"},
 		terms:        []string{"LLEN Q", "LLEN Q\x06\x163", "LLEN Q\x06\x166", "LLEN Q\x06\x169"}, // one list for each priority
+		queueSetting: "task_queues",
 		sharedTerms:  []string{"HLEN unacked"},
 		read:         (*worker).readCelery,
 	},
@@ -44,6 +49,7 @@ var queueLibraries = map[string]*queueLibrary{
 		programs:     map[string][]string{"sidekiq": nil},
 		urlVariables: []string{"SIDEKIQ_REDIS_URL", "REDIS_URL"},
 		terms:        []string{"LLEN queue:Q"},
+		queueSetting: "config/sidekiq.yml",
 		sharedTerms:  []string{"HSUM processes busy", "ZDUE schedule", "ZDUE retry"},
 		read:         (*worker).readSidekiq,
 	},
@@ -65,10 +71,10 @@ var (
 	celeryCheck string
 	//go:embed scripts/sidekiq.sh
 	sidekiqCheck string
+	// byAnswer runs a program that prints busy or idle. Python and its launchers exit with 1 after any error.
+	//go:embed scripts/celery.sh
+	byAnswer string
 )
-
-// byAnswer runs a program that prints busy or idle. Python and its launchers exit with 1 after any error.
-const byAnswer = `case $("$@") in *busy) exit 0 ;; *idle) exit 1 ;; esac; exit 2`
 
 var (
 	pythonName = regexp.MustCompile(`(^|/)python[\d.]*$`)
@@ -93,9 +99,15 @@ func (w *worker) readRQ() {
 		w.defaultName = "default"
 	}
 	w.concurrency = "1"
-	isPool := slices.Contains(w.line.words, "worker-pool")
+	isPool := arguments(w.line.words).has("worker-pool", "rqworker-pool")
 	if isPool {
 		w.concurrency = cmp.Or(w.args.value("-n", "--num-workers"), "1")
+	}
+	if name := w.args.value("-n", "--name"); !isPool && name != "" && !strings.Contains(w.expand(name, true), "$") {
+		w.warn(at("command"), "RQ starts no second worker with the same --name, not even in a deploy: remove that option")
+	}
+	if w.args.has("-b", "--burst") && !w.Group.GetSingleUse() {
+		w.warn(at("command"), "with --burst, a worker ends when its queue is empty, which counts as a crash: remove that option")
 	}
 	schedules := w.args.has("-s", "--with-scheduler")
 	if !schedules && !isPool {
@@ -109,10 +121,12 @@ func (w *worker) readRQ() {
 	w.check = []string{"sh", "-c", rqCheck}
 	if schedules && w.compose.StopSignal == "" {
 		w.wrapper = []string{"sh", "-c", rqStop, "sh"}
+		w.spareChildren()
 	}
 }
 
 func (w *worker) readCelery() {
+	w.spareChildren()
 	w.url = w.args.value("-b", "--broker")
 	if queues := w.args.value("-Q", "--queues"); queues != "" {
 		w.names = []string{queues}

@@ -30,11 +30,6 @@ func (w *worker) findURL() (text, origin string) {
 		return w.expand(w.url, true), "the URL in its command"
 	}
 	for _, name := range w.library.urlVariables {
-		for _, word := range w.line.words[:w.program] {
-			if value, isSet := strings.CutPrefix(word, name+"="); isSet {
-				return w.expand(value, true), name
-			}
-		}
 		if w.variable(name) != "" {
 			return w.variable(name), name
 		}
@@ -107,6 +102,13 @@ func (w *worker) warnOfSharedDatabase(u *url.URL) {
 				w.library.title, other.Name)
 		}
 	}
+}
+
+// IsOfQueue reports whether x-as.queue has added the rule or the source with the full name.
+func (s *Service) IsOfQueue(name string) bool {
+	isRule := strings.HasSuffix(name, "/rules/"+queueRuleID)
+	isSource := strings.HasSuffix(name, "/metricSources/"+queueSourceID(s.ID))
+	return s.QueueNote != "" && (isRule || isSource)
 }
 
 func queueSourceID(service string) string {
