@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -114,6 +115,9 @@ func newComposeWorld(t testing.TB, hasRepository bool) *composeWorld {
 		cfg.V1.Keys = w.keys
 		cfg.V1.InspectImage = factsByName
 		cfg.V1.MayHaveEnded = w.mayHaveEnded
+		cfg.V1.PollSource = func(context.Context, fsm.Reader, *autoscaling.MetricSource, string) (float64, []string, error) {
+			return 0, nil, errors.New("nothing listens")
+		}
 		cfg.V1.ContainerProviders = []string{"sim"}
 		cfg.V1.Operations.Ownership.Pools = map[ownership.Name][]string{{Provider: "edge", ID: "web"}: nil}
 		if hasRepository {

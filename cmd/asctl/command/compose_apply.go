@@ -55,6 +55,7 @@ func (p *project) carryOut(ctx context.Context, whole *applier) error {
 	err = q.run(ctx)
 	if err != nil {
 		q.retreat(ctx)
+		q.restoreQueues(ctx)
 	} else {
 		err = p.deleteSources(ctx, p.plan.PrunedSources, "pruned")
 	}

@@ -29,6 +29,9 @@ func (p *project) finish(ctx context.Context, refreshes *rollout) error {
 		return err
 	}
 	p.warnDifferentImages(groups)
+	if p.Flags.Wait {
+		p.warnBlindRules(ctx)
+	}
 	for _, g := range groups {
 		if p.Flags.Wait {
 			p.NameFinishing(ctx, g)

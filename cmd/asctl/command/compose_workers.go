@@ -1,13 +1,18 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
+	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/client"
 	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/resource"
+	"github.com/asctl/as/internal/autoscaling"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -28,6 +33,57 @@ func (p *project) deleteSources(ctx context.Context, ids []string, word string) 
 			p.report(resource.MetricSources, name, word)
 		}
 	}
+	return nil
+}
+
+// warnBlindRules polls for each rule that reads a source of the namespace. A group of size 0 is ready without a number,
+// and would stay empty.
+func (p *project) warnBlindRules(ctx context.Context) {
+	for _, t := range p.plan.Turns {
+		for _, rule := range t.Rules {
+			id := sourceReadBy(rule.Spec)
+			if id == "" {
+				continue
+			}
+			metric := cmp.Or(rule.Spec.GetLoad().GetMetric(), rule.Spec.GetTargetTracking().GetMetric())
+			request := &pb.TestMetricSourceRequest{Name: autoscaling.MetricSourceResource(p.model.Namespace, id), Query: metric.Query}
+			poll, err := pb.NewMetricSourceServiceClient(p.conn).TestMetricSource(ctx, request)
+			if err == nil && poll.Value == nil { // the nodes' sources cannot be tested
+				p.Note("warning: service %s: rule %s starts no instance until source %s has a number: %s", t.Name, rule.ID, id, poll.Failure)
+			}
+		}
+	}
+}
+
+// restoreQueues follows a failed walk. A worker that keeps its old version must be sized by the queue of that version.
+func (q *sequence) restoreQueues(ctx context.Context) {
+	for _, t := range q.turns {
+		for _, s := range t.planned {
+			isUpdated := t.isWritten && !q.Flags.DryRun && s.current != nil && len(s.paths) > 0
+			if !isUpdated || !t.IsOfQueue(s.name) {
+				continue
+			}
+			if err := q.undoIfHeldBack(ctx, t, s); err != nil && !isSuperseded(err) {
+				q.Note("warning: the old version of service %s may be sized by the queue of the new one: %v", t.Name, err)
+			}
+		}
+	}
+}
+
+func (q *sequence) undoIfHeldBack(ctx context.Context, t *turn, s *step) error {
+	if err := q.checkMark(ctx); err != nil {
+		return err
+	}
+	g, err := pb.NewGroupServiceClient(q.conn).GetGroup(ctx, &pb.GetGroupRequest{Name: q.groupName(t.ID)})
+	if err != nil || !app.IsHeldBack(g) {
+		return err
+	}
+	old := proto.Clone(s.current).ProtoReflect()
+	old.Clear(old.Descriptor().Fields().ByName("etag"))
+	if _, err := s.kind.Update(ctx, q.conn, old.Interface(), s.paths); err != nil {
+		return err
+	}
+	q.Note("%s: %s is as before, for the old version", t.Name, resource.NounAndName(s.name))
 	return nil
 }
 
