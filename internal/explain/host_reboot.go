@@ -26,7 +26,8 @@ type RebootDrain struct {
 func RebootDrainOf(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) (d RebootDrain) {
 	here := map[autoscaling.UID][]*autoscaling.Instance{}
 	for i := range r.InstancesOnHost(h.Provider, h.ID) {
-		if !i.Warm && !i.ID.IsJob() {
+		isSpare := i.Warm && !i.IsFinishing()
+		if !isSpare && !i.ID.IsJob() {
 			here[i.Group] = append(here[i.Group], i)
 		}
 	}
@@ -97,6 +98,9 @@ func (d *RebootDrain) addInstances(
 	}
 	if len(staying) == 0 {
 		return false
+	}
+	if g.BusyCheck != nil || g.SingleUse {
+		reason += ". The reboot cuts the tasks that run here"
 	}
 	for i := range r.Instances(g.UID) {
 		if i.State == autoscaling.InService && !staying[i.ID] {

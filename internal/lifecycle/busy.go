@@ -37,8 +37,11 @@ func MayBeBusy(g *autoscaling.Group, i *autoscaling.Instance) bool {
 	if g.BusyCheckOf(i) == nil || i.ID.IsJob() || !i.MachineRunning {
 		return false
 	}
-	hasFailedLaunch := !i.Served && i.Failure() != ""
-	return i.Health != autoscaling.HealthUnhealthy && !i.HostLost && !hasFailedLaunch
+	// A task keeps a machine from being parked, and the silence of a host says nothing about the program.
+	hasFailedLaunch := !i.Served && i.Failure() != "" && !i.Failure().SameCode(note.ParkingTimedOut("", ""))
+	wasOnlyCutOff := i.UnhealthySource() == autoscaling.SourceHost && !g.Exclusive
+	isBroken := i.Health == autoscaling.HealthUnhealthy && !wasOnlyCutOff
+	return !isBroken && !i.HostLost && !hasFailedLaunch
 }
 
 func isIdle(answer autoscaling.BusyAnswer, now autoscaling.Time) bool {

@@ -42,10 +42,25 @@ func (a Answers) OccupancyOf(r fsm.Reader, g *autoscaling.Group, now autoscaling
 		case isOverdue:
 			o.busy[i.ID] = note.BusyTooLong(g.BusyCheck.MaxBusyTime)
 		default:
-			o.busy[i.ID] = ""
+			o.busy[i.ID] = whyMustGo(r, g, i, now)
 		}
 	}
 	return o
+}
+
+// whyMustGo returns the drain or the lifetime that ends the instance, or "". A surplus uses up the surge, so no
+// replacement would do that while the scale-in waits.
+func whyMustGo(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) note.Note {
+	h := r.Host(i.Provider, i.Host)
+	isDrained := h != nil && h.Drain != nil && h.Drains(i, now)
+	awaitsJob := isDrained && h.Drain.ForReboot && CommandOnHost(r, g.UID, h) != nil
+	switch {
+	case isDrained && !awaitsJob:
+		return note.LeavesHost(h.ID, h.Drain.Reason)
+	case i.LifetimeUntil != 0 && now >= i.LifetimeUntil:
+		return note.TooOld(g.MaxInstanceLifetime, i.LifetimeUntil)
+	}
+	return ""
 }
 
 // HasBusy reports whether an instance is not known to be idle.

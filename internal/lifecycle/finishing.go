@@ -21,6 +21,23 @@ func beginStop(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 	i.Deadline = tx.Now().Add(LongestStop(i))
 }
 
+// yieldToSuccessor keeps an instance whose lost host is back from finishing beside the one that its exclusive group has
+// failed over to. i is the caller's own copy.
+func yieldToSuccessor(r fsm.Reader, i *autoscaling.Instance) {
+	g := r.Group(i.Group)
+	hasSuccessor := g.Exclusive && i.State.LeavingForGood() && r.Counts(g.UID).Counted > 0
+	mayFinish := i.Finish() != nil || MayBeBusy(g, i)
+	if !hasSuccessor || !mayFinish {
+		return
+	}
+	i.ChangeTrouble(func(t *autoscaling.Trouble) {
+		t.ForcedOut = true
+		if t.Finish != nil && t.Finish.SignalTime == 0 { // it still gets an ordinary stop
+			t.Finish = nil
+		}
+	})
+}
+
 // LongestStop returns how long the instance may be at step STOP, or at the part of it before or after its signal.
 func LongestStop(i *autoscaling.Instance) time.Duration {
 	if f := i.Finish(); f != nil && f.SignalTime != 0 {

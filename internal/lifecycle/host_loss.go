@@ -152,6 +152,9 @@ func FollowHost(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID) {
 	}
 	c := *i
 	c.HostLost = isGivenUp(tx.Reader, h, i)
+	if i.HostLost && !c.HostLost {
+		yieldToSuccessor(tx.Reader, &c)
+	}
 	if !c.HostLost && MissedStop(i) {
 		c.RetryTime = 0
 		beginStep(tx, tx.Group(group), &c, autoscaling.StepStop)

@@ -48,6 +48,9 @@ func (w *hostWorld) act(step string) (refusal error) {
 		clear(w.passes)
 	case verb == "finalize":
 		w.record(step, func(tx *fsm.Tx) { tx.RaiseStateLevel(4, "test") })
+	case verb == "busy", verb == "idle":
+		w.isBusy = verb == "busy"
+		w.record(step, func(tx *fsm.Tx) { tx.RaiseStateLevel(fsm.StateLevel, "test") })
 	case verb == "hourly":
 		w.bill(time.Hour)
 	case verb == "expect":
@@ -255,6 +258,8 @@ func applyGroupSetting(g *autoscaling.GroupSpec, key, value string) {
 	case "healthy":
 		least, most, _ := strings.Cut(value, ",")
 		g.Maintenance = autoscaling.Maintenance{MinHealthyPercent: numberOf(least), MaxHealthyPercent: numberOf(most)}
+	case "busy-check":
+		g.BusyCheck = &autoscaling.BusyCheck{Metric: "busy", MaxBusyTime: time.Hour}
 	case "apart":
 		g.OnePerHost = true
 	case "rebalance":

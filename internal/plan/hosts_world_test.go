@@ -31,6 +31,7 @@ type hostWorld struct {
 	forecast int32           // for the group "web"
 	failing  string          // the group whose new containers fail, whatever their image
 	hung     []string        // the hosts that the leader gives up by itself
+	isBusy   bool            // each container with a busy check has a task
 	onRental func(*autoscaling.Instance)
 	passes   map[autoscaling.UID]lastPass
 	serving  map[autoscaling.UID]int32
@@ -157,7 +158,7 @@ func (w *hostWorld) passOver(g *autoscaling.Group) {
 	if isDue := last.wake != 0 && w.now >= last.wake; !isDue && last.index == w.index {
 		return
 	}
-	outside := plan.Outside{HoldReplacements: w.now < w.leader.grace, Forecast: w.expect}
+	outside := plan.Outside{HoldReplacements: w.now < w.leader.grace, Forecast: w.expect, Answers: w.answerBusyCheck}
 	w.checkReasons(g.UID)
 	p := plan.Look(w.view().Reader, g.UID, w.now, outside)
 	if p.Held {
@@ -168,7 +169,7 @@ func (w *hostWorld) passOver(g *autoscaling.Group) {
 		w.do(g.ID+": "+d.Name, func(tx *fsm.Tx) error { return d.Apply(tx, w.ops) })
 	}
 	if p.Portions {
-		for _, portion := range upkeep.Portions(w.view().Reader, w.ops.Platform, g.UID, w.now, nil) {
+		for _, portion := range upkeep.Portions(w.view().Reader, w.ops.Platform, g.UID, w.now, w.answerBusyCheck) {
 			w.record(g.ID+": portion", portion)
 		}
 	}
@@ -208,6 +209,8 @@ func (w *hostWorld) answer(tx *fsm.Tx, i *autoscaling.Instance) {
 	case i.Provider == "cloud":
 		w.answerForHost(tx, i)
 	case h == nil, h.IsSilent():
+	case i.IsFinishing() && w.isBusy:
+		lifecycle.RecordSignal(tx, i.Group, i.ID, true)
 	case i.ID.IsJob() && i.State == autoscaling.InService:
 		if lasts, _ := time.ParseDuration(i.Job.Spec.Command[0]); w.now.Sub(i.RunningSince) >= lasts {
 			lifecycle.ExitJob(tx, i.Group, i.ID, 0, "")
@@ -265,7 +268,8 @@ func (w *hostWorld) checkNothingRunsOn(host *autoscaling.Instance) {
 	}
 	for _, g := range w.groups() {
 		for i := range w.view().InstancesAndJobs(g.UID) {
-			if i.Host == string(host.ID) {
+			hasFinished := i.Finish() != nil && i.Stopped
+			if i.Host == string(host.ID) && !hasFinished {
 				w.fail("host %s is deleted under %s, which is %s", host.ID, i.ID, i.State)
 			}
 		}

@@ -82,8 +82,12 @@ type taskGroup struct {
 var taskGroupName = control.GroupName{Namespace: "default", ID: "work"}
 
 func withTaskGroup(t *testing.T, size int32, change func(*autoscaling.GroupSpec), test func(*testing.T, *taskGroup)) {
+	withTaskGroupOn(t, nil, size, change, test)
+}
+
+func withTaskGroupOn(t *testing.T, hosts simHosts, size int32, change func(*autoscaling.GroupSpec), test func(*testing.T, *taskGroup)) {
 	bubble.Test(t, func(t *testing.T) {
-		cloud := &taskCloud{Cloud: newCloud(t), doing: map[string]string{}, signals: map[string]int{}}
+		cloud := &taskCloud{Cloud: cloudWithHosts(t, hosts), doing: map[string]string{}, signals: map[string]int{}}
 		w := &taskGroup{fixture: newFixture(t, options{cloud: cloud}), taskCloud: cloud}
 		w.must(func(tx *fsm.Tx) error {
 			tx.RaiseStateLevel(fsm.StateLevel, "test")
@@ -118,7 +122,8 @@ func (w *taskGroup) after(d time.Duration, serving, finishing, cut int) {
 	time.Sleep(d)
 	w.taskCloud.mu.Lock()
 	defer w.taskCloud.mu.Unlock()
-	got := []int{w.inState(w.uid, autoscaling.InService), int(w.View().Counts(w.uid).Usage.Finishing), len(w.cut)}
+	signalled := slices.DeleteFunc(w.instances(w.uid), func(i *autoscaling.Instance) bool { return !i.IsFinishing() })
+	got := []int{w.inState(w.uid, autoscaling.InService), len(signalled), len(w.cut)}
 	if want := []int{serving, finishing, cut}; !slices.Equal(got, want) {
 		w.t.Fatalf("serving, finishing and cut are %v, want %v\n%s", got, want, w.dump())
 	}

@@ -35,11 +35,27 @@ func (l *lane) kill(ctx context.Context, i *autoscaling.Instance) (providers.Mac
 	return providers.Machine{Killed: killed}, err
 }
 
-// checkStillIdle delays the parking of a machine that has taken a task since it was chosen. One that does not answer may
-// be parked already.
+// checkStillIdle delays the parking of a machine that has taken a task since it was chosen or launched. One that does not
+// answer may be parked already, or wait for its first resume.
 func (l *lane) checkStillIdle(ctx context.Context, r fsm.Reader, i *autoscaling.Instance) error {
-	if !i.Served || !lifecycle.MayBeBusy(r.Group(i.Group), i) || l.t.answers.ask(ctx, i.Group, i.ID).State != autoscaling.Busy {
+	if !lifecycle.MayBeBusy(r.Group(i.Group), i) {
 		return nil
 	}
-	return providers.Errorf(providers.Throttled, "%s", note.StaysForTask(i.ID))
+	state := l.t.answers.ask(ctx, i.Group, i.ID).State
+	countsAsBusy := state == autoscaling.BusyUnknown && i.Served && l.isSeenRunning(ctx, i)
+	if state == autoscaling.Busy || countsAsBusy {
+		return providers.Errorf(providers.Throttled, "%s", note.StaysForTask(i.ID))
+	}
+	return nil
+}
+
+func (l *lane) isSeenRunning(ctx context.Context, i *autoscaling.Instance) bool {
+	adopter, ok := l.compute.(providers.Adopter)
+	if !ok {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, l.t.Limits.CallTimeout)
+	defer cancel()
+	m, err := adopter.Inspect(ctx, i.Host, i.MachineID)
+	return err == nil && m.State == providers.MachineRunning
 }

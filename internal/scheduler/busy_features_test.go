@@ -1,0 +1,195 @@
+package scheduler
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/control/controltest"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/upkeep"
+)
+
+func (w *taskGroup) edit(change func(*autoscaling.GroupSpec)) {
+	w.must(func(tx *fsm.Tx) error {
+		_, err := w.ops.UpdateGroup(tx, controltest.EditGroup(tx.Reader, taskGroupName, change))
+		return err
+	})
+}
+
+func (w *taskGroup) wantDeployed() {
+	w.t.Helper()
+	if f := w.View().Group(w.uid).Refresh; f.State != autoscaling.RefreshSuccessful {
+		w.t.Fatalf("the deploy is %s: %s %s\n%s", f.State, f.Progress, f.Cause, w.dump())
+	}
+}
+
+func withLongTasks(s *autoscaling.GroupSpec) { s.BusyCheck.MaxBusyTime = 3 * time.Hour }
+
+func TestBusyVictimIsNotParked(t *testing.T) {
+	for _, doing := range []string{"task", "crash"} {
+		withTaskGroup(t, 1, reusedOnly, func(_ *testing.T, w *taskGroup) {
+			ruled{w.fixture, w.uid}.changeGroup(func(g *autoscaling.Group) { g.Suspended = []autoscaling.Process{autoscaling.ProcessLaunch} })
+			id := string(w.first[0].ID)
+			w.balancer.set(func() { w.balancer.open[id] = 1 })
+			w.setDesired("work", 0)
+			w.after(2*time.Second, 0, 0, 0)
+			w.give(doing, w.first...)
+			w.balancer.set(func() { delete(w.balancer.open, id) })
+			w.after(5*time.Minute, 0, 1, 0)
+		})
+	}
+}
+
+func TestBusyLaunchForTheWarmPoolIsNotParked(t *testing.T) {
+	withTaskGroup(t, 1, nil, func(_ *testing.T, w *taskGroup) {
+		w.edit(func(s *autoscaling.GroupSpec) {
+			warmPool(2, false)(s)
+			s.Max = 3
+			s.MinUptime = new(10 * time.Second)
+		})
+		time.Sleep(5 * time.Second)
+		warming := slices.Collect(w.View().WarmInstances(w.uid))
+		w.give("task", warming...)
+		time.Sleep(20 * time.Second)
+		w.give("", warming[0])
+		w.after(5*time.Minute, 1, 1, 0)
+		w.give("", warming[1])
+		w.waitForPool(w.uid, 1, 2)
+	})
+}
+
+func TestBusyExclusiveInstanceHoldsItsSuccessor(t *testing.T) {
+	exclusive := func(s *autoscaling.GroupSpec) {
+		withLongTasks(s)
+		s.Exclusive = true
+	}
+	withTaskGroup(t, 1, exclusive, func(_ *testing.T, w *taskGroup) {
+		w.give("task", w.first...)
+		w.deploy("v2")
+		w.after(70*time.Minute, 0, 1, 0)
+		w.give("", w.first...)
+		w.after(5*time.Minute, 1, 0, 0)
+		w.wantDeployed()
+	})
+}
+
+func TestBusySurplusIsDeployed(t *testing.T) {
+	for _, desired := range []int32{1, 0} {
+		withTaskGroup(t, 3, nil, func(_ *testing.T, w *taskGroup) {
+			w.give("task", w.first...)
+			w.setDesired("work", desired)
+			w.after(time.Minute, 3, 0, 0)
+			w.deploy("v2")
+			w.after(8*time.Minute, int(desired), 3, 0)
+			w.wantDeployed()
+		})
+	}
+}
+
+func TestBusyCheckStaysWithTheOldVersion(t *testing.T) {
+	for _, next := range []*autoscaling.BusyCheck{nil, {Metric: "busy", MaxBusyTime: time.Hour}} {
+		withTaskGroup(t, 2, nil, func(_ *testing.T, w *taskGroup) {
+			w.give("task", w.first...)
+			w.deploy("v2")
+			w.edit(func(s *autoscaling.GroupSpec) { s.BusyCheck = next })
+			w.after(5*time.Minute, 2, 2, 0)
+			w.give("", w.first...)
+			w.after(10*time.Second, 2, 0, 0)
+		})
+	}
+}
+
+func TestBusyStandbyFinishesAfterItsHookAndInItsAccessList(t *testing.T) {
+	withTaskGroup(t, 1, withPoolAndList, func(t *testing.T, w *taskGroup) {
+		ids := []string{string(w.first[0].ID)}
+		w.give("task", w.first...)
+		w.must(func(tx *fsm.Tx) error {
+			_, err := w.ops.CreateLifecycleHook(tx, control.CreateChildRequest[autoscaling.LifecycleHook]{
+				Parent: taskGroupName, NewMeta: control.NewMeta{ID: "save"},
+				Record: autoscaling.LifecycleHook{
+					Transition: autoscaling.TransitionTerminating, HeartbeatTimeout: time.Minute, DefaultResult: autoscaling.ResultAbandon,
+				},
+			})
+			return err
+		})
+		w.accepted(func(tx *fsm.Tx) (*autoscaling.Activity, error) {
+			return w.ops.EnterStandby(tx, control.EnterStandbyRequest{Group: taskGroupName, Instances: ids, Decrement: true})
+		})
+		w.after(time.Minute, 0, 0, 0)
+		w.remove(w.first[0], false)
+		w.after(50*time.Second, 0, 0, 0)
+		w.after(3*time.Minute, 0, 1, 0)
+		if got := w.lists.members("db"); !slices.Equal(got, ids) {
+			t.Errorf("the list has %v", got)
+		}
+	})
+}
+
+func TestBusyInstanceIsAwaitedWithoutASignal(t *testing.T) {
+	withTaskGroup(t, 1, nil, func(_ *testing.T, w *taskGroup) {
+		w.resign()
+		w.scheduler.Compute["sim"] = struct {
+			providers.Compute
+			providers.Executor
+		}{w.taskCloud, w.taskCloud}
+		w.lead()
+		w.give("task", w.first...)
+		w.remove(w.first[0], false)
+		w.after(5*time.Minute, 1, 1, 0)
+		w.give("", w.first...)
+		w.after(10*time.Second, 1, 0, 0)
+	})
+}
+
+func TestBusyInstanceFinishesThroughARestoreOfTheState(t *testing.T) {
+	withTaskGroup(t, 1, nil, func(t *testing.T, w *taskGroup) {
+		w.give("task", w.first...)
+		w.remove(w.first[0], false)
+		w.after(time.Minute, 1, 1, 0)
+		saved := w.View()
+		time.Sleep(time.Minute)
+		w.replace(upkeep.Restore(saved))
+		w.replace(upkeep.ConfirmRestore(true, w.scheduler.ListHeld(t.Context(), w.View())))
+		w.lead()
+		w.after(5*time.Minute, 1, 1, 0)
+		w.give("", w.first...)
+		w.after(10*time.Second, 1, 0, 0)
+	})
+}
+
+func TestBusyCanaryOutlastsAScaleInAndARollback(t *testing.T) {
+	withTaskGroup(t, 2, nil, func(_ *testing.T, w *taskGroup) {
+		w.deploy("v2")
+		time.Sleep(5 * time.Second)
+		w.give("task", w.instances(w.uid)...)
+		w.setDesired("work", 0)
+		w.after(5*time.Second, 3, 0, 0)
+		w.must(func(tx *fsm.Tx) error {
+			_, err := w.ops.RollbackGroup(tx, control.GroupRequest{Name: taskGroupName})
+			return err
+		})
+		w.after(3*time.Minute, 2, 1, 0)
+	})
+}
+
+func TestBusyCommandIsLockedLikeAnyCommand(t *testing.T) {
+	withTaskGroup(t, 1, nil, func(t *testing.T, w *taskGroup) {
+		w.ops.Ownership.Locked = map[string]bool{"sim": true}
+		for command, isAllowed := range map[string]bool{"busy": true, "other": false} {
+			err := w.Do(t.Context(), func(tx *fsm.Tx) error {
+				tx.LimitedToGroups = true
+				_, err := w.ops.UpdateGroup(tx, controltest.EditGroup(tx.Reader, taskGroupName, func(s *autoscaling.GroupSpec) {
+					s.BusyCheck = &autoscaling.BusyCheck{Command: []string{command}, MaxBusyTime: time.Hour}
+				}))
+				return err
+			})
+			if (err == nil) != isAllowed {
+				t.Errorf("%s: %v", command, err)
+			}
+		}
+	})
+}

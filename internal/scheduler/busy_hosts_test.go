@@ -1,0 +1,187 @@
+package scheduler
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/control/controltest"
+	"github.com/asctl/as/internal/explain"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/metrics"
+	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/test/tier"
+)
+
+var taskHosts = simHosts{"h1": {Zone: "a", Instances: 9}, "h2": {Zone: "b", Instances: 9}}
+
+func TestBusyInstanceFinishesUntilADrainIsForced(t *testing.T) {
+	for _, forReboot := range []bool{false, true} {
+		withTaskGroupOn(t, taskHosts, 2, inZones("a b"), func(_ *testing.T, w *taskGroup) {
+			w.give("task", w.first...)
+			w.drain("h1", func(r *control.DrainHostRequest) { r.ForReboot = forReboot })
+			w.after(3*time.Minute, 2, 1, 0)
+			w.drain("h1", func(r *control.DrainHostRequest) {
+				r.Force = true
+				r.Deadline = w.Now().Add(time.Minute)
+			})
+			w.after(50*time.Second, 2, 1, 0)
+			w.after(20*time.Second, 2, 0, 1)
+		})
+	}
+}
+
+func TestBusySurplusHoldsNoDrainAndNoLifetime(t *testing.T) {
+	withTaskGroupOn(t, taskHosts, 2, inZones("a b"), func(_ *testing.T, w *taskGroup) {
+		w.give("task", w.first...)
+		w.setDesired("work", 0)
+		w.after(time.Minute, 2, 0, 0)
+		w.drain("h1", nil)
+		w.after(3*time.Minute, 1, 1, 0)
+		w.edit(func(s *autoscaling.GroupSpec) { s.MaxInstanceLifetime = 6 * time.Minute })
+		w.after(2*time.Minute, 0, 2, 0)
+	})
+}
+
+func TestBusyInstanceFinishesWhenItsLostHostReturns(t *testing.T) {
+	for _, wasFinishing := range []bool{true, false} {
+		withTaskGroupOn(t, taskHosts, 2, inZones("a b"), func(_ *testing.T, w *taskGroup) {
+			w.give("task", w.first...)
+			if wasFinishing {
+				w.remove(w.on(w.uid, "h1")[0], false)
+				w.after(time.Minute, 2, 1, 0)
+			}
+			w.SwitchOff("h1", true)
+			w.after(afterLoss+time.Minute, 2, 0, 0)
+			w.SwitchOff("h1", false)
+			w.after(3*time.Minute, 2, 1, 0)
+			w.give("", w.first...)
+			w.after(3*time.Minute, 2, 0, 0)
+		})
+	}
+}
+
+func TestBusyInstanceDoesNotFinishBesideItsExclusiveSuccessor(t *testing.T) {
+	failsOver := func(s *autoscaling.GroupSpec) {
+		inZones("a b")(s)
+		s.Exclusive = true
+		s.Failover = true
+	}
+	withTaskGroupOn(t, taskHosts, 1, failsOver, func(_ *testing.T, w *taskGroup) {
+		w.give("task", w.first...)
+		w.remove(w.first[0], false)
+		w.after(time.Minute, 0, 1, 0)
+		w.SwitchOff(w.first[0].Host, true)
+		w.after(afterLoss+time.Minute, 1, 0, 0)
+		w.SwitchOff(w.first[0].Host, false)
+		w.after(2*time.Minute, 1, 0, 1)
+	})
+}
+
+func TestBusyInstanceChangesItsZoneOnceItIsIdle(t *testing.T) {
+	withTaskGroupOn(t, taskHosts, 2, inZones("a"), func(t *testing.T, w *taskGroup) {
+		w.give("task", w.first...)
+		w.edit(func(s *autoscaling.GroupSpec) {
+			inZones("a b")(s)
+			s.ZoneRebalance = true
+		})
+		w.after(5*time.Minute, 2, 0, 0)
+		w.give("", w.first[1])
+		w.after(2*time.Minute, 2, 0, 0)
+		if got := w.onHosts(); got != "map[h1:1 h2:1]" {
+			t.Errorf("they are on %s\n%s", got, w.dump())
+		}
+	})
+}
+
+func TestBusyInstancesOnAFullHostFailNoDeploy(t *testing.T) {
+	tier.Long(t)
+	for _, room := range []int64{3, 2} {
+		withTaskGroupOn(t, simHosts{"h1": {Zone: "default", Instances: room}}, 2, withLongTasks, func(_ *testing.T, w *taskGroup) {
+			w.give("task", w.first...)
+			w.deploy("v2")
+			w.after(70*time.Minute, 1, int(room)-1, 0)
+			w.give("", w.first...)
+			w.after(5*time.Minute, 2, 0, 0)
+			w.wantDeployed()
+		})
+	}
+}
+
+func TestBusyInstanceThatCannotMoveIsNamedBeforeAReboot(t *testing.T) {
+	withTaskGroupOn(t, taskHosts, 1, inZones("a"), func(t *testing.T, w *taskGroup) {
+		w.drain("h1", func(r *control.DrainHostRequest) { r.ForReboot = true })
+		w.after(time.Minute, 1, 0, 0)
+		d := explain.RebootDrainOf(w.View().Reader, w.hostIs("h1"), w.Now())
+		if len(d.Staying) != 1 || !strings.Contains(d.Staying[0], "cuts the tasks") {
+			t.Errorf("%+v", d)
+		}
+	})
+}
+
+// Signal leaves the machine running, as if it had a task.
+func (*relayCloud) Signal(context.Context, providers.Fence, string, string) error { return nil }
+
+func TestBusyInstanceFollowsServiceNamesWhileItFinishes(t *testing.T) {
+	testNames(t, func(t *testing.T, f namesFixture) {
+		db, web := f.withClients(0, nil)
+		f.must(func(tx *fsm.Tx) error {
+			tx.RaiseStateLevel(fsm.StateLevel, "test")
+			if _, err := f.ops.UpdateGroup(tx, controltest.EditGroup(tx.Reader, webGroup, checkedByMetric)); err != nil {
+				return err
+			}
+			_, err := f.ops.DeleteGroup(tx, control.DeleteGroupRequest{Name: webGroup, Force: true})
+			return err
+		})
+		time.Sleep(3 * time.Minute)
+		f.setDesired("db", 1)
+		f.wantNames(0, leadsTo("db", f.serving(5*time.Second, db, 1)...))
+		if f.View().Counts(web).Usage.Finishing == 0 {
+			t.Error(f.dump())
+		}
+	})
+}
+
+// answer has the instance push its busy metric for a while.
+func (s *saving) answer(value float64, d time.Duration) {
+	sample := metrics.Sample{Metric: "busy", Instance: s.instance().ID, Value: value}
+	for range d / (5 * time.Second) {
+		if _, err := s.scheduler.Samples.Put(s.g, []metrics.Sample{sample}); err != nil {
+			s.t.Fatal(err)
+		}
+		time.Sleep(5 * time.Second)
+	}
+}
+
+func checkedByMetric(s *autoscaling.GroupSpec) {
+	s.BusyCheck = &autoscaling.BusyCheck{Metric: "busy", MaxBusyTime: time.Hour}
+}
+
+func TestBusyInstanceDelaysTheStopOfABackup(t *testing.T) {
+	withSaving(t, asItIs, func(t *testing.T, s *saving) {
+		s.editGroup(checkedByMetric)
+		s.backUp()
+		for want, value := range []float64{1, 0} {
+			s.answer(value, 2*time.Minute)
+			if good, _ := s.cloud.backups(); len(good) != want || s.inState(s.g, autoscaling.InService) != 1 {
+				t.Fatalf("busy %v: the backups are %v\n%s", value, good, s.dump())
+			}
+		}
+	})
+}
+
+func TestBusyInstanceFailsTheMoveOfItsVolume(t *testing.T) {
+	tier.Long(t)
+	withSaving(t, asItIs, func(t *testing.T, s *saving) {
+		s.editGroup(checkedByMetric)
+		was := s.instance()
+		s.accepted(func(tx *fsm.Tx) (*autoscaling.Activity, error) { return s.ops.MoveVolume(tx, moveToH2) })
+		s.answer(1, 35*time.Minute)
+		if i := s.instance(); i.ID != was.ID || i.State != autoscaling.InService || !s.idle(s.g) {
+			t.Error(s.dump())
+		}
+	})
+}
