@@ -94,7 +94,7 @@ func renamedHomes(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) (
 	if len(homes) == 0 || AwaitsMove(r, g) {
 		return nil
 	}
-	name := cmp.Or(recordedHostname(r, g, homes), v.Hostname(), generatedHostname(r, g, i))
+	name := cmp.Or(recordedHostname(r, g, homes), v.Hostname(), generatedHostname(r, g, i, homes))
 	entersService := i.State == autoscaling.InService && !i.Served
 	if entersService && name == lastConfiguredHostname(r, g) {
 		name = cmp.Or(v.Hostname(), name)
@@ -119,11 +119,15 @@ func lastConfiguredHostname(r fsm.Reader, g *autoscaling.Group) string {
 	return ""
 }
 
-// generatedHostname returns that of the instance's machine, or else of the one that has served last; or "".
-func generatedHostname(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) string {
+// generatedHostname returns that of the instance's machine, or else of the one that has served last with one of the
+// volumes; or "". Other volumes may have a name that only their engine knows.
+func generatedHostname(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, homes []*autoscaling.VolumeHome) string {
 	id := i.MachineID
 	if last := LastServed(r, g); id == "" && last != nil {
-		id = last.MachineID
+		before := hostnameHomes(r, g, r.ConfigurationVersion(last.Configuration, last.Version))
+		if slices.ContainsFunc(homes, func(home *autoscaling.VolumeHome) bool { return slices.Contains(before, home) }) {
+			id = last.MachineID
+		}
 	}
 	return id[:min(len(id), generatedHostnameLength)]
 }

@@ -279,6 +279,18 @@ func TestANewClusterTakesTheHostnameFromTheEngine(t *testing.T) {
 	}
 }
 
+// A restored state knows neither the volumes nor the machines that came after its snapshot.
+func TestAVolumeThatTheStateHasForgottenKeepsItsHostname(t *testing.T) {
+	db := autoscaling.GroupResource("default", "db")
+	named := providers.Volume{Name: "later", Hostnames: []providers.VolumeHostname{{Group: db, Name: "written"}}}
+	withSaving(t, asItIs, func(_ *testing.T, s *saving) {
+		s.cloud.locked(func() { s.cloud.beside = []providers.Volume{named} })
+		s.editApp(func(t *autoscaling.Template) { t.ProviderConfig = []byte(`{"volumes":["later:/data"]}`) })
+		time.Sleep(time.Minute)
+		s.wantHostname("written")
+	})
+}
+
 func TestAHostnameThatIsNoLongerConfiguredStays(t *testing.T) {
 	withSaving(t, asItIs, func(_ *testing.T, s *saving) {
 		for _, name := range []string{s.View().VolumeHome("sim", "data").Hostnames.Of("db"), "second"} {

@@ -2,11 +2,13 @@ package inspect
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/plan"
+	"github.com/asctl/as/internal/providers"
 )
 
 // recoverHostname returns the fact that gives the records a host name which only the engine knows, as in a new cluster
@@ -49,4 +51,15 @@ func (l *launchCheck) listedHostname(homes []*autoscaling.VolumeHome) (name stri
 		}
 	}
 	return name
+}
+
+// takeHostname gives the record of a discovered volume the name of the machine that has written it, if that is none of the
+// group's instances, as after a restore of the state. The record would otherwise get the name of one that never had it.
+func (s *survey) takeHostname(home *autoscaling.VolumeHome, g *autoscaling.Group, v *providers.Volume) {
+	if home.Hostnames != "" || !s.HasLevel(6) || s.isMountedBy(g, v) {
+		return
+	}
+	if n := slices.IndexFunc(v.Hostnames, func(used providers.VolumeHostname) bool { return used.Group == v.LastMount.Group }); n >= 0 {
+		home.Hostnames = home.Hostnames.With(g.ID, v.Hostnames[n].Name)
+	}
 }

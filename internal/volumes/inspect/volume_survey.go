@@ -158,6 +158,7 @@ func (s *survey) discovered(h *autoscaling.Host, v *providers.Volume) *autoscali
 		home.ID = was.ID
 		home.Hostnames = was.Hostnames
 	}
+	s.takeHostname(home, g, v)
 	last := lifecycle.LastServed(s.Reader, g)
 	isNewHere := last == nil || last.Host != h.ID
 	switch isMounted := s.isMountedBy(g, v); {
