@@ -48,7 +48,7 @@ func (a Answers) OccupancyOf(r fsm.Reader, g *autoscaling.Group, now autoscaling
 	return o
 }
 
-// whyMustGo returns the drain or the lifetime that ends the instance, or "". A surplus uses up the surge, so no
+// whyMustGo returns the drain, lifetime or refresh that ends the instance, or "". A surplus uses up the surge, so no
 // replacement would do that while the scale-in waits.
 func whyMustGo(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) note.Note {
 	h := r.Host(i.Provider, i.Host)
@@ -59,8 +59,24 @@ func whyMustGo(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now 
 		return note.LeavesHost(h.ID, h.Drain.Reason)
 	case i.LifetimeUntil != 0 && now >= i.LifetimeUntil:
 		return note.TooOld(g.MaxInstanceLifetime, i.LifetimeUntil)
+	case holdsRefresh(r, g, i):
+		return note.IsDeploying()
 	}
 	return ""
+}
+
+// holdsRefresh reports whether a refresh has to replace the instance, and could launch nothing while it waits as surplus.
+// Any surplus uses up the surge of a wave. A canary is held only by what exceeds max_size.
+func holdsRefresh(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bool {
+	f := g.Refresh
+	hasWaves := f.Is(autoscaling.RefreshReplacing) || f.Is(autoscaling.RefreshRollingBack)
+	// ToRemove counts, or the answer would change between the start of a scale-in and its choice of victims.
+	holdsCanary := f.Is(autoscaling.RefreshCanary) && StandingCapacity(r, g.UID)+r.Counts(g.UID).ToRemove > g.Max
+	if !hasWaves && !holdsCanary {
+		return false
+	}
+	goal := MatchRefreshGoal(r, f)
+	return !goal.Matches(i)
 }
 
 // HasBusy reports whether an instance is not known to be idle.

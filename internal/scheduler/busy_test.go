@@ -246,6 +246,19 @@ func TestBusyInstancesHoldTheNextDeployButNoRollback(t *testing.T) {
 	})
 }
 
+func TestBusySurplusHoldsNoDeploy(t *testing.T) {
+	withTaskGroup(t, 4, nil, func(t *testing.T, w *taskGroup) {
+		w.give("task", w.first...)
+		w.setDesired("work", 2)
+		w.after(time.Minute, 4, 0, 0)
+		w.deploy("v2")
+		w.after(3*time.Minute, 2, 4, 0)
+		if f := w.View().Group(w.uid).Refresh; f.State != autoscaling.RefreshSuccessful {
+			t.Fatalf("the deploy is %s", f.State)
+		}
+	})
+}
+
 func TestBusyInstancesAreKilledOnlyByForce(t *testing.T) {
 	withTaskGroup(t, 4, nil, func(_ *testing.T, w *taskGroup) {
 		w.give("task", w.first...)
