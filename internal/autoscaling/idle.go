@@ -101,12 +101,17 @@ func (g *GroupSpec) ParksWorkers() bool { return g.HasWarmPool() && len(g.Balanc
 const WorkersWarning = "the warm pool has no balancer, so a worker may be parked in the middle of a job"
 
 // WorkersAdvice says how to avoid that.
-const WorkersAdvice = "the program must take no work while the file in AS_WARM_FILE reads true, " +
-	"and with reuse protect its instance during each job"
+func (g *GroupSpec) WorkersAdvice() string {
+	const advice = "the program must take no work while the file in AS_WARM_FILE reads true"
+	if g.BusyCheck != nil {
+		return advice
+	}
+	return advice + ", and with reuse protect its instance during each job"
+}
 
 func idleWarnings(g *GroupSpec) (warnings []string) {
 	if g.ParksWorkers() {
-		warnings = append(warnings, WorkersWarning+"; "+WorkersAdvice)
+		warnings = append(warnings, WorkersWarning+"; "+g.WorkersAdvice())
 	}
 	if g.ScalesToZero() {
 		for _, path := range g.ScaleToZero.QuietPaths {

@@ -18,7 +18,7 @@ func (f *finder) idleWork(g *autoscaling.Group) {
 		})
 	}
 	if g.State == autoscaling.GroupActive && g.ParksWorkers() {
-		add(KindWarmWithoutBalancer, autoscaling.WorkersWarning, autoscaling.WorkersAdvice, "--warm-pool-size 0")
+		add(KindWarmWithoutBalancer, autoscaling.WorkersWarning, g.WorkersAdvice(), "--warm-pool-size 0")
 	}
 	for rule := range f.Rules(g.UID) {
 		if problem := autoscaling.SleepWarning(&g.GroupSpec, rule); problem != "" && g.HoldsRequests() {
