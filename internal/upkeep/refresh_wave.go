@@ -109,10 +109,21 @@ func describeWave(f *autoscaling.RefreshStatus) note.Note {
 	return note.RefreshWaitsForWave()
 }
 
+// awaitedLaunch returns the launch that the refresh waits for, or nil. Workers that come and go are launched all the time,
+// and must not hide what keeps the old instances.
+func (d *refreshDecision) awaitedLaunch() *autoscaling.Instance {
+	isWaveDue := d.steady && d.remaining > 0 && d.f.State != autoscaling.RefreshCanary
+	areAllProtected := int(d.remaining) == len(d.protected)
+	if isWaveDue && (areAllProtected || d.obstacle.Is(lifecycle.ByRemovals)) {
+		return nil
+	}
+	return d.launching
+}
+
 // describeBlock returns why no wave starts now.
 func (d *refreshDecision) describeBlock() note.Note {
 	g, f := d.g, d.f
-	switch i := d.launching; {
+	switch i := d.awaitedLaunch(); {
 	case i != nil && d.now < i.CreateTime.Add(slowLaunch):
 		d.wakeAt(i.CreateTime.Add(slowLaunch))
 		return describeWave(f)

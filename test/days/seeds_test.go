@@ -23,6 +23,8 @@ var knownSeeds = []struct {
 	{4, 12},   // G6: both instances fail their checks
 	{22, 47},  // G4, G6: protected surplus takes the surge; a warm instance replaces one of two that fail
 	{15, 8},   // G7: a bad version is deployed at size 0
+
+	{5003, 15}, // G7: launches of single-use workers hide the protection that holds a deploy
 }
 
 func TestKnownSeedsKeepThePromises(t *testing.T) {
