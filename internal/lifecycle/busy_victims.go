@@ -72,7 +72,8 @@ func holdsRefresh(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) b
 	hasWaves := f.Is(autoscaling.RefreshReplacing) || f.Is(autoscaling.RefreshRollingBack)
 	// ToRemove counts, or the answer would change between the start of a scale-in and its choice of victims.
 	holdsCanary := f.Is(autoscaling.RefreshCanary) && StandingCapacity(r, g.UID)+r.Counts(g.UID).ToRemove > g.Max
-	if !hasWaves && !holdsCanary {
+	isFrozen := Suspends(g, autoscaling.ProcessRefresh) || Suspends(g, autoscaling.ProcessLaunch)
+	if isFrozen || !hasWaves && !holdsCanary {
 		return false
 	}
 	goal := MatchRefreshGoal(r, f)
