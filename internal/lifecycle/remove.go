@@ -132,8 +132,9 @@ func PickVictims(r fsm.Reader, platform Platform, g *autoscaling.Group,
 func removableSurplus(r fsm.Reader, g *autoscaling.Group) (live []*autoscaling.Instance, spared map[autoscaling.InstanceID]bool) {
 	replaced := BeingReplaced(r, g.UID)
 	spared = map[autoscaling.InstanceID]bool{}
+	needsNoSuccessor := g.Desired == 0 && g.Refresh.Is(autoscaling.RefreshCanary) // or it would outlast the canary's wait
 	for i := range r.Instances(g.UID) {
-		if replaced[i.ID] {
+		if replaced[i.ID] && !needsNoSuccessor {
 			continue
 		}
 		if i.Replacing() && replaced[i.Replaces] {

@@ -142,6 +142,15 @@ func TestScaleInSparesACanaryWithATask(t *testing.T) {
 	d.wantState(autoscaling.InService, "i3")
 }
 
+func TestACanaryKeepsNoInstanceInAGroupOfSizeZero(t *testing.T) {
+	d := newWorkers(t, 1, 2)
+	d.wantReason(d.protectSelf("i1", 10*time.Second), "")
+	d.apply("v2")
+	d.run("set-desired web 0")
+	d.run("advance 11s")
+	d.wantState(autoscaling.Terminated, "i1")
+}
+
 func TestRefreshReplacesBusyWorkersBetweenTwoTasks(t *testing.T) {
 	d := newWorkers(t, 2, 2)
 	d.wantReason(d.protectSelf("i1", time.Hour), "")
