@@ -65,7 +65,7 @@ func (d *days) checkReturnByClock() {
 	window := f.windowSize()
 	if window > 0 && f.has(sizeSchedule, ruleSchedule) { // the next task takes over
 		d.setSize = max(d.setSize, window)
-	} else if window > 0 {
+	} else if window > 0 && d.setSize <= window { // a window is a minimum, and a person may ask for more
 		d.setSize = 0
 	}
 	if d.desired > d.bounded(max(window, d.setSize)) {
