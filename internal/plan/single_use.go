@@ -21,7 +21,8 @@ func (l *look) decideSingleUse() {
 		}
 		return
 	}
-	if u := l.g.Uses(); !lifecycle.HasLoadRule(l.r, group) && (u.IsIdle || u.FutileWaves > 0) {
+	hasFindings := l.g.Uses().IsIdle || l.g.Uses().FutileWaves > 0
+	if hasFindings && !lifecycle.HasLoadRule(l.r, group) {
 		l.decide("single use", recordBacklog(group, backlogFell, false))
 	}
 	if l.g.State == autoscaling.GroupDeleting {
@@ -64,5 +65,6 @@ func isSingleUse(r fsm.Reader, i *autoscaling.Instance) bool {
 // off during its min_uptime would otherwise be started again.
 func hasRun(r fsm.Reader, i *autoscaling.Instance) bool {
 	isYoung := i.RunningSince != 0 && i.Step == autoscaling.StepStart && !i.MayBeParked()
-	return i.MachineRunning || isYoung && isSingleUse(r, i)
+	isYoungSingleUse := isYoung && isSingleUse(r, i)
+	return i.MachineRunning || isYoungSingleUse
 }

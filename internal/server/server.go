@@ -222,7 +222,7 @@ func (n *Node) buildAPI(node rpc.Node, operations control.Operations) (err error
 		ProbeHost: n.probeHost, HostProviders: n.hostProviders(), Exec: n.outside.exec, Engines: engines{n.outside.compute, n.disks},
 		TagHasMoved: n.newTagLookup(), MissingKeys: n.scheduler.MissingKeys, GroupWarnings: n.config.Providers.groupWarnings,
 		Uncovered: n.uncovered(false), Awaited: n.uncovered(true), Repository: n.scheduler.Repository(), Busy: n.scheduler,
-		PollSource: n.pollSource,
+		PollSource:   n.pollSource,
 		InspectImage: images.inspect, ContainerProviders: images.providerNames(), MayHaveEnded: n.outside.mayHaveEnded,
 		CloudsWithCPU: n.cloudsWithCPU(), NodeID: n.config.NodeID, Requests: n.outside.requests, Layers: n.layers,
 	})
