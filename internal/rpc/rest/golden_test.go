@@ -74,6 +74,8 @@ func TestRESTAnswersAsRecorded(t *testing.T) {
 		"PATCH /v1/{metric_source.name=namespaces/*/metricSources/*}": true,
 		"DELETE /v1/{name=namespaces/*/metricSources/*}":              true,
 		"POST /v1/{name=namespaces/*/metricSources/*}:test":           true,
+		// It needs state level 6: see TestBusyChecksOverREST.
+		"POST /v1/{parent=namespaces/*/groups/*}/instances:checkBusy": true,
 		// They need a push: see TestImagesOverREST.
 		"GET /v1/{name=namespaces/*/images/*}":    true,
 		"GET /v1/{parent=namespaces/*}/images":    true,
