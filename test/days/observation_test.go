@@ -15,6 +15,7 @@ type observation struct {
 
 	desired, minSize, maxSize   int
 	launching, serving, leaving []*worker // the warm pool is in none of them
+	stoppingWarm                []*worker // of the warm pool
 	canaries                    int       // in service, of a refresh that runs
 	finishing                   int       // among those that leave
 	onStandby, withdrawn        int       // by the user, and by a refresh
@@ -85,6 +86,9 @@ func (d *days) observeInstance(w *worker, instance *pb.Instance) {
 	w.openWaits = slices.DeleteFunc(instance.GetWaits(), func(wait *pb.Instance_Wait) bool { return wait.GetEndTime() != nil })
 	d.checkHooks(w)
 	if instance.GetPool() == pb.Instance_WARM {
+		if w.state == pb.Instance_TERMINATING_PROCEED {
+			d.stoppingWarm = append(d.stoppingWarm, w)
+		}
 		return
 	}
 	switch w.state {

@@ -1,6 +1,7 @@
 package days
 
 import (
+	"slices"
 	"time"
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -100,10 +101,11 @@ func (d *days) checkBusy() {
 	if !d.files.hasBusyCheck() {
 		return
 	}
-	for _, w := range d.leaving {
+	leaving := slices.Concat(d.leaving, d.stoppingWarm)
+	for _, w := range leaving {
 		d.checkFinishing(w)
 	}
-	hasDeparture := hasSurplus || len(d.leaving)+d.withdrawn+count(d.serving, d.mayHaveToGo) > 0
+	hasDeparture := hasSurplus || len(leaving)+d.withdrawn+count(d.serving, d.mayHaveToGo) > 0
 	if !hasDeparture && time.Since(d.askTime) < answerLifetime {
 		d.expect(goal{promise: tasks, what: "instances are asked although none is to leave", progress: d.desired})
 	}
