@@ -99,7 +99,7 @@ func TestWorkersFinishEachTaskOnce(t *testing.T) {
 		p.occupy(p.busy * p.concurrency)
 		peak := p.awaitCount(".counts.inService", func(n int) bool { return n >= p.busy })
 		p.endAllBut(1)
-		p.awaitCount(".counts.total", func(n int) bool { return n < peak })
+		p.awaitCount(".counts.inService", func(n int) bool { return n < peak })
 	})
 	each("deploy", func(p *workerProject) {
 		for n := range p.deploys {
@@ -124,6 +124,7 @@ func TestWorkersFinishEachTaskOnce(t *testing.T) {
 	each("end", func(p *workerProject) {
 		p.endAllBut(0)
 		p.occupy(1)
+		p.extension = strings.Replace(p.extension, "checkpointDelay: 6s", "checkpointDelay: 2m", 1) // a program may load for longer
 		p.write(strings.Replace(p.queueLibrary.command, "mail", "mail --no-such-option", 1), p.deploys+1)
 		p.want(1, "ROLLED_BACK", "apply", "--wait")
 		p.endAllBut(0)
