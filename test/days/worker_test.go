@@ -66,6 +66,7 @@ type worker struct {
 	taskEnd        time.Time
 	tasksDone      int
 	protectedUntil time.Time
+	owesRelease    bool      // also after protectedUntil, since time without a leader does not count for the server
 	retryTime      time.Time // after a refused protection
 
 	history
@@ -139,7 +140,7 @@ func (d *days) work(w *worker) {
 	isReady := w.machine.Check != providers.CheckStarting && !w.isWarm && !w.isSignaled
 	wantsTask := isReady && w.state != pb.Instance_TERMINATING_WAIT && len(d.queue.waiting) > 0
 	keepsProtection := wantsTask && d.program.renews && !isAhead(w.retryTime)
-	if w.isProtected() && !keepsProtection {
+	if w.runs() && w.owesRelease && !keepsProtection {
 		d.setProtection(w, false)
 	}
 	if wantsTask {
@@ -213,6 +214,7 @@ func (d *days) setProtection(w *worker, isOn bool) bool {
 		d.logRefusal(w, err)
 		return false
 	}
+	w.owesRelease = isOn
 	w.protectedUntil = time.Now().Add(request.GetExpireAfter().AsDuration())
 	return true
 }
