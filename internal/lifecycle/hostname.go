@@ -132,6 +132,16 @@ func generatedHostname(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instan
 	return id[:min(len(id), generatedHostnameLength)]
 }
 
+// OwnHostname returns the name that the engine has generated for the instance's machine, whose id may not be recorded yet.
+// It is "" if the machine was given a name.
+func OwnHostname(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, machineID string) string {
+	v := r.ConfigurationVersion(i.Configuration, i.Version)
+	if !g.Exclusive || v == nil || cmp.Or(v.Hostname(), Hostname(r, g, v)) != "" {
+		return ""
+	}
+	return machineID[:min(len(machineID), generatedHostnameLength)]
+}
+
 // HostnameDue reports whether RecordHostname has something to write.
 func HostnameDue(r fsm.Reader, g *autoscaling.Group) bool {
 	return g.Exclusive && len(renamedHomes(r, g, LastServed(r, g))) > 0

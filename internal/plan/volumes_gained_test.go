@@ -35,3 +35,12 @@ func TestADeployWarnsOfAVolumeThatGoesWithTheInstance(t *testing.T) {
 		t.Errorf("doctor finds %+v", found)
 	}
 }
+
+func TestAGainedVolumeHasTheHostnameOfItsFirstWriter(t *testing.T) {
+	w := newVolumeWorld(t, 1, 6, map[string]int{})
+	w.play("default/db exclusive; 1m; default/db image=pg1; 3m; ? db has kept-1")
+	want := lifecycle.LastServed(w.view().Reader, w.view().GroupByID("default", "db")).MachineID
+	if got := w.view().VolumeHome("sim", "kept-1").Hostnames.Of("db"); got != want {
+		t.Errorf("the volume has the host name %q, want %q", got, want)
+	}
+}

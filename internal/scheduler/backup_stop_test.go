@@ -279,7 +279,7 @@ func TestANewClusterTakesTheHostnameFromTheEngine(t *testing.T) {
 	}
 }
 
-// A restored state knows neither the volumes nor the machines that came after its snapshot.
+// A state that a new cluster has taken over knows no volume that came after its snapshot.
 func TestAVolumeThatTheStateHasForgottenKeepsItsHostname(t *testing.T) {
 	db := autoscaling.GroupResource("default", "db")
 	named := providers.Volume{Name: "later", Hostnames: []providers.VolumeHostname{{Group: db, Name: "written"}}}

@@ -53,11 +53,17 @@ func (l *launchCheck) listedHostname(homes []*autoscaling.VolumeHome) (name stri
 	return name
 }
 
-// takeHostname gives the record of a discovered volume the name of the machine that has written it, if that is none of the
-// group's instances, as after a restore of the state. The record would otherwise get the name of one that never had it.
+// takeHostname gives the record of a discovered volume the name of the machine that writes it. The record would otherwise
+// get that of the last instance in service, whose image may not have had the volume.
 func (s *survey) takeHostname(home *autoscaling.VolumeHome, g *autoscaling.Group, v *providers.Volume) {
-	if home.Hostnames != "" || !s.HasLevel(6) || s.isMountedBy(g, v) {
+	if home.Hostnames != "" || !s.HasLevel(6) {
 		return
+	}
+	for _, user := range v.Users {
+		if i := s.Instance(g.UID, autoscaling.InstanceID(user.Instance)); i != nil && !i.ID.IsJob() && lifecycle.IsStaying(i) {
+			home.Hostnames = home.Hostnames.With(g.ID, lifecycle.OwnHostname(s.Reader, g, i, user.MachineID))
+			return
+		}
 	}
 	if n := slices.IndexFunc(v.Hostnames, func(used providers.VolumeHostname) bool { return used.Group == v.LastMount.Group }); n >= 0 {
 		home.Hostnames = home.Hostnames.With(g.ID, v.Hostnames[n].Name)
