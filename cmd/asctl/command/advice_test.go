@@ -35,13 +35,13 @@ func TestEveryCommandThatExplainBuildsCanBeTyped(t *testing.T) {
 					continue // the source does not tell which
 				}
 				word := "3"
-				if takesDuration := slices.Contains(words, "--warmup"); takesDuration {
+				if takesDuration := slices.Contains(words, "--warmup") || slices.Contains(words, "--max-busy-time"); takesDuration {
 					word = "3s"
 				}
 				if takesPool := slices.Contains(words, "--balancer"); takesPool {
 					word = "edge/web"
 				}
-				if literal, is := arg.(*ast.BasicLit); is && literal.Value != `"MAX"` {
+				if literal, is := arg.(*ast.BasicLit); is && literal.Value != `"MAX"` && literal.Value != `"N"` {
 					word = strings.Trim(literal.Value, `"`)
 				}
 				word = strings.ReplaceAll(word, "TIME", "2026-01-31T18:00:00Z")

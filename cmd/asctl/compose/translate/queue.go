@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"os"
 	"path"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -167,13 +167,15 @@ func (w *worker) chooseLibrary() bool {
 	return false
 }
 
+var shellReference = regexp.MustCompile(`\$(\w+|\{[^}]*\})`)
+
 // expand replaces the variables in a word of a script. It leaves a $ for each that it cannot or may not tell.
 func (w *worker) expand(word string, withSecrets bool) string {
 	if w.line.script == nil {
 		return word
 	}
-	return os.Expand(word, func(reference string) string {
-		name, otherwise, _ := strings.Cut(reference, ":-")
+	return shellReference.ReplaceAllStringFunc(word, func(reference string) string {
+		name, otherwise, _ := strings.Cut(strings.Trim(reference, "${}"), ":-")
 		mayBeSecret := w.Configuration.SecretEnv[name] != "" || w.assigned[name] != ""
 		if mayBeSecret && !withSecrets {
 			return "$"
