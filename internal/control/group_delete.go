@@ -104,7 +104,6 @@ func (o Operations) deleteGroup(tx *fsm.Tx, g autoscaling.Group, req DeleteGroup
 		lifecycle.EndTerminatingWaits(tx, &g, lifecycle.Portion-activity.Removals)
 	}
 	if tx.Counts(g.UID).InstancesAndJobs() == 0 {
-		lifecycle.SettleActivity(tx, activity.ID)
 		lifecycle.FinishDeletion(tx, tx.Group(g.UID))
 	}
 	return tx.Activity(activity.ID)

@@ -21,8 +21,8 @@ func SettleActivity(tx *fsm.Tx, id autoscaling.ActivityID) {
 		coolDownAfterService(tx, a)
 		return
 	}
-	if g := tx.Group(a.Group); g != nil && g.DeleteActivity == id && tx.Counts(g.UID).InstancesAndJobs() > 0 {
-		return // a deletion ends with the group's last instance
+	if g := tx.Group(a.Group); g != nil && g.DeleteActivity == id {
+		return // FinishDeletion ends it, so that whoever waits for it finds the group gone
 	}
 	if !a.AwaitsMove() {
 		EndActivity(tx, a)

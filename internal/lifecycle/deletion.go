@@ -38,6 +38,9 @@ func RemoveForDeletion(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity
 // belongs to the group is deleted, except its activities and final instances, which are
 // kept until their retention ends.
 func FinishDeletion(tx *fsm.Tx, g *autoscaling.Group) {
+	if a := tx.Activity(g.DeleteActivity); a != nil && a.Status == autoscaling.ActivityInProgress {
+		EndActivity(tx, a)
+	}
 	leaveHostname(tx, g)
 	deleteHooks(tx, g.UID)
 	for _, r := range slices.Collect(tx.Rules(g.UID)) {

@@ -86,6 +86,5 @@ func finishDeletion(tx *fsm.Tx, group autoscaling.UID) {
 	if g == nil || g.State != autoscaling.GroupDeleting || tx.Counts(group).InstancesAndJobs() > 0 || hasBoughtHosts(tx.Reader, g) {
 		return
 	}
-	lifecycle.SettleActivity(tx, g.DeleteActivity)
-	lifecycle.FinishDeletion(tx, tx.Group(group))
+	lifecycle.FinishDeletion(tx, g)
 }
