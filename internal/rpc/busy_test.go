@@ -23,7 +23,7 @@ func TestBusyChecksOverREST(t *testing.T) {
 		{6, "?groupId=worker", `{"maxSize": 1, "busyCheck": {"metric": "busy", "maxBusyTime": "999999s"}}`, "must be between"},
 		{6, "?groupId=worker", checked, `"3600s"`},
 		{6, "/plain/instances:checkBusy", "{}", "has no busy_check"},
-		{6, "/worker/instances:checkBusy", "{}", "{}"},
+		{6, "/worker/instances:checkBusy", "{}", `"instances"`},
 	} {
 		c.Do(func(tx *fsm.Tx) error {
 			if !tx.HasLevel(test.level) {

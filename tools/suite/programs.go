@@ -43,7 +43,7 @@ func withPackages(programs []string) ([]string, error) {
 
 var (
 	// basePrograms come with each Debian, or are needed for all targets.
-	basePrograms = words("bash cat cp env find fsfreeze git go make mount nsenter prlimit sh sleep tar true umount unshare")
+	basePrograms = words("bash cat cp env find fsfreeze git go make mount nsenter prlimit sh sleep tar timeout true umount unshare")
 	// brought are the programs that others depend on, so that a fresh machine may have them although a part does not name them.
 	brought = words("curl dnsmasq gcc ip iptables man mkfs.ext4 nft node openssl ps python3 ssh sudo systemctl tini")
 )

@@ -74,6 +74,8 @@ func TestGroupSpecsComeBackAsTheyWere(t *testing.T) {
 			BakeTime: time.Minute, MaxErrorPercent: 0.5, MaxLatencyFactor: 1.5, Watch: []string{"proxy"},
 			PreDeploy: &autoscaling.JobSpec{Command: []string{"migrate"}, Timeout: time.Minute, InInstance: true, OwnCommand: true, EachChange: true},
 		},
+		BusyCheck: &autoscaling.BusyCheck{Command: []string{"busy"}, HTTPPath: "/busy", Port: 81, Metric: "busy", MaxBusyTime: time.Minute},
+		SingleUse: true, MaxLaunchesPerHour: 9,
 		WarmPool:    &autoscaling.WarmPoolSpec{Size: 2, Mode: autoscaling.ParkSaved, Reuse: true},
 		ScaleToZero: &autoscaling.ScaleToZero{IdleTime: time.Hour, HoldTimeout: time.Second, QuietPaths: []string{"/up"}},
 		HostGroup: &autoscaling.HostGroup{

@@ -127,7 +127,15 @@ func TestInstancesShowEverythingThatIsKnown(t *testing.T) {
 		Published: &autoscaling.Published{Endpoints: []autoscaling.Endpoint{{Port: 80, Address: "10.0.0.1:32000"}}, SharedAddress: true},
 	}
 	m := instanceMessage(emptyReader, webGroup(), i, 0)
-	wantFull(t, m, "external_names", "labels", "configuration", "protection_expire_time") // it leaves
+	wantFull(t, m, "external_names", "labels", "configuration", "protection_expire_time", // it leaves
+		"busy", "finishing", "signal_time", "kill_time")
+	finishing := *i
+	finishing.Step = autoscaling.StepStop
+	finishing.Trouble = &autoscaling.Trouble{Finish: &autoscaling.Finish{SignalTime: 1, Limit: time.Hour}}
+	shown := instanceMessage(emptyReader, webGroup(), &finishing, 0)
+	if !shown.GetFinishing() || shown.GetKillTime().AsTime().Sub(shown.GetSignalTime().AsTime()) != time.Hour {
+		t.Errorf("a finishing instance is shown as %v", shown)
+	}
 	wantFull(t, m.GetWaits()[0])
 	staying := *i
 	staying.State, staying.Leaving, staying.ProtectedUntil = autoscaling.InService, 0, 6

@@ -100,7 +100,8 @@ func TestEveryMethodHasAnHTTPBinding(t *testing.T) {
 func TestEveryMutationTakesRequestIDAndValidateOnly(t *testing.T) {
 	eachMethod(t, func(t *testing.T, m protoreflect.MethodDescriptor) {
 		isRead := binding(m).GetGet() != "" || m.Name() == "InspectImage" // whose request needs a body
-		leavesState := m.Name() == "TestBackupRepository"                 // and can be repeated
+
+		leavesState := m.Name() == "TestBackupRepository" || m.Name() == "TestMetricSource" || m.Name() == "CheckBusy" // and can be repeated
 		if isRead || leavesState || onlyGRPC(m) {
 			return
 		}

@@ -73,7 +73,8 @@ func TestAllNodesRestartAtOnce(t *testing.T) {
 				at := time.Now().Add(time.Minute)
 				w.taskAt("web", "soon", at)
 				for n := range 5 {
-					out, in := w.SetDesired("web", int32(5-n%2)), w.SetDesired("api", int32(1+n%2))
+					// The task adds one, which must not be the next size.
+					out, in := w.SetDesired("web", int32(5-n%2*2)), w.SetDesired("api", int32(1+n%2))
 					w.Advance(time.Duration(n)*2*time.Second + 50*time.Millisecond)
 					for _, m := range w.Members {
 						w.Kill(m)
