@@ -1,7 +1,9 @@
 package days
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -56,7 +58,8 @@ func (d *days) checkSchedule() {
 	case pb.ScheduledTask_Run_MISSED, pb.ScheduledTask_Run_EXPIRED:
 		d.checkLostRun(run, last.GetOutcome().String())
 	default:
-		if d.desired < run.size {
+		hadSize := strings.HasSuffix(last.GetReason(), fmt.Sprint("stays ", run.size)) // a rule may have lowered it within the tick
+		if d.desired < run.size && !hadSize {
 			d.breakf(growth, "the task %s has not raised the desired capacity", run.task)
 		}
 		if !d.files.has(minSchedule) {
