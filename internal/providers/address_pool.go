@@ -62,3 +62,17 @@ func addressAt(first netip.Addr, n uint64) netip.Addr {
 	}
 	return address
 }
+
+// AddressOfferer is implemented by compute providers whose platform may have no way to reserve an address. The leader
+// commits one in the instance's record before it calls Ensure.
+type AddressOfferer interface {
+	// OfferAddresses makes no request. The offer is zero if the platform assigns addresses itself.
+	OfferAddresses() AddressOffer
+}
+
+// AddressOffer has the addresses that new machines may get, unless an instance has them.
+type AddressOffer struct {
+	Pool AddressPool
+	// Taken has those that the provider knows to be in use, such as the gateway's and those of listed machines.
+	Taken map[string]bool
+}

@@ -23,3 +23,9 @@ type Remark struct {
 	// Unnamed are its volumes whose names the platform or the provider has chosen, by path. Their Group is empty.
 	Unnamed []KeptVolume
 }
+
+// ProblemReporter is implemented by compute providers that notice what only an administrator of the platform can repair.
+type ProblemReporter interface {
+	// Problems returns what this node's last listings showed, each with a part from package phrase.
+	Problems() []string
+}

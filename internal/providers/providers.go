@@ -56,6 +56,8 @@ type MachineSpec struct {
 	Files []autoscaling.File `field:"files" json:"-"`
 	// Network is that of the zone in the group; "": the provider chooses.
 	Network string `json:"-"`
+	// Address is the one that the state has for the instance, if the provider is an AddressOfferer.
+	Address string `json:"-"`
 	// Job is set if the machine runs one command to its end; see JobRunner.
 	Job *JobSpec `json:",omitempty"`
 	// Exclusive is set for the instances and jobs of an exclusive group. What they write to a volume outlasts them, also

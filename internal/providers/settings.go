@@ -33,6 +33,10 @@ type Dependencies struct {
 	SecretsOf  func(instance string) map[string]Secret
 	// RecordedMachine returns the id of an instance's machine in this node's state, or "". It may be nil.
 	RecordedMachine func(instance string) string
+	// IsLive reports whether this node's state has the instance, and it has not ended. LiveMachines returns the ids of the
+	// machines that such instances have at a provider. Both may be nil.
+	IsLive       func(instance string) bool
+	LiveMachines func(provider string) []string
 	// AddedHosts returns the provider's hosts in this node's state, and SSHKey what logs in to them. Nil: there are none.
 	AddedHosts func(provider string) []Host
 	SSHKey     func() (ed25519.PrivateKey, error)

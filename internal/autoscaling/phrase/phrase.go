@@ -36,6 +36,23 @@ const (
 	NoAnswer = "no answer"
 )
 
+// AddressesUsedUp is why an instance gets no address.
+const AddressesUsedUp = "address pool %s is used up"
+
+// Why Proxmox VE cannot create, show or delete a machine.
+const (
+	TokenRefused   = "Proxmox refuses the API token"
+	RightMissing   = "the API token lacks the right %s on %s"
+	NoTemplate     = "no template is named %s"
+	TwoTemplates   = "several templates are named %s"
+	StorageFull    = "storage %s of node %s is full"
+	NodeLacksRoom  = "node %s has too little free memory"
+	NodeIsSilent   = "Proxmox node %s does not respond"
+	CloneIsLocked  = "an interrupted clone has left VM %s locked"
+	MachineIsAway  = "VM %s exists, but the API token does not see it"
+	MachineIDTaken = "VMID %s belongs to another machine"
+)
+
 // OtherStore is what a provider that has lost its data responds from.
 const OtherStore = "another or empty store"
 
