@@ -32,6 +32,20 @@ type LifecycleHook struct {
 	// empty, only the notifications of the group receive them.
 	NotificationTarget string `cbor:"14,keyasint,omitempty"`
 	Metadata           string `cbor:"15,keyasint,omitempty" text:"verbatim"` // copied into the notice
+	// Job decides the result, in place of a program. JobGroup is the id of the group that runs it; empty: the hook's own.
+	Job      *JobSpec `cbor:"16,keyasint,omitempty" level:"6"`
+	JobGroup string   `cbor:"17,keyasint,omitempty" level:"6"`
+	// Causes limits a terminating hook to some removals; empty: all.
+	Causes []HookCause `cbor:"18,keyasint,omitempty" level:"6"`
+	// NextVersion is set while a launch job waits for its group to name another version.
+	NextVersion bool `cbor:"19,keyasint,omitempty" level:"6"`
+
+	// Former has the launch jobs of earlier versions, the oldest first.
+	Former []FormerJob `cbor:"30,keyasint,omitempty" level:"6"`
+	// Failure is the last job that did not succeed.
+	Failure *HookFailure `cbor:"31,keyasint,omitempty" level:"6"`
+	// Kept is the last instance that the hook has kept for inspection.
+	Kept InstanceID `cbor:"32,keyasint,omitempty" level:"6"`
 }
 
 // Bounds of a hook.
@@ -66,6 +80,7 @@ type HookWait struct {
 	EndTime          Time          `cbor:"9,keyasint,omitempty" time:"since"`
 	EndedBy          string        `cbor:"10,keyasint,omitempty"` // "deadline" or another cause, else the principal
 	Metadata         string        `cbor:"11,keyasint,omitempty" text:"verbatim"`
+	Job              *WaitJob      `cbor:"12,keyasint,omitempty" level:"6"`
 }
 
 // Open reports whether the hook still holds the instance.

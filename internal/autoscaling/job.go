@@ -28,6 +28,11 @@ type JobSpec struct {
 	OwnCommand bool `cbor:"4,keyasint,omitempty" level:"4"`
 	// EachChange runs a preDeploy job also for a version that has passed it before.
 	EachChange bool `cbor:"5,keyasint,omitempty" level:"5"`
+	// The other fields are for a hook's job in an instance. SecretEnv has the ids of secrets, by variable.
+	User       string            `cbor:"6,keyasint,omitempty" level:"6"`
+	WorkingDir string            `cbor:"7,keyasint,omitempty" level:"6"`
+	Env        map[string]string `cbor:"8,keyasint,omitempty" text:"verbatim" level:"6"`
+	SecretEnv  map[string]string `cbor:"9,keyasint,omitempty" level:"6"`
 }
 
 // TimeoutOrDefault returns how long the command may run.
@@ -38,13 +43,17 @@ func ValidateJob(prefix string, s *JobSpec) error {
 	if s == nil {
 		return nil
 	}
+	return first(checkNoPreDeployField(prefix, s), checkNoExecField(prefix, s), checkJobCommand(prefix, s))
+}
+
+func checkNoPreDeployField(prefix string, s *JobSpec) error {
 	if s.OwnCommand {
 		return FieldErrorf(prefix+"own_command", "is only for rollout.pre_deploy: set command instead")
 	}
 	if s.EachChange {
 		return FieldErrorf(prefix+"each_change", "is only for rollout.pre_deploy")
 	}
-	return checkJobCommand(prefix, s)
+	return nil
 }
 
 func checkJobCommand(prefix string, s *JobSpec) error {
@@ -78,6 +87,8 @@ type Job struct {
 	Host     string     `cbor:"10,keyasint,omitempty" level:"4"`
 	// Backup is set if the job saves volumes. Host is then theirs.
 	Backup *BackupRun `cbor:"11,keyasint,omitempty" level:"5"`
+	// Hook is set if an instance waits for the job.
+	Hook *HookRun `cbor:"12,keyasint,omitempty" level:"6"`
 }
 
 // JobState is the state of a job.
@@ -177,6 +188,9 @@ func checkPreDeploy(g *GroupSpec) error {
 	if job.InInstance {
 		return FieldErrorf("rollout.pre_deploy.in_instance",
 			"must not be set: the job runs before the new version has an instance")
+	}
+	if err := checkNoExecField("rollout.pre_deploy.", job); err != nil {
+		return err
 	}
 	if job.OwnCommand {
 		if len(job.Command) > 0 {

@@ -11,6 +11,8 @@ func ValidateHook(h *LifecycleHook) error {
 		checkOneOf("transition", h.Transition, TransitionLaunching, TransitionTerminating),
 		checkRange("heartbeat_timeout", h.HeartbeatTimeout, MinHeartbeatTimeout, MaxHeartbeatTimeout),
 		checkOneOf("default_result", h.DefaultResult, ResultContinue, ResultAbandon),
+		checkHookCauses(h),
+		checkHookJob(h),
 	); err != nil {
 		return err
 	}

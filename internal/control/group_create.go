@@ -46,7 +46,7 @@ func (o Operations) CreateGroup(tx *fsm.Tx, req CreateGroupRequest) (*autoscalin
 		lifecycle.RegisterHostGroup(tx, &g)
 	}
 	tx.Emit(lifecycle.GroupEvent(&g, autoscaling.EventGroupCreated, "", note.Sizes(g.Min, desired, g.Max)))
-	if err := createHooks(tx, &g, req.Hooks); err != nil {
+	if err := o.createHooks(tx, &g, req.Hooks); err != nil {
 		return nil, err
 	}
 	o.fillNewGroup(tx, g, desired, newManualRequest(req.Caller, note.GroupCreated(req.name(), g.ID)))

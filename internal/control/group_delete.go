@@ -43,6 +43,9 @@ func (o Operations) DeleteGroup(tx *fsm.Tx, req DeleteGroupRequest) (*autoscalin
 	if r := refuseDelete(tx, g, req.Force); r != nil {
 		return recordRefusal(tx, g, &a, r), nil
 	}
+	if r := refuseJobGroupDeletion(tx.Reader, g); r != nil && !req.SkipHooks {
+		return recordRefusal(tx, g, &a, r), nil
+	}
 	return o.deleteGroup(tx, *g, req, &a), nil
 }
 

@@ -34,7 +34,7 @@ func FindLifecycleHook(r fsm.Reader, name ChildName) (*autoscaling.Group, *autos
 func (o Operations) CreateLifecycleHook(
 	tx *fsm.Tx, req CreateChildRequest[autoscaling.LifecycleHook],
 ) (*autoscaling.LifecycleHook, error) {
-	return lifecycleHooks.create(tx, req, checkHook)
+	return lifecycleHooks.create(tx, req, o.checkHook)
 }
 
 // UpdateLifecycleHook changes a hook. Instances that wait already go on by the values
@@ -42,7 +42,7 @@ func (o Operations) CreateLifecycleHook(
 func (o Operations) UpdateLifecycleHook(
 	tx *fsm.Tx, req UpdateChildRequest[autoscaling.LifecycleHook],
 ) (*autoscaling.LifecycleHook, error) {
-	return lifecycleHooks.update(tx, req, checkHook)
+	return lifecycleHooks.update(tx, req, o.checkHook)
 }
 
 // DeleteLifecycleHook deletes a hook. Instances that wait in it go on waiting.
@@ -52,8 +52,11 @@ func (o Operations) DeleteLifecycleHook(tx *fsm.Tx, req ChildRequest) error {
 
 // checkHook checks a hook. The notification target must exist when it is set or
 // changed; one that is gone does not keep the hook from being changed otherwise.
-func checkHook(tx *fsm.Tx, _ *autoscaling.Group, h, was *autoscaling.LifecycleHook) error {
+func (o Operations) checkHook(tx *fsm.Tx, g *autoscaling.Group, h, was *autoscaling.LifecycleHook) error {
 	if err := autoscaling.ValidateHook(h); err != nil {
+		return err
+	}
+	if err := o.checkHookJob(tx, g, h, was); err != nil {
 		return err
 	}
 	if h.NotificationTarget == "" || was != nil && was.NotificationTarget == h.NotificationTarget {
@@ -67,9 +70,10 @@ func checkHook(tx *fsm.Tx, _ *autoscaling.Group, h, was *autoscaling.LifecycleHo
 }
 
 // createHooks creates the hooks that a new group is created with.
-func createHooks(tx *fsm.Tx, g *autoscaling.Group, hooks []NewHook) error {
+func (o Operations) createHooks(tx *fsm.Tx, g *autoscaling.Group, hooks []NewHook) error {
 	for n, h := range hooks {
-		if _, err := lifecycleHooks.createIn(tx, g, h.NewMeta, h.Hook, checkHook); err != nil {
+		h.Hook.NextVersion = false // the group has no earlier one
+		if _, err := lifecycleHooks.createIn(tx, g, h.NewMeta, h.Hook, o.checkHook); err != nil {
 			return autoscaling.Within(fmt.Sprintf("hooks[%d]", n), err)
 		}
 	}

@@ -123,7 +123,8 @@ func instanceExcludesJobs(r fsm.Reader, g *autoscaling.Group) bool {
 }
 
 func checkJobLimit(r fsm.Reader, g *autoscaling.Group) error {
-	if len(unfinishedJobs(r, g)) >= autoscaling.MaxUnfinishedJobs || r.Counts(g.UID).Jobs >= maxJobMachines {
+	requested := slices.DeleteFunc(unfinishedJobs(r, g), func(j *autoscaling.Instance) bool { return j.Job.Hook != nil })
+	if len(requested) >= autoscaling.MaxUnfinishedJobs || r.Counts(g.UID).Jobs >= maxJobMachines {
 		return autoscaling.Errorf(autoscaling.LimitExceeded,
 			"limit reached: group %s may have %d unfinished jobs", g.ID, autoscaling.MaxUnfinishedJobs)
 	}

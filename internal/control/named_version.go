@@ -22,7 +22,8 @@ func putVersions(tx *fsm.Tx, c, was *autoscaling.Configuration, v *autoscaling.C
 		if !follows || g.State != autoscaling.GroupActive && g.State != autoscaling.GroupPaused {
 			continue
 		}
-		if lifecycle.HasFailures(tx.Reader, g) || len(g.Kept) > 0 || g.RefreshesOnChange() || g.Refresh.Governs() {
+		isAwaited := len(hooksAwaitingVersion(tx.Reader, g)) > 0
+		if isAwaited || lifecycle.HasFailures(tx.Reader, g) || len(g.Kept) > 0 || g.RefreshesOnChange() || g.Refresh.Governs() {
 			groups, before = append(groups, *g), append(before, versionsOf(tx.Reader, g))
 		}
 	}
@@ -58,6 +59,9 @@ func followNamedVersion(tx *fsm.Tx, g *autoscaling.Group, before groupVersions) 
 	named, _ := lifecycle.NamedVersion(tx.Reader, g)
 	changed := (named == nil) != (before.named == nil) || named != nil && named.Digest != before.named.Digest
 	starts := named != nil && g.RefreshesOnChange() && (changed || !before.onChange)
+	if named != nil && changed {
+		beginAwaitedJobs(tx, g, named)
+	}
 	if starts && changed {
 		lifecycle.RepeatPreDeploy(tx.Reader, g, named.Digest)
 	}

@@ -19,6 +19,9 @@ func (o Operations) checkGroupJobs(tx *fsm.Tx, g *autoscaling.Group, old *autosc
 	if err := cmp.Or(checkBackupMethod(g, old), o.checkBackupCommands(tx, g, old), o.checkBusyCommand(tx, g, old)); err != nil {
 		return err
 	}
+	if err := o.checkKeepsHookJobs(tx, g, old); err != nil {
+		return err
+	}
 	hasJobs := g.PreDeploy() != nil
 	changed := hasJobs && !reflect.DeepEqual(g.PreDeploy(), old.PreDeploy())
 	for t := range tx.ScheduledTasks(g.UID) {

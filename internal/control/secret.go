@@ -128,8 +128,10 @@ func SecretUsers(r fsm.Reader, namespace string) map[string][]string {
 		add := func(v version) {
 			if !seen[v] {
 				seen[v], ids = true, append(ids, secretsOf(r.ConfigurationVersion(v.configuration, v.number))...)
+				ids = append(ids, secretsOfHooks(r, g, v.configuration, v.number)...)
 			}
 		}
+		ids = append(ids, secretsOfHooks(r, g, "", 0)...) // of their present jobs
 		if g.Refresh.Governs() {
 			add(version{g.Refresh.Source.Configuration, g.Refresh.Source.Version})
 		}

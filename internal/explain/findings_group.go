@@ -67,6 +67,7 @@ func (f *finder) pausedOrSuspended(g *autoscaling.Group) {
 	}
 	for h := range f.LifecycleHooks(g.UID) {
 		f.missingTarget(g, autoscaling.LifecycleHookResource(g.Namespace, g.ID, h.ID), h.NotificationTarget)
+		f.failedHookJob(g, h)
 	}
 }
 

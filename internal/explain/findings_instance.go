@@ -94,7 +94,7 @@ func (f *finder) instance(t *explainer, i *autoscaling.Instance, keptBy *lifecyc
 	}
 	for n := range i.Waits {
 		if w := &i.Waits[n]; w.Open() {
-			add(f.hookWaiting(g, i, w))
+			add(f.refineHookWait(f.hookWaiting(g, i, w), g, i, w))
 		}
 	}
 }

@@ -80,7 +80,9 @@ func HostProblem(h *autoscaling.Host) string {
 // hookBlocker returns which hook holds the instance. A forced drain waits for hooks too.
 func hookBlocker(g *autoscaling.Group, i *autoscaling.Instance) string {
 	for n := range i.Waits {
-		if w := &i.Waits[n]; w.Open() {
+		if w := &i.Waits[n]; w.Open() && w.Job != nil {
+			return fmt.Sprintf("hook %s holds it until its job ends, or until `%s`", w.Hook, completeCommand(g, i, w))
+		} else if w.Open() {
 			return fmt.Sprintf("hook %s holds it until %s, or until `%s`", w.Hook, formatTime(w.Deadline), completeCommand(g, i, w))
 		}
 	}

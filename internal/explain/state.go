@@ -184,7 +184,9 @@ func (t *explainer) next(i *autoscaling.Instance) {
 		t.add(Next, fmt.Sprintf("%s is attempted again at %s", i.Step, formatTime(i.RetryTime)), i.RetryTime)
 	}
 	for n := range i.Waits {
-		if w := &i.Waits[n]; w.Open() {
+		if w := &i.Waits[n]; w.Open() && w.Job != nil {
+			t.add(Next, fmt.Sprintf("hook %s holds it: %s", w.Hook, describeJobWait(t.Reader, w)), 0, t.hookLink(w.Hook))
+		} else if w.Open() {
 			t.add(Next, fmt.Sprintf("hook %s holds it until the hook is completed; at %s the result becomes %s",
 				w.Hook, formatTime(w.Deadline), w.DefaultResult), w.Deadline, t.hookLink(w.Hook))
 		}

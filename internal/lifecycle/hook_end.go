@@ -15,6 +15,7 @@ const (
 	endedByRemoval   = "removal"
 	endedByOtherHook = "another hook"
 	endedBySkipHooks = "skip_hooks"
+	endedByJob       = "its job"
 )
 
 var endedBecause = map[string]func(...any) note.Note{
@@ -22,6 +23,7 @@ var endedBecause = map[string]func(...any) note.Note{
 	endedByRemoval:   note.InstanceRemoved,
 	endedByOtherHook: note.OtherHookDecided,
 	endedBySkipHooks: note.HooksSkipped,
+	endedByJob:       note.HookJobEnded,
 }
 
 // leaveWaits ends the open waits of a state that the instance leaves by force: no wait
@@ -68,6 +70,7 @@ func endWait(tx *fsm.Tx, i *autoscaling.Instance, n int, result autoscaling.Hook
 	e.Subject = w.Hook
 	e.Details = autoscaling.NewDetails("token", string(w.Token), "hook", w.Hook, "result", string(result), "ended_by", by)
 	tx.Emit(e)
+	cancelWaitJob(tx, w)
 }
 
 // DescribeEndedWait returns how a wait ended, as the rest of a sentence that begins

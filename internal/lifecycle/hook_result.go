@@ -41,15 +41,25 @@ func applyWaitResult(tx *fsm.Tx, g *autoscaling.Group, c *autoscaling.Instance, 
 	case w.Result == autoscaling.ResultAbandon && c.State == autoscaling.PendingWait:
 		endWaits(tx, c, autoscaling.ResultAbandon, endedByOtherHook)
 		FailLaunch(tx, c, said)
+	case w.Result == autoscaling.ResultAbandon && w.EndedBy == endedByDeadline:
+		endProgramWaits(tx, c, autoscaling.ResultAbandon, endedByOtherHook)
+		continueWaits(tx, c, said)
 	case w.Result == autoscaling.ResultAbandon:
 		endWaits(tx, c, autoscaling.ResultAbandon, endedByOtherHook)
 		FinishStep(tx, c, said)
-	case !HasOpenWait(c):
-		FinishStep(tx, c, said)
 	default:
-		c.Deadline = EarliestWaitDeadline(c)
-		PutInstance(tx, c)
+		continueWaits(tx, c, said)
 	}
+}
+
+// continueWaits lets the instance go on if its last wait has ended. c is the caller's own copy; it is put.
+func continueWaits(tx *fsm.Tx, c *autoscaling.Instance, said note.Note) {
+	if !HasOpenWait(c) {
+		FinishStep(tx, c, said)
+		return
+	}
+	c.Deadline = EarliestWaitDeadline(c)
+	PutInstance(tx, c)
 }
 
 // expireWaits ends the waits whose deadlines have passed with their default results,

@@ -14,7 +14,7 @@ func obstacleToRollBack(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instanc
 	switch {
 	case g.State == autoscaling.GroupDeleting:
 		return note.GroupIsDeleted()
-	case i.Health == autoscaling.HealthUnhealthy:
+	case i.Health == autoscaling.HealthUnhealthy, i.Stopped:
 		return note.NotHealthy()
 	case i.Warm:
 		return note.WarmStaysOut()

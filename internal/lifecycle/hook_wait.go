@@ -8,8 +8,7 @@ import (
 
 // holdingHooks returns the hooks that hold the instance in its current transition:
 // launching in PENDING and PENDING_WAIT, else terminating. Hooks do not hold an
-// instance whose machine has ended or does not exist yet: a program could do nothing
-// with it.
+// instance whose machine does not exist yet.
 func holdingHooks(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) []*autoscaling.LifecycleHook {
 	transition := autoscaling.TransitionTerminating
 	switch {
@@ -19,9 +18,7 @@ func holdingHooks(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) []*
 		return nil
 	case i.State.Launching():
 		transition = autoscaling.TransitionLaunching
-	case g.SkipHooks || i.Stopped || !i.HasMachine():
-		return nil
-	case i.StoppedFor != "" && !i.MachineRunning:
+	case g.SkipHooks || !i.HasMachine():
 		return nil
 	case i.State == autoscaling.Detaching && !i.RunHooks:
 		return nil
@@ -31,7 +28,7 @@ func holdingHooks(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) []*
 	}
 	var hooks []*autoscaling.LifecycleHook
 	for h := range tx.LifecycleHooks(g.UID) {
-		if h.Transition == transition {
+		if h.Transition == transition && hookHolds(tx.Reader, g, h, i) {
 			hooks = append(hooks, h)
 		}
 	}
@@ -53,8 +50,15 @@ func openWaits(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 		i.Waits[n] = autoscaling.HookWait{
 			Token: autoscaling.HookToken(i.ID, tx.NewUID()), Hook: h.ID, Metadata: h.Metadata,
 			HeartbeatTimeout: h.HeartbeatTimeout, DefaultResult: h.DefaultResult,
-			StartTime: now, Deadline: now.Add(h.HeartbeatTimeout),
-			LastDeadline: now.Add(autoscaling.MaxHookWait(h.HeartbeatTimeout)),
+			StartTime: now, Job: newWaitJob(tx.Reader, g, h, i),
+		}
+		next, last := i.Waits[n].Timeouts()
+		i.Waits[n].Deadline = now.Add(next)
+		i.Waits[n].LastDeadline = now.Add(last)
+		if keepsForInspection(tx.Reader, g, h, i) {
+			keeping := *h
+			keeping.Kept = i.ID
+			tx.PutLifecycleHook(&keeping)
 		}
 	}
 	i.Deadline = EarliestWaitDeadline(i)
@@ -75,6 +79,9 @@ func announceWaits(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 		}
 		e := InstanceEvent(tx, i, autoscaling.EventHookWaiting,
 			note.HookWaits(w.Hook, w.Deadline, w.DefaultResult))
+		if w.Job != nil {
+			e.Message = note.HookWaitsForJob(w.Hook)
+		}
 		e.Subject = w.Hook
 		e.Details = autoscaling.NewDetails("token", string(w.Token), "hook", w.Hook, "instance", string(i.ID), "transition",
 			string(a.Transition),

@@ -31,9 +31,12 @@ func FindJobPlace(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) (
 		g.Exclusive = false
 	}
 	yieldsToInstance := isBeside && !j.Job.PreDeploy && r.Counts(g.UID).Counted < g.Desired
+	isForOtherGroup := j.Job.Hook != nil && j.Job.Hook.Group != g.UID
 	switch {
 	case predecessor != "":
 		return autoscaling.Placement{}, predecessor
+	case isForOtherGroup && g.NeedsPreDeploy(v.Digest):
+		return autoscaling.Placement{}, note.PreDeployLacking(RefOf(r, v).String(), g.PreDeploys.Failure)
 	case RoomInQuota(r, &g) == 0, yieldsToInstance && RoomInQuota(r, &g) == 1:
 		return autoscaling.Placement{}, DescribeInstanceQuota(r, &g)
 	case r.ProviderStore(j.Provider) == nil && len(slices.Collect(r.Hosts(j.Provider))) == 0:
@@ -66,6 +69,10 @@ func PlaceJob(tx *fsm.Tx, j *autoscaling.Instance) {
 	c := *j
 	place, why := FindJobPlace(tx.Reader, j, tx.Now())
 	if c.StatusReason = why; why != "" {
+		if c.Job.Hook != nil {
+			awaitPlace(tx, &c)
+			return
+		}
 		if AwaitsHost(&c) {
 			c.Deadline = j.CreateTime.Add(LaunchTimeout(tx.Group(j.Group)) + LaunchTimeout(tx.HostGroup(j.Provider)))
 		}
@@ -118,6 +125,7 @@ func ExitJob(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID, code 
 // DoubtJobs makes the unfinished jobs of a restored group UNKNOWN. None starts any more. A command that was running
 // may go on until its timeout.
 func DoubtJobs(tx *fsm.Tx, group autoscaling.UID) {
+	doubtHookJobs(tx, group)
 	for j := range tx.Jobs(group) {
 		if j.State != autoscaling.InService {
 			EndJob(tx, j, autoscaling.JobUnknown, note.JobRestored())

@@ -1,6 +1,8 @@
 package lifecycle
 
 import (
+	"cmp"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
@@ -24,8 +26,12 @@ func StartJobInInstance(
 }
 
 // InstanceForJob returns the newest instance in service that the job may run in, or nil. The right to run the job was
-// checked for its configuration, and an instance of another one may have other secrets.
+// checked for its configuration, and an instance of another one may have other secrets. A hook's job runs only in
+// the instance that waits for it.
 func InstanceForJob(r fsm.Reader, j *autoscaling.Instance) *autoscaling.Instance {
+	if j.Job.Hook != nil {
+		return r.Instance(j.Group, j.Job.Hook.Instance)
+	}
 	for i := range r.NewestInstances(j.Group) {
 		serves := i.State == autoscaling.InService && i.MachineRunning && !i.HostLost
 		if serves && i.Configuration == j.Configuration && i.Provider == j.Provider {
@@ -55,7 +61,7 @@ func BindJob(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID, in *a
 	c.MachineID = command
 	c.MachineCreateTime = tx.Now()
 	c.StatusReason = ""
-	c.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.Version = in.Version })
+	c.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.Version = cmp.Or(in.Version, s.Version) })
 	c.ChangeJob(func(job *autoscaling.Job) {
 		job.Instance = in.ID
 		job.Host = in.Host

@@ -32,6 +32,12 @@ func EndMachineFor(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID,
 		EndJob(tx, &c, autoscaling.JobUnknown, reason)
 		return
 	}
+	if !c.State.Launching() && NextJobWait(&c) >= 0 { // a job may have to clean up after the machine
+		endProgramWaits(tx, &c, autoscaling.ResultContinue, endedByMachine)
+		c.StatusReason = reason
+		continueWaits(tx, &c, reason)
+		return
+	}
 	switch c.State {
 	case autoscaling.Pending, autoscaling.PendingWait, autoscaling.PendingProceed:
 		FailLaunch(tx, &c, reason)

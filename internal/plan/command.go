@@ -71,6 +71,7 @@ func CommandSpec(j *autoscaling.Instance) providers.Command {
 	return providers.Command{
 		Job: string(j.ID), Host: j.Job.Host, Instance: string(j.Job.Instance), ID: j.MachineID,
 		Args: j.Job.Spec.Command, Alone: j.Job.Task != "",
+		User: j.Job.Spec.User, WorkingDir: j.Job.Spec.WorkingDir, Env: hookVariables(j.Job),
 	}
 }
 
@@ -140,6 +141,9 @@ func (c Command) instanceIsGivenUp() bool {
 
 // describeEnd adds to the reason for the command's end that its instance has left, which is then the likely cause.
 func (c Command) describeEnd(why note.Note) note.Note {
+	if c.Job.Job.Hook != nil && !c.instanceIsGivenUp() { // its instance waits for it
+		return why
+	}
 	if c.instanceIsGivenUp() || c.Instance.State.LeavingForGood() {
 		return note.JobInstanceLeft(c.Job.Job.Instance, why)
 	}

@@ -19,7 +19,7 @@ const logGrace = 3 * time.Second
 
 // keptUntil returns the end of the logGrace, or 0 if the machine has none.
 func keptUntil(i *autoscaling.Instance) autoscaling.Time {
-	if hasReader := i.ID.IsJob() && i.Job.ExitCode != nil && !i.Job.PreDeploy && i.Job.Task == ""; hasReader {
+	if hasReader := i.ID.IsJob() && i.Job.ExitCode != nil && !i.Job.PreDeploy && i.Job.Task == "" && i.Job.Hook == nil; hasReader {
 		return i.RunningSince.Add(logGrace)
 	}
 	return 0
@@ -76,6 +76,7 @@ func specifyJob(s *providers.MachineSpec, j *autoscaling.Instance) {
 	}
 	env := map[string]string{}
 	maps.Copy(env, s.Env)
+	maps.Copy(env, hookVariables(j.Job))
 	env["AS_JOB"] = string(j.ID)
 	s.Env, s.Ports, s.Job = env, nil, &providers.JobSpec{FreshImage: j.Job.PreDeploy}
 }

@@ -92,6 +92,7 @@ func Look(r fsm.Reader, group autoscaling.UID, now autoscaling.Time, outside Out
 	l.decideSingleUse()
 	l.decideInstances(1)
 	l.decideUnnamed()
+	l.decideHookJobs()
 	l.addJobs()
 	l.decideBackupStops(outside)
 	l.decideOverdue()
@@ -125,6 +126,7 @@ type look struct {
 	unfit   []autoscaling.InstanceID
 	unnamed []autoscaling.InstanceID // behind names that the group no longer has
 	stopped []*autoscaling.Instance  // for a backup
+	hooked  []*autoscaling.Instance  // wait for the job of a hook
 }
 
 func (l *look) addInstance(i *autoscaling.Instance) {
@@ -167,6 +169,9 @@ func (l *look) addInstance(i *autoscaling.Instance) {
 		}
 	default:
 		l.addMachine(i)
+	}
+	if i.Step == autoscaling.StepHooks && lifecycle.NextJobWait(i) >= 0 {
+		l.hooked = append(l.hooked, i)
 	}
 	if i.Step == autoscaling.StepBackup {
 		l.stopped = append(l.stopped, i)

@@ -16,9 +16,23 @@ func Secrets(r fsm.Reader, i *autoscaling.Instance, open providers.OpenSecret) (
 	if g == nil || v == nil || len(v.Template.Secrets()) == 0 {
 		return nil, ""
 	}
-	ids, secrets := v.Template.Secrets(), map[string]providers.Secret{}
+	return openSecrets(r, g.Namespace, v.Template.Secrets(), open)
+}
+
+// Secrets returns the secrets that the call needs by variable, or why it cannot have all of them.
+func (c Command) Secrets(r fsm.Reader, open providers.OpenSecret) (map[string]providers.Secret, note.Note) {
+	if c.Action != CreateCommand && c.Action != StartCommand {
+		return nil, ""
+	}
+	return openSecrets(r, r.Group(c.Job.Group).Namespace, c.Job.Job.Spec.SecretEnv, open)
+}
+
+func openSecrets(
+	r fsm.Reader, namespace string, ids map[string]string, open providers.OpenSecret,
+) (map[string]providers.Secret, note.Note) {
+	secrets := map[string]providers.Secret{}
 	for _, key := range slices.Sorted(maps.Keys(ids)) {
-		s, problem := openSecret(r, g.Namespace, ids[key], open)
+		s, problem := openSecret(r, namespace, ids[key], open)
 		if problem != "" {
 			return nil, problem
 		}

@@ -25,6 +25,11 @@ type Command struct {
 	Args                []string
 	// Alone forbids the command while the machine runs another one with the same Args.
 	Alone bool
+	// User and WorkingDir are those of the machine's program if empty. Env and Secrets add to its environment.
+	User, WorkingDir string
+	Env              map[string]string
+	// Secrets are set for CreateCommand, and for StartCommand, which masks their values in the output.
+	Secrets map[string]Secret
 }
 
 // CommandState is what the platform knows of a command.

@@ -37,6 +37,7 @@ var multiline = map[protoreflect.FullName]bool{
 	"autoscaling.v1.LifecycleHook.dialect_fields": true,
 	"autoscaling.v1.RunJobRequest.command":        true,
 	"autoscaling.v1.JobSpec.command":              true,
+	"autoscaling.v1.JobSpec.env":                  true,
 	"autoscaling.v1.BackupPolicy.dump":            true,
 	"autoscaling.v1.BusyCheck.command":            true,
 	"autoscaling.v1.BackupPolicy.restore":         true,

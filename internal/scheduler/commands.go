@@ -78,15 +78,21 @@ func (f *commandFollower) call(ctx context.Context, c plan.Command) (id string, 
 	if !ok {
 		return "", status, providers.Errorf(providers.Failed, "provider %s runs no job in an instance", c.Job.Provider)
 	}
+	secrets, problem := c.Secrets(f.t.State.View().Reader, f.t.OpenSecret)
+	if problem != "" {
+		return "", status, providers.Errorf(providers.Failed, "%s", problem)
+	}
+	spec := c.Spec()
+	spec.Secrets = secrets
 	ctx, cancel := context.WithTimeout(ctx, f.t.Limits.CallTimeout)
 	defer cancel()
 	switch c.Action {
 	case plan.CreateCommand:
-		id, err = runner.CreateCommand(ctx, f.t.fence, c.Spec())
+		id, err = runner.CreateCommand(ctx, f.t.fence, spec)
 	case plan.StartCommand:
-		status, err = runner.StartCommand(ctx, f.t.fence, c.Spec())
+		status, err = runner.StartCommand(ctx, f.t.fence, spec)
 	default:
-		status, err = runner.InspectCommand(ctx, c.Spec())
+		status, err = runner.InspectCommand(ctx, spec)
 	}
 	if status.State == providers.CommandRunning && !lifecycle.IsStaying(c.Job) {
 		f.signal(ctx, runner, c)

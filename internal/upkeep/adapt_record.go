@@ -95,8 +95,9 @@ func adaptInstance(c adaptClock, was *autoscaling.Instance) *autoscaling.Instanc
 	g := c.Group(i.Group)
 	waits := make([]autoscaling.HookWait, len(i.Waits))
 	for n, w := range i.Waits {
-		changed = c.limit(&w.Deadline, w.HeartbeatTimeout) || changed
-		changed = c.limit(&w.LastDeadline, autoscaling.MaxHookWait(w.HeartbeatTimeout)) || changed
+		next, last := w.Timeouts()
+		changed = c.limit(&w.Deadline, next) || changed
+		changed = c.limit(&w.LastDeadline, last) || changed
 		waits[n] = w
 	}
 	if len(waits) > 0 {

@@ -298,6 +298,9 @@ func (c *census) addJobs(g *autoscaling.Group) {
 		if j.State != autoscaling.Initial || lifecycle.RoomInQuota(c.r, g) == 0 {
 			continue
 		}
+		if lifecycle.IsForOwnHosts(c.r, j) {
+			continue
+		}
 		if w := c.addWorkload(g, c.r.ConfigurationVersion(j.Configuration, j.Version)); w != nil {
 			w.Group, w.OnePerHost, w.Pending = w.Group+" (job)", false, 1
 		}

@@ -18,7 +18,7 @@ func JobDue(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) (bool, 
 	wake := jobDeadline(j)
 	if j.State == autoscaling.Initial {
 		_, why := lifecycle.FindJobPlace(r, j, now)
-		return why == "" || why != j.StatusReason, min(wake, now.Add(hostsPause))
+		return why == "" || why != j.StatusReason || now >= wake, min(wake, now.Add(hostsPause))
 	}
 	return now >= wake, wake
 }
@@ -60,6 +60,7 @@ func jobEnd(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) (autosc
 	g, h := r.Group(j.Group), cmp.Or(r.Host(j.Provider, j.Host), &autoscaling.Host{})
 	late, started := now >= jobDeadline(j), lifecycle.JobMayHaveStarted(j)
 	isUnwanted := j.Job.PreDeploy && !lifecycle.DeployAwaits(r, g, j)
+	isAwaited := j.Job.Hook != nil && !g.SkipHooks
 	switch {
 	case !lifecycle.IsStaying(j):
 		return "", ""
@@ -75,9 +76,11 @@ func jobEnd(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) (autosc
 		return autoscaling.JobUnknown, note.JobTimedOut(j.Job.Spec.TimeoutOrDefault(), j.StatusReason)
 	case late && j.State == autoscaling.InService:
 		return autoscaling.JobFailed, describeJobTimeout(j.Job)
+	case isAwaited && j.State == autoscaling.Initial: // its placement decides
+		return "", ""
 	case late && j.State == autoscaling.Initial, late && j.RunsInInstance():
 		return autoscaling.JobFailed, note.LaunchNotBegun(lifecycle.LaunchTimeout(g), j.StatusReason)
-	case g.State == autoscaling.GroupDeleting:
+	case g.State == autoscaling.GroupDeleting && !isAwaited:
 		return autoscaling.JobCancelled, note.GroupIsDeleted()
 	case h.Drain != nil && h.Drain.Forces(now) && lifecycle.VolumeHolding(r, g, j) == nil:
 		return autoscaling.JobCancelled, note.JobDrained(h.ID)
@@ -99,6 +102,8 @@ func raiseTimeout(job *autoscaling.Job) note.Note {
 	switch {
 	case job.PreDeploy:
 		return note.RaiseTimeout("the group's rollout.preDeploy.timeout")
+	case job.Hook != nil:
+		return note.RaiseTimeout("the hook's job.timeout")
 	case job.Task != "":
 		return note.RaiseTimeout("the task's job.timeout")
 	}

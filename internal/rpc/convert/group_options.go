@@ -22,18 +22,20 @@ func readRollout(m *pb.Rollout) *autoscaling.Rollout {
 		MaxErrorPercent:  ValueOr(m.MaxErrorPercent, d.MaxErrorPercent),
 		MaxLatencyFactor: m.GetMaxLatencyFactor(),
 		AutoRollback:     ValueOr(m.AutoRollback, d.AutoRollback),
-		PreDeploy:        readJob(m.GetPreDeploy()),
+		PreDeploy:        JobSpec(m.GetPreDeploy()),
 		Watch:            append([]string(nil), m.GetWatch()...),
 	}
 }
 
-func readJob(m *pb.JobSpec) *autoscaling.JobSpec {
+// JobSpec reads a job, which may be nil.
+func JobSpec(m *pb.JobSpec) *autoscaling.JobSpec {
 	if m == nil {
 		return nil
 	}
 	return &autoscaling.JobSpec{
 		Command: m.GetCommand(), Timeout: m.GetTimeout().AsDuration(), InInstance: m.GetInInstance(),
 		OwnCommand: m.GetOwnCommand(), EachChange: m.GetEachChange(),
+		User: m.GetUser(), WorkingDir: m.GetWorkingDir(), Env: m.GetEnv(), SecretEnv: m.GetSecretEnv(),
 	}
 }
 

@@ -58,7 +58,7 @@ func ScheduledTask(m *pb.ScheduledTask, namespace, group string, t *autoscaling.
 	t.Cron = Cron(m.GetCron())
 	t.TimeZone = cmp.Or(m.GetTimeZone(), d.TimeZone)
 	t.LaunchWindow = DurationOr(m.GetLaunchWindow(), d.LaunchWindow)
-	t.Rule, t.Capacity, t.Job = rule, nil, readJob(m.GetJob())
+	t.Rule, t.Capacity, t.Job = rule, nil, JobSpec(m.GetJob())
 	if c := m.GetCapacity(); c != nil {
 		t.Capacity = &autoscaling.Capacity{Min: Copied(c.MinSize), Desired: Copied(c.DesiredCapacity), Max: Copied(c.MaxSize)}
 	}

@@ -173,6 +173,7 @@ func waitMessage(g *autoscaling.Group, w autoscaling.HookWait) *pb.Instance_Wait
 		DefaultResult: hookResult(w.DefaultResult),
 		Result:        hookResult(w.Result),
 		EndTime:       timestamp(w.EndTime),
+		Job:           waitJobName(g, &w),
 		EndedBy:       w.EndedBy,
 	}
 }

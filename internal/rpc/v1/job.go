@@ -155,6 +155,7 @@ func jobMessage(r fsm.Reader, j *autoscaling.Instance) *pb.Job {
 		CreateTime: timestamp(j.CreateTime), StartTime: timestamp(j.RunningSince),
 		Configuration: versionReference(lifecycle.RefOf(r, r.ConfigurationVersion(j.Configuration, j.Version))),
 	}
+	addHookRun(m, r, job.Hook)
 	if job.Result != "" {
 		m.Reason, m.EndTime = job.Reason.String(), timestamp(lifecycle.LeftAt(j))
 	}
@@ -165,7 +166,10 @@ func jobSpecMessage(s *autoscaling.JobSpec) *pb.JobSpec {
 	if s == nil {
 		return nil
 	}
-	m := &pb.JobSpec{Command: s.Command, InInstance: s.InInstance, OwnCommand: s.OwnCommand, EachChange: s.EachChange}
+	m := &pb.JobSpec{
+		Command: s.Command, InInstance: s.InInstance, OwnCommand: s.OwnCommand, EachChange: s.EachChange,
+		User: s.User, WorkingDir: s.WorkingDir, Env: s.Env, SecretEnv: s.SecretEnv,
+	}
 	if s.Timeout != 0 {
 		m.Timeout = duration(s.Timeout)
 	}

@@ -192,6 +192,7 @@ func lifecycleActionMessage(g *autoscaling.Group, a lifecycle.PendingAction) *pb
 		Result:           hookResult(a.Result),
 		EndTime:          timestamp(a.EndTime),
 		EndedBy:          a.EndedBy,
+		Job:              waitJobName(g, &a.HookWait),
 	}
 	if a.Activity != 0 {
 		m.Activity = autoscaling.ActivityResource(g.Namespace, g.ID, a.Activity)

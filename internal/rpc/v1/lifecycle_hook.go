@@ -76,6 +76,7 @@ func lifecycleHookMessage(r fsm.Reader, g *autoscaling.Group, h *autoscaling.Lif
 	m.Uid = string(h.UID)
 	m.CreateTime, m.UpdateTime = timestamp(h.CreateTime), timestamp(h.UpdateTime)
 	m.Etag = h.Etag()
+	m.FirstVersion = firstJobVersion(r, g, h)
 	return m
 }
 
@@ -88,6 +89,10 @@ func lifecycleHookSpec(h *autoscaling.LifecycleHook) *pb.LifecycleHook {
 		DefaultResult:      hookResult(h.DefaultResult),
 		NotificationTarget: h.NotificationTarget,
 		Metadata:           h.Metadata,
+		Job:                jobSpecMessage(h.Job),
+		JobGroup:           h.JobGroup,
+		Causes:             convertAll(h.Causes, hookCause),
+		NextVersion:        h.NextVersion,
 	}
 }
 
@@ -113,7 +118,7 @@ func readLifecycleHook(m *pb.LifecycleHook, group control.GroupName, h *autoscal
 	h.DefaultResult = cmp.Or(enumName[pb.LifecycleHook_Result, autoscaling.HookResult](m.GetDefaultResult()), initial.DefaultResult)
 	h.NotificationTarget = target
 	h.Metadata = m.GetMetadata()
-	return nil
+	return readHookJob(m, group, h)
 }
 
 // declaredHooks reads the hooks that a group is created with.

@@ -36,6 +36,9 @@ func (a *api) warn(ctx context.Context, response proto.Message) {
 		}
 		a.warnOfSleep(ctx, groupName(m.GetName()))
 		a.warnOfNames(ctx, m, groupName(m.GetName()))
+		a.warnOfKeeping(ctx, groupName(m.GetName()))
+	case *pb.LifecycleHook:
+		a.warnOfKeeping(ctx, groupOf(childName(m.GetName())), m)
 	case *pb.Rule:
 		a.warnOfMetric(ctx, m)
 		a.warnOfSleep(ctx, groupOf(childName(m.GetName())))

@@ -2429,7 +2429,9 @@ type Instance_Wait struct {
 	// Unset while the instance waits.
 	EndTime *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
 	// The caller that completed it, or what ended it; see LifecycleAction.
-	EndedBy       string `protobuf:"bytes,7,opt,name=ended_by,json=endedBy,proto3" json:"ended_by,omitempty"`
+	EndedBy string `protobuf:"bytes,7,opt,name=ended_by,json=endedBy,proto3" json:"ended_by,omitempty"`
+	// Full name of the hook's job for this instance, once its turn has come.
+	Job           string `protobuf:"bytes,8,opt,name=job,proto3" json:"job,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2509,6 +2511,13 @@ func (x *Instance_Wait) GetEndTime() *timestamppb.Timestamp {
 func (x *Instance_Wait) GetEndedBy() string {
 	if x != nil {
 		return x.EndedBy
+	}
+	return ""
+}
+
+func (x *Instance_Wait) GetJob() string {
+	if x != nil {
+		return x.Job
 	}
 	return ""
 }
@@ -2673,7 +2682,7 @@ var File_autoscaling_v1_instance_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_instance_proto_rawDesc = "" +
 	"\n" +
-	"\x1dautoscaling/v1/instance.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1fautoscaling/v1/attachment.proto\x1a\"autoscaling/v1/configuration.proto\x1a autoscaling/v1/consistency.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb2\x1b\n" +
+	"\x1dautoscaling/v1/instance.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1fautoscaling/v1/attachment.proto\x1a\"autoscaling/v1/configuration.proto\x1a autoscaling/v1/consistency.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xc4\x1b\n" +
 	"\bInstance\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -2727,7 +2736,7 @@ const file_autoscaling_v1_instance_proto_rawDesc = "" +
 	"\tfinishing\x18- \x01(\bB\x03\xe0A\x03R\tfinishing\x12@\n" +
 	"\vsignal_time\x18. \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
 	"signalTime\x12<\n" +
-	"\tkill_time\x18/ \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\bkillTime\x1a\xea\x02\n" +
+	"\tkill_time\x18/ \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\bkillTime\x1a\xfc\x02\n" +
 	"\x04Wait\x12\x12\n" +
 	"\x04hook\x18\x01 \x01(\tR\x04hook\x129\n" +
 	"\n" +
@@ -2736,7 +2745,8 @@ const file_autoscaling_v1_instance_proto_rawDesc = "" +
 	"\x0edefault_result\x18\x04 \x01(\x0e2$.autoscaling.v1.LifecycleHook.ResultR\rdefaultResult\x12<\n" +
 	"\x06result\x18\x05 \x01(\x0e2$.autoscaling.v1.LifecycleHook.ResultR\x06result\x125\n" +
 	"\bend_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x12\x19\n" +
-	"\bended_by\x18\a \x01(\tR\aendedBy\x1a8\n" +
+	"\bended_by\x18\a \x01(\tR\aendedBy\x12\x10\n" +
+	"\x03job\x18\b \x01(\tR\x03job\x1a8\n" +
 	"\bEndpoint\x12\x12\n" +
 	"\x04port\x18\x01 \x01(\x05R\x04port\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x1a\xaf\x01\n" +

@@ -110,7 +110,11 @@ type Job struct {
 	InInstance bool   `protobuf:"varint,15,opt,name=in_instance,json=inInstance,proto3" json:"in_instance,omitempty"`
 	Instance   string `protobuf:"bytes,16,opt,name=instance,proto3" json:"instance,omitempty"`
 	// Set if the job saves volumes. `command` then names them.
-	Backup        bool `protobuf:"varint,17,opt,name=backup,proto3" json:"backup,omitempty"`
+	Backup bool `protobuf:"varint,17,opt,name=backup,proto3" json:"backup,omitempty"`
+	// For the job of a lifecycle hook: the ids of the hook, of its group, and of the instance that waits.
+	Hook          string `protobuf:"bytes,18,opt,name=hook,proto3" json:"hook,omitempty"`
+	HookGroup     string `protobuf:"bytes,19,opt,name=hook_group,json=hookGroup,proto3" json:"hook_group,omitempty"`
+	HookInstance  string `protobuf:"bytes,20,opt,name=hook_instance,json=hookInstance,proto3" json:"hook_instance,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -262,6 +266,27 @@ func (x *Job) GetBackup() bool {
 		return x.Backup
 	}
 	return false
+}
+
+func (x *Job) GetHook() string {
+	if x != nil {
+		return x.Hook
+	}
+	return ""
+}
+
+func (x *Job) GetHookGroup() string {
+	if x != nil {
+		return x.HookGroup
+	}
+	return ""
+}
+
+func (x *Job) GetHookInstance() string {
+	if x != nil {
+		return x.HookInstance
+	}
+	return ""
 }
 
 type RunJobRequest struct {
@@ -681,7 +706,7 @@ var File_autoscaling_v1_job_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_job_proto_rawDesc = "" +
 	"\n" +
-	"\x18autoscaling/v1/job.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1dautoscaling/v1/instance.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x96\x06\n" +
+	"\x18autoscaling/v1/job.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1dautoscaling/v1/instance.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xee\x06\n" +
 	"\x03Job\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\acommand\x18\x02 \x03(\tR\acommand\x123\n" +
@@ -704,7 +729,11 @@ const file_autoscaling_v1_job_proto_rawDesc = "" +
 	"\vin_instance\x18\x0f \x01(\bR\n" +
 	"inInstance\x12\x1a\n" +
 	"\binstance\x18\x10 \x01(\tR\binstance\x12\x16\n" +
-	"\x06backup\x18\x11 \x01(\bR\x06backup\"o\n" +
+	"\x06backup\x18\x11 \x01(\bR\x06backup\x12\x12\n" +
+	"\x04hook\x18\x12 \x01(\tR\x04hook\x12\x1d\n" +
+	"\n" +
+	"hook_group\x18\x13 \x01(\tR\thookGroup\x12#\n" +
+	"\rhook_instance\x18\x14 \x01(\tR\fhookInstance\"o\n" +
 	"\x05State\x12\x15\n" +
 	"\x11STATE_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aPENDING\x10\x01\x12\v\n" +

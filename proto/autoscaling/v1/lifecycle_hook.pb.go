@@ -138,6 +138,70 @@ func (LifecycleHook_Result) EnumDescriptor() ([]byte, []int) {
 	return file_autoscaling_v1_lifecycle_hook_proto_rawDescGZIP(), []int{0, 1}
 }
 
+// Why an instance is removed.
+type LifecycleHook_Cause int32
+
+const (
+	LifecycleHook_CAUSE_UNSPECIFIED LifecycleHook_Cause = 0
+	// The group has more capacity than desired.
+	LifecycleHook_SCALE_IN LifecycleHook_Cause = 1
+	// The instance is unhealthy, has crashed or lost its host, or its launch has failed.
+	LifecycleHook_UNHEALTHY LifecycleHook_Cause = 2
+	// A refresh or a rollback replaces it.
+	LifecycleHook_DEPLOY LifecycleHook_Cause = 3
+	// A single-use instance or a worker has ended with success.
+	LifecycleHook_FINISHED LifecycleHook_Cause = 4
+	// A request, a drain, its lifetime, rebalancing, or the deletion of the group.
+	LifecycleHook_OTHER LifecycleHook_Cause = 5
+)
+
+// Enum value maps for LifecycleHook_Cause.
+var (
+	LifecycleHook_Cause_name = map[int32]string{
+		0: "CAUSE_UNSPECIFIED",
+		1: "SCALE_IN",
+		2: "UNHEALTHY",
+		3: "DEPLOY",
+		4: "FINISHED",
+		5: "OTHER",
+	}
+	LifecycleHook_Cause_value = map[string]int32{
+		"CAUSE_UNSPECIFIED": 0,
+		"SCALE_IN":          1,
+		"UNHEALTHY":         2,
+		"DEPLOY":            3,
+		"FINISHED":          4,
+		"OTHER":             5,
+	}
+)
+
+func (x LifecycleHook_Cause) Enum() *LifecycleHook_Cause {
+	p := new(LifecycleHook_Cause)
+	*p = x
+	return p
+}
+
+func (x LifecycleHook_Cause) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (LifecycleHook_Cause) Descriptor() protoreflect.EnumDescriptor {
+	return file_autoscaling_v1_lifecycle_hook_proto_enumTypes[2].Descriptor()
+}
+
+func (LifecycleHook_Cause) Type() protoreflect.EnumType {
+	return &file_autoscaling_v1_lifecycle_hook_proto_enumTypes[2]
+}
+
+func (x LifecycleHook_Cause) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use LifecycleHook_Cause.Descriptor instead.
+func (LifecycleHook_Cause) EnumDescriptor() ([]byte, []int) {
+	return file_autoscaling_v1_lifecycle_hook_proto_rawDescGZIP(), []int{0, 2}
+}
+
 // Holds the instances of a group at one point of their life. All hooks of a transition open together; a group has at
 // most 50. Hooks run for instances that the service launches and terminates. They run for attached and detached ones
 // only with `run_hooks`, and never for standby.
@@ -173,7 +237,22 @@ type LifecycleHook struct {
 	// (`LIFECYCLE_ACTION_OPENED`). If it is empty, only the group's notifications have them.
 	NotificationTarget string `protobuf:"bytes,13,opt,name=notification_target,json=notificationTarget,proto3" json:"notification_target,omitempty"`
 	// Copied into the notices, for the program that handles them; at most 1024 bytes.
-	Metadata      string `protobuf:"bytes,14,opt,name=metadata,proto3" json:"metadata,omitempty"`
+	Metadata string `protobuf:"bytes,14,opt,name=metadata,proto3" json:"metadata,omitempty"`
+	// Runs at most once for each waiting instance: in it, or in a new machine of its version. A launch goes on after exit
+	// code 0, and fails after any other. A removal goes on after either. Default: none, and a program completes the hook.
+	// Needs state level 6.
+	Job *JobSpec `protobuf:"bytes,15,opt,name=job,proto3" json:"job,omitempty"`
+	// Id of a group of the namespace, which may have size 0, in whose version the job gets its machine. Default: none.
+	JobGroup string `protobuf:"bytes,16,opt,name=job_group,json=jobGroup,proto3" json:"job_group,omitempty"`
+	// Limits a TERMINATING hook to these removals; default: all. Without a job and a target, UNHEALTHY keeps one failed
+	// instance at a time for `heartbeat_timeout`. Needs state level 6.
+	Causes []LifecycleHook_Cause `protobuf:"varint,17,rep,packed,name=causes,proto3,enum=autoscaling.v1.LifecycleHook_Cause" json:"causes,omitempty"`
+	// Lets a new or changed launch job begin with the next version that the group names, and is cleared then. `asctl apply`
+	// sets it when it also changes the version. Default false: the job begins with the present version.
+	NextVersion bool `protobuf:"varint,18,opt,name=next_version,json=nextVersion,proto3" json:"next_version,omitempty"`
+	// The first version of the group's configuration that runs the launch job; 0: all do. An earlier version keeps the job
+	// that it had, if any.
+	FirstVersion  int32 `protobuf:"varint,19,opt,name=first_version,json=firstVersion,proto3" json:"first_version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -306,6 +385,41 @@ func (x *LifecycleHook) GetMetadata() string {
 	return ""
 }
 
+func (x *LifecycleHook) GetJob() *JobSpec {
+	if x != nil {
+		return x.Job
+	}
+	return nil
+}
+
+func (x *LifecycleHook) GetJobGroup() string {
+	if x != nil {
+		return x.JobGroup
+	}
+	return ""
+}
+
+func (x *LifecycleHook) GetCauses() []LifecycleHook_Cause {
+	if x != nil {
+		return x.Causes
+	}
+	return nil
+}
+
+func (x *LifecycleHook) GetNextVersion() bool {
+	if x != nil {
+		return x.NextVersion
+	}
+	return false
+}
+
+func (x *LifecycleHook) GetFirstVersion() int32 {
+	if x != nil {
+		return x.FirstVersion
+	}
+	return 0
+}
+
 // The wait of one instance for one hook. It keeps the values of its notice, even if the hook is changed or deleted.
 type LifecycleAction struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -331,8 +445,10 @@ type LifecycleAction struct {
 	// Unset while the instance waits.
 	EndTime *timestamppb.Timestamp `protobuf:"bytes,13,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
 	// The caller that completed the action, or what ended it: `deadline`, `machine` (the machine ended), `removal`,
-	// `another hook` (its result ended all hooks) or `skip_hooks`.
-	EndedBy       string `protobuf:"bytes,14,opt,name=ended_by,json=endedBy,proto3" json:"ended_by,omitempty"`
+	// `another hook` (its result ended all hooks), `its job` or `skip_hooks`.
+	EndedBy string `protobuf:"bytes,14,opt,name=ended_by,json=endedBy,proto3" json:"ended_by,omitempty"`
+	// Full name of the hook's job for this instance, once its turn has come.
+	Job           string `protobuf:"bytes,15,opt,name=job,proto3" json:"job,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -461,6 +577,13 @@ func (x *LifecycleAction) GetEndTime() *timestamppb.Timestamp {
 func (x *LifecycleAction) GetEndedBy() string {
 	if x != nil {
 		return x.EndedBy
+	}
+	return ""
+}
+
+func (x *LifecycleAction) GetJob() string {
+	if x != nil {
+		return x.Job
 	}
 	return ""
 }
@@ -1571,8 +1694,7 @@ var File_autoscaling_v1_lifecycle_hook_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_lifecycle_hook_proto_rawDesc = "" +
 	"\n" +
-	"#autoscaling/v1/lifecycle_hook.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xc4\n" +
-	"\n" +
+	"#autoscaling/v1/lifecycle_hook.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\x91\r\n" +
 	"\rLifecycleHook\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -1594,7 +1716,13 @@ const file_autoscaling_v1_lifecycle_hook_proto_rawDesc = "" +
 	"\x0edefault_result\x18\f \x01(\x0e2$.autoscaling.v1.LifecycleHook.ResultBR\xbaHO\xba\x01G\n" +
 	"\x1dlifecycle_hook.default_result\x12\x1bmust be CONTINUE or ABANDON\x1a\tthis != 3\x82\x01\x02\x10\x01R\rdefaultResult\x129\n" +
 	"\x13notification_target\x18\r \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\x12notificationTarget\x12$\n" +
-	"\bmetadata\x18\x0e \x01(\tB\b\xbaH\x05r\x03(\x80\bR\bmetadata\x1a@\n" +
+	"\bmetadata\x18\x0e \x01(\tB\b\xbaH\x05r\x03(\x80\bR\bmetadata\x12)\n" +
+	"\x03job\x18\x0f \x01(\v2\x17.autoscaling.v1.JobSpecR\x03job\x12%\n" +
+	"\tjob_group\x18\x10 \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\bjobGroup\x12J\n" +
+	"\x06causes\x18\x11 \x03(\x0e2#.autoscaling.v1.LifecycleHook.CauseB\r\xbaH\n" +
+	"\x92\x01\a\"\x05\x82\x01\x02\x10\x01R\x06causes\x12!\n" +
+	"\fnext_version\x18\x12 \x01(\bR\vnextVersion\x12(\n" +
+	"\rfirst_version\x18\x13 \x01(\x05B\x03\xe0A\x03R\ffirstVersion\x1a@\n" +
 	"\x12ExternalNamesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a9\n" +
@@ -1613,7 +1741,15 @@ const file_autoscaling_v1_lifecycle_hook_proto_rawDesc = "" +
 	"\x12RESULT_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bCONTINUE\x10\x01\x12\v\n" +
 	"\aABANDON\x10\x02\x12\f\n" +
-	"\bROLLBACK\x10\x03\"\xf8\x05\n" +
+	"\bROLLBACK\x10\x03\"`\n" +
+	"\x05Cause\x12\x15\n" +
+	"\x11CAUSE_UNSPECIFIED\x10\x00\x12\f\n" +
+	"\bSCALE_IN\x10\x01\x12\r\n" +
+	"\tUNHEALTHY\x10\x02\x12\n" +
+	"\n" +
+	"\x06DEPLOY\x10\x03\x12\f\n" +
+	"\bFINISHED\x10\x04\x12\t\n" +
+	"\x05OTHER\x10\x05\"\x8f\x06\n" +
 	"\x0fLifecycleAction\x12\x19\n" +
 	"\x05token\x18\x01 \x01(\tB\x03\xe0A\x03R\x05token\x12\x1f\n" +
 	"\binstance\x18\x02 \x01(\tB\x03\xe0A\x03R\binstance\x12\x17\n" +
@@ -1632,7 +1768,8 @@ const file_autoscaling_v1_lifecycle_hook_proto_rawDesc = "" +
 	"\bmetadata\x18\v \x01(\tB\x03\xe0A\x03R\bmetadata\x12A\n" +
 	"\x06result\x18\f \x01(\x0e2$.autoscaling.v1.LifecycleHook.ResultB\x03\xe0A\x03R\x06result\x12:\n" +
 	"\bend_time\x18\r \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\aendTime\x12\x1e\n" +
-	"\bended_by\x18\x0e \x01(\tB\x03\xe0A\x03R\aendedBy\"\xf1\x02\n" +
+	"\bended_by\x18\x0e \x01(\tB\x03\xe0A\x03R\aendedBy\x12\x15\n" +
+	"\x03job\x18\x0f \x01(\tB\x03\xe0A\x03R\x03job\"\xf1\x02\n" +
 	"\x1aCreateLifecycleHookRequest\x12X\n" +
 	"\x06parent\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12Z\n" +
 	"\x11lifecycle_hook_id\x18\x02 \x01(\tB.\xe0A\x02\xbaH(\xc8\x01\x01r#2!^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$R\x0flifecycleHookId\x12O\n" +
@@ -1746,93 +1883,97 @@ func file_autoscaling_v1_lifecycle_hook_proto_rawDescGZIP() []byte {
 	return file_autoscaling_v1_lifecycle_hook_proto_rawDescData
 }
 
-var file_autoscaling_v1_lifecycle_hook_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_autoscaling_v1_lifecycle_hook_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
 var file_autoscaling_v1_lifecycle_hook_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
 var file_autoscaling_v1_lifecycle_hook_proto_goTypes = []any{
 	(LifecycleHook_Transition)(0),                  // 0: autoscaling.v1.LifecycleHook.Transition
 	(LifecycleHook_Result)(0),                      // 1: autoscaling.v1.LifecycleHook.Result
-	(*LifecycleHook)(nil),                          // 2: autoscaling.v1.LifecycleHook
-	(*LifecycleAction)(nil),                        // 3: autoscaling.v1.LifecycleAction
-	(*CreateLifecycleHookRequest)(nil),             // 4: autoscaling.v1.CreateLifecycleHookRequest
-	(*GetLifecycleHookRequest)(nil),                // 5: autoscaling.v1.GetLifecycleHookRequest
-	(*ListLifecycleHooksRequest)(nil),              // 6: autoscaling.v1.ListLifecycleHooksRequest
-	(*ListLifecycleHooksResponse)(nil),             // 7: autoscaling.v1.ListLifecycleHooksResponse
-	(*UpdateLifecycleHookRequest)(nil),             // 8: autoscaling.v1.UpdateLifecycleHookRequest
-	(*DeleteLifecycleHookRequest)(nil),             // 9: autoscaling.v1.DeleteLifecycleHookRequest
-	(*ListLifecycleActionsRequest)(nil),            // 10: autoscaling.v1.ListLifecycleActionsRequest
-	(*ListLifecycleActionsResponse)(nil),           // 11: autoscaling.v1.ListLifecycleActionsResponse
-	(*CompleteLifecycleActionRequest)(nil),         // 12: autoscaling.v1.CompleteLifecycleActionRequest
-	(*CompleteLifecycleActionResponse)(nil),        // 13: autoscaling.v1.CompleteLifecycleActionResponse
-	(*BatchCompleteLifecycleActionsRequest)(nil),   // 14: autoscaling.v1.BatchCompleteLifecycleActionsRequest
-	(*BatchCompleteLifecycleActionsResponse)(nil),  // 15: autoscaling.v1.BatchCompleteLifecycleActionsResponse
-	(*RecordLifecycleActionHeartbeatRequest)(nil),  // 16: autoscaling.v1.RecordLifecycleActionHeartbeatRequest
-	(*RecordLifecycleActionHeartbeatResponse)(nil), // 17: autoscaling.v1.RecordLifecycleActionHeartbeatResponse
-	nil, // 18: autoscaling.v1.LifecycleHook.ExternalNamesEntry
-	nil, // 19: autoscaling.v1.LifecycleHook.LabelsEntry
-	nil, // 20: autoscaling.v1.LifecycleHook.DialectFieldsEntry
-	(*BatchCompleteLifecycleActionsResponse_Result)(nil), // 21: autoscaling.v1.BatchCompleteLifecycleActionsResponse.Result
-	(*timestamppb.Timestamp)(nil),                        // 22: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),                          // 23: google.protobuf.Duration
-	(Consistency)(0),                                     // 24: autoscaling.v1.Consistency
-	(*fieldmaskpb.FieldMask)(nil),                        // 25: google.protobuf.FieldMask
-	(*status.Status)(nil),                                // 26: google.rpc.Status
-	(*emptypb.Empty)(nil),                                // 27: google.protobuf.Empty
+	(LifecycleHook_Cause)(0),                       // 2: autoscaling.v1.LifecycleHook.Cause
+	(*LifecycleHook)(nil),                          // 3: autoscaling.v1.LifecycleHook
+	(*LifecycleAction)(nil),                        // 4: autoscaling.v1.LifecycleAction
+	(*CreateLifecycleHookRequest)(nil),             // 5: autoscaling.v1.CreateLifecycleHookRequest
+	(*GetLifecycleHookRequest)(nil),                // 6: autoscaling.v1.GetLifecycleHookRequest
+	(*ListLifecycleHooksRequest)(nil),              // 7: autoscaling.v1.ListLifecycleHooksRequest
+	(*ListLifecycleHooksResponse)(nil),             // 8: autoscaling.v1.ListLifecycleHooksResponse
+	(*UpdateLifecycleHookRequest)(nil),             // 9: autoscaling.v1.UpdateLifecycleHookRequest
+	(*DeleteLifecycleHookRequest)(nil),             // 10: autoscaling.v1.DeleteLifecycleHookRequest
+	(*ListLifecycleActionsRequest)(nil),            // 11: autoscaling.v1.ListLifecycleActionsRequest
+	(*ListLifecycleActionsResponse)(nil),           // 12: autoscaling.v1.ListLifecycleActionsResponse
+	(*CompleteLifecycleActionRequest)(nil),         // 13: autoscaling.v1.CompleteLifecycleActionRequest
+	(*CompleteLifecycleActionResponse)(nil),        // 14: autoscaling.v1.CompleteLifecycleActionResponse
+	(*BatchCompleteLifecycleActionsRequest)(nil),   // 15: autoscaling.v1.BatchCompleteLifecycleActionsRequest
+	(*BatchCompleteLifecycleActionsResponse)(nil),  // 16: autoscaling.v1.BatchCompleteLifecycleActionsResponse
+	(*RecordLifecycleActionHeartbeatRequest)(nil),  // 17: autoscaling.v1.RecordLifecycleActionHeartbeatRequest
+	(*RecordLifecycleActionHeartbeatResponse)(nil), // 18: autoscaling.v1.RecordLifecycleActionHeartbeatResponse
+	nil, // 19: autoscaling.v1.LifecycleHook.ExternalNamesEntry
+	nil, // 20: autoscaling.v1.LifecycleHook.LabelsEntry
+	nil, // 21: autoscaling.v1.LifecycleHook.DialectFieldsEntry
+	(*BatchCompleteLifecycleActionsResponse_Result)(nil), // 22: autoscaling.v1.BatchCompleteLifecycleActionsResponse.Result
+	(*timestamppb.Timestamp)(nil),                        // 23: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),                          // 24: google.protobuf.Duration
+	(*JobSpec)(nil),                                      // 25: autoscaling.v1.JobSpec
+	(Consistency)(0),                                     // 26: autoscaling.v1.Consistency
+	(*fieldmaskpb.FieldMask)(nil),                        // 27: google.protobuf.FieldMask
+	(*status.Status)(nil),                                // 28: google.rpc.Status
+	(*emptypb.Empty)(nil),                                // 29: google.protobuf.Empty
 }
 var file_autoscaling_v1_lifecycle_hook_proto_depIdxs = []int32{
-	18, // 0: autoscaling.v1.LifecycleHook.external_names:type_name -> autoscaling.v1.LifecycleHook.ExternalNamesEntry
-	19, // 1: autoscaling.v1.LifecycleHook.labels:type_name -> autoscaling.v1.LifecycleHook.LabelsEntry
-	22, // 2: autoscaling.v1.LifecycleHook.create_time:type_name -> google.protobuf.Timestamp
-	22, // 3: autoscaling.v1.LifecycleHook.update_time:type_name -> google.protobuf.Timestamp
-	20, // 4: autoscaling.v1.LifecycleHook.dialect_fields:type_name -> autoscaling.v1.LifecycleHook.DialectFieldsEntry
+	19, // 0: autoscaling.v1.LifecycleHook.external_names:type_name -> autoscaling.v1.LifecycleHook.ExternalNamesEntry
+	20, // 1: autoscaling.v1.LifecycleHook.labels:type_name -> autoscaling.v1.LifecycleHook.LabelsEntry
+	23, // 2: autoscaling.v1.LifecycleHook.create_time:type_name -> google.protobuf.Timestamp
+	23, // 3: autoscaling.v1.LifecycleHook.update_time:type_name -> google.protobuf.Timestamp
+	21, // 4: autoscaling.v1.LifecycleHook.dialect_fields:type_name -> autoscaling.v1.LifecycleHook.DialectFieldsEntry
 	0,  // 5: autoscaling.v1.LifecycleHook.transition:type_name -> autoscaling.v1.LifecycleHook.Transition
-	23, // 6: autoscaling.v1.LifecycleHook.heartbeat_timeout:type_name -> google.protobuf.Duration
+	24, // 6: autoscaling.v1.LifecycleHook.heartbeat_timeout:type_name -> google.protobuf.Duration
 	1,  // 7: autoscaling.v1.LifecycleHook.default_result:type_name -> autoscaling.v1.LifecycleHook.Result
-	0,  // 8: autoscaling.v1.LifecycleAction.transition:type_name -> autoscaling.v1.LifecycleHook.Transition
-	22, // 9: autoscaling.v1.LifecycleAction.start_time:type_name -> google.protobuf.Timestamp
-	22, // 10: autoscaling.v1.LifecycleAction.deadline:type_name -> google.protobuf.Timestamp
-	22, // 11: autoscaling.v1.LifecycleAction.last_deadline:type_name -> google.protobuf.Timestamp
-	23, // 12: autoscaling.v1.LifecycleAction.heartbeat_timeout:type_name -> google.protobuf.Duration
-	1,  // 13: autoscaling.v1.LifecycleAction.default_result:type_name -> autoscaling.v1.LifecycleHook.Result
-	1,  // 14: autoscaling.v1.LifecycleAction.result:type_name -> autoscaling.v1.LifecycleHook.Result
-	22, // 15: autoscaling.v1.LifecycleAction.end_time:type_name -> google.protobuf.Timestamp
-	2,  // 16: autoscaling.v1.CreateLifecycleHookRequest.lifecycle_hook:type_name -> autoscaling.v1.LifecycleHook
-	24, // 17: autoscaling.v1.GetLifecycleHookRequest.consistency:type_name -> autoscaling.v1.Consistency
-	24, // 18: autoscaling.v1.ListLifecycleHooksRequest.consistency:type_name -> autoscaling.v1.Consistency
-	2,  // 19: autoscaling.v1.ListLifecycleHooksResponse.lifecycle_hooks:type_name -> autoscaling.v1.LifecycleHook
-	2,  // 20: autoscaling.v1.UpdateLifecycleHookRequest.lifecycle_hook:type_name -> autoscaling.v1.LifecycleHook
-	25, // 21: autoscaling.v1.UpdateLifecycleHookRequest.update_mask:type_name -> google.protobuf.FieldMask
-	24, // 22: autoscaling.v1.ListLifecycleActionsRequest.consistency:type_name -> autoscaling.v1.Consistency
-	3,  // 23: autoscaling.v1.ListLifecycleActionsResponse.lifecycle_actions:type_name -> autoscaling.v1.LifecycleAction
-	1,  // 24: autoscaling.v1.CompleteLifecycleActionRequest.result:type_name -> autoscaling.v1.LifecycleHook.Result
-	3,  // 25: autoscaling.v1.CompleteLifecycleActionResponse.lifecycle_actions:type_name -> autoscaling.v1.LifecycleAction
-	12, // 26: autoscaling.v1.BatchCompleteLifecycleActionsRequest.requests:type_name -> autoscaling.v1.CompleteLifecycleActionRequest
-	21, // 27: autoscaling.v1.BatchCompleteLifecycleActionsResponse.results:type_name -> autoscaling.v1.BatchCompleteLifecycleActionsResponse.Result
-	3,  // 28: autoscaling.v1.RecordLifecycleActionHeartbeatResponse.lifecycle_actions:type_name -> autoscaling.v1.LifecycleAction
-	13, // 29: autoscaling.v1.BatchCompleteLifecycleActionsResponse.Result.completed:type_name -> autoscaling.v1.CompleteLifecycleActionResponse
-	26, // 30: autoscaling.v1.BatchCompleteLifecycleActionsResponse.Result.error:type_name -> google.rpc.Status
-	4,  // 31: autoscaling.v1.LifecycleHookService.CreateLifecycleHook:input_type -> autoscaling.v1.CreateLifecycleHookRequest
-	5,  // 32: autoscaling.v1.LifecycleHookService.GetLifecycleHook:input_type -> autoscaling.v1.GetLifecycleHookRequest
-	6,  // 33: autoscaling.v1.LifecycleHookService.ListLifecycleHooks:input_type -> autoscaling.v1.ListLifecycleHooksRequest
-	8,  // 34: autoscaling.v1.LifecycleHookService.UpdateLifecycleHook:input_type -> autoscaling.v1.UpdateLifecycleHookRequest
-	9,  // 35: autoscaling.v1.LifecycleHookService.DeleteLifecycleHook:input_type -> autoscaling.v1.DeleteLifecycleHookRequest
-	10, // 36: autoscaling.v1.LifecycleHookService.ListLifecycleActions:input_type -> autoscaling.v1.ListLifecycleActionsRequest
-	12, // 37: autoscaling.v1.LifecycleHookService.CompleteLifecycleAction:input_type -> autoscaling.v1.CompleteLifecycleActionRequest
-	14, // 38: autoscaling.v1.LifecycleHookService.BatchCompleteLifecycleActions:input_type -> autoscaling.v1.BatchCompleteLifecycleActionsRequest
-	16, // 39: autoscaling.v1.LifecycleHookService.RecordLifecycleActionHeartbeat:input_type -> autoscaling.v1.RecordLifecycleActionHeartbeatRequest
-	2,  // 40: autoscaling.v1.LifecycleHookService.CreateLifecycleHook:output_type -> autoscaling.v1.LifecycleHook
-	2,  // 41: autoscaling.v1.LifecycleHookService.GetLifecycleHook:output_type -> autoscaling.v1.LifecycleHook
-	7,  // 42: autoscaling.v1.LifecycleHookService.ListLifecycleHooks:output_type -> autoscaling.v1.ListLifecycleHooksResponse
-	2,  // 43: autoscaling.v1.LifecycleHookService.UpdateLifecycleHook:output_type -> autoscaling.v1.LifecycleHook
-	27, // 44: autoscaling.v1.LifecycleHookService.DeleteLifecycleHook:output_type -> google.protobuf.Empty
-	11, // 45: autoscaling.v1.LifecycleHookService.ListLifecycleActions:output_type -> autoscaling.v1.ListLifecycleActionsResponse
-	13, // 46: autoscaling.v1.LifecycleHookService.CompleteLifecycleAction:output_type -> autoscaling.v1.CompleteLifecycleActionResponse
-	15, // 47: autoscaling.v1.LifecycleHookService.BatchCompleteLifecycleActions:output_type -> autoscaling.v1.BatchCompleteLifecycleActionsResponse
-	17, // 48: autoscaling.v1.LifecycleHookService.RecordLifecycleActionHeartbeat:output_type -> autoscaling.v1.RecordLifecycleActionHeartbeatResponse
-	40, // [40:49] is the sub-list for method output_type
-	31, // [31:40] is the sub-list for method input_type
-	31, // [31:31] is the sub-list for extension type_name
-	31, // [31:31] is the sub-list for extension extendee
-	0,  // [0:31] is the sub-list for field type_name
+	25, // 8: autoscaling.v1.LifecycleHook.job:type_name -> autoscaling.v1.JobSpec
+	2,  // 9: autoscaling.v1.LifecycleHook.causes:type_name -> autoscaling.v1.LifecycleHook.Cause
+	0,  // 10: autoscaling.v1.LifecycleAction.transition:type_name -> autoscaling.v1.LifecycleHook.Transition
+	23, // 11: autoscaling.v1.LifecycleAction.start_time:type_name -> google.protobuf.Timestamp
+	23, // 12: autoscaling.v1.LifecycleAction.deadline:type_name -> google.protobuf.Timestamp
+	23, // 13: autoscaling.v1.LifecycleAction.last_deadline:type_name -> google.protobuf.Timestamp
+	24, // 14: autoscaling.v1.LifecycleAction.heartbeat_timeout:type_name -> google.protobuf.Duration
+	1,  // 15: autoscaling.v1.LifecycleAction.default_result:type_name -> autoscaling.v1.LifecycleHook.Result
+	1,  // 16: autoscaling.v1.LifecycleAction.result:type_name -> autoscaling.v1.LifecycleHook.Result
+	23, // 17: autoscaling.v1.LifecycleAction.end_time:type_name -> google.protobuf.Timestamp
+	3,  // 18: autoscaling.v1.CreateLifecycleHookRequest.lifecycle_hook:type_name -> autoscaling.v1.LifecycleHook
+	26, // 19: autoscaling.v1.GetLifecycleHookRequest.consistency:type_name -> autoscaling.v1.Consistency
+	26, // 20: autoscaling.v1.ListLifecycleHooksRequest.consistency:type_name -> autoscaling.v1.Consistency
+	3,  // 21: autoscaling.v1.ListLifecycleHooksResponse.lifecycle_hooks:type_name -> autoscaling.v1.LifecycleHook
+	3,  // 22: autoscaling.v1.UpdateLifecycleHookRequest.lifecycle_hook:type_name -> autoscaling.v1.LifecycleHook
+	27, // 23: autoscaling.v1.UpdateLifecycleHookRequest.update_mask:type_name -> google.protobuf.FieldMask
+	26, // 24: autoscaling.v1.ListLifecycleActionsRequest.consistency:type_name -> autoscaling.v1.Consistency
+	4,  // 25: autoscaling.v1.ListLifecycleActionsResponse.lifecycle_actions:type_name -> autoscaling.v1.LifecycleAction
+	1,  // 26: autoscaling.v1.CompleteLifecycleActionRequest.result:type_name -> autoscaling.v1.LifecycleHook.Result
+	4,  // 27: autoscaling.v1.CompleteLifecycleActionResponse.lifecycle_actions:type_name -> autoscaling.v1.LifecycleAction
+	13, // 28: autoscaling.v1.BatchCompleteLifecycleActionsRequest.requests:type_name -> autoscaling.v1.CompleteLifecycleActionRequest
+	22, // 29: autoscaling.v1.BatchCompleteLifecycleActionsResponse.results:type_name -> autoscaling.v1.BatchCompleteLifecycleActionsResponse.Result
+	4,  // 30: autoscaling.v1.RecordLifecycleActionHeartbeatResponse.lifecycle_actions:type_name -> autoscaling.v1.LifecycleAction
+	14, // 31: autoscaling.v1.BatchCompleteLifecycleActionsResponse.Result.completed:type_name -> autoscaling.v1.CompleteLifecycleActionResponse
+	28, // 32: autoscaling.v1.BatchCompleteLifecycleActionsResponse.Result.error:type_name -> google.rpc.Status
+	5,  // 33: autoscaling.v1.LifecycleHookService.CreateLifecycleHook:input_type -> autoscaling.v1.CreateLifecycleHookRequest
+	6,  // 34: autoscaling.v1.LifecycleHookService.GetLifecycleHook:input_type -> autoscaling.v1.GetLifecycleHookRequest
+	7,  // 35: autoscaling.v1.LifecycleHookService.ListLifecycleHooks:input_type -> autoscaling.v1.ListLifecycleHooksRequest
+	9,  // 36: autoscaling.v1.LifecycleHookService.UpdateLifecycleHook:input_type -> autoscaling.v1.UpdateLifecycleHookRequest
+	10, // 37: autoscaling.v1.LifecycleHookService.DeleteLifecycleHook:input_type -> autoscaling.v1.DeleteLifecycleHookRequest
+	11, // 38: autoscaling.v1.LifecycleHookService.ListLifecycleActions:input_type -> autoscaling.v1.ListLifecycleActionsRequest
+	13, // 39: autoscaling.v1.LifecycleHookService.CompleteLifecycleAction:input_type -> autoscaling.v1.CompleteLifecycleActionRequest
+	15, // 40: autoscaling.v1.LifecycleHookService.BatchCompleteLifecycleActions:input_type -> autoscaling.v1.BatchCompleteLifecycleActionsRequest
+	17, // 41: autoscaling.v1.LifecycleHookService.RecordLifecycleActionHeartbeat:input_type -> autoscaling.v1.RecordLifecycleActionHeartbeatRequest
+	3,  // 42: autoscaling.v1.LifecycleHookService.CreateLifecycleHook:output_type -> autoscaling.v1.LifecycleHook
+	3,  // 43: autoscaling.v1.LifecycleHookService.GetLifecycleHook:output_type -> autoscaling.v1.LifecycleHook
+	8,  // 44: autoscaling.v1.LifecycleHookService.ListLifecycleHooks:output_type -> autoscaling.v1.ListLifecycleHooksResponse
+	3,  // 45: autoscaling.v1.LifecycleHookService.UpdateLifecycleHook:output_type -> autoscaling.v1.LifecycleHook
+	29, // 46: autoscaling.v1.LifecycleHookService.DeleteLifecycleHook:output_type -> google.protobuf.Empty
+	12, // 47: autoscaling.v1.LifecycleHookService.ListLifecycleActions:output_type -> autoscaling.v1.ListLifecycleActionsResponse
+	14, // 48: autoscaling.v1.LifecycleHookService.CompleteLifecycleAction:output_type -> autoscaling.v1.CompleteLifecycleActionResponse
+	16, // 49: autoscaling.v1.LifecycleHookService.BatchCompleteLifecycleActions:output_type -> autoscaling.v1.BatchCompleteLifecycleActionsResponse
+	18, // 50: autoscaling.v1.LifecycleHookService.RecordLifecycleActionHeartbeat:output_type -> autoscaling.v1.RecordLifecycleActionHeartbeatResponse
+	42, // [42:51] is the sub-list for method output_type
+	33, // [33:42] is the sub-list for method input_type
+	33, // [33:33] is the sub-list for extension type_name
+	33, // [33:33] is the sub-list for extension extendee
+	0,  // [0:33] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_lifecycle_hook_proto_init() }
@@ -1842,6 +1983,7 @@ func file_autoscaling_v1_lifecycle_hook_proto_init() {
 	}
 	file_autoscaling_v1_consistency_proto_init()
 	file_autoscaling_v1_permission_proto_init()
+	file_autoscaling_v1_rollout_proto_init()
 	file_autoscaling_v1_lifecycle_hook_proto_msgTypes[5].OneofWrappers = []any{}
 	file_autoscaling_v1_lifecycle_hook_proto_msgTypes[9].OneofWrappers = []any{}
 	file_autoscaling_v1_lifecycle_hook_proto_msgTypes[19].OneofWrappers = []any{
@@ -1853,7 +1995,7 @@ func file_autoscaling_v1_lifecycle_hook_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_lifecycle_hook_proto_rawDesc), len(file_autoscaling_v1_lifecycle_hook_proto_rawDesc)),
-			NumEnums:      2,
+			NumEnums:      3,
 			NumMessages:   20,
 			NumExtensions: 0,
 			NumServices:   1,

@@ -299,14 +299,23 @@ type JobSpec struct {
 	// Time after which the command is stopped and has failed; up to 7 days, default 1 h.
 	Timeout *durationpb.Duration `protobuf:"bytes,2,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	// Runs the command in the group's newest instance in service, as `asctl instance exec` does, and not in a new
-	// machine. It needs the provider `docker`, and is not for `pre_deploy`. Default false.
+	// machine. A hook runs it in the waiting instance. It needs the provider `docker`, and is not for `pre_deploy`.
+	// Default false.
 	InInstance bool `protobuf:"varint,3,opt,name=in_instance,json=inInstance,proto3" json:"in_instance,omitempty"`
 	// Runs what an instance would run: `command` and `args` of the configuration, or those of the image. It takes the
 	// place of `command`, and is only for `pre_deploy`. Default false. Needs state level 4.
 	OwnCommand bool `protobuf:"varint,4,opt,name=own_command,json=ownCommand,proto3" json:"own_command,omitempty"`
 	// Runs whenever the group's version changes, also to an earlier one, unless instances still run that. A rollback
 	// runs no job. Only for `pre_deploy`. Default false: once for each version. Needs state level 5.
-	EachChange    bool `protobuf:"varint,5,opt,name=each_change,json=eachChange,proto3" json:"each_change,omitempty"`
+	EachChange bool `protobuf:"varint,5,opt,name=each_change,json=eachChange,proto3" json:"each_change,omitempty"`
+	// `USER` or `USER:GROUP`. Only for a hook with `in_instance`. Default: the user of the instance's program.
+	User string `protobuf:"bytes,6,opt,name=user,proto3" json:"user,omitempty"`
+	// An absolute path. Only for a hook with `in_instance`. Default: the directory of the instance's program.
+	WorkingDir string `protobuf:"bytes,7,opt,name=working_dir,json=workingDir,proto3" json:"working_dir,omitempty"`
+	// Further environment variables. Only for a hook with `in_instance`. Default: none.
+	Env map[string]string `protobuf:"bytes,8,rep,name=env,proto3" json:"env,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// Further environment variables, each with the id of a secret. Only for a hook with `in_instance`. Default: none.
+	SecretEnv     map[string]string `protobuf:"bytes,9,rep,name=secret_env,json=secretEnv,proto3" json:"secret_env,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -374,6 +383,34 @@ func (x *JobSpec) GetEachChange() bool {
 		return x.EachChange
 	}
 	return false
+}
+
+func (x *JobSpec) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *JobSpec) GetWorkingDir() string {
+	if x != nil {
+		return x.WorkingDir
+	}
+	return ""
+}
+
+func (x *JobSpec) GetEnv() map[string]string {
+	if x != nil {
+		return x.Env
+	}
+	return nil
+}
+
+func (x *JobSpec) GetSecretEnv() map[string]string {
+	if x != nil {
+		return x.SecretEnv
+	}
+	return nil
 }
 
 // One version of a configuration.
@@ -611,7 +648,7 @@ type Refresh_Cohort struct {
 
 func (x *Refresh_Cohort) Reset() {
 	*x = Refresh_Cohort{}
-	mi := &file_autoscaling_v1_rollout_proto_msgTypes[4]
+	mi := &file_autoscaling_v1_rollout_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -623,7 +660,7 @@ func (x *Refresh_Cohort) String() string {
 func (*Refresh_Cohort) ProtoMessage() {}
 
 func (x *Refresh_Cohort) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rollout_proto_msgTypes[4]
+	mi := &file_autoscaling_v1_rollout_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -670,7 +707,7 @@ type Refresh_Traffic struct {
 
 func (x *Refresh_Traffic) Reset() {
 	*x = Refresh_Traffic{}
-	mi := &file_autoscaling_v1_rollout_proto_msgTypes[5]
+	mi := &file_autoscaling_v1_rollout_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -682,7 +719,7 @@ func (x *Refresh_Traffic) String() string {
 func (*Refresh_Traffic) ProtoMessage() {}
 
 func (x *Refresh_Traffic) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_rollout_proto_msgTypes[5]
+	mi := &file_autoscaling_v1_rollout_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -738,7 +775,7 @@ const file_autoscaling_v1_rollout_proto_rawDesc = "" +
 	"\aREFRESH\x10\x02B\v\n" +
 	"\t_canariesB\x14\n" +
 	"\x12_max_error_percentB\x10\n" +
-	"\x0e_auto_rollback\"\xc5\x01\n" +
+	"\x0e_auto_rollback\"\xeb\x03\n" +
 	"\aJobSpec\x12\x18\n" +
 	"\acommand\x18\x01 \x03(\tR\acommand\x12=\n" +
 	"\atimeout\x18\x02 \x01(\v2\x19.google.protobuf.DurationB\b\xbaH\x05\xaa\x01\x02*\x00R\atimeout\x12\x1f\n" +
@@ -747,7 +784,19 @@ const file_autoscaling_v1_rollout_proto_rawDesc = "" +
 	"\vown_command\x18\x04 \x01(\bR\n" +
 	"ownCommand\x12\x1f\n" +
 	"\veach_change\x18\x05 \x01(\bR\n" +
-	"eachChange\"@\n" +
+	"eachChange\x12\x12\n" +
+	"\x04user\x18\x06 \x01(\tR\x04user\x12\x1f\n" +
+	"\vworking_dir\x18\a \x01(\tR\n" +
+	"workingDir\x122\n" +
+	"\x03env\x18\b \x03(\v2 .autoscaling.v1.JobSpec.EnvEntryR\x03env\x12E\n" +
+	"\n" +
+	"secret_env\x18\t \x03(\v2&.autoscaling.v1.JobSpec.SecretEnvEntryR\tsecretEnv\x1a6\n" +
+	"\bEnvEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a<\n" +
+	"\x0eSecretEnvEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"@\n" +
 	"\x10VersionReference\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\x05R\aversion\"\xd8\b\n" +
@@ -812,7 +861,7 @@ func file_autoscaling_v1_rollout_proto_rawDescGZIP() []byte {
 }
 
 var file_autoscaling_v1_rollout_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_autoscaling_v1_rollout_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_autoscaling_v1_rollout_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
 var file_autoscaling_v1_rollout_proto_goTypes = []any{
 	(Rollout_OnChange)(0),         // 0: autoscaling.v1.Rollout.OnChange
 	(Refresh_State)(0),            // 1: autoscaling.v1.Refresh.State
@@ -820,32 +869,36 @@ var file_autoscaling_v1_rollout_proto_goTypes = []any{
 	(*JobSpec)(nil),               // 3: autoscaling.v1.JobSpec
 	(*VersionReference)(nil),      // 4: autoscaling.v1.VersionReference
 	(*Refresh)(nil),               // 5: autoscaling.v1.Refresh
-	(*Refresh_Cohort)(nil),        // 6: autoscaling.v1.Refresh.Cohort
-	(*Refresh_Traffic)(nil),       // 7: autoscaling.v1.Refresh.Traffic
-	(*durationpb.Duration)(nil),   // 8: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil), // 9: google.protobuf.Timestamp
+	nil,                           // 6: autoscaling.v1.JobSpec.EnvEntry
+	nil,                           // 7: autoscaling.v1.JobSpec.SecretEnvEntry
+	(*Refresh_Cohort)(nil),        // 8: autoscaling.v1.Refresh.Cohort
+	(*Refresh_Traffic)(nil),       // 9: autoscaling.v1.Refresh.Traffic
+	(*durationpb.Duration)(nil),   // 10: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil), // 11: google.protobuf.Timestamp
 }
 var file_autoscaling_v1_rollout_proto_depIdxs = []int32{
 	0,  // 0: autoscaling.v1.Rollout.on_change:type_name -> autoscaling.v1.Rollout.OnChange
-	8,  // 1: autoscaling.v1.Rollout.checkpoint_delay:type_name -> google.protobuf.Duration
-	8,  // 2: autoscaling.v1.Rollout.bake_time:type_name -> google.protobuf.Duration
+	10, // 1: autoscaling.v1.Rollout.checkpoint_delay:type_name -> google.protobuf.Duration
+	10, // 2: autoscaling.v1.Rollout.bake_time:type_name -> google.protobuf.Duration
 	3,  // 3: autoscaling.v1.Rollout.pre_deploy:type_name -> autoscaling.v1.JobSpec
-	8,  // 4: autoscaling.v1.JobSpec.timeout:type_name -> google.protobuf.Duration
-	1,  // 5: autoscaling.v1.Refresh.state:type_name -> autoscaling.v1.Refresh.State
-	4,  // 6: autoscaling.v1.Refresh.source:type_name -> autoscaling.v1.VersionReference
-	4,  // 7: autoscaling.v1.Refresh.target:type_name -> autoscaling.v1.VersionReference
-	7,  // 8: autoscaling.v1.Refresh.traffic:type_name -> autoscaling.v1.Refresh.Traffic
-	9,  // 9: autoscaling.v1.Refresh.start_time:type_name -> google.protobuf.Timestamp
-	9,  // 10: autoscaling.v1.Refresh.wait_end_time:type_name -> google.protobuf.Timestamp
-	9,  // 11: autoscaling.v1.Refresh.end_time:type_name -> google.protobuf.Timestamp
-	8,  // 12: autoscaling.v1.Refresh.Cohort.latency_p90:type_name -> google.protobuf.Duration
-	6,  // 13: autoscaling.v1.Refresh.Traffic.new:type_name -> autoscaling.v1.Refresh.Cohort
-	6,  // 14: autoscaling.v1.Refresh.Traffic.old:type_name -> autoscaling.v1.Refresh.Cohort
-	15, // [15:15] is the sub-list for method output_type
-	15, // [15:15] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	10, // 4: autoscaling.v1.JobSpec.timeout:type_name -> google.protobuf.Duration
+	6,  // 5: autoscaling.v1.JobSpec.env:type_name -> autoscaling.v1.JobSpec.EnvEntry
+	7,  // 6: autoscaling.v1.JobSpec.secret_env:type_name -> autoscaling.v1.JobSpec.SecretEnvEntry
+	1,  // 7: autoscaling.v1.Refresh.state:type_name -> autoscaling.v1.Refresh.State
+	4,  // 8: autoscaling.v1.Refresh.source:type_name -> autoscaling.v1.VersionReference
+	4,  // 9: autoscaling.v1.Refresh.target:type_name -> autoscaling.v1.VersionReference
+	9,  // 10: autoscaling.v1.Refresh.traffic:type_name -> autoscaling.v1.Refresh.Traffic
+	11, // 11: autoscaling.v1.Refresh.start_time:type_name -> google.protobuf.Timestamp
+	11, // 12: autoscaling.v1.Refresh.wait_end_time:type_name -> google.protobuf.Timestamp
+	11, // 13: autoscaling.v1.Refresh.end_time:type_name -> google.protobuf.Timestamp
+	10, // 14: autoscaling.v1.Refresh.Cohort.latency_p90:type_name -> google.protobuf.Duration
+	8,  // 15: autoscaling.v1.Refresh.Traffic.new:type_name -> autoscaling.v1.Refresh.Cohort
+	8,  // 16: autoscaling.v1.Refresh.Traffic.old:type_name -> autoscaling.v1.Refresh.Cohort
+	17, // [17:17] is the sub-list for method output_type
+	17, // [17:17] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_rollout_proto_init() }
@@ -861,7 +914,7 @@ func file_autoscaling_v1_rollout_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_rollout_proto_rawDesc), len(file_autoscaling_v1_rollout_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   6,
+			NumMessages:   8,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,0 +1,87 @@
+package control
+
+import (
+	"slices"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+// A launch job belongs to the version that its group names when the job is set, and to later ones. Each earlier version keeps
+// the job that it had, or none, so that a rollback launches it as it was.
+
+// maxFormerJobs is the number of former jobs beyond which a hook forgets those of unused versions.
+const maxFormerJobs = 10
+
+func hasLaunchJob(h *autoscaling.LifecycleHook) bool {
+	return h.Job != nil && h.Transition == autoscaling.TransitionLaunching
+}
+
+// formerJobs returns the former jobs of a hook that changes from was to h.
+func formerJobs(r fsm.Reader, g *autoscaling.Group, h, was *autoscaling.LifecycleHook) []autoscaling.FormerJob {
+	named, _ := lifecycle.NamedVersion(r, g)
+	if named == nil || !hasLaunchJob(h) {
+		return nil
+	}
+	var replaced autoscaling.FormerJob
+	if hasLaunchJob(was) {
+		replaced = autoscaling.FormerJob{Job: was.Job, JobGroup: was.JobGroup}
+	}
+	inUse := versionsInUse(r, g, named)
+	former := slices.Clone(was.Former)
+	for _, v := range inUse {
+		replaced.Configuration = v.Configuration
+		replaced.LastVersion = r.Configuration(v.Configuration).Latest
+		former = append(former, replaced)
+	}
+	first := named.Version
+	if h.NextVersion {
+		first++
+	}
+	return forgetUnused(endFormerJobs(former, named.Configuration, first), inUse)
+}
+
+// endFormerJobs leaves the versions of the configuration from the first one on to the present job.
+func endFormerJobs(former []autoscaling.FormerJob, configuration autoscaling.UID, first int32) (kept []autoscaling.FormerJob) {
+	for _, f := range former {
+		if f.Configuration == configuration {
+			f.LastVersion = min(f.LastVersion, first-1)
+		}
+		if hasVersions := f.LastVersion > 0 && autoscaling.FormerIndex(kept, f.Configuration, f.LastVersion) < 0; hasVersions {
+			kept = append(kept, f)
+		}
+	}
+	return kept
+}
+
+func forgetUnused(former []autoscaling.FormerJob, inUse []*autoscaling.ConfigurationVersion) (kept []autoscaling.FormerJob) {
+	for n, f := range former {
+		hasIt := func(v *autoscaling.ConfigurationVersion) bool {
+			return autoscaling.FormerIndex(former, v.Configuration, v.Version) == n
+		}
+		if isRecent := n >= len(former)-maxFormerJobs; isRecent || slices.ContainsFunc(inUse, hasIt) {
+			kept = append(kept, f)
+		}
+	}
+	return kept
+}
+
+// beginAwaitedJobs gives the jobs that waited for the group's next version to the one that it names now.
+func beginAwaitedJobs(tx *fsm.Tx, g *autoscaling.Group, named *autoscaling.ConfigurationVersion) {
+	for _, was := range hooksAwaitingVersion(tx.Reader, g) {
+		h := *was
+		h.NextVersion = false
+		h.Former = endFormerJobs(h.Former, named.Configuration, named.Version)
+		tx.PutLifecycleHook(&h)
+	}
+}
+
+func hooksAwaitingVersion(r fsm.Reader, g *autoscaling.Group) (hooks []*autoscaling.LifecycleHook) {
+	for h := range r.LifecycleHooks(g.UID) {
+		if h.NextVersion {
+			hooks = append(hooks, h)
+		}
+	}
+	return hooks
+}

@@ -1,0 +1,103 @@
+package lifecycle
+
+import (
+	"slices"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// hookHolds reports whether a hook of the instance's transition holds it. Only a job outside the instance has a use for a
+// machine that has ended.
+func hookHolds(r fsm.Reader, g *autoscaling.Group, h *autoscaling.LifecycleHook, i *autoscaling.Instance) bool {
+	if h.Transition == autoscaling.TransitionLaunching {
+		job, _ := h.JobFor(i.Configuration, i.Version)
+		return h.Job == nil || job != nil
+	}
+	if len(h.Causes) > 0 && !slices.Contains(h.Causes, hookCause(r, g, i)) {
+		return false
+	}
+	switch {
+	case h.Job != nil:
+		return !h.Job.InInstance || isReachable(i)
+	case keepsForInspection(r, g, h, i):
+		return isReachable(i) && g.State != autoscaling.GroupDeleting && !keepsAnother(r, h, i)
+	case i.Stopped, i.StoppedFor != "" && !i.MachineRunning:
+		return false
+	}
+	return !endsBeforeTraffic(i)
+}
+
+// isReachable reports whether a command can run in the instance.
+func isReachable(i *autoscaling.Instance) bool { return i.MachineRunning && !i.Stopped && !i.HostLost }
+
+// endsBeforeTraffic reports whether the instance leaves without having been TERMINATING, as a failed launch does.
+func endsBeforeTraffic(i *autoscaling.Instance) bool {
+	isTerminating := func(e autoscaling.TimelineEntry) bool { return e.State == autoscaling.Terminating }
+	return i.State == autoscaling.TerminatingWait && !slices.ContainsFunc(i.Timeline.Entries(), isTerminating)
+}
+
+// detourThroughHooks returns the state that the instance enters in place of next. A launch that ends early is not drained,
+// but what its machine or its launch jobs have done may have to be cleaned up.
+func detourThroughHooks(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, next autoscaling.InstanceState,
+) autoscaling.InstanceState {
+	if next != autoscaling.TerminatingProceed || !i.State.Launching() {
+		return next
+	}
+	waiting := *i
+	waiting.State = autoscaling.TerminatingWait
+	if isHeldByHooks(tx, g, &waiting) {
+		return autoscaling.TerminatingWait
+	}
+	return next
+}
+
+func keepsForInspection(r fsm.Reader, g *autoscaling.Group, h *autoscaling.LifecycleHook, i *autoscaling.Instance) bool {
+	return h.KeepsUnhealthy() && hookCause(r, g, i) == autoscaling.CauseUnhealthy
+}
+
+// keepsAnother reports whether the hook still holds the last instance that it kept for inspection.
+func keepsAnother(r fsm.Reader, h *autoscaling.LifecycleHook, i *autoscaling.Instance) bool {
+	kept := r.Instance(h.Group, h.Kept)
+	if kept == nil || kept.ID == i.ID || !isReachable(kept) {
+		return false
+	}
+	return slices.ContainsFunc(kept.Waits, func(w autoscaling.HookWait) bool { return w.Hook == h.ID && w.Open() })
+}
+
+// hookCause returns why the instance is launched or removed. Its own condition goes before its activity.
+func hookCause(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) autoscaling.HookCause {
+	if i.State.Launching() {
+		return causeOfActivity(r.Activity(i.Activity))
+	}
+	isDone := func(e autoscaling.TimelineEntry) bool { return e.Message.SameCode(note.TaskDone("")) }
+	hasFinished := i.Served && i.Stopped && IsWorker(g, i) && HasFinished(i.HealthMessage())
+	hasFailed := i.Leaving == 0 // nothing but a failure removes an instance without an activity
+	switch {
+	case hasFinished, slices.ContainsFunc(i.Timeline.Entries(), isDone):
+		return autoscaling.CauseFinished
+	case hasFailed, i.Health == autoscaling.HealthUnhealthy:
+		return autoscaling.CauseUnhealthy
+	}
+	if cause := causeOfActivity(r.Activity(i.Leaving)); cause != autoscaling.CauseScaleOut {
+		return cause
+	}
+	return autoscaling.CauseOther
+}
+
+func causeOfActivity(a *autoscaling.Activity) autoscaling.HookCause {
+	switch {
+	case a == nil:
+		return autoscaling.CauseOther
+	case a.Trigger.Kind == autoscaling.TriggerHealthCheck:
+		return autoscaling.CauseUnhealthy
+	case a.Kind == autoscaling.Refresh:
+		return autoscaling.CauseDeploy
+	case a.Kind == autoscaling.ScaleIn:
+		return autoscaling.CauseScaleIn
+	case a.Kind == autoscaling.ScaleOut:
+		return autoscaling.CauseScaleOut
+	}
+	return autoscaling.CauseOther
+}

@@ -1,0 +1,145 @@
+package lifecycle
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// newWaitJob returns what the hook runs for the instance, or nil.
+func newWaitJob(r fsm.Reader, g *autoscaling.Group, h *autoscaling.LifecycleHook, i *autoscaling.Instance) *autoscaling.WaitJob {
+	spec, group := h.JobFor(i.Configuration, i.Version)
+	if spec == nil {
+		return nil
+	}
+	return &autoscaling.WaitJob{Spec: spec, Group: cmp.Or(group, g.ID), InInstance: spec.InInstance, Cause: hookCause(r, g, i)}
+}
+
+// NextJobWait returns the index of the wait whose job runs now or next, or -1. The jobs of an instance run in the order of
+// their hooks' ids.
+func NextJobWait(i *autoscaling.Instance) int {
+	return slices.IndexFunc(i.Waits, func(w autoscaling.HookWait) bool { return w.Open() && w.Job != nil })
+}
+
+// JobOfWait returns the record of the wait's job, or nil.
+func JobOfWait(r fsm.Reader, w *autoscaling.HookWait) *autoscaling.Instance {
+	if w.Job == nil || w.Job.ID == "" {
+		return nil
+	}
+	return r.FindInstance(w.Job.ID)
+}
+
+// StartHookJob records the job of the instance's next wait, which must not have one yet. If the job cannot start, the wait
+// ends.
+func StartHookJob(tx *fsm.Tx, platform Platform, i *autoscaling.Instance) {
+	n := NextJobWait(i)
+	w := &i.Waits[n]
+	runner, v, why := hookJobVersion(tx.Reader, platform, i, w.Job)
+	if why != "" {
+		EndJobWait(tx, i, JobVerdict{Result: w.DefaultResult, Why: note.HookJobNotStarted(why)})
+		return
+	}
+	job := autoscaling.Job{Spec: *w.Job.Spec, Hook: &autoscaling.HookRun{
+		Group: i.Group, Hook: w.Hook, Instance: i.ID, Address: cmp.Or(i.Addresses...),
+		Transition: ActionOf(i, n).Transition, Cause: w.Job.Cause, PlaceBy: w.StartTime.Add(w.HeartbeatTimeout),
+	}}
+	start := StartJob
+	if w.Job.InInstance {
+		start = StartJobInInstance
+	}
+	id := start(tx, runner, v, job)
+	c := *tx.Instance(i.Group, i.ID)
+	cloneWaits(&c)
+	dequeueJob(&c.Waits[n], id)
+	PutInstance(tx, &c)
+}
+
+// dequeueJob keeps the wait from starting another job than the one with the id, which may be empty.
+func dequeueJob(w *autoscaling.HookWait, id autoscaling.InstanceID) {
+	own := *w.Job
+	own.Spec = nil
+	own.ID = id
+	w.Job = &own
+}
+
+// hookJobVersion returns the group and the version in which the job runs, or why it cannot.
+func hookJobVersion(r fsm.Reader, platform Platform, i *autoscaling.Instance, job *autoscaling.WaitJob,
+) (*autoscaling.Group, *autoscaling.ConfigurationVersion, note.Note) {
+	g := r.Group(i.Group)
+	v := r.ConfigurationVersion(i.Configuration, i.Version)
+	if job.Group != g.ID {
+		g = r.GroupByID(g.Namespace, job.Group)
+		if g == nil || g.State == autoscaling.GroupDeleting {
+			return nil, nil, note.JobGroupMissing(job.Group)
+		}
+		v = nil
+	}
+	v = cmp.Or(v, ConfigurationOf(r, g))
+	switch {
+	case v == nil:
+		return nil, nil, note.NoConfiguration(g.ID)
+	case job.InInstance && !platform.RunsJobsInInstances(i.Provider):
+		return nil, nil, note.InInstanceUnsupported(i.Provider)
+	case !platform.RunsJobs(v.Template.Provider):
+		return nil, nil, note.JobsUnsupported(v.Template.Provider)
+	}
+	return g, v, ""
+}
+
+// awaitPlace lets a hook's job wait for capacity until its instance has waited for heartbeat_timeout, since that instance may
+// be what holds the capacity. The job waits on while another hook's job is about to free some. j is the caller's own copy.
+func awaitPlace(tx *fsm.Tx, j *autoscaling.Instance) {
+	j.Deadline = max(j.Job.Hook.PlaceBy, j.CreateTime.Add(autoscaling.MinHeartbeatTimeout))
+	if AwaitsHost(j) {
+		j.Deadline = max(j.Deadline, j.CreateTime.Add(LaunchTimeout(tx.HostGroup(j.Provider))))
+	}
+	for other := range tx.Jobs(j.Group) {
+		hasPlace := other.State != autoscaling.Initial && !other.RunsInInstance() && !other.HostLost
+		if hasPlace && other.Job.Hook != nil {
+			j.Deadline = max(j.Deadline, tx.Now().Add(autoscaling.MinHeartbeatTimeout))
+		}
+	}
+	if tx.Now() >= j.Deadline {
+		EndJob(tx, j, autoscaling.JobFailed, note.HookJobUnplaced(j.StatusReason))
+		return
+	}
+	PutInstance(tx, j)
+}
+
+// IsForOwnHosts reports whether a hook of the host group on whose hosts the job runs has started it. No host is rented for such
+// a job, since that host would start the next one.
+func IsForOwnHosts(r fsm.Reader, j *autoscaling.Instance) bool {
+	hosts := r.HostGroup(j.Provider)
+	return j.Job.Hook != nil && hosts != nil && hosts.UID == j.Job.Hook.Group
+}
+
+// cancelWaitJob ends the job of a wait that has ended. w is the caller's own copy.
+func cancelWaitJob(tx *fsm.Tx, w *autoscaling.HookWait) {
+	if w.Job == nil {
+		return
+	}
+	dequeueJob(w, w.Job.ID)
+	if j := JobOfWait(tx.Reader, w); j != nil && j.Job.Result == "" {
+		EndJob(tx, j, autoscaling.JobCancelled, note.HookEnded(w.Hook, DescribeEndedWait(w), ""))
+	}
+}
+
+// doubtHookJobs keeps the queued jobs of a restored group from starting. They may have run since the state was saved.
+func doubtHookJobs(tx *fsm.Tx, group autoscaling.UID) {
+	for i := range tx.Instances(group) {
+		if NextJobWait(i) < 0 {
+			continue
+		}
+		c := *i
+		cloneWaits(&c)
+		for n, w := range c.Waits {
+			if w.Job != nil {
+				dequeueJob(&c.Waits[n], w.Job.ID)
+			}
+		}
+		PutInstance(tx, &c)
+	}
+}

@@ -1,0 +1,98 @@
+package lifecycle
+
+import (
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// JobVerdict is how the wait for a job ends.
+type JobVerdict struct {
+	Result    autoscaling.HookResult // empty: it goes on
+	Why       note.Note
+	Succeeded bool
+	// IsAccident is set if the cluster has lost track of the job, which says nothing about the instance's version.
+	IsAccident bool
+}
+
+// JudgeJobWait returns the verdict on the instance's next wait for a job.
+func JudgeJobWait(r fsm.Reader, i *autoscaling.Instance) JobVerdict {
+	w := &i.Waits[NextJobWait(i)]
+	j := JobOfWait(r, w)
+	switch {
+	case j != nil && j.Job.Result != "":
+		return judgeEndedJob(w, j)
+	case w.Job.InInstance && !isReachable(i):
+		return JobVerdict{Result: w.DefaultResult, Why: note.HookMachineIsDown(), IsAccident: true}
+	case j == nil && w.Job.Spec == nil:
+		return JobVerdict{Result: w.DefaultResult, Why: note.HookJobUnrecorded(), IsAccident: true}
+	}
+	return JobVerdict{}
+}
+
+func judgeEndedJob(w *autoscaling.HookWait, j *autoscaling.Instance) JobVerdict {
+	verdict := JobVerdict{Result: w.DefaultResult, Why: describeJob(j), Succeeded: j.Job.Result == autoscaling.JobSucceeded}
+	ranAndFailed := j.Job.Result == autoscaling.JobFailed && j.RunningSince != 0
+	switch {
+	case ranAndFailed && j.Job.Hook.Transition == autoscaling.TransitionLaunching:
+		verdict.Result = autoscaling.ResultAbandon
+	case ranAndFailed, verdict.Succeeded:
+		verdict.Result = autoscaling.ResultContinue
+	case j.Job.Result == autoscaling.JobUnknown:
+		verdict.IsAccident = !j.Job.Reason.SameCode(note.JobTimedOut("", ""))
+	}
+	return verdict
+}
+
+// EndJobWait ends the instance's next wait for a job. A terminating job ends no other hook, whatever its result.
+func EndJobWait(tx *fsm.Tx, i *autoscaling.Instance, verdict JobVerdict) {
+	n := NextJobWait(i)
+	c := *i
+	cloneWaits(&c)
+	endWait(tx, &c, n, verdict.Result, endedByJob, verdict.Why)
+	recordVerdict(tx, &c, &c.Waits[n], verdict)
+	said := note.HookJobDecided(c.Waits[n].Hook, verdict.Why)
+	if verdict.Result == autoscaling.ResultAbandon && c.State == autoscaling.PendingWait {
+		endWaits(tx, &c, autoscaling.ResultAbandon, endedByOtherHook)
+		failLaunch(tx, &c, said, !verdict.IsAccident)
+		return
+	}
+	continueWaits(tx, &c, said)
+}
+
+// recordVerdict keeps a failure on the hook and in the activity. A later success makes up only for a launch that was given
+// up: any other instance has gone on without its job.
+func recordVerdict(tx *fsm.Tx, i *autoscaling.Instance, w *autoscaling.HookWait, verdict JobVerdict) {
+	if !verdict.Succeeded {
+		NoteOnActivity(tx, ActivityOf(i), note.HookJobFailed(w.Hook, i.ID, verdict.Why))
+	}
+	was := tx.LifecycleHook(i.Group, w.Hook)
+	if was == nil {
+		return
+	}
+	h := *was
+	switch {
+	case !verdict.Succeeded:
+		h.Failure = &autoscaling.HookFailure{Instance: i.ID, JobGroup: w.Job.Group, Job: w.Job.ID, Reason: verdict.Why, Time: tx.Now()}
+	case h.Failure != nil && i.State.Launching() && !stays(tx.Reader, i.Group, h.Failure.Instance):
+		h.Failure = nil
+	default:
+		return
+	}
+	tx.PutLifecycleHook(&h)
+}
+
+func stays(r fsm.Reader, group autoscaling.UID, id autoscaling.InstanceID) bool {
+	i := r.Instance(group, id)
+	return i != nil && IsStaying(i)
+}
+
+// endProgramWaits ends the open waits that have no job. c is the caller's own copy.
+func endProgramWaits(tx *fsm.Tx, c *autoscaling.Instance, result autoscaling.HookResult, by string) {
+	cloneWaits(c)
+	for n, w := range c.Waits {
+		if w.Open() && w.Job == nil {
+			endWait(tx, c, n, result, by, "")
+		}
+	}
+}

@@ -1,0 +1,82 @@
+package v1
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/rpc"
+	"github.com/asctl/as/internal/rpc/convert"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// readHookJob writes the job and the causes into a hook of the group.
+func readHookJob(m *pb.LifecycleHook, group control.GroupName, h *autoscaling.LifecycleHook) (err error) {
+	h.Job = convert.JobSpec(m.GetJob())
+	h.NextVersion = m.GetNextVersion()
+	h.Causes = nil
+	for _, cause := range m.GetCauses() {
+		h.Causes = append(h.Causes, autoscaling.HookCause(cause.String()))
+	}
+	h.JobGroup, err = localID("job_group", m.GetJobGroup(), autoscaling.GroupResource(group.Namespace, ""))
+	return err
+}
+
+func hookCause(cause autoscaling.HookCause) pb.LifecycleHook_Cause {
+	return enum[pb.LifecycleHook_Cause](pb.LifecycleHook_Cause_value, string(cause))
+}
+
+// firstJobVersion returns the first version of the group's configuration that runs the hook's job; 0: all do.
+func firstJobVersion(r fsm.Reader, g *autoscaling.Group, h *autoscaling.LifecycleHook) (first int32) {
+	c := r.ConfigurationByID(g.Namespace, g.Configuration.ID)
+	for _, f := range h.Former {
+		if c != nil && f.Configuration == c.UID {
+			first = max(first, f.LastVersion+1)
+		}
+	}
+	return first
+}
+
+// waitJobName returns the full name of the wait's job, or "".
+func waitJobName(g *autoscaling.Group, w *autoscaling.HookWait) string {
+	if w.Job == nil || w.Job.ID == "" {
+		return ""
+	}
+	return autoscaling.JobResource(g.Namespace, w.Job.Group, w.Job.ID)
+}
+
+// addHookRun says for which hook and instance the job runs, if any.
+func addHookRun(m *pb.Job, r fsm.Reader, run *autoscaling.HookRun) {
+	if run == nil {
+		return
+	}
+	m.Hook = run.Hook
+	m.HookInstance = string(run.Instance)
+	if g := r.Group(run.Group); g != nil {
+		m.HookGroup = g.ID
+	}
+}
+
+// warnOfKeeping warns of the hooks that keep the unhealthy instance of an exclusive group. hooks are those of the request.
+func (a *api) warnOfKeeping(ctx context.Context, name control.GroupName, hooks ...*pb.LifecycleHook) {
+	r := a.node.View().Reader
+	g := r.GroupByID(name.Namespace, name.ID)
+	if g == nil || !g.Exclusive {
+		return
+	}
+	if len(hooks) == 0 {
+		for h := range r.LifecycleHooks(g.UID) {
+			hooks = append(hooks, lifecycleHookMessage(r, g, h))
+		}
+	}
+	for _, m := range hooks {
+		var h autoscaling.LifecycleHook
+		if readLifecycleHook(m, name, &h) == nil && h.KeepsUnhealthy() {
+			rpc.Warn(ctx, fmt.Sprintf("group %s is exclusive, so it is down while hook %s keeps its unhealthy instance, for up to %s",
+				g.ID, childName(m.GetName()).ID, h.HeartbeatTimeout))
+			return
+		}
+	}
+}
