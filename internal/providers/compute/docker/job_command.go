@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"slices"
@@ -37,10 +38,37 @@ const findScript = `grep -qs "$1" /proc/[0-9]*/environ`
 // command's own code is lost, and it may still run.
 const abandonedCode = 126
 
-func jobVariable(c providers.Command) string { return "AS_JOB=" + c.Job }
+// envCommandJob marks the processes of a command.
+const envCommandJob = "AS_JOB"
+
+func jobVariable(c providers.Command) string { return envCommandJob + "=" + c.Job }
+
+// commandEnvironment returns the variables that the command has beyond those of its container.
+func commandEnvironment(c providers.Command) ([]string, error) {
+	variables := map[string]string{}
+	maps.Copy(variables, c.Env)
+	for name, s := range c.Secrets {
+		variables[name] = s.Value
+	}
+	list := []string{jobVariable(c)}
+	for _, name := range slices.Sorted(maps.Keys(variables)) {
+		if slices.Contains([]string{envInstance, envGroup, envUserData, envCommandJob}, name) {
+			return nil, providers.Errorf(providers.Failed, "env: %s is set by the provider", name)
+		}
+		if strings.Contains(variables[name], "\x00") { // the runtime's error would quote the value
+			return nil, providers.Errorf(providers.Failed, "env: the value of %s has a NUL byte", name)
+		}
+		list = append(list, name+"="+variables[name])
+	}
+	return list, nil
+}
 
 // CreateCommand implements providers.CommandRunner. The command is an exec, which the engine starts only once.
 func (p *Provider) CreateCommand(ctx context.Context, fence providers.Fence, c providers.Command) (string, error) {
+	env, err := commandEnvironment(c)
+	if err != nil {
+		return "", err
+	}
 	return call(p, c.Host, func(e *engine) (string, error) {
 		in, err := e.containerFor(ctx, fence, c.Instance)
 		if err != nil {
@@ -50,8 +78,11 @@ func (p *Provider) CreateCommand(ctx context.Context, fence providers.Fence, c p
 			return "", err
 		}
 		created, err := e.client().ExecCreate(ctx, in.ID, client.ExecCreateOptions{
-			Cmd: c.Args, Env: []string{jobVariable(c)}, AttachStdout: true, AttachStderr: true,
+			Cmd: c.Args, Env: env, User: c.User, WorkingDir: c.WorkingDir, AttachStdout: true, AttachStderr: true,
 		})
+		if err != nil && failedStart.MatchString(err.Error()) { // an engine that looks the user up at once
+			return "", startFailure(err.Error())
+		}
 		if err != nil {
 			return "", e.failed(err, "run a command in %s", c.Instance)
 		}
@@ -110,6 +141,7 @@ func (b *firstBytes) Write(p []byte) (int, error) {
 }
 
 // runScript runs a script beside the command, with the job's variable and the arguments, and returns its exit code.
+// It runs as the command's user: in a container, not even root may read the environment of another user's process.
 func (e *engine) runScript(
 	ctx context.Context, c providers.Command, stderr io.Writer, script string, args ...string,
 ) (int32, error) {
@@ -117,7 +149,7 @@ func (e *engine) runScript(
 	defer cancel()
 	return e.exec(ctx, c.Instance, providers.ExecOptions{
 		Command: append([]string{"sh", "-c", script, "sh", jobVariable(c)}, args...),
-		Stdout:  io.Discard, Stderr: stderr,
+		Stdout:  io.Discard, Stderr: stderr, User: c.User,
 	})
 }
 

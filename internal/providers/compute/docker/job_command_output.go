@@ -96,6 +96,10 @@ func (e *engine) record(ctx context.Context, in *container.InspectResponse, c pr
 func (e *engine) storeRecording(
 	ctx context.Context, in *container.InspectResponse, c providers.Command, r *recording, copied <-chan error,
 ) {
+	mask := e.maskOf(in)
+	for _, s := range c.Secrets {
+		mask.Add(s.Value)
+	}
 	ticker := time.NewTicker(draftInterval)
 	defer ticker.Stop()
 	for drafted := 0; ; {
@@ -104,14 +108,14 @@ func (e *engine) storeRecording(
 			if end := r.wholeLines(); end.added > drafted {
 				drafted = end.added
 				e.removeDraft(ctx, c.Job)
-				e.storeOutput(ctx, draftOf(c.Job), in, end)
+				e.storeOutput(ctx, draftOf(c.Job), mask, end)
 			}
 		case err := <-copied:
 			if err != nil {
 				r.end = r.wholeLines()
 				r.end.add(line{time.Now().UnixMilli(), draftNotice})
 			}
-			e.storeOutput(ctx, c.Job, in, r.withCutNotice())
+			e.storeOutput(ctx, c.Job, mask, r.withCutNotice())
 			e.removeDraft(ctx, c.Job)
 			return
 		}
@@ -140,8 +144,8 @@ func (e *engine) awaitRecording(ctx context.Context, job string) {
 
 // startFailure returns why a command did not start, which the engine reports as its output, or nil.
 func startFailure(output string) error {
-	if _, why, found := strings.Cut(output, "OCI runtime exec failed: "); found {
-		return cannotStart(why)
+	if why := failedStart.FindString(output); why != "" {
+		return cannotStart(strings.TrimPrefix(why, runtimeFailure))
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"io"
 	"os/exec"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -18,19 +19,20 @@ import (
 // shellBox is the instance i-1, whose container has the programs of BusyBox.
 type shellBox struct {
 	*testing.T
-	p *Provider
+	p    *Provider
+	like providers.Command // has the settings of new commands
 }
 
 func newShellBox(t *testing.T) shellBox {
 	contracttest.NeedProgram(t, "busybox", "busybox-static")
-	b := shellBox{t, newProvider(t, sharedDaemon(t))}
+	b := shellBox{T: t, p: newProvider(t, sharedDaemon(t))}
 	if err := dockertest.Import(t.Context(), b.engine(), orPanic(exec.LookPath("busybox")), "box"); err != nil {
 		t.Fatal(err)
 	}
 	spec := specOf("i-1")
 	spec.Image = "box"
 	spec.Command = []string{"/busybox", "sh", "-c"}
-	spec.Args = []string{"/busybox mkdir -p /bin; /busybox --install -s /bin; touch /ready; exec sleep 1000"}
+	spec.Args = []string{"/busybox mkdir -p /bin; /busybox --install -s /bin; chmod 777 /; touch /ready; exec sleep 1000"}
 	orPanic(b.p.Ensure(t.Context(), fence(1), spec))
 	orPanic(b.p.Start(t.Context(), fence(1), testHost, "i-1"))
 	b.await(b.start("j-0", "until test -e /ready; do /busybox sleep 0.1; done"), providers.CommandExited)
@@ -42,6 +44,7 @@ func (b shellBox) engine() *client.Client { return b.p.engine(testHost).client()
 func (b shellBox) create(job, script string) (c providers.Command, err error) {
 	c = providers.Command{
 		Job: job, Host: testHost, Instance: "i-1", Args: []string{"/busybox", "sh", "-c", script}, Alone: true,
+		User: b.like.User, WorkingDir: b.like.WorkingDir, Env: b.like.Env, Secrets: b.like.Secrets,
 	}
 	c.ID, err = b.p.CreateCommand(b.Context(), fence(1), c)
 	return c, err
@@ -76,8 +79,49 @@ func TestCommandsOfJobs(t *testing.T) {
 	tier.Real(t)
 	b := newShellBox(t)
 	b.commandRunsOnce()
+	b.commandHasItsSettings()
+	b.commandWithBadSettingsSaysWhy()
+	b.like.User = "1234" // not that of the container
 	b.commandRunsAloneUntilASignal()
 	b.commandOutlivesItsReader()
+}
+
+func (b shellBox) commandHasItsSettings() {
+	b.like = providers.Command{
+		User: "1234:56", WorkingDir: "/bin", Env: map[string]string{"COLOR": "red"},
+		Secrets: map[string]providers.Secret{"KEY": {Value: "open-sesame"}},
+	}
+	c := b.start("j-7", "echo $(id -u):$(id -g) $PWD $COLOR ${#KEY} $KEY; exit 1")
+	c.Secrets = nil
+	status := b.await(c, providers.CommandExited)
+	output := orPanic(io.ReadAll(orPanic(b.p.ReadCommandLog(b.Context(), c, -1))))
+	for _, text := range []string{string(output), status.Message} {
+		if !strings.Contains(text, "1234:56 /bin red 11 ") || strings.Contains(text, "sesame") {
+			b.Errorf("got %q, want the settings, with the secret masked", text)
+		}
+	}
+}
+
+func (b shellBox) commandWithBadSettingsSaysWhy() {
+	for word, settings := range map[string]providers.Command{
+		"stranger": {User: "stranger"},
+		"nowhere":  {WorkingDir: "/nowhere"},
+		"AS_JOB":   {Env: map[string]string{"AS_JOB": "mine"}},
+		"NUL":      {Secrets: map[string]providers.Secret{"KEY": {Value: "open\x00sesame"}}},
+	} {
+		b.like = settings
+		c, err := b.create("j-"+word, "true")
+		if err != nil {
+			if providers.ClassOf(err) != providers.Failed || !strings.Contains(err.Error(), word) {
+				b.Errorf("%s: %v", word, err)
+			}
+			continue
+		}
+		orPanic(b.p.StartCommand(b.Context(), fence(1), c))
+		if status := b.await(c, providers.CommandExited); status.Exit.Known || !strings.Contains(status.Message, word) {
+			b.Errorf("%s: %+v", word, status)
+		}
+	}
 }
 
 func (b shellBox) commandRunsOnce() {

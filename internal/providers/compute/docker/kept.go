@@ -44,9 +44,10 @@ func (e *engine) keepOutput(ctx context.Context, instance string, c *container.I
 		short.add(l)
 	}
 	created, _ := time.Parse(time.RFC3339Nano, c.Created) // zero: long ago
-	e.storeOutput(ctx, instance, c, short.withEarlierNotice(created))
+	mask := e.maskOf(c)
+	e.storeOutput(ctx, instance, mask, short.withEarlierNotice(created))
 	if long.size > short.size {
-		_ = e.storeOutputFile(ctx, instance, packLines(long.withEarlierNotice(created).lines, e.maskOf(c)))
+		_ = e.storeOutputFile(ctx, instance, packLines(long.withEarlierNotice(created).lines, mask))
 	}
 }
 
@@ -102,12 +103,12 @@ func unpackLines(packed io.Reader) ([]line, error) {
 	return lines, nil
 }
 
-// storeOutput stores output of the container for readKept, once for each instance or job.
-func (e *engine) storeOutput(ctx context.Context, instance string, c *container.InspectResponse, end ending) {
+// storeOutput stores masked output for readKept, once for each instance or job.
+func (e *engine) storeOutput(ctx context.Context, instance string, mask *providers.Mask, end ending) {
 	if len(end.lines) == 0 {
 		return
 	}
-	packed := packLines(end.lines, e.maskOf(c))
+	packed := packLines(end.lines, mask)
 	writing, cancel := spare(ctx)
 	defer cancel()
 	_ = e.createVolume(writing, keptName(instance), map[string]string{labelOutput: base64.StdEncoding.EncodeToString(packed)})

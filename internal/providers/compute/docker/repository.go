@@ -12,8 +12,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/moby/moby/api/types/container"
-
 	"github.com/asctl/as/internal/heap"
 	"github.com/asctl/as/internal/providers"
 )
@@ -56,7 +54,7 @@ func (p *Provider) KeepLog(ctx context.Context, host, job, output string) {
 	if e := p.engine(host); e != nil {
 		var r recording
 		_, _ = io.WriteString(&r, output) // memory does not fail
-		e.storeOutput(ctx, job, &container.InspectResponse{}, r.withCutNotice())
+		e.storeOutput(ctx, job, &providers.Mask{}, r.withCutNotice())
 	}
 }
 
