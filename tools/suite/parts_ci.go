@@ -11,9 +11,8 @@ var (
 	fast = words("GOGC=400")
 	// Many tests wait, so more packages run at a time than there are cores.
 	manyPackages = "-p " + strconv.Itoa(runtime.NumCPU()+2)
-	// Go's test cache knows neither outside programs nor the sources of the binaries that a test builds. More tests at
-	// a time would overload two cores.
-	twoAtATime = words("-count=1 -p 1 -parallel 2")
+	// More tests at a time would overload two cores.
+	twoAtATime = words("-p 1 -parallel 2")
 
 	// The slowest packages start first. Those that mostly wait come next, while the cores have other work.
 	slowestFirst = words(`internal/rpc internal/providers/compute/process internal/server internal/providers/balancer/builtin
@@ -36,7 +35,7 @@ func partsWithOnlyGo() []part {
 		{name: "test", steps: []step{
 			// Both of the following need these, and would compile them twice.
 			{name: "compile", env: fast, command: words("go build ./internal/server ./cmd/asctl/command")},
-			{name: "processes", tiers: words("unit"), packages: words("test/cluster"), flags: words("-count=1 -parallel 3"), beside: true},
+			{name: "processes", tiers: words("unit"), packages: words("test/cluster"), flags: words("-parallel 3"), beside: true},
 			{name: "units", env: fast, tiers: words("unit"), packages: slowestFirst, except: words("test/cluster"), flags: words(manyPackages)},
 		}},
 		{name: "long", target: "test-long", steps: []step{
@@ -54,20 +53,20 @@ func realParts() []part {
 	real := words("real")
 	parts := []part{
 		{name: "providers", programs: programs(engines, "socat podman"), steps: []step{{
-			tiers: real, flags: words("-count=1 -p 3 -parallel 2"),
+			tiers: real, flags: words("-p 3 -parallel 2"),
 			packages: words(dockerProvider + ` internal/providers/compute/process internal/providers/balancer/haproxy
 				internal/providers/hosttest`),
 		}}},
 		{name: "clusters", programs: programs(besideNodes, queues), steps: []step{
-			{tiers: real, packages: words("test/cluster"), flags: words("-count=1 -parallel 4")},
+			{tiers: real, packages: words("test/cluster"), flags: words("-parallel 4")},
 		}},
 		{name: "stories", programs: programs(engines, "postgres"), steps: []step{
-			{tiers: real, packages: words("test/containers test/month"), flags: words("-count=1 -p 2 -parallel 2")},
+			{tiers: real, packages: words("test/containers test/month"), flags: words("-p 2 -parallel 2")},
 		}},
 		partOf("console", makeStep("test-console"), "chromium node console-modules"),
 		// Most faults are waiting, so the clusters run side by side.
 		{name: "faults", programs: programs(disks), steps: []step{
-			{tiers: real, packages: words("test/nemesis"), flags: words("-count=1 -parallel 10")},
+			{tiers: real, packages: words("test/nemesis"), flags: words("-parallel 10")},
 		}},
 	}
 	for i := range parts {

@@ -77,18 +77,18 @@ func computingParts() []part {
 			packages: slowestFirst, except: slices.Concat(serial, words(raftCode+" test/cluster test/cluster/virtual")),
 		}}},
 		{name: "days", paths: words(decisionCode + " internal/autoscaling internal/explain"), steps: []step{
-			{tiers: words("days"), flags: words("-count=1 -days.seeds=15 -days.time=" + soakTime("0s"))},
+			{tiers: words("days"), flags: words("-days.seeds=15 -days.time=" + soakTime("0s"))},
 		}},
 		{name: "simulations", paths: words(decisionCode + " internal/autoscaling internal/explain internal/volumes"), steps: []step{
 			{
 				name: "seeds", env: fast, tiers: words("simulations"), packages: words(plan), beside: true,
-				flags: words("-count=1 -sim.new=100 -sim.time=" + soakTime("0s")),
+				flags: words("-sim.new=100 -sim.time=" + soakTime("0s")),
 			},
 			{
 				name: "reasons", env: fast, tiers: words("reasons"), packages: words(plan), beside: true,
-				flags: words("-count=1 -sim.reasons -sim.new=5 -sim.steps=3000"),
+				flags: words("-sim.reasons -sim.new=5 -sim.steps=3000"),
 			},
-			{name: "clouds", env: fast, tiers: words("simulations"), except: words(plan), flags: words("-count=1")},
+			{name: "clouds", env: fast, tiers: words("simulations"), except: words(plan)},
 		}},
 	}
 }
@@ -105,7 +105,7 @@ func nodeParts() []part {
 			{name: "processes", race: true, period: 8, tiers: words("unit real crashes"), packages: words("test/cluster"), flags: twoAtATime},
 			{
 				name: "virtual time", env: fast, race: true, period: 4, tiers: words("unit long"),
-				packages: words(raftCode + " test/cluster/virtual"), flags: words("-count=1 -short"),
+				packages: words(raftCode + " test/cluster/virtual"), flags: words("-short"),
 			},
 		}},
 		marked("nemesis", disks).atATime(10).with(faults...).watching(raftCode),
@@ -116,7 +116,7 @@ func nodeParts() []part {
 // months returns a part with three new seeds side by side. There are two such parts, so that each fits into a budget.
 // Their seeds in the table are far apart.
 func months(name string) part {
-	flags := words("-count=1 -v -month.lanes=3 -timeout=3h -month.time=" + soakTime("0s")) // SOAK_TIME may exceed the usual limit
+	flags := words("-v -month.lanes=3 -timeout=3h -month.time=" + soakTime("0s")) // SOAK_TIME may exceed the usual limit
 	seeds := step{tiers: words("month"), flags: flags}
 	return partOf(name, seeds, engines).watching(composeCode, backupCode, "internal/plan")
 }
@@ -194,14 +194,14 @@ func outsideParts() []part {
 	fuzz := makeStep("fuzz", "GOGC=400", "FUZZ_TIME="+cmp.Or(os.Getenv("FUZZ_TIME"), "15s"))
 	openstack := step{command: words("tools/openstack/run.sh"), tiers: words("openstack"), flags: twoAtATime}
 	dialects := step{
-		command: words("test/dialects/run.sh"), module: "test/dialects", tiers: words("dialects"), flags: words("-count=1 -parallel 10"),
+		command: words("test/dialects/run.sh"), module: "test/dialects", tiers: words("dialects"), flags: words("-parallel 10"),
 	}
 	return []part{
 		{
 			name: "other-providers", target: "test-real",
 			programs: programs(lxd, guests, "gcc nft socat nginx caddy postgres mariadbd prometheus redis-server pebble python3-aiosmtpd"),
 			steps: []step{{
-				race: true, tiers: words("real"), flags: words("-count=1 -p 3 -parallel 2"),
+				race: true, tiers: words("real"), flags: words("-p 3 -parallel 2"),
 				packages: words("internal/providers/compute/... internal/..."), except: words(dockerProvider),
 			}},
 		},

@@ -145,10 +145,8 @@ func (r *runner) runStep(ctx context.Context, p part, s step, log io.Writer) ste
 	if err != nil {
 		return stepResult{Name: name, Failures: []string{err.Error()}}
 	}
-	// Go's cache does not see what a test's child processes read. CI, soak and a test that the user names take no pass from it.
-	if r.isCI || r.seed != "" || r.only != "" {
-		s.flags = slices.Concat(words("-count=1"), s.flags)
-	}
+	// Go's cache does not see what a test's child processes read, so no run takes a pass from it.
+	s.flags = slices.Concat(words("-count=1"), s.flags)
 	line := s.commandLine(chosen, r.only, p.timeout())
 	if p.computes {
 		line = slices.Concat(idly, line)

@@ -31,9 +31,9 @@ func TestASubtestThatAHelperLeavesToNoPartFails(t *testing.T) {
 	want(t, out, "TestLost/x belongs to no target", "1 failed")
 }
 
-func TestATestThatTheUserNamesTakesNoPassFromTheCache(t *testing.T) {
+func TestNoRunTakesAPassFromTheCache(t *testing.T) {
 	t.Chdir(t.TempDir())
-	r := &runner{only: "TestA", tests: []test{{dir: "p", name: "TestA", tiers: words("unit")}}}
+	r := &runner{tests: []test{{dir: "p", name: "TestA", tiers: words("unit")}}}
 	out, _ := runParts(t, r, partOf("a", step{command: words("echo"), tiers: words("unit")}))
 	want(t, out, "go test .* -count=1")
 }
