@@ -29,6 +29,9 @@ var (
 // the table.
 func TestSequencesTakeEveryTransitionAndEndAtRest(t *testing.T) {
 	gone := map[story.Transition]bool{{From: autoscaling.InService, To: autoscaling.Pending}: true} // no sequence has backups
+	for _, from := range []autoscaling.InstanceState{autoscaling.Pending, autoscaling.PendingWait} {
+		gone[story.Transition{From: from, To: autoscaling.TerminatingWait}] = true // or jobs
+	}
 	seeds := []uint64{*sequenceSeed}
 	if *sequenceSeed == 0 {
 		seeds = nil

@@ -53,6 +53,10 @@ var ways = []transitionCase{
 	{autoscaling.Pending, autoscaling.Terminating, "removed, desired lowered, or the group deleted", group1 + "; step; set-desired web 0"},
 	{autoscaling.Pending, autoscaling.Terminating, "removed, desired lowered, or the group deleted", group1 + "; step; delete web force"},
 
+	{autoscaling.Pending, autoscaling.TerminatingWait, "the launch fails, and a terminate hook has a job or keeps the instance",
+		group1 + " hooks=clean TERMINATING job=clean; step; step; gone i1"},
+	{autoscaling.PendingWait, autoscaling.TerminatingWait, "the launch ends, and a terminate hook has a job or keeps the instance",
+		launching + "; hook web/clean TERMINATING job=clean; gone i1"},
 	{autoscaling.PendingWait, autoscaling.PendingProceed, "the last hook is completed with CONTINUE", launching + "; complete web CONTINUE instance=i1 hook=warm; complete web CONTINUE token=i1/licence"},
 	{autoscaling.PendingWait, autoscaling.PendingProceed, "the deadline of the last hook passes, and its default_result is CONTINUE", passing + "; advance 100s; drive"},
 	{autoscaling.PendingWait, autoscaling.TerminatingProceed, "a hook is completed with ABANDON", launching + "; complete web ABANDON activity=1 hook=warm"},

@@ -91,7 +91,7 @@ func (w *jobWorld) startCommand(x *simCommand) {
 		}
 	}
 	x.state = providers.CommandRunning
-	x.jobRun = jobRun{w.now.Add(w.duration), w.exitCode}
+	x.jobRun = jobRun{w.now.Add(w.duration), w.exitCodeOf(x.Job)}
 	w.runs[x.Job] = x.jobRun
 	w.starts = append(w.starts, "exec")
 }

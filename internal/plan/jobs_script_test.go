@@ -84,6 +84,10 @@ func (w *jobWorld) act(step string) {
 		w.cloud.full[arg] = true
 	case "shrink":
 		w.shrinkHosts()
+	case "unanswered":
+		w.unanswered = true
+	case "crash":
+		w.crashInstances()
 	case "deaf":
 		w.deaf = true
 	case "hang":
@@ -217,7 +221,7 @@ func (w *jobWorld) requestAboutMachines(tx *fsm.Tx, verb, arg string) error {
 		req := control.SetInstanceProtectionRequest{Group: theGroup, Instances: one, Protected: true}
 		return errorOf(o.SetInstanceProtection(tx, req))
 	}
-	panic("unknown step " + verb)
+	return w.requestAboutHooks(tx, verb, arg)
 }
 
 func (w *jobWorld) newGroup(traits string) control.CreateGroupRequest {
@@ -260,6 +264,8 @@ func setTraits(spec *autoscaling.GroupSpec, traits string) {
 			spec.Desired = 0
 		case "large":
 			spec.Max, spec.Desired = simulatedMax, 2
+		case "huge":
+			spec.Max = 100
 		case "tight":
 			spec.Max = 3
 		case "unbalanced":

@@ -33,6 +33,7 @@ type jobWorld struct {
 
 	commands map[string]*simCommand // by id
 	deaf     bool                   // no signal reaches them
+	hookJobs []hookJobRun
 }
 
 type jobRun struct {
@@ -112,7 +113,7 @@ func (w *jobWorld) onStart(m *providers.Machine, late bool) {
 		w.fail("%s starts outside the access list", i.ID)
 	}
 	w.starts = append(w.starts, "job"+v.Template.Env["BUILD"])
-	w.runs[m.Instance] = jobRun{w.now.Add(w.duration), w.exitCode}
+	w.runs[m.Instance] = jobRun{w.now.Add(w.duration), w.exitCodeOf(m.Instance)}
 	w.endCommands()
 }
 
@@ -150,7 +151,7 @@ func (w *jobWorld) onStop(m *providers.Machine) {
 		return
 	}
 	isReason := func(text string) bool { return strings.Contains(j.Job.Reason.String(), text) }
-	if !slices.ContainsFunc([]string{"its timeout", "cancelled it", "was forced", "deleted"}, isReason) {
+	if !slices.ContainsFunc([]string{"its timeout", "cancelled it", "was forced", "deleted", "hook "}, isReason) {
 		w.fail("%s is killed: %s", j.ID, j.Job.Reason)
 	}
 }
@@ -220,6 +221,7 @@ func (w *jobWorld) describe() string {
 		details = append(details, fmt.Sprintf("task %v, failure [%s]", t.LastRun, t.JobFailure))
 	}
 	details = append(details, w.describeReboots()...)
+	details = append(details, w.describeHooks())
 	records := int(v.Counts(g.UID).Live) + len(slices.Collect(v.FinalInstances(g.UID)))
 	return fmt.Sprintf("%s, starts %v, jobs %v, serving %v, desired %d, records %d, machines %d, pool %d, moves %d\n%s",
 		g.State, w.starts, jobs, serving, g.Desired, records, len(w.cloud.machines), len(w.pool.targets), w.moves,

@@ -91,6 +91,9 @@ func (s *simulation) changeHook(g *autoscaling.Group, name control.GroupName) {
 
 // completeAll completes all pending actions with CONTINUE.
 func (s *simulation) completeAll() {
+	if s.unanswered {
+		return
+	}
 	for _, g := range s.groups() {
 		for _, a := range slices.Collect(lifecycle.PendingActions(s.view().Reader, g.UID)) {
 			s.complete(g, a, autoscaling.ResultContinue)

@@ -109,6 +109,8 @@ type simulation struct {
 	used          map[autoscaling.UID]int32 // of the runaway bound, when it was looked at last
 
 	givenUp map[autoscaling.InstanceID]bool // see rememberGivenUp
+
+	unanswered bool // no program completes hooks
 }
 
 func newSimulation(t judge, seed uint64) *simulation {

@@ -285,6 +285,28 @@ spec:
   notificationTarget: ops
   metadata: bucket=logs
 ---
+kind: LifecycleHook
+metadata: {name: warm-cache, group: web}
+spec:
+  transition: LAUNCHING
+  nextVersion: false
+  job:
+    inInstance: true
+    command: [./warm-cache]
+    timeout: 5m
+    user: app
+    workingDir: /srv
+    env: {PAGES: "100"}
+    secretEnv: {CACHE_KEY: cache-key}
+---
+kind: LifecycleHook
+metadata: {name: deregister, group: web}
+spec:
+  transition: TERMINATING
+  causes: [UNHEALTHY, FINISHED]
+  jobGroup: tools
+  job: {command: [/deregister.sh]}
+---
 kind: MetricSource
 metadata: {name: queue}
 spec:

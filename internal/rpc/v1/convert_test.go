@@ -72,7 +72,10 @@ func TestGroupSpecsComeBackAsTheyWere(t *testing.T) {
 		Rollout: &autoscaling.Rollout{
 			OnChange: true, Canaries: 2, Checkpoints: []int32{10, 50}, CheckpointDelay: time.Second, RequireApproval: true,
 			BakeTime: time.Minute, MaxErrorPercent: 0.5, MaxLatencyFactor: 1.5, Watch: []string{"proxy"},
-			PreDeploy: &autoscaling.JobSpec{Command: []string{"migrate"}, Timeout: time.Minute, InInstance: true, OwnCommand: true, EachChange: true},
+			PreDeploy: &autoscaling.JobSpec{
+				Command: []string{"migrate"}, Timeout: time.Minute, InInstance: true, OwnCommand: true, EachChange: true,
+				User: "root", WorkingDir: "/", Env: labels, SecretEnv: labels,
+			},
 		},
 		BusyCheck: &autoscaling.BusyCheck{Command: []string{"busy"}, HTTPPath: "/busy", Port: 81, Metric: "busy", MaxBusyTime: time.Minute},
 		SingleUse: true, MaxLaunchesPerHour: 9,

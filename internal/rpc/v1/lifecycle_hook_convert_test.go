@@ -40,6 +40,8 @@ func TestLifecycleHooksComeBackAsTheyWere(t *testing.T) {
 			want := autoscaling.LifecycleHook{
 				Meta: autoscaling.Meta{Labels: labels, ExternalNames: labels, DialectFields: labels}, Transition: transition,
 				HeartbeatTimeout: 45 * time.Second, DefaultResult: result, NotificationTarget: "ops", Metadata: "m",
+				Job: &autoscaling.JobSpec{Command: []string{"save"}}, JobGroup: "tools", NextVersion: true,
+				Causes: []autoscaling.HookCause{autoscaling.CauseDeploy, autoscaling.CauseOther},
 			}
 			var got autoscaling.LifecycleHook
 			if err := readLifecycleHook(lifecycleHookSpec(&want), webName, &got); err != nil {
@@ -65,7 +67,7 @@ func TestLifecycleHooksComeBackAsTheyWere(t *testing.T) {
 		},
 		Transition: autoscaling.TransitionLaunching, HeartbeatTimeout: 1, DefaultResult: autoscaling.ResultAbandon, NotificationTarget: "ops", Metadata: "m",
 	}
-	wantFull(t, lifecycleHookMessage(emptyReader, webGroup(), &full))
+	wantFull(t, lifecycleHookMessage(emptyReader, webGroup(), &full), "job", "job_group", "causes", "next_version", "first_version")
 }
 
 // webGroup is group web, not in a state.

@@ -29,6 +29,9 @@ func setHook(a args, h *autoscaling.LifecycleHook) {
 	if v, ok := a.named["default"]; ok {
 		h.DefaultResult = autoscaling.HookResult(v)
 	}
+	if v, ok := a.named["job"]; ok {
+		h.Job = &autoscaling.JobSpec{Command: []string{v}}
+	}
 	if v, ok := a.named["target"]; ok {
 		h.NotificationTarget = v
 	}

@@ -19,3 +19,18 @@ func TestATaskWithAJobIsNoScheduledAction(t *testing.T) {
 	f.webRefuses("AlreadyExists", "night", "PutScheduledUpdateGroupAction",
 		"ScheduledActionName=night Recurrence=@daily MinSize=1")
 }
+
+func TestAHookKeepsItsJobAndCauses(t *testing.T) {
+	f := newPolicyFixture(t)
+	f.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(6, "test"); return nil })
+	request := &pb.CreateLifecycleHookRequest{Parent: rpctest.Web, LifecycleHookId: "save", LifecycleHook: &pb.LifecycleHook{
+		Transition: pb.LifecycleHook_TERMINATING, Job: &pb.JobSpec{Command: []string{"true"}},
+		Causes: []pb.LifecycleHook_Cause{pb.LifecycleHook_DEPLOY},
+	}}
+	h := rpctest.OK[*pb.LifecycleHook](t)(f.api.CreateLifecycleHook(t.Context(), request))
+	f.web("PutLifecycleHook", "LifecycleHookName=save HeartbeatTimeout=45")
+	h = rpctest.OK[*pb.LifecycleHook](t)(f.api.GetLifecycleHook(t.Context(), &pb.GetLifecycleHookRequest{Name: h.GetName()}))
+	if h.GetHeartbeatTimeout().GetSeconds() != 45 || h.GetJob() == nil || len(h.GetCauses()) != 1 {
+		t.Errorf("the hook is %v", h)
+	}
+}

@@ -1,0 +1,127 @@
+package plan_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/test/tier"
+)
+
+const withJobGroup = "unanswered; last 10s; deploy; twin empty unbalanced unlisted;"
+
+func TestLaunchJobs(t *testing.T) {
+	tier.Long(t)
+	playAll(t, 6, withJobGroup+"create empty", map[string]string{
+		"come before traffic, in order": `hook up3 twin; hook up1 inside; hook up2; desired 1; 30s; ? pool 0;
+			2m; ? hooks [up1:SCALE_OUT up2:SCALE_OUT up3:SCALE_OUT], serving [v1], machines 1`,
+		"need no heartbeat": "last 30m; hook up inside; desired 1; 29m; ? pool 0; 3m; ? serving [v1], records 1",
+		"fail the launch": `exit 3; hook up inside lenient; hook up2; desired 1; 1m; ? pool 0, SCALE_OUT FAILED, exit status 3;
+			exit 0; 4m; ? serving [v1], failures [twin`,
+		"end by hand":      "last 1h; hook up; desired 1; 30s; complete CONTINUE; 30s; ? jobs [CANCELLED], serving [v1], machines 1",
+		"give the default": "last 1h; hook up lenient; desired 1; 30s; kill; 30s; ? serving [v1], failures [job",
+		"outlast the hook": "hook up1; hook up2; desired 1; 12s; unhook up2; 1m; ? up2:SCALE_OUT",
+		"after a restore":  "last 1m; hook up1 lenient; hook up2 lenient; desired 1; 30s; doubt; 3m; ? 1 hooks, serving [v1]",
+		"run once if warm": "hook up inside; set large empty warm; 2m; ? 1 hooks; quota 1; desired 1; 1m; ? 1 hooks, serving [v1]",
+	})
+	playAll(t, 6, withJobGroup+"create; 1m", map[string]string{
+		"roll a deploy back": `hook up inside only9 next; deploy; 5m; ? ROLLED_BACK, hook up: job, exit status 127;
+			crash; 12m; ? serving [v1]`,
+		"spare older versions": "deploy; 3m; hook up inside only2; rollback; 3m; ? serving [v1], 0 hooks",
+		"stay with their versions": `hook up inside only1; hook up inside only2 next; deploy; 3m; ? serving [v2];
+			rollback; 3m; ? serving [v1], hooks [only2:DEPLOY only1:DEPLOY]`,
+		"stay through many changes": "hook up inside only1;" + strings.Repeat("hook up inside only9 next; deploy; 2s;", 12) +
+			"5m; ? ROLLED_BACK; crash; 12m; ? serving [v1], only1:",
+		"stop waiting for a version": "hook up inside next; crash; 1m; ? 0 hooks; hook up inside; crash; 3m; ? 1 hooks",
+	})
+}
+
+func TestAHundredLaunchJobsTakeTurns(t *testing.T) {
+	tier.Long(t)
+	playAll(t, 6, withJobGroup+"last 40s; create empty huge", map[string]string{
+		"ten at a time":     "hook up inside; desired 100; 30s; ? 10 hooks; 10m; ? 100 hooks, pool 100, records 100",
+		"with little space": "quota 22; hook up twin; desired 20; 12m; ? 20 hooks, pool 20, records 20",
+	})
+}
+
+func TestTerminatingJobs(t *testing.T) {
+	tier.Long(t)
+	playAll(t, 6, withJobGroup+"create; 1m; hook a inside; hook b twin", map[string]string{
+		"in a scale-in":      "desired 0; 2m; ? hooks [a:SCALE_IN b:SCALE_IN], machines 0",
+		"in a deploy":        "deploy; 4m; ? hooks [a:DEPLOY b:DEPLOY], serving [v2]",
+		"in a pause":         "hook c; remove; pause; 3m; ? hooks [a:OTHER b:OTHER c:OTHER]",
+		"in a deletion":      "hook c; delete force; delete-twin; 3m; ? DELETED, [a:OTHER b:OTHER c:OTHER], twin exists",
+		"not if skipped":     "last 1h; delete force; 30s; skip-hooks; 1m; ? DELETED, jobs [CANCELLED], 1 hooks",
+		"after a crash":      "hook z plain; crash; 1m; ? hooks [b:UNHEALTHY], waits 0.",
+		"after a late crash": "last 1m; desired 0; 30s; crash; 3m; ? hooks [a:SCALE_IN b:SCALE_IN], machines 0",
+		"after a lost host":  "silence; lose; 3m; ? hooks [b:UNHEALTHY], waits 0.",
+		"after a bad launch": "hook up inside only9 next; deploy; 5m; ? hooks [only9:DEPLOY a:UNHEALTHY, b:UNHEALTHY",
+		"after a failure":    "exit 1; desired 0; 2m; ? 2 hooks, failures [job, machines 0",
+		"after a deadline":   "hook z plain; last 3m; desired 0; 8m; ? 2 hooks, jobs [SUCCEEDED], failures [twin",
+		"for their causes":   "hook a inside DEPLOY; hook b twin SCALE_IN; desired 0; 2m; ? hooks [b:SCALE_IN]",
+		"without capacity":   "quota 1; desired 0; 100s; ? waits 1.; 50s; ? machines 0, heartbeatTimeout, quota",
+		"until a ROLLBACK":   "last 1m; desired 0; 30s; complete ROLLBACK; 2m; ? serving [v1], jobs [CANCELLED], 1 hooks",
+	})
+}
+
+func TestAFailedInstanceIsKept(t *testing.T) {
+	tier.Long(t)
+	playAll(t, 6, withJobGroup+"create; 1m; hook look plain UNHEALTHY", map[string]string{
+		"one at a time": `sick; 30s; ? waits 1., pool 1, machines 2; sick; 1m; ? waits 1., records 3, machines 2;
+			1m; ? machines 1; sick; 30s; ? waits 1.`,
+		"only if it runs":      "crash; 30s; ? waits 0., machines 1",
+		"only if it is sick":   "desired 0; 30s; ? machines 0",
+		"and delays no deploy": "sick; 15s; deploy; 90s; ? waits 1., refresh SUCCESSFUL",
+	})
+}
+
+func TestHookJobsThatCannotRunAreRefused(t *testing.T) {
+	playAll(t, 6, "0s", map[string]string{
+		"missing group":     "deploy; create empty; hook a twin; ! group twin does not exist",
+		"on a cloud":        "provider vms; deploy; create empty; hook a inside; ! only the type docker; hook a; ! jobGroup",
+		"exclusive":         "deploy; create exclusive; hook a; ! exclusive; hook a inside",
+		"becomes exclusive": "deploy; create; hook a; set exclusive; ! exclusive",
+		"in two places":     "deploy; create; hook a inside twin; ! together",
+		"launch with cause": "deploy; create; hook up DEPLOY; ! only for the transition",
+	})
+	playAll(t, 5, "deploy; create", map[string]string{
+		"before an upgrade is final": "hook a; ! level 6; hook a plain UNHEALTHY; ! level 6; hook a plain",
+	})
+}
+
+// TestHookJobSimulation changes the leader at every step of the odd seeds. The world checks each start of a job.
+func TestHookJobSimulation(t *testing.T) {
+	tier.Long(t, "simulations")
+	for seed := range seedsOf(seedCounts{fixed: 8, new: 60}) {
+		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
+			w := newJobWorld(t, seed, 6, map[string]int{})
+			w.play(withJobGroup + "last 2s; create large empty" + pick(w.deploys, "", " warm", " migrating"))
+			for _, id := range []string{"up", "up2", "a", "b"} {
+				w.play("hook " + id + pick(w.deploys, "", " inside", " twin"))
+			}
+			w.calm = w.oneIn(3)
+			w.act("desired 3")
+			for range 300 {
+				if w.oneIn(8) {
+					w.act(pick(w.deploys, jobDisturbances...))
+				}
+				if w.oneIn(10) {
+					w.someLate()
+				}
+				if seed%2 == 1 {
+					w.look(w.view().GroupByID("default", "twin"), nil)
+					w.loseLeader()
+				}
+				w.wait(time.Second)
+				w.checkPrepared()
+			}
+			w.finish()
+			by := w.view().Counts(w.group().UID).ByState
+			if len(w.hookJobs) == 0 || by[autoscaling.PendingWait]+by[autoscaling.TerminatingWait] > 0 {
+				t.Error(w.describe())
+			}
+		})
+	}
+}
