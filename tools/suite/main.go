@@ -109,7 +109,7 @@ func (r *request) execute(ctx context.Context) error {
 	}
 	switch r.command {
 	case "tests":
-		printTests(tests.tests, parts)
+		printTests(tests.selected(), parts)
 		return nil
 	case "status":
 		standings, err := standingsOf(parts, tests.tests)

@@ -41,3 +41,21 @@ func TestARowThatChangesDuringARunKeepsTheFailedTestsOfBothSides(t *testing.T) {
 		want(t, rows["a"].resultText(), "failed 1234567 a:TestOurs a:TestTheirs")
 	}
 }
+
+func TestAPatternHidesNoTestFromTheTable(t *testing.T) {
+	p := newProject(t)
+	p.parts[0].steps[0].tiers = words("a")
+	p.parts[1].steps[0].tiers = words("b")
+	p.sh(`echo 'echo {\"Action\":\"pass\",\"Package\":\"a\",\"Test\":\"TestMended\"}' >var/a`)
+	must(t, writeRow("a", row{outcome: failed, commit: "1234567", failedTests: "a:TestBad a:TestMended"}))
+	r := runner{tests: []test{
+		{dir: "a", name: "TestBad", tiers: words("a")},
+		{dir: "a", name: "TestMended", tiers: words("a b")},
+	}}
+	must(t, r.keepOnly("Mended", p.parts))
+	_, err := p.soak(soakRun{runner: r, names: words("a")}, "a")
+	must(t, err)
+
+	_, err = p.soak(soakRun{runner: r, minutes: 1}, "a")
+	want(t, fmt.Sprint(err), "b does not fit")
+}

@@ -30,15 +30,16 @@ var idly = []string{"sh", "-c", `[ ! -e /proc/self/autogroup ] || echo 19 >/proc
 
 // runner runs parts in the current directory.
 type runner struct {
-	tests []test
+	tests []test // all of the tree, whatever only selects
 	only  string
-	out   io.Writer // two goroutines write to it
+	top   *regexp.Regexp // what only says of the tests, without their subtests
+	out   io.Writer      // two goroutines write to it
 	isCI  bool
 	seed  string // of soak, or ""
 	turn  string // selects the sample; "": all cases run
 }
 
-// keepOnly drops the tests that a pattern of "go test -run" does not match.
+// keepOnly selects the tests that a pattern of "go test -run" matches.
 func (r *runner) keepOnly(pattern string, parts []part) error {
 	if pattern == "" {
 		return nil
@@ -52,13 +53,21 @@ func (r *runner) keepOnly(pattern string, parts []part) error {
 		return err
 	}
 	r.only = pattern
-	r.tests = slices.DeleteFunc(r.tests, func(t test) bool { return !names.MatchString(t.name) })
+	r.top = names
 	for _, p := range parts {
-		if p.hasOneOf(r.tests) {
+		if p.hasOneOf(r.selected()) {
 			return nil
 		}
 	}
 	return fmt.Errorf("no test of these parts matches %q", top)
+}
+
+// selected returns the tests that may run.
+func (r *runner) selected() []test {
+	if r.top == nil {
+		return r.tests
+	}
+	return slices.DeleteFunc(slices.Clone(r.tests), func(t test) bool { return !r.top.MatchString(t.name) })
 }
 
 // withoutGroups returns what a pattern has outside its parentheses.
@@ -133,7 +142,7 @@ func logFile(part string) string { return logDirectory + "/" + part + ".log" }
 
 func (r *runner) runStep(ctx context.Context, p part, s step, log io.Writer) stepResult {
 	name := cmp.Or(s.name, "tests")
-	chosen := s.choose(r.tests)
+	chosen := s.choose(r.selected())
 	if s.tiers != nil && chosen == nil {
 		if r.only != "" {
 			return stepResult{Name: name}

@@ -43,7 +43,7 @@ func (r *soakRun) run(ctx context.Context) error {
 	var stopped error
 	for _, s := range wanted {
 		fits := r.minutes == 0 || time.Since(start).Minutes()+s.minutes <= r.minutes
-		mustRun := r.names != nil || s.outcome == failed
+		mustRun := r.names != nil || r.only != "" || s.outcome == failed
 		if !fits && mustRun {
 			stopped = errors.Join(stopped, fmt.Errorf("%s does not fit into %g minutes, and has not run", s.name, r.minutes))
 		}
@@ -76,7 +76,7 @@ func (r *soakRun) run(ctx context.Context) error {
 
 func (r *soakRun) wants(s standing) bool {
 	switch {
-	case r.only != "" && !s.hasOneOf(r.tests):
+	case r.only != "" && !s.hasOneOf(r.selected()):
 		return false
 	case r.names != nil:
 		return slices.Contains(r.names, s.name)
