@@ -206,7 +206,7 @@ func outsideParts() []part {
 			}},
 		},
 		marked("clouds", lxd, "gitea").watching(cloudCode, "internal/providers/compute/hetzner internal/providers/compute/incus"),
-		partOf("openstack", openstack, "curl ip").inHalves().
+		partOf("openstack", openstack, "curl ip python3").inHalves().
 			watching(cloudCode, "internal/providers/compute/openstack"),
 		partOf("dialects", dialects, "aws-clients python3-boto3 prometheus ip").watching("internal/rpc/dialects"),
 		{name: "newest", programs: words("postgres mariadbd prometheus redis-server"), steps: []step{
