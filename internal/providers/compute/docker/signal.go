@@ -1,11 +1,11 @@
 package docker
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/containerd/errdefs"
@@ -64,12 +64,22 @@ func (p *Provider) Kill(ctx context.Context, fence providers.Fence, host, instan
 
 // isAlive accepts nil. For Podman, a paused container is not running.
 func isAlive(c *container.InspectResponse) bool {
-	return c != nil && (c.State.Running || c.State.Paused)
+	if c == nil {
+		return false
+	}
+	return c.State.Running || c.State.Paused
 }
 
 // signalOnce sends the container's stop signal unless an earlier call may have. Only the call that has written the
 // last claim sends it, and a further claim needs proof that no signal has followed that one.
 func (e *engine) signalOnce(ctx context.Context, c *container.InspectResponse) error {
+	inMemory, err := e.memoryClaims(ctx, c.ID)
+	if err != nil {
+		return err
+	}
+	if inMemory > 0 {
+		return e.takeOverInMemory(ctx, c, inMemory)
+	}
 	var last *volume.Volume
 	for number := 0; ; { // each round reads a claim, or loses one that the next round reads
 		name := ledgerName(signalPrefix+c.ID, number)
@@ -86,7 +96,7 @@ func (e *engine) signalOnce(ctx context.Context, c *container.InspectResponse) e
 			return providers.Errorf(providers.Throttled, "its program does not handle the stop signal yet")
 		}
 		if last != nil {
-			if unused, err := e.isUnused(ctx, *last, c.ID); !unused {
+			if unused, err := e.isUnused(ctx, last, c.ID); !unused {
 				return err
 			}
 		}
@@ -97,21 +107,25 @@ func (e *engine) signalOnce(ctx context.Context, c *container.InspectResponse) e
 }
 
 // claimAndSignal returns false if another call has written the claim. It outlasts ctx, so that a leader that steps down
-// leaves no claim unused. A full disk takes no claim, and must not keep the container that fills it from ending.
+// leaves no claim unused.
 func (e *engine) claimAndSignal(ctx context.Context, name string, c *container.InspectResponse) (bool, error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), signalTimeout)
 	defer cancel()
 	claim := rand.Text()
 	labels, err := e.ensureVolume(ctx, name, map[string]string{labelLedger: signalPrefix + c.ID, labelClaim: claim})
-	if labels[labelClaim] != claim && !isDiskFault(err) {
+	if isDiskFault(err) {
+		return true, e.claimInMemoryAndSignal(ctx, c, 0)
+	}
+	if labels[labelClaim] != claim {
 		return false, err
 	}
-	return true, e.send(ctx, c.ID, cmp.Or(c.Config.StopSignal, "SIGTERM"))
+	return true, e.signalUnlessRaced(ctx, c, 0)
 }
 
 // isUnused reports whether the engine's events reach back to the claim, and have no signal for the container after it.
 // It waits until the claim has expired, and at least for a second: an engine that has hung may still hold the request.
-func (e *engine) isUnused(ctx context.Context, claim volume.Volume, id string) (bool, error) {
+// A nil claim stands for those in memory, whose age is unknown.
+func (e *engine) isUnused(ctx context.Context, claim *volume.Volume, id string) (bool, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	info, err := e.client().Info(ctx, client.InfoOptions{})
@@ -122,17 +136,23 @@ func (e *engine) isUnused(ctx context.Context, claim volume.Volume, id string) (
 	if err != nil {
 		return false, e.failed(err, "read the clock")
 	}
-	age := max(0, now.Sub(createTime(claim)))
+	since := time.Unix(1, 0)
+	wait := signalClaimLife
+	if claim != nil {
+		age := max(0, now.Sub(createTime(*claim)))
+		since = now.Add(-age - time.Second)
+		wait = max(time.Second, signalClaimLife-age)
+	}
 	stream := e.client().Events(ctx, client.EventsListOptions{
-		Since:   now.Add(-age - time.Second).Format(time.RFC3339Nano),
-		Until:   now.Add(max(time.Second, signalClaimLife-age)).Format(time.RFC3339Nano),
-		Filters: client.Filters{}.Add("event", "create", "kill"),
+		Since:   since.Format(time.RFC3339Nano),
+		Until:   now.Add(wait).Format(time.RFC3339Nano),
+		Filters: client.Filters{}.Add("event", claimAction(claim), "kill"),
 	})
 	for reachesBack := false; ; {
 		select {
 		case event := <-stream.Messages:
 			switch {
-			case event.Actor.ID == claim.Name, event.Actor.Attributes["name"] == claim.Name: // Docker, Podman
+			case createsClaim(event, claim, id):
 				reachesBack = true
 			case event.Actor.ID == id && event.Action == events.ActionKill:
 				return false, nil
@@ -144,6 +164,20 @@ func (e *engine) isUnused(ctx context.Context, claim volume.Volume, id string) (
 			return false, e.unlessRefused(err, id)
 		}
 	}
+}
+
+func claimAction(claim *volume.Volume) string {
+	if claim == nil {
+		return string(events.ActionExecCreate)
+	}
+	return string(events.ActionCreate)
+}
+
+func createsClaim(event events.Message, claim *volume.Volume, id string) bool {
+	if claim == nil {
+		return event.Actor.ID == id && strings.Contains(string(event.Action), claimCommand)
+	}
+	return event.Actor.ID == claim.Name || event.Actor.Attributes["name"] == claim.Name // Docker, Podman
 }
 
 // unlessRefused returns nil if a proxy before the socket forbids reading events.

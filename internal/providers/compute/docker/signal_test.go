@@ -2,6 +2,7 @@ package docker
 
 import (
 	"io"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/internal/providers/dockertest"
 	"github.com/asctl/as/test/tier"
 )
 
@@ -86,4 +88,33 @@ func TestSignalWaitsForItsHandler(t *testing.T) {
 		}
 		return 1
 	})
+}
+
+func TestSignalComesOnceOnAFullDisk(t *testing.T) {
+	tier.Soak(t, "docker")
+	contracttest.NeedProgram(t, "dockerd", "docker.io")
+	d := startDaemon(t, dockertest.NewSmall)
+	defer d.Close()
+	launch(t, newProvider(t, d), notingSpec("i-1"))
+	signals := func() int { return d.signalsOf(t, "i-1") }
+	awaitCount(t, "signals", 0, signals) // the log now has a block for the further lines
+	for range 2 {
+		d.fill(t)
+		succeed(t, newProvider(t, d).Signal(t.Context(), fence(2), testHost, "i-1"))
+	}
+	awaitCount(t, "signals", 1, signals)
+	succeed(t, os.RemoveAll(d.Path("data/fill")))
+	succeed(t, newProvider(t, d).Signal(t.Context(), fence(3), testHost, "i-1"))
+	time.Sleep(time.Second) // for a second signal to show
+	awaitCount(t, "signals", 1, signals)
+}
+
+func TestSignalAfterANodeHasDiedWithItsClaimInMemory(t *testing.T) {
+	tier.Soak(t, "docker")
+	d := sharedDaemon(t)
+	p := newProvider(t, d)
+	id := launch(t, p, notingSpec("i-1")).ID
+	orPanic(d.Client.ExecCreate(t.Context(), id, client.ExecCreateOptions{Cmd: []string{claimCommand}}))
+	succeed(t, p.Signal(t.Context(), fence(2), testHost, "i-1"))
+	awaitCount(t, "signals", 1, func() int { return d.signalsOf(t, "i-1") })
 }

@@ -14,7 +14,8 @@ var _ providers.Signaller = (*Provider)(nil)
 // ending.
 func (p *Provider) Signal(ctx context.Context, fence providers.Fence, _, instance string) error {
 	found, err := p.forbidStart(ctx, fence, instance)
-	if isRemoved(err) || err == nil && !found {
+	isMissing := err == nil && !found
+	if isRemoved(err) || isMissing {
 		return nil
 	}
 	if err != nil && !isFull(err) {
