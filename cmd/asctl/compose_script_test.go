@@ -46,6 +46,7 @@ import (
 //	as ROLE NAMESPACE       use a token with this grant from now on; at first it is that of an administrator
 //	settle                  let five minutes pass
 //	break|hold|mend GROUP   its machines fail, or wait for a volume, or work again
+//	break|mend SOURCE       its polls fail, or work again
 //	die GROUP               its next machine ends, which no listing shows until the host is asked; then as break
 //	linger GROUP            its jobs run until it is mended
 //	busy GROUP              its instances that may finish do so only when it is mended
@@ -115,8 +116,11 @@ func newComposeWorld(t testing.TB, hasRepository bool) *composeWorld {
 		cfg.V1.Keys = w.keys
 		cfg.V1.InspectImage = factsByName
 		cfg.V1.MayHaveEnded = w.mayHaveEnded
-		cfg.V1.PollSource = func(context.Context, fsm.Reader, *autoscaling.MetricSource, string) (float64, []string, error) {
-			return 0, nil, errors.New("nothing listens")
+		cfg.V1.PollSource = func(_ context.Context, _ fsm.Reader, s *autoscaling.MetricSource, _ string) (float64, []string, error) {
+			if w.faults[s.ID] == "break" {
+				return 0, nil, errors.New("nothing listens")
+			}
+			return 0, nil, nil
 		}
 		cfg.V1.ContainerProviders = []string{"sim"}
 		cfg.V1.Operations.Ownership.Pools = map[ownership.Name][]string{{Provider: "edge", ID: "web"}: nil}

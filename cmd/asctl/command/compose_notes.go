@@ -30,7 +30,9 @@ func (p *project) finish(ctx context.Context, refreshes *rollout) error {
 	}
 	p.warnDifferentImages(groups)
 	if p.Flags.Wait {
-		p.warnBlindRules(ctx)
+		if err := p.checkSources(ctx); err != nil {
+			return err
+		}
 	}
 	for _, g := range groups {
 		if p.Flags.Wait {

@@ -3,8 +3,10 @@ package command
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -36,23 +38,49 @@ func (p *project) deleteSources(ctx context.Context, ids []string, word string) 
 	return nil
 }
 
-// warnBlindRules polls for each rule that reads a source of the namespace. A group of size 0 is ready without a number,
-// and would stay empty.
-func (p *project) warnBlindRules(ctx context.Context) {
+// sourcePatience is how long a queue that has just started may take to answer.
+const sourcePatience = 30 * time.Second
+
+// checkSources polls for each rule that reads a source of the namespace. A group of size 0 is ready without a number, and
+// would stay empty. Only x-as.queue fails the apply: the queue or table of another source may appear with the first task.
+func (p *project) checkSources(ctx context.Context) (failures error) {
+	deadline := time.Now().Add(min(sourcePatience, cmp.Or(p.Flags.Timeout, sourcePatience)))
 	for _, t := range p.plan.Turns {
 		for _, rule := range t.Rules {
-			id := sourceReadBy(rule.Spec)
-			if id == "" {
-				continue
+			isOfQueue := t.IsOfQueue(p.groupName(t.ID) + "/rules/" + rule.ID)
+			failure, err := p.pollFor(ctx, rule.Spec)
+			for isOfQueue && failure != "" && time.Now().Before(deadline) {
+				if client.Sleep(ctx, time.Second) != nil {
+					return app.Exit{Code: app.ExitInterrupted, Err: errors.New("detached; see asctl doctor")}
+				}
+				failure, err = p.pollFor(ctx, rule.Spec)
 			}
-			metric := cmp.Or(rule.Spec.GetLoad().GetMetric(), rule.Spec.GetTargetTracking().GetMetric())
-			request := &pb.TestMetricSourceRequest{Name: autoscaling.MetricSourceResource(p.model.Namespace, id), Query: metric.Query}
-			poll, err := pb.NewMetricSourceServiceClient(p.conn).TestMetricSource(ctx, request)
-			if err == nil && poll.Value == nil { // the nodes' sources cannot be tested
-				p.Note("warning: service %s: rule %s starts no instance until source %s has a number: %s", t.Name, rule.ID, id, poll.Failure)
+			blind := fmt.Sprintf("service %s: rule %s starts no instance until source %s has a number: %s",
+				t.Name, rule.ID, sourceReadBy(rule.Spec), failure)
+			switch {
+			case isOfQueue && err != nil: // another rule may read a source of the nodes, which cannot be tested
+				failures = errors.Join(failures, fmt.Errorf("service %s is applied, but its queue cannot be tested: %w", t.Name, err))
+			case failure == "":
+			case isOfQueue:
+				failures = errors.Join(failures, errors.New(blind))
+			default:
+				p.Note("warning: %s", blind)
 			}
 		}
 	}
+	return failures
+}
+
+// pollFor returns why the rule's source has no number, or "".
+func (p *project) pollFor(ctx context.Context, rule *pb.Rule) (string, error) {
+	id := sourceReadBy(rule)
+	if id == "" {
+		return "", nil
+	}
+	metric := cmp.Or(rule.GetLoad().GetMetric(), rule.GetTargetTracking().GetMetric())
+	request := &pb.TestMetricSourceRequest{Name: autoscaling.MetricSourceResource(p.model.Namespace, id), Query: metric.Query}
+	poll, err := pb.NewMetricSourceServiceClient(p.conn).TestMetricSource(ctx, request)
+	return poll.GetFailure(), err
 }
 
 // restoreQueues follows a failed walk. A worker that keeps its old version must be sized by the queue of that version.

@@ -49,8 +49,10 @@ type worker struct {
 	// url, names and concurrency are as the command has them. Each may be empty.
 	url, concurrency string
 	names            []string
-	// defaultName is the queue of a worker that names none, or "" if a file may name others.
+	// defaultName is the queue of a worker that names none, or "" if that is unknown.
 	defaultName string
+	// dueTerms count the delayed tasks of the queue Q, if the worker fetches them.
+	dueTerms []string
 	// check is the busy check. obstacle says why the library's does not fit.
 	check    []string
 	obstacle string
@@ -211,23 +213,24 @@ func (w *worker) queueNames() (names []string) {
 		}
 		return sortedSet(names)
 	}
+	if len(w.names) == 0 && w.library.queueSetting != "" {
+		w.refuse(key, "%s may name its queues: set x-as.queue.names to all of them, or else to [%s]", w.library.queueSetting, w.defaultName)
+		return nil
+	}
 	list := w.expand(cmp.Or(strings.Join(w.names, ","), w.defaultName), false)
 	names = strings.Fields(strings.ReplaceAll(list, ",", " "))
 	if len(names) == 0 || !w.isInCommand() || strings.ContainsAny(list, "$`") || w.hidesOptions() {
 		w.refuse(key, "its command does not show its queues: set x-as.queue.names, such as [default, mail]")
 		return nil
 	}
-	if len(w.names) == 0 && w.library.queueSetting != "" {
-		w.warn(key, "only the queue %s starts workers; if %s has others, list all in x-as.queue.names", list, w.library.queueSetting)
-	}
 	return sortedSet(names)
 }
 
 // query counts the waiting, running and due tasks of the queues.
-func (l *queueLibrary) query(names []string) string {
+func (w *worker) query(names []string) string {
 	var terms []string
 	for _, name := range names {
-		for _, term := range l.terms {
+		for _, term := range slices.Concat(w.library.terms, w.dueTerms) {
 			words := strings.Split(term, " ")
 			key := strings.Replace(words[1], "Q", name, 1)
 			words[1] = strconv.Quote(key)
@@ -237,7 +240,7 @@ func (l *queueLibrary) query(names []string) string {
 			terms = append(terms, strings.Join(words, " "))
 		}
 	}
-	return strings.Join(append(terms, l.sharedTerms...), " + ")
+	return strings.Join(append(terms, w.library.sharedTerms...), " + ")
 }
 
 func (w *worker) addQueueRule(source string) {
@@ -251,7 +254,7 @@ func (w *worker) addQueueRule(source string) {
 	}
 	load := maps.Clone(w.x.queue)
 	maps.DeleteFunc(load, func(key string, _ any) bool { return !slices.Contains(loadKeys, key) })
-	load["metric"] = map[string]any{"source": source, "query": w.library.query(names)}
+	load["metric"] = map[string]any{"source": source, "query": w.query(names)}
 	if load["perInstance"] == nil {
 		concurrency := w.number(w.concurrency)
 		load["perInstance"] = max(concurrency, 1)

@@ -62,7 +62,8 @@ func splitScript(script *string) (lines []commandLine) {
 		isOperator := match[4] >= 0
 		startsLine := isWord && !isOpen
 		joinsLines := isOperator && token != ";" && token != "\n"
-		if len(lines) > 0 && (startsLine || joinsLines) {
+		followsLine := startsLine || joinsLines
+		if len(lines) > 0 && followsLine {
 			lines[len(lines)-1].isLast = false
 		}
 		for n := 0; token == "&" && n < len(lines); n++ {

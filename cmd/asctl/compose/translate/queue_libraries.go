@@ -32,7 +32,7 @@ var queueLibraries = map[string]*queueLibrary{
 			"rq": {"worker", "worker-pool"}, "rq.cli": {"worker", "worker-pool"}, "rqworker": nil, "rqworker-pool": nil,
 		},
 		urlVariables: []string{"RQ_REDIS_URL", "REDIS_URL"},
-		terms:        []string{"LLEN rq:queue:Q", "ZCARD rq:wip:Q", "ZDUE rq:scheduled:Q"},
+		terms:        []string{"LLEN rq:queue:Q", "ZCARD rq:wip:Q"},
 		read:         (*worker).readRQ,
 	},
 	"celery": {
@@ -40,7 +40,7 @@ var queueLibraries = map[string]*queueLibrary{
 		programs:     map[string][]string{"celery": {"worker"}},
 		urlVariables: []string{"CELERY_BROKER_URL", "CELERY_BROKER", "BROKER_URL", "REDIS_URL"},
 		terms:        []string{"LLEN Q", "LLEN Q\x06\x163", "LLEN Q\x06\x166", "LLEN Q\x06\x169"}, // one list for each priority
-		queueSetting: "task_queues",
+		queueSetting: "the setting task_queues",
 		sharedTerms:  []string{"HLEN unacked"},
 		read:         (*worker).readCelery,
 	},
@@ -113,6 +113,10 @@ func (w *worker) readRQ() {
 	if !schedules && !isPool {
 		w.needs = "delayed tasks and timed retries need --with-scheduler"
 	}
+	maySchedule := schedules || isPool || !w.isInCommand() || w.hidesOptions()
+	if maySchedule { // or a due task would keep an idle worker for ever
+		w.dueTerms = []string{"ZDUE rq:scheduled:Q"}
+	}
 	class := cmp.Or(w.args.value("-w", "--worker-class"), w.variable("RQ_WORKER_CLASS"))
 	if !slices.Contains([]string{"", "rq.Worker", "rq.worker.Worker"}, class) {
 		w.obstacle = "its worker class may not fork for each task"
@@ -131,9 +135,7 @@ func (w *worker) readCelery() {
 	if queues := w.args.value("-Q", "--queues"); queues != "" {
 		w.names = []string{queues}
 	}
-	if w.args.value("-X", "--exclude-queues") == "" {
-		w.defaultName = "celery"
-	}
+	w.defaultName = "celery"
 	most, _, _ := strings.Cut(w.args.value("--autoscale"), ",")
 	w.concurrency = cmp.Or(most, w.args.value("-c", "--concurrency"), w.variable("CELERY_WORKER_CONCURRENCY"))
 	if w.args.value("-P", "--pool") == "solo" {
@@ -183,8 +185,8 @@ func (w *worker) readSidekiq() {
 		w.names = append(w.names, name)
 	}
 	w.concurrency = cmp.Or(w.args.value("-c", "--concurrency"), w.variable("RAILS_MAX_THREADS"))
+	w.defaultName = "default"
 	if w.args.value("-C", "--config") == "" {
-		w.defaultName = "default"
 		w.concurrency = cmp.Or(w.concurrency, "5")
 	}
 	w.check = []string{"sh", "-c", sidekiqCheck}

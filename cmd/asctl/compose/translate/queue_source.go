@@ -108,7 +108,8 @@ func (w *worker) warnOfSharedDatabase(u *url.URL) {
 func (s *Service) IsOfQueue(name string) bool {
 	isRule := strings.HasSuffix(name, "/rules/"+queueRuleID)
 	isSource := strings.HasSuffix(name, "/metricSources/"+queueSourceID(s.ID))
-	return s.QueueNote != "" && (isRule || isSource)
+	hasQueueName := isRule || isSource
+	return s.QueueNote != "" && hasQueueName
 }
 
 func queueSourceID(service string) string {
