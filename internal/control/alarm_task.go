@@ -142,6 +142,7 @@ func (o Operations) checkMetricSource(r fsm.Reader, g *autoscaling.Group, m auto
 		if err := source.CheckQuery(m.Query); err != nil {
 			return autoscaling.FieldErrorf("metric.query", "%v", err)
 		}
+		return checkRedisLevel(r, m.Query)
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"regexp"
 	"slices"
 	"unicode/utf8"
 
@@ -89,6 +90,19 @@ func checkGroupLevel(r fsm.Reader, g *autoscaling.GroupSpec) error {
 		return needLevel2(r, "scale_to_zero")
 	case slices.ContainsFunc(g.PropagatedLabels, func(key string) bool { return utf8.RuneCountInString(key) > 63 }):
 		return needLevel2(r, "a key of over 63 characters in propagated_labels")
+	}
+	return nil
+}
+
+var (
+	quotedKey  = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
+	level6Term = regexp.MustCompile(`(?i)(?:^|\+)\s*(ZDUE|HSUM)\s+[^\s+]`)
+)
+
+// checkRedisLevel refuses a query for which an older leader would have no number.
+func checkRedisLevel(r fsm.Reader, query string) error {
+	if term := level6Term.FindStringSubmatch(quotedKey.ReplaceAllString(query, "key")); term != nil {
+		return needLevel(r, 6, "a query with "+term[1])
 	}
 	return nil
 }

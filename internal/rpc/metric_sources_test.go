@@ -11,6 +11,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/rpc/rpctest"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -173,4 +174,27 @@ func TestMetricSourcesOverREST(t *testing.T) {
 	if strings.Count(response.Body.String(), "shop/metricSources/a") != 3 {
 		t.Errorf("the audit log lacks one of three changes: %s", response.Body)
 	}
+}
+
+// nodesWithRedis have the source "queues" in their settings.
+type nodesWithRedis struct{ lifecycle.Platform }
+
+func (nodesWithRedis) MetricSource(name string) lifecycle.MetricSource {
+	return lifecycle.MetricSource{Exists: name == "queues", TakesQueries: true, CheckQuery: func(string) error { return nil }}
+}
+
+func TestAMetricSourceOfTheNodesKeepsItsNameAndItsLevel(t *testing.T) {
+	withRedis := func(cfg *rpctest.Config) { cfg.V1.Operations.Platform = nodesWithRedis{cfg.V1.Operations.Platform} }
+	w := withSources(newTenants(t, withAuth, withMasterKey, withRedis), 5)
+	w.group(root, "default/web", "", accepted)
+	watch := func(id, query string) error {
+		alarm := &pb.AlarmTask{Metric: &pb.Metric{Source: "queues", Query: query}, Comparison: pb.AlarmTask_GREATER_THAN, Threshold: new(1.0)}
+		return errorOf(w.api.CreateAlarmTask(as(root), &pb.CreateAlarmTaskRequest{Parent: rpctest.Web, AlarmTaskId: id, AlarmTask: alarm}))
+	}
+	w.want(watch("keys", `LLEN zdue + LLEN "a + HSUM b"`), accepted)
+	w.want(watch("due", `LLEN a + zdue "b"`), "state level 6")
+	w.want(watch("sum", "HSUM processes busy"), "state level 6")
+	w = withSources(w.tenants, 6)
+	w.want(watch("later", "ZDUE b"), accepted)
+	w.want(w.create(root, "queues", ownRedis), "the nodes' settings have a metric source queues")
 }
