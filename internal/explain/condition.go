@@ -19,23 +19,7 @@ type conditionWords struct {
 func wordsOfCondition(r fsm.Reader, g *autoscaling.Group, c autoscaling.Condition) conditionWords {
 	switch c.Type {
 	case autoscaling.ConditionAboveDesired:
-		if c.Reason == upkeep.ReasonBusy {
-			return conditionWords{Notice, "the surplus instances are removed as soon as they are idle", "instance list GROUP"}
-		}
-		if c.Reason == "TERMINATE_SUSPENDED" {
-			return conditionWords{
-				Error, "no instance is removed until the process TERMINATE is resumed", "group resume-processes GROUP TERMINATE",
-			}
-		}
-		if c.Reason == "SINGLE_USE" {
-			return conditionWords{
-				Notice, "they leave when they finish, when a load rule's metric has been 0 for its idleAfter, or at maxInstanceLifetime", "",
-			}
-		}
-		return conditionWords{
-			Warning, "the surplus instances are removed as soon as their protection ends",
-			unprotectCommand(r, g),
-		}
+		return wordsAboveDesired(r, g, c.Reason)
 	case autoscaling.ConditionBelowDesired:
 		return wordsBelowDesired(c.Reason)
 	case autoscaling.ConditionDegraded:
@@ -158,4 +142,20 @@ func unprotectCommand(r fsm.Reader, g *autoscaling.Group) string {
 		}
 	}
 	return "instance list GROUP"
+}
+
+func wordsAboveDesired(r fsm.Reader, g *autoscaling.Group, reason string) conditionWords {
+	switch reason {
+	case upkeep.ReasonBusy:
+		return conditionWords{Notice, "the surplus instances are removed as soon as they are idle", "instance list GROUP"}
+	case "TERMINATE_SUSPENDED":
+		return conditionWords{
+			Error, "no instance is removed until the process TERMINATE is resumed", "group resume-processes GROUP TERMINATE",
+		}
+	case "SINGLE_USE":
+		return conditionWords{
+			Notice, "they leave when they finish, when a load rule's metric has been 0 for its idleAfter, or at maxInstanceLifetime", "",
+		}
+	}
+	return conditionWords{Warning, "the surplus instances are removed as soon as their protection ends", unprotectCommand(r, g)}
 }

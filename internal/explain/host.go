@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/upkeep"
@@ -32,6 +33,9 @@ func DrainBlockers(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) (blo
 		// Any other leaves, or it is replaced when it serves.
 		if (i.State == autoscaling.Standby || i.State == autoscaling.InService) && !leaving[i.ID] {
 			why = cmp.Or(instanceBlocker(h, i, now), groupBlocker(kept[i.ID]))
+		}
+		if why == "" && lifecycle.HidesTask(g, i) {
+			why = note.MayHaveTask().String()
 		}
 		if home := lifecycle.VolumeHolding(r, g, i); home != nil && i.Counted() {
 			why = describeHolding(r, g, home)

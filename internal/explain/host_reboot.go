@@ -23,10 +23,13 @@ type RebootDrain struct {
 }
 
 // RebootDrainOf sorts what is on a drained host into what a reboot should wait for, and what cannot move.
-func RebootDrainOf(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) (d RebootDrain) {
+// It reads the answers of the instances that stay.
+func RebootDrainOf(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time, answers lifecycle.Answers) (d RebootDrain) {
 	here := map[autoscaling.UID][]*autoscaling.Instance{}
 	for i := range r.InstancesOnHost(h.Provider, h.ID) {
-		isSpare := i.Warm && !i.IsFinishing()
+		isInTransit := i.State == autoscaling.Parking || i.State.LeavingForGood()
+		mayWork := isInTransit && lifecycle.MayBeBusy(r.Group(i.Group), i)
+		isSpare := i.Warm && !i.IsFinishing() && !mayWork
 		if !isSpare && !i.ID.IsJob() {
 			here[i.Group] = append(here[i.Group], i)
 		}
@@ -37,13 +40,14 @@ func RebootDrainOf(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) (d R
 			d.waits("Job %s/%s has not ended yet.", g.ID, j.ID)
 		}
 		if len(here[g.UID]) > 0 {
-			someStay := d.addInstances(r, h, g, here[g.UID], now)
+			someStay := d.addInstances(r, h, g, here[g.UID], now, answers)
 			interrupted[g.Namespace] = interrupted[g.Namespace] || someStay
 			continue
 		}
 		if home := lifecycle.DecideVolumes(r, g, lifecycle.ConfigurationOf(r, g)).HoldingOn(h.Provider, h.ID); home != nil {
 			d.stays(g, "cannot start during the reboot", volumeIsHere(home))
 		}
+		d.addStopped(r, h, g, now)
 	}
 	for _, j := range r.JobsOnHost(h.Provider, h.ID) {
 		d.waits("Job %s/%s has not ended yet.", r.Group(j.Group).ID, j.ID)
@@ -80,6 +84,7 @@ func (d *RebootDrain) addJobsElsewhere(r fsm.Reader, h *autoscaling.Host, g *aut
 // addInstances adds the instances that one group has on the host, and reports whether some stay there.
 func (d *RebootDrain) addInstances(
 	r fsm.Reader, h *autoscaling.Host, g *autoscaling.Group, instances []*autoscaling.Instance, now autoscaling.Time,
+	answers lifecycle.Answers,
 ) bool {
 	kept := upkeep.WhyWornStay(r, g, now)
 	var reason string
@@ -88,6 +93,9 @@ func (d *RebootDrain) addInstances(
 		if why := whyImmovable(r, h, i, kept[i.ID], now); why != "" {
 			reason = cmp.Or(reason, why)
 			staying[i.ID] = true
+			if end := taskWaitEnd(h, g, i, now, answers); now < end {
+				d.waits("Instance %s/%s cannot move, and may have a task. The drain waits for it until %s.", g.ID, i.ID, formatTime(end))
+			}
 		} else if i.ProtectionEnd() > now {
 			d.waits("Instance %s/%s is protected until %s.", g.ID, i.ID, formatTime(i.ProtectionEnd()))
 		} else if delay := cmp.Or(hookBlocker(g, i), taskBlocker(g, i), groupBlocker(kept[i.ID])); delay != "" {
@@ -97,10 +105,11 @@ func (d *RebootDrain) addInstances(
 		}
 	}
 	if len(staying) == 0 {
+		d.addStopped(r, h, g, now)
 		return false
 	}
 	if g.BusyCheck != nil || g.SingleUse {
-		reason += ". The reboot cuts the tasks that run here"
+		reason += ". It can still take tasks here, which the reboot cuts"
 	}
 	for i := range r.Instances(g.UID) {
 		if i.State == autoscaling.InService && !staying[i.ID] {
@@ -110,6 +119,36 @@ func (d *RebootDrain) addInstances(
 	}
 	d.stays(g, "will be down", reason)
 	return true
+}
+
+// addStopped adds a group whose workers the drain removes, and that has none on other hosts.
+func (d *RebootDrain) addStopped(r fsm.Reader, h *autoscaling.Host, g *autoscaling.Group, now autoscaling.Time) {
+	o := upkeep.StopsForReboot(r, g, now)
+	if o == nil || g.Desired == 0 || lifecycle.ProviderOf(r, g) != h.Provider {
+		return
+	}
+	for i := range r.Instances(g.UID) {
+		if i.State.Counted() && i.Host != h.ID {
+			return
+		}
+	}
+	d.stays(g, "will be down", groupBlocker(o))
+}
+
+// taskWaitEnd returns until when a reboot waits for the task of an instance that stays; Never: it has none.
+func taskWaitEnd(
+	h *autoscaling.Host, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time, answers lifecycle.Answers,
+) autoscaling.Time {
+	start := h.Drain.StartTime
+	switch {
+	case answers.IsBusy(g, i, now):
+		return start.Add(cmp.Or(g.BusyCheck, g.BusyCheckOf(i)).MaxBusyTime)
+	case g.MayHaveTask(i):
+		return start.Add(g.MaxInstanceLifetime)
+	case i.HasProtectedTask():
+		return start.Add(autoscaling.MaxProtection)
+	}
+	return autoscaling.Never
 }
 
 // whyImmovable returns why waiting does not get the instance off its host, or "". o keeps its replacement back.

@@ -1,6 +1,7 @@
 package lifecycle
 
 import (
+	"cmp"
 	"iter"
 	"time"
 
@@ -53,11 +54,14 @@ func (a Answers) IsBusy(g *autoscaling.Group, i *autoscaling.Instance, now autos
 	return MayBeBusy(g, i) && !isIdle(a.of(i), now)
 }
 
-// DescribeBusy names the first of the instances that is busy; "": none is. It reads the answers of all.
+// DescribeBusy names the first of the instances that may have a task; "": none may. It reads the answers of all.
 func (a Answers) DescribeBusy(r fsm.Reader, instances iter.Seq[*autoscaling.Instance], now autoscaling.Time) (why note.Note) {
 	for i := range instances {
-		if a.IsBusy(r.Group(i.Group), i, now) && why == "" {
-			why = note.StaysForTask(i.ID)
+		switch g := r.Group(i.Group); {
+		case a.IsBusy(g, i, now):
+			why = cmp.Or(why, note.StaysForTask(i.ID))
+		case HidesTask(g, i):
+			why = cmp.Or(why, note.ReplacedMayWork(i.ID))
 		}
 	}
 	return why

@@ -73,7 +73,8 @@ func holdsRefresh(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) b
 	// ToRemove counts, or the answer would change between the start of a scale-in and its choice of victims.
 	holdsCanary := f.Is(autoscaling.RefreshCanary) && StandingCapacity(r, g.UID)+r.Counts(g.UID).ToRemove > g.Max
 	isFrozen := Suspends(g, autoscaling.ProcessRefresh) || Suspends(g, autoscaling.ProcessLaunch)
-	if isFrozen || !hasWaves && !holdsCanary {
+	needsSurge := hasWaves || holdsCanary
+	if isFrozen || !needsSurge {
 		return false
 	}
 	goal := MatchRefreshGoal(r, f)

@@ -65,10 +65,12 @@ func isForced(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now a
 	return i.IsForcedOut() || g.SkipHooks || isDrainForced
 }
 
-// HasTasksToFinish reports whether an instance on the host is leaving, and may still end its task.
+// HasTasksToFinish reports whether an instance on the drained host may still end its task.
 func HasTasksToFinish(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) bool {
 	for i := range r.InstancesOnHost(h.Provider, h.ID) {
-		if g := r.Group(i.Group); i.State.LeavingForGood() && MayBeBusy(g, i) && !isForced(r, g, i, now) {
+		g := r.Group(i.Group)
+		mayFinish := i.State.LeavingForGood() && MayBeBusy(g, i) && !isForced(r, g, i, now)
+		if mayFinish || OutlastsForce(r, h, i, now) {
 			return true
 		}
 	}

@@ -83,6 +83,19 @@ func HasLoadRule(r fsm.Reader, group autoscaling.UID) bool {
 	return false
 }
 
+// HidesTask is Group.MayHaveTask for any record on a host: jobs and instances that are being stopped do not count.
+func HidesTask(g *autoscaling.Group, i *autoscaling.Instance) bool {
+	return g != nil && !i.ID.IsJob() && IsStaying(i) && g.MayHaveTask(i)
+}
+
+// OutlastsForce reports whether the instance is single-use, and its host waits for it although a host group has forced
+// the drain. The lifetime bounds that wait, also for an instance that does not age.
+func OutlastsForce(r fsm.Reader, h *autoscaling.Host, i *autoscaling.Instance, now autoscaling.Time) bool {
+	g := r.Group(i.Group)
+	isUnchecked := g.SingleUse && g.BusyCheckOf(i) == nil && !i.ID.IsJob()
+	return isUnchecked && !isForced(r, g, i, now) && now < h.Drain.Deadline.Add(g.MaxInstanceLifetime)
+}
+
 // spareSingleUse adds the instances that a scale-in must leave to their tasks, or that leave anyway.
 func spareSingleUse(r fsm.Reader, g *autoscaling.Group, spared map[autoscaling.InstanceID]bool) {
 	if !g.SingleUse {

@@ -24,3 +24,11 @@ func TestRentedHostsWaitForTasks(t *testing.T) {
 		"a deploy":        "scale web 5; 5m; web image=v2; 30m; ? web 5/5, started 13, dips 0",
 	})
 }
+
+func TestRentedHostsWaitForSingleUseInstances(t *testing.T) {
+	playHosts(t, "busy; hosts; api n=3; web n=1 single-use lifetime=1h; 5m; scale web 2; 5m; ? bought 2, started 5", map[string]string{
+		"packing":         "scale api 0; 30m; ? hosts [1 1], started 5",
+		"a lower maximum": "scale api 0; 1m; hosts max=1; 30m; ? hosts [1 1], started 5; 35m; ? hosts [2]",
+		"their deletion":  "delete hosts force; 30m; ? hosts [1 1]; 35m; ? machines []",
+	})
+}

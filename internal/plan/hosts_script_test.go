@@ -260,6 +260,8 @@ func applyGroupSetting(g *autoscaling.GroupSpec, key, value string) {
 		g.Maintenance = autoscaling.Maintenance{MinHealthyPercent: numberOf(least), MaxHealthyPercent: numberOf(most)}
 	case "busy-check":
 		g.BusyCheck = &autoscaling.BusyCheck{Metric: "busy", MaxBusyTime: time.Hour}
+	case "single-use":
+		g.SingleUse = true
 	case "apart":
 		g.OnePerHost = true
 	case "rebalance":

@@ -244,7 +244,7 @@ func (v *Inventory) compareGroup(l *Listing, group autoscaling.UID) (machines in
 		if m != nil {
 			machines++
 		}
-		if m != nil && (m.State != providers.MachineCreated || !hasRun(l.Now.Reader, i)) {
+		if isMachineOf(l.Now.Reader, i, m) {
 			delete(v.Missing, i.ID)
 			if f := newKills(l.Now.Reader, i, m); f != nil {
 				facts = append(facts, f)
@@ -270,7 +270,7 @@ func (v *Inventory) compareGroup(l *Listing, group autoscaling.UID) (machines in
 			continue // it says nothing
 		}
 		was := host.Before.Instance(group, i.ID)
-		if was != nil && expected(was) && (m == nil || hasRun(l.Now.Reader, was)) && v.lost(i, host.Began) {
+		if was != nil && expected(was) && !isMachineOf(l.Now.Reader, was, m) && v.lost(i, host.Began) {
 			facts = append(facts, gone(i, true, ""))
 		}
 	}
@@ -352,4 +352,12 @@ func sameMachine(a, b *providers.Machine) bool {
 		a.CreateTime.Equal(b.CreateTime) && slices.Equal(a.Addresses, b.Addresses) &&
 		slices.Equal(a.Endpoints, b.Endpoints) && a.SharedAddress == b.SharedAddress && a.Check == b.Check &&
 		a.MemoryKills.Last() == b.MemoryKills.Last()
+}
+
+// isMachineOf reports whether a listed machine, which may be nil, can be the one that the instance has had.
+func isMachineOf(r fsm.Reader, i *autoscaling.Instance, m *providers.Machine) bool {
+	if m == nil {
+		return false
+	}
+	return m.State != providers.MachineCreated || !hasRun(r, i)
 }

@@ -19,7 +19,7 @@ func (w *simulation) describeReboots() (lines []string) {
 		if h.Drain == nil || !h.Drain.ForReboot {
 			continue
 		}
-		d := explain.RebootDrainOf(w.view().Reader, h, w.now)
+		d := explain.RebootDrainOf(w.view().Reader, h, w.now, nil)
 		lines = append(lines, fmt.Sprintf("ready=%t lost=%t %v", len(d.Pending) == 0, h.LostSince != 0, d))
 	}
 	return lines

@@ -49,7 +49,9 @@ const fileContent = "autoscaling.v1.File.content"
 // isVerbatim reports whether a field is for the user's own programs, and reaches them byte for byte.
 func isVerbatim(f protoreflect.FieldDescriptor) bool {
 	isReadByNodes := f.Name() == "query" || f.Name() == "jq" || f.Name() == "ca_cert"
-	return multiline[f.FullName()] && !isReadByNodes || f.Name() == "labels" && f.ContainingMessage().Name() != "Host"
+	isProgramText := multiline[f.FullName()] && !isReadByNodes
+	isUserLabel := f.Name() == "labels" && f.ContainingMessage().Name() != "Host"
+	return isProgramText || isUserLabel
 }
 
 // textRules are the rules for the strings of requests.

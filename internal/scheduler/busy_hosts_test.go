@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -19,10 +20,10 @@ import (
 var taskHosts = simHosts{"h1": {Zone: "a", Instances: 9}, "h2": {Zone: "b", Instances: 9}}
 
 func TestBusyInstanceFinishesUntilADrainIsForced(t *testing.T) {
-	for _, forReboot := range []bool{false, true} {
+	for _, isForReboot := range []bool{false, true} {
 		withTaskGroupOn(t, taskHosts, 2, inZones("a b"), func(_ *testing.T, w *taskGroup) {
 			w.give("task", w.first...)
-			w.drain("h1", func(r *control.DrainHostRequest) { r.ForReboot = forReboot })
+			w.drain("h1", func(r *control.DrainHostRequest) { r.ForReboot = isForReboot })
 			w.after(3*time.Minute, 2, 1, 0)
 			w.drain("h1", func(r *control.DrainHostRequest) {
 				r.Force = true
@@ -111,14 +112,46 @@ func TestBusyInstancesOnAFullHostFailNoDeploy(t *testing.T) {
 	}
 }
 
-func TestBusyInstanceThatCannotMoveIsNamedBeforeAReboot(t *testing.T) {
-	withTaskGroupOn(t, taskHosts, 1, inZones("a"), func(t *testing.T, w *taskGroup) {
-		w.drain("h1", func(r *control.DrainHostRequest) { r.ForReboot = true })
+func forReboot(r *control.DrainHostRequest) { r.ForReboot = true }
+
+func (w *taskGroup) wantReboot(isReady bool, text string) {
+	w.t.Helper()
+	if w.View().Group(w.uid).BusyCheck != nil {
+		w.scheduler.CheckBusy(w.t.Context(), w.instances(w.uid))
+	}
+	d := explain.RebootDrainOf(w.View().Reader, w.hostIs("h1"), w.Now(), w.scheduler.BusyAnswer)
+	if (len(d.Pending) == 0) != isReady || !strings.Contains(fmt.Sprint(d), text) {
+		w.t.Fatalf("%+v, want ready=%t and %q", d, isReady, text)
+	}
+}
+
+func TestBusyInstanceWithoutAnotherHostFinishesBeforeAReboot(t *testing.T) {
+	withTaskGroupOn(t, taskHosts, 2, inZones("a"), func(_ *testing.T, w *taskGroup) {
+		w.give("task", w.first[0])
+		w.drain("h1", forReboot)
+		w.after(3*time.Minute, 0, 1, 0)
+		w.wantReboot(false, "may finish its task until")
+		w.give("", w.first...)
+		w.after(time.Minute, 0, 0, 0)
+		w.wantReboot(true, "Group work will be down")
+	})
+}
+
+func TestBusyInstanceThatHasToStayDelaysAReboot(t *testing.T) {
+	protected := func(s *autoscaling.GroupSpec) {
+		inZones("a")(s)
+		s.NewInstancesProtected = true
+	}
+	withTaskGroupOn(t, taskHosts, 1, protected, func(_ *testing.T, w *taskGroup) {
+		w.give("task", w.first...)
+		w.drain("h1", forReboot)
 		w.after(time.Minute, 1, 0, 0)
-		d := explain.RebootDrainOf(w.View().Reader, w.hostIs("h1"), w.Now())
-		if len(d.Staying) != 1 || !strings.Contains(d.Staying[0], "cuts the tasks") {
-			t.Errorf("%+v", d)
-		}
+		w.wantReboot(false, "may have a task")
+		w.give("", w.first...)
+		w.wantReboot(true, "cuts")
+		w.give("task", w.first...)
+		w.after(20*time.Minute, 1, 0, 0)
+		w.wantReboot(true, "cuts")
 	})
 }
 

@@ -53,7 +53,7 @@ func (d drains) move(i *autoscaling.Instance, now autoscaling.Time) bool {
 
 // forces reports whether the instance has to leave its host although its group replaces nothing, canaries may
 // use up its surge, or it is on standby.
-func (d drains) forces(g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
+func (d drains) forces(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
 	if d == nil || i.State != autoscaling.Standby && i.State != autoscaling.InService {
 		return false
 	}
@@ -62,9 +62,14 @@ func (d drains) forces(g *autoscaling.Group, i *autoscaling.Instance, now autosc
 		return true // its machine is gone, and there may be no host left for a replacement
 	}
 	if h != nil && h.Bought.Leaving {
-		return h.Fenced || h.Drain.Forces(now) // even without capacity
+		keepsTask := g.MayHaveTask(i) && lifecycle.OutlastsForce(r, h, i, now)
+		isDue := h.Drain.Forces(now) && !keepsTask // even without capacity
+		return h.Fenced || isDue
 	}
-	if h != nil && g.SingleUse { // it is never at rest, and its instances would stay for their tasks
+	if h != nil && h.Drain.ForReboot {
+		return d.move(i, now) && lifecycle.MayBeBusy(g, i) && StopsForReboot(r, g, now) != nil
+	}
+	if h != nil && g.SingleUse { // it is never idle, and its instances would stay for their tasks
 		return h.Drain.Forces(now)
 	}
 	return h != nil && h.Drain.Forces(now) && (i.State == autoscaling.Standby || g.State == autoscaling.GroupPaused ||
@@ -72,12 +77,25 @@ func (d drains) forces(g *autoscaling.Group, i *autoscaling.Instance, now autosc
 		lifecycle.Suspends(g, autoscaling.ProcessLaunch) || lifecycle.Suspends(g, autoscaling.ProcessTerminate))
 }
 
+// StopsForReboot returns the lack of hosts for which a drain for a reboot removes the group's workers without
+// replacements, or nil. If they stayed, they would take tasks until the host goes down.
+func StopsForReboot(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *lifecycle.Obstacle {
+	isWorker := g.BusyCheck != nil && len(g.Balancers) == 0
+	if !isWorker || lifecycle.Suspends(g, autoscaling.ProcessTerminate) {
+		return nil
+	}
+	if o := lifecycle.ObstacleOf(r, g, now, ^(lifecycle.Halts | lifecycle.LackOfHosts)); o.Is(lifecycle.ByFullHosts) {
+		return o
+	}
+	return nil
+}
+
 // forceOut removes instances that have to leave their hosts now. Others are launched as far as the group launches any.
 func forceOut(tx *fsm.Tx, group autoscaling.UID, ids []autoscaling.InstanceID) {
 	g, d := tx.Group(group), drainsOf(tx.Reader, group)
 	var out []*autoscaling.Instance
 	for i := range named(tx.Reader, group, ids) {
-		if d.forces(g, i, tx.Now()) {
+		if d.forces(tx.Reader, g, i, tx.Now()) {
 			out = append(out, i)
 		}
 	}

@@ -37,6 +37,7 @@ type Tally struct {
 	// Answers tells which instances may move to another zone.
 	Answers lifecycle.Answers
 
+	r          fsm.Reader
 	g          *autoscaling.Group
 	now        autoscaling.Time
 	spread     *autoscaling.Group       // g with the zones that it uses
@@ -54,7 +55,7 @@ type zoneTally struct{ capacity, lightest int32 }
 // NewTally begins a tally of the group.
 func NewTally(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) Tally {
 	spread := lifecycle.WithZones(r, g)
-	return Tally{g: g, spread: spread, now: now, zones: make([]zoneTally, len(spread.Zones)), drains: drainsOf(r, g.UID)}
+	return Tally{r: r, g: g, spread: spread, now: now, zones: make([]zoneTally, len(spread.Zones)), drains: drainsOf(r, g.UID)}
 }
 
 // Add counts an instance.
@@ -69,7 +70,7 @@ func (t *Tally) Add(i *autoscaling.Instance) {
 	if t.drains.move(i, t.now) {
 		t.isWorn = true
 	}
-	if len(t.forced) < lifecycle.MaxReplacements && t.drains.forces(t.g, i, t.now) {
+	if len(t.forced) < lifecycle.MaxReplacements && t.drains.forces(t.r, t.g, i, t.now) {
 		t.forced = append(t.forced, i.ID)
 	}
 	if !i.Counted() {

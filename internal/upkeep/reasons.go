@@ -52,7 +52,7 @@ func WhyWornStay(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) Kept 
 	var all []*autoscaling.Instance
 	for i := range r.Instances(g.UID) {
 		isWorn := d.move(i, now) || isExpired(i, now)
-		if isWorn && !d.forces(g, i, now) {
+		if isWorn && !d.forces(r, g, i, now) {
 			all = append(all, i)
 		}
 	}

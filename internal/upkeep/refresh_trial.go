@@ -9,7 +9,10 @@ import (
 // requireTrial returns the step, unless that would bake or accept a version of which no instance has served. The refresh
 // then waits for one. If the group has no place for one, the refresh succeeds and says so.
 func (d *refreshDecision) requireTrial(step *RefreshStep) *RefreshStep {
-	accepts := step != nil && (step.state == autoscaling.RefreshBaking || step.state == autoscaling.RefreshSuccessful)
+	if step == nil {
+		return nil
+	}
+	accepts := step.state == autoscaling.RefreshBaking || step.state == autoscaling.RefreshSuccessful
 	if !accepts || d.f.Finished > 0 || lifecycle.HasServed(d.r, d.g.UID, d.goal, d.f.StartTime) {
 		return step
 	}

@@ -114,7 +114,8 @@ func describeWave(f *autoscaling.RefreshStatus) note.Note {
 func (d *refreshDecision) awaitedLaunch() *autoscaling.Instance {
 	isWaveDue := d.steady && d.remaining > 0 && d.f.State != autoscaling.RefreshCanary
 	areAllProtected := int(d.remaining) == len(d.protected)
-	if isWaveDue && (areAllProtected || d.obstacle.Is(lifecycle.ByRemovals)) {
+	isHeldByTasks := areAllProtected || d.obstacle.Is(lifecycle.ByRemovals)
+	if isWaveDue && isHeldByTasks {
 		return nil
 	}
 	return d.launching

@@ -9,7 +9,7 @@ import (
 
 // IsUsedUp reports whether RemoveUsedUp removes the instance: it is single-use, and has finished or is too old.
 // Otherwise it returns when to look again; 0: when something changes. Age is not left to Maintain, since a group with a
-// backlog is never at rest.
+// backlog is never idle.
 func IsUsedUp(g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) (bool, autoscaling.Time) {
 	stays := i.State == autoscaling.InService || i.State == autoscaling.Standby
 	if !g.SingleUse || !stays || lifecycle.Suspends(g, autoscaling.ProcessTerminate) {

@@ -9,7 +9,7 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 )
 
-// A single-use group with a backlog is never at rest, and its instances leave by themselves. So its refresh waits only for
+// A single-use group with a backlog is never idle, and its instances leave by themselves. So its refresh waits only for
 // its own launches, and skips the old instances that may have a task.
 
 // isBetweenWaves reports whether the refresh of a single-use group may start a wave.

@@ -140,3 +140,16 @@ func (d *days) checkBusySurplus(g goal) {
 		d.expect(g)
 	}
 }
+
+// checkReboot judges G3 early in a drain for a reboot, before any wait for a task may end.
+func (d *days) checkReboot(host string) {
+	h := call(d, pb.NewHostServiceClient(d).GetHost, &pb.GetHostRequest{Name: "hosts/" + host})
+	if !h.GetDrain().GetReadyForReboot() || d.trouble.isRecent() {
+		return
+	}
+	for _, w := range d.existing {
+		if "cloud/"+w.machine.Host == host && w.runs() && w.taskAge() > answerLifetime {
+			d.breakf(tasks, "%s is busy, and its host is ready for a reboot", w.id)
+		}
+	}
+}

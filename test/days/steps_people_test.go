@@ -116,6 +116,14 @@ func (d *days) drain(r dice) {
 		return
 	}
 	host := "cloud/" + pick(r, hosts...).ID
-	d.isDraining = d.asctl("host", "drain", host)
+	knowsTasks := d.files.hasBusyCheck() || d.files.isSingleUse
+	if knowsTasks && d.seed%2 == 0 { // a draw would change the known seeds
+		d.isDraining = d.asctl("host", "drain", host, "--for-reboot")
+		for minute := range time.Duration(9) {
+			d.after(minute*time.Minute+tick, func() { d.checkReboot(host) })
+		}
+	} else {
+		d.isDraining = d.asctl("host", "drain", host)
+	}
 	d.after(r.minutes(10, 60), func() { d.isDraining = !d.asctl("host", "uncordon", host) })
 }

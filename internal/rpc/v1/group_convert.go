@@ -62,6 +62,16 @@ func (s shownGroup) message() *pb.Group {
 	return m
 }
 
+// showTaskSettings adds the fields that say when a worker ends.
+func showTaskSettings(g *autoscaling.GroupSpec, m *pb.Group) {
+	m.BusyCheck = convert.BusyCheckMessage(g.BusyCheck)
+	m.SingleUse = g.SingleUse
+	m.MaxLaunchesPerHour = g.MaxLaunchesPerHour
+	if g.MaxInstanceLifetime > 0 {
+		m.MaxInstanceLifetime = duration(g.MaxInstanceLifetime)
+	}
+}
+
 // groupSpecMessage shows the fields of a group that callers write.
 func groupSpecMessage(meta *autoscaling.Meta, g *autoscaling.GroupSpec) *pb.Group {
 	// A message's pointers must not lead into the record.
@@ -98,18 +108,13 @@ func groupSpecMessage(meta *autoscaling.Meta, g *autoscaling.GroupSpec) *pb.Grou
 		Exclusive:              g.Exclusive,
 		Failover:               g.Failover,
 		AllowJobs:              g.AllowJobs,
-		BusyCheck:              convert.BusyCheckMessage(g.BusyCheck),
-		SingleUse:              g.SingleUse,
-		MaxLaunchesPerHour:     g.MaxLaunchesPerHour,
 		MaxConnections:         g.MaxConnections,
 		Backup:                 backupPolicyMessage(g.Backup),
 		HostGroup:              hostGroupMessage(g.HostGroup),
 		ServiceNames:           g.ServiceNames,
 		SharedVolumes:          g.SharedVolumes,
 	}
-	if g.MaxInstanceLifetime > 0 {
-		m.MaxInstanceLifetime = duration(g.MaxInstanceLifetime)
-	}
+	showTaskSettings(g, m)
 	if g.MinUptime != nil {
 		m.MinUptime = duration(*g.MinUptime)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
@@ -35,7 +36,7 @@ func (s hostService) GetHost(ctx context.Context, req *pb.GetHostRequest) (*pb.H
 	if err != nil {
 		return nil, err
 	}
-	return hostMessage(v.Reader, h, v.Stamp()), nil
+	return s.readHost(ctx, v.Reader, h, v.Stamp()), nil
 }
 
 func (s hostService) ListHosts(ctx context.Context, req *pb.ListHostsRequest) (*pb.ListHostsResponse, error) {
@@ -46,7 +47,7 @@ func (s hostService) ListHosts(ctx context.Context, req *pb.ListHostsRequest) (*
 	page, err := rpc.List(req, rpc.Lister[*autoscaling.Host, *pb.Host]{
 		Records: fsm.ListOf(slices.Collect(v.Hosts(segment(req.GetParent(), 1)))),
 		Key:     func(h *autoscaling.Host) rpc.Key { return rpc.Key{Text: h.Provider + "\x00" + h.ID} },
-		Message: func(h *autoscaling.Host) *pb.Host { return hostMessage(v.Reader, h, v.Stamp()) },
+		Message: func(h *autoscaling.Host) *pb.Host { return s.readHost(ctx, v.Reader, h, v.Stamp()) },
 	})
 	if req.GetMeasureUsage() {
 		s.addUsage(ctx, v.Reader, page.Rows)
@@ -125,20 +126,45 @@ func hostRequest(ctx context.Context, req interface {
 func changeHost[Q any](ctx context.Context, a *api, req rpc.Mutation, op operation[Q, *autoscaling.Host], request Q) (*pb.Host, error) {
 	return change(ctx, a, req, op, request, answer[*autoscaling.Host, *pb.Host]{
 		of: func(tx *fsm.Tx, h *autoscaling.Host) (*pb.Host, error) {
-			return hostMessage(tx.Reader, h, tx.Now()), nil
+			return hostMessage(tx.Reader, h, tx.Now(), nil), nil
 		},
 		again: func(tx *fsm.Tx, name string) (*pb.Host, error) {
 			h, err := control.FindHost(tx.Reader, hostName(name))
 			if err != nil {
 				return nil, err
 			}
-			return hostMessage(tx.Reader, h, tx.Now()), nil
+			return hostMessage(tx.Reader, h, tx.Now(), nil), nil
 		},
 	})
 }
 
+// rebootCheckTime is how long reading a host waits for busy checks, and the age from which it repeats one.
+const rebootCheckTime = 2 * time.Second
+
+// readHost is hostMessage with fresh answers of the workers that a reboot would interrupt.
+func (a *api) readHost(ctx context.Context, r fsm.Reader, h *autoscaling.Host, stamp autoscaling.Time) *pb.Host {
+	if h.Drain == nil || !h.Drain.ForReboot || a.busy == nil {
+		return hostMessage(r, h, stamp, nil)
+	}
+	var due []*autoscaling.Instance
+	m := hostMessage(r, h, a.node.Now(), func(i *autoscaling.Instance) autoscaling.BusyAnswer {
+		answer := a.lastAnswer(i)
+		if answer.State == "" || a.node.Now().Sub(answer.Time) >= rebootCheckTime {
+			due = append(due, i)
+		}
+		return answer
+	})
+	if len(due) == 0 {
+		return m
+	}
+	ctx, cancel := context.WithTimeout(ctx, rebootCheckTime)
+	defer cancel()
+	a.busy.CheckBusy(ctx, due)
+	return hostMessage(r, h, a.node.Now(), a.lastAnswer)
+}
+
 // hostMessage shows a host with what its instances take of it.
-func hostMessage(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) *pb.Host {
+func hostMessage(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time, answers lifecycle.Answers) *pb.Host {
 	taken, _ := r.HostUse("", h.Provider, h.ID)
 	if h.Drain == nil && taken.Instances > 0 { // clients wait for a drain by this number
 		taken.Instances -= int64(len(r.JobsOnHost(h.Provider, h.ID)))
@@ -164,12 +190,12 @@ func hostMessage(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) *pb.Ho
 		m.State = pb.Host_UNREACHABLE
 	}
 	if h.Drain != nil {
-		m.Drain = drainMessage(r, h, now)
+		m.Drain = drainMessage(r, h, now, answers)
 	}
 	return m
 }
 
-func drainMessage(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) *pb.Host_Drain {
+func drainMessage(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time, answers lifecycle.Answers) *pb.Host_Drain {
 	d := h.Drain
 	m := &pb.Host_Drain{
 		StartTime: timestamp(d.StartTime), Deadline: timestamp(d.Deadline), Force: d.Force, Reason: d.Reason,
@@ -179,7 +205,7 @@ func drainMessage(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) *pb.H
 		m.Blockers = explain.DrainBlockers(r, h, now)
 		return m
 	}
-	progress := explain.RebootDrainOf(r, h, now)
+	progress := explain.RebootDrainOf(r, h, now, answers)
 	m.Blockers = progress.Pending
 	m.Staying = progress.Staying
 	m.ReadyForReboot = len(progress.Pending) == 0
