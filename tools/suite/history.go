@@ -77,6 +77,24 @@ func (h history) isSinceRelease(commit string) bool {
 	return age >= 0 && slices.Contains(h.sinceRelease, h.commits[age])
 }
 
+// checkOwn fails for an uncommitted failure that "git checkout" has brought along from a later commit or another branch.
+// A pass here says nothing about it. A commit that was amended or rebased is neither, so its successor may pass.
+func (h history) checkOwn(part string, r row) error {
+	if !r.needsAllTurns() || h.age(r.commit) >= 0 {
+		return nil
+	}
+	// These fail if they find nothing, or if the clone lacks the commit.
+	_, notCommitted := git("grep", "-qE", "^"+part+" .* "+r.commit, "HEAD", "--", tableFile)
+	_, notLater := git("merge-base", "--is-ancestor", "HEAD", r.commit)
+	branches, _ := git("for-each-ref", "--contains", r.commit, "refs/heads")
+	isElsewhere := notLater == nil || len(branches) > 0
+	if notCommitted == nil || !isElsewhere {
+		return nil
+	}
+	return fmt.Errorf("%s has not passed on %s, which HEAD does not have; commit %s on that branch, or here if you have dropped it",
+		part, r.commit, tableFile)
+}
+
 // hasChanged reports whether the working tree differs from the commit below one of the paths. No test reads a DESIGN.md.
 func hasChanged(commit string, paths []string) (bool, error) {
 	if paths == nil {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -68,6 +69,8 @@ func (r *soakRun) run(ctx context.Context) error {
 	}
 	if r.unrecorded != nil {
 		fmt.Fprintf(r.out, "Nothing is recorded: %v\n", r.unrecorded)
+	} else if kept := those(standings, func(s standing) bool { return s.foreign != nil }); kept != nil {
+		fmt.Fprintf(r.out, "Nothing is recorded for %s: %v\n", namesOf(kept), kept[0].foreign)
 	} else if results != nil {
 		fmt.Fprintf(r.out, "Commit %s, also after a failure.\n", tableFile)
 	}
@@ -97,8 +100,8 @@ func (r *soakRun) runAndRecord(ctx context.Context, s standing) (partResult, err
 			one.turn = one.seed
 		}
 	}
-	if r.tree.commit == "" {
-		fmt.Fprintf(r.out, "=== %s will not be recorded: %v\n", s.name, r.unrecorded)
+	if reason := cmp.Or(r.unrecorded, s.foreign); reason != nil {
+		fmt.Fprintf(r.out, "=== %s will not be recorded: %v\n", s.name, reason)
 		return one.runPart(ctx, s.part), nil
 	}
 	endWatch, err := watchTree()

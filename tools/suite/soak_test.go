@@ -161,6 +161,7 @@ func TestAFailureIsRepeatedWithItsSeedAndAllTurns(t *testing.T) {
 func TestOnlyAWholeRunOnACommitIsRecorded(t *testing.T) {
 	for _, c := range []struct{ script, variable, reason string }{
 		{script: "touch forgotten", reason: "such as forgotten"},
+		{script: "git update-index --assume-unchanged go.mod; echo >>go.mod", reason: "hides go.mod"},
 		{variable: "SUITE_START=1", reason: "newer than the start"},
 		{variable: "PLATFORMS=linux/amd64", reason: "PLATFORMS"},
 		{variable: "SOAK_TIME=1m", reason: "SOAK_TIME"},
@@ -216,6 +217,26 @@ func TestAFailureThatIsMergedDuringARunStays(t *testing.T) {
 			p.sh(`echo 'sed -i.new "s/^` + name + ` .*/` + name + ` 1 4 failed $(git rev-parse HEAD)/" ` + tableFile + `' >var/a`)
 			p.soak(soakRun{}, "a")
 			p.wantStatus(false, name+` .*failed`)
+		})
+	}
+}
+
+func TestAFailureOutlastsAPassOnACommitWithoutItsCause(t *testing.T) {
+	commitCode := strings.Replace(commitAll, "git add .", "touch fix; git add fix", 1)
+	for _, c := range []struct{ name, script, result string }{
+		{"earlier", "git reset --keep HEAD~", "failed"},
+		{"another branch", "git checkout -b other HEAD~; " + commitCode, "failed"},
+		{"committed", "git checkout -b other HEAD~; " + commitAll, "passed"},
+		{"amended", "git rm bug; " + commitCode + " --amend", "passed"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			p := newProject(t)
+			p.sh("echo 'test ! -e bug' >var/a; touch bug; " + commitAll)
+			p.soak(soakRun{names: words("a")}, "a")
+			p.sh(c.script)
+			_, err := p.soak(soakRun{names: words("a")}, "a")
+			must(t, err)
+			p.wantStatus(false, `\na .*`+c.result)
 		})
 	}
 }

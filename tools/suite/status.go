@@ -27,6 +27,7 @@ type standing struct {
 	age     int  // in commits
 	isGreen bool // it has passed since the last release, and not failed after that
 	remark  string
+	foreign error // why no result of HEAD may replace the row, or nil
 }
 
 // isDue reports whether the part has a reason to run, other than its age.
@@ -60,6 +61,7 @@ func standingsOf(parts []part, tests []test) ([]standing, error) {
 
 func (h history) standingOf(p part, r row, tests []test) (standing, error) {
 	s := standing{part: p, row: r, urgency: isNewOrChanged, age: len(h.commits)}
+	s.foreign = h.checkOwn(p.name, r)
 	switch {
 	case r.outcome == failed:
 		s.urgency = hasFailed

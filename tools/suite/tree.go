@@ -70,11 +70,25 @@ func cleanTree(start int64) (tree, error) {
 	if len(changes) > 0 {
 		return tree{}, fmt.Errorf("the tree has changes that are not committed, such as %s", changes[0][len("XY "):])
 	}
+	if err := checkNoneHidden(); err != nil {
+		return tree{}, err
+	}
 	head, err := git("rev-parse", "--short=8", "HEAD")
 	if err != nil {
 		return tree{}, err
 	}
 	return tree{commit: head[0], files: files}, nil
+}
+
+// checkNoneHidden fails for a file whose change or absence "git status" would not show.
+func checkNoneHidden() error {
+	entries, err := git("ls-files", "-v", "--", withoutTable)
+	for _, entry := range entries {
+		if tag, file, _ := strings.Cut(entry, " "); tag != "H" {
+			return fmt.Errorf("a sparse checkout, --skip-worktree or --assume-unchanged hides %s from git", file)
+		}
+	}
+	return err
 }
 
 // checkUnchanged goes by the times of the files and by what was created, so it also sees a change that was undone.
