@@ -24,7 +24,7 @@ func PostponeWaits(r fsm.Reader, by time.Duration) iter.Seq[func(*fsm.Tx)] {
 			}
 			for i := range r.LiveRecords(g.UID) {
 				waits := i.Deadline != 0 || i.ProtectedUntil != 0 || i.SelfProtectedUntil != 0
-				if waits && !yield(func(tx *fsm.Tx) { tx.PutInstance(postponeInstance(i, by)) }) {
+				if (waits || runsCommand(i)) && !yield(func(tx *fsm.Tx) { tx.PutInstance(postponeInstance(i, by, tx.Now())) }) {
 					return
 				}
 			}
@@ -40,13 +40,23 @@ func PostponeWaits(r fsm.Reader, by time.Duration) iter.Seq[func(*fsm.Tx)] {
 }
 
 // postponeInstance leaves the times that pass for the machine whether or not AS runs.
-func postponeInstance(was *autoscaling.Instance, by time.Duration) *autoscaling.Instance {
+func postponeInstance(was *autoscaling.Instance, by time.Duration, now autoscaling.Time) *autoscaling.Instance {
 	i := *autoscaling.Postpone(was, by)
 	i.RetryTime, i.GraceUntil, i.WarmUntil, i.LifetimeUntil = was.RetryTime, was.GraceUntil, was.WarmUntil, was.LifetimeUntil
 	if i.Step != autoscaling.StepHooks {
 		i.Waits = was.Waits // they have ended
 	}
+	if runsCommand(was) {
+		i.RetryTime = now.Add(jobLookTime)
+	}
 	return &i
+}
+
+// jobLookTime is what a new leader gets before it times a job out. The command may have ended in time while none led.
+const jobLookTime = 30 * time.Second
+
+func runsCommand(i *autoscaling.Instance) bool {
+	return i.ID.IsJob() && i.State == autoscaling.InService && !i.IsBackup()
 }
 
 // postponeRefresh keeps an outage from counting as bake time, as a missing approval or as a stall.

@@ -52,7 +52,7 @@ func jobDeadline(j *autoscaling.Instance) autoscaling.Time {
 	if j.IsBackup() {
 		return autoscaling.Earliest(timeout, j.Job.Backup.StopDeadline)
 	}
-	return timeout
+	return max(timeout, j.RetryTime) // see jobLookTime
 }
 
 // jobEnd returns the result with which the service ends the job now, and why; "": it does not.
