@@ -60,6 +60,7 @@ type days struct {
 	accidents
 	busyHistory
 	useHistory
+	jobHistory
 	program    program
 	queue      queue
 	workers    map[string]*worker // all that there have been
@@ -87,6 +88,7 @@ func runSeed(t *testing.T, seed uint64, length time.Duration) {
 			}
 			d.files = drawFiles(newDice(seed, 3), d.program)
 			d.drawWork(newDice(seed, 5))
+			d.drawJobs(newDice(seed, 20))
 			d.live(length)
 		})
 	})
@@ -104,12 +106,14 @@ func (d *days) live(length time.Duration) {
 	d.apply()
 	d.planSteps(newDice(d.seed, 4))
 	d.planBusySteps(newDice(d.seed, 6))
+	d.planJobSteps(newDice(d.seed, 21))
 	for at := tick; at < length; at += tick {
 		d.unlocked(func() { time.Sleep(time.Until(start.Add(at))) })
 		d.passTick()
 		d.keepCluster()
 	}
 	d.t.Logf("%d instances of %d versions have done %d tasks, and lost %d", len(d.workers), d.files.version, d.queue.done, d.queue.cut)
+	d.t.Logf("hooks have run %d jobs", len(d.jobRuns))
 	if d.queue.done == 0 {
 		d.t.Error("no task was done")
 	}
@@ -126,6 +130,7 @@ func (d *days) passTick() {
 		d.checkHealth()
 		d.checkBusy()
 		d.checkFinished()
+		d.checkHookJobs()
 		d.logEvidence()
 		d.keepAppointment()
 	}

@@ -17,6 +17,9 @@
 //	                doctor a warning with a command.
 //	G8  Single use  A worker that has finished is not unhealthy, and is replaced only as far as minSize or a fresh sample
 //	                asks. No hour has more launches than maxLaunchesPerHour.
+//	G9  Hook jobs   A job runs at most once for its instance and hook, only for the hook's causes, and beside at most nine
+//	                of its group. No instance serves before its launch job has succeeded, or goes without its cleanup job.
+//	                Every wait ends, and one failed instance is kept at a time.
 //
 // AS gets three minutes to notice a change, and the times that the files prescribe. G7 is judged by the words of the
 // cause and of the remedy. The test does not run doctor's command.
@@ -40,7 +43,8 @@
 // dependency may fail a good version. A bad one may be deployed to a group of size 0, or to one that scales
 // to 0 before its refresh has ended. A refresh skips instances on standby. Of two instances that fail their checks for
 // over a minute, one may be replaced. As the lifecycle says, a launch that ends before it is through its launch hooks
-// passes no terminating hook. A lost run of a schedule needs a warning only while the group lacks its change, and
+// passes no terminating hook of a worker.
+// A lost run of a schedule needs a warning only while the group lacks its change, and
 // nothing else has set the size since.
 //
 // # The world
@@ -49,6 +53,8 @@
 // without Raft, whose upkeep would take most of the time: the test elects the leader, and a node that is down keeps
 // its older samples. Package virtual tests real elections. The group has no pool, so its check is that of its machines.
 // From seed 5000 on, half of the groups have a busy check, which is a command, and a third are single-use.
+// From seed 6000 on, two thirds have hooks with jobs, of which some fail or hang. A second group with the same hooks
+// grows to 25 at once, and the leader dies during the jobs.
 //
 // To add a behavior of workers, extend program and work. A way of scaling is a feature, and a command or an accident
 // is one of steps. checkCutTask, checkVictim and checkKill judge G3. Any new draw changes the seeds of seeds_test.go, unless

@@ -44,6 +44,7 @@ var hookNames = []string{launchHook, "save-logs", "sign-off"}
 // files are the user's manifests. An edit replaces their slices.
 type files struct {
 	workFields
+	jobFields
 	version          int
 	minSize, maxSize int
 	features         []feature

@@ -24,7 +24,7 @@ func (f *files) render() string {
 		}
 		text += document("LifecycleHook", hook, "transition: %s, heartbeatTimeout: %s, defaultResult: ABANDON", transition, timeout)
 	}
-	return text
+	return f.renderJobs() + text
 }
 
 func document(kind, name, spec string, args ...any) string {

@@ -55,7 +55,7 @@ func (d *days) addNode(config *rpctest.Config) {
 	n.scheduler, err = scheduler.New(scheduler.Config{
 		Operations: operations, Writer: n, State: n, Now: n.Now, Limits: intervals,
 		Samples: samples, Measured: n.shipper.PutMeasured,
-		Compute:       map[string]providers.Compute{"cloud": cloud{d}},
+		Compute:       map[string]providers.Compute{"cloud": jobCloud{cloud{d}}},
 		MetricSources: map[string]providers.MetricSource{"queue": queueSource{d}},
 	})
 	d.must(err)

@@ -3,6 +3,7 @@ package days
 import (
 	"path"
 	"slices"
+	"strings"
 	"time"
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -79,11 +80,15 @@ func (d *days) observeInstance(w *worker, instance *pb.Instance) {
 	if instance.GetState() == pb.Instance_TERMINATING_WAIT {
 		d.checkVictim(w)
 	}
+	if !w.hasLaunched && strings.Contains(instance.GetStatusReason(), launchHook+": ABANDON") {
+		w.wasUnhealthy = true // it took a task before its hook was open, and so missed the deadline
+	}
 	if w.state != instance.GetState() {
 		w.state = instance.GetState()
 		d.logf("%s (v%d) is %s %s", w.id, w.version, w.state, instance.GetStatusReason())
 	}
 	w.openWaits = slices.DeleteFunc(instance.GetWaits(), func(wait *pb.Instance_Wait) bool { return wait.GetEndTime() != nil })
+	w.takeAutoWaits()
 	d.checkHooks(w)
 	if instance.GetPool() == pb.Instance_WARM {
 		if w.state == pb.Instance_TERMINATING_PROCEED {

@@ -14,7 +14,7 @@ func (platform) HasCompute(name string) bool                        { return nam
 func (platform) ValidateTemplate(*autoscaling.Template, bool) error { return nil }
 func (platform) HasEndpoints(*autoscaling.Template) bool            { return false }
 func (platform) UnusedField(*autoscaling.Template) (string, bool)   { return "", false }
-func (platform) RunsJobs(string) bool                               { return false }
+func (platform) RunsJobs(string) bool                               { return true }
 func (platform) RunsJobsInInstances(string) bool                    { return true }
 func (platform) KeepsNames(string) bool                             { return false }
 

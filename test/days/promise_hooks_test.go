@@ -41,7 +41,7 @@ func (d *days) checkHooksAtStop(w *worker) {
 	if isBeforeLaunchHooksEnd {
 		return
 	}
-	if !w.wasHeldAtTermination() {
+	if !w.wasHeldAtTermination() && !w.isHeldAtEnd {
 		d.checkTerminatingHooks(w)
 		return
 	}

@@ -15,7 +15,7 @@ func (d *days) checkDiagnosis(what string, causes []*exception) {
 	}
 	decisions := pb.NewDecisionServiceClient(d)
 	explanation := call(d, decisions.ExplainGroup, &pb.ExplainGroupRequest{Name: groupName})
-	findings := d.findings()
+	findings := slices.DeleteFunc(d.findings(), isAboutTerminatingJob)
 	var names []string
 	var isExplained, isWarnedOf bool
 	for _, cause := range causes {

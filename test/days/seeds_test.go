@@ -25,6 +25,7 @@ var knownSeeds = []struct {
 	{15, 8},   // G7: a bad version is deployed at size 0
 
 	{5003, 15}, // G7: launches of single-use workers hide the protection that holds a deploy
+	{6001, 8},  // G9: launch jobs succeed while no node leads, and their timeout passes
 }
 
 func TestKnownSeedsKeepThePromises(t *testing.T) {

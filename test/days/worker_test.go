@@ -70,6 +70,7 @@ type worker struct {
 	retryTime      time.Time // after a refused protection
 
 	history
+	autoWaits
 }
 
 func (w *worker) runs() bool        { return w.machine.State == providers.MachineRunning }
@@ -92,7 +93,7 @@ func (d *days) startWorker(w *worker) {
 	w.started = time.Now()
 	w.flaw = d.flaws[w.version]
 	w.hooksAtStart = d.files.hooks
-	if d.program.hasCheck {
+	if d.program.hasCheck && w.flaw != failsItsJob {
 		w.machine.Check = providers.CheckStarting
 	}
 	if w.flaw == crashes || w.flaw == quits {
@@ -265,5 +266,6 @@ func (d *days) exit(w *worker, code int32) {
 	w.machine.Exit = providers.Exit{Known: true, Code: code}
 	w.machine.Message = fmt.Sprint("exit status ", code)
 	close(w.exited)
+	d.endCommands(w.id)
 	d.watchers[w.machine.Host]()
 }
