@@ -22,6 +22,7 @@ type history struct {
 	release      string
 	commits      []string // HEAD and its ancestors, the newest first
 	sinceRelease []string // its descendants, so not the commits of an older branch that was merged later
+	committed    table    // that of HEAD
 }
 
 func readHistory() (history, error) {
@@ -46,6 +47,9 @@ func readHistory() (history, error) {
 	if err != nil {
 		return history{}, err
 	}
+	// HEAD may have no table, or a broken one that the user is mending.
+	lines, _ := git("show", "HEAD:"+tableFile)
+	h.committed, _ = parseTable(strings.Join(lines, "\n"))
 	h.commits, err = git("rev-list", "HEAD")
 	return h, err
 }
@@ -77,18 +81,35 @@ func (h history) isSinceRelease(commit string) bool {
 	return age >= 0 && slices.Contains(h.sinceRelease, h.commits[age])
 }
 
-// checkOwn fails for an uncommitted failure that "git checkout" has brought along from a later commit or another branch.
-// A pass here says nothing about it. A commit that was amended or rebased is neither, so its successor may pass.
-func (h history) checkOwn(part string, r row) error {
-	if !r.needsAllTurns() || h.age(r.commit) >= 0 {
-		return nil
+// inForce returns the row that counts for HEAD. A pass on a commit that HEAD lacks does not end HEAD's failure, since
+// that commit may be the fix.
+func (h history) inForce(part string, r row) row {
+	hasPassedElsewhere := r.outcome == passed && h.age(r.commit) < 0
+	if own := h.committed.row(part); hasPassedElsewhere && own.needsAllTurns() {
+		return own
+	}
+	return r
+}
+
+// wasRewritten reports whether an amend or a rebase of the current branch has replaced a commit that HEAD lacks.
+func wasRewritten(commit string) bool {
+	branch, err := git("symbolic-ref", "HEAD")
+	if err != nil {
+		return false
 	}
 	// These fail if they find nothing, or if the clone lacks the commit.
-	_, notCommitted := git("grep", "-qE", "^"+part+" .* "+r.commit, "HEAD", "--", tableFile)
-	_, notLater := git("merge-base", "--is-ancestor", "HEAD", r.commit)
-	branches, _ := git("for-each-ref", "--contains", r.commit, "refs/heads")
-	isElsewhere := notLater == nil || len(branches) > 0
-	if notCommitted == nil || !isElsewhere {
+	tips, _ := git("rev-list", "--walk-reflogs", branch[0])
+	_, notLater := git("merge-base", "--is-ancestor", "HEAD", commit)
+	others, _ := git("for-each-ref", "--contains", commit, "refs/heads")
+	wasTip := slices.ContainsFunc(tips, func(full string) bool { return strings.HasPrefix(full, commit) })
+	return wasTip && notLater != nil && len(others) == 0
+}
+
+// checkOwn fails for an uncommitted failure that "git checkout" has brought along from a later commit or another branch.
+// A pass here says nothing about it.
+func (h history) checkOwn(part string, r row) error {
+	isCommitted := h.committed.row(part).commit == r.commit
+	if !r.needsAllTurns() || isCommitted || h.age(r.commit) >= 0 || wasRewritten(r.commit) {
 		return nil
 	}
 	return fmt.Errorf("%s has not passed on %s, which HEAD does not have; commit %s on that branch, or here if you have dropped it",

@@ -51,7 +51,7 @@ func (r *soakRun) run(ctx context.Context) error {
 		if !fits || ctx.Err() != nil {
 			continue
 		}
-		if _, err := checkRow(s.name, s.row); err != nil {
+		if _, err := checkRow(s.name, s.stored); err != nil {
 			stopped = errors.Join(stopped, err)
 			break
 		}

@@ -226,6 +226,7 @@ func TestAFailureOutlastsAPassOnACommitWithoutItsCause(t *testing.T) {
 	for _, c := range []struct{ name, script, result string }{
 		{"earlier", "git reset --keep HEAD~", "failed"},
 		{"another branch", "git checkout -b other HEAD~; " + commitCode, "failed"},
+		{"rewritten, then another branch", commitCode + " --amend; git checkout -b other HEAD~; " + commitCode, "failed"},
 		{"committed", "git checkout -b other HEAD~; " + commitAll, "passed"},
 		{"amended", "git rm bug; " + commitCode + " --amend", "passed"},
 	} {
@@ -239,6 +240,18 @@ func TestAFailureOutlastsAPassOnACommitWithoutItsCause(t *testing.T) {
 			p.wantStatus(false, `\na .*`+c.result)
 		})
 	}
+}
+
+func TestAFailureKeepsItsSeedWhereTheFixIsMissing(t *testing.T) {
+	p := newProject(t)
+	p.sh("echo 'test -e fix || test $SOAK_SEED != 1' >var/a")
+	p.soak(soakRun{}, "abcd")
+	p.sh(commitAll + "; git checkout -b mended; touch fix; " + commitAll)
+	p.soak(soakRun{}, "a")
+	p.wantStatus(true)
+	p.sh("git checkout -")
+	p.soak(soakRun{}, "a")
+	p.wantStatus(false, `\na .*failed`)
 }
 
 func TestAFailureOutlastsTheNameOfItsPart(t *testing.T) {

@@ -28,6 +28,7 @@ type standing struct {
 	isGreen bool // it has passed since the last release, and not failed after that
 	remark  string
 	foreign error // why no result of HEAD may replace the row, or nil
+	stored  row   // as the file has it, even if another is in force
 }
 
 // isDue reports whether the part has a reason to run, other than its age.
@@ -59,8 +60,9 @@ func standingsOf(parts []part, tests []test) ([]standing, error) {
 	return standings, nil
 }
 
-func (h history) standingOf(p part, r row, tests []test) (standing, error) {
-	s := standing{part: p, row: r, urgency: isNewOrChanged, age: len(h.commits)}
+func (h history) standingOf(p part, stored row, tests []test) (standing, error) {
+	r := h.inForce(p.name, stored)
+	s := standing{part: p, row: r, stored: stored, urgency: isNewOrChanged, age: len(h.commits)}
 	s.foreign = h.checkOwn(p.name, r)
 	switch {
 	case r.outcome == failed:

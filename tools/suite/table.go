@@ -103,8 +103,12 @@ func readTable() (table, error) {
 	if err != nil {
 		return nil, err
 	}
+	return parseTable(string(text))
+}
+
+func parseTable(text string) (table, error) {
 	rows := table{}
-	for index, line := range strings.Split(strings.TrimPrefix(string(text), "\ufeff"), "\n") {
+	for index, line := range strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n") {
 		line, _, _ = strings.Cut(line, "#")
 		fields := words(line)
 		if len(fields) == 0 || slices.Equal(fields, columns) {
