@@ -35,7 +35,7 @@ func (a Answers) of(i *autoscaling.Instance) autoscaling.BusyAnswer {
 
 // MayBeBusy reports whether the instance has a busy check, and may have a task that is worth waiting for.
 func MayBeBusy(g *autoscaling.Group, i *autoscaling.Instance) bool {
-	if g.BusyCheckOf(i) == nil || i.ID.IsJob() || !i.MachineRunning {
+	if g.BusyCheckOf(i) == nil || i.ID.IsJob() || !runsProgram(i) {
 		return false
 	}
 	// A task keeps a machine from being parked, and the silence of a host says nothing about the program.
@@ -43,6 +43,12 @@ func MayBeBusy(g *autoscaling.Group, i *autoscaling.Instance) bool {
 	wasOnlyCutOff := i.UnhealthySource() == autoscaling.SourceHost && !g.Exclusive
 	isBroken := i.Health == autoscaling.HealthUnhealthy && !wasOnlyCutOff
 	return !isBroken && !i.HostLost && !hasFailedLaunch
+}
+
+// runsProgram also holds during min_uptime, before MachineRunning is set: a worker takes tasks from its start.
+func runsProgram(i *autoscaling.Instance) bool {
+	isYoung := i.RunningSince != 0 && !i.Served && !i.Stopped
+	return i.MachineRunning || isYoung
 }
 
 func isIdle(answer autoscaling.BusyAnswer, now autoscaling.Time) bool {

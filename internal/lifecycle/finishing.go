@@ -17,6 +17,7 @@ func beginStop(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 	if i.Finish() == nil && MayBeBusy(g, i) && !isForced(tx.Reader, g, i, tx.Now()) {
 		limit := max(cmp.Or(g.BusyCheck, g.BusyCheckOf(i)).MaxBusyTime, StopTimeout(i))
 		i.ChangeTrouble(func(t *autoscaling.Trouble) { t.Finish = &autoscaling.Finish{Limit: limit} })
+		i.MachineRunning = true // also within min_uptime, so that listings notice its end
 	}
 	i.Deadline = tx.Now().Add(LongestStop(i))
 }

@@ -76,7 +76,8 @@ func AwaitsConfirmation(r fsm.Reader, h *autoscaling.Host) bool {
 // returns, the machine is stopped before it is removed, so that a worker can finish its task.
 func MissedStop(i *autoscaling.Instance) bool {
 	isPastStop := i.Step == autoscaling.StepRevoke || i.Step == autoscaling.StepDelete
-	mayWork := i.Served && i.MachineRunning && !i.Stopped && !leavesAlive(i)
+	hadWork := i.Served || i.Finish() != nil
+	mayWork := hadWork && i.MachineRunning && !i.Stopped && !leavesAlive(i)
 	return i.HostLost && i.State == autoscaling.TerminatingProceed && isPastStop && mayWork
 }
 
@@ -102,6 +103,11 @@ func isMovable(r fsm.Reader, i *autoscaling.Instance) bool {
 	}
 	if i.State != autoscaling.Pending || i.Origin != autoscaling.OriginCreated || i.MachineRunning {
 		return false
+	}
+	g := r.Group(i.Group)
+	mayHaveTask := MayBeBusy(g, i) || g.MayHaveTask(i)
+	if mayHaveTask && runsProgram(i) {
+		return false // it waits for its host, like an instance in service
 	}
 	for h := range r.Hosts(i.Provider) {
 		if h.IsOpen() {
