@@ -95,6 +95,9 @@ func (o Operations) DrainHost(tx *fsm.Tx, req DrainHostRequest) (*autoscaling.Ho
 			drain.StartTime, drain.Remove = h.Drain.StartTime, h.Drain.Remove
 			drain.Blocked = h.Drain.Blocked && drain.Deadline == h.Drain.Deadline && !drain.Force
 		}
+		if req.ForReboot && h.Drain != nil && !h.Drain.ForReboot {
+			drain.StartTime = tx.Now() // the waits for tasks and jobs count from it
+		}
 		if h.Bought.Leaving && drain.Deadline == 0 {
 			drain.Deadline = h.Drain.Deadline // by which a forced deletion ends
 		}

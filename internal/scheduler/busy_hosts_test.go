@@ -65,6 +65,53 @@ func TestBusyInstanceFinishesWhenItsLostHostReturns(t *testing.T) {
 	}
 }
 
+func TestBusyInstanceFinishesWithinItsMinUptime(t *testing.T) {
+	young := func(s *autoscaling.GroupSpec) {
+		inZones("a b")(s)
+		s.Max = 1
+		s.MinUptime = new(30 * time.Second)
+	}
+	withTaskGroupOn(t, taskHosts, 0, young, func(_ *testing.T, w *taskGroup) {
+		w.setDesired("work", 1)
+		w.after(15*time.Second, 0, 0, 0)
+		i := w.instances(w.uid)[0]
+		w.give("task", i)
+		w.setDesired("work", 0)
+		w.after(3*time.Minute, 0, 1, 0)
+		w.SwitchOff(i.Host, true)
+		w.after(afterLoss+time.Minute, 0, 0, 0)
+		w.SwitchOff(i.Host, false)
+		w.after(3*time.Minute, 0, 1, 0)
+		w.give("", i)
+		w.after(time.Minute, 0, 0, 0)
+	})
+}
+
+func TestBusyInstanceOutlastsASilentHostWithinItsMinUptime(t *testing.T) {
+	for _, kind := range []func(*autoscaling.GroupSpec){withLongTasks, singleUseInZoneA} {
+		young := func(s *autoscaling.GroupSpec) {
+			kind(s)
+			inZones("a b")(s)
+			s.Max = 2
+			s.MinUptime = new(30 * time.Second)
+		}
+		for silence, stays := range map[time.Duration]bool{40 * time.Second: true, afterLoss + time.Minute: false} {
+			withTaskGroupOn(t, taskHosts, 0, young, func(t *testing.T, w *taskGroup) {
+				w.setDesired("work", 1)
+				w.after(10*time.Second, 0, 0, 0)
+				i := w.instances(w.uid)[0]
+				w.SwitchOff(i.Host, true)
+				time.Sleep(silence)
+				w.SwitchOff(i.Host, !stays)
+				w.after(time.Minute, 1, 0, 0)
+				if serves := w.View().FindInstance(i.ID).State == autoscaling.InService; serves != stays {
+					t.Errorf("after a silence of %s:\n%s", silence, w.dump())
+				}
+			})
+		}
+	}
+}
+
 func TestBusyInstanceDoesNotFinishBesideItsExclusiveSuccessor(t *testing.T) {
 	failsOver := func(s *autoscaling.GroupSpec) {
 		inZones("a b")(s)
@@ -143,6 +190,8 @@ func TestBusyInstanceThatHasToStayDelaysAReboot(t *testing.T) {
 		s.NewInstancesProtected = true
 	}
 	withTaskGroupOn(t, taskHosts, 1, protected, func(_ *testing.T, w *taskGroup) {
+		w.drain("h1", nil) // its time does not count
+		time.Sleep(20 * time.Minute)
 		w.give("task", w.first...)
 		w.drain("h1", forReboot)
 		w.after(time.Minute, 1, 0, 0)
@@ -151,6 +200,7 @@ func TestBusyInstanceThatHasToStayDelaysAReboot(t *testing.T) {
 		w.wantReboot(true, "cuts")
 		w.give("task", w.first...)
 		w.after(20*time.Minute, 1, 0, 0)
+		w.drain("h1", forReboot)
 		w.wantReboot(true, "cuts")
 	})
 }
