@@ -307,8 +307,15 @@ func (w *worker) checkSignal() {
 	}
 }
 
+var tiniForGroup = regexp.MustCompile(`\btini(-static)?( -[svw]+)* -[svw]*g`)
+
 // spareChildren keeps dumb-init, the entry point of many images, from signalling the worker's whole process group.
+// tini does that only on request, which gets a warning.
 func (w *worker) spareChildren() {
+	words := slices.Concat(w.Configuration.Command, w.Configuration.Args)
+	if tiniForGroup.MatchString(strings.Join(words, " ")) || w.variable("TINI_KILL_PROCESS_GROUP") != "" {
+		w.warn(queueKey, "tini also signals the worker's children, which cuts tasks: remove its -g, or TINI_KILL_PROCESS_GROUP")
+	}
 	const name = "DUMB_INIT_SETSID"
 	if w.compose.Environment[name] == nil {
 		w.Configuration.Env[name] = "0"

@@ -145,6 +145,9 @@ func (w *worker) readCelery() {
 	if w.args.has("-B", "--beat") {
 		w.warn(at("command"), "with --beat, each worker sends the periodic tasks, and at size 0 none does: give beat a service of its own")
 	}
+	if w.variable("REMAP_SIGTERM") == "SIGQUIT" {
+		w.warn(queueKey, "with REMAP_SIGTERM, the stop signal cuts the running tasks: remove that variable")
+	}
 	node := cmp.Or(w.args.value("-n", "--hostname"), "%h")
 	name, host, hasName := strings.Cut(node, "@")
 	if !hasName {
