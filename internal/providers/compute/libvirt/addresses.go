@@ -4,12 +4,12 @@ import (
 	"crypto/rand"
 	"fmt"
 	"net/netip"
-	"strings"
 	"time"
 
 	"github.com/digitalocean/go-libvirt"
 
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/compute/seed"
 )
 
 // checkPool returns the mistakes in the static addresses of a host.
@@ -63,17 +63,7 @@ func (a Addresses) networkConfig(instance, address string) string {
 	if address == "" {
 		return ""
 	}
-	return fmt.Sprintf(`version: 1
-config:
-  - type: physical
-    name: eth0
-    mac_address: "%s"
-    subnets:
-      - type: static
-        address: %s/%d
-        gateway: %s
-        dns_nameservers: [%s]
-`, macOf(instance), address, a.Gateway.Bits(), a.Gateway.Addr(), strings.Join(a.DNS, ", "))
+	return seed.NetworkConfig(instance, address, a.Gateway, a.DNS)
 }
 
 // reservation says which instance has an address.

@@ -7,6 +7,7 @@ import (
 	"libvirt.org/go/libvirtxml"
 
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/compute/seed"
 )
 
 // UsedFields implements providers.FieldUser.
@@ -116,19 +117,9 @@ func (s *session) define(fence providers.Fence, spec providers.MachineSpec) (str
 	return d.Marshal()
 }
 
-// macOf returns the MAC address of an instance, which has the last ten digits of its id.
-func macOf(instance string) string {
-	digits := instance[max(0, len(instance)-10):]
-	mac := "a2"
-	for n := 0; n+2 <= len(digits); n += 2 {
-		mac += ":" + digits[n:n+2]
-	}
-	return mac
-}
-
 func (s *session) networkInterface(spec providers.MachineSpec) libvirtxml.DomainInterface {
 	i := libvirtxml.DomainInterface{
-		MAC:   &libvirtxml.DomainInterfaceMAC{Address: macOf(spec.Instance)},
+		MAC:   &libvirtxml.DomainInterfaceMAC{Address: seed.MAC(spec.Instance)},
 		Model: &libvirtxml.DomainInterfaceModel{Type: "virtio"},
 		Source: &libvirtxml.DomainInterfaceSource{
 			Network: &libvirtxml.DomainInterfaceSourceNetwork{Network: s.settings.Network.Libvirt},

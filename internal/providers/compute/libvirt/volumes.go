@@ -13,6 +13,7 @@ import (
 	"libvirt.org/go/libvirtxml"
 
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/compute/seed"
 )
 
 // The volumes of a domain are named after it.
@@ -96,7 +97,7 @@ func (s *session) addUserData(
 ) error {
 	content := []byte(spec.UserData)
 	if s.settings.UserData == userDataNoCloud {
-		content = seedDisk(spec.Instance, spec.UserData, s.Addresses.networkConfig(spec.Instance, address))
+		content = seed.Disk(spec.Instance, spec.UserData, s.Addresses.networkConfig(spec.Instance, address))
 	}
 	volume, err := s.ensureVolume(pool, "raw", d.Name+userDataSuffix, uint64(len(content)))
 	if err != nil {

@@ -1,4 +1,5 @@
-package libvirt
+// Package seed writes the disk from which cloud-init in a virtual machine reads its name, network and user data.
+package seed
 
 import (
 	"encoding/binary"
@@ -13,9 +14,9 @@ const (
 	firstFile     = 21
 )
 
-// seedDisk returns an ISO 9660 image with the files that cloud-init reads from a disk named cidata. Its data source is
+// Disk returns an ISO 9660 image with the files that cloud-init reads from a disk named cidata. Its data source is
 // NoCloud. Without a network configuration, cloud-init uses DHCP.
-func seedDisk(instance, userData, networkConfig string) []byte {
+func Disk(instance, userData, networkConfig string) []byte {
 	type file struct{ name, content string }
 	files := []file{ // in the order of their names
 		{"META-DATA.;1", "instance-id: " + instance + "\nlocal-hostname: " + instance + "\n"},
