@@ -32,6 +32,9 @@ func Spec(r fsm.Reader, i *autoscaling.Instance) (providers.MachineSpec, error) 
 	s.StopTimeout = i.StopTimeout
 	s.Exclusive = g.Exclusive
 	s.Names = nameSpec(r, g, i)
+	if len(i.Addresses) > 0 {
+		s.Address = i.Addresses[0]
+	}
 	for _, z := range g.Zones {
 		if z.Name == i.Zone {
 			s.Network = z.Network

@@ -27,6 +27,10 @@ func (l *lane) launch(ctx context.Context, v fsm.View, effects []plan.Machine) {
 			l.finish(m, place)
 			continue
 		}
+		if assign := l.addressAssignment(m); assign != nil {
+			l.finish(m, assign)
+			continue
+		}
 		spec, err := plan.Spec(v.Reader, m.Instance)
 		if err == nil {
 			err = l.addHostUserData(ctx, v.Group(m.Instance.Group), &spec)
@@ -78,6 +82,15 @@ func (l *lane) launch(ctx context.Context, v fsm.View, effects []plan.Machine) {
 		defer l.reportIfSlow(starts)()
 		l.start(ctx, starts)
 	}
+}
+
+// addressAssignment returns what to write before the launch, if the instance still needs an address of a pool; else nil.
+func (l *lane) addressAssignment(m plan.Machine) plan.Fact {
+	offerer, ok := l.compute.(providers.AddressOfferer)
+	if !ok || len(m.Instance.Addresses) > 0 {
+		return nil
+	}
+	return m.AddressAssignment(offerer.OfferAddresses())
 }
 
 // ensureAll makes machines: several only if the provider takes batches.
