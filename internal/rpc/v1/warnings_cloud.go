@@ -14,14 +14,15 @@ import (
 // warnOfProvider warns of the group's settings that only clouds heed, or that they cannot serve.
 func (a *api) warnOfProvider(ctx context.Context, g *autoscaling.Group) {
 	hasNetworks := slices.ContainsFunc(g.Zones, func(z autoscaling.Zone) bool { return z.Network != "" })
-	if hasNetworks && a.cloudOf(g) == "" {
+	v, _ := lifecycle.NamedVersion(a.node.View().Reader, g) // nil in the dry run of a first apply
+	if hasNetworks && v != nil && a.cloudOf(g) == "" {
 		rpc.Warn(ctx, "group "+g.ID+": the network of a zone has no effect unless the provider is a cloud")
 	}
 	if stored := a.node.View().GroupByID(g.Namespace, g.ID); stored != nil {
 		a.warnOfStoredUsage(ctx, stored, a.cloudOf(g))
 	}
 	a.warnOfMixedTypes(ctx, g)
-	if v, _ := lifecycle.NamedVersion(a.node.View().Reader, g); v != nil && a.doubts != nil {
+	if v != nil && a.doubts != nil {
 		for _, warning := range a.doubts(v.Template.Provider, &g.GroupSpec) {
 			rpc.Warn(ctx, "group "+g.ID+": "+warning)
 		}
