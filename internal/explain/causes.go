@@ -248,6 +248,10 @@ func wrongCommand(f failure, _ []string) cause {
 }
 
 func otherError(f failure, _ []string) cause {
+	if c, ok := platformCause(f.text); ok {
+		c.command = cmp.Or(c.command, asctl(f.group.Namespace, "activity", "list", f.group.ID))
+		return c
+	}
 	return cause{
 		sentence: f.withOutput("an instance has failed: " + f.text),
 		command:  asctl(f.group.Namespace, "activity", "list", f.group.ID),

@@ -242,6 +242,11 @@ func adviseOnProvider(found *Finding, c autoscaling.Condition) {
 		found.Command = forget
 		return
 	}
+	if known, ok := platformCause(found.Problem); ok {
+		found.Advice = known.advice
+		found.Command = cmp.Or(known.command, found.Command)
+		return
+	}
 	found.Advice = fmt.Sprintf("check that provider %s runs and that the nodes reach it; "+
 		"if it refuses the credentials, correct them and restart the nodes; "+
 		"if its machines are permanently lost, run `%s`", c.Reason, forget)

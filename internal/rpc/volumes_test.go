@@ -42,6 +42,8 @@ func (fakeEngines) MeasureHost(context.Context, string, string) (v1.HostUsage, b
 
 func (fakeEngines) Disks() []explain.Disk { return nil }
 
+func (fakeEngines) Problems() map[string][]string { return nil }
+
 func (fakeEngines) WithoutLiveRestore() map[string][]string { return nil }
 
 func (fakeEngines) Remarks() map[autoscaling.InstanceID]explain.Remark { return nil }

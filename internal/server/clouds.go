@@ -12,6 +12,23 @@ func (n *Node) recordedMachine(instance string) string {
 	return ""
 }
 
+func (n *Node) isLive(instance string) bool {
+	i := n.cluster.View().FindInstance(autoscaling.InstanceID(instance))
+	return i != nil && !i.State.Final()
+}
+
+func (n *Node) liveMachines(provider string) (ids []string) {
+	v := n.cluster.View()
+	for g := range v.LiveGroups() {
+		for i := range v.Instances(g.UID) {
+			if i.Provider == provider && i.HasMachine() {
+				ids = append(ids, i.MachineID)
+			}
+		}
+	}
+	return ids
+}
+
 func (n *Node) cloudsWithCPU() map[string]bool {
 	measures := map[string]bool{}
 	for name, compute := range n.outside.compute {

@@ -121,6 +121,16 @@ func (e engines) WithoutLiveRestore() map[string][]string {
 	return hosts
 }
 
+func (e engines) Problems() map[string][]string {
+	problems := map[string][]string{}
+	for name, compute := range e.compute {
+		if reporter, ok := compute.(providers.ProblemReporter); ok {
+			problems[name] = reporter.Problems()
+		}
+	}
+	return problems
+}
+
 func (e engines) TemplateWarnings(t *autoscaling.Template) []string {
 	advisor, ok := e.compute[t.Provider].(providers.Advisor)
 	if !ok {

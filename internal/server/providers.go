@@ -28,6 +28,7 @@ import (
 	"github.com/asctl/as/internal/providers/compute/openstack"
 	"github.com/asctl/as/internal/providers/compute/plugin"
 	"github.com/asctl/as/internal/providers/compute/process"
+	"github.com/asctl/as/internal/providers/compute/proxmox"
 	"github.com/asctl/as/internal/providers/compute/sim"
 	"github.com/asctl/as/internal/providers/configfile"
 	"github.com/asctl/as/internal/providers/metricsource/httpjson"
@@ -46,6 +47,7 @@ var (
 		"openstack": &openstack.Settings{},
 		"plugin":    &plugin.Settings{},
 		"process":   &process.Settings{},
+		"proxmox":   &proxmox.Settings{},
 		"sim":       &sim.Settings{},
 	}
 	balancerTypes = types[providers.Balancer]{

@@ -98,6 +98,8 @@ func New(config Config, log hclog.Logger) (*Node, error) {
 	dependencies.AddedHosts, dependencies.SSHKey, dependencies.EnsureSSHKey = n.addedHosts, n.sshKey, n.ensureSSHKey
 	dependencies.ClusterAccess, dependencies.HasLevel = n.clusterAccess, n.hasLevel
 	dependencies.RecordedMachine = n.recordedMachine
+	dependencies.IsLive = n.isLive
+	dependencies.LiveMachines = n.liveMachines
 	dependencies.ServiceEndpoints = n.serviceEndpoints
 	dependencies.PushedImage = n.pushedImage
 	dependencies.Dev = config.Dev

@@ -8,6 +8,10 @@ echo 1 >/proc/sys/vm/panic_on_oom
 mkdir -p /www/cgi-bin /seed
 cp /fill /www/cgi-bin
 [ ! -e /dev/vdb ] || mount -t iso9660 -o ro /dev/vdb /seed
+if [ "${seed-}" = cdrom ]; then
+	for module in $(cat /modules/for-cdrom); do insmod "/modules/$module.ko"; done
+	until mount -t iso9660 -o ro /dev/sr0 /seed; do sleep 1; done
+fi
 cp /seed/* /www
 ip link set lo up
 ip link set eth0 up
@@ -17,6 +21,7 @@ if [ -e /seed/network-config ]; then
 else
 	udhcpc -q -n -t 30 -T 1 -i eth0 -s /lease
 fi
+[ "${seed-}" != cdrom ] || sh /seed/user-data
 echo ok >/www/healthz
 acpid -l /dev/null
 httpd -p 8080 -h /www

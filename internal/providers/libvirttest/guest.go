@@ -31,6 +31,9 @@ var guestInit string
 var modules = strings.Fields(`virtio_ring virtio virtio_pci_legacy_dev virtio_pci_modern_dev virtio_pci virtio_blk
 	failover net_failover virtio_net cdrom isofs button evdev virtio_balloon pvpanic pvpanic_mmio`)
 
+// cdromModules are loaded only for RunGuest.
+var cdromModules = strings.Fields("scsi_common scsi_mod virtio_scsi sr_mod")
+
 // guest returns a kernel and an initial file system, which is a whole small machine. It takes its address from its user data or
 // DHCP, and serves the files of its user data on port 8080. A request of /cgi-bin/fill uses up its memory.
 func guest() (kernel, initrd []byte, err error) {
@@ -60,6 +63,8 @@ func guest() (kernel, initrd []byte, err error) {
 	a.add("fill", 0o755, []byte("#!/bin/sh\ntail /dev/zero\n")) // it keeps the last line, which never ends
 	a.add("etc/acpi/PWRF/00000080", 0o755, []byte("#!/bin/sh\npoweroff -f\n"))
 	a.add("modules/order", 0o644, []byte(strings.Join(modules, "\n")))
+	a.add("modules/for-cdrom", 0o644, []byte(strings.Join(cdromModules, "\n")))
+	modules := slices.Concat(modules, cdromModules)
 	version := strings.TrimPrefix(filepath.Base(kernels[0]), "vmlinuz-")
 	found := 0
 	err = filepath.WalkDir(kernelRoot()+"/lib/modules/"+version+"/kernel", func(path string, d fs.DirEntry, err error) error {

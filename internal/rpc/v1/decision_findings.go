@@ -42,6 +42,7 @@ func (s decisionService) findings(v fsm.View, a audience, now autoscaling.Time) 
 	observed := slices.Concat(
 		explain.AdviseOnHold(v.Hold(), explain.AdviseOnDeadNodes(v.Reader, explain.StatusFindings(status))),
 		explain.DiskFindings(v.Reader, s.disks()),
+		explain.PlatformFindings(v.Reader, s.platformProblems()),
 		explain.ClockFindings(status.TimeAhead, now),
 		s.observedFindings(v.Reader, v.Groups(a.namespace), now, a.sees),
 	)

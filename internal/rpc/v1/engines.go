@@ -26,6 +26,8 @@ type Engines interface {
 	Remarks() map[autoscaling.InstanceID]explain.Remark
 	// WithoutLiveRestore returns the hosts whose engines lack it, by provider. It rests on the same listings.
 	WithoutLiveRestore() map[string][]string
+	// Problems returns what only the administrator of a platform can repair, by provider. It rests on the same listings.
+	Problems() map[string][]string
 	// TemplateWarnings returns what the provider finds doubtful in a valid template.
 	TemplateWarnings(t *autoscaling.Template) []string
 }
@@ -80,6 +82,13 @@ func (a *api) withoutLiveRestore() map[string][]string {
 		return nil
 	}
 	return a.engines.WithoutLiveRestore()
+}
+
+func (a *api) platformProblems() map[string][]string {
+	if a.engines == nil {
+		return nil
+	}
+	return a.engines.Problems()
 }
 
 func (a *api) warnOfTemplate(ctx context.Context, configuration string, t *autoscaling.Template) {

@@ -14,8 +14,8 @@ const (
 	ClusterLabel     = labelPrefix + "cluster"
 	InstanceLabel    = labelPrefix + "instance"
 	incarnationLabel = labelPrefix + "incarnation"
-	namespaceLabel   = labelPrefix + "namespace"
-	groupLabel       = labelPrefix + "group"
+	NamespaceLabel   = labelPrefix + "namespace"
+	GroupLabel       = labelPrefix + "group"
 	zoneLabel        = labelPrefix + "zone"
 )
 
@@ -28,7 +28,7 @@ func labelsOf(fence providers.Fence, spec providers.MachineSpec) map[string]stri
 	maps.Copy(labels, spec.Labels)
 	maps.Copy(labels, map[string]string{
 		ClusterLabel: fence.Cluster, incarnationLabel: fence.Incarnation, InstanceLabel: spec.Instance,
-		namespaceLabel: namespace, groupLabel: group, zoneLabel: spec.Zone,
+		NamespaceLabel: namespace, GroupLabel: group, zoneLabel: spec.Zone,
 	})
 	return labels
 }
@@ -44,16 +44,16 @@ func (s Server) checkOwner(fence providers.Fence) error {
 
 var machineStates = map[State]providers.MachineState{
 	Building: providers.MachineBuilding, Failed: providers.MachineBuilding, Starting: providers.MachineBuilding,
-	Deleting: providers.MachineBuilding,
-	Off:      providers.MachineCreated, Running: providers.MachineRunning, Stopped: providers.MachineStopped,
+	Deleting: providers.MachineBuilding, Unconfigured: providers.MachineBuilding, Unreachable: providers.MachineBuilding,
+	Off: providers.MachineCreated, Running: providers.MachineRunning, Stopped: providers.MachineStopped,
 }
 
 func (s Server) machine() providers.Machine {
 	return providers.Machine{
 		ID: s.ID, Instance: s.Labels[InstanceLabel], Cluster: s.Labels[ClusterLabel],
 		Incarnation: s.Labels[incarnationLabel], Zone: s.Labels[zoneLabel], Type: s.Type,
-		Group: autoscaling.GroupResource(s.Labels[namespaceLabel], s.Labels[groupLabel]),
+		Group: autoscaling.GroupResource(s.Labels[NamespaceLabel], s.Labels[GroupLabel]),
 		State: machineStates[s.State], Addresses: s.Addresses, CreateTime: s.CreateTime, Message: s.Message,
-		ImageDigest: s.Image, PoweredOff: s.PoweredOff,
+		ImageDigest: s.Image, PoweredOff: s.PoweredOff, Interrupted: s.Interrupted,
 	}
 }

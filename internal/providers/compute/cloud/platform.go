@@ -12,7 +12,8 @@ import (
 
 // Platform translates calls into the requests of one cloud, and its errors into providers.Error with the cloud's own
 // words. It sends all requests through the client that it got from Open, with the context of the call. It neither
-// repeats a request nor waits for a server: a change returns once the cloud has accepted it.
+// repeats a request nor waits for a server: a change returns once the cloud has accepted it, or once its task has
+// ended if only that tells the outcome.
 type Platform interface {
 	providers.FieldUser
 	// ValidateSpec makes no request.
@@ -52,6 +53,9 @@ const (
 	Running  State = "running"  // also if it reboots, migrates or shuts down, or the cloud cannot tell
 	Stopped  State = "stopped"  // it has run
 	Deleting State = "being deleted"
+
+	Unconfigured State = "not configured" // it waits for Configurer
+	Unreachable  State = "unreachable"    // it exists, and nothing else is known; only List may say so
 )
 
 // Server is a machine as a cloud reports it.
@@ -67,4 +71,6 @@ type Server struct {
 	Message    string // why it is Stopped
 	PoweredOff bool   // it is Stopped by a shutdown, or Off on a platform that does not remember starts
 	Err        error  // why it has Failed, with a class; only Get has to set it
+	// Interrupted is set if it is Stopped because its host has restarted.
+	Interrupted bool
 }

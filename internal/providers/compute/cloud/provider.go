@@ -3,6 +3,7 @@ package cloud
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -52,7 +53,12 @@ func (p *Provider) Ensure(ctx context.Context, fence providers.Fence, spec provi
 		p.remember(spec.Instance, launch{server: s.ID})
 		s, err = p.await(ctx, s, isSettled)
 	}
+	if err == nil && s.State == Unconfigured {
+		s, err = p.configure(ctx, fence, s, spec)
+	}
 	switch {
+	case errors.Is(err, ErrBuilding):
+		s.State = Building
 	case isGone(err):
 		err = providers.Errorf(providers.Failed, "the server vanished while it was being created: %w", err)
 	case err == nil && s.State == Failed:
@@ -203,10 +209,12 @@ func (p *Provider) get(ctx context.Context, fence providers.Fence, id string) (S
 }
 
 func isSettled(s Server) bool {
-	return s.State != Building && s.State != Starting && s.State != Deleting
+	return s.State != Building && s.State != Starting && s.State != Deleting && s.State != Unreachable
 }
 
-func isDown(s Server) bool { return s.State != Running && s.State != Starting }
+func isDown(s Server) bool {
+	return s.State != Running && s.State != Starting && s.State != Unreachable
+}
 
 func hasStarted(s Server) bool {
 	if s.State == Running {

@@ -1,0 +1,114 @@
+package explain
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+
+	"github.com/asctl/as/internal/autoscaling/phrase"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// Kinds of findings about what only the administrator of a platform can repair.
+const (
+	KindLockedClone        = "LOCKED_CLONE"
+	KindMachineUnreachable = "MACHINE_UNREACHABLE"
+)
+
+var lockedClone = phrasePattern(phrase.CloneIsLocked, 1)
+
+// platformRemedies has what helps against the errors of a platform. $1 and $2 are the values of the phrase.
+var platformRemedies = []struct {
+	pattern *regexp.Regexp
+	advice  string
+	command string
+}{
+	{
+		pattern: phrasePattern(phrase.AddressesUsedUp, 0),
+		advice: "enlarge `address-pool` of the provider on each node, or run fewer instances; " +
+			"a refresh needs spare addresses, and copies of machines hold theirs",
+	},
+	{
+		pattern: phrasePattern(phrase.TokenRefused, 0),
+		advice:  "put a token that has not expired into `token` of the provider on each node, as USER@REALM!NAME=SECRET",
+	},
+	{
+		pattern: phrasePattern(phrase.RightMissing, 0),
+		advice:  "grant that right with `pveum acl modify`; a token with separated privileges needs it as well as its user",
+		command: "pveum user token permissions USER@REALM NAME",
+	},
+	{
+		pattern: phrasePattern(phrase.NoTemplate, 1),
+		advice:  "correct `image` in the configuration, or create template $1 and add it to the provider's `pool`",
+	},
+	{
+		pattern: phrasePattern(phrase.TwoTemplates, 1),
+		advice:  "rename all but one of the node's templates that are named $1",
+	},
+	{
+		pattern: phrasePattern(phrase.StorageFull, 2),
+		advice:  "free space in storage $1 of node $2, or enlarge it",
+	},
+	{
+		pattern: phrasePattern(phrase.NodeLacksRoom, 0),
+		advice:  "lower `memoryMib`, free memory or add a node; `check-memory: false` lets the provider overcommit",
+	},
+	{
+		pattern: phrasePattern(phrase.NodeIsSilent, 1),
+		advice: "bring node $1 back; only if it is permanently lost, " +
+			"delete the files of this cluster's machines in /etc/pve/nodes/$1/qemu-server",
+	},
+	{
+		pattern: lockedClone,
+		advice:  "no API token can delete VM $1 and its disk, so do that as root on the Proxmox node that has it",
+		command: "qm config $1 | grep -x 'lock: clone' && qm unlock $1 && qm destroy $1 --destroy-unreferenced-disks 1",
+	},
+	{
+		pattern: phrasePattern(phrase.MachineIsAway, 1),
+		advice:  "put VM $1 back into the provider's `pool`, and check that the token has the right VM.Audit there",
+	},
+	{
+		pattern: phrasePattern(phrase.MachineIDTaken, 0),
+		advice:  "the next instance gets another id; if this happens often, give the provider a wider range in `vmids`",
+	},
+}
+
+func phrasePattern(words string, captured int) *regexp.Regexp {
+	return regexp.MustCompile(phrase.Pattern(words, captured))
+}
+
+// platformCause returns the remedy for an error of a platform, if it has one.
+func platformCause(message string) (cause, bool) {
+	for _, row := range platformRemedies {
+		if match := row.pattern.FindStringSubmatchIndex(message); match != nil {
+			return cause{
+				sentence: message,
+				advice:   string(row.pattern.ExpandString(nil, row.advice, message, match)),
+				command:  string(row.pattern.ExpandString(nil, row.command, message, match)),
+			}, true
+		}
+	}
+	return cause{}, false
+}
+
+// PlatformFindings returns a finding for each of the problems that providers report, by provider.
+func PlatformFindings(r fsm.Reader, problems map[string][]string) []Finding {
+	f := &finder{Reader: r}
+	for _, provider := range slices.Sorted(maps.Keys(problems)) {
+		for _, problem := range problems[provider] {
+			remedy, _ := platformCause(problem)
+			found := Finding{
+				Kind: KindMachineUnreachable, Severity: Warning, Resource: "cluster",
+				Problem: "provider " + provider + ": " + problem,
+				Next:    "such a machine is replaced only if it fails a health check, and its deletion waits",
+				Advice:  remedy.advice, Command: remedy.command,
+			}
+			if lockedClone.MatchString(problem) {
+				found.Kind = KindLockedClone
+				found.Next = "other launches go on"
+			}
+			f.add(found)
+		}
+	}
+	return f.sorted()
+}

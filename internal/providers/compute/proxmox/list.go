@@ -1,0 +1,153 @@
+package proxmox
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling/phrase"
+	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/compute/cloud"
+)
+
+// rereadPause is for how long a listing trusts what was read of a machine that is about to change.
+const rereadPause = 5 * time.Second
+
+// List costs one request while all machines run. Those of a node that does not respond are Unreachable.
+func (p *platform) List(ctx context.Context, cluster string) ([]cloud.Server, error) {
+	s, err := p.overview(ctx)
+	if err != nil {
+		return nil, err
+	}
+	p.readNew(ctx, s)
+	servers := map[int]cloud.Server{}
+	doubtful := map[string][]vm{} // by node
+	for vmid, v := range p.allKnown() {
+		r, isVisible := s.vms[vmid]
+		isOurs := p.instanceOf(v) != "" && v.mark.Labels[cloud.ClusterLabel] == cluster && v.mark.Provider == p.name
+		if !isVisible || !isOurs {
+			continue
+		}
+		servers[vmid] = v.mark.server(cloud.Unreachable)
+		switch {
+		case !s.isOnline(r.Node):
+		case r.runs() && v.server.State == cloud.Running && !v.isEnding:
+			servers[vmid] = v.server
+		default:
+			doubtful[r.Node] = append(doubtful[r.Node], v)
+		}
+	}
+	nodes := slices.Collect(maps.Keys(doubtful))
+	checked, errs := askNodes(ctx, nodes, func(ctx context.Context, node string) (map[int]cloud.Server, error) {
+		return p.check(ctx, s, node, doubtful[node])
+	})
+	for _, some := range checked {
+		maps.Copy(servers, some)
+	}
+	p.addUnread(s, cluster, servers)
+	p.noteSilence(s, servers, errs)
+	p.sweepIfDue(ctx, cluster)
+	return slices.Collect(maps.Values(servers)), ctx.Err()
+}
+
+// readNew reads the machines that may have a mark, once. A later call tries again for those that cannot be read.
+func (p *platform) readNew(ctx context.Context, s *overview) {
+	first, last := p.settings.vmidRange()
+	known := p.allKnown()
+	isRecorded := map[int]bool{} // also after a change of vmids, and under another name
+	for _, id := range p.liveMachines() {
+		vmid, _ := splitID(id)
+		isRecorded[vmid] = true
+	}
+	unread := map[string][]resource{} // by node
+	for vmid, r := range s.vms {
+		v, isKnown := known[vmid]
+		isInRange := vmid >= first && vmid <= last
+		mayHaveMark := isKnown || isInRange || isRecorded[vmid] || strings.Contains(r.Name, cloud.Name("i-"))
+		isCurrent := isKnown && v.Lock == r.Lock
+		if mayHaveMark && !isCurrent && s.shows(vmid) && s.isOnline(r.Node) {
+			unread[r.Node] = append(unread[r.Node], r)
+		}
+	}
+	askNodes(ctx, slices.Collect(maps.Keys(unread)), func(ctx context.Context, node string) (v vm, err error) {
+		for _, r := range unread[node] {
+			v, err = p.read(ctx, r)
+			if hasClass(err, providers.Throttled) || ctx.Err() != nil {
+				break
+			}
+		}
+		return v, err
+	})
+}
+
+// check asks a node about its machines, since an overview may show a running one as stopped. It omits those about
+// which it learns nothing.
+func (p *platform) check(ctx context.Context, s *overview, node string, vms []vm) (map[int]cloud.Server, error) {
+	present, err := p.api.vmsOf(ctx, node)
+	if err != nil {
+		return nil, err
+	}
+	servers := map[int]cloud.Server{}
+	for _, v := range vms {
+		now, isThere := present[v.VMID]
+		isRecent := time.Since(v.readTime) < rereadPause
+		switch {
+		case !isThere:
+		case v.mark.Stage == cloned && isRecent && !now.runs():
+			servers[v.VMID] = v.mark.server(cloud.Unconfigured)
+		case v.mark.Stage != cloned && now.runs():
+			v.server = v.mark.server(cloud.Running)
+			p.remember(v)
+			servers[v.VMID] = v.server
+		case v.server.State == cloud.Stopped, v.server.State == cloud.Off && isRecent:
+			servers[v.VMID] = v.server
+		default:
+			if server, err := p.getIn(ctx, s, v.VMID, v.mark.instance()); err == nil {
+				servers[v.VMID] = server
+			}
+		}
+	}
+	return servers, nil
+}
+
+func (p *platform) getIn(ctx context.Context, s *overview, vmid int, instance string) (cloud.Server, error) {
+	v, err := p.locateIn(ctx, s, vmid, instance)
+	if err != nil {
+		return cloud.Server{}, err
+	}
+	return p.observe(ctx, s, v)
+}
+
+// addUnread adds the machines of instances whose marks this node has never read, as when their node was offline before
+// this one became the leader. Otherwise the scheduler would keep asking for each.
+func (p *platform) addUnread(s *overview, cluster string, servers map[int]cloud.Server) {
+	known := p.allKnown()
+	for _, id := range p.liveMachines() {
+		vmid, instance := splitID(id)
+		_, isKnown := known[vmid]
+		if !isKnown && s.shows(vmid) && !s.isOnline(s.vms[vmid].Node) {
+			labels := map[string]string{cloud.ClusterLabel: cluster, cloud.InstanceLabel: instance}
+			servers[vmid] = cloud.Server{ID: id, Labels: labels, State: cloud.Unreachable}
+		}
+	}
+}
+
+// noteSilence records the nodes that have machines of the cluster and do not respond.
+func (p *platform) noteSilence(s *overview, servers map[int]cloud.Server, errs map[string]error) {
+	counts := map[string]int{}
+	for vmid := range servers {
+		node := s.vms[vmid].Node
+		if !s.isOnline(node) || says(errs[node], nodeIsSilent(node).Error()) {
+			counts[node]++
+		}
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.silent = nil
+	for _, node := range slices.Sorted(maps.Keys(counts)) {
+		p.silent = append(p.silent, fmt.Sprintf(phrase.NodeIsSilent+", and has %d of the cluster's machines", node, counts[node]))
+	}
+}

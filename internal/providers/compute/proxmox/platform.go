@@ -1,0 +1,102 @@
+package proxmox
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/compute/cloud"
+)
+
+// platform implements cloud.Platform. What it remembers saves requests; each change follows a fresh read of the machine.
+type platform struct {
+	name     string // of the provider; a cluster may have several on one Proxmox
+	settings *Settings
+	api      *client
+	// isLive and liveMachines ask the state.
+	isLive       func(instance string) bool
+	liveMachines func() []string
+	clones       slots
+	deletions    slots
+
+	mu      sync.Mutex
+	known   map[int]vm    // by VMID
+	planned map[string]vm // by instance, while Create runs
+	silent  []string      // the problems with nodes, by the last listing
+	swept   sweepResult
+}
+
+func newPlatform(s *Settings, d providers.Dependencies, api *client) *platform {
+	p := &platform{
+		name: d.Name, settings: s, api: api,
+		isLive:       func(string) bool { return true },
+		liveMachines: func() []string { return nil },
+		clones:       make(slots, maxDiskTasks),
+		deletions:    make(slots, maxDiskTasks),
+		known:        map[int]vm{},
+		planned:      map[string]vm{},
+	}
+	if d.IsLive != nil {
+		p.isLive = d.IsLive
+	}
+	if d.LiveMachines != nil {
+		p.liveMachines = func() []string { return d.LiveMachines(d.Name) }
+	}
+	return p
+}
+
+func (*platform) Catalog(context.Context) (autoscaling.Catalog, error) {
+	return autoscaling.Catalog{}, nil
+}
+
+// Store goes by the authority that each cluster creates for itself, also if its nodes show other certificates.
+func (p *platform) Store(ctx context.Context) (string, error) {
+	var certificates []struct{ Filename, Fingerprint string }
+	if err := p.api.get(ctx, "/nodes/localhost/certificates/info", &certificates); err != nil {
+		return "", err
+	}
+	for _, c := range certificates {
+		if c.Filename == "pve-root-ca.pem" {
+			return strings.ReplaceAll(c.Fingerprint, ":", ""), nil
+		}
+	}
+	return "", providers.Errorf(providers.Unavailable, "the Proxmox node has no pve-root-ca.pem")
+}
+
+// Problems implements providers.ProblemReporter.
+func (p *platform) Problems() []string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Concat(p.silent, slices.Sorted(maps.Values(p.swept.problems)))
+}
+
+// statisticsAge bounds the start of the averages in an overview. Each covers ten seconds, and is kept for as long.
+const statisticsAge = 20 * time.Second
+
+// CPU implements cloud.Meter. One request has all machines.
+func (p *platform) CPU(ctx context.Context, _ cloud.Server) (map[string]providers.CPUUsage, error) {
+	s, err := p.api.overview(ctx)
+	if err != nil {
+		return nil, err
+	}
+	usages := map[string]providers.CPUUsage{}
+	for vmid, v := range p.allKnown() {
+		r := s.vms[vmid]
+		hasAverage := r.runs() && r.Uptime >= statisticsAge.Seconds() && s.isOnline(r.Node) // the first one is always 0
+		var usage providers.CPUUsage
+		if hasAverage {
+			allotted := cmp.Or(min(v.config["cpulimit"].number(), r.MaxCPU), r.MaxCPU, 1)
+			usage = providers.CPUUsage{Percent: 100 * r.CPU * r.MaxCPU / allotted, Since: s.time.Add(-statisticsAge)}
+		}
+		if v.server.ID != "" {
+			usages[v.server.ID] = usage
+		}
+	}
+	return usages, nil
+}

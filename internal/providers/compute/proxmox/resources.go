@@ -1,0 +1,169 @@
+package proxmox
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/asctl/as/internal/providers"
+)
+
+const (
+	mib = 1 << 20
+	// nodeTimeout bounds the requests to one node that a call about all of them makes.
+	nodeTimeout = 10 * time.Second
+)
+
+// resource is a node, a storage on a node, or a virtual machine.
+type resource struct {
+	Type    string
+	Node    string
+	VMID    int
+	Storage string
+	Lock    string
+	HAState string
+	Shared  scalar
+
+	// In an overview, these are up to ten seconds old, or missing.
+	Name          string
+	Status        string
+	Template      scalar
+	Uptime        float64
+	CPU, MaxCPU   float64
+	Mem, MaxMem   float64
+	Disk, MaxDisk float64
+}
+
+func (r resource) path() string { return fmt.Sprintf("/nodes/%s/qemu/%d", r.Node, r.VMID) }
+
+func (r resource) runs() bool { return r.Status == "running" }
+
+// overview is all that the token sees of the cluster. Which machines exist, and where, is current.
+type overview struct {
+	time     time.Time // of the request
+	nodes    map[string]resource
+	vms      map[int]resource
+	storages []resource
+}
+
+// overview asks a node that has the quorum. Others may not know of the latest machines.
+func (c *client) overview(ctx context.Context) (*overview, error) {
+	for range c.urls {
+		s, err := c.resources(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if 2*len(s.online()) > len(s.nodes) {
+			return s, nil
+		}
+		turn := c.current.Load()
+		var members []struct{ Quorate scalar } // the votes of nodes differ, and a device may have one
+		if err := c.get(ctx, "/cluster/status", &members); err != nil {
+			return nil, err
+		}
+		for _, member := range members {
+			if member.Quorate == "1" {
+				return s, nil
+			}
+		}
+		c.leave(turn)
+	}
+	return nil, providers.Errorf(providers.Unavailable, "no Proxmox node in urls has the quorum")
+}
+
+func (c *client) resources(ctx context.Context) (*overview, error) {
+	s := &overview{time: time.Now(), nodes: map[string]resource{}, vms: map[int]resource{}}
+	var all []resource
+	err := c.get(ctx, "/cluster/resources", &all)
+	for _, r := range all {
+		switch r.Type {
+		case "node":
+			s.nodes[r.Node] = r
+		case "qemu":
+			s.vms[r.VMID] = r
+		case "storage":
+			s.storages = append(s.storages, r)
+		}
+	}
+	return s, err
+}
+
+// isOnline is also true for the status "unknown", which says only that the node sends no statistics.
+func (s *overview) isOnline(node string) bool {
+	n, isMember := s.nodes[node]
+	return isMember && n.Status != "offline"
+}
+
+func (s *overview) online() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.nodes)), func(node string) bool { return !s.isOnline(node) })
+}
+
+// storage returns zero if the node does not have it, or the token does not see it.
+func (s *overview) storage(node, name string) resource {
+	for _, r := range s.storages {
+		if r.Node == node && r.Storage == name {
+			return r
+		}
+	}
+	return resource{}
+}
+
+// shows reports whether the machine is visible and past its creation.
+func (s *overview) shows(vmid int) bool {
+	r, isVisible := s.vms[vmid]
+	return isVisible && r.Lock != "clone"
+}
+
+// isTaken reports whether any guest has the id, also one that the token does not see.
+func (c *client) isTaken(ctx context.Context, vmid int) (bool, error) {
+	var free scalar
+	err := c.get(ctx, fmt.Sprint("/cluster/nextid?vmid=", vmid), &free)
+	if says(err, "already exists") {
+		return true, nil
+	}
+	if err == nil && int(free.number()) != vmid {
+		err = providers.Errorf(providers.UnknownOutcome, "the server does not tell whether VM %d exists", vmid)
+	}
+	return false, err
+}
+
+// vmsOf returns the machines of a node as they are now.
+func (c *client) vmsOf(ctx context.Context, node string) (map[int]resource, error) {
+	var all []resource
+	err := c.get(ctx, "/nodes/"+node+"/qemu", &all)
+	vms := map[int]resource{}
+	for _, r := range all {
+		r.Node = node
+		vms[r.VMID] = r
+	}
+	return vms, err
+}
+
+// askNodes asks all nodes at the same time. It returns the results of those that respond, and the errors of the others.
+func askNodes[T any](
+	ctx context.Context, nodes []string, ask func(ctx context.Context, node string) (T, error),
+) (map[string]T, map[string]error) {
+	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
+	defer cancel()
+	results := map[string]T{}
+	errs := map[string]error{}
+	var mu sync.Mutex
+	var calls sync.WaitGroup
+	for _, node := range nodes {
+		calls.Go(func() {
+			result, err := ask(ctx, node)
+			mu.Lock()
+			defer mu.Unlock()
+			if err != nil {
+				errs[node] = err
+				return
+			}
+			results[node] = result
+		})
+	}
+	calls.Wait()
+	return results, errs
+}

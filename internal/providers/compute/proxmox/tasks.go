@@ -1,0 +1,94 @@
+package proxmox
+
+import (
+	"cmp"
+	"context"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/asctl/as/internal/providers"
+)
+
+// The time between two questions about a task doubles between these bounds.
+const minTaskPause, maxTaskPause = 100 * time.Millisecond, 2 * time.Second
+
+// task is an entry of a node's history.
+type task struct {
+	UPID      string
+	Type      string
+	Status    string
+	StartTime int64
+	EndTime   int64
+}
+
+func (t task) runs() bool { return t.Status == "RUNNING" }
+
+func isSuccess(status string) bool { return status == "OK" || strings.HasPrefix(status, "WARNINGS") }
+
+// tasks returns the node's tasks that match the filter, the newest first.
+func (c *client) tasks(ctx context.Context, node string, filter url.Values) ([]task, error) {
+	var found []task
+	err := c.get(ctx, "/nodes/"+node+"/tasks?"+filter.Encode(), &found)
+	slices.SortStableFunc(found, func(a, b task) int { return cmp.Compare(b.StartTime, a.StartTime) })
+	return found, err
+}
+
+// run makes a change, and waits for its task, which alone knows the outcome.
+func (c *client) run(ctx context.Context, r request) error {
+	var id string // UPID:NODE:PID:PSTART:TIME:TYPE:SUBJECT:USER:
+	if err := c.call(ctx, r, &id); err != nil {
+		return err
+	}
+	node, _, _ := strings.Cut(strings.TrimPrefix(id, "UPID:"), ":")
+	path := "/nodes/" + url.PathEscape(node) + "/tasks/" + url.PathEscape(id)
+	for pause := minTaskPause; providers.Pause(ctx, pause) == nil; pause = min(2*pause, maxTaskPause) {
+		var state struct{ Status, ExitStatus string }
+		err := c.get(ctx, path+"/status", &state)
+		switch {
+		case err != nil:
+			return tryLater(time.Second, "the outcome of task %s is unknown: %s", id, err)
+		case state.Status == "running":
+		case isSuccess(state.ExitStatus):
+			return nil
+		default:
+			return failure(state.ExitStatus + c.loggedCause(ctx, path, state.ExitStatus))
+		}
+	}
+	return tryLater(time.Second, "task %s still runs", id)
+}
+
+// loggedCause returns the line of a task's log that tells of a full storage. Its status may have only an exit code.
+func (c *client) loggedCause(ctx context.Context, path, status string) string {
+	var lines []struct{ T string }
+	if noSpace.MatchString(status) || c.get(ctx, path+"/log?limit=1000", &lines) != nil {
+		return ""
+	}
+	for _, line := range lines {
+		if noSpace.MatchString(line.T) {
+			return " (" + line.T + ")"
+		}
+	}
+	return ""
+}
+
+// maxDiskTasks bounds the clones that run at the same time, and the deletions. More would time out at a storage's lock.
+const maxDiskTasks = 4
+
+// slots bounds the calls that run at the same time.
+type slots chan struct{}
+
+// take waits for a slot. Like waiting for the budget, that does not count towards the timeout of a launch.
+func (s slots) take(ctx context.Context) error {
+	select {
+	case s <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		err := tryLater(time.Second, "it waits for the tasks of %d other machines", cap(s))
+		err.Err = providers.ErrBudgetSpent
+		return err
+	}
+}
+
+func (s slots) release() { <-s }

@@ -1,0 +1,152 @@
+package proxmox
+
+import (
+	"context"
+	"maps"
+	"net/http"
+	"net/url"
+	"strconv"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling/phrase"
+	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/compute/cloud"
+)
+
+// vm is a virtual machine as it was last read.
+type vm struct {
+	resource
+	config   vmConfig
+	mark     mark
+	readTime time.Time
+	// server is zero unless its state was read after the configuration, and after the last change.
+	server cloud.Server
+	// isEnding is set if this node has asked it to stop.
+	isEnding bool
+}
+
+// instanceOf returns the instance, of any cluster, for which the machine was created. It is "" for what people have
+// made of one: a copy, a template, or a backup that was restored after the instance had ended.
+func (p *platform) instanceOf(v vm) string {
+	isRestored := v.mark.Generation != "" && v.mark.Generation != string(v.config["vmgenid"])
+	isRevived := isRestored && !p.isLive(v.mark.instance())
+	if v.mark.VMID != v.VMID || v.config["template"] == "1" || isRevived {
+		return ""
+	}
+	return v.mark.instance()
+}
+
+// read returns the machine with its present configuration.
+func (p *platform) read(ctx context.Context, r resource) (vm, error) {
+	v := vm{resource: r, readTime: time.Now()}
+	if err := p.api.get(ctx, r.path()+"/config", &v.config); err != nil {
+		return vm{}, err
+	}
+	v.Name = string(v.config["name"])
+	v.Lock = string(v.config["lock"])
+	v.mark = markIn(string(v.config["description"]))
+	p.remember(v)
+	return v, nil
+}
+
+// remember keeps the machine, unless it has been read again meanwhile.
+func (p *platform) remember(v vm) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	last := p.known[v.VMID]
+	if last.readTime.After(v.readTime) {
+		last.isEnding = last.isEnding || v.isEnding
+		v = last
+	}
+	v.isEnding = v.isEnding || last.isEnding
+	p.known[v.VMID] = v
+}
+
+func (p *platform) allKnown() map[int]vm {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return maps.Clone(p.known)
+}
+
+// overview also forgets the machines that are gone.
+func (p *platform) overview(ctx context.Context) (*overview, error) {
+	s, err := p.api.overview(ctx)
+	if err != nil {
+		return nil, err
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	maps.DeleteFunc(p.known, func(vmid int, v vm) bool { return !s.shows(vmid) && !v.readTime.After(s.time) })
+	return s, nil
+}
+
+// locate reads the machine with a server's id on whichever node has it now. It returns NotFound if its VMID is free, or
+// is that of another machine.
+func (p *platform) locate(ctx context.Context, id string) (vm, *overview, error) {
+	s, err := p.overview(ctx)
+	if err != nil {
+		return vm{}, nil, err
+	}
+	vmid, instance := splitID(id)
+	v, err := p.locateIn(ctx, s, vmid, instance)
+	return v, s, err
+}
+
+func (p *platform) locateIn(ctx context.Context, s *overview, vmid int, instance string) (vm, error) {
+	r, isVisible := s.vms[vmid]
+	if !isVisible {
+		return vm{}, p.explainAbsence(ctx, vmid)
+	}
+	if !s.isOnline(r.Node) {
+		return vm{}, nodeIsSilent(r.Node)
+	}
+	v, err := p.read(ctx, r)
+	hasNoMark := v.mark.VMID == 0
+	switch {
+	case hasClass(err, providers.Unauthorized): // also the response for a machine that has just been deleted
+		return vm{}, p.explainAbsence(ctx, vmid)
+	case err != nil:
+		return vm{}, err
+	case p.instanceOf(v) == instance:
+		return v, nil
+	case hasNoMark && v.Lock != "": // it is being deleted or restored
+		return vm{}, v.checkUnlocked()
+	case hasNoMark && v.Name == cloud.Name(instance) && v.config["template"] != "1":
+		return vm{}, providers.Errorf(providers.Conflict,
+			"VM %d has lost the line \"as-machine\" of its notes, and is left alone: put it back, or delete the VM", vmid)
+	}
+	return vm{}, providers.Errorf(providers.NotFound, phrase.MachineIDTaken, strconv.Itoa(vmid))
+}
+
+// explainAbsence returns the error for a machine that the token does not see.
+func (p *platform) explainAbsence(ctx context.Context, vmid int) error {
+	p.sweepSoon() // it reports a hidden machine, and deletes the seed of one that others have deleted
+	isTaken, err := p.api.isTaken(ctx, vmid)
+	switch {
+	case err != nil:
+		return err
+	case isTaken:
+		return tryLater(time.Second, phrase.MachineIsAway, strconv.Itoa(vmid))
+	}
+	return providers.Errorf(providers.NotFound, "VM %d does not exist", vmid)
+}
+
+// checkUnlocked returns an error while a backup, a migration or the like keeps the machine from being changed.
+func (v vm) checkUnlocked() error {
+	if v.Lock == "" || v.Lock == "suspended" { // a hibernated machine can be deleted
+		return nil
+	}
+	return tryLater(time.Second, "VM %d is locked (%s); if no task works on it, run `qm unlock %[1]d` as root", v.VMID, v.Lock)
+}
+
+// update changes the configuration, unless others have done so since it was read.
+func (p *platform) update(ctx context.Context, v vm, values url.Values) error {
+	values.Set("digest", string(v.config["digest"]))
+	return p.api.call(ctx, form(http.MethodPut, v.path()+"/config", values), nil)
+}
+
+// writeMark stores the machine's mark, and keeps the rest of its description.
+func (p *platform) writeMark(ctx context.Context, v vm) error {
+	description := markLine.ReplaceAllLiteralString(string(v.config["description"]), v.mark.line())
+	return p.update(ctx, v, url.Values{"description": {description}})
+}

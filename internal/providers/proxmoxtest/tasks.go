@@ -1,0 +1,80 @@
+package proxmoxtest
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+)
+
+// task is a change in the background.
+type task struct {
+	id, node, kind string
+	vmid           int
+	start, end     time.Time
+	effect         func() (status string) // at the end
+	status         string                 // "": it runs
+}
+
+// begin returns the id of a new task, which takes longer than others by extra.
+func (c *Cluster) begin(node, kind string, vmid int, extra time.Duration, effect func() string) string {
+	now := time.Now()
+	t := &task{node: node, kind: kind, vmid: vmid, start: now, end: now.Add(c.TaskTime + extra), effect: effect}
+	t.id = fmt.Sprintf("UPID:%s:%08X:00000000:%08X:%s:%d:%s:", node, len(c.tasks), now.Unix(), kind, vmid, user)
+	c.tasks = append(c.tasks, t)
+	c.running = append(c.running, t)
+	return t.id
+}
+
+// advance ends the tasks that are due. Those of a node that is offline have no effect.
+func (c *Cluster) advance() {
+	for _, t := range c.running {
+		if c.Nodes[t.node].Offline {
+			t.status = "unexpected status"
+		} else if !time.Now().Before(t.end) {
+			t.status = t.effect()
+		}
+	}
+	c.running = slices.DeleteFunc(c.running, func(t *task) bool { return t.status != "" })
+}
+
+// ForgetTasks empties the history, as its rotation does.
+func (c *Cluster) ForgetTasks() {
+	for _, t := range c.tasks {
+		t.vmid = 0
+	}
+}
+
+func (c *Cluster) readTask(r *http.Request) any {
+	n := slices.IndexFunc(c.tasks, func(t *task) bool { return t.id == r.PathValue("id") })
+	switch {
+	case n < 0:
+		return badParameter("upid", "no such task")
+	case r.PathValue("part") == "log":
+		return []object{{"n": 1, "t": "TASK ERROR: " + c.tasks[n].status}}
+	case c.tasks[n].status == "":
+		return object{"status": "running"}
+	}
+	return object{"status": "stopped", "exitstatus": c.tasks[n].status}
+}
+
+func (c *Cluster) listTasks(r *http.Request) any {
+	from := c.tasks
+	if r.FormValue("source") == "active" {
+		from = c.running
+	}
+	vmid := number(r.FormValue("vmid"))
+	found := []object{}
+	for _, t := range slices.Backward(from) {
+		if cmp.Or(vmid, t.vmid) != t.vmid || t.node != r.PathValue("node") || cmp.Or(r.FormValue("typefilter"), t.kind) != t.kind {
+			continue
+		}
+		entry := object{"upid": t.id, "type": t.kind, "starttime": t.start.Unix(), "status": cmp.Or(t.status, "RUNNING")}
+		if t.status != "" {
+			entry["endtime"] = t.end.Unix()
+		}
+		found = append(found, entry)
+	}
+	return found
+}

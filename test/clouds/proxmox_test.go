@@ -1,0 +1,129 @@
+package clouds
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/asctl/as/internal/providers/proxmoxtest"
+	"github.com/asctl/as/test/tier"
+)
+
+// proxmoxFixture has three fake nodes, and a foreign machine in the pool.
+func proxmoxFixture(t *testing.T) (fixture, *proxmoxtest.API) {
+	t.Parallel()
+	const foreign = 100000
+	api := proxmoxtest.New(3, 20*time.Millisecond)
+	api.With(func(c *proxmoxtest.Cluster) { c.Copy(c.VMs[9001], foreign) })
+	server := httptest.NewServer(api)
+	t.Cleanup(server.Close)
+	front := newProxy(t, server.URL)
+	token := filepath.Join(t.TempDir(), "token")
+	check(t, os.WriteFile(token, []byte(proxmoxtest.Token+"\n"), 0o600))
+	_, secret, _ := strings.Cut(proxmoxtest.Token, "=")
+	return fixture{
+		Proxy: front, Credentials: []string{secret},
+		Provider: fmt.Sprintf("{type: proxmox, urls: [%q], token: {file: %q}, requests-per-hour: 720000, "+
+			"address-pool: 127.0.5.0/28, gateway: 127.0.5.1/24}", front.URL, token),
+		Configuration: "image: debian-13, stopTimeout: 1s",
+		Machines: func() (ids []string) {
+			api.With(func(c *proxmoxtest.Cluster) {
+				for _, v := range c.Machines()[1:] {
+					ids = append(ids, fmt.Sprint(v.ID, strings.TrimPrefix(v.Config["name"], "as")))
+				}
+			})
+			return ids
+		},
+		Foreign: func() (state string) {
+			api.With(func(c *proxmoxtest.Cluster) { state = fmt.Sprint(c.VMs[foreign].Config, c.VMs[foreign].Boots) })
+			return state
+		},
+		Leftovers: func() (seeds []string) {
+			api.With(func(c *proxmoxtest.Cluster) { seeds = slices.Collect(maps.Keys(c.ISOs)) })
+			return seeds
+		},
+	}, api
+}
+
+// killLeaderDuring kills the leader once during each of the calls, in their order: the platform has got the call, and
+// the leader has no response. A call is a pattern for "METHOD PATH".
+func (r *rig) killLeaderDuring(begin func(), calls ...string) {
+	var kills []func()
+	for _, call := range calls {
+		pattern := regexp.MustCompile(call)
+		var arrived atomic.Int64
+		alive, killed := context.WithCancel(r.Context())
+		matches := func(r *http.Request) bool { return pattern.MatchString(r.Method + " " + r.URL.Path) }
+		held := r.Proxy.always(matches, func(forward func() *response) *response {
+			if arrived.Add(1) == 1 {
+				forward()
+			}
+			<-alive.Done()
+			return nil
+		})
+		kills = append(kills, func() {
+			r.eventually(call, func() (any, bool) { return nil, arrived.Load() > 0 })
+			leader := r.leader()
+			leader.Kill()
+			r.Proxy.heal(held)
+			killed()
+			check(r.T, leader.Start())
+		})
+	}
+	begin()
+	for _, kill := range kills {
+		kill()
+	}
+}
+
+func TestProxmoxLosesItsLeaderDuringEachChange(t *testing.T) {
+	tier.Soak(t, "clouds")
+	f, api := proxmoxFixture(t)
+	r := start(t, f)
+	foreign := f.Foreign()
+	r.killLeaderDuring(func() { r.apply("web", 10, "") }, "/upload", "/clone", "PUT .*/config", "/status/start")
+	r.awaitMachines(r.inService("web", 10))
+	listed := r.asctl("instance", "list", "web", "--all", "-o", "json")
+	api.With(func(c *proxmoxtest.Cluster) {
+		for _, v := range c.Machines()[1:] {
+			if c.Clones != 10 || v.Boots != 1 || strings.Count(listed, `"`+c.Address(v)+`"`) != 1 {
+				t.Fatalf("%d clones; VM %d has booted %d times with %s\n%s", c.Clones, v.ID, v.Boots, c.Address(v), listed)
+			}
+		}
+	})
+	r.killLeaderDuring(func() { r.asctl("group", "delete", "web", "--force", "--yes") },
+		"/status/shutdown", "DELETE .*/content/", "DELETE .*/qemu/")
+	r.awaitMachines(nil)
+	r.eventually("no seed is left", func() (any, bool) { return f.Leftovers(), len(f.Leftovers()) == 0 })
+	if now := f.Foreign(); now != foreign {
+		t.Errorf("the foreign machine was %s, and is %s", foreign, now)
+	}
+}
+
+func TestProxmoxExampleRunsAndALockedCloneIsFound(t *testing.T) {
+	tier.Soak(t, "clouds")
+	f, api := proxmoxFixture(t)
+	r := start(t, f)
+	example, err := os.ReadFile("../../examples/proxmox.yaml")
+	check(t, err)
+	_, err = r.try(strings.Replace(string(example), "provider: pve", "provider: cloud", 1), "apply", "-f", "-")
+	check(t, err)
+	r.awaitMachines(r.inService("web", 2))
+	r.deleteUnderFaults("web")
+	api.With(func(c *proxmoxtest.Cluster) { c.KillsClones = true })
+	r.apply("locked", 1, "")
+	r.eventually("doctor has root's command", func() (any, bool) {
+		out, _ := r.try("", "doctor")
+		return out, strings.Contains(out, "LOCKED_CLONE") && strings.Contains(out, "qm unlock")
+	})
+}
