@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -88,9 +90,13 @@ func (r *rig) awaitFinished(group string, want int) {
 }
 
 // doTwentyTasks has a group of at most 12 do them, and kills the leader meanwhile.
-func (r *rig) doTwentyTasks(q *queue) {
+func (r *rig) doTwentyTasks(q *queue, furtherFiles ...string) {
 	_, err := r.applySingleUse("runner", "maxSize: 12")
 	check(r.T, err)
+	for _, file := range furtherFiles {
+		_, err = r.try(file, "apply", "-f", "-")
+		check(r.T, err)
+	}
 	q.added.Store(20)
 	r.eventually("some tasks are done", func() (any, bool) { return q.asked.Load(), q.done.Load() >= 3 })
 	r.leader().Kill()
@@ -135,14 +141,43 @@ func TestSingleUseOnDocker(t *testing.T) {
 	start(t, f).doTwentyTasks(q)
 }
 
+// withProcesses adds the compute provider "local", for the jobs of hooks.
+func (f fixture) withProcesses() fixture {
+	f.Others = `    local: {type: process, directory: {{.Shared}}/jobs, address-pool: 127.93.0.0/24, cgroups: "off"}` + "\n" + f.Others
+	return f
+}
+
+// signOffFiles is a format for a file, to which a job in another group adds a line for each runner that leaves.
+const signOffFiles = `kind: Configuration
+metadata: {name: tools}
+spec: {provider: local, command: ["true"]}
+---
+kind: Group
+metadata: {name: tools}
+spec: {configuration: tools, minSize: 0, maxSize: 0}
+---
+kind: LifecycleHook
+metadata: {name: sign-off, group: runner}
+spec: {transition: TERMINATING, jobGroup: tools, job: {command: [sh, -c, 'echo $AS_HOOK_INSTANCE:$AS_HOOK_CAUSE >>%s']}}
+`
+
 func TestSingleUseOnIncus(t *testing.T) {
 	tier.Soak(t, "clouds")
 	s, f := newLXD(t, 22)
 	q := newQueue(t, 22, &f)
 	runAtBoot(t, s, "busybox wget -qO- "+q.url+"/task")
-	r := start(t, f)
-	r.doTwentyTasks(q)
+	r := start(t, f.withProcesses())
+	file := filepath.Join(t.TempDir(), "signed-off")
+	r.doTwentyTasks(q, fmt.Sprintf(signOffFiles, file))
 	r.awaitMachines(nil)
+	var want []string
+	for name := range strings.FieldsSeq(r.asctl("instance", "list", "runner", "--all", "-o", "name")) {
+		want = append(want, filepath.Base(name)+":FINISHED")
+	}
+	slices.Sort(want)
+	if got := slices.Sorted(strings.FieldsSeq(readFile(t, file))); !slices.Equal(got, want) {
+		t.Errorf("jobs have run for %v, want %v", got, want)
+	}
 }
 
 // The machines of one group power off at once. Those of the other enter service first, so only the backlog tells.
