@@ -69,6 +69,7 @@ func (r *rig) startGitea() map[string]string {
 	lastWord("migrate")
 	lastWord("admin user create --admin --username ci --email ci@example.com --password " + giteaPassword)
 	token := lastWord("admin user generate-access-token --raw --username ci --scopes read:admin")
+	writer := lastWord("admin user generate-access-token --raw --username ci --token-name hook --scopes write:admin")
 	server := command("web")
 	check(r.T, server.Start())
 	r.Cleanup(func() { _ = server.Wait() }) // the context has killed it
@@ -76,7 +77,7 @@ func (r *rig) startGitea() map[string]string {
 		_, err := r.askGitea(http.MethodGet, "/version", "")
 		return err, err == nil
 	})
-	return map[string]string{"gitea-api": token, "gitea-runner": lastWord("actions generate-runner-token")}
+	return map[string]string{"gitea-api": token, "gitea-admin": writer, "gitea-runner": lastWord("actions generate-runner-token")}
 }
 
 func (r *rig) askGitea(method, path, body string) (string, error) {
@@ -100,39 +101,89 @@ func (r *rig) askGitea(method, path, body string) (string, error) {
 func TestSingleUseRecipeForGitea(t *testing.T) {
 	tier.Soak(t, "clouds")
 	contracttest.NeedProgram(t, "gitea", "gitea")
-	r := start(t, newDocker(t, 24))
+	contracttest.NeedProgram(t, "python3", "python3")
+	r := start(t, newDocker(t, 24).withProcesses())
 	for id, value := range r.startGitea() {
 		r.Credentials = append(r.Credentials, value)
 		_, err := r.try(value, "secret", "set", id)
 		check(t, err)
 	}
 	var running atomic.Int32
-	mayEnd := make(chan struct{})
-	gate := serve(t, 24, func(http.ResponseWriter, *http.Request) {
+	statuses := make(chan int, 9) // each lets a job end; an error makes its runner crash
+	r.applyGiteaRecipe(serve(t, 24, func(w http.ResponseWriter, _ *http.Request) {
 		running.Add(1)
-		<-mayEnd
-	})
-	script := "GATE=" + gate + "\n" + readFile(t, "testdata/gitea_runner.sh")
-	blocks := strings.Split(readFile(t, "../../docs/scaling/single-use.md"), "```yaml\n")
-	recipe, _, _ := strings.Cut(blocks[len(blocks)-1], "```")
-	_, err := r.try(strings.NewReplacer(
-		"https://gitea.example.com", giteaURL, "provider: docker", "provider: cloud",
-		"gitea/act_runner:latest", fmt.Sprintf("tiny\n  command: [/busybox, sh, -ec, %q]", script),
-	).Replace(recipe), "apply", "-f", "-")
+		w.WriteHeader(<-statuses)
+	}))
+	_, err := r.askGitea(http.MethodPost, "/user/repos", `{"name": "shop", "auto_init": true}`)
 	check(t, err)
-
-	_, err = r.askGitea(http.MethodPost, "/user/repos", `{"name": "shop", "auto_init": true}`)
-	check(t, err)
-	for n, branch := range []string{"one", "two"} {
+	push := func(branch string) {
+		want := running.Load() + 3
 		file := fmt.Sprintf(`{"new_branch": %q, "content": %q}`, branch, base64.StdEncoding.EncodeToString([]byte(workflow)))
-		_, err = r.askGitea(http.MethodPost, "/repos/ci/shop/contents/.gitea/workflows/test.yaml", file)
+		_, err := r.askGitea(http.MethodPost, "/repos/ci/shop/contents/.gitea/workflows/test.yaml", file)
 		check(t, err)
-		r.eventually("all jobs run", func() (any, bool) { return running.Load(), int(running.Load()) == 3*(n+1) })
+		r.eventually("all jobs run", func() (any, bool) { return running.Load(), running.Load() == want })
 	}
+	push("one")
+	push("two")
 	r.inService("runner", 6)
-	close(mayEnd)
-	r.awaitFinished("runner", 6)
-	if jobs, err := r.askGitea(http.MethodGet, "/admin/actions/jobs?status=success", ""); !strings.Contains(jobs, `"total_count":6`) {
-		t.Errorf("successful jobs: %s, %v", jobs, err)
+	for range 6 {
+		statuses <- http.StatusOK
 	}
+	r.awaitFinished("runner", 6)
+	r.awaitGiteaCount("jobs?status=success", 6)
+
+	push("three")
+	r.inService("runner", 3)
+	statuses <- http.StatusInternalServerError
+	r.awaitUnregistered(7)
+	r.inService("runner", 3) // Gitea still counts the lost job, so the replacement is idle
+	r.awaitGiteaCount("runners", 3)
+	r.asctl("group", "delete", "runner", "--force", "--yes")
+	r.eventually("the idle runner has gone, and the hook holds the busy ones", func() (any, bool) {
+		out := r.asctl("instance", "list", "runner")
+		return out, strings.Count(out, "TERMINATING") == 2 && strings.Count(out, "TERMINATING_WAIT") == 2
+	})
+	r.awaitGiteaCount("runners", 2)
+	statuses <- http.StatusOK
+	statuses <- http.StatusOK
+	r.awaitGiteaCount("jobs?status=success", 8)
+	r.awaitGiteaCount("runners", 0)
+	r.awaitUnregistered(10)
+}
+
+func (r *rig) awaitUnregistered(want int) {
+	r.Helper()
+	r.eventually("each runner's hook has succeeded", func() (any, bool) {
+		out := r.asctl("job", "list", "gitea-tools")
+		return out, strings.Count(out, "SUCCEEDED") == want
+	})
+}
+
+// applyGiteaRecipe applies the manual's files. A script stands in for act_runner, and a process for Python's container.
+func (r *rig) applyGiteaRecipe(gate string) {
+	script := "GATE=" + gate + "\n" + readFile(r.T, "testdata/gitea_runner.sh")
+	standIns := strings.NewReplacer(
+		"https://gitea.example.com", giteaURL,
+		"docker\n  image: python:3-alpine", "local\n  command: [python3]",
+		"docker\n  image: gitea/act_runner:latest", fmt.Sprintf("cloud\n  image: tiny\n  files: [{path: /run.sh, content: %q}]", script),
+		"[sh, -c,", "[/busybox, sh, -c,", "tini -- run.sh", "/busybox sh -e /run.sh",
+	)
+	r.Cleanup(func() { // after a failure, processes may still wait for CI jobs
+		_, _ = r.try("", "group", "delete", "gitea-tools", "--force", "--skip-hooks", "--yes", "--wait")
+	})
+	_, section, _ := strings.Cut(readFile(r.T, "../../docs/scaling/single-use.md"), "## Run CI jobs of Gitea")
+	for _, block := range strings.Split(section, "```yaml\n")[1:] {
+		file, _, _ := strings.Cut(block, "```")
+		_, err := r.try(standIns.Replace(file), "apply", "-f", "-")
+		check(r.T, err)
+	}
+}
+
+func (r *rig) awaitGiteaCount(list string, want int) {
+	r.Helper()
+	r.eventually(fmt.Sprintf("Gitea has %d %s", want, list), func() (any, bool) {
+		out, err := r.askGitea(http.MethodGet, "/admin/actions/"+list, "")
+		check(r.T, err)
+		return out, strings.Contains(out, fmt.Sprintf(`"total_count":%d}`, want))
+	})
 }

@@ -205,7 +205,7 @@ func outsideParts() []part {
 				packages: words("internal/providers/compute/... internal/..."), except: words(dockerProvider),
 			}},
 		},
-		marked("clouds", lxd, "gitea").watching(cloudCode, "internal/providers/compute/hetzner internal/providers/compute/incus",
+		marked("clouds", lxd, "gitea python3").watching(cloudCode, "internal/providers/compute/hetzner internal/providers/compute/incus",
 			"internal/providers/compute/proxmox"),
 		partOf("openstack", openstack, "curl ip python3").inHalves().
 			watching(cloudCode, "internal/providers/compute/openstack"),

@@ -5,7 +5,7 @@ call() {
 }
 field() { /busybox grep -o "\"$1\": *\"[^\"]*" | /busybox sed 's/.*"//;q'; }
 
-runner=$(call Register '{"name": "test", "ephemeral": true, "labels": ["'"${GITEA_RUNNER_LABELS%:*}"'"],
+runner=$(call Register '{"name": "'"$GITEA_RUNNER_NAME"'", "ephemeral": true, "labels": ["'"${GITEA_RUNNER_LABELS%:*}"'"],
 	"token": "'"$GITEA_RUNNER_REGISTRATION_TOKEN"'"}')
 uuid=$(echo "$runner" | field uuid)
 token=$(echo "$runner" | field token)
