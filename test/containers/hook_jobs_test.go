@@ -105,7 +105,6 @@ func TestHooksRunJobs(t *testing.T) {
 	s.awaitOutput("h2", "host", "list")
 	s.asctl("secret", "set", "key", "--from-file", s.fileWith("open-sesame"))
 	s.asctl("apply", "--wait", "-f", s.fileWith(fmt.Sprintf(hookedFiles, 1, "")))
-	s.lostHostIsSignedOff()
 	s.scaleInSavesThroughAnElection()
 	s.deploySaves()
 	s.badLaunchJobRollsBack()
@@ -113,6 +112,7 @@ func TestHooksRunJobs(t *testing.T) {
 	last := s.serving("web", 1)[0] // of the version without the script
 	s.asctl("group", "delete", "web", "--force", "--yes", "--wait")
 	s.wantPosts(last, "begun", "log-2 OTHER")
+	s.lostHostIsSignedOff()
 }
 
 func (s *hookStory) ServeHTTP(_ http.ResponseWriter, r *http.Request) {
@@ -147,7 +147,9 @@ func (s *hookStory) wantPosts(i instance, want ...string) {
 	}
 }
 
+// lostHostIsSignedOff comes last, since the instance stays on record until its host is back.
 func (s *hookStory) lostHostIsSignedOff() {
+	s.asctl("apply", "--wait", "-f", s.fileWith(fmt.Sprintf(hookedFiles, 4, "")))
 	both := s.serving("web", 2)
 	n := slices.IndexFunc(both, func(i instance) bool { return i.Host == "h2" })
 	if n < 0 {
