@@ -2,6 +2,7 @@ package control
 
 import (
 	"cmp"
+	"fmt"
 	"iter"
 	"maps"
 	"reflect"
@@ -147,6 +148,14 @@ func refuseJobGroupDeletion(r fsm.Reader, g *autoscaling.Group) *refusal {
 			return refuse(autoscaling.InUse, note.JobGroupInUse(r.Group(h.Group).ID, h.ID, g.ID))
 		}
 	}
+	for user := range r.Groups(g.Namespace) {
+		for a := range lifecycle.PendingActions(r, user.UID) { // a wait outlasts its hook
+			if user.UID != g.UID && a.Job != nil && a.Job.Group == g.ID {
+				why := fmt.Sprintf("instance %s/%s still waits for the job of hook %s, which runs in group %s", user.ID, a.Instance, a.Hook, g.ID)
+				return refuse(autoscaling.InUse, note.Text(why))
+			}
+		}
+	}
 	return nil
 }
 
@@ -155,6 +164,19 @@ func secretsOfHooks(r fsm.Reader, g *autoscaling.Group, configuration autoscalin
 	for h := range r.LifecycleHooks(g.UID) {
 		if job, _ := h.JobFor(configuration, version); job != nil {
 			ids = slices.AppendSeq(ids, maps.Values(job.SecretEnv))
+		}
+	}
+	return ids
+}
+
+// secretsOfWaits returns the ids of the secrets of the jobs that have yet to start for the group's waiting instances. Their
+// hooks may have changed since.
+func secretsOfWaits(r fsm.Reader, g *autoscaling.Group) (ids []string) {
+	for a := range lifecycle.PendingActions(r, g.UID) {
+		if j := lifecycle.JobOfWait(r, &a.HookWait); j != nil && j.JobState() == autoscaling.JobPending {
+			ids = slices.AppendSeq(ids, maps.Values(j.Job.Spec.SecretEnv))
+		} else if a.Job != nil && a.Job.Spec != nil {
+			ids = slices.AppendSeq(ids, maps.Values(a.Job.Spec.SecretEnv))
 		}
 	}
 	return ids

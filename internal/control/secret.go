@@ -132,6 +132,7 @@ func SecretUsers(r fsm.Reader, namespace string) map[string][]string {
 			}
 		}
 		ids = append(ids, secretsOfHooks(r, g, "", 0)...) // of their present jobs
+		ids = append(ids, secretsOfWaits(r, g)...)
 		if g.Refresh.Governs() {
 			add(version{g.Refresh.Source.Configuration, g.Refresh.Source.Version})
 		}

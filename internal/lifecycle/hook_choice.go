@@ -10,7 +10,7 @@ import (
 
 // hookHolds reports whether a hook of the instance's transition holds it. Only a job outside the instance has a use for a
 // machine that has ended.
-func hookHolds(r fsm.Reader, g *autoscaling.Group, h *autoscaling.LifecycleHook, i *autoscaling.Instance) bool {
+func hookHolds(r fsm.Reader, g *autoscaling.Group, h *autoscaling.LifecycleHook, i *autoscaling.Instance, now autoscaling.Time) bool {
 	if h.Transition == autoscaling.TransitionLaunching {
 		job, _ := h.JobFor(i.Configuration, i.Version)
 		return h.Job == nil || job != nil
@@ -22,7 +22,7 @@ func hookHolds(r fsm.Reader, g *autoscaling.Group, h *autoscaling.LifecycleHook,
 	case h.Job != nil:
 		return !h.Job.InInstance || isReachable(i)
 	case keepsForInspection(r, g, h, i):
-		return isReachable(i) && g.State != autoscaling.GroupDeleting && !keepsAnother(r, h, i)
+		return isReachable(i) && g.State != autoscaling.GroupDeleting && !keepsAnother(r, h, i) && !blocksSuccessor(r, g, i, now)
 	case i.Stopped, i.StoppedFor != "" && !i.MachineRunning:
 		return false
 	}
@@ -64,6 +64,31 @@ func keepsAnother(r fsm.Reader, h *autoscaling.LifecycleHook, i *autoscaling.Ins
 		return false
 	}
 	return slices.ContainsFunc(kept.Waits, func(w autoscaling.HookWait) bool { return w.Hook == h.ID && w.Open() })
+}
+
+// blocksSuccessor reports whether the group needs the place of a leaving instance to reach its desired capacity. The user
+// of an exclusive group has been warned that it always does.
+func blocksSuccessor(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
+	others := r.Counts(g.UID).Capacity
+	if stored := r.Instance(g.UID, i.ID); stored != nil && stored.Counted() {
+		others -= i.Capacity()
+	}
+	if g.Exclusive || others >= g.Desired {
+		return false
+	}
+	canRent := r.HostGroup(i.Provider) != nil
+	return RoomInQuota(r, g) == 0 || !canRent && DescribeFullHosts(r, g, now) != ""
+}
+
+// runsJobInVictims reports whether a hook runs a job in the instances that a scale-in removes. None can run in a parked one.
+func runsJobInVictims(r fsm.Reader, g *autoscaling.Group) bool {
+	for h := range r.LifecycleHooks(g.UID) {
+		isForScaleIn := len(h.Causes) == 0 || slices.Contains(h.Causes, autoscaling.CauseScaleIn)
+		if h.Transition == autoscaling.TransitionTerminating && isForScaleIn && h.Job != nil && h.Job.InInstance {
+			return true
+		}
+	}
+	return false
 }
 
 // hookCause returns why the instance is launched or removed. Its own condition goes before its activity.

@@ -12,6 +12,9 @@ import (
 // newWaitJob returns what the hook runs for the instance, or nil.
 func newWaitJob(r fsm.Reader, g *autoscaling.Group, h *autoscaling.LifecycleHook, i *autoscaling.Instance) *autoscaling.WaitJob {
 	spec, group := h.JobFor(i.Configuration, i.Version)
+	if group != "" && r.GroupByID(g.Namespace, group) == nil { // a former job ends with its group, as after a rename
+		spec, group = h.Job, h.JobGroup
+	}
 	if spec == nil {
 		return nil
 	}
@@ -87,33 +90,6 @@ func hookJobVersion(r fsm.Reader, platform Platform, i *autoscaling.Instance, jo
 		return nil, nil, note.JobsUnsupported(v.Template.Provider)
 	}
 	return g, v, ""
-}
-
-// awaitPlace lets a hook's job wait for capacity until its instance has waited for heartbeat_timeout, since that instance may
-// be what holds the capacity. The job waits on while another hook's job is about to free some. j is the caller's own copy.
-func awaitPlace(tx *fsm.Tx, j *autoscaling.Instance) {
-	j.Deadline = max(j.Job.Hook.PlaceBy, j.CreateTime.Add(autoscaling.MinHeartbeatTimeout))
-	if AwaitsHost(j) {
-		j.Deadline = max(j.Deadline, j.CreateTime.Add(LaunchTimeout(tx.HostGroup(j.Provider))))
-	}
-	for other := range tx.Jobs(j.Group) {
-		hasPlace := other.State != autoscaling.Initial && !other.RunsInInstance() && !other.HostLost
-		if hasPlace && other.Job.Hook != nil {
-			j.Deadline = max(j.Deadline, tx.Now().Add(autoscaling.MinHeartbeatTimeout))
-		}
-	}
-	if tx.Now() >= j.Deadline {
-		EndJob(tx, j, autoscaling.JobFailed, note.HookJobUnplaced(j.StatusReason))
-		return
-	}
-	PutInstance(tx, j)
-}
-
-// IsForOwnHosts reports whether a hook of the host group on whose hosts the job runs has started it. No host is rented for such
-// a job, since that host would start the next one.
-func IsForOwnHosts(r fsm.Reader, j *autoscaling.Instance) bool {
-	hosts := r.HostGroup(j.Provider)
-	return j.Job.Hook != nil && hosts != nil && hosts.UID == j.Job.Hook.Group
 }
 
 // cancelWaitJob ends the job of a wait that has ended. w is the caller's own copy.

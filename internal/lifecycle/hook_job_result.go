@@ -11,7 +11,7 @@ type JobVerdict struct {
 	Result    autoscaling.HookResult // empty: it goes on
 	Why       note.Note
 	Succeeded bool
-	// IsAccident is set if the cluster has lost track of the job, which says nothing about the instance's version.
+	// IsAccident is set if the cluster has lost or displaced the job, which says nothing about the instance's version.
 	IsAccident bool
 }
 
@@ -20,8 +20,9 @@ func JudgeJobWait(r fsm.Reader, i *autoscaling.Instance) JobVerdict {
 	w := &i.Waits[NextJobWait(i)]
 	j := JobOfWait(r, w)
 	switch {
-	case j != nil && j.Job.Result != "":
+	case j != nil && j.Job.Result != "" && j.State != autoscaling.InService: // after a restore, the command runs on
 		return judgeEndedJob(w, j)
+	case j != nil && JobMayHaveStarted(j) && i.Stopped: // the command may have stopped the machine, with success
 	case w.Job.InInstance && !isReachable(i):
 		return JobVerdict{Result: w.DefaultResult, Why: note.HookMachineIsDown(), IsAccident: true}
 	case j == nil && w.Job.Spec == nil:
@@ -40,6 +41,8 @@ func judgeEndedJob(w *autoscaling.HookWait, j *autoscaling.Instance) JobVerdict 
 		verdict.Result = autoscaling.ResultContinue
 	case j.Job.Result == autoscaling.JobUnknown:
 		verdict.IsAccident = !j.Job.Reason.SameCode(note.JobTimedOut("", ""))
+	case j.Job.Reason.SameCode(note.JobDrained("")):
+		verdict.IsAccident = true
 	}
 	return verdict
 }

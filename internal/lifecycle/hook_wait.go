@@ -28,7 +28,7 @@ func holdingHooks(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) []*
 	}
 	var hooks []*autoscaling.LifecycleHook
 	for h := range tx.LifecycleHooks(g.UID) {
-		if h.Transition == transition && hookHolds(tx.Reader, g, h, i) {
+		if h.Transition == transition && hookHolds(tx.Reader, g, h, i, tx.Now()) {
 			hooks = append(hooks, h)
 		}
 	}

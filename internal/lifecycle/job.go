@@ -37,7 +37,7 @@ func FindJobPlace(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) (
 		return autoscaling.Placement{}, predecessor
 	case isForOtherGroup && g.NeedsPreDeploy(v.Digest):
 		return autoscaling.Placement{}, note.PreDeployLacking(RefOf(r, v).String(), g.PreDeploys.Failure)
-	case RoomInQuota(r, &g) == 0, yieldsToInstance && RoomInQuota(r, &g) == 1:
+	case !jobFitsQuota(r, &g, lenderOf(r, j)), yieldsToInstance && RoomInQuota(r, &g) == 1:
 		return autoscaling.Placement{}, DescribeInstanceQuota(r, &g)
 	case r.ProviderStore(j.Provider) == nil && len(slices.Collect(r.Hosts(j.Provider))) == 0:
 		return autoscaling.Placement{}, note.ProviderDown() // its hosts are not known yet

@@ -69,6 +69,9 @@ func reuse(tx *fsm.Tx, g *autoscaling.Group, c *autoscaling.Instance, a *autosca
 		slices.ContainsFunc(g.Conditions, func(is autoscaling.Condition) bool { return is.Reason == ReasonModeLacking }) {
 		return false
 	}
+	if runsJobInVictims(tx.Reader, g) {
+		return false
+	}
 	c.Warm, c.Leaving, c.Replaces = true, a.ID, ""
 	c.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.ParkMode = g.WarmPool.Mode })
 	a.Removals++

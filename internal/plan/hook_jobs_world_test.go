@@ -42,6 +42,24 @@ func (w *jobWorld) requestAboutHooks(tx *fsm.Tx, verb, arg string) error {
 		return errorOf(w.ops.CompleteLifecycleAction(tx, req))
 	case "delete-twin":
 		return errorOf(w.ops.DeleteGroup(tx, control.DeleteGroupRequest{Name: control.GroupName{Namespace: "default", ID: "twin"}}))
+	case "drain-last":
+		req := control.DrainHostRequest{HostRequest: hostRequest(w.lastHost), Force: true, Deadline: w.now.Add(time.Second)}
+		return errorOf(w.ops.DrainHost(tx, req))
+	case "run-twin":
+		twin := control.GroupName{Namespace: "default", ID: "twin"}
+		return errorOf(w.ops.RunJob(tx, control.RunJobRequest{Group: twin, Spec: autoscaling.JobSpec{Command: []string{"work"}}}))
+	case "secret":
+		tx.PutSecret(&autoscaling.Secret{Namespace: "default", ID: "key", Version: 1})
+		return nil
+	case "delete-secret":
+		return w.ops.DeleteSecret(tx, control.SecretName{Namespace: "default", ID: "key"})
+	case "quit": // the commands end their machines, and a listing shows that first
+		for _, x := range w.commands {
+			x.end = w.now
+			w.cloud.machines[x.Instance].State = providers.MachineStopped
+			lifecycle.EndMachine(tx, w.group().UID, autoscaling.InstanceID(x.Instance), false, "")
+		}
+		return nil
 	case "skip-hooks":
 		return errorOf(w.ops.DeleteGroup(tx, control.DeleteGroupRequest{Name: theGroup, Force: true, SkipHooks: true}))
 	case "doubt":
@@ -75,6 +93,10 @@ func setHookTraits(h *autoscaling.LifecycleHook, id, traits string) {
 			h.Job.InInstance = true
 		case "twin":
 			h.JobGroup = trait
+		case "secret":
+			h.Job.SecretEnv = map[string]string{"KEY": "key"}
+		case "patient":
+			h.Job.Timeout = 3 * time.Hour
 		case "next":
 			h.NextVersion = true
 		case "plain":

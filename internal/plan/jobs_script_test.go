@@ -276,6 +276,8 @@ func setTraits(spec *autoscaling.GroupSpec, traits string) {
 			spec.ScaleToZero = &autoscaling.ScaleToZero{IdleTime: time.Minute, HoldTimeout: autoscaling.DefaultHoldTimeout}
 		case "warm":
 			spec.WarmPool = &autoscaling.WarmPoolSpec{Size: 1, Mode: autoscaling.ParkPaused}
+		case "reusing":
+			spec.WarmPool = &autoscaling.WarmPoolSpec{Size: 2, Mode: autoscaling.ParkPaused, Reuse: true}
 		case "gapless":
 			spec.Maintenance = autoscaling.Maintenance{MinHealthyPercent: 100, MaxHealthyPercent: 200}
 		case "mortal":

@@ -12,6 +12,9 @@ import (
 // The instances that wait for the jobs of hooks are a queue, which needs no record of its own. Launches go first, and then
 // those that have waited longest.
 
+// launchTurns are the turns that a group with a launch job keeps free of terminating ones, which may take hours.
+const launchTurns = 2
+
 // HookJobsDue returns those of the group's waiting instances for which KeepHookJobs has something to write.
 func HookJobsDue(r fsm.Reader, g *autoscaling.Group, waiting []*autoscaling.Instance) (due []autoscaling.InstanceID) {
 	slices.SortStableFunc(waiting, func(a, b *autoscaling.Instance) int {
@@ -68,11 +71,32 @@ func (turns hookTurns) take(r fsm.Reader, g *autoscaling.Group, i *autoscaling.I
 	if job.Spec == nil || turns[i.ID] || len(turns) >= autoscaling.MaxHookJobs || lifecycle.SkipsHooks(g, i) {
 		return false
 	}
+	if !i.State.Launching() && len(turns) >= autoscaling.MaxHookJobs-launchTurns && hasLaunchJob(r, g) {
+		return false
+	}
 	runner := r.GroupByID(g.Namespace, job.Group)
 	runsAlone := runner != nil && runner.Exclusive && !job.InInstance
-	if runsAlone && r.Counts(runner.UID).Jobs > 0 {
+	if runsAlone && startsJob(r, runner) { // the two would wait for each other
 		return false
 	}
 	turns[i.ID] = true
 	return true
+}
+
+func hasLaunchJob(r fsm.Reader, g *autoscaling.Group) bool {
+	for h := range r.LifecycleHooks(g.UID) {
+		if h.Job != nil && h.Transition == autoscaling.TransitionLaunching {
+			return true
+		}
+	}
+	return false
+}
+
+func startsJob(r fsm.Reader, g *autoscaling.Group) bool {
+	for j := range r.Jobs(g.UID) {
+		if j.JobState() == autoscaling.JobPending {
+			return true
+		}
+	}
+	return false
 }

@@ -1,0 +1,78 @@
+package lifecycle
+
+import (
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// The instances that wait for jobs may hold all the capacity that these need. This file breaks that circle.
+
+// vacatingTime is how long other jobs wait for the place of an instance whose job has found none.
+const vacatingTime = time.Minute
+
+// awaitPlace lets a hook's job wait for capacity until its instance has waited for heartbeat_timeout, since that instance may
+// be what holds the capacity. The job waits on while another hook's job is about to free some. j is the caller's own copy.
+func awaitPlace(tx *fsm.Tx, j *autoscaling.Instance) {
+	j.Deadline = max(j.Job.Hook.PlaceBy, j.CreateTime.Add(autoscaling.MinHeartbeatTimeout))
+	if AwaitsHost(j) {
+		j.Deadline = max(j.Deadline, j.CreateTime.Add(LaunchTimeout(tx.HostGroup(j.Provider))))
+	}
+	for other := range tx.Jobs(j.Group) {
+		hasPlace := other.State != autoscaling.Initial && !other.RunsInInstance() && !other.HostLost
+		if hasPlace && other.Job.Hook != nil {
+			j.Deadline = max(j.Deadline, tx.Now().Add(autoscaling.MinHeartbeatTimeout))
+		}
+	}
+	if tx.Now() >= j.Deadline {
+		j.Deadline = max(j.Deadline, vacatedBy(tx.Reader, j))
+	}
+	if tx.Now() >= j.Deadline {
+		EndJob(tx, j, autoscaling.JobFailed, note.HookJobUnplaced(j.StatusReason))
+		return
+	}
+	PutInstance(tx, j)
+}
+
+// IsForOwnHosts reports whether a hook of the host group on whose hosts the job runs has started it. No host is rented for such
+// a job, since that host would start the next one.
+func IsForOwnHosts(r fsm.Reader, j *autoscaling.Instance) bool {
+	hosts := r.HostGroup(j.Provider)
+	return j.Job.Hook != nil && hosts != nil && hosts.UID == j.Job.Hook.Group
+}
+
+// vacatedBy returns when the first instance should be gone whose job was given up while j waited, or 0. Later ones do not
+// count, so the wait stays bounded where no instance has what the jobs lack.
+func vacatedBy(r fsm.Reader, j *autoscaling.Instance) (by autoscaling.Time) {
+	for other := range r.FinalJobs(j.Group) { // the newest end first
+		if other.EndTime < j.CreateTime {
+			break
+		}
+		if other.Job.Reason.SameCode(note.HookJobUnplaced("")) {
+			by = other.EndTime.Add(vacatingTime)
+		}
+	}
+	return by
+}
+
+// lenderOf returns the instance that waits for the job if its machine has ended, or nil. The job may use its quota.
+func lenderOf(r fsm.Reader, j *autoscaling.Instance) *autoscaling.Instance {
+	if j.Job.Hook == nil {
+		return nil
+	}
+	if i := r.Instance(j.Job.Hook.Group, j.Job.Hook.Instance); i != nil && i.Stopped && !i.HostLost {
+		return i
+	}
+	return nil
+}
+
+// jobFitsQuota reports whether the quota has room for a job of the group. lender may be nil.
+func jobFitsQuota(r fsm.Reader, g *autoscaling.Group, lender *autoscaling.Instance) bool {
+	if RoomInQuota(r, g) > 0 {
+		return true
+	}
+	limit, _ := r.Namespace(g.Namespace).Quota(autoscaling.QuotaInstances)
+	return lender != nil && usedQuota(r, g) == limit
+}

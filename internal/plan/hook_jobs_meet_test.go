@@ -1,0 +1,37 @@
+package plan_test
+
+import (
+	"testing"
+
+	"github.com/asctl/as/test/tier"
+)
+
+func TestHooksWithoutRoom(t *testing.T) {
+	tier.Long(t)
+	playAll(t, 6, withJobGroup+"create empty huge", map[string]string{
+		"one launch makes room":  "quota 4; hook up twin; desired 6; 10m; ? pool 3",
+		"one removal makes room": "desired 4; 1m; quota 4; hook a twin; desired 0; 5m; ? 3 hooks, machines 0",
+		"nothing makes room":     "desired 4; 1m; quota 0; hook a twin; desired 0; 210s; ? 0 hooks, machines 0",
+		"crashes lend the quota": "desired 2; 1m; quota 2; hook a twin; crash; 100s; ? 2 hooks, pool 2",
+		"none is kept":           "desired 1; 1m; quota 1; hook look plain UNHEALTHY; sick; 1m; ? serving [v1]",
+		"launches have turns": `desired 10; 1m; hook up inside; hook a inside; last 30m; desired 0; 1m;
+			last 5s; desired 1; 1m; ? pool 1`,
+	})
+	playAll(t, 6, "unanswered; deploy; twin empty unbalanced unlisted exclusive; create empty; hook a twin", map[string]string{
+		"an exclusive group is taken": "last 50m; run-twin; 10s; desired 1; 1m; desired 0; 5m; ? waits 0., heartbeatTimeout",
+	})
+}
+
+func TestHookJobsThroughOtherChanges(t *testing.T) {
+	tier.Long(t)
+	playAll(t, 6, withJobGroup+"create; 1m; last 1m; hook a inside", map[string]string{
+		"a former group is gone": "hook up twin; hook up next; deploy; 5m; delete-twin; rollback; 5m; ? serving [v1]",
+		"the group is pruned":    "hook b twin; desired 0; 30s; unhook b; delete-twin; 3m; ? 2 hooks, twin exists",
+		"the secret is pruned":   "secret; hook b inside secret; desired 0; 30s; unhook b; delete-secret; ! used by; 3m; delete-secret",
+		"a warm pool reuses":     "set large reusing; desired 0; 2m; ? a:SCALE_IN",
+		"the job stops it":       "desired 0; 30s; quit; 30s; ? jobs [SUCCEEDED], failures [twin, machines 0",
+		"a restore":              "last 5m; desired 0; 30s; doubt; 1m; ? machines 1; 5m; ? machines 0",
+		"a forced drain":         "hook up; deploy; 20s; drain-last; 15m; ? was forced, refresh SUCCESSFUL",
+		"a slow deploy":          "hook up inside patient; last 70m; deploy; 80m; ? refresh SUCCESSFUL",
+	})
+}
