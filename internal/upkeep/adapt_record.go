@@ -119,6 +119,12 @@ func adaptInstance(c adaptClock, was *autoscaling.Instance) *autoscaling.Instanc
 			changed = true
 		}
 	}
+	if i.InstanceSpec != nil && i.Job != nil && i.Job.Hook != nil {
+		if run := *i.Job.Hook; c.limit(&run.PlaceBy, autoscaling.MaxHeartbeatTimeout) {
+			i.ChangeJob(func(job *autoscaling.Job) { job.Hook = &run })
+			changed = true
+		}
+	}
 	if g != nil {
 		changed = c.limit(&i.GraceUntil, g.For(&i).HealthCheck.GracePeriod) || changed
 		changed = c.limit(&i.WarmUntil, lifecycle.LongestWarmup(c.Reader, g.For(&i))) || changed

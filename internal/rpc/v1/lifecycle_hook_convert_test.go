@@ -102,6 +102,7 @@ func TestActionsShowWhatTheNoticeSaid(t *testing.T) {
 		HookWait: autoscaling.HookWait{
 			Token: "t", Hook: "drain", HeartbeatTimeout: time.Minute, DefaultResult: autoscaling.ResultAbandon, StartTime: 1, Deadline: 2,
 			LastDeadline: 3, Result: autoscaling.ResultRollback, EndTime: 4, EndedBy: "me", Metadata: "m",
+			Job: &autoscaling.WaitJob{Group: "tools", ID: "j-1"},
 		},
 	}
 	m := lifecycleActionMessage(webGroup(), a)
@@ -128,6 +129,7 @@ func TestInstancesShowEverythingThatIsKnown(t *testing.T) {
 		RunHooks: true, Canary: true, LifetimeUntil: 5, Replaces: "i-0",
 		Published: &autoscaling.Published{Endpoints: []autoscaling.Endpoint{{Port: 80, Address: "10.0.0.1:32000"}}, SharedAddress: true},
 	}
+	i.Waits[0].Job = &autoscaling.WaitJob{Group: "tools", ID: "j-1"}
 	m := instanceMessage(emptyReader, webGroup(), i, 0)
 	wantFull(t, m, "external_names", "labels", "configuration", "protection_expire_time", // it leaves
 		"busy", "finishing", "signal_time", "kill_time")
