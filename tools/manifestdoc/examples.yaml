@@ -89,7 +89,17 @@ spec:
     maxLatencyFactor: 1.5
     watch: [proxy]
     autoRollback: false
-    preDeploy: {command: [./manage.py, migrate], timeout: 10m, inInstance: false, ownCommand: false, eachChange: false}
+    preDeploy:
+      command: [./manage.py, migrate]
+      timeout: 10m
+      ownCommand: false
+      eachChange: false
+      # These fields are for the jobs of tasks or hooks.
+      inInstance: false
+      user: ""
+      workingDir: ""
+      env: {}
+      secretEnv: {}
   scaleToZero: {idleTime: 30m, holdTimeout: 1m, quietPaths: [/up]}
   propagatedLabels: [team]
   deletionProtection: FORCE_ONLY
@@ -297,14 +307,14 @@ spec:
     user: app
     workingDir: /srv
     env: {PAGES: "100"}
-    secretEnv: {CACHE_KEY: cache-key}
+    secretEnv: {CACHE_KEY: shop-key}
 ---
 kind: LifecycleHook
 metadata: {name: deregister, group: web}
 spec:
   transition: TERMINATING
   causes: [UNHEALTHY, FINISHED]
-  jobGroup: tools
+  jobGroup: mailers
   job: {command: [/deregister.sh]}
 ---
 kind: MetricSource
