@@ -133,6 +133,9 @@ func SecretUsers(r fsm.Reader, namespace string) map[string][]string {
 		}
 		ids = append(ids, secretsOfHooks(r, g, "", 0)...) // of their present jobs
 		ids = append(ids, secretsOfWaits(r, g)...)
+		if f := g.Refresh; f != nil { // a rollback runs the former jobs, whose secrets no client can see
+			ids = append(ids, secretsOfHooks(r, g, f.Source.Configuration, f.Source.Version)...)
+		}
 		if g.Refresh.Governs() {
 			add(version{g.Refresh.Source.Configuration, g.Refresh.Source.Version})
 		}
