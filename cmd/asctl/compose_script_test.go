@@ -195,7 +195,7 @@ func (w *composeWorld) pass(steps int) {
 					for _, portion := range upkeep.Portions(tx.Reader, w.Operations().Platform, g.UID, tx.Now(), nil) {
 						portion(tx)
 					}
-					for _, i := range slices.Collect(tx.InstancesAndJobs(g.UID)) {
+					for _, i := range slices.Collect(tx.LiveRecords(g.UID)) {
 						w.move(tx, g, i)
 					}
 				}
@@ -213,6 +213,9 @@ func (w *composeWorld) move(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Ins
 	starts := i.Step == autoscaling.StepStart
 	switch {
 	case i.ID.IsJob() && i.State == autoscaling.Initial: // a decision places it
+	case i.ID.IsJob() && i.Job.Hook != nil && (i.RunsInInstance() || i.State == autoscaling.InService):
+		w.runHookJob(tx, g, i)
+	case i.RunsInInstance(): // only those of hooks run
 	case i.ID.IsJob() && i.State == autoscaling.InService && w.faults[g.ID] == "linger":
 	case i.ID.IsJob() && i.State == autoscaling.InService && isBroken:
 		lifecycle.ExitJob(tx, g.UID, i.ID, 3, "exit code 3")

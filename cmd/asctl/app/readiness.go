@@ -39,6 +39,8 @@ type Readiness struct {
 	hasStalled      bool
 	// old has the activities that had ended at the first check. It is nil before that.
 	old map[string]bool
+	// refresh is the one that is waited for, or nil.
+	refresh *pb.Refresh
 	// warned has the warnings that were printed.
 	warned map[string]bool
 }
@@ -210,16 +212,30 @@ func (r *Readiness) activities(ctx context.Context) ([]*pb.Activity, error) {
 			r.old[activity.Name] = true
 		}
 		if r.old[activity.Name] {
+			r.warnOfEarlierJobs(activity)
 			continue
 		}
 		activities = append(activities, activity)
 		for _, note := range activity.Notes {
-			if isWarning(note) {
-				r.warn(note)
+			if warning := warningIn(note); warning != "" {
+				r.warn(warning)
 			}
 		}
 	}
 	return activities, nil
+}
+
+// warnOfEarlierJobs prints the failed hook jobs of a wave that has ended before the wait for its refresh began, as while the
+// command waited for another group.
+func (r *Readiness) warnOfEarlierJobs(a *pb.Activity) {
+	if r.refresh == nil || a.Kind != pb.Activity_REFRESH || a.StartTime.AsTime().Before(r.refresh.StartTime.AsTime()) {
+		return
+	}
+	for _, note := range a.Notes {
+		if isOfFailedJob(note) {
+			r.warn(warningIn(note))
+		}
+	}
 }
 
 // checkLaunches judges a group that lacks instances.

@@ -116,7 +116,7 @@ func (a *App) showActivity(ctx context.Context, activity *pb.Activity, confirm f
 	}
 	if !a.Flags.FormatGiven {
 		for _, note := range activity.Notes {
-			wasShown := a.Flags.Wait && isWarning(note)
+			wasShown := a.Flags.Wait && warningIn(note) != ""
 			if !wasShown {
 				a.Note("note: %s", note)
 			}

@@ -96,13 +96,24 @@ func (a *App) followActivity(ctx context.Context, activity *pb.Activity, goal ac
 // showWarnings prints the notes that a user must see even if the activity has succeeded, such as that of an empty volume.
 func (a *App) showWarnings(activity *pb.Activity) {
 	for _, note := range activity.Notes {
-		if isWarning(note) {
-			a.Note("%s", note)
+		if warning := warningIn(note); warning != "" {
+			a.Note("%s", warning)
 		}
 	}
 }
 
-func isWarning(note string) bool { return strings.HasPrefix(note, "warning: ") }
+func isOfFailedJob(note string) bool { return strings.HasPrefix(note, "the job of hook ") }
+
+// warningIn returns the note of an activity as a warning, or "" if it is none.
+func warningIn(note string) string {
+	switch {
+	case strings.HasPrefix(note, "warning: "):
+		return note
+	case isOfFailedJob(note):
+		return "warning: " + note
+	}
+	return ""
+}
 
 func (a *App) newProgress() *output.Progress {
 	bar := &output.Progress{Out: a.Err, Terminal: a.ErrTerminal, Color: a.InColor(a.ErrTerminal)}

@@ -35,10 +35,17 @@ func (a *App) WaitForRefresh(ctx context.Context, g *pb.Group, goal pb.Refresh_S
 	defer v.bar.Done()
 	name, follow := RefreshName(g), resource.CommandOn(g.Name, "group get", "--wait")
 	launches := a.FollowReadiness(g.Name)
+	launches.refresh = g.Refresh
 	_, _ = launches.activities(waiting) // for their warnings; waiting works without them
 	hold := a.watchBackupHold(g.Name)
+	read := g.Refresh.GetReplaced()
 	for {
 		v.show(g)
+		if replaced := g.Refresh.GetReplaced(); replaced >= read+activitiesFollowed/2 { // before later waves hide a warning
+			read = replaced
+			v.bar.Done()
+			_, _ = launches.activities(waiting)
+		}
 		if !resource.RefreshRuns(g.Refresh) {
 			v.bar.Done()
 			_, _ = launches.activities(waiting)

@@ -39,6 +39,7 @@ refresh has failed is not tried again by apply, but by asctl group refresh. Only
 
 The hooks of a group that does not exist yet, in its spec.hooks or in documents of kind LifecycleHook, are created together with
 the group, so that they hold its first instances, too. For a group that exists, spec.hooks and spec.paused are ignored.
+A launch job that changes together with the group's version begins with the new version, so a rollback does not run it.
 
 The desired capacity of a group that exists is not changed, since scaling controls it, unless the document has
 
@@ -175,6 +176,9 @@ func (a *applier) applyAll(ctx context.Context) error {
 		err = a.apply(ctx, rest[0])
 		rest = rest[1:]
 	}
+	if err == nil {
+		err = a.settleNextVersions(ctx, a.steps)
+	}
 	rest, showErr := a.showTaken(ctx, rest)
 	a.noteUnapplied(rest)
 	return errors.Join(showErr, a.showResults(), err)
@@ -202,6 +206,9 @@ func (a *applier) showResults() error {
 func (a *applier) apply(ctx context.Context, s *step) error {
 	if s.document == nil {
 		return a.delete(ctx, s)
+	}
+	if err := a.takeJobGroups(ctx, s, false); err != nil {
+		return err
 	}
 	result, what, err := a.change(ctx, s)
 	if err == nil {

@@ -29,12 +29,26 @@ func (a *applier) sendAhead(ctx context.Context) error {
 			if !slices.Contains(kinds, s.kind) || !a.mayGoAhead(s) {
 				continue
 			}
-			err := a.take(ctx, s)
-			keepsPlace := slices.Contains(kinds, resource.Rules) && slices.Contains(curableCodes, status.Code(err))
-			if err != nil && !keepsPlace {
-				return s.locate(err)
+			if err := a.takeAhead(ctx, s, slices.Contains(kinds, resource.Rules)); err != nil {
+				return err
 			}
 		}
+	}
+	return nil
+}
+
+// takeAhead also leaves a hook at its place if only the changed group can run its job.
+func (a *applier) takeAhead(ctx context.Context, s *step, mayNeedGroup bool) error {
+	if err := a.takeJobGroups(ctx, s, true); err != nil {
+		return err
+	}
+	switch err := a.take(ctx, s); {
+	case err == nil, mayNeedGroup && slices.Contains(curableCodes, status.Code(err)):
+	case s.kind == resource.Hooks && a.isCuredByOthers(s, err):
+		s.setNextVersion(false)
+		a.Note("warning: %s is set only after the change that lets its job run, and may miss instances", resource.NounAndName(s.name))
+	default:
+		return s.locate(err)
 	}
 	return nil
 }

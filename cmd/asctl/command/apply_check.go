@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -38,7 +39,7 @@ func (a *applier) check(ctx context.Context) []error {
 	earlier := map[string]*step{} // that change something, by name
 	for _, s := range a.steps {
 		if s.document != nil {
-			err := a.checkKept(s)
+			err := cmp.Or(a.checkKept(s), a.checkHookJobs(ctx, s))
 			if err == nil && s.changes() {
 				err = a.checkStep(ctx, s, earlier)
 			}
@@ -86,8 +87,9 @@ func (a *applier) checkStep(ctx context.Context, s *step, earlier map[string]*st
 		return nil
 	}
 	s.checked = nil
-	if client.Reason(err) == "DEPENDENCY_MISSING" && a.awaitsSecret != nil && a.awaitsSecret(spec) {
-		return nil
+	awaitsSecret := client.Reason(err) == "DEPENDENCY_MISSING" && a.awaitsSecret != nil && a.awaitsSecret(spec)
+	if awaitsSecret || a.isCuredByOthers(s, err) {
+		return a.checkTarget(ctx, s)
 	}
 	waits := func(name string) bool { return earlier[name] != nil }
 	refusal := slices.Contains([]codes.Code{codes.InvalidArgument, codes.NotFound, codes.FailedPrecondition}, status.Code(err))
@@ -102,14 +104,25 @@ func (a *applier) checkStep(ctx context.Context, s *step, earlier map[string]*st
 	if r.GetLatency() != nil { // it depends on the group's balancers and its other rules
 		freed = freed || changesAround(group, earlier)
 	}
+	freed = freed || isGroup && len(a.jobGroupSteps(s)) > 0
 	if !refusal || !freed && !slices.ContainsFunc(needed, waits) {
 		return err
 	}
-	if !isGroup {
-		return checkLocally(d)
+	return a.checkRest(ctx, s, spec)
+}
+
+// checkRest checks a step without what it waits for.
+func (a *applier) checkRest(ctx context.Context, s *step, spec proto.Message) (err error) {
+	if h, isHook := spec.(*pb.LifecycleHook); isHook && h.Job != nil {
+		h.NotificationTarget = "" // which it waits for
+		_, err = send(ctx, dryRun{a.conn}, s, h, s.paths)
+		return err
 	}
-	// The rest of the group can be checked without what it waits for.
-	g.Configuration, g.DesiredCapacity, g.Hooks = nil, nil, nil
+	g, isGroup := spec.(*pb.Group)
+	if !isGroup {
+		return checkLocally(s.document)
+	}
+	g.Configuration, g.DesiredCapacity, g.Hooks = nil, nil, a.checkableHooks(s, g)
 	paths := append(slices.DeleteFunc(slices.Clone(s.paths), func(path string) bool {
 		return path == "desired_capacity" || path == "configuration.name" || path == "configuration.version"
 	}), "configuration")

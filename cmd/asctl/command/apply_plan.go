@@ -43,6 +43,25 @@ func (s *step) locate(err error) error {
 
 func (s *step) changes() bool { return s.document == nil || s.current == nil || len(s.paths) > 0 }
 
+// outcome returns the resource as the step leaves it, or nil if it has no document.
+func (s *step) outcome() proto.Message {
+	switch {
+	case s.document == nil:
+		return nil
+	case s.current == nil:
+		return s.document.Spec
+	}
+	return s.document.Merged(s.current)
+}
+
+// stepOf returns the step of the resource with the full name, or nil.
+func (a *applier) stepOf(name string) *step {
+	if n := slices.IndexFunc(a.steps, func(s *step) bool { return s.name == name }); n >= 0 {
+		return a.steps[n]
+	}
+	return nil
+}
+
 // prunedKinds are the kinds that --prune deletes.
 var prunedKinds = []*resource.Kind{resource.ScheduledTasks, resource.AlarmTasks, resource.Rules, resource.Hooks}
 
@@ -85,7 +104,7 @@ func (a *applier) plan(ctx context.Context) error {
 		}
 	}
 	a.steps = append(a.steps, last...)
-	return nil
+	return a.planNextVersions(ctx)
 }
 
 func (a *applier) planDocument(ctx context.Context, d *manifest.Document) (*step, error) {

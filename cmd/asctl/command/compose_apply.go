@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -75,10 +76,16 @@ func (q *sequence) write(ctx context.Context, t *turn) error {
 		return nil
 	}
 	t.isWritten = true
+	for _, id := range t.JobGroups {
+		if err := q.write(ctx, q.turn(id)); err != nil {
+			return err
+		}
+	}
 	if err := q.setSecrets(ctx, t.Service); err != nil {
 		return err
 	}
-	steps, err := q.prepareSteps(ctx, t)
+	all, err := q.prepareSteps(ctx, t)
+	steps := all
 	for err == nil && len(steps) > 0 {
 		err = q.applyStep(ctx, t, steps[0])
 		steps = steps[1:]
@@ -89,6 +96,9 @@ func (q *sequence) write(ctx context.Context, t *turn) error {
 				err = errors.Join(err, q.applyStep(ctx, t, s))
 			}
 		}
+		return err
+	}
+	if err := q.whole.settleNextVersions(ctx, all); err != nil {
 		return err
 	}
 	if err := q.patch(ctx, t.Afterwards...); err != nil {
@@ -103,12 +113,13 @@ func (q *sequence) prepareSteps(ctx context.Context, t *turn) ([]*step, error) {
 	if q.Flags.DryRun {
 		return t.planned, nil
 	}
+	if err := q.sendHooks(ctx, t); err != nil {
+		return nil, err
+	}
 	if err := q.shrink(ctx, t.Service); err != nil {
 		return nil, err
 	}
-	silent := *q.App // the first comparison has printed the warnings
-	silent.Err = io.Discard
-	a, err := q.compare(ctx, &call{App: &silent, command: q.command}, t.Turn)
+	a, err := q.compareAgain(ctx, t)
 	if err != nil {
 		return nil, err
 	}
@@ -118,6 +129,43 @@ func (q *sequence) prepareSteps(ctx context.Context, t *turn) ([]*step, error) {
 		}
 	}
 	return a.steps, a.prepareDeploys(ctx)
+}
+
+func (q *sequence) compareAgain(ctx context.Context, t *turn) (*applier, error) {
+	silent := *q.App // the first comparison has printed the warnings
+	silent.Err = io.Discard
+	a, err := q.compare(ctx, &call{App: &silent, command: q.command}, t.Turn)
+	if err == nil {
+		a.call = q.call
+	}
+	return a, err
+}
+
+// sendHooks gives a service its hooks before it starts or stops a container. It prints only those that it prunes.
+func (q *sequence) sendHooks(ctx context.Context, t *turn) error {
+	if !slices.ContainsFunc(t.planned, func(s *step) bool { return s.kind == resource.Hooks && s.changes() }) {
+		return nil
+	}
+	a, err := q.compareAgain(ctx, t)
+	if err != nil {
+		return err
+	}
+	for _, s := range a.steps {
+		switch {
+		case s.kind != resource.Hooks, !s.changes():
+		case s.document == nil:
+			if err := a.delete(ctx, s); err != nil {
+				return err
+			}
+		default:
+			err := a.take(ctx, s)
+			comesLater := status.Code(err) == codes.AlreadyExists || a.isCuredByOthers(s, err)
+			if err != nil && !comesLater {
+				return s.locate(err)
+			}
+		}
+	}
+	return nil
 }
 
 // plannedVerb returns what the plan does to a resource, in one operation or in several, or "" for nothing.
@@ -155,7 +203,7 @@ func (q *sequence) applyStep(ctx context.Context, t *turn, s *step) error {
 		t.configuration = s.document
 		t.version = c.Version
 	}
-	wasCheckedInPart := result == nil || s.kind == resource.Configurations
+	wasCheckedInPart := result == nil || s.kind == resource.Configurations || s.kind == resource.Hooks
 	if q.Flags.DryRun && s.changes() && wasCheckedInPart {
 		result = proto.Clone(s.document.Spec)
 		resource.SetText(result, "name", s.name)

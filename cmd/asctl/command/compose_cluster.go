@@ -30,7 +30,7 @@ const (
 	imageCalls = 8
 )
 
-// readNamespace reads the namespace with its groups, configurations and metric sources.
+// readNamespace reads the namespace with its groups, hooks, configurations and metric sources.
 func (p *project) readNamespace(ctx context.Context) error {
 	c := &p.cluster
 	m, err := resource.Namespaces.Get(ctx, p.conn, p.namespace, pb.Consistency_CONSISTENCY_UNSPECIFIED)
@@ -48,6 +48,10 @@ func (p *project) readNamespace(ctx context.Context) error {
 	c.Unsettled = map[string]bool{}
 	for id, g := range c.Groups {
 		c.Unsettled[id] = resource.RefreshRuns(g.Refresh) || app.IsHeldBack(g)
+	}
+	c.Hooks, err = listHooks(ctx, p.conn, p.namespace)
+	if err != nil {
+		return err
 	}
 	c.Sources, err = listByID[*pb.MetricSource](ctx, p.conn, resource.MetricSources, p.namespace)
 	if unlessWithheld(err) != nil {

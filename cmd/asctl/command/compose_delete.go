@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/cmd/asctl/app"
-	"github.com/asctl/as/cmd/asctl/compose/apply"
+	"github.com/asctl/as/cmd/asctl/client"
 	"github.com/asctl/as/cmd/asctl/compose/translate"
 	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -40,6 +40,7 @@ func deleteCompose(ctx context.Context, c *call, in *composeFiles, flags *compos
 	}
 	services := p.withoutForeign(p.model.Services)
 	slices.Reverse(services)
+	services = p.inDeletionOrder(services)
 	if err := p.checkDeletions(ctx, services, how); err != nil {
 		c.Note("nothing was deleted")
 		return err
@@ -60,15 +61,12 @@ func (p *project) deleteServices(ctx context.Context, services []*translate.Serv
 	if err := p.readNamespace(ctx); err != nil {
 		return err
 	}
-	services = p.withoutForeign(services)
+	services = p.inDeletionOrder(p.withoutForeign(services))
 	if err := p.checkDeletions(ctx, services, how); err != nil {
 		p.Note("nothing was deleted")
 		return err
 	}
 	_, volumes, _ := resource.Volumes.List(ctx, p.conn, resource.Query{Parent: p.namespace}, 0) // only for the note
-	slices.SortStableFunc(services, func(a, b *translate.Service) int {
-		return apply.WorkersFirst(p.cluster.Groups[a.ID], p.cluster.Groups[b.ID])
-	})
 	var ids []string
 	for _, s := range services {
 		if err := p.deleteService(ctx, s, how); err != nil {
@@ -125,15 +123,18 @@ func (p *project) withoutForeign(all []*translate.Service) (services []*translat
 // checkDeletions makes a dry run for each group, so that a refusal leaves the project whole.
 func (p *project) checkDeletions(ctx context.Context, services []*translate.Service, how resource.Deletion) error {
 	var failures []error
-	var running []string
+	var running, gone []string
 	for _, s := range services {
+		gone = append(gone, p.groupName(s.ID))
 		g := p.cluster.Groups[s.ID]
 		switch {
 		case g == nil, g.State == pb.Group_DELETING:
 		case !how.Force && g.Counts.GetTotal() > 0:
 			running = append(running, s.Name)
 		default:
-			if _, err := resource.Groups.Delete(ctx, dryRun{p.conn}, g.Name, how); err != nil && !isGoneOrGoing(err) {
+			_, err := resource.Groups.Delete(ctx, dryRun{p.conn}, g.Name, how)
+			isFreed := isFreedBy(append(p.rewrittenHooks(s.ID), gone...), p.cluster.Hooks, g.Name, err)
+			if err != nil && !isGoneOrGoing(err) && !isFreed {
 				failures = append(failures, atDocument(p.documentOf(resource.Groups, s), err))
 			}
 		}
@@ -169,7 +170,10 @@ func (p *project) deleteService(ctx context.Context, s *translate.Service, how r
 	patient := p.patientWith(s.ID)
 	resumes := p.cluster.Groups[s.ID].GetState() == pb.Group_DELETING && !how.SkipHooks
 	if !resumes {
-		if err := deleteDocument(ctx, patient, group, how, !p.Flags.DryRun); err != nil && !isGoneOrGoing(err) {
+		switch err := deleteDocument(ctx, patient, group, how, !p.Flags.DryRun); {
+		case p.Flags.DryRun && client.Reason(err) == "IN_USE": // as a jobGroup, which checkDeletions has judged
+			p.Done(resource.Groups.Noun, documentName(group), "deleted")
+		case err != nil && !isGoneOrGoing(err):
 			return atDocument(group, err)
 		}
 	}

@@ -124,7 +124,11 @@ func (p *project) revisions() string {
 	for id, c := range p.cluster.Configurations {
 		configurations[id] = c.Etag
 	}
-	return fmt.Sprint(groups, configurations, p.cluster.Secrets)
+	hooks := map[string]string{}
+	for _, h := range p.cluster.Hooks {
+		hooks[h.Name] = h.Etag
+	}
+	return fmt.Sprint(groups, configurations, hooks, p.cluster.Secrets)
 }
 
 // renewPlan plans again if an earlier command has changed the namespace between the plan and the mark.

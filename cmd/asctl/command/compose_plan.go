@@ -77,7 +77,7 @@ func errorOfRefusals(refusals []apply.Refusal) error {
 }
 
 // compare returns the applier for the documents of the turns. Omitted fields are reset, as with --prune. But only those
-// rules and tasks are deleted that the files once had.
+// rules, tasks and hooks are deleted that the files once had.
 func (p *project) compare(ctx context.Context, c *call, turns ...*apply.Turn) (*applier, error) {
 	a := &applier{
 		call: c, conn: p.conn, prune: true, withGroup: map[string]bool{}, changed: map[string]*pb.Group{},
@@ -96,7 +96,8 @@ func (p *project) compare(ctx context.Context, c *call, turns ...*apply.Turn) (*
 	a.steps = slices.DeleteFunc(a.steps, func(s *step) bool {
 		rule, _ := s.current.(*pb.Rule)
 		task, _ := s.current.(*pb.ScheduledTask)
-		wasInFiles := p.owner().Owns(rule.GetLabels()) || p.owner().Owns(task.GetLabels())
+		hook, _ := s.current.(*pb.LifecycleHook)
+		wasInFiles := p.owner().Owns(rule.GetLabels()) || p.owner().Owns(task.GetLabels()) || p.owner().Owns(hook.GetLabels())
 		return s.document == nil && !wasInFiles
 	})
 	return a, nil
@@ -118,7 +119,12 @@ func (p *project) withoutFutureParts(m proto.Message) {
 	switch m := m.(type) {
 	case *pb.Configuration:
 		p.withoutNewSecrets(m)
+	case *pb.LifecycleHook:
+		p.withoutNewSecrets(&pb.Configuration{SecretEnv: m.Job.GetSecretEnv()})
 	case *pb.Group:
+		for _, h := range m.Hooks {
+			p.withoutFutureParts(h)
+		}
 		isMoving := func(name string) bool { return slices.Contains(p.plan.MovingNames, name) }
 		m.ServiceNames = slices.DeleteFunc(m.ServiceNames, isMoving)
 		id := m.Labels[translate.ServiceLabel]
@@ -138,13 +144,14 @@ func (p *project) check(ctx context.Context, a *applier) []error {
 		return nil // the plan has said so
 	}
 	failures := a.check(ctx)
+	clear(a.withGroup) // only the dry run creates a group together with its hooks
 	if len(failures) > 0 {
 		for _, hint := range p.plan.Hints {
 			p.Note("note: %s", hint)
 		}
 	}
 	var orphans []*translate.Service
-	for _, id := range p.plan.Deleted(apply.First, apply.Last) {
+	for _, id := range append(p.plan.Deleted(apply.First), p.plan.Deleted(apply.Last)...) {
 		orphans = append(orphans, p.orphan(id))
 	}
 	if err := p.checkDeletions(ctx, orphans, resource.Deletion{Force: true}); err != nil {

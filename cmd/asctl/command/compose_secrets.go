@@ -56,6 +56,9 @@ func (p *project) assumeSecrets() {
 			if n := slices.IndexFunc(c.GetFiles(), func(f *pb.File) bool { return f.Path == s.Path }); n >= 0 {
 				id = c.Files[n].Secret
 			}
+			if s.Hook != "" {
+				id = p.cluster.Hook(service.ID, s.Hook).GetJob().GetSecretEnv()[s.Variable]
+			}
 			p.cluster.Secrets[s.ID] = apply.Secret{ID: secretPrefix(s) + unnamedSuffix}
 			if projectSecretID.MatchString(id) {
 				p.cluster.Secrets[s.ID] = apply.Secret{ID: id, Exists: true, IsSet: true}
@@ -79,6 +82,11 @@ func (p *project) nameSecrets(ctx context.Context) error {
 	for _, service := range p.model.Services {
 		for _, s := range service.Secrets {
 			planned, err := p.sendSecret(ctx, service, s, true)
+			isOptional := translate.IsKeyHook(s.Hook) && p.cluster.Hook(service.ID, s.Hook) == nil
+			if isOptional && status.Code(err) == codes.FailedPrecondition {
+				named[s.ID] = apply.Secret{ID: secretPrefix(s) + unnamedSuffix, Refusal: err.Error()}
+				continue
+			}
 			if err != nil {
 				return err
 			}
@@ -99,7 +107,7 @@ func (p *project) sendSecret(ctx context.Context, service *translate.Service, s 
 		Name: p.namespace + "/secrets/" + secretPrefix(s), Value: []byte(s.Value), NameByValue: true, ValidateOnly: dryRun,
 	})
 	if err != nil {
-		return nil, fmt.Errorf("service %s: the secret for %s: %w", service.Name, cmp.Or(s.Variable, s.Path, "its command"), err)
+		return nil, fmt.Errorf("service %s: the secret for %s: %w", service.Name, cmp.Or(s.Use(), "its command"), err)
 	}
 	return secret, nil
 }

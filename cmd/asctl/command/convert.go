@@ -96,7 +96,7 @@ func convertedHeader(p *translate.Project) []string {
 			if secret.File != "" {
 				line += " --from-file " + translate.ShellWords(secret.File)
 			}
-			lines = append(lines, line+"   # "+secret.Variable+secret.Path+" of "+s.Name)
+			lines = append(lines, line+"   # "+secret.Use()+" of "+s.Name)
 		}
 		hasOrder = hasOrder || len(s.DependsOn) > 0
 		if s.QueueNote != "" {

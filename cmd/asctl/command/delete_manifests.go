@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/asctl/as/cmd/asctl/client"
+	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/manifest"
 	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -22,7 +23,7 @@ func deleteManifestsVerb() verb {
 		name: "delete", short: "Delete the resources that manifests or Compose files describe",
 		long: `Resources are deleted in the opposite order of apply. A group is deleted with its rules, tasks, hooks and notifications.
 Configurations, metric sources and notification targets are deleted after their groups, so delete waits for these groups.
-A resource that does not exist is not an error.
+So is the jobGroup of a hook. A resource that does not exist is not an error.
 
 The services of a Compose file are deleted in the opposite order of depends_on, with their secrets. Their volumes and the
 namespace stay. The file's variables and bound files are not needed.`,
@@ -62,8 +63,35 @@ func deleteFiles(ctx context.Context, c *call, files []string, how resource.Dele
 		return !d.Kind.InGroup && d.Kind.Name != resource.Groups.Manifest
 	})
 	c.Converges = true
-	for _, d := range deletionOrder(documents) {
-		err := deleteDocument(ctx, c, d, how, wait && !c.Flags.DryRun)
+	return deleteDocuments(ctx, c, deletionOrder(documents), how, wait)
+}
+
+func deleteDocuments(ctx context.Context, c *call, documents []*manifest.Document, how resource.Deletion, wait bool) error {
+	conn, err := c.Connect()
+	if err != nil {
+		return err
+	}
+	hooks, err := hooksBetween(ctx, conn, documents)
+	if err != nil {
+		return err
+	}
+	uses := func(a, b *manifest.Document) bool {
+		return len(hooks) > 0 && apply.RunsJobsIn(hooks, documentName(a), documentName(b))
+	}
+	needs := func(_, b *manifest.Document) bool { return b.Kind.Name != resource.Groups.Manifest }
+	var gone []string
+	for _, d := range apply.JobGroupsLast(documents, uses, needs) {
+		name := documentName(d)
+		gone = append(gone, name)
+		keepsAnother := slices.ContainsFunc(documents, func(other *manifest.Document) bool { return uses(d, other) })
+		err := deleteDocument(ctx, c, d, how, (wait || keepsAnother) && !c.Flags.DryRun)
+		if isGoing := err == nil || isGoneOrGoing(err); isGoing && keepsAnother && !c.Flags.DryRun {
+			err = (&applier{call: c, conn: conn}).awaitDeletion(ctx, name)
+		}
+		if c.Flags.DryRun && isFreedBy(gone, hooks, name, err) {
+			c.Done(resource.Groups.Noun, name, "deleted")
+			continue
+		}
 		if c.Flags.DryRun && client.Reason(err) == "IN_USE" && d.Kind.Name != resource.Groups.Manifest && describeGroups(documents) {
 			// The groups that a dry run did not delete use it, and perhaps others.
 			c.Done(resource.OfManifest(d.Kind.Name).Noun, documentName(d), "deleted, unless other groups use it")

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/asctl/as/cmd/asctl/manifest"
@@ -18,7 +20,7 @@ func exportVerbs() []verb {
 	return []verb{
 		exportVerb(resource.Groups, "Write manifests of groups with everything that belongs to them",
 			"The manifests include the groups' configurations, hooks, rules, tasks and notifications,\n"+
-				"and the metric sources and notification targets.\n"),
+				"and the metric sources, notification targets and job groups that these name.\n"),
 		exportVerb(resource.Configurations, "Write manifests of configurations", ""),
 		exportVerb(resource.MetricSources, "Write manifests of metric sources, without their secrets", ""),
 		exportVerb(resource.NotificationTargets, "Write manifests of notification targets, without their secrets", ""),
@@ -135,6 +137,9 @@ func (e *exporter) exportReferences(ctx context.Context, m proto.Message) error 
 		k, reference = resource.Configurations, m.GetConfiguration().GetName()
 	case *pb.LifecycleHook:
 		reference = m.NotificationTarget
+		if err := e.exportJobGroup(ctx, m); err != nil {
+			return err
+		}
 	case *pb.Notification:
 		reference = m.Target
 	}
@@ -143,6 +148,17 @@ func (e *exporter) exportReferences(ctx context.Context, m proto.Message) error 
 	}
 	namespace := resource.NamespaceName(resource.NamespaceIn(resource.NameOf(m)))
 	return e.export(ctx, k, namespace+"/"+k.Collection+"/"+output.Last(reference))
+}
+
+// exportJobGroup writes the group in which a hook's job runs. The hook's own group is written already.
+func (e *exporter) exportJobGroup(ctx context.Context, h *pb.LifecycleHook) error {
+	group, _ := resource.SplitName(h.Name)
+	err := e.export(ctx, resource.Groups, resource.JobGroupOf(group, h))
+	if code := status.Code(err); code == codes.PermissionDenied || code == codes.NotFound {
+		e.Note("the jobGroup of %s is left out: %s", resource.NounAndName(h.Name), status.Convert(err).Message())
+		return nil
+	}
+	return err
 }
 
 func (e *exporter) write(k *resource.Kind, m proto.Message) error {

@@ -105,6 +105,9 @@ func (u *update) check(c *call) error {
 			u.paths = append(u.paths, path)
 		}
 	}
+	if u.kind == resource.Hooks && slices.Contains(replaced, "job") && !slices.Contains(u.paths, "job_group") {
+		u.paths = append(u.paths, "job_group")
+	}
 	if len(u.paths) == 0 {
 		return errors.New("nothing to change: add a flag for at least one field")
 	}

@@ -53,10 +53,10 @@ func (d *Document) canonical(m proto.Message) proto.Message {
 		canonicalGroupOptions(m)
 		for _, h := range m.Hooks {
 			h.Name = output.Last(h.Name)
-			h.NotificationTarget = FullName(h.NotificationTarget, targets)
+			canonicalHook(h, namespace)
 		}
 	case *pb.LifecycleHook:
-		m.NotificationTarget = FullName(m.NotificationTarget, targets)
+		canonicalHook(m, namespace)
 	case *pb.Notification:
 		m.Target = FullName(m.Target, targets)
 		slices.Sort(m.EventTypes)

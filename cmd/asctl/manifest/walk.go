@@ -187,6 +187,8 @@ func reserved(field protoreflect.FieldDescriptor, prefix string) string {
 		return "belongs in metadata"
 	case prefix == "" && (field.Name() == "etag" || field.Name() == "default_version"), field.Name() == "dialect_fields":
 		return "cannot be set in a manifest"
+	case field.FullName() == "autoscaling.v1.LifecycleHook.next_version":
+		return "is set by asctl apply"
 	}
 	return ""
 }

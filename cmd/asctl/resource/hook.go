@@ -1,8 +1,12 @@
 package resource
 
 import (
+	"cmp"
+	"strconv"
+	"strings"
 	"time"
 
+	"github.com/asctl/as/cmd/asctl/manifest"
 	"github.com/asctl/as/cmd/asctl/output"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -28,6 +32,17 @@ var Hooks = &Kind{
 			Usage: "notification `target` that receives the notices"},
 		{Flag: "metadata", Path: "metadata", FromFile: true,
 			Usage: "`text` for the program, copied into the notices; @FILE reads it from a file"},
+		{Flag: "job", Path: "job.command", Verbatim: true, Words: true,
+			Usage: "`command` to run for each waiting instance, by default in a new machine of its version"},
+		{Flag: "job-timeout", Path: "job.timeout", Usage: "time that the job may take (default 1h)"},
+		{Flag: "in-instance", Path: "job.in_instance", Usage: "run the job in the waiting instance"},
+		{Flag: "job-group", Path: "job_group", Of: Groups, Usage: "run the job in a new machine of this `group`, which may have size 0"},
+		{Flag: "job-user", Path: "job.user", Usage: "`user` of a job with --in-instance"},
+		{Flag: "job-working-dir", Path: "job.working_dir", Usage: "`directory` of a job with --in-instance"},
+		{Flag: "job-env", Path: "job.env", Usage: "variable of a job with --in-instance; may be repeated"},
+		{Flag: "job-secret-env", Path: "job.secret_env", Usage: "the same, with the id of a secret as the value"},
+		{Flag: "next-version", Path: "next_version", Usage: "let a launch job begin with the group's next version"},
+		{Flag: "cause", Path: "causes", Usage: "removals for which a TERMINATING hook holds instances (default all)"},
 		labelsField,
 	},
 	Columns: append([]output.Column{
@@ -37,6 +52,10 @@ var Hooks = &Kind{
 		output.Col("DEFAULT", func(h *pb.LifecycleHook) string { return ResultName(h.DefaultResult) }),
 		output.Col("TARGET", func(h *pb.LifecycleHook) string { return output.Last(h.NotificationTarget) }),
 		output.ColAt("AGE", func(h *pb.LifecycleHook, now time.Time) string { return output.Age(h.CreateTime, now) }),
+		output.ColIfSet("CAUSES", causesCell),
+		output.ColIfSet("RUNS-IN", jobPlace),
+		output.ColIfSet("FROM-VERSION", firstVersionCell),
+		output.ColIfSet("JOB", func(h *pb.LifecycleHook) string { return commandCell(h.Job.GetCommand()) }),
 	}, output.InWide(
 		output.Col("METADATA", func(h *pb.LifecycleHook) string { return output.Line(h.Metadata) }),
 		output.Col("ARI", func(h *pb.LifecycleHook) string { return h.Ari }),
@@ -56,6 +75,7 @@ var LifecycleActions = &Kind{
 		output.ColAt("LEFT", TimeLeft),
 		output.Col("THEN", func(a *pb.LifecycleAction) string { return ResultName(a.DefaultResult) }),
 		output.Col("TOKEN", func(a *pb.LifecycleAction) string { return a.Token }),
+		output.ColIfSet("JOB", func(a *pb.LifecycleAction) string { return ShortName(a.Job) }),
 	}, output.InWide(
 		output.ColAt("WAITS", func(a *pb.LifecycleAction, now time.Time) string { return output.Age(a.StartTime, now) }),
 		output.Col("DEADLINE", func(a *pb.LifecycleAction) string { return output.Time(a.Deadline) }),
@@ -64,6 +84,44 @@ var LifecycleActions = &Kind{
 		output.Col("RESULT", func(a *pb.LifecycleAction) string { return ResultName(a.Result) }),
 		output.Col("METADATA", func(a *pb.LifecycleAction) string { return output.Line(a.Metadata) }),
 	)...),
+}
+
+// HasLaunchJob reports whether the hook, which may be nil, runs a job for launching instances.
+func HasLaunchJob(h *pb.LifecycleHook) bool {
+	return h.GetJob() != nil && h.Transition == pb.LifecycleHook_LAUNCHING
+}
+
+// JobGroupOf returns the full name of the group in which a hook of the named group would run a job.
+func JobGroupOf(group string, h *pb.LifecycleHook) string {
+	return manifest.FullName(cmp.Or(h.JobGroup, group), NamespaceName(NamespaceIn(group))+"/groups/")
+}
+
+func causesCell(h *pb.LifecycleHook) string {
+	var names []string
+	for _, cause := range h.Causes {
+		names = append(names, cause.String())
+	}
+	return strings.Join(names, ",")
+}
+
+func jobPlace(h *pb.LifecycleHook) string {
+	switch {
+	case h.Job == nil:
+		return ""
+	case h.Job.InInstance:
+		return "instance"
+	}
+	return "group/" + cmp.Or(h.JobGroup, GroupIn(h.Name))
+}
+
+func firstVersionCell(h *pb.LifecycleHook) string {
+	switch {
+	case h.NextVersion:
+		return "next"
+	case h.FirstVersion == 0:
+		return ""
+	}
+	return strconv.Itoa(int(h.FirstVersion))
 }
 
 // ResultName returns the name of a result, or "" if there is none yet.

@@ -90,22 +90,29 @@ func originOf(i *pb.Instance) string {
 	return strings.Join(words, ", ")
 }
 
+func withJob(w *pb.Instance_Wait, row []string) []string {
+	if w.Job == "" {
+		return row
+	}
+	return append(row, "job "+ShortName(w.Job))
+}
+
 // waits returns a row for each hook that holds or held the instance.
 func waits(i *pb.Instance, now time.Time) [][]string {
 	var rows [][]string
 	for _, w := range i.Waits {
 		if waiting(w) {
-			rows = append(rows, []string{
+			rows = append(rows, withJob(w, []string{
 				output.Last(w.Hook), "waits for " + output.Age(w.StartTime, now), "until " + due(w.Deadline, now),
 				"then " + w.DefaultResult.String(),
-			})
+			}))
 			continue
 		}
 		by := ""
 		if w.EndedBy != "" {
 			by = "by " + w.EndedBy
 		}
-		rows = append(rows, []string{output.Last(w.Hook), w.Result.String(), output.Millis(w.EndTime), by})
+		rows = append(rows, withJob(w, []string{output.Last(w.Hook), w.Result.String(), output.Millis(w.EndTime), by}))
 	}
 	return rows
 }

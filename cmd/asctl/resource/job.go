@@ -19,6 +19,8 @@ var Jobs = &Kind{
 		output.ColAt("AGE", func(j *pb.Job, now time.Time) string { return output.Age(j.CreateTime, now) }),
 		output.Col("COMMAND", func(j *pb.Job) string { return commandCell(j.Command) }),
 		output.Col("REASON", (*pb.Job).GetReason),
+		output.ColIfSet("HOOK", func(j *pb.Job) string { return strings.TrimPrefix(j.HookGroup+"/"+j.Hook, "/") }),
+		output.ColIfSet("FOR", (*pb.Job).GetHookInstance),
 	},
 }
 

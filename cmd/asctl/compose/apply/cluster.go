@@ -24,6 +24,8 @@ type Cluster struct {
 	// Groups and Configurations are all of the namespace, by id.
 	Groups         map[string]*pb.Group
 	Configurations map[string]*pb.Configuration
+	// Hooks are those of all its groups.
+	Hooks []*pb.LifecycleHook
 	// Sources are its metric sources, by id.
 	Sources map[string]*pb.MetricSource
 	// Unsettled has the ids of the groups whose last deploy runs, has failed, or was rolled back.
@@ -51,6 +53,8 @@ type Secret struct {
 	ID string
 	// Exists reports that there is a secret with this id, and IsSet that it has the value.
 	Exists, IsSet bool
+	// Refusal is why the cluster cannot store the value for a new hook, as without a master key.
+	Refusal string
 }
 
 // SecretID returns the id that a value has in the cluster.

@@ -76,6 +76,8 @@ func (p *planner) planOrphans() {
 		p.handOverFromBystander(g, true)
 	}
 	slices.SortStableFunc(p.Orphans, func(a, b *Orphan) int { return WorkersFirst(p.Groups[a.ID], p.Groups[b.ID]) })
+	uses := func(a, b *Orphan) bool { return RunsJobsIn(p.Hooks, p.groupName(a.ID), p.groupName(b.ID)) }
+	p.Orphans = JobGroupsLast(p.Orphans, uses, uses)
 	p.checkRenames()
 	if !p.RemoveOrphans && len(p.Orphans) > 0 {
 		p.note("--remove-orphans deletes the services that are not in the files, and keeps their volumes")

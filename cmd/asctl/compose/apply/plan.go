@@ -49,6 +49,8 @@ type Turn struct {
 	InheritsVolume bool
 	// Awaits has the ids of the services that have to be ready first, besides those of depends_on.
 	Awaits []string
+	// JobGroups has the ids of the services whose documents are written first, since its hooks run in them.
+	JobGroups []string
 	// RerunSpares has the ids of the services whose task would break if its own ran again, on data replaced after the plan.
 	RerunSpares []string
 	// ForgottenFiles has the flags for the files that its last apply had and this one lacks, or is empty.
@@ -118,10 +120,12 @@ func Make(project *translate.Project, r Request, c *Cluster) (*Plan, error) {
 			return nil, err
 		}
 		p.noteResets(t)
+		p.planHooks(t)
 	}
 	p.planOrphans()
 	p.pruneSources()
 	p.reserve()
+	p.orderJobGroups()
 	p.awaitStores()
 	p.orderOperations()
 	p.spareTasks()

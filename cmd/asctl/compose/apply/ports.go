@@ -78,7 +78,7 @@ func wordsWithColon(s *translate.Service) (words []string) {
 		values[name] = value
 	}
 	for _, secret := range s.Secrets {
-		values[secret.Variable+secret.Path] = string(secret.Value)
+		values[secret.Use()] = string(secret.Value)
 	}
 	for _, name := range keysOf(values) {
 		texts = append(texts, values[name])

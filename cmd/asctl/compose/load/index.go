@@ -90,6 +90,10 @@ func (r *reader) indexMapping(o *translate.Origin, node *yaml.Node, d *document,
 	}
 }
 
+// appendedLists are continued by a later file. Their items are also filed under their positions, so that a merge forgets no
+// variable in them.
+var appendedLists = []string{"post_start", "pre_stop", "hooks"}
+
 // indexList files each item under what identifies it when Compose merges lists, so that the short and the long syntax
 // have the same paths.
 func (r *reader) indexList(o *translate.Origin, node *yaml.Node, d *document, s scope, name string) {
@@ -101,6 +105,12 @@ func (r *reader) indexList(o *translate.Origin, node *yaml.Node, d *document, s 
 		below := r.index(item, d.at(item), d, s, "")
 		if name == "ports" {
 			r.spend(below.At, cost{ports: portsIn(below)})
+		}
+		if slices.Contains(appendedLists, name) {
+			set(below, replaces, &translate.Origin{At: below.At})
+			set(o, strconv.Itoa(i), below)
+			set(o, fmt.Sprintf("%s:%d", below.At, item.Column), below)
+			continue
 		}
 		key := identify(name, below)
 		if key == "" {

@@ -27,7 +27,10 @@ var keysByPath = sync.OnceValue(func() map[string]Key {
 var namedByUser = []string{"services.depends_on", "services.networks", "services.ulimits"}
 
 // opaque are the translated keys whose own keys are data.
-var opaque = []string{"services.build", "services.environment", "services.extra_hosts", "services.x-as"}
+var opaque = []string{
+	"services.build", "services.environment", "services.extra_hosts", "services.x-as",
+	"services.post_start.environment", "services.pre_stop.environment",
+}
 
 // keyWalk holds the keys of one service or declaration against the table.
 type keyWalk struct {

@@ -36,7 +36,7 @@ var secretName = regexp.MustCompile(`(?i)(pass(word|wd|phrase)?|secret|token|cre
 var nameFields = []string{
 	"image", "hostname", "hostnames", "redirecthostnames", "servicenames", "extrahosts", "volumes", "sharedvolumes",
 	"provider", "pool", "zones", "hostselector", "imagepullsecret", "rule", "cron", "timezone", "stopsignal",
-	"user", "workingdir", "disposablepaths",
+	"user", "workingdir", "disposablepaths", "jobgroup",
 }
 
 // nameIn returns the part of a field's string that is a name. The path of a URL is none.
@@ -103,7 +103,8 @@ func (p publicTexts) candidates(o *Origin, key []string) (found []credential) {
 	}
 	for _, variable := range sortedKeys(o.Variables) {
 		value := o.Variables[variable]
-		becomesSecret := len(key) == 2 && key[0] == "environment" && !strings.Contains(key[1], string(value))
+		isInEnvironment := len(key) >= 2 && key[len(key)-2] == "environment"
+		becomesSecret := isInEnvironment && !strings.Contains(key[len(key)-1], string(value))
 		if becomesSecret || !IsTelling(variable, value) {
 			continue
 		}
@@ -156,8 +157,11 @@ func (t *translator) findConfidential() {
 		}
 		s.CommandSecret = Secret{ID: CommandSecretID(s.ID), Value: Value(strings.Join(sortedSet(lines), ""))}
 		variables := s.origin.Find("environment").variables()
+		for _, key := range [][]string{{"post_start"}, {"pre_stop"}, {"x-as", "hooks"}} {
+			maps.Copy(variables, s.origin.Find(key...).variables())
+		}
 		for _, secret := range s.Secrets {
-			variables[secret.Variable] = secret.Value
+			variables[strings.TrimPrefix(secret.Hook+"_"+secret.Variable, "_")] = secret.Value
 		}
 		for name, value := range variables {
 			if credentialName.MatchString(name) && !public.isName(name, value) {
@@ -220,17 +224,21 @@ var commandKeys = [][]string{
 // warnOfVariables names all variables in commands, and the credentials in other keys.
 func (s *service) warnOfVariables() {
 	const exposed = "%s has the value of %s, which every viewer of the configuration can read"
+	const remedy = "; to hide it, set it in environment and let a shell read it, as $$NAME"
 	named := map[string]Value{}
 	for _, key := range commandKeys {
 		variables := s.origin.Find(key...).variables()
 		if len(variables) > 0 {
-			s.warn(key, exposed+"; to hide it, set it in environment and let a shell read it, as $$NAME",
-				strings.Join(key, "."), strings.Join(sortedKeys(variables), ", "))
+			s.warn(key, exposed+remedy, strings.Join(key, "."), strings.Join(sortedKeys(variables), ", "))
 		}
 		maps.Copy(named, variables)
 	}
 	for _, c := range s.credentials {
-		if len(c.key) > 0 && named[c.variable] == "" {
+		switch {
+		case len(c.key) == 0, named[c.variable] != "":
+		case c.key[0] == "post_start", c.key[0] == "pre_stop":
+			s.warn(c.key, exposed+remedy, c.key[0], c.variable)
+		default:
 			s.warn(c.key, exposed, c.key[0], c.variable)
 		}
 	}

@@ -19,12 +19,13 @@ import (
 var (
 	configurationKind = manifest.Kind{Name: "Configuration", Empty: &pb.Configuration{}}
 	groupKind         = manifest.Kind{Name: "Group", Empty: &pb.Group{}}
+	hookKind          = manifest.Kind{Name: "LifecycleHook", Empty: &pb.LifecycleHook{}, InGroup: true}
 	ruleKind          = manifest.Kind{Name: "Rule", Empty: &pb.Rule{}, InGroup: true, OneOf: "kind"}
 	sourceKind        = manifest.Kind{Name: "MetricSource", Empty: &pb.MetricSource{}, OneOf: "kind"}
 	taskKind          = manifest.Kind{Name: "ScheduledTask", Empty: &pb.ScheduledTask{}, InGroup: true, OneOf: "action"}
 )
 
-// Manifest returns the service's configuration, its group, its sources, its rules and its tasks as YAML, in that order.
+// Manifest returns the service's configuration, its group, its sources, its hooks, its rules and its tasks as YAML, in that order.
 func (s *Service) Manifest(namespace string, secretID func(Secret) string) ([]byte, error) {
 	c := s.ConfigurationWith(secretID)
 	c.Name = "namespaces/" + namespace + "/configurations/" + s.ID
@@ -47,6 +48,11 @@ func (s *Service) Manifest(namespace string, secretID func(Secret) string) ([]by
 		m.Name = "namespaces/" + namespace + "/metricSources/" + source.ID
 		write(sourceKind, m)
 	}
+	for _, hook := range s.Hooks {
+		h := s.hookWith(hook, secretID)
+		h.Name = g.Name + "/lifecycleHooks/" + hook.ID
+		write(hookKind, h)
+	}
 	for _, rule := range s.Rules {
 		r := proto.CloneOf(rule.Spec)
 		r.Name = g.Name + "/rules/" + rule.ID
@@ -68,7 +74,7 @@ func (s *Service) ConfigurationWith(secretID func(Secret) string) *pb.Configurat
 		return c
 	}
 	for _, secret := range s.Secrets {
-		if secret.Variable != "" {
+		if secret.Variable != "" && secret.Hook == "" {
 			c.SecretEnv[secret.Variable] = secretID(secret)
 		}
 		for _, f := range c.Files {
@@ -86,7 +92,7 @@ func (s *Service) Documents(namespace string, secretID func(Secret) string) ([]*
 	if err != nil {
 		return nil, err
 	}
-	documents, err := manifest.Parse(s.At.File, text, []manifest.Kind{configurationKind, groupKind, sourceKind, ruleKind, taskKind})
+	documents, err := manifest.Parse(s.At.File, text, []manifest.Kind{configurationKind, groupKind, sourceKind, hookKind, ruleKind, taskKind})
 	for i, d := range documents {
 		documents[i] = &manifest.Document{
 			File: s.At.File, Line: s.At.Line, Kind: d.Kind, Namespace: d.Namespace, Group: d.Group, Name: d.Name,

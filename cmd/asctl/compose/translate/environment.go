@@ -67,7 +67,7 @@ const maxSecretID = 48
 
 // addSecret returns the id that it gives the secret. An id that is too long or taken ends with a hash of the names.
 func (s *service) addSecret(secret Secret) string {
-	name := secret.Variable + secret.Path
+	name := secret.Use()
 	secret.ID = slug(s.ID + "-" + strings.TrimPrefix(strings.TrimPrefix(name, secretsDirectory), "/"))
 	if len(secret.ID) > maxSecretID || s.t.secretIDs[secret.ID] {
 		sum := sha256.Sum256([]byte(s.ID + " " + name))

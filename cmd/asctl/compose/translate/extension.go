@@ -31,7 +31,7 @@ type extension struct {
 
 var extensionKeys = []string{
 	"hostnames", "healthPath", "once", "group", "rules", "scheduledTasks", "imagePullSecret", "hostSelector",
-	"disposablePaths", "redirectHostnames", "queue", "metricSources",
+	"disposablePaths", "redirectHostnames", "queue", "metricSources", "hooks",
 }
 
 func (s *service) readExtension() {
@@ -67,6 +67,8 @@ func (s *service) readExtension() {
 			s.readDisposablePaths(value)
 		case "rules":
 			s.readList(key, ruleKind, "rule", value, s.addRule)
+		case "hooks":
+			s.readList(key, hookKind, "hook", value, s.addHook)
 		case "queue":
 			s.readQueue(value)
 		case "metricSources":

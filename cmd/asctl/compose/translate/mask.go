@@ -69,6 +69,10 @@ func (s *Service) Masked() *Service {
 	for _, source := range s.Sources {
 		masked.Sources = append(masked.Sources, Source{ID: source.ID, Spec: rewritten(source.Spec, s.hide)})
 	}
+	masked.Hooks = nil
+	for _, hook := range s.Hooks {
+		masked.Hooks = append(masked.Hooks, Hook{ID: hook.ID, Spec: rewritten(hook.Spec, s.hide)})
+	}
 	masked.Rules = nil
 	for _, rule := range s.Rules {
 		masked.Rules = append(masked.Rules, Rule{ID: rule.ID, Spec: rewritten(rule.Spec, s.hide)})

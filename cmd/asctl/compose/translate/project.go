@@ -8,7 +8,7 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// The labels of every configuration, group, source, rule and task. Their values are the project's name and the service's id.
+// The labels of every configuration, group, source, hook, rule and task. Their values are the project's name and the service's id.
 const (
 	ProjectLabel = "compose-project"
 	ServiceLabel = "compose-service"
@@ -62,6 +62,7 @@ type Service struct {
 	// Configuration and Group have no name. The configuration names each secret by its Secret.ID.
 	Configuration *pb.Configuration
 	Group         *pb.Group
+	Hooks         []Hook
 	Rules         []Rule
 	Tasks         []Task
 	Sources       []Source
@@ -139,9 +140,19 @@ type Secret struct {
 	ID string
 	// Variable is the environment variable, or Path the file in the container. The other is empty.
 	Variable, Path string
+	// Hook is the id of the hook whose job gets the variable, or "" if the container does.
+	Hook string
 	// File is the file that has the value as its whole content, or "".
 	File  string
 	Value Value
+}
+
+// Use says what has the value.
+func (s Secret) Use() string {
+	if s.Hook != "" {
+		return s.Hook + "/" + s.Variable
+	}
+	return s.Variable + s.Path
 }
 
 // Value is the value of a secret. It prints as a placeholder; convert it to a string to get the value.

@@ -89,6 +89,9 @@ func (s *Service) resources() []proto.Message {
 	for _, source := range s.Sources {
 		all = append(all, source.Spec)
 	}
+	for _, hook := range s.Hooks {
+		all = append(all, hook.Spec)
+	}
 	for _, rule := range s.Rules {
 		all = append(all, rule.Spec)
 	}

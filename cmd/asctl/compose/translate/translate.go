@@ -65,6 +65,7 @@ func Translate(in *Input, options Options) (*Project, error) {
 		s.translateEnvironment()
 		s.resolveSourceSecrets()
 		s.translateMounts()
+		s.translateHooks()
 	}
 	for _, s := range t.services {
 		s.translateGroup()
