@@ -4,6 +4,8 @@
 // `docker compose create` and with `asctl apply`, and compare what the engine reports. A difference fails unless asctl
 // has announced it. A refusal must name its line. At least COMPOSE_AT_LEAST files must convert.
 //
+// Another test starts and removes testdata/hooks.yaml with both, and compares what post_start and pre_stop have done.
+//
 // The images are stand-ins, and so are missing variables and files. All profiles are active, except those that mount
 // the project's own directory. asctl gets the flags and the x-as that its refusal asks for.
 //

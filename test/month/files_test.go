@@ -102,6 +102,9 @@ func (p project) firstKeys(s service) mapping {
 		return keys
 	}
 	p.addServerKeys(s, keys)
+	if s.scriptTag != "" {
+		s.addHookKeys(keys)
+	}
 	if s.hasHook {
 		s.addHook(keys.at("x-as"))
 	}

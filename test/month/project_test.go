@@ -37,6 +37,7 @@ type service struct {
 	isMistyped   bool   // its command is one word
 	migrates     bool   // by a preDeploy
 	hasHook      bool   // its strings in x-as have hookSecret
+	scriptTag    string // the tag in which its post_start works; "": it has neither that nor pre_stop
 
 	replicas    int
 	maxSize     int // in x-as, unless it is 0
