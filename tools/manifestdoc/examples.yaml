@@ -299,7 +299,6 @@ kind: LifecycleHook
 metadata: {name: warm-cache, group: web}
 spec:
   transition: LAUNCHING
-  nextVersion: false
   job:
     inInstance: true
     command: [./warm-cache]
