@@ -104,6 +104,15 @@ func (c *Cluster) Reboot(v *VM, pause time.Duration) {
 	})
 }
 
+// Backup locks the machine for a while, in a job for several. If its node goes offline meanwhile, the lock stays.
+func (c *Cluster) Backup(v *VM, d time.Duration) {
+	v.Config["lock"] = "backup"
+	c.begin(v.Node, "vzdump", 0, d, func() string {
+		delete(v.Config, "lock")
+		return "OK"
+	})
+}
+
 // Seed returns the ISO image in the machine's drive, or nil.
 func (c *Cluster) Seed(v *VM) []byte {
 	for _, value := range v.Config {

@@ -41,6 +41,9 @@ func (v *VM) status() object {
 		s["uptime"] = int(time.Since(v.Started).Seconds())
 		s["cpu"] = v.CPU
 	}
+	if v.Runs() && v.Boots == 0 { // for a backup
+		s["qmpstatus"] = "prelaunch"
+	}
 	if lock := v.Config["lock"]; lock != "" {
 		s["lock"] = lock
 	}
@@ -98,8 +101,10 @@ func (c *Cluster) resources(*http.Request) any {
 		if !c.Nodes[v.Node].Offline {
 			maps.Copy(entry, v.statistics)
 		}
-		if lock := v.Config["lock"]; lock != "" {
-			entry["lock"] = lock
+		for _, key := range []string{"lock", "tags"} {
+			if value := v.Config[key]; value != "" {
+				entry[key] = value
+			}
 		}
 		if c.sees(v) {
 			all = append(all, entry)

@@ -71,6 +71,7 @@ func (c *Cluster) listTasks(r *http.Request) any {
 			continue
 		}
 		entry := object{"upid": t.id, "type": t.kind, "starttime": t.start.Unix(), "status": cmp.Or(t.status, "RUNNING")}
+		entry["id"] = fmt.Sprint(t.vmid)
 		if t.status != "" {
 			entry["endtime"] = t.end.Unix()
 		}

@@ -34,6 +34,8 @@ func (c *Cluster) clone(r *http.Request, template *VM) any {
 		return refusal{status: http.StatusForbidden, reason: "Permission check failed"}
 	case r.FormValue("storage") != "" && r.FormValue("full") != "1":
 		return fail("parameter 'storage' not allowed for linked clones")
+	case template.Config["lock"] != "":
+		return fail("VM is locked (%s)", template.Config["lock"])
 	case target != template.Node && !c.Shared:
 		return fail("can't clone VM to node '%s' (VM uses local storage)", target)
 	case other != nil && other.Config["lock"] == "clone":
@@ -67,6 +69,8 @@ func (c *Cluster) configure(r *http.Request, v *VM) any {
 		return fail("VM is locked (%s)", v.Config["lock"])
 	case r.Form.Has("args"):
 		return fail("only root can set 'args' config")
+	case r.Form.Has("tags") && c.Denied == "Sys.Modify": // as in a datacenter that restricts tags
+		return forbid("/", "Sys.Modify for modifying tag")
 	case strings.Contains(r.FormValue("tags"), "="):
 		return badParameter("tags", "invalid format - invalid characters in tag")
 	}

@@ -60,7 +60,7 @@ func (c *client) get(ctx context.Context, path string, result any) error {
 }
 
 // call decodes the data of the response into result, which may be nil. After a broken connection, the next URL is used.
-// The request itself goes there only if it was not sent.
+// The request itself goes there only if it was not sent, or has changed nothing.
 func (c *client) call(ctx context.Context, r request, result any) error {
 	token, _, err := c.credentials()
 	if err != nil {
@@ -73,7 +73,11 @@ func (c *client) call(ctx context.Context, r request, result any) error {
 		if err == nil {
 			err = decode(r, response, result)
 			_ = response.Body.Close()
-			return err
+			if !isOutOfOrder(r, response.StatusCode) {
+				return err
+			}
+			c.leave(turn)
+			continue
 		}
 		isBroken := providers.ClassOf(err) != providers.Throttled && !errors.Is(err, context.Canceled)
 		if isBroken {
@@ -84,6 +88,12 @@ func (c *client) call(ctx context.Context, r request, result any) error {
 		}
 	}
 	return err
+}
+
+// isOutOfOrder reports whether a node has failed a read that any node can serve, as it does without its file system.
+func isOutOfOrder(r request, status int) bool {
+	isAboutCluster := r.method == http.MethodGet && strings.HasPrefix(r.path, "/cluster/")
+	return isAboutCluster && (status >= http.StatusInternalServerError || status == http.StatusUnauthorized)
 }
 
 // leave changes to the next URL, unless another call has done so since that turn.

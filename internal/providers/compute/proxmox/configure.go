@@ -21,6 +21,12 @@ func (p *platform) Configure(ctx context.Context, server cloud.Server, spec prov
 		v, err = p.locateIn(ctx, s, v.VMID, spec.Instance)
 	}
 	if err == nil && v.mark.Stage == cloned {
+		err = p.tagAddress(ctx, v)
+	}
+	if err == nil {
+		v, err = p.locateIn(ctx, s, v.VMID, spec.Instance)
+	}
+	if err == nil && v.mark.Stage == cloned {
 		err = p.markConfigured(ctx, v)
 	}
 	if err != nil {
@@ -56,6 +62,7 @@ func (p *platform) equip(ctx context.Context, s *overview, v vm, spec providers.
 	if says(err, "shrinking") {
 		return invalid("diskGib %d is below the %s of template %s", x.DiskGiB, v.config.property(disk, "size"), spec.Image)
 	}
+	p.noteFailure(v.Node, v.mark, err)
 	return blameStorage(err, v.config.storageOf(disk), v.Node)
 }
 
@@ -102,7 +109,7 @@ func (p *platform) markConfigured(ctx context.Context, v vm) error {
 	if err != nil {
 		return err
 	}
-	if now.runs() {
+	if now.runs() && now.Lock != backupLock {
 		return providers.Errorf(providers.Failed, "others have started VM %d before it was configured", v.VMID)
 	}
 	v.mark.Stage = configured

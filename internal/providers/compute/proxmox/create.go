@@ -68,6 +68,7 @@ func (p *platform) Create(ctx context.Context, name string, spec providers.Machi
 		err = p.clone(ctx, name, m, at, x)
 	}
 	if err != nil {
+		p.noteFailure(at.node, m, err)
 		p.sweepSoon()
 		return cloud.Server{}, err
 	}

@@ -93,12 +93,13 @@ func (p *platform) check(ctx context.Context, s *overview, node string, vms []vm
 	servers := map[int]cloud.Server{}
 	for _, v := range vms {
 		now, isThere := present[v.VMID]
+		hasBooted := v.mark.Stage == started || v.mark.Stage == configured && now.Lock != backupLock
 		isRecent := time.Since(v.readTime) < rereadPause
 		switch {
 		case !isThere:
 		case v.mark.Stage == cloned && isRecent && !now.runs():
 			servers[v.VMID] = v.mark.server(cloud.Unconfigured)
-		case v.mark.Stage != cloned && now.runs():
+		case hasBooted && now.runs():
 			v.server = v.mark.server(cloud.Running)
 			p.remember(v)
 			servers[v.VMID] = v.server

@@ -146,14 +146,41 @@ func (p *platform) checkStorages(s *overview, at site) error {
 	return nil
 }
 
-// reserve chooses the site with the fewest machines of the group, and then with the most free memory. The machine
-// counts there until unreserve, by when it is known.
+// avoidTime is for how long a node is a group's last choice after a launch has failed there. It would otherwise be the
+// first each time, since it has the fewest machines.
+const avoidTime = 20 * time.Minute
+
+type groupOnNode struct{ namespace, group, node string }
+
+func (m mark) groupOn(node string) groupOnNode {
+	return groupOnNode{m.Labels[cloud.NamespaceLabel], m.Labels[cloud.GroupLabel], node}
+}
+
+// noteFailure has the mark's group avoid the node, if the error of a launch may be due to that.
+func (p *platform) noteFailure(node string, m mark, err error) {
+	if !hasClass(err, providers.Failed, providers.OutOfCapacity) {
+		return
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.failed[m.groupOn(node)] = time.Now()
+}
+
+// reserve chooses the site with the fewest machines of the group, and then with the most free memory. Those that are
+// likely to fail come last. The machine counts there until unreserve, by when it is known.
 func (p *platform) reserve(s *overview, sites []site, m mark) (site, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	free, siblings := p.load(s, m)
+	maps.DeleteFunc(p.failed, func(_ groupOnNode, t time.Time) bool { return time.Since(t) > avoidTime })
+	risk := func(at site) int {
+		if _, hasFailed := p.failed[m.groupOn(at.node)]; hasFailed || at.template.Lock != "" {
+			return 1
+		}
+		return 0
+	}
 	slices.SortStableFunc(sites, func(a, b site) int {
-		return cmp.Or(cmp.Compare(siblings[a.node], siblings[b.node]), cmp.Compare(free[b.node], free[a.node]))
+		return cmp.Or(risk(a)-risk(b), cmp.Compare(siblings[a.node], siblings[b.node]), cmp.Compare(free[b.node], free[a.node]))
 	})
 	for _, at := range sites {
 		if free[at.node] >= at.memoryMiB || !p.settings.CheckMemory {

@@ -30,6 +30,8 @@ type platform struct {
 	planned map[string]vm // by instance, while Create runs
 	silent  []string      // the problems with nodes, by the last listing
 	swept   sweepResult
+	latest  *overview
+	failed  map[groupOnNode]time.Time // when a launch has last failed there
 }
 
 func newPlatform(s *Settings, d providers.Dependencies, api *client) *platform {
@@ -41,6 +43,8 @@ func newPlatform(s *Settings, d providers.Dependencies, api *client) *platform {
 		deletions:    make(slots, maxDiskTasks),
 		known:        map[int]vm{},
 		planned:      map[string]vm{},
+		latest:       &overview{},
+		failed:       map[groupOnNode]time.Time{},
 	}
 	if d.IsLive != nil {
 		p.isLive = d.IsLive

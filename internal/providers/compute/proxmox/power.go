@@ -18,6 +18,7 @@ func (p *platform) Start(ctx context.Context, s cloud.Server) error {
 	}
 	err = p.api.run(ctx, form(http.MethodPost, v.path()+"/status/start", nil))
 	if err != nil && !says(err, "already running") {
+		p.noteFailure(v.Node, v.mark, err)
 		return err
 	}
 	v, err = p.locateIn(ctx, overview, v.VMID, v.mark.instance())
@@ -77,7 +78,9 @@ func (p *platform) Delete(ctx context.Context, s cloud.Server) error {
 		return err
 	}
 	// A storage that fails does not keep the machine. The sweep deletes the seed later.
-	if err := p.api.run(ctx, seedDeletion(v.Node, v.mark.Seed)); hasClass(err, providers.Unauthorized) {
+	err = p.api.run(ctx, seedDeletion(v.Node, v.mark.Seed))
+	storage, _ := splitVolume(v.mark.Seed)
+	if hasClass(err, providers.Unauthorized) && storage == p.settings.SeedStorage { // a former one may be gone with its rights
 		return err
 	}
 	return p.api.run(ctx, request{method: http.MethodDelete, path: v.path() + "?purge=1"})

@@ -254,7 +254,7 @@ func TestMachineStaysOursThroughWhatPeopleDo(t *testing.T) {
 		f.wantListed(providers.MachineBuilding)
 		f.wantListed(providers.MachineRunning)
 
-		v.Config["lock"] = "backup"
+		f.With(func(c *cluster) { c.Backup(v, time.Minute) })
 		v.PowerOff()
 		f.wantListed(providers.MachineBuilding)
 		f.wantError(f.remove(first), providers.Throttled, "is locked (backup)")

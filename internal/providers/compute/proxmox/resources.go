@@ -24,8 +24,11 @@ type resource struct {
 	VMID    int
 	Storage string
 	Lock    string
+	Tags    scalar
 	HAState string
 	Shared  scalar
+	// QMPStatus is only in the status of one machine. It is "prelaunch" while QEMU runs a guest that has not booted.
+	QMPStatus string
 
 	// In an overview, these are up to ten seconds old, or missing.
 	Name          string
@@ -56,7 +59,8 @@ func (c *client) overview(ctx context.Context) (*overview, error) {
 		if err != nil {
 			return nil, err
 		}
-		if 2*len(s.online()) > len(s.nodes) {
+		mayBeAstray := len(c.urls) > 1 && s.lacksMembers()
+		if 2*len(s.online()) > len(s.nodes) && !mayBeAstray {
 			return s, nil
 		}
 		turn := c.current.Load()
@@ -89,6 +93,12 @@ func (c *client) resources(ctx context.Context) (*overview, error) {
 		}
 	}
 	return s, err
+}
+
+// lacksMembers reports whether the node knows only itself, but machines of others, as when it has booted without corosync.
+func (s *overview) lacksMembers() bool {
+	isElsewhere := func(r resource) bool { return !s.isOnline(r.Node) }
+	return len(s.nodes) == 1 && slices.ContainsFunc(slices.Collect(maps.Values(s.vms)), isElsewhere)
 }
 
 // isOnline is also true for the status "unknown", which says only that the node sends no statistics.

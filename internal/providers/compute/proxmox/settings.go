@@ -87,7 +87,8 @@ func (s *Settings) Validate(int) []error {
 		"vmids: %q must be FIRST-LAST, with at least %d ids from %d to %d", s.VMIDs, fewestVMIDs, lowestVMID, highestVMID)
 	require(s.AddressPool.Addr().Is4() && s.AddressPool == s.AddressPool.Masked(),
 		"address-pool: must be an IPv4 network with its first address, such as 10.0.5.0/24")
-	require(s.Gateway.Bits() <= s.AddressPool.Bits() && s.Gateway.Contains(s.AddressPool.Addr()),
+	isHost := s.Gateway != s.Gateway.Masked()
+	require(isHost && s.Gateway.Bits() <= s.AddressPool.Bits() && s.Gateway.Contains(s.AddressPool.Addr()),
 		"gateway: must be the router in a network that contains address-pool, such as 10.0.0.1/16")
 	for _, server := range s.DNS {
 		_, err := netip.ParseAddr(server)

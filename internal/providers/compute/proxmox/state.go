@@ -3,6 +3,7 @@ package proxmox
 import (
 	"context"
 	"net/url"
+	"slices"
 	"strconv"
 	"time"
 
@@ -12,6 +13,9 @@ import (
 
 // rebootTime is for how long after the shutdown of a reboot its start is awaited.
 const rebootTime = time.Minute
+
+// backupLock is the lock of a backup. That runs QEMU also for a machine that is off, without booting it.
+const backupLock = "backup"
 
 func (p *platform) Get(ctx context.Context, id string) (cloud.Server, error) {
 	v, s, err := p.locate(ctx, id)
@@ -33,9 +37,16 @@ func (p *platform) observe(ctx context.Context, s *overview, v vm) (cloud.Server
 		if err != nil {
 			return cloud.Server{}, err
 		}
+		isStale, err := p.hasStaleLock(ctx, s, v)
+		if err != nil {
+			return cloud.Server{}, err
+		}
 		now, err := p.status(ctx, v)
 		if err != nil {
 			return cloud.Server{}, err
+		}
+		if isStale && now.Lock == v.Lock {
+			now.Lock = ""
 		}
 		v.server = v.mark.server(stateOf(v.mark, now, history))
 		if v.server.State == cloud.Stopped {
@@ -44,6 +55,17 @@ func (p *platform) observe(ctx context.Context, s *overview, v vm) (cloud.Server
 	}
 	p.remember(v)
 	return v.server, nil
+}
+
+// hasStaleLock reports whether the machine's lock has outlived its task, as after a power failure during a backup.
+func (p *platform) hasStaleLock(ctx context.Context, s *overview, v vm) (bool, error) {
+	seesAllTasks := s.nodes[v.Node].MaxMem > 0 // both need Sys.Audit
+	if v.Lock == "" || !seesAllTasks {
+		return false, nil
+	}
+	tasks, err := p.api.tasks(ctx, v.Node, url.Values{"source": {"active"}, "limit": {"1000"}})
+	mayHoldLock := func(t task) bool { return t.runs() && (t.Type == "vzdump" || int(t.ID.number()) == v.VMID) }
+	return !slices.ContainsFunc(tasks, mayHoldLock), err
 }
 
 func (p *platform) status(ctx context.Context, v vm) (now resource, err error) {
@@ -82,6 +104,8 @@ func stateOf(m mark, now resource, h history) cloud.State {
 	last := h.last()
 	reboots := last.Type == "qmreboot" && time.Since(time.Unix(last.EndTime, 0)) < rebootTime
 	switch {
+	case now.QMPStatus == "prelaunch" && m.Stage != started && len(h) == 0:
+		return cloud.Off
 	case now.runs():
 		return cloud.Running
 	case last.runs(), reboots:

@@ -17,6 +17,7 @@ const minTaskPause, maxTaskPause = 100 * time.Millisecond, 2 * time.Second
 // task is an entry of a node's history.
 type task struct {
 	UPID      string
+	ID        scalar // its subject, such as a VMID
 	Type      string
 	Status    string
 	StartTime int64

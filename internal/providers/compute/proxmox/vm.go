@@ -76,6 +76,9 @@ func (p *platform) overview(ctx context.Context) (*overview, error) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if !s.time.Before(p.latest.time) {
+		p.latest = s
+	}
 	maps.DeleteFunc(p.known, func(vmid int, v vm) bool { return !s.shows(vmid) && !v.readTime.After(s.time) })
 	return s, nil
 }
