@@ -38,3 +38,12 @@ func TestRequestsWithoutEffectAreWarnedOf(t *testing.T) {
 		}
 	}
 }
+
+func TestNetworkIsNotWarnedOfWhileTheProviderIsUnknown(t *testing.T) {
+	n := rpctest.Start(t, 1).Nodes[0]
+	w := browse(n, "POST", "/v1/namespaces/default/groups?groupId=new&validateOnly=true", rpctest.OwnHost,
+		`{"maxSize":1,"zones":[{"zone":"pve1","network":"vmbr1"}]}`)
+	if got := strings.Join(w.Header().Values("As-Warning"), "\n"); w.Code != http.StatusOK || strings.Contains(got, "network") {
+		t.Errorf("%d %q %s", w.Code, got, w.Body)
+	}
+}
