@@ -3,6 +3,7 @@ package lifecycle
 import (
 	"cmp"
 	"iter"
+	"slices"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -33,14 +34,16 @@ func (a Answers) of(i *autoscaling.Instance) autoscaling.BusyAnswer {
 	return a(i)
 }
 
+// failuresBesideProgram end a launch whose program may be sound, and at a task.
+var failuresBesideProgram = []note.Note{note.ParkingTimedOut("", ""), note.HookDecided("", "", ""), note.HookJobDecided("", "")}
+
 // MayBeBusy reports whether the instance has a busy check, and may have a task that is worth waiting for.
 func MayBeBusy(g *autoscaling.Group, i *autoscaling.Instance) bool {
 	if g.BusyCheckOf(i) == nil || i.ID.IsJob() || !runsProgram(i) {
 		return false
 	}
-	// A task keeps a machine from being parked, and the silence of a host says nothing about the program.
-	hasFailedLaunch := !i.Served && i.Failure() != "" && !i.Failure().SameCode(note.ParkingTimedOut("", ""))
-	wasOnlyCutOff := i.UnhealthySource() == autoscaling.SourceHost && !g.Exclusive
+	hasFailedLaunch := !i.Served && i.Failure() != "" && !slices.ContainsFunc(failuresBesideProgram, i.Failure().SameCode)
+	wasOnlyCutOff := i.UnhealthySource() == autoscaling.SourceHost && !g.Exclusive // which says nothing about the program
 	isBroken := i.Health == autoscaling.HealthUnhealthy && !wasOnlyCutOff
 	return !isBroken && !i.HostLost && !hasFailedLaunch
 }

@@ -3,7 +3,6 @@ package days
 import (
 	"path"
 	"slices"
-	"strings"
 	"time"
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -79,9 +78,6 @@ func (d *days) observeInstance(w *worker, instance *pb.Instance) {
 	}
 	if instance.GetState() == pb.Instance_TERMINATING_WAIT {
 		d.checkVictim(w)
-	}
-	if !w.hasLaunched && strings.Contains(instance.GetStatusReason(), launchHook+": ABANDON") {
-		w.wasUnhealthy = true // it took a task before its hook was open, and so missed the deadline
 	}
 	if w.state != instance.GetState() {
 		w.state = instance.GetState()

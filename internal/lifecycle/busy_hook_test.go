@@ -1,0 +1,24 @@
+package lifecycle_test
+
+import (
+	"testing"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+func TestAWorkerThatAHookAbandonsMayFinish(t *testing.T) {
+	g := &autoscaling.Group{GroupSpec: autoscaling.GroupSpec{BusyCheck: &autoscaling.BusyCheck{Command: []string{"busy"}}}}
+	for failure, want := range map[note.Note]bool{
+		note.HookJobDecided("prepare", note.JobForgotten("h1")): true,
+		note.HookDecided("prepare", "ABANDON", "deadline"):      true,
+		note.StepTimedOut("CHECK", "10m", ""):                   false,
+	} {
+		i := &autoscaling.Instance{InstanceSpec: &autoscaling.InstanceSpec{}, ID: "i-1", MachineRunning: true}
+		i.Trouble = &autoscaling.Trouble{Failure: failure}
+		if got := lifecycle.MayBeBusy(g, i); got != want {
+			t.Errorf("after %q, it may be busy: %t", failure, got)
+		}
+	}
+}
