@@ -23,7 +23,8 @@ func (c *check) addToHost(i *autoscaling.Instance) {
 	id := name(i.Provider, i.Host)
 	load := c.loads[id]
 	load.all = load.all.Plus(i.Taken(), 1)
-	if i.Origin != autoscaling.OriginAttached {
+	lendsPlace := i.Stopped && slices.ContainsFunc(i.Waits, func(w autoscaling.HookWait) bool { return w.Job != nil })
+	if i.Origin != autoscaling.OriginAttached && !lendsPlace {
 		load.placed = load.placed.Plus(i.Taken(), 1)
 		load.newest = max(load.newest, i.CreateTime)
 	}

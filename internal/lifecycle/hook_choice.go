@@ -9,7 +9,7 @@ import (
 )
 
 // hookHolds reports whether a hook of the instance's transition holds it. Only a job outside the instance has a use for a
-// machine that has ended.
+// machine that has ended, or is not recorded yet.
 func hookHolds(r fsm.Reader, g *autoscaling.Group, h *autoscaling.LifecycleHook, i *autoscaling.Instance, now autoscaling.Time) bool {
 	if h.Transition == autoscaling.TransitionLaunching {
 		job, _ := h.JobFor(i.Configuration, i.Version)
@@ -19,6 +19,9 @@ func hookHolds(r fsm.Reader, g *autoscaling.Group, h *autoscaling.LifecycleHook,
 		return false
 	}
 	switch {
+	case !i.HasMachine():
+		mayBeCreated := i.Origin == autoscaling.OriginCreated && i.Failure() == "" // by a call that is under way
+		return mayBeCreated && h.Job != nil && !h.Job.InInstance
 	case h.Job != nil:
 		return !h.Job.InInstance || isReachable(i)
 	case keepsForInspection(r, g, h, i):

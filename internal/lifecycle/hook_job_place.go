@@ -57,7 +57,7 @@ func vacatedBy(r fsm.Reader, j *autoscaling.Instance) (by autoscaling.Time) {
 	return by
 }
 
-// lenderOf returns the instance that waits for the job if its machine has ended, or nil. The job may use its quota.
+// lenderOf returns the instance that waits for the job if its machine has ended, or nil. The job may use its quota and its place.
 func lenderOf(r fsm.Reader, j *autoscaling.Instance) *autoscaling.Instance {
 	if j.Job.Hook == nil {
 		return nil

@@ -7,8 +7,7 @@ import (
 )
 
 // holdingHooks returns the hooks that hold the instance in its current transition:
-// launching in PENDING and PENDING_WAIT, else terminating. Hooks do not hold an
-// instance whose machine does not exist yet.
+// launching in PENDING and PENDING_WAIT, else terminating.
 func holdingHooks(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) []*autoscaling.LifecycleHook {
 	transition := autoscaling.TransitionTerminating
 	switch {
@@ -18,7 +17,7 @@ func holdingHooks(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) []*
 		return nil
 	case i.State.Launching():
 		transition = autoscaling.TransitionLaunching
-	case g.SkipHooks || !i.HasMachine():
+	case g.SkipHooks:
 		return nil
 	case i.State == autoscaling.Detaching && !i.RunHooks:
 		return nil

@@ -13,6 +13,12 @@ import (
 // were tried; nil if the provider reports no hosts, and so chooses the places itself.
 func hostsFor(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time,
 	tried []autoscaling.Placement) *placement.Hosts {
+	return hostsWithout(r, g, v, now, tried, nil)
+}
+
+// hostsWithout is hostsFor as if the ended instance, which may be nil, took nothing.
+func hostsWithout(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time,
+	tried []autoscaling.Placement, ended *autoscaling.Instance) *placement.Hosts {
 	found := placement.NewHosts(placement.DemandOf(&g.GroupSpec, &v.Template))
 	found.Failures = int(g.LaunchFailures)
 	pin := DecideVolumes(r, g, v)
@@ -26,6 +32,9 @@ func hostsFor(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVe
 			continue
 		}
 		all, own := use.of(h)
+		if ended != nil && ended.Provider == h.Provider && ended.Host == h.ID {
+			all = all.Plus(ended.Taken(), -1)
+		}
 		host := placement.Host{ID: h.ID, Capacity: h.Allocatable(), Taken: all, Own: own.Instances, Tier: tierOf(h)}
 		if h.IsDegraded() {
 			host.Most = 1

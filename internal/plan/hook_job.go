@@ -21,7 +21,7 @@ func (l *look) decideHookJobs() {
 		return
 	}
 	group := l.g.UID
-	if due := upkeep.HookJobsDue(l.r, l.g, l.hooked); len(due) > 0 {
+	if due := upkeep.HookJobsDue(l.r, l.g, l.hooked, l.now); len(due) > 0 {
 		l.try("job", func(tx *fsm.Tx, o control.Operations) error {
 			upkeep.KeepHookJobs(tx, o.Platform, group, due)
 			return nil

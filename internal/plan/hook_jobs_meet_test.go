@@ -13,6 +13,7 @@ func TestHooksWithoutRoom(t *testing.T) {
 		"one removal makes room": "desired 4; 1m; quota 4; hook a twin; desired 0; 5m; ? 3 hooks, machines 0",
 		"nothing makes room":     "desired 4; 1m; quota 0; hook a twin; desired 0; 210s; ? 0 hooks, machines 0",
 		"crashes lend the quota": "desired 2; 1m; quota 2; hook a twin; crash; 100s; ? 2 hooks, pool 2",
+		"and their places":       "desired 2; 1m; shrink; hook a twin; crash; 100s; ? 2 hooks, pool 2",
 		"none is kept":           "desired 1; 1m; quota 1; hook look plain UNHEALTHY; sick; 1m; ? serving [v1]",
 		"launches have turns": `desired 10; 1m; hook up inside; hook a inside; last 30m; desired 0; 1m;
 			last 5s; desired 1; 1m; ? pool 1`,

@@ -60,6 +60,8 @@ func TestTerminatingJobs(t *testing.T) {
 		"after a bad launch": "hook up inside only9 next; deploy; 5m; ? hooks [only9:DEPLOY a:UNHEALTHY, b:UNHEALTHY",
 		"after a failure":    "exit 1; desired 0; 2m; ? 2 hooks, failures [job, machines 0",
 		"after a deadline":   "hook z plain; last 3m; desired 0; 8m; ? 2 hooks, jobs [SUCCEEDED], failures [twin",
+		"before a machine":   "desired 0; 2m; hang; desired 1; 3s; desired 0; ? waits 1.",
+		"after a deaf job":   "deaf; last 1h; desired 0; 30s; kill; 30s; ? 1 hooks; 2m; ? 2 hooks",
 		"for their causes":   "hook a inside DEPLOY; hook b twin SCALE_IN; desired 0; 2m; ? hooks [b:SCALE_IN]",
 		"without capacity":   "quota 1; desired 0; 100s; ? waits 1.; 50s; ? machines 0, heartbeatTimeout, quota",
 		"until a ROLLBACK":   "last 1m; desired 0; 30s; complete ROLLBACK; 2m; ? serving [v1], jobs [CANCELLED], 1 hooks",

@@ -16,11 +16,11 @@ import (
 const launchTurns = 2
 
 // HookJobsDue returns those of the group's waiting instances for which KeepHookJobs has something to write.
-func HookJobsDue(r fsm.Reader, g *autoscaling.Group, waiting []*autoscaling.Instance) (due []autoscaling.InstanceID) {
+func HookJobsDue(r fsm.Reader, g *autoscaling.Group, waiting []*autoscaling.Instance, now autoscaling.Time) (due []autoscaling.InstanceID) {
 	slices.SortStableFunc(waiting, func(a, b *autoscaling.Instance) int {
 		return cmp.Or(cmp.Compare(a.State, b.State), cmp.Compare(a.StateTime, b.StateTime))
 	})
-	turns := hookTurnsOf(r, g)
+	turns := hookTurnsOf(r, g, now)
 	for _, i := range waiting {
 		if lifecycle.JudgeJobWait(r, i).Result != "" || turns.take(r, g, i) {
 			due = append(due, i.ID)
@@ -35,7 +35,7 @@ func KeepHookJobs(tx *fsm.Tx, platform lifecycle.Platform, group autoscaling.UID
 	if g == nil {
 		return
 	}
-	turns := hookTurnsOf(tx.Reader, g)
+	turns := hookTurnsOf(tx.Reader, g, tx.Now())
 	for _, id := range due {
 		i := lifecycle.LiveInstance(tx, group, id)
 		if i == nil || lifecycle.NextJobWait(i) < 0 {
@@ -52,17 +52,21 @@ func KeepHookJobs(tx *fsm.Tx, platform lifecycle.Platform, group autoscaling.UID
 // hookTurns has the instances of a group whose jobs are under way, in whichever group.
 type hookTurns map[autoscaling.InstanceID]bool
 
-func hookTurnsOf(r fsm.Reader, g *autoscaling.Group) hookTurns {
+func hookTurnsOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) hookTurns {
 	turns := hookTurns{}
 	for runner := range r.Groups(g.Namespace) {
 		for j := range r.Jobs(runner.UID) {
-			isGivenUp := j.RunsInInstance() && j.Job.Result != "" // no signal may reach such a command
+			isGivenUp := j.RunsInInstance() && outlivesSignals(j, now)
 			if run := j.Job.Hook; run != nil && run.Group == g.UID && j.JobIsUnderWay() && !isGivenUp {
 				turns[run.Instance] = true
 			}
 		}
 	}
 	return turns
+}
+
+func outlivesSignals(j *autoscaling.Instance, now autoscaling.Time) bool {
+	return j.Step == autoscaling.StepStop && now >= j.StateTime.Add(lifecycle.LongestStop(j))
 }
 
 // take reports whether the instance's next job may be recorded now, and counts it if so.
