@@ -62,6 +62,7 @@ func (d *days) addNode(config *rpctest.Config) {
 	config.Auth = rpc.Auth{Enabled: true, Secret: func() string { return bootstrapSecret }}
 	config.V1.Operations = operations
 	config.V1.Samples = n.shipper
+	config.V1.ContainerProviders = []string{"cloud"}
 	config.V1.Busy = n.scheduler
 	config.V1.Rules = n.scheduler
 	config.V1.Objection = n.scheduler.AlarmObjection
