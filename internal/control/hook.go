@@ -47,7 +47,10 @@ func (o Operations) UpdateLifecycleHook(
 
 // DeleteLifecycleHook deletes a hook. Instances that wait in it go on waiting.
 func (o Operations) DeleteLifecycleHook(tx *fsm.Tx, req ChildRequest) error {
-	return lifecycleHooks.delete(tx, req, nil)
+	return lifecycleHooks.delete(tx, req, func(g *autoscaling.Group, h *autoscaling.LifecycleHook) error {
+		forgetFailuresOf(tx, g, h)
+		return nil
+	})
 }
 
 // checkHook checks a hook. The notification target must exist when it is set or

@@ -30,6 +30,7 @@ func (o Operations) checkHookJob(tx *fsm.Tx, g *autoscaling.Group, h, was *autos
 	h.Failure = nil
 	h.Former = formerJobs(tx.Reader, g, h, was)
 	if h.Job == nil {
+		forgetFailuresOf(tx, g, was)
 		return nil
 	}
 	runner, err := o.jobGroupOf(tx, g, h)
@@ -46,12 +47,17 @@ func (o Operations) checkHookJob(tx *fsm.Tx, g *autoscaling.Group, h, was *autos
 	if err := checkSecrets(tx, g.Namespace, &autoscaling.Template{SecretEnv: h.Job.SecretEnv}, before); err != nil {
 		return autoscaling.Within("job", err)
 	}
+	forgetFailuresOf(tx, g, was)
+	return nil
+}
+
+// forgetFailuresOf lets a group launch at once when a job changes or goes that may have failed its launches.
+func forgetFailuresOf(tx *fsm.Tx, g *autoscaling.Group, was *autoscaling.LifecycleHook) {
 	if hasLaunchJob(was) && lifecycle.HasFailures(tx.Reader, g) {
 		mended := *g
 		lifecycle.ResetLaunchFailures(tx, &mended)
 		lifecycle.PutGroup(tx, &mended)
 	}
-	return nil
 }
 
 // jobGroupOf returns the group in which the hook's jobs run. A caller does not learn of groups outside its grant.
