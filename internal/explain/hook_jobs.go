@@ -2,6 +2,7 @@ package explain
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -30,6 +31,11 @@ func (f *finder) failedHookJob(g *autoscaling.Group, h *autoscaling.LifecycleHoo
 		found.Command = asctl(g.Namespace, "job logs", failure.JobGroup+"/"+string(j.ID))
 	}
 	f.add(found)
+}
+
+// isOfPastHookJob reports whether a finding is that of failedHookJob, which tells nothing of the group's present state.
+func isOfPastHookJob(f Finding) bool {
+	return f.Kind == "JOB_FAILED" && strings.HasPrefix(f.Resource, f.Group+"/lifecycleHooks/")
 }
 
 // describeJobWait says how far the job of an open wait is.

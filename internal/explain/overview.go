@@ -52,6 +52,9 @@ func rankOf(f Finding) int {
 	if n := slices.Index(firstProblems, kind); n >= 0 {
 		return n
 	}
+	if isOfPastHookJob(f) {
+		return len(firstProblems) + 1
+	}
 	return len(firstProblems)
 }
 
@@ -69,7 +72,9 @@ func (e *Explanation) writeOverview(findings []Finding) {
 				break
 			}
 		}
-		e.say(sentencesOf(first)[0])
+		if !isOfPastHookJob(first) {
+			e.say(sentencesOf(first)[0])
+		}
 		e.Advice = cmp.Or(first.Advice, first.Next)
 		if !strings.HasPrefix(first.Command, "asctl explain group") {
 			e.Command = first.Command
