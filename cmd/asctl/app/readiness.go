@@ -134,6 +134,9 @@ func (r *Readiness) check(ctx context.Context) (Progress, error) {
 	if err != nil {
 		return Progress{}, err
 	}
+	if resource.RefreshRuns(g.Refresh) {
+		r.refresh = g.Refresh
+	}
 	activities, err := r.activities(ctx)
 	if err != nil {
 		return Progress{}, err

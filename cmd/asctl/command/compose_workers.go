@@ -13,6 +13,7 @@ import (
 	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/client"
 	"github.com/asctl/as/cmd/asctl/compose/apply"
+	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/cmd/asctl/resource"
 	"github.com/asctl/as/internal/autoscaling"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -122,6 +123,9 @@ func (q *sequence) findFinishing(ctx context.Context, o apply.Operation) (string
 		return "", nil
 	}
 	for _, t := range q.turns {
+		if reason, err := q.findLeaving(ctx, t); err != nil || reason != "" {
+			return reason, err
+		}
 		instances, err := q.finishing(ctx, t.ID)
 		if err != nil {
 			return "", err
@@ -133,6 +137,43 @@ func (q *sequence) findFinishing(ctx context.Context, o apply.Operation) (string
 	}
 	return "", nil
 }
+
+// findLeaving names an instance of the service that has yet to pass a terminating job, or returns "". A worker is still at
+// its task while any hook holds it.
+func (q *sequence) findLeaving(ctx context.Context, t *turn) (string, error) {
+	counts := map[string]bool{} // by id; a wait outlasts its hook
+	add := func(id string, h *pb.LifecycleHook) {
+		holdsTask := q.cluster.Groups[t.ID].GetBusyCheck() != nil && !slices.Equal(h.Causes, onlyUnhealthy)
+		if h.Transition == pb.LifecycleHook_TERMINATING && (h.Job != nil || holdsTask) {
+			counts[id] = true
+		}
+	}
+	for _, h := range q.cluster.Hooks {
+		if resource.GroupIn(h.Name) == t.ID {
+			add(output.Last(h.Name), h)
+		}
+	}
+	for _, h := range t.Hooks {
+		add(h.ID, h.Spec)
+	}
+	holds := func(w *pb.Instance_Wait) bool {
+		return w.EndTime == nil && (w.Job != "" || counts[output.Last(w.Hook)])
+	}
+	query := resource.Query{Parent: q.groupName(t.ID), Filter: "state != IN_SERVICE"}
+	_, items, err := resource.Instances.List(ctx, q.conn, query, 0)
+	for _, m := range items {
+		i := m.(*pb.Instance)
+		isBeforeHooks := i.State == pb.Instance_TERMINATING && len(counts) > 0
+		isHeld := i.State == pb.Instance_TERMINATING_WAIT && slices.ContainsFunc(i.Waits, holds)
+		if isBeforeHooks || isHeld {
+			return fmt.Sprintf("waiting for a hook of service %s: see %s", t.Name, resource.CommandOn(i.Name, "explain instance")), nil
+		}
+	}
+	return "", err
+}
+
+// onlyUnhealthy are the causes of a hook that holds no instance that works.
+var onlyUnhealthy = []pb.LifecycleHook_Cause{pb.LifecycleHook_UNHEALTHY}
 
 // finishing returns the names of a service's instances that run only to end their tasks.
 func (p *project) finishing(ctx context.Context, id string) (names []string, _ error) {
@@ -147,13 +188,19 @@ func (p *project) finishing(ctx context.Context, id string) (names []string, _ e
 	return names, err
 }
 
-// patientWith returns a call whose waits outlast the tasks of a service, unless --timeout says otherwise.
+// patientWith returns a call whose waits outlast the tasks and terminating jobs of a service, unless --timeout says otherwise.
 func (p *project) patientWith(id string) *call {
-	check := p.cluster.Groups[id].GetBusyCheck()
-	if check == nil || p.Flags.DryRun || p.Flags.Timeout > 0 {
+	longest := p.cluster.Groups[id].GetBusyCheck().GetMaxBusyTime().AsDuration()
+	for _, h := range p.cluster.Hooks {
+		if resource.GroupIn(h.Name) == id && h.Job != nil && h.Transition == pb.LifecycleHook_TERMINATING {
+			job := autoscaling.JobSpec{Timeout: h.Job.Timeout.AsDuration()}
+			longest += job.TimeoutOrDefault()
+		}
+	}
+	if longest == 0 || p.Flags.DryRun || p.Flags.Timeout > 0 {
 		return p.call
 	}
 	patient := &call{App: new(*p.App), command: p.command}
-	patient.Flags.Timeout = check.MaxBusyTime.AsDuration() + shrinkTimeout
+	patient.Flags.Timeout = longest + shrinkTimeout
 	return patient
 }

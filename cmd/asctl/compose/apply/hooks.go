@@ -29,8 +29,6 @@ func MakesVersion(paths []string) bool {
 	return len(without(paths, []string{"labels", "external_names"})) > 0
 }
 
-func isKeyHook(h translate.Hook) bool { return translate.IsKeyHook(h.ID) }
-
 // planHooks leaves out the hooks that a service cannot have yet, and says when the others begin to run.
 func (p *planner) planHooks(t *Turn) {
 	needsLevel6 := func(h translate.Hook) bool { return h.Spec.Job != nil || len(h.Spec.Causes) > 0 }
@@ -39,12 +37,10 @@ func (p *planner) planHooks(t *Turn) {
 			"finish the upgrade of the cluster", t.Name)
 		t.dropHooks(needsLevel6)
 	}
-	hadKeys := slices.ContainsFunc(p.Hooks, func(h *pb.LifecycleHook) bool {
-		return resource.GroupIn(h.Name) == t.ID && translate.IsKeyHook(path.Base(h.Name))
-	})
-	if !hadKeys && slices.ContainsFunc(t.Hooks, isKeyHook) {
-		p.introduceKeyHooks(t)
+	if isNew := p.newKeys(t); slices.ContainsFunc(t.Hooks, isNew) {
+		p.introduceKeyHooks(t, isNew)
 	}
+	p.checkLostHooks(t)
 	if why := p.obstacleToHooks(t); why != "" {
 		p.refuse("service %s cannot have its hooks: %s", t.Name, why)
 	}
@@ -53,17 +49,52 @@ func (p *planner) planHooks(t *Turn) {
 		return resource.HasLaunchJob(h) && !proto.Equal(h.Job, p.Hook(t.ID, d.Name).GetJob())
 	}
 	if !p.startsAnew(t) && slices.ContainsFunc(t.Documents, changesLaunch) {
-		p.note("service %s: only new containers run its changed hooks; to replace the others: %s",
+		p.note("service %s: only new containers run its changed hooks, and no rollback undoes those; to replace the others: %s",
 			t.Name, resource.CommandOn(t.had.Name, "group refresh", "--all"))
 	}
 }
 
-// introduceKeyHooks is for a service without post_start and pre_stop. A command that has never run must first meet a deploy,
+// checkLostHooks refuses to prune a job that the files lack by a slip: a container that stops without it cannot make up for that.
+func (p *planner) checkLostHooks(t *Turn) {
+	for _, h := range p.Hooks {
+		id := path.Base(h.Name)
+		stays := slices.ContainsFunc(t.Hooks, func(wanted translate.Hook) bool { return wanted.ID == id })
+		if stays || h.Job == nil || resource.GroupIn(h.Name) != t.ID || !p.owner().Owns(h.Labels) {
+			continue
+		}
+		switch {
+		case slices.Contains(t.InvalidHooks, id):
+			p.refuse("service %s would lose hook %s, whose entry cannot run: correct or remove the entry", t.Name, id)
+		case t.ForgottenFiles != "":
+			p.refuse("service %s would lose hook %s: repeat %s; if it should go, run %s",
+				t.Name, id, t.ForgottenFiles, resource.CommandOn(h.Name, "hook delete"))
+		case resource.HasLaunchJob(h) && t.had.GetCounts().GetInService() > 0 && p.startsAnew(t):
+			p.warn("service %s loses hook %s before its deploy, so a rollback starts the old version without it", t.Name, id)
+		}
+	}
+}
+
+// newKeys returns a test for the hooks of a service's first post_start, and of its pre_stop if it has had neither key.
+func (p *planner) newKeys(t *Turn) func(translate.Hook) bool {
+	var hadAny, hadPostStart bool
+	for _, h := range p.Hooks {
+		if resource.GroupIn(h.Name) == t.ID && translate.IsKeyHook(path.Base(h.Name)) {
+			hadAny = true
+			hadPostStart = hadPostStart || resource.HasLaunchJob(h)
+		}
+	}
+	return func(h translate.Hook) bool {
+		isFirstPostStart := resource.HasLaunchJob(h.Spec) && !hadPostStart
+		return translate.IsKeyHook(h.ID) && (!hadAny || isFirstPostStart)
+	}
+}
+
+// introduceKeyHooks is for the keys that are new to a service. A command that has never run must first meet a deploy,
 // which can roll back, and not the replacement of a crashed container.
-func (p *planner) introduceKeyHooks(t *Turn) {
+func (p *planner) introduceKeyHooks(t *Turn, isNew func(translate.Hook) bool) {
 	var list []string
 	for _, h := range t.Hooks {
-		if isKeyHook(h) {
+		if isNew(h) {
 			key := strings.TrimRight(h.ID, "-0123456789")
 			list = Union(list, []string{strings.ReplaceAll(key, "-", "_")})
 		}
@@ -72,10 +103,10 @@ func (p *planner) introduceKeyHooks(t *Turn) {
 	switch why := p.obstacleToHooks(t); {
 	case why != "":
 		p.warn("service %s runs without %s: %s", t.Name, keys, why)
-		t.dropHooks(isKeyHook)
+		t.dropHooks(isNew)
 	case !p.startsAnew(t):
 		p.warn("service %s runs without %s until its next version: a change of its image or of a variable makes one", t.Name, keys)
-		t.dropHooks(isKeyHook)
+		t.dropHooks(isNew)
 	case !t.IsNew():
 		p.note("service %s runs %s from this version on", t.Name, keys)
 	}
@@ -101,7 +132,7 @@ func (p *planner) startsAnew(t *Turn) bool {
 	if t.ran == nil || p.Unsettled[t.ID] {
 		return true
 	}
-	isDown := t.had.GetCounts().GetInService() == 0 && t.had.GetDesiredCapacity() > 0
+	isDown := t.had.GetCounts().GetInService() == 0 && max(t.had.GetDesiredCapacity(), t.Group.GetMinSize()) > 0
 	configuration := t.Documents[0]
 	return isDown || MakesVersion(slices.Concat(configuration.Changes(t.ran), configuration.Omitted(t.ran)))
 }

@@ -69,6 +69,7 @@ func (s *service) translateHookKey(key string, entries []types.ServiceHook, tran
 		}
 		if err := s.keepHook(h, s.origin.Find(key), at("environment")); err != nil {
 			s.warn(at(key), "entry %d of %s is ignored: %v", n+1, key, err)
+			s.InvalidHooks = append(s.InvalidHooks, h.ID)
 		}
 	}
 }

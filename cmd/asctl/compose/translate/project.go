@@ -66,8 +66,10 @@ type Service struct {
 	Rules         []Rule
 	Tasks         []Task
 	Sources       []Source
-	Secrets       []Secret
-	DependsOn     []Dependency
+	// InvalidHooks has the ids of the entries of post_start and pre_stop that cannot run.
+	InvalidHooks []string
+	Secrets      []Secret
+	DependsOn    []Dependency
 	Build
 	// GroupPaths are the fields of the group that the files set themselves.
 	GroupPaths []string
