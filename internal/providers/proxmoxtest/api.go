@@ -69,6 +69,7 @@ func New(nodes int, taskTime time.Duration) *API {
 	a.route("GET", vm+"/config", c.onVM("VM.Audit", readConfig))
 	a.route("GET", vm+"/status/current", c.onVM("VM.Audit", func(_ *http.Request, v *VM) any { return v.status() }))
 	a.route("PUT", vm+"/config", c.onVM("VM.Config.Options", c.configure))
+	a.route("POST", vm+"/config", c.onVM("VM.Config.Disk", c.deleteDisks))
 	a.route("PUT", vm+"/resize", c.onVM("VM.Config.Disk", c.resize))
 	a.route("POST", vm+"/clone", c.onVM("VM.Clone", c.clone))
 	a.route("POST", vm+"/status/{verb}", c.onVM("VM.PowerMgmt", c.power))

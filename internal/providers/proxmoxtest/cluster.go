@@ -38,6 +38,9 @@ type Cluster struct {
 	Clones    int // that have succeeded
 	// TaskTime is how long a task takes, and CloneTime how much longer that of a clone does.
 	TaskTime, CloneTime time.Duration
+	// DiskError is why disks cannot be deleted. LeftDisks counts those that have outlived their machines.
+	DiskError string
+	LeftDisks int
 	// KillsClones ends each clone as a kill of its process does.
 	KillsClones bool
 	// OnBoot is called when a machine starts. It may be nil.
@@ -55,7 +58,7 @@ type Node struct {
 	Booted    time.Time
 }
 
-// VM is a virtual machine or a template. Its disk exists as long as it does.
+// VM is a virtual machine or a template.
 type VM struct {
 	ID      int
 	Node    string
@@ -67,6 +70,7 @@ type VM struct {
 	IsDeaf  bool    // it ignores a shutdown
 
 	shutdown   time.Time // of the last request that it has ignored
+	deleting   string    // the key of a disk whose deletion is pending
 	statistics object
 }
 

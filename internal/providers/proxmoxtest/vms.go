@@ -13,13 +13,16 @@ import (
 
 func (v *VM) digest() string { return fmt.Sprintf("%.20x", sha256.Sum256(fmt.Append(nil, v.Config))) }
 
-func readConfig(_ *http.Request, v *VM) any {
+func readConfig(r *http.Request, v *VM) any {
 	config := object{"digest": v.digest()}
 	for key, value := range v.Config {
 		config[key] = value
 		if n, err := strconv.Atoi(value); err == nil && key != "memory" {
 			config[key] = n
 		}
+	}
+	if r.FormValue("current") != "1" {
+		delete(config, v.deleting)
 	}
 	return config
 }
@@ -142,6 +145,24 @@ func (c *Cluster) boot(v *VM) (status string) {
 	return "WARNINGS: 1"
 }
 
+func (c *Cluster) deleteDisks(r *http.Request, v *VM) any {
+	if cmp.Or(r.FormValue("digest"), v.digest()) != v.digest() {
+		return fail("checksum mismatch (file change by other user?)")
+	}
+	keys := strings.Split(r.FormValue("delete"), ",")
+	return c.change(v, "qmconfig", func() string {
+		for _, key := range keys {
+			if c.DiskError != "" {
+				v.deleting = key
+				return fmt.Sprintf("400 Parameter verification failed. %s: unable to apply pending change %[1]s : %s", key, c.DiskError)
+			}
+			delete(v.Config, key)
+		}
+		return "OK"
+	})
+}
+
+// destroy also succeeds if the disk stays.
 func (c *Cluster) destroy(_ *http.Request, v *VM) any {
 	switch {
 	case v.Config["protection"] == "1":
@@ -150,6 +171,7 @@ func (c *Cluster) destroy(_ *http.Request, v *VM) any {
 		return fail("VM %d is running - destroy failed", v.ID)
 	}
 	return c.change(v, "qmdestroy", func() string {
+		c.LeftDisks += asNumber(c.DiskError != "" && v.Config["scsi0"] != "")
 		delete(c.VMs, v.ID)
 		return "OK"
 	})

@@ -155,3 +155,26 @@ func TestGatewayIsNoNetwork(t *testing.T) {
 		t.Error(errs)
 	}
 }
+
+func TestDiskDoesNotOutliveItsMachine(t *testing.T) {
+	onFake(t, func(f *fixture) {
+		f.launch(newSpec(first))
+		f.With(func(c *cluster) { c.DiskError = "cfs-lock 'storage-disks' error: got lock request timeout" })
+		f.wantError(f.remove(first), providers.Throttled, "deletion of its disks")
+		f.failOver()
+		f.With(func(c *cluster) { c.DiskError = "storage 'disks' is not online" })
+		f.wantError(f.remove(first), providers.Failed, "qm destroy")
+		f.With(func(c *cluster) { c.DiskError = "" })
+		check(f.T, f.remove(first))
+		f.With(func(c *cluster) {
+			if c.LeftDisks > 0 {
+				f.Error("a disk is left")
+			}
+		})
+
+		f.launch(newSpec(second))
+		f.With(func(c *cluster) { c.DiskError = "volume is still in use (snapshot?)" })
+		check(f.T, f.remove(second))
+		f.wantLeft(0, 0)
+	})
+}

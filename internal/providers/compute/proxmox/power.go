@@ -74,6 +74,9 @@ func (p *platform) Delete(ctx context.Context, s cloud.Server) error {
 	if err == nil && now.runs() {
 		err = p.powerOff(ctx, v)
 	}
+	if err == nil {
+		err = p.deleteDisks(ctx, v)
+	}
 	if err != nil {
 		return err
 	}
