@@ -95,6 +95,8 @@ func (d *RebootDrain) addInstances(
 			staying[i.ID] = true
 			if end := taskWaitEnd(h, g, i, now, answers); now < end {
 				d.waits("Instance %s/%s cannot move, and may have a task. The drain waits for it until %s.", g.ID, i.ID, formatTime(end))
+			} else if lifecycle.NextJobWait(i) >= 0 {
+				d.waits("Instance %s/%s cannot move, and %s.", g.ID, i.ID, hookBlocker(g, i))
 			}
 		} else if i.ProtectionEnd() > now {
 			d.waits("Instance %s/%s is protected until %s.", g.ID, i.ID, formatTime(i.ProtectionEnd()))

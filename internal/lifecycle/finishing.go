@@ -66,11 +66,12 @@ func isForced(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now a
 	return i.IsForcedOut() || g.SkipHooks || isDrainForced
 }
 
-// HasTasksToFinish reports whether an instance on the drained host may still end its task.
+// HasTasksToFinish reports whether an instance on the drained host may still end its task, or a hook's job in it.
 func HasTasksToFinish(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) bool {
 	for i := range r.InstancesOnHost(h.Provider, h.ID) {
 		g := r.Group(i.Group)
-		mayFinish := i.State.LeavingForGood() && MayBeBusy(g, i) && !isForced(r, g, i, now)
+		hasWork := MayBeBusy(g, i) || staysForHookJob(i, now)
+		mayFinish := i.State.LeavingForGood() && hasWork && !isForced(r, g, i, now)
 		if mayFinish || OutlastsForce(r, h, i, now) {
 			return true
 		}

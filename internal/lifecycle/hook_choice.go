@@ -83,11 +83,11 @@ func blocksSuccessor(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance
 	return RoomInQuota(r, g) == 0 || !canRent && DescribeFullHosts(r, g, now) != ""
 }
 
-// runsJobInVictims reports whether a hook runs a job in the instances that a scale-in removes. None can run in a parked one.
-func runsJobInVictims(r fsm.Reader, g *autoscaling.Group) bool {
+// RunsJobInVictims reports whether a hook runs a job in the instances that leave for the cause. None can run in a parked one.
+func RunsJobInVictims(r fsm.Reader, g *autoscaling.Group, cause autoscaling.HookCause) bool {
 	for h := range r.LifecycleHooks(g.UID) {
-		isForScaleIn := len(h.Causes) == 0 || slices.Contains(h.Causes, autoscaling.CauseScaleIn)
-		if h.Transition == autoscaling.TransitionTerminating && isForScaleIn && h.Job != nil && h.Job.InInstance {
+		isForCause := len(h.Causes) == 0 || slices.Contains(h.Causes, cause)
+		if h.Transition == autoscaling.TransitionTerminating && isForCause && h.Job != nil && h.Job.InInstance {
 			return true
 		}
 	}

@@ -27,6 +27,24 @@ func NextJobWait(i *autoscaling.Instance) int {
 	return slices.IndexFunc(i.Waits, func(w autoscaling.HookWait) bool { return w.Open() && w.Job != nil })
 }
 
+// staysForHookJob reports whether a hook's job needs the instance's machine, or has delayed a stop that may still be under way.
+func staysForHookJob(i *autoscaling.Instance, now autoscaling.Time) bool {
+	return slices.ContainsFunc(i.Waits, func(w autoscaling.HookWait) bool {
+		mayBeStopping := now < w.EndTime.Add(StopTimeout(i)+StopPatience)
+		return w.Job != nil && w.Job.InInstance && (w.Open() || mayBeStopping)
+	})
+}
+
+// AwaitsHookJob reports whether an instance of the group waits for the job of a hook, which may be queued or in another group.
+func AwaitsHookJob(r fsm.Reader, group autoscaling.UID) bool {
+	for a := range PendingActions(r, group) {
+		if a.Job != nil {
+			return true
+		}
+	}
+	return false
+}
+
 // JobOfWait returns the record of the wait's job, or nil.
 func JobOfWait(r fsm.Reader, w *autoscaling.HookWait) *autoscaling.Instance {
 	if w.Job == nil || w.Job.ID == "" {

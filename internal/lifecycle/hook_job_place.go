@@ -1,11 +1,13 @@
 package lifecycle
 
 import (
+	"slices"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/volumes"
 )
 
 // The instances that wait for jobs may hold all the capacity that these need. This file breaks that circle.
@@ -66,6 +68,33 @@ func lenderOf(r fsm.Reader, j *autoscaling.Instance) *autoscaling.Instance {
 		return i
 	}
 	return nil
+}
+
+// isLentTo reports whether the volume's move or restore waits for an instance on its host, which in turn waits for the job.
+// Nothing is copied before that instance and the job's machine are gone.
+func isLentTo(r fsm.Reader, home *autoscaling.VolumeHome, job autoscaling.InstanceID) bool {
+	if home == nil || home.Move == nil || home.Move.Phase != autoscaling.MoveStopping || job == "" {
+		return false
+	}
+	j := r.FindInstance(job)
+	if j == nil || !j.ID.IsJob() || j.Job.Hook == nil {
+		return false
+	}
+	i := r.Instance(j.Job.Hook.Group, j.Job.Hook.Instance)
+	if i == nil || NextJobWait(i) < 0 || i.Provider != home.Provider || i.Host != home.Host {
+		return false
+	}
+	isOfItsGroup := func(id autoscaling.ActivityID) bool { return r.Activity(id) != nil && r.Activity(id).Group == i.Group }
+	return slices.ContainsFunc(home.Move.Activities, isOfItsGroup)
+}
+
+// decideJobVolumes is DecideVolumes for the placement of a job.
+func decideJobVolumes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, j *autoscaling.Instance) volumes.Decision {
+	req := VolumeRequest(r, g, v)
+	for n, volume := range req.Volumes {
+		req.Volumes[n].Lent = isLentTo(r, volume.Home, j.ID)
+	}
+	return volumes.Decide(req)
 }
 
 // jobFitsQuota reports whether the quota has room for a job of the group. lender may be nil.

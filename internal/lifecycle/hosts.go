@@ -13,15 +13,20 @@ import (
 // were tried; nil if the provider reports no hosts, and so chooses the places itself.
 func hostsFor(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time,
 	tried []autoscaling.Placement) *placement.Hosts {
-	return hostsWithout(r, g, v, now, tried, nil)
+	return hostsForJob(r, g, v, now, tried, nil)
 }
 
-// hostsWithout is hostsFor as if the ended instance, which may be nil, took nothing.
-func hostsWithout(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time,
-	tried []autoscaling.Placement, ended *autoscaling.Instance) *placement.Hosts {
+// hostsForJob is hostsFor for a job, which may be nil. It may use what its lender takes, and the volumes that are lent to it.
+func hostsForJob(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time,
+	tried []autoscaling.Placement, job *autoscaling.Instance) *placement.Hosts {
 	found := placement.NewHosts(placement.DemandOf(&g.GroupSpec, &v.Template))
 	found.Failures = int(g.LaunchFailures)
 	pin := DecideVolumes(r, g, v)
+	var ended *autoscaling.Instance
+	if job != nil {
+		pin = decideJobVolumes(r, g, v, job)
+		ended = lenderOf(r, job)
+	}
 	hasHosts := len(v.Template.HostSelector) > 0 || pin.Volume != "" || r.TakesHosts(v.Template.Provider)
 	hasHosts = hasHosts || r.HostGroup(v.Template.Provider) != nil
 	use := hostUseFor(r, g)

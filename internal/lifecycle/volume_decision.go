@@ -62,6 +62,7 @@ func recordedVolume(r fsm.Reader, home *autoscaling.VolumeHome, except autoscali
 	return volumes.Volume{
 		Name: home.Name, State: volumes.StateOf(home, h), Home: home, Host: h,
 		Occupied: home.Released && len(SharersOnHost(r, home, except)) > 0,
+		Lent:     h != nil && isLentTo(r, home, except),
 	}
 }
 

@@ -69,7 +69,7 @@ func reuse(tx *fsm.Tx, g *autoscaling.Group, c *autoscaling.Instance, a *autosca
 		slices.ContainsFunc(g.Conditions, func(is autoscaling.Condition) bool { return is.Reason == ReasonModeLacking }) {
 		return false
 	}
-	if runsJobInVictims(tx.Reader, g) {
+	if RunsJobInVictims(tx.Reader, g, autoscaling.CauseScaleIn) {
 		return false
 	}
 	c.Warm, c.Leaving, c.Replaces = true, a.ID, ""

@@ -60,6 +60,8 @@ func (w *jobWorld) requestAboutHooks(tx *fsm.Tx, verb, arg string) error {
 			lifecycle.EndMachine(tx, w.group().UID, autoscaling.InstanceID(x.Instance), false, "")
 		}
 		return nil
+	case "back-up":
+		return w.stopForBackup(tx)
 	case "skip-hooks":
 		return errorOf(w.ops.DeleteGroup(tx, control.DeleteGroupRequest{Name: theGroup, Force: true, SkipHooks: true}))
 	case "doubt":

@@ -142,7 +142,7 @@ func (w *hostWorld) round() bool {
 		if !w.chance(30) {
 			w.passOver(g)
 		}
-		for i := range w.view().InstancesAndJobs(g.UID) {
+		for i := range w.view().LiveRecords(g.UID) {
 			w.failYoung(i)
 			isBusy := i.Step != autoscaling.StepNone || i.ID.IsJob()
 			if isBusy && !w.chance(20) {
@@ -203,6 +203,9 @@ func imageIn(r fsm.Reader, i *autoscaling.Instance) string {
 
 func (w *hostWorld) answer(tx *fsm.Tx, i *autoscaling.Instance) {
 	h := tx.Host(i.Provider, i.Host)
+	if i.RunsInInstance() {
+		h = tx.Host(i.Provider, lifecycle.InstanceForJob(tx.Reader, i).Host)
+	}
 	onBrokenHost := h.IsBought() && imageIn(tx.Reader, tx.FindInstance(autoscaling.InstanceID(h.ID))) == "runs-nothing"
 	crashes := onBrokenHost || imageIn(tx.Reader, i) == "crashes" || tx.Group(i.Group).ID == w.failing
 	switch {

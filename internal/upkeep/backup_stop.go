@@ -44,10 +44,13 @@ func staysStopped(r fsm.Reader, i *autoscaling.Instance) bool {
 	return lifecycle.IsStoppedByBackup(r, i) || lifecycle.AwaitsMove(r, r.Group(i.Group))
 }
 
-// isRefreshVictim reports whether a wave would remove the instance first, if it were in service.
+// isRefreshVictim reports whether a wave would remove the instance first, if it were in service, and no hook needs it running.
 func isRefreshVictim(r fsm.Reader, i *autoscaling.Instance, now autoscaling.Time) bool {
 	g := r.Group(i.Group)
 	if !g.Exclusive || !g.Refresh.Runs() || describeFreeze(g) != "" || i.Protected {
+		return false
+	}
+	if lifecycle.RunsJobInVictims(r, g, autoscaling.CauseDeploy) {
 		return false
 	}
 	goal := lifecycle.MatchRefreshGoal(r, g.Refresh)

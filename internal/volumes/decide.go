@@ -22,6 +22,8 @@ type Volume struct {
 	Occupied bool
 	// HasReaders is set for the launch of a writer that does not list the volume, while groups that do are on its host.
 	HasReaders bool
+	// Lent is set for a job that may use a moving volume on its old host, since the move waits for that job.
+	Lent bool
 }
 
 func (v Volume) isOn(h *autoscaling.Host) bool { return v.Home != nil && h != nil && v.Home.IsOn(h) }
@@ -161,7 +163,7 @@ func (req Request) place() Decision {
 
 // obstacle returns why the group cannot have the volume on any host, or "".
 func (v Volume) obstacle() note.Note {
-	if v.Rival == "" && v.State == Moving {
+	if v.Rival == "" && v.State == Moving && !v.Lent {
 		return v.Home.DescribeMove()
 	}
 	return v.Rival

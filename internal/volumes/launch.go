@@ -80,6 +80,10 @@ func (req Request) findData(v Volume) Decision {
 	case v.State == Unrecorded:
 	case v.obstacle() != "":
 		return v.wait(v.obstacle())
+	case v.Lent && v.Mounted && !listings.IsHere(v.Name):
+		return v.wait(v.Home.DescribeMove())
+	case v.Lent:
+		return v.on(v.Host)
 	case v.Occupied && v.isOn(own):
 		return v.on(own)
 	case v.State.IsReleased(), v.Inherited && !isBoundHere(v):

@@ -29,6 +29,8 @@ func (v Volume) Obstacle(r fsm.Reader) string {
 		return note.HostIsSilent(h.ID).String()
 	case lifecycle.PreemptsBackup(r, g):
 		return "a deploy, a move or a restore of group " + g.ID + " runs"
+	case v.MethodNow(r) == autoscaling.BackupStop && lifecycle.AwaitsHookJob(r, g.UID):
+		return "an instance of group " + g.ID + " waits for the job of a hook"
 	case v.MethodNow(r) == autoscaling.BackupDump && v.Instance(r) == nil:
 		return "group " + g.ID + " has no instance in service for its dump"
 	}

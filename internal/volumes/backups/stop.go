@@ -41,10 +41,10 @@ func CanRestart(r fsm.Reader, i *autoscaling.Instance) bool {
 	return r.HasLevel(6) && i.Served && !i.Stopped && !i.HostLost
 }
 
-// HasOtherJob reports whether a stop would end a job of the group.
+// HasOtherJob reports whether a stop would end a job of the group, or of its hooks.
 func (run Run) HasOtherJob(r fsm.Reader) bool {
 	isOther := func(j *autoscaling.Instance) bool { return j.ID != run.ID && j.JobState() == autoscaling.JobRunning }
-	return slices.ContainsFunc(slices.Collect(r.Jobs(run.Group)), isOther)
+	return slices.ContainsFunc(slices.Collect(r.Jobs(run.Group)), isOther) || lifecycle.AwaitsHookJob(r, run.Group)
 }
 
 // AwaitsInstance reports whether the instance is not back in service yet, as after the last stop.

@@ -2,6 +2,7 @@
 // and reports here. DESIGN.md has the reasons for these invariants:
 //
 //   - The records name the source until the move has succeeded, and no group that follows them starts meanwhile.
+//     Only the jobs of their hooks do, on the source and before the copy.
 //   - The source is not changed before the state says that the target has all the data.
 //   - A move ends with the copy of its home unmarked, and the other one marked, gone, or due for a cleanup.
 //   - A move waits for a single host only if that has newer data than the other.
