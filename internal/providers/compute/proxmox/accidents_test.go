@@ -26,6 +26,18 @@ func (f *fixture) respond(status int, body string, parts ...string) {
 	}
 }
 
+// before lets something happen before the next request whose path has the suffix.
+func (f *fixture) before(suffix string, happen func()) {
+	next := f.intercept
+	f.intercept = func(r *http.Request) (*http.Response, error) {
+		if strings.HasSuffix(r.URL.Path, suffix) {
+			f.intercept = next
+			happen()
+		}
+		return next(r)
+	}
+}
+
 func eachOnFake[T any](t *testing.T, cases map[string]T, test func(*fixture, T)) {
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) { onFake(t, func(f *fixture) { test(f, c) }) })
@@ -122,9 +134,15 @@ func TestBackupIsNoFirstStart(t *testing.T) {
 }
 
 func TestNodeThatRespondsWithoutItsClusterIsLeft(t *testing.T) {
+	const loneNode = `{"data": [{"type": "node", "node": "pve1"}]}`
 	eachOnFake(t, map[string]func(*fixture){
 		"no pmxcfs": func(f *fixture) { f.respond(500, `{"message": "Connection refused"}`, ":1/") },
 		"no users":  func(f *fixture) { f.respond(401, "", ":1/") },
+		"separated": func(f *fixture) { f.respond(200, loneNode, ":1/", "/cluster/") },
+		"left by another call": func(f *fixture) {
+			f.respond(200, loneNode, ":1/", "/cluster/")
+			f.before("/resources", func() { f.wantListed(providers.MachineRunning) })
+		},
 		"no corosync": func(f *fixture) {
 			f.respond(200, `{"data": [{"type": "node", "node": "pve1"}, {"type": "qemu", "node": "pve2", "vmid": 9002}]}`,
 				":1/", "/cluster/")
@@ -176,5 +194,36 @@ func TestDiskDoesNotOutliveItsMachine(t *testing.T) {
 		f.With(func(c *cluster) { c.DiskError = "volume is still in use (snapshot?)" })
 		check(f.T, f.remove(second))
 		f.wantLeft(0, 0)
+	})
+}
+
+func TestPastedNotesDoNotHideAMachine(t *testing.T) {
+	onFake(t, func(f *fixture) {
+		v := f.launch(newSpec(first))
+		own := v.Config["description"]
+		v.Config["description"] = f.launch(newSpec(second)).Config["description"]
+		f.wantError(f.remove(first), providers.Conflict, "left alone")
+		time.Sleep(idleSweepPause)
+		f.wantListed(providers.MachineRunning)
+		f.wantLeft(2, 2)
+		v.Config["description"] += "\n" + own
+		check(f.T, f.remove(first))
+		f.wantLeft(1, 1)
+	})
+}
+
+func TestHangingSeedStorageDoesNotKeepAMachine(t *testing.T) {
+	onFake(t, func(f *fixture) {
+		f.launch(newSpec(first))
+		f.respond(200, `{"data": {"status": "running"}}`, "imgdel")
+		check(f.T, f.remove(first))
+	})
+}
+
+func TestShutdownThatMeetsALockIsRepeated(t *testing.T) {
+	onFake(t, func(f *fixture) {
+		v := f.launch(newSpec(first))
+		f.before("/shutdown", func() { f.With(func(c *cluster) { c.Backup(v, 5*time.Second) }) })
+		f.wantError(f.Stop(f.ctx(), fence, "", first, time.Minute), providers.Throttled, "is locked")
 	})
 }

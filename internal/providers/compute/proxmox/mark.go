@@ -44,14 +44,15 @@ const markNotice = "AS manages this machine, and knows it by the next line. Do n
 
 var markLine = regexp.MustCompile(`as-machine: (\{.*\})`)
 
-// markIn returns zero if the description has none.
-func markIn(description string) mark {
-	var m mark
-	found := markLine.FindStringSubmatch(description)
-	if found == nil || json.NewDecoder(strings.NewReader(found[1])).Decode(&m) != nil {
-		return mark{}
+// markIn prefers the machine's own mark to those in notes that were copied from others. It returns zero if there is none.
+func markIn(description string, vmid int) (best mark) {
+	for _, found := range markLine.FindAllStringSubmatch(description, -1) {
+		var m mark
+		if json.NewDecoder(strings.NewReader(found[1])).Decode(&m) == nil && best.VMID != vmid {
+			best = m
+		}
 	}
-	return m
+	return best
 }
 
 func (m mark) line() string {

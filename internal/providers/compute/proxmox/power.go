@@ -5,10 +5,14 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+	"time"
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/cloud"
 )
+
+// briefWait is for how long a task is watched whose end need not be awaited.
+const briefWait = 3 * time.Second
 
 // Start records the start in the mark afterwards. Until then the node's history of tasks has it.
 func (p *platform) Start(ctx context.Context, s cloud.Server) error {
@@ -42,11 +46,25 @@ func (p *platform) Stop(ctx context.Context, s cloud.Server, force bool) error {
 	if force {
 		return p.powerOff(ctx, v)
 	}
-	err = p.api.call(ctx, form(http.MethodPost, v.path()+"/status/shutdown", nil), nil)
+	return p.shutDown(ctx, v)
+}
+
+// shutDown does not wait for the guest. It returns an error if a new lock has kept the request from reaching it.
+func (p *platform) shutDown(ctx context.Context, v vm) error {
+	var id string
+	err := p.api.call(ctx, form(http.MethodPost, v.path()+"/status/shutdown", nil), &id)
 	if says(err, "is paused") { // like a guest that ignores the request
 		return nil
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	brief, cancel := context.WithTimeout(ctx, briefWait)
+	defer cancel()
+	if err := p.api.await(brief, id); says(err, "is locked") {
+		return err
+	}
+	return nil
 }
 
 func (p *platform) powerOff(ctx context.Context, v vm) error {
@@ -80,8 +98,10 @@ func (p *platform) Delete(ctx context.Context, s cloud.Server) error {
 	if err != nil {
 		return err
 	}
-	// A storage that fails does not keep the machine. The sweep deletes the seed later.
-	err = p.api.run(ctx, seedDeletion(v.Node, v.mark.Seed))
+	// A storage that fails or hangs does not keep the machine. The sweep deletes the seed later.
+	brief, cancel := context.WithTimeout(ctx, briefWait)
+	defer cancel()
+	err = p.api.run(brief, seedDeletion(v.Node, v.mark.Seed))
 	storage, _ := splitVolume(v.mark.Seed)
 	if hasClass(err, providers.Unauthorized) && storage == p.settings.SeedStorage { // a former one may be gone with its rights
 		return err

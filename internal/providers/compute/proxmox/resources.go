@@ -52,30 +52,40 @@ type overview struct {
 	storages []resource
 }
 
-// overview asks a node that has the quorum. Others may not know of the latest machines.
+// overview asks a node that has the quorum. Others may not know of the latest machines. Several URLs mean a cluster, so
+// a node that knows only itself has then booted without corosync, or has left.
 func (c *client) overview(ctx context.Context) (*overview, error) {
-	for range c.urls {
+	hasSeveral := len(c.urls) > 1
+	for range len(c.urls) + 1 { // a round in which the URL changes proves nothing
+		turn := c.current.Load()
 		s, err := c.resources(ctx)
 		if err != nil {
 			return nil, err
 		}
-		mayBeAstray := len(c.urls) > 1 && s.lacksMembers()
+		mayBeAstray := hasSeveral && len(s.nodes) == 1
 		if 2*len(s.online()) > len(s.nodes) && !mayBeAstray {
 			return s, nil
 		}
-		turn := c.current.Load()
-		var members []struct{ Quorate scalar } // the votes of nodes differ, and a device may have one
-		if err := c.get(ctx, "/cluster/status", &members); err != nil {
+		isQuorate, err := c.isQuorate(ctx)
+		if err != nil {
 			return nil, err
 		}
-		for _, member := range members {
-			if member.Quorate == "1" {
-				return s, nil
-			}
+		isSameNode := !hasSeveral || c.current.Load() == turn
+		if isQuorate && isSameNode {
+			return s, nil
 		}
 		c.leave(turn)
 	}
-	return nil, providers.Errorf(providers.Unavailable, "no Proxmox node in urls has the quorum")
+	return nil, providers.Errorf(providers.Unavailable,
+		"no Proxmox node in urls has the quorum (a node without a cluster must be the only entry)")
+}
+
+// isQuorate asks the node, since the votes of nodes differ, and a device may have one.
+func (c *client) isQuorate(ctx context.Context) (bool, error) {
+	type member struct{ Quorate scalar }
+	var members []member
+	err := c.get(ctx, "/cluster/status", &members)
+	return slices.Contains(members, member{"1"}), err
 }
 
 func (c *client) resources(ctx context.Context) (*overview, error) {
@@ -93,12 +103,6 @@ func (c *client) resources(ctx context.Context) (*overview, error) {
 		}
 	}
 	return s, err
-}
-
-// lacksMembers reports whether the node knows only itself, but machines of others, as when it has booted without corosync.
-func (s *overview) lacksMembers() bool {
-	isElsewhere := func(r resource) bool { return !s.isOnline(r.Node) }
-	return len(s.nodes) == 1 && slices.ContainsFunc(slices.Collect(maps.Values(s.vms)), isElsewhere)
 }
 
 // isOnline is also true for the status "unknown", which says only that the node sends no statistics.

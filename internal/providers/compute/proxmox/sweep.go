@@ -74,7 +74,7 @@ func (p *platform) sweep(ctx context.Context, cluster string, earlier map[int]st
 	known := p.allKnown()
 	for _, f := range files {
 		v, isKnown := known[f.vmid]
-		isAnothers := isKnown && v.mark.VMID != 0 && v.mark.Seed != f.volume
+		isAnothers := isKnown && v.mark.VMID == f.vmid && v.mark.Seed != f.volume
 		mayBeInUse := s.shows(f.vmid) && !isAnothers
 		if f.owner != p.ownerOf(cluster) || mayBeInUse {
 			continue

@@ -42,6 +42,11 @@ func (c *client) run(ctx context.Context, r request) error {
 	if err := c.call(ctx, r, &id); err != nil {
 		return err
 	}
+	return c.await(ctx, id)
+}
+
+// await returns the outcome of a task.
+func (c *client) await(ctx context.Context, id string) error {
 	node, _, _ := strings.Cut(strings.TrimPrefix(id, "UPID:"), ":")
 	path := "/nodes/" + url.PathEscape(node) + "/tasks/" + url.PathEscape(id)
 	for pause := minTaskPause; providers.Pause(ctx, pause) == nil; pause = min(2*pause, maxTaskPause) {

@@ -44,7 +44,7 @@ func (p *platform) read(ctx context.Context, r resource) (vm, error) {
 	}
 	v.Name = string(v.config["name"])
 	v.Lock = string(v.config["lock"])
-	v.mark = markIn(string(v.config["description"]))
+	v.mark = markIn(string(v.config["description"]), v.VMID)
 	p.remember(v)
 	return v, nil
 }
@@ -114,7 +114,7 @@ func (p *platform) locateIn(ctx context.Context, s *overview, vmid int, instance
 		return v, nil
 	case hasNoMark && v.Lock != "": // it is being deleted or restored
 		return vm{}, v.checkUnlocked()
-	case hasNoMark && v.Name == cloud.Name(instance) && v.config["template"] != "1":
+	case v.mark.VMID != vmid && v.Name == cloud.Name(instance) && v.config["template"] != "1":
 		return vm{}, providers.Errorf(providers.Conflict,
 			"VM %d has lost the line \"as-machine\" of its notes, and is left alone: put it back, or delete the VM", vmid)
 	}
