@@ -18,6 +18,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/test/binaries"
 	"github.com/asctl/as/test/rig"
 	"github.com/asctl/as/test/tier"
 )
@@ -93,6 +94,7 @@ func TestWorkersFinishEachTaskOnce(t *testing.T) {
 	each("start", (*workerProject).start)
 	w.asctl("host", "uncordon", "engines/h2")
 	each("scale", func(p *workerProject) {
+		p.recordOutput(w)
 		if *fullWorkers {
 			p.enqueue(fmt.Sprintf("whole:%.0f:0", longestTask.Seconds()))
 		}
@@ -190,6 +192,37 @@ func (p *workerProject) describeFailure() {
 		out, _ := p.try(append(strings.Fields(command), "jobs", "-n", p.name)...) // the output has the error
 		p.Log(out)
 	}
+	if p.redis == nil {
+		return
+	}
+	started := p.noted("started")
+	done := p.noted("done")
+	for _, name := range p.sent {
+		starts := len(slices.DeleteFunc(slices.Clone(started), func(other string) bool { return other != name }))
+		if isDone := slices.Contains(done, name); starts != 1 || !isDone {
+			p.Logf("task %s: %d starts, done: %t\n%s", name, starts, isDone, p.searchOutput(name))
+		}
+	}
+	p.Log(p.redis.ZRange(p.Context(), "rq:failed:mail", 0, -1), p.redis.HVals(p.Context(), "unacked"))
+	p.Logf("the workers' errors:\n%s", p.searchOutput("Traceback|ERROR|WARN|does not answer"))
+}
+
+// recordOutput keeps what the workers write, which would go with their containers.
+func (p *workerProject) recordOutput(w *world) {
+	file, err := os.Create(filepath.Join(p.dir, "output"))
+	p.must(err)
+	defer file.Close()
+	follow := exec.CommandContext(w.Context(), binaries.Path(w, "asctl"),
+		"--addr", strings.Join(w.GRPCAddresses(), ","), "instance", "logs", "jobs", "--follow", "-n", p.name)
+	follow.Stdout = file
+	follow.Stderr = file
+	p.must(follow.Start())
+	w.Cleanup(func() { _ = follow.Wait() }) // the context has killed it
+}
+
+func (p *workerProject) searchOutput(words string) []byte {
+	out, _ := exec.Command("grep", "-Ew", "-m5", "-A20", words, filepath.Join(p.dir, "output")).CombinedOutput() // there may be none
+	return out
 }
 
 func (p *workerProject) write(command string, release int) {

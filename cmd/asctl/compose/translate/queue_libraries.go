@@ -61,14 +61,18 @@ var queueLibraries = map[string]*queueLibrary{
 	},
 }
 
-// The scripts need only sh and tr, or Celery's own Python. A check exits with 1 only if it has seen an idle worker.
+// The scripts need only sh and tr, or the worker's own Python. A check exits with 1 only if it has seen an idle worker.
 var (
 	//go:embed scripts/rq.sh
 	rqCheck string
 	//go:embed scripts/rq-stop.sh
+	rqLauncher string
+	//go:embed scripts/rq-stop.py
 	rqStop string
+	//go:embed scripts/celery-stop.sh
+	celeryStop string
 	//go:embed scripts/celery.py
-	celeryCheck string
+	celeryControl string
 	//go:embed scripts/sidekiq.sh
 	sidekiqCheck string
 	// byAnswer runs a program that prints busy or idle. Python and its launchers exit with 1 after any error.
@@ -123,9 +127,8 @@ func (w *worker) readRQ() {
 		return
 	}
 	w.check = []string{"sh", "-c", rqCheck}
-	if schedules && w.compose.StopSignal == "" {
-		w.wrapper = []string{"sh", "-c", rqStop, "sh"}
-		w.spareChildren()
+	if w.compose.StopSignal == "" {
+		w.wrapper = []string{"sh", "-c", rqLauncher, "sh", rqStop}
 	}
 }
 
@@ -161,7 +164,11 @@ func (w *worker) readCelery() {
 		w.obstacle = "its Celery nodes need names of their own, such as -n mail@%h without the key hostname"
 		return
 	}
-	w.check = slices.Concat([]string{"sh", "-c", byAnswer, "sh"}, w.python(), []string{"-c", celeryCheck, node})
+	w.check = slices.Concat([]string{"sh", "-c", byAnswer, "sh"}, w.python(), []string{"-c", celeryControl, node})
+	if w.compose.StopSignal == "" {
+		python := w.python() // the wrapper runs behind its launcher already
+		w.wrapper = []string{"sh", "-c", celeryStop, "sh", python[len(python)-1], celeryControl, node}
+	}
 }
 
 // python returns the command for the Python that has the worker's packages.

@@ -9,36 +9,41 @@ import (
 	"github.com/asctl/as/test/tier"
 )
 
-// stopOfRQ prints the checks' exit codes without a worker and with an idle one. It then sends a task just after the signal.
-const stopOfRQ = `
+// checksAndStops prints the checks' exit codes without a worker and with an idle one, and then what each stop loses.
+const checksAndStops = `
 	busybox ip link set lo up
 	redis-server --save '' >/dev/null &
-	check() { busybox sh -c "$@" >/dev/null 2>&1; printf '%s ' $?; }
+	check() { busybox sh -c "$@" >&2; printf '%s ' $?; }
 	check "$RQ"
 	check "$SIDEKIQ"
-	check "$ANSWER" sh /usr/bin/python3 -c 'import missing'
-	until redis-cli ping >/dev/null 2>&1; do sleep 0.1; done
-	busybox sh -c "$STOP" sh rq "$VERB" --with-scheduler >/dev/null 2>&1 &
+	check "$ANSWER" sh python3 -c 'import missing'
+	until redis-cli ping >&2; do sleep 0.1; done
+	busybox sh -c "$LAUNCHER" sh "$RQ_STOP" python3 -u -m rq.cli "$VERB" >&2 &
 	until redis-cli info | grep -q blocked_clients:1; do sleep 0.1; done
 	check "$RQ"
-	/usr/bin/python3 -c "
-import os, redis, rq, time
-os.kill($!, 15)
-time.sleep(0.05)
-rq.Queue(connection=redis.Redis()).enqueue(time.time)"
+	kill $!
 	wait $!
-	echo exit $? kept $(($(redis-cli llen rq:queue:default) + $(redis-cli zcard rq:finished:default)))`
+	echo exit $?
+	python3 stops.py rq 1 busybox sh -c "$LAUNCHER" sh "$RQ_STOP" rq "$VERB" --with-scheduler
+	python3 stops.py celery 1 busybox sh -c "$CELERY_STOP" sh python3 "$CONTROL" celery@%h celery -A stops "$VERB" -c 2`
 
-func TestChecksNeedAWorkerAndRQStopsWithoutALoss(t *testing.T) {
+func TestChecksNeedAWorkerAndStopsLoseNoTask(t *testing.T) {
 	tier.Soak(t, "projects")
-	for program, debian := range map[string]string{"rq": "python3-rq", "redis-server": "redis-server", "busybox": "busybox-static"} {
+	packages := map[string]string{"rq": "python3-rq", "celery": "celery", "redis-server": "redis-server", "busybox": "busybox-static"}
+	for program, debian := range packages {
 		contracttest.NeedProgram(t, program, debian)
 	}
-	c := exec.Command("timeout", "-sKILL", "2m", "unshare", "--net", "--pid", "--kill-child", "--mount-proc", "sh", "-c", stopOfRQ)
-	c.Dir = t.TempDir()
-	c.Env = append(c.Environ(), "RQ="+rqCheck, "SIDEKIQ="+sidekiqCheck, "ANSWER="+byAnswer, "STOP="+rqStop, "VERB=worker")
-	out, err := c.CombinedOutput()
-	if want := "2 2 2 1 exit 0 kept 1"; err != nil || strings.TrimSpace(string(out)) != want {
-		t.Errorf("got %q, %v; want %q", out, err, want)
+	c := exec.Command("timeout", "-sKILL", "3m", "unshare", "--net", "--pid", "--kill-child", "--mount-proc", "sh", "-c", checksAndStops)
+	c.Dir = "testdata"
+	c.Env = []string{
+		"PATH=/usr/bin:/bin", "PYTHONDONTWRITEBYTECODE=1", "AS_QUEUE_URL=redis://127.0.0.1", "VERB=worker",
+		"RQ=" + rqCheck, "SIDEKIQ=" + sidekiqCheck, "ANSWER=" + byAnswer,
+		"LAUNCHER=" + rqLauncher, "RQ_STOP=" + rqStop, "CELERY_STOP=" + celeryStop, "CONTROL=" + celeryControl,
+	}
+	var log strings.Builder
+	c.Stderr = &log
+	out, err := c.Output()
+	if want := "2 2 2 1 exit 0\nlost 0 twice 0\nlost 0 twice 0\n"; err != nil || string(out) != want {
+		t.Errorf("got %q, %v; want %q\n%s", out, err, want, &log)
 	}
 }

@@ -9,6 +9,7 @@ redis = Redis.from_url(url)
 
 
 def work(name, seconds):
+    print("starting", name, flush=True)
     if name == "retried" and redis.incr("attempts") == 1:
         raise RuntimeError("the first attempt fails")
     redis.rpush("started", name)

@@ -1,16 +1,19 @@
-# Stops the scheduler before the worker. An idle RQ loses a task that arrives while it waits for its scheduler.
-is_scheduler() { read -r stat <"$1/stat" && set -- ${stat##*) } && [ "$1" != Z ] && [ "$2 $3" = "$worker $group" ]; } 2>/dev/null
-stop() {
-  read -r stat <"/proc/$worker/stat" && set -- ${stat##*) } && group=$3
-  for p in /proc/[0-9]*; do
-    is_scheduler "$p" && sleep 1 && is_scheduler "$p" && kill "${p#/proc/}"
-    for _ in 1 2 3 4 5; do is_scheduler "$p" && sleep 1; done
-  done
-  kill "$worker"
-  wait "$worker"
-  exit $?
+# Runs the Python code $1 in place of the command after it, with that command's own Python.
+code=$1
+shift
+launch() {
+  case ${1##*/} in
+  python*)
+    python=$1 && shift
+    while case $1 in -[uBOEs] | -OO) ;; *) false ;; esac; do python="$python $1" && shift; done
+    case $1 in -m | [!-]*) exec $python -c "$code" "$@" ;; esac
+    ;;
+  *)
+    script=$(command -v "$1") && read -r line <"$script" && shift || return
+    case $line in '#!'*python*) exec ${line#??} -c "$code" "$script" "$@" ;; esac
+    ;;
+  esac
 }
-"$@" &
-worker=$!
-trap stop TERM
-wait "$worker"
+launch "$@"
+echo "AS cannot find the Python of $1, so RQ can lose a task that it takes as it stops" >&2
+exec "$@"
