@@ -22,6 +22,23 @@ func beginStop(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 	i.Deadline = tx.Now().Add(LongestStop(i))
 }
 
+// FinishAfterLateStart lets an instance finish whose start has returned only after its removal began. No call of that
+// removal has been made, since a machine gets one at a time. i is the caller's own copy.
+func FinishAfterLateStart(tx *fsm.Tx, i *autoscaling.Instance) {
+	g := tx.Group(i.Group)
+	if runsProgram(i) || !isNeeded(tx, g, i, autoscaling.StepStop) {
+		return
+	}
+	i.MachineRunning = true
+	if !MayBeBusy(g, i) {
+		return
+	}
+	if i.State == autoscaling.TerminatingProceed {
+		beginStep(tx, g, i, autoscaling.StepStop)
+	}
+	PutInstance(tx, i)
+}
+
 // yieldToSuccessor keeps an instance whose lost host is back from finishing beside the one that its exclusive group has
 // failed over to. i is the caller's own copy.
 func yieldToSuccessor(r fsm.Reader, i *autoscaling.Instance) {

@@ -29,6 +29,12 @@ func RecordMachineCreated(tx *fsm.Tx, r Machine) {
 // balancers need its address, step START ends only when the address is known.
 func RecordMachineRunning(tx *fsm.Tx, r Machine) {
 	i := lifecycle.LiveInstance(tx, r.Group, r.Instance)
+	if i != nil && i.State.LeavingForGood() && i.MachineID != "" {
+		c := *i
+		learnMachine(tx, &c, r)
+		lifecycle.FinishAfterLateStart(tx, &c)
+		return
+	}
 	if i == nil || i.State != autoscaling.Pending || (i.Step != autoscaling.StepStart && i.Step != autoscaling.StepCreate) {
 		return
 	}

@@ -62,6 +62,40 @@ func TestBusyLaunchForTheWarmPoolIsNotParked(t *testing.T) {
 	})
 }
 
+func TestBusyInstanceFinishesIfItLeavesBeforeItsStartIsRecorded(t *testing.T) {
+	for name, c := range map[string]struct {
+		isWarm bool
+		lag    time.Duration
+	}{"create": {false, 20 * time.Millisecond}, "start": {false, 200 * time.Millisecond}, "resume": {true, 10 * time.Second}} {
+		change := func(s *autoscaling.GroupSpec) {
+			if c.isWarm {
+				warmPool(1, false)(s)
+			}
+			s.Max = 1
+		}
+		t.Run(name, func(t *testing.T) {
+			withTaskGroup(t, 0, change, func(t *testing.T, w *taskGroup) {
+				w.startLag.Store(int64(c.lag))
+				w.setDesired("work", 1)
+				for n := 0; w.starting.Load() == 0; n++ {
+					if n > 60_000 {
+						t.Fatal("no machine starts")
+					}
+					time.Sleep(time.Millisecond)
+				}
+				time.Sleep(c.lag / 2)
+				i := w.instances(w.uid)[0]
+				t.Log("it leaves at step", i.Step)
+				w.give("task", i)
+				w.setDesired("work", 0)
+				w.after(3*time.Minute, 0, 1, 0)
+				w.give("", i)
+				w.after(time.Minute, 0, 0, 0)
+			})
+		})
+	}
+}
+
 func TestBusyExclusiveInstanceHoldsItsSuccessor(t *testing.T) {
 	exclusive := func(s *autoscaling.GroupSpec) {
 		withLongTasks(s)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -29,6 +30,25 @@ type taskCloud struct {
 	signals map[string]int
 	checks  int
 	cut     []string
+	// startLag is how long a machine runs before its start or resume returns.
+	startLag atomic.Int64
+	starting atomic.Int32
+}
+
+func (c *taskCloud) lag() {
+	c.starting.Add(1)
+	time.Sleep(time.Duration(c.startLag.Load()))
+	c.starting.Add(-1)
+}
+
+func (c *taskCloud) StartAll(ctx context.Context, fence providers.Fence, host string, instances []string) []providers.Result {
+	defer c.lag()
+	return c.Cloud.StartAll(ctx, fence, host, instances)
+}
+
+func (c *taskCloud) Resume(ctx context.Context, fence providers.Fence, host, instance string) (providers.Machine, error) {
+	defer c.lag()
+	return c.Cloud.Resume(ctx, fence, host, instance)
 }
 
 func (c *taskCloud) Exec(ctx context.Context, _, instance string, o providers.ExecOptions) (int32, error) {
