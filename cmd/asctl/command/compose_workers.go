@@ -118,15 +118,19 @@ func (q *sequence) undoIfHeldBack(ctx context.Context, t *turn, s *step) error {
 
 // findFinishing returns why an orphan cannot go yet, or "". The old instances of any service may use it until they end.
 func (q *sequence) findFinishing(ctx context.Context, o apply.Operation) (string, error) {
-	isWorker := q.cluster.Groups[o.Service].GetBusyCheck() != nil
+	isWorker := apply.IsWorker(q.cluster.Groups[o.Service])
 	if o.Action != apply.Delete || !o.IsLast || isWorker || q.Flags.DryRun {
 		return "", nil
+	}
+	groups, err := listByID[*pb.Group](ctx, q.conn, resource.Groups, q.namespace)
+	if err != nil {
+		return "", err
 	}
 	for _, t := range q.turns {
 		if reason, err := q.findLeaving(ctx, t); err != nil || reason != "" {
 			return reason, err
 		}
-		instances, err := q.finishing(ctx, t.ID)
+		instances, err := q.finishing(ctx, t.ID, groups[t.ID])
 		if err != nil {
 			return "", err
 		}
@@ -175,12 +179,18 @@ func (q *sequence) findLeaving(ctx context.Context, t *turn) (string, error) {
 // onlyUnhealthy are the causes of a hook that holds no instance that works.
 var onlyUnhealthy = []pb.LifecycleHook_Cause{pb.LifecycleHook_UNHEALTHY}
 
-// finishing returns the names of a service's instances that run only to end their tasks.
-func (p *project) finishing(ctx context.Context, id string) (names []string, _ error) {
+// finishing returns the names of a service's instances that run only to end their tasks. g is its group, or nil.
+func (p *project) finishing(ctx context.Context, id string, g *pb.Group) (names []string, _ error) {
 	query := resource.Query{Parent: p.groupName(id), Filter: "state = TERMINATING_PROCEED"}
+	if g.GetSingleUse() {
+		query.Filter = "state != TERMINATED AND state != DETACHED AND state != WARMED"
+	}
 	_, items, err := resource.Instances.List(ctx, p.conn, query, 0)
 	for _, m := range items {
-		if i := m.(*pb.Instance); i.Finishing {
+		i := m.(*pb.Instance)
+		isOldSingleUse := g.GetSingleUse() && i.Configuration.GetVersion() != g.LaunchConfiguration.GetVersion()
+		mayWork := isOldSingleUse && i.Health != pb.Instance_UNHEALTHY
+		if i.Finishing || mayWork {
 			names = append(names, i.Name)
 		}
 	}

@@ -8,11 +8,14 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
+// IsWorker reports whether the instances of the group, which may be nil, can outlast a deploy for their tasks.
+func IsWorker(g *pb.Group) bool { return g.GetBusyCheck() != nil || g.GetSingleUse() }
+
 // WorkersFirst orders the deletion of two groups, which may be nil. A worker may need any service to finish its task,
 // whatever depends_on says.
 func WorkersFirst(a, b *pb.Group) int {
 	rank := func(g *pb.Group) int {
-		if g.GetBusyCheck() != nil {
+		if IsWorker(g) {
 			return 0
 		}
 		return 1
