@@ -343,8 +343,8 @@ func (w *worker) passSignal() {
 	if w.options != nil {
 		w.line.insert(c, len(w.line.words), w.options...)
 	}
-	if w.wrapper != nil {
-		w.line.insert(c, w.start(), w.wrapper...)
+	if w.wrapper != nil && w.compose.StopSignal == "" {
+		w.wrap(first)
 	}
 	if lacksExec {
 		w.line.insert(c, first, "exec")
@@ -352,4 +352,20 @@ func (w *worker) passSignal() {
 	if w.compose.Init == nil {
 		w.settings["init"] = true
 	}
+}
+
+// launcher matches a word of the programs and scripts that run any command, unlike the first one of "airflow celery worker".
+var launcher = regexp.MustCompile(
+	`(^|/)(env|nice|tini(-static)?|dumb-init|gosu|su-exec|setpriv|run-program|--)$|run$|\.sh$|entrypoint|-instrument$`)
+
+// wrap puts the wrapper before the worker. first is the index of the command's first word that is no assignment.
+func (w *worker) wrap(first int) {
+	before := w.line.words[min(first, w.start()):w.start()]
+	isDirect := len(before) == 0 || before[len(before)-1] == "exec"
+	if !isDirect && !slices.ContainsFunc(before, launcher.MatchString) {
+		w.warn(at("command"), "behind a program that AS does not know, %s can lose a task that it takes as it stops: start it directly",
+			w.library.title)
+		return
+	}
+	w.line.insert(w.Configuration, w.start(), w.wrapper...)
 }

@@ -127,9 +127,7 @@ func (w *worker) readRQ() {
 		return
 	}
 	w.check = []string{"sh", "-c", rqCheck}
-	if w.compose.StopSignal == "" {
-		w.wrapper = []string{"sh", "-c", rqLauncher, "sh", rqStop}
-	}
+	w.wrapper = []string{"sh", "-c", rqLauncher, "sh", rqStop}
 }
 
 func (w *worker) readCelery() {
@@ -165,10 +163,8 @@ func (w *worker) readCelery() {
 		return
 	}
 	w.check = slices.Concat([]string{"sh", "-c", byAnswer, "sh"}, w.python(), []string{"-c", celeryControl, node})
-	if w.compose.StopSignal == "" {
-		python := w.python() // the wrapper runs behind its launcher already
-		w.wrapper = []string{"sh", "-c", celeryStop, "sh", python[len(python)-1], celeryControl, node}
-	}
+	python := w.python() // the wrapper runs behind its launcher already
+	w.wrapper = []string{"sh", "-c", celeryStop, "sh", python[len(python)-1], celeryControl, node}
 }
 
 // python returns the command for the Python that has the worker's packages.

@@ -3,8 +3,8 @@ from kombu import Connection, pidbox
 host = socket.gethostname()
 name, _, domain = host.partition(".")
 node = sys.argv[1].replace("%h", host).replace("%n", name).replace("%d", domain)
-def ask(command, **arguments):
-    for seconds in 2, 4, 10, 4:  # a node that starts misses the first ones
+def ask(command, waits=(2, 4, 10, 14, 30), **arguments):
+    for seconds in waits:  # a node that starts misses the first ones
         for reply in mailbox.call([node], command, arguments, timeout=seconds):
             return reply[node]
     sys.exit("the Celery node " + node + " does not answer: it starts or stops, or x-as.queue is wrong")
@@ -21,4 +21,4 @@ with Connection(os.environ["AS_QUEUE_URL"], transport_options={"max_retries": 1}
     if sys.argv[2:]:
         stop()
     else:
-        print("idle" if ask("active", safe=True) == [] else "busy")
+        print("idle" if ask("active", [20], safe=True) == [] else "busy")
