@@ -346,10 +346,11 @@ func (p *workerProject) awaitCount(field string, isWanted func(int) bool) (n int
 
 // deleteDuringATask checks that Redis outlasts the worker.
 func (p *workerProject) deleteDuringATask() {
-	defer p.redis.Close()
+	p.Cleanup(func() { _ = p.redis.Close() }) // describeFailure needs it until then
 	p.awaitTasks()
 	p.Log(p.asctl("activity", "list", "jobs", "-n", p.name))
 	p.must(p.redis.Del(p.Context(), "started", "done").Err())
+	p.sent = nil
 	p.enqueue("last:6:0")
 	p.must(p.redis.BLPop(p.Context(), time.Minute, "started").Err())
 	ended := make(chan error, 1)
