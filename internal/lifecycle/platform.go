@@ -26,6 +26,8 @@ type Platform interface {
 	RunsJobsInInstances(provider string) bool
 	// KeepsNames reports whether the machines of the compute provider can have service names.
 	KeepsNames(provider string) bool
+	// IsUnreachable reports whether the platform of the instance has lost contact with its machine.
+	IsUnreachable(*autoscaling.Instance) bool
 	// ParkModes returns the modes in which the compute provider parks machines.
 	ParkModes(provider string) []autoscaling.ParkMode
 	// Pool returns the last known state of a balancer's pool.

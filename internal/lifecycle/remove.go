@@ -109,6 +109,7 @@ func PickVictims(r fsm.Reader, platform Platform, g *autoscaling.Group,
 	}
 	rules := placement.VictimRules{Group: WithZones(r, g), Load: platform.Load, Clients: platform.Clients, Staying: r.StayingOnHost}
 	rules.Catalog, rules.Now, rules.BoughtUse = r.Catalog, now, boughtHostUse(r, g)
+	rules.Unreachable = platform.IsUnreachable
 	if a.Trigger.Kind == autoscaling.TriggerSystem {
 		live, spared := removableSurplus(r, g)
 		rules.Spare = spared

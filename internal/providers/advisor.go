@@ -28,4 +28,6 @@ type Remark struct {
 type ProblemReporter interface {
 	// Problems returns what this node's last listings showed, each with a part from package phrase.
 	Problems() []string
+	// IsUnreachable reports whether the platform had lost contact with the machine by then. It makes no request.
+	IsUnreachable(machineID string) bool
 }

@@ -85,6 +85,7 @@ func (f *pveFixture) failOver() {
 		f.t.Fatal(err)
 	}
 	f.scheduler.Compute["sim"] = f.cloud
+	f.ops.Platform.(*controltest.Platform).Unreachable = f.cloud.(providers.ProblemReporter).IsUnreachable
 	f.lead()
 }
 
@@ -227,6 +228,11 @@ func TestProxmoxGoesOnWithoutOneOfThreeNodes(t *testing.T) {
 			found := fmt.Sprint(explain.PlatformFindings(f.View().Reader, problems))
 			if !strings.Contains(found, "has 2 of") || !strings.Contains(found, "node pve1 back") {
 				t.Errorf("findings: %s", found)
+			}
+			f.setDesired("web", 8)
+			time.Sleep(2 * time.Minute)
+			if f.inState(g, autoscaling.TerminatingProceed) != 2 {
+				t.Errorf("the scale-in has taken a machine that works\n%s", f.dump())
 			}
 			f.deleteWeb()
 			time.Sleep(5 * time.Minute)

@@ -83,6 +83,11 @@ func (p *platform) RunsJobsInInstances(provider string) bool {
 	return runs
 }
 
+func (p *platform) IsUnreachable(i *autoscaling.Instance) bool {
+	reporter, ok := p.outside.compute[i.Provider].(providers.ProblemReporter)
+	return ok && reporter.IsUnreachable(i.MachineID)
+}
+
 func (p *platform) KeepsNames(provider string) bool {
 	_, keeps := p.outside.compute[provider].(providers.NameKeeper)
 	return keeps

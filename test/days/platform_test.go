@@ -16,6 +16,7 @@ func (platform) HasEndpoints(*autoscaling.Template) bool            { return fal
 func (platform) UnusedField(*autoscaling.Template) (string, bool)   { return "", false }
 func (platform) RunsJobs(string) bool                               { return true }
 func (platform) RunsJobsInInstances(string) bool                    { return true }
+func (platform) IsUnreachable(*autoscaling.Instance) bool           { return false }
 func (platform) KeepsNames(string) bool                             { return false }
 
 func (platform) ParkModes(string) []autoscaling.ParkMode {

@@ -18,6 +18,8 @@ type VictimRules struct {
 	Load func(autoscaling.InstanceID) (load float64, known bool)
 	// Clients is for LEAST_BUSY, and for DEFAULT in a group whose clients stay with their instances. It may be nil.
 	Clients func(autoscaling.InstanceID) autoscaling.Clients
+	// Unreachable ranks an instance with the unhealthy ones, since it may be down. It may be nil.
+	Unreachable func(*autoscaling.Instance) bool
 	// Spare are never chosen, but they count for their zones.
 	Spare map[autoscaling.InstanceID]bool
 	// NewestLaunchFirst replaces the termination policies for instances that have not served yet: those that are
@@ -143,7 +145,7 @@ func (r VictimRules) stage(i *autoscaling.Instance) int {
 		s = 1
 	}
 	s <<= 1
-	if i.Health != autoscaling.HealthUnhealthy {
+	if i.Health != autoscaling.HealthUnhealthy && !r.isUnreachable(i) {
 		s |= 1
 	}
 	s <<= 1
@@ -155,6 +157,10 @@ func (r VictimRules) stage(i *autoscaling.Instance) int {
 		s |= 1
 	}
 	return s
+}
+
+func (r VictimRules) isUnreachable(i *autoscaling.Instance) bool {
+	return r.Unreachable != nil && r.Unreachable(i)
 }
 
 // picking is a choice in progress.

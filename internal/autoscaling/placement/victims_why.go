@@ -21,6 +21,8 @@ func (p *picking) why(v victim, byZone map[string][]victim) note.Note {
 	}
 	if v.Health == autoscaling.HealthUnhealthy {
 		add(note.IsUnhealthy())
+	} else if p.rules.isUnreachable(v.Instance) {
+		add(note.Text("unreachable"))
 	}
 	if p.rules.Group.AttachedLast && v.Origin == autoscaling.OriginAttached {
 		add(note.AttachedLast())

@@ -20,6 +20,8 @@ type Platform struct {
 	Loads   map[autoscaling.InstanceID]float64
 	// Parks has the modes in which providers park machines.
 	Parks map[string][]autoscaling.ParkMode
+	// Unreachable may be nil: no machine is.
+	Unreachable func(machineID string) bool
 	// Endpoints is what HasEndpoints returns.
 	Endpoints bool
 	// Machines may be attached, by provider and machine: "sim/m-1". All others are
@@ -64,6 +66,11 @@ func (p *Platform) RunsJobs(provider string) bool { return provider != "vms" }
 // RunsJobsInInstances is false for the providers "vms" and "local".
 func (p *Platform) RunsJobsInInstances(provider string) bool {
 	return p.RunsJobs(provider) && provider != "local"
+}
+
+// IsUnreachable asks Unreachable.
+func (p *Platform) IsUnreachable(i *autoscaling.Instance) bool {
+	return p.Unreachable != nil && p.Unreachable(i.MachineID)
 }
 
 // KeepsNames is false for the providers "vms" and "local".

@@ -108,6 +108,8 @@ func (platform) RunsJobs(string) bool { return true }
 
 func (platform) RunsJobsInInstances(string) bool { return true }
 
+func (platform) IsUnreachable(*autoscaling.Instance) bool { return false }
+
 func (platform) KeepsNames(string) bool { return true }
 
 func (platform) ParkModes(string) []autoscaling.ParkMode {

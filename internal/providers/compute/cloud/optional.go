@@ -47,3 +47,9 @@ func (p *Provider) Problems() []string {
 	}
 	return nil
 }
+
+// IsUnreachable implements providers.ProblemReporter.
+func (p *Provider) IsUnreachable(machineID string) bool {
+	reporter, ok := p.platform.(providers.ProblemReporter)
+	return ok && reporter.IsUnreachable(machineID)
+}

@@ -139,14 +139,17 @@ func (p *platform) addUnread(s *overview, cluster string, servers map[int]cloud.
 // noteSilence records the nodes that have machines of the cluster and do not respond.
 func (p *platform) noteSilence(s *overview, servers map[int]cloud.Server, errs map[string]error) {
 	counts := map[string]int{}
+	cutOff := map[int]bool{}
 	for vmid := range servers {
 		node := s.vms[vmid].Node
 		if !s.isOnline(node) || says(errs[node], nodeIsSilent(node).Error()) {
 			counts[node]++
+			cutOff[vmid] = true
 		}
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.cutOff = cutOff
 	p.silent = nil
 	for _, node := range slices.Sorted(maps.Keys(counts)) {
 		p.silent = append(p.silent, fmt.Sprintf(phrase.NodeIsSilent+", and has %d of the cluster's machines", node, counts[node]))

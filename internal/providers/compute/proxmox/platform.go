@@ -29,6 +29,7 @@ type platform struct {
 	known   map[int]vm    // by VMID
 	planned map[string]vm // by instance, while Create runs
 	silent  []string      // the problems with nodes, by the last listing
+	cutOff  map[int]bool  // the VMIDs on those nodes
 	swept   sweepResult
 	latest  *overview
 	failed  map[groupOnNode]time.Time // when a launch has last failed there
@@ -78,6 +79,14 @@ func (p *platform) Problems() []string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.Concat(p.silent, slices.Sorted(maps.Values(p.swept.problems)))
+}
+
+// IsUnreachable implements providers.ProblemReporter.
+func (p *platform) IsUnreachable(machineID string) bool {
+	vmid, _ := splitID(machineID)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.cutOff[vmid]
 }
 
 // statisticsAge bounds the start of the averages in an overview. Each covers ten seconds, and is kept for as long.
