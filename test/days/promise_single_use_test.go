@@ -15,6 +15,7 @@ type useHistory struct {
 	sampled    int
 	workTime   time.Time // of the last query with a metric above 0
 	finishTime time.Time
+	earlyTime  time.Time // of the last exit before service, which is a failed launch, and is replaced
 	finished   []*worker // in service, since the last tick
 }
 
@@ -35,7 +36,7 @@ func (d *days) checkLaunch(isWarm bool) {
 	if !followsLoad || isWarm || count(d.existing, d.mayHaveToGo) > 0 {
 		return
 	}
-	hasFinish := time.Since(d.finishTime) < time.Minute
+	hasFinish := time.Since(d.finishTime) < time.Minute && time.Since(d.earlyTime) > time.Minute
 	usable := count(d.existing, func(w *worker) bool {
 		return w.machine.State != providers.MachineStopped && !w.isWarm && w.flaw != hangs && w.state <= pb.Instance_IN_SERVICE
 	})
@@ -46,6 +47,9 @@ func (d *days) checkLaunch(isWarm bool) {
 
 // noteFinish remembers a worker that exits after its task.
 func (d *days) noteFinish(w *worker) {
+	if w.state < pb.Instance_IN_SERVICE {
+		d.earlyTime = time.Now()
+	}
 	if d.files.isSingleUse && w.state == pb.Instance_IN_SERVICE {
 		d.finished = append(d.finished, w)
 		d.finishTime = time.Now()
