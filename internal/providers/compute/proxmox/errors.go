@@ -51,7 +51,8 @@ func failure(reason string) error {
 	if right := missingRight.FindStringSubmatch(reason); right != nil {
 		return lacksRight(right[2], right[1])
 	}
-	if busy.MatchString(reason) {
+	hasNotBegun := strings.Contains(reason, "got no worker upid") // a signal has interrupted the start of its task
+	if hasNotBegun || busy.MatchString(reason) {
 		return tryLater(time.Second, "%s", reason)
 	}
 	return providers.Errorf(providers.Failed, "%s", reason)
