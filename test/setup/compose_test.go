@@ -44,8 +44,12 @@ func TestCompose(t *testing.T) {
 		s.followCompose("Everyday commands")
 		s.await(s.You, "curl https://"+notes+"/notes", `written under AS \(3 words\)$`)
 	})
-	s.try("WordPress", (*site).wordPressServes)
-	s.try("a second copy, while the leader is killed", (*site).secondCopyOutlivesLeader)
+	if tier.HasTurn(0, 2) {
+		s.try("WordPress", (*site).wordPressServes)
+	}
+	if tier.HasTurn(1, 2) {
+		s.try("a second copy, while the leader is killed", (*site).secondCopyOutlivesLeader)
+	}
 	s.step("x-as", func(s *site) {
 		defer s.startLoad(notes)()
 		s.followCompose("Scale it")
