@@ -147,6 +147,9 @@ func remedyForHook(g *autoscaling.Group, i *autoscaling.Instance) remedy {
 	for n := range i.Waits {
 		if w := &i.Waits[n]; w.Open() {
 			advice := fmt.Sprintf("hook %s holds instance %s: check the program behind it, or complete it yourself", w.Hook, i.ID)
+			if w.Job != nil {
+				advice = fmt.Sprintf("instance %s waits for the job of hook %s: completing the hook cancels that job", i.ID, w.Hook)
+			}
 			return remedy{advice, completeCommand(g, i, w)}
 		}
 	}
