@@ -80,7 +80,8 @@ func blocksSuccessor(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance
 		return false
 	}
 	canRent := r.HostGroup(i.Provider) != nil
-	return RoomInQuota(r, g) == 0 || !canRent && DescribeFullHosts(r, g, now) != ""
+	areHostsFull := !canRent && DescribeFullHosts(r, g, now) != ""
+	return RoomInQuota(r, g) == 0 || areHostsFull
 }
 
 // RunsJobInVictims reports whether a hook runs a job in the instances that leave for the cause. None can run in a parked one.

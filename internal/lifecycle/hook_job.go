@@ -31,7 +31,8 @@ func NextJobWait(i *autoscaling.Instance) int {
 func staysForHookJob(i *autoscaling.Instance, now autoscaling.Time) bool {
 	return slices.ContainsFunc(i.Waits, func(w autoscaling.HookWait) bool {
 		mayBeStopping := now < w.EndTime.Add(StopTimeout(i)+StopPatience)
-		return w.Job != nil && w.Job.InInstance && (w.Open() || mayBeStopping)
+		isUnfinished := w.Open() || mayBeStopping
+		return w.Job != nil && w.Job.InInstance && isUnfinished
 	})
 }
 

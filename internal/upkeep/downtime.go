@@ -23,8 +23,8 @@ func PostponeWaits(r fsm.Reader, by time.Duration) iter.Seq[func(*fsm.Tx)] {
 				return
 			}
 			for i := range r.LiveRecords(g.UID) {
-				waits := i.Deadline != 0 || i.ProtectedUntil != 0 || i.SelfProtectedUntil != 0
-				if (waits || runsCommand(i)) && !yield(func(tx *fsm.Tx) { tx.PutInstance(postponeInstance(i, by, tx.Now())) }) {
+				waits := i.Deadline != 0 || i.ProtectedUntil != 0 || i.SelfProtectedUntil != 0 || runsCommand(i)
+				if waits && !yield(func(tx *fsm.Tx) { tx.PutInstance(postponeInstance(i, by, tx.Now())) }) {
 					return
 				}
 			}

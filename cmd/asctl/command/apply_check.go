@@ -104,7 +104,8 @@ func (a *applier) checkStep(ctx context.Context, s *step, earlier map[string]*st
 	if r.GetLatency() != nil { // it depends on the group's balancers and its other rules
 		freed = freed || changesAround(group, earlier)
 	}
-	freed = freed || isGroup && len(a.jobGroupSteps(s)) > 0
+	needsJobGroup := isGroup && len(a.jobGroupSteps(s)) > 0
+	freed = freed || needsJobGroup
 	if !refusal || !freed && !slices.ContainsFunc(needed, waits) {
 		return err
 	}

@@ -57,7 +57,8 @@ func (a *applier) takeJobGroups(ctx context.Context, s *step, onlyNew bool) erro
 		if s == nil || s.isTaken || a.Flags.DryRun {
 			return false
 		}
-		return s.current == nil || s.changes() && !onlyNew
+		mayUpdate := s.changes() && !onlyNew
+		return s.current == nil || mayUpdate
 	}
 	for _, runner := range a.jobGroupSteps(s) {
 		if !isDue(runner) {
@@ -81,7 +82,10 @@ func (a *applier) takeJobGroups(ctx context.Context, s *step, onlyNew bool) erro
 func (a *applier) leadsTo(s, goal *step, seen map[*step]bool) bool {
 	seen[s] = true
 	return slices.ContainsFunc(a.jobGroupSteps(s), func(runner *step) bool {
-		return runner == goal || !seen[runner] && a.leadsTo(runner, goal, seen)
+		if runner == goal {
+			return true
+		}
+		return !seen[runner] && a.leadsTo(runner, goal, seen)
 	})
 }
 

@@ -148,7 +148,8 @@ func (q *sequence) findLeaving(ctx context.Context, t *turn) (string, error) {
 	counts := map[string]bool{} // by id; a wait outlasts its hook
 	add := func(id string, h *pb.LifecycleHook) {
 		holdsTask := q.cluster.Groups[t.ID].GetBusyCheck() != nil && !slices.Equal(h.Causes, onlyUnhealthy)
-		if h.Transition == pb.LifecycleHook_TERMINATING && (h.Job != nil || holdsTask) {
+		holdsWork := h.Job != nil || holdsTask
+		if h.Transition == pb.LifecycleHook_TERMINATING && holdsWork {
 			counts[id] = true
 		}
 	}
@@ -161,7 +162,8 @@ func (q *sequence) findLeaving(ctx context.Context, t *turn) (string, error) {
 		add(h.ID, h.Spec)
 	}
 	holds := func(w *pb.Instance_Wait) bool {
-		return w.EndTime == nil && (w.Job != "" || counts[output.Last(w.Hook)])
+		holdsWork := w.Job != "" || counts[output.Last(w.Hook)]
+		return w.EndTime == nil && holdsWork
 	}
 	query := resource.Query{Parent: q.groupName(t.ID), Filter: "state != IN_SERVICE"}
 	_, items, err := resource.Instances.List(ctx, q.conn, query, 0)

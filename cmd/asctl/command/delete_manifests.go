@@ -84,7 +84,8 @@ func deleteDocuments(ctx context.Context, c *call, documents []*manifest.Documen
 		name := documentName(d)
 		gone = append(gone, name)
 		keepsAnother := slices.ContainsFunc(documents, func(other *manifest.Document) bool { return uses(d, other) })
-		err := deleteDocument(ctx, c, d, how, (wait || keepsAnother) && !c.Flags.DryRun)
+		waits := wait || keepsAnother
+		err := deleteDocument(ctx, c, d, how, waits && !c.Flags.DryRun)
 		if isGoing := err == nil || isGoneOrGoing(err); isGoing && keepsAnother && !c.Flags.DryRun {
 			err = (&applier{call: c, conn: conn}).awaitDeletion(ctx, name)
 		}

@@ -85,7 +85,8 @@ func (p *planner) newKeys(t *Turn) func(translate.Hook) bool {
 	}
 	return func(h translate.Hook) bool {
 		isFirstPostStart := resource.HasLaunchJob(h.Spec) && !hadPostStart
-		return translate.IsKeyHook(h.ID) && (!hadAny || isFirstPostStart)
+		isFirst := !hadAny || isFirstPostStart
+		return translate.IsKeyHook(h.ID) && isFirst
 	}
 }
 

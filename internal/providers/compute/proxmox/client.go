@@ -93,7 +93,8 @@ func (c *client) call(ctx context.Context, r request, result any) error {
 // isOutOfOrder reports whether a node has failed a read that any node can serve, as it does without its file system.
 func isOutOfOrder(r request, status int) bool {
 	isAboutCluster := r.method == http.MethodGet && strings.HasPrefix(r.path, "/cluster/")
-	return isAboutCluster && (status >= http.StatusInternalServerError || status == http.StatusUnauthorized)
+	hasFailed := status >= http.StatusInternalServerError || status == http.StatusUnauthorized
+	return isAboutCluster && hasFailed
 }
 
 // leave changes to the next URL, unless another call has done so since that turn.

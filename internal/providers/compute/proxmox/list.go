@@ -93,7 +93,8 @@ func (p *platform) check(ctx context.Context, s *overview, node string, vms []vm
 	servers := map[int]cloud.Server{}
 	for _, v := range vms {
 		now, isThere := present[v.VMID]
-		hasBooted := v.mark.Stage == started || v.mark.Stage == configured && now.Lock != backupLock
+		mayLackMark := v.mark.Stage == configured && now.Lock != backupLock
+		hasBooted := v.mark.Stage == started || mayLackMark
 		isRecent := time.Since(v.readTime) < rereadPause
 		switch {
 		case !isThere:

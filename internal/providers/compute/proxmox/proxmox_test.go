@@ -12,9 +12,9 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/proxmoxtest"
 )
@@ -37,7 +37,7 @@ type fixture struct {
 }
 
 func onFake(t *testing.T, test func(*fixture)) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		f := &fixture{T: t, API: proxmoxtest.New(3, time.Second), settings: newSettings(), recorded: map[string]string{}}
 		f.intercept = f.API.RoundTrip
 		f.failOver()

@@ -64,7 +64,10 @@ func (p *platform) hasStaleLock(ctx context.Context, s *overview, v vm) (bool, e
 		return false, nil
 	}
 	tasks, err := p.api.tasks(ctx, v.Node, url.Values{"source": {"active"}, "limit": {"1000"}})
-	mayHoldLock := func(t task) bool { return t.runs() && (t.Type == "vzdump" || int(t.ID.number()) == v.VMID) }
+	mayHoldLock := func(t task) bool {
+		mayConcernIt := t.Type == "vzdump" || int(t.ID.number()) == v.VMID
+		return t.runs() && mayConcernIt
+	}
 	return !slices.ContainsFunc(tasks, mayHoldLock), err
 }
 
