@@ -227,3 +227,25 @@ func TestBusyCommandIsLockedLikeAnyCommand(t *testing.T) {
 		}
 	})
 }
+
+func TestBusyCanaryIsWatchedUntilItAnswers(t *testing.T) {
+	for _, answers := range []bool{true, false} {
+		withTaskGroup(t, 2, nil, func(t *testing.T, w *taskGroup) {
+			w.deploy("v2")
+			time.Sleep(5 * time.Second)
+			canaries := slices.DeleteFunc(w.instances(w.uid), func(i *autoscaling.Instance) bool { return !i.Canary })
+			w.give("load", canaries...)
+			time.Sleep(2 * time.Minute)
+			if state := w.View().Group(w.uid).Refresh.State; state != autoscaling.RefreshCanary {
+				t.Fatalf("the refresh is %s while its canary loads", state)
+			}
+			if answers {
+				w.give("", canaries...)
+			} else {
+				time.Sleep(4 * time.Minute)
+			}
+			time.Sleep(2 * time.Minute)
+			w.wantDeployed()
+		})
+	}
+}

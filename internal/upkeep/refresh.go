@@ -238,6 +238,8 @@ func (d *refreshDecision) wait() *RefreshStep {
 	switch over := end != 0 && d.now >= end; {
 	case over && !d.f.Approved && d.mayExitAtOnce():
 		return nil
+	case over && !d.f.Approved && d.awaitsFirstAnswer(end):
+		return d.update(&RefreshStep{kind: stepWait, message: note.Text("waiting for the canaries to answer their busy check")})
 	case d.f.Approved, over && !d.g.NeedsApproval():
 		return d.endWait()
 	case over:

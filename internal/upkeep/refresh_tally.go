@@ -15,9 +15,10 @@ const maxRefreshVictims = 1000
 // RefreshTally gathers, while a pass goes through a group's instances, what its refresh depends on. New instances are
 // those of the refresh's goal, which in a rollback is its source.
 type RefreshTally struct {
-	// Images and Responses may be nil.
+	// Images, Responses and Answers may be nil.
 	Images    Images
 	Responses Responses
+	Answers   lifecycle.Answers
 
 	r            fsm.Reader
 	g            *autoscaling.Group

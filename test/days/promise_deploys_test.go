@@ -33,6 +33,9 @@ func (d *days) checkDeploy() {
 		takes:      d.files.canaryTime + d.program.startTime(),
 		exceptions: []*exception{runawayBound, protectedAboveMax, hungLaunch, failingChecks, launchLimit},
 	}
+	if isAhead(d.busyFailsUntil.Add(busyFailureTime)) { // a canary gets that long to answer
+		g.takes += busyFailureTime
+	}
 	isGoal := isNew
 	if refresh.GetState() == pb.Refresh_ROLLING_BACK {
 		isGoal = func(w *worker) bool { return w.version == int(refresh.GetSource().GetVersion()) }
