@@ -81,3 +81,5 @@ func (platform) RunsJobs(string) bool { return true }
 func (platform) RunsJobsInInstances(string) bool { return true }
 
 func (platform) KeepsNames(string) bool { return true }
+
+func (platform) IsUnreachable(*autoscaling.Instance) bool { return false }
