@@ -171,7 +171,7 @@ func (s *site) webScalesOut() {
 	s.on(s.You, "systemd-run -u load curl -sZ --parallel-max 12 'https://"+notes+"/login?[1-9999]'")
 	defer s.on(s.You, "systemctl stop load")
 	defer s.you("asctl -n notes rule describe web/cpu; asctl -n notes explain group web; systemctl is-active load")
-	s.await(s.You, "asctl -n notes group get web --jq .counts.inService", "^4$")
+	s.awaitFor(2*rig.Timeout, "asctl -n notes group get web --jq .counts.inService", "^4$") // the load slows the launches
 	s.you("asctl -n notes activity list web", "SCALE_OUT.*cpu")
 }
 
