@@ -61,7 +61,7 @@ func TestCloudGroupIsWarnedOfMetricsThatItLacks(t *testing.T) {
 	const warning, cpu = "does not report cpu", `"metric": {"source": "provider", "name": "cpu_utilization"}`
 	const zones = `"zones": [{"zone": "a", "network": "back"}]`
 	_, expect := cloudGroup(t)
-	expect("POST ~/groups?groupId=other", `{"maxSize": 1, `+zones+"}", "network of a zone")
+	expect("POST ~/groups?groupId=other", `{"maxSize": 1, `+zones+"}", "<200>", "!network of a zone")
 	expect("POST ~/groups/other/rules?ruleId=cpu", `{"targetTracking": {"target": 50, `+cpu+"}}", "<200>", "!"+warning)
 	expect("PATCH ~/groups/web", "{"+zones+"}", "<200>", "!network of a zone", "!"+warning)
 	expect("POST ~/groups/web/alarmTasks?alarmTaskId=hot", `{"comparison": "GREATER_THAN", "threshold": 80, `+cpu+"}",
@@ -87,4 +87,9 @@ func TestCloudThatMeasuresCPUIsWarnedOnlyOfOtherMetrics(t *testing.T) {
 	expect("POST ~/groups/web/alarmTasks?alarmTaskId=a", alarm+`"cpu_utilization"}}`, "<200>", "!does not report")
 	expect("POST ~/groups/web/alarmTasks?alarmTaskId=b", alarm+`"memory_utilization"}}`, "does not report memory")
 	expect("PATCH ~/configurations/web", `{"image": "v2"}`, "does not report memory", "!does not report cpu")
+}
+
+func TestANetworkWithoutACloudIsWarnedOf(t *testing.T) {
+	expect := startWithDatabase(t)
+	expect("PATCH ~/groups/db", `{"zones": [{"zone": "a", "network": "back"}]}`, "network of a zone")
 }
