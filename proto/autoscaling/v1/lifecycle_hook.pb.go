@@ -239,12 +239,12 @@ type LifecycleHook struct {
 	// Copied into the notices, for the program that handles them; at most 1024 bytes.
 	Metadata string `protobuf:"bytes,14,opt,name=metadata,proto3" json:"metadata,omitempty"`
 	// Runs at most once for each waiting instance: in it, or in a new machine of its version. A launch goes on after exit
-	// code 0, and fails after any other. A removal goes on after either. Default: none, and a program completes the hook.
+	// code 0, and fails after any other. A removal goes on after either. Without a job, a program completes the hook.
 	// Needs state level 6.
 	Job *JobSpec `protobuf:"bytes,15,opt,name=job,proto3" json:"job,omitempty"`
-	// Id of a group of the namespace, which may have size 0, in whose version the job gets its machine. Default: none.
+	// Id of a group of the namespace, which may have size 0, in whose version the job gets its machine.
 	JobGroup string `protobuf:"bytes,16,opt,name=job_group,json=jobGroup,proto3" json:"job_group,omitempty"`
-	// Limits a TERMINATING hook to these removals; default: all. Without a job and a target, UNHEALTHY keeps one failed
+	// Limits a TERMINATING hook to these removals, if any are given. Without a job and a target, UNHEALTHY keeps one failed
 	// instance at a time for `heartbeat_timeout`. Needs state level 6.
 	Causes []LifecycleHook_Cause `protobuf:"varint,17,rep,packed,name=causes,proto3,enum=autoscaling.v1.LifecycleHook_Cause" json:"causes,omitempty"`
 	// Lets a new or changed launch job begin with the next version that the group names, and is cleared then. `asctl apply`

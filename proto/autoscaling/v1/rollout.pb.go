@@ -312,9 +312,9 @@ type JobSpec struct {
 	User string `protobuf:"bytes,6,opt,name=user,proto3" json:"user,omitempty"`
 	// An absolute path. Only for a hook with `in_instance`. Default: the directory of the instance's program.
 	WorkingDir string `protobuf:"bytes,7,opt,name=working_dir,json=workingDir,proto3" json:"working_dir,omitempty"`
-	// Further environment variables. Only for a hook with `in_instance`. Default: none.
+	// Further environment variables. Only for a hook with `in_instance`.
 	Env map[string]string `protobuf:"bytes,8,rep,name=env,proto3" json:"env,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// Further environment variables, each with the id of a secret. Only for a hook with `in_instance`. Default: none.
+	// Further environment variables, each with the id of a secret. Only for a hook with `in_instance`.
 	SecretEnv     map[string]string `protobuf:"bytes,9,rep,name=secret_env,json=secretEnv,proto3" json:"secret_env,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
