@@ -34,7 +34,7 @@ func (w *world) badServers(each func(name string, run func(t *testing.T))) {
 	}{
 		{"unknown key", "data-dir:", "data-dri:", 2, []string{"bad-server.yaml", "line 3: data-dri: unknown key"}},
 		{"unknown key of a provider", "type: sim,", "type: sim, lunch-delay: 1s,", 2, []string{"bad-server.yaml", "lunch-delay"}},
-		{"unknown type of provider", "type: sim,", "type: skynet,", 2, []string{"skynet", "process, sim"}},
+		{"unknown type of provider", "type: sim,", "type: skynet,", 2, []string{"skynet", "process, proxmox, sim"}},
 		{"broken YAML", "node-id:", "node-id: [", 2, []string{"bad-server.yaml"}},
 		{"bad node id", "node-id: " + n.ID, "node-id: No-1", 2, []string{"node-id", "No-1"}},
 		{"beyond loopback", "grpc-addr: 127.0.0.1", "grpc-addr: 0.0.0.0", 2, []string{"grpc-addr", "--insecure"}},
