@@ -82,7 +82,7 @@ FAST := GOGC=400
 # The programs of test/rig.
 RIG  := busybox curl dnsmasq docker-registry dockerd haproxy ip iptables pebble ssh sshd sudo systemctl
 # It selects tests by their tier. ONLY narrows them, as -run of go test does.
-SUITE = tools/suite.sh -only '$(value ONLY)'
+SUITE = tools/suite.sh -only '$(subst ','\'',$(value ONLY))'
 
 .PHONY: test
 test: linux-only ## Run unit tests, and a few on real processes. Needs only Go, git and make.

@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"regexp"
@@ -22,7 +23,7 @@ type history struct {
 	release      string
 	commits      []string // HEAD and its ancestors, the newest first
 	sinceRelease []string // its descendants, so not the commits of an older branch that was merged later
-	committed    table    // that of HEAD
+	committed    table    // the rows that count for HEAD, without the working tree's
 }
 
 func readHistory() (history, error) {
@@ -47,12 +48,40 @@ func readHistory() (history, error) {
 	if err != nil {
 		return history{}, err
 	}
-	// HEAD may have no table, or a broken one that the user is mending.
-	lines, _ := git("show", "HEAD:"+tableFile)
-	h.committed, _ = parseTable(strings.Join(lines, "\n"))
 	h.commits, err = git("rev-list", "HEAD")
+	if err != nil {
+		return history{}, err
+	}
+	h.committed, err = h.readCommitted()
 	return h, err
 }
+
+// readCommitted returns HEAD's table. In the place of a pass on a commit that HEAD lacks, it has the row before that pass.
+func (h history) readCommitted() (table, error) {
+	rows := tableAt("HEAD")
+	changes, err := git("rev-list", "--topo-order", "HEAD", "--", tableFile)
+	for _, commit := range changes {
+		if !slices.ContainsFunc(slices.Collect(maps.Values(rows)), h.hasPassedElsewhere) {
+			break
+		}
+		earlier := tableAt(commit)
+		for part, r := range rows {
+			if earlier != nil && h.hasPassedElsewhere(r) {
+				rows[part] = earlier.row(part)
+			}
+		}
+	}
+	return rows, err
+}
+
+// tableAt returns nil if the commit has no table, or a broken one.
+func tableAt(commit string) table {
+	lines, _ := git("show", commit+":"+tableFile)
+	rows, _ := parseTable(strings.Join(lines, "\n"))
+	return rows
+}
+
+func (h history) hasPassedElsewhere(r row) bool { return r.outcome == passed && h.age(r.commit) < 0 }
 
 func descendantsOf(commit string) ([]string, error) {
 	return git("rev-list", "--ancestry-path", commit+"..HEAD")
@@ -84,8 +113,7 @@ func (h history) isSinceRelease(commit string) bool {
 // inForce returns the row that counts for HEAD. A pass on a commit that HEAD lacks does not end HEAD's failure, since
 // that commit may be the fix.
 func (h history) inForce(part string, r row) row {
-	hasPassedElsewhere := r.outcome == passed && h.age(r.commit) < 0
-	if own := h.committed.row(part); hasPassedElsewhere && own.needsAllTurns() {
+	if own := h.committed.row(part); h.hasPassedElsewhere(r) && own.needsAllTurns() {
 		return own
 	}
 	return r

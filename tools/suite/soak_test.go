@@ -243,15 +243,22 @@ func TestAFailureOutlastsAPassOnACommitWithoutItsCause(t *testing.T) {
 }
 
 func TestAFailureKeepsItsSeedWhereTheFixIsMissing(t *testing.T) {
-	p := newProject(t)
-	p.sh("echo 'test -e fix || test $SOAK_SEED != 1' >var/a")
-	p.soak(soakRun{}, "abcd")
-	p.sh(commitAll + "; git checkout -b mended; touch fix; " + commitAll)
-	p.soak(soakRun{}, "a")
-	p.wantStatus(true)
-	p.sh("git checkout -")
-	p.soak(soakRun{}, "a")
-	p.wantStatus(false, `\na .*failed`)
+	for name, script := range map[string]string{"uncommitted": "git checkout -", "committed": "git checkout -; " + commitAll} {
+		t.Run(name, func(t *testing.T) {
+			p := newProject(t)
+			p.sh("echo 'test -e fix || test $SOAK_SEED != 1' >var/a")
+			p.soak(soakRun{}, "abcd")
+			p.sh(commitAll + "; git checkout -b mended; touch fix; " + commitAll)
+			p.soak(soakRun{}, "a")
+			p.wantStatus(true)
+			p.sh(script)
+			p.soak(soakRun{}, "a")
+			p.wantStatus(false, `\na .*failed`)
+			p.sh("touch fix; " + commitAll)
+			p.soak(soakRun{}, "a")
+			p.wantStatus(true)
+		})
+	}
 }
 
 func TestAFailureOutlastsTheNameOfItsPart(t *testing.T) {
