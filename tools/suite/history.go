@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"fmt"
-	"maps"
 	"os"
 	"os/exec"
 	"regexp"
@@ -23,7 +22,7 @@ type history struct {
 	release      string
 	commits      []string // HEAD and its ancestors, the newest first
 	sinceRelease []string // its descendants, so not the commits of an older branch that was merged later
-	committed    table    // the rows that count for HEAD, without the working tree's
+	records      []record
 }
 
 func readHistory() (history, error) {
@@ -52,36 +51,14 @@ func readHistory() (history, error) {
 	if err != nil {
 		return history{}, err
 	}
-	h.committed, err = h.readCommitted()
+	h.records, err = h.readRecords()
 	return h, err
 }
 
-// readCommitted returns HEAD's table. In the place of a pass on a commit that HEAD lacks, it has the row before that pass.
-func (h history) readCommitted() (table, error) {
-	rows := tableAt("HEAD")
-	changes, err := git("rev-list", "--topo-order", "HEAD", "--", tableFile)
-	for _, commit := range changes {
-		if !slices.ContainsFunc(slices.Collect(maps.Values(rows)), h.hasPassedElsewhere) {
-			break
-		}
-		earlier := tableAt(commit)
-		for part, r := range rows {
-			if earlier != nil && h.hasPassedElsewhere(r) {
-				rows[part] = earlier.row(part)
-			}
-		}
-	}
-	return rows, err
+func isAncestor(earlier, later string) bool {
+	_, err := git("merge-base", "--is-ancestor", earlier, later)
+	return err == nil
 }
-
-// tableAt returns nil if the commit has no table, or a broken one.
-func tableAt(commit string) table {
-	lines, _ := git("show", commit+":"+tableFile)
-	rows, _ := parseTable(strings.Join(lines, "\n"))
-	return rows
-}
-
-func (h history) hasPassedElsewhere(r row) bool { return r.outcome == passed && h.age(r.commit) < 0 }
 
 func descendantsOf(commit string) ([]string, error) {
 	return git("rev-list", "--ancestry-path", commit+"..HEAD")
@@ -110,15 +87,6 @@ func (h history) isSinceRelease(commit string) bool {
 	return age >= 0 && slices.Contains(h.sinceRelease, h.commits[age])
 }
 
-// inForce returns the row that counts for HEAD. A pass on a commit that HEAD lacks does not end HEAD's failure, since
-// that commit may be the fix.
-func (h history) inForce(part string, r row) row {
-	if own := h.committed.row(part); h.hasPassedElsewhere(r) && own.needsAllTurns() {
-		return own
-	}
-	return r
-}
-
 // wasRewritten reports whether an amend or a rebase of the current branch has replaced a commit that HEAD lacks.
 func wasRewritten(commit string) bool {
 	branch, err := git("symbolic-ref", "HEAD")
@@ -127,16 +95,15 @@ func wasRewritten(commit string) bool {
 	}
 	// These fail if they find nothing, or if the clone lacks the commit.
 	tips, _ := git("rev-list", "--walk-reflogs", branch[0])
-	_, notLater := git("merge-base", "--is-ancestor", "HEAD", commit)
 	others, _ := git("for-each-ref", "--contains", commit, "refs/heads")
 	wasTip := slices.ContainsFunc(tips, func(full string) bool { return strings.HasPrefix(full, commit) })
-	return wasTip && notLater != nil && len(others) == 0
+	return wasTip && !isAncestor("HEAD", commit) && len(others) == 0
 }
 
 // checkOwn fails for an uncommitted failure that "git checkout" has brought along from a later commit or another branch.
 // A pass here says nothing about it.
 func (h history) checkOwn(part string, r row) error {
-	isCommitted := h.committed.row(part).commit == r.commit
+	isCommitted := slices.ContainsFunc(h.records, func(known record) bool { return known.part == part && known.commit == r.commit })
 	if !r.needsAllTurns() || isCommitted || h.age(r.commit) >= 0 || wasRewritten(r.commit) {
 		return nil
 	}

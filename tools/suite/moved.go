@@ -48,8 +48,9 @@ func (t table) checkOrphans(parts []part, tests []test) error {
 		}
 		for _, failedTest := range words(r.failedTests) {
 			if !parts[index].hasTest(failedTest, tests) {
-				return fmt.Errorf("%s: %s has failed in part %s, which no longer has it: take its name out of that row, "+
-					"and give the seed and the result to the part that has the test now", tableFile, failedTest, name)
+				return fmt.Errorf("%s: %s has failed in part %s, which no longer has it: write the row %q without that name, "+
+					"and give the seed and the result to the part that has the test now",
+					tableFile, failedTest, name, strings.ReplaceAll(r.line(name), "\t", " "))
 			}
 		}
 	}

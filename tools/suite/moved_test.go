@@ -28,6 +28,11 @@ func TestAFailedTestCannotLeaveItsPartUnnoticed(t *testing.T) {
 	must(t, err)
 	_, err = p.soak(soakRun{runner: runner{tests: tests}}, "")
 	want(t, fmt.Sprint(err), "TestBad has failed in part a, which no longer has it")
+
+	p.sh("sed -i '/^a /d' " + tableFile)
+	standings, err = standingsOf(p.parts[1:], tests)
+	must(t, err)
+	want(t, standings[0].line(standings[0].name), `^b\t.*failed \w+ a:TestBad$`)
 }
 
 func TestARowThatChangesDuringARunKeepsTheFailedTestsOfBothSides(t *testing.T) {

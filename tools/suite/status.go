@@ -36,15 +36,16 @@ func (s standing) isDue() bool { return !s.isGreen || s.urgency != isUnchanged }
 
 // standingsOf returns the parts in the order in which a budget runs them.
 func standingsOf(parts []part, tests []test) ([]standing, error) {
-	rows, err := readTable()
+	stored, err := readTable()
 	if err != nil {
-		return nil, err
-	}
-	if err := rows.checkOrphans(parts, tests); err != nil {
 		return nil, err
 	}
 	h, err := readHistory()
 	if err != nil {
+		return nil, err
+	}
+	rows := h.inForce(stored, parts, tests)
+	if err := rows.checkOrphans(parts, tests); err != nil {
 		return nil, err
 	}
 	standings := make([]standing, len(parts))
@@ -53,6 +54,7 @@ func standingsOf(parts []part, tests []test) ([]standing, error) {
 		if err != nil {
 			return nil, err
 		}
+		standings[i].stored = stored.row(p.name)
 	}
 	slices.SortStableFunc(standings, func(a, b standing) int {
 		return cmp.Or(cmp.Compare(a.urgency, b.urgency), cmp.Compare(b.age, a.age))
@@ -60,9 +62,8 @@ func standingsOf(parts []part, tests []test) ([]standing, error) {
 	return standings, nil
 }
 
-func (h history) standingOf(p part, stored row, tests []test) (standing, error) {
-	r := h.inForce(p.name, stored)
-	s := standing{part: p, row: r, stored: stored, urgency: isNewOrChanged, age: len(h.commits)}
+func (h history) standingOf(p part, r row, tests []test) (standing, error) {
+	s := standing{part: p, row: r, urgency: isNewOrChanged, age: len(h.commits)}
 	s.foreign = h.checkOwn(p.name, r)
 	switch {
 	case r.outcome == failed:

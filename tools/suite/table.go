@@ -95,6 +95,10 @@ func (r row) resultText() string {
 	return strings.TrimSpace(string(r.outcome) + " " + r.commit + " " + r.failedTests)
 }
 
+func (r row) line(part string) string {
+	return fmt.Sprintf("%s\t%s\t%d\t%s", part, r.minutesText(), r.seed, r.resultText())
+}
+
 var rowPattern = regexp.MustCompile(
 	`^(\S+) (~?)(\d{1,4}(?:\.\d+)?) (\d{1,9}) (new|(?:passed|failed|unfinished) [0-9a-f]{7,40})((?: (?:\S+:)?(?:Test|Fuzz)\w*)*)$`)
 
@@ -148,8 +152,7 @@ func (t table) text() []byte {
 	aligned := tabwriter.NewWriter(text, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(aligned, strings.Join(columns, "\t"))
 	for _, name := range slices.Sorted(maps.Keys(t)) {
-		r := t[name]
-		fmt.Fprintf(aligned, "%s\t%s\t%d\t%s\n", name, r.minutesText(), r.seed, r.resultText())
+		fmt.Fprintln(aligned, t[name].line(name))
 	}
 	aligned.Flush()
 	return text.Bytes()
@@ -170,6 +173,9 @@ func lockTable() (*os.File, error) {
 
 // writeRow replaces one row of the file.
 func writeRow(part string, r row) error {
+	if err := addToJournal(part, r); err != nil {
+		return err
+	}
 	rows, err := readTable()
 	if err != nil {
 		return err

@@ -1,0 +1,54 @@
+package main
+
+import "testing"
+
+const failOnSecondSeed = "echo 'test ! -e bug || test $SOAK_SEED != 2' >var/a"
+
+func TestAFailureOutlastsAConflictThatTakesTheOtherSide(t *testing.T) {
+	p := newProject(t)
+	p.soak(soakRun{}, "abcd")
+	p.sh(failOnSecondSeed + "; " + commitAll + "; git branch other; touch bug; " + commitAll)
+	p.soak(soakRun{names: words("a")}, "a")
+	p.sh(commitAll + "; git checkout other")
+	p.soak(soakRun{names: words("a")}, "a")
+	p.wantStatus(true)
+	p.sh(commitAll + "; git -c user.name=test -c user.email=test@example.com merge -X ours --no-commit -; " + commitAll)
+	p.sh("rm -f .git/soak-results") // as in another clone
+	p.wantStatus(false, `\na .*failed`)
+	p.sh("rm bug; " + commitAll)
+	p.soak(soakRun{}, "a")
+	p.wantStatus(true)
+}
+
+func TestAFailureThatWasNeverCommittedCountsInItsClone(t *testing.T) {
+	p := newProject(t)
+	p.soak(soakRun{}, "abcd")
+	p.sh(failOnSecondSeed + "; touch bug; " + commitAll)
+	p.soak(soakRun{names: words("a")}, "a")
+	p.sh("git checkout .")
+	p.wantStatus(false, `\na .*failed`)
+	p.sh("touch forgotten; " + commitAll + " --amend")
+	p.soak(soakRun{}, "a")
+	p.sh("git checkout .")
+	p.wantStatus(false, `\na .*failed`)
+	p.sh("git checkout -b mended; rm bug; " + commitAll)
+	p.soak(soakRun{}, "a")
+	p.wantStatus(true)
+	p.sh("git checkout -")
+	p.soak(soakRun{}, "a")
+	p.wantStatus(false, `\na .*failed`)
+}
+
+func TestEachSeedThatHasFailedRunsAgain(t *testing.T) {
+	p := newProject(t)
+	p.soak(soakRun{}, "abcd")
+	p.sh(failOnSecondSeed + "; touch bug; " + commitAll)
+	p.soak(soakRun{names: words("a")}, "a")
+	p.sh("sed -i -E 's/ 2 +failed/ 7 failed/' " + tableFile + "; " + commitAll)
+	p.soak(soakRun{}, "a")
+	p.wantStatus(false, `\na .*failed`)
+	p.sh("rm bug; " + commitAll)
+	p.soak(soakRun{}, "a")
+	p.soak(soakRun{}, "a")
+	p.wantStatus(true)
+}
