@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"maps"
 	"os"
@@ -18,8 +19,9 @@ const journalName = "soak-results"
 // record is a row that the table has had.
 type record struct {
 	row
-	part  string
-	since string // the commit of HEAD's history from which it counts
+	part    string
+	since   string // the commit of HEAD's history from which it counts; empty if there is none
+	addedBy string // the commit that added it to the table; empty in the journal
 }
 
 func journalPath() (string, error) {
@@ -74,64 +76,77 @@ func (h history) readRecords() ([]record, error) {
 	return records, err
 }
 
-// recordsOf returns the results in the text that count for HEAD. A failure whose commit was rewritten counts from the
-// commit that added its row, or else from where the rewrite began.
+// recordsOf returns the results in the text. A failure whose commit HEAD lacks counts from the commit that added its row,
+// or else from the commit that an amend or a rebase has made of its own.
 func (h history) recordsOf(text, addedBy string) (records []record) {
 	rows, _ := parseTable(text) // a comment or a conflict's marker has no row
 	for part, r := range rows {
-		if age := h.age(r.commit); age >= 0 {
-			records = append(records, record{row: r, part: part, since: h.commits[age]})
-		} else if r.needsAllTurns() && addedBy != "" {
-			records = append(records, record{row: r, part: part, since: addedBy})
-		} else if r.outcome == failed && wasRewritten(r.commit) {
-			base, _ := git("merge-base", r.commit, "HEAD") // both follow the release
-			records = append(records, record{row: r, part: part, since: strings.Join(base, "")})
+		next := record{row: r, part: part, addedBy: addedBy}
+		switch age := h.age(r.commit); {
+		case age >= 0:
+			next.since = h.commits[age]
+		case r.needsAllTurns() && addedBy != "":
+			next.since = addedBy
+		case r.outcome == failed:
+			next.since = rewriteOf(r.commit)
+		case r.outcome != passed:
+			continue
 		}
+		records = append(records, next)
 	}
 	return records
 }
 
 // ends reports whether the record is a pass that has got beyond a failure's seed, on the same commit or a later one.
-func (r record) ends(failure record) bool {
-	if r.part != failure.part || r.outcome != passed || r.seed <= failure.seed {
+// A failure without a place in HEAD's history may have come in by a squash, so it waits for a later run of this clone.
+func (r record) ends(failure record, isNewer bool) bool {
+	switch {
+	case r.part != failure.part || r.outcome != passed || r.seed <= failure.seed:
 		return false
+	case r.since == "":
+		return failure.since == "" && isNewer && isAncestor(failure.commit, r.commit)
+	case failure.since == "" || failure.since == r.since:
+		return isNewer
 	}
-	return r.since == failure.since || isAncestor(failure.since, r.since)
+	return isAncestor(failure.since, r.since)
 }
 
-// openFailures returns the failed and unfinished runs that no pass has ended, the newest first. On one commit, the order
-// of the records decides.
-func openFailures(records []record) (open []record) {
-	for i, failure := range slices.Backward(records) {
-		if !failure.needsAllTurns() {
-			continue
-		}
-		endsOnLaterCommit := func(r record) bool { return r.since != failure.since && r.ends(failure) }
-		endsAfterwards := func(r record) bool { return r.ends(failure) }
-		if !slices.ContainsFunc(records[i:], endsAfterwards) && !slices.ContainsFunc(records[:i], endsOnLaterCommit) {
-			open = append(open, failure)
-		}
-	}
-	return open
+// isOpen reports whether no pass ends a failure, among the older and the newer records.
+func (r record) isOpen(older, newer []record) bool {
+	return r.needsAllTurns() &&
+		!slices.ContainsFunc(newer, func(pass record) bool { return pass.ends(r, true) }) &&
+		!slices.ContainsFunc(older, func(pass record) bool { return pass.ends(r, false) })
 }
 
 // inForce returns the rows that count for HEAD: the stored ones, unless they hide an open failure.
 func (h history) inForce(stored table, parts []part, tests []test) table {
-	records := slices.Concat(h.records, h.recordsOf(string(stored.text()), ""))
 	rows := maps.Clone(stored)
-	for _, failure := range openFailures(records) {
-		if slices.ContainsFunc(parts, func(p part) bool { return p.name == failure.part }) {
-			rows.restore(failure)
+	for i, failure := range slices.Backward(h.records) {
+		if !failure.isOpen(h.records[:i], h.records[i:]) {
 			continue
 		}
 		for _, heir := range failure.heirs(parts, tests) {
-			isEnded := slices.ContainsFunc(records, func(r record) bool { return r.since != heir.since && r.ends(heir) })
-			if !isEnded {
+			if heir.part == failure.part || heir.isOpen(nil, h.passesAfterMove(failure.part, heir.part)) {
 				rows.restore(heir)
 			}
 		}
 	}
 	return rows
+}
+
+// passesAfterMove returns the passes of a part on commits whose table no longer has the part that is gone.
+func (h history) passesAfterMove(gone, heir string) (passes []record) {
+	for _, r := range h.records {
+		if r.part == heir && r.outcome == passed && !hadPart(r.commit, gone) {
+			passes = append(passes, r)
+		}
+	}
+	return passes
+}
+
+func hadPart(commit, part string) bool {
+	lines, _ := git("show", commit+":"+tableFile) // the commit may have no table
+	return slices.ContainsFunc(lines, func(line string) bool { return strings.HasPrefix(line, part+" ") })
 }
 
 // restore puts an open failure back. Of several, the lowest seed runs first, so that its pass does not end the others.
@@ -144,11 +159,18 @@ func (t table) restore(failure record) {
 	t[failure.part] = r
 }
 
-// heirs returns a copy of a failure for each part that now has one of its failed tests.
+// heirs returns a failure for the parts that must repeat it today. If its own part is gone, these are the parts that have
+// one of its failed tests, or if it names none, the parts that are newer.
 func (r record) heirs(parts []part, tests []test) (copies []record) {
+	isGone := !slices.ContainsFunc(parts, func(p part) bool { return p.name == r.part })
+	if !isGone && r.since != "" {
+		return []record{r}
+	}
 	for _, p := range parts {
 		own := slices.DeleteFunc(words(r.failedTests), func(name string) bool { return !p.hasTest(name, tests) })
-		if len(own) > 0 {
+		mayBeRenamed := isGone && r.failedTests == "" && !hadPart(cmp.Or(r.since, r.commit), p.name)
+		hasItsTest := isGone && len(own) > 0
+		if p.name == r.part || mayBeRenamed || hasItsTest {
 			heir := r
 			heir.part = p.name
 			heir.failedTests = strings.Join(own, " ")

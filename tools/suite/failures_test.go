@@ -52,3 +52,38 @@ func TestEachSeedThatHasFailedRunsAgain(t *testing.T) {
 	p.soak(soakRun{}, "a")
 	p.wantStatus(true)
 }
+
+func TestADiscardedFailureFollowsItsChange(t *testing.T) {
+	const git = "git -c user.name=test -c user.email=test@example.com "
+	for name, script := range map[string]string{
+		"rebased onto a pass": git + "rebase upstream; git checkout -b next",
+		"squashed":            "git checkout upstream; " + git + "merge --squash -; " + commitAll + " --date=2001-01-01T00:00:00",
+		"under an older pass": "git checkout upstream -- " + tableFile + "; " + git + "commit --amend -m test; " + git + "merge upstream",
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := newProject(t)
+			p.soak(soakRun{}, "abcd")
+			p.sh(failOnSecondSeed + "; " + commitAll + "; git checkout -b upstream")
+			p.soak(soakRun{names: words("a")}, "a")
+			p.sh(commitAll + "; git checkout -; touch bug; " + commitAll + " --date=2000-01-01T00:00:00")
+			p.soak(soakRun{names: words("a")}, "a")
+			p.sh("git checkout .; " + script)
+			p.wantStatus(false, `\na .*failed`)
+			p.sh("rm bug; " + commitAll)
+			p.soak(soakRun{}, "a")
+			p.wantStatus(true)
+		})
+	}
+}
+
+func TestADiscardedFailureFollowsItsPartToANewName(t *testing.T) {
+	p := newProject(t)
+	p.soak(soakRun{}, "abcd")
+	p.sh(failOnSecondSeed + "; touch bug; " + commitAll)
+	p.soak(soakRun{names: words("a")}, "a")
+	p.parts[0].name = "z"
+	p.sh("git checkout .; rm bug; sed -i 's/^a /z /' " + tableFile + "; " + commitAll)
+	p.wantStatus(false, `\nz .*failed`)
+	p.soak(soakRun{}, "z")
+	p.wantStatus(true)
+}

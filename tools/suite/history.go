@@ -87,6 +87,23 @@ func (h history) isSinceRelease(commit string) bool {
 	return age >= 0 && slices.Contains(h.sinceRelease, h.commits[age])
 }
 
+// rewriteOf returns the commit of HEAD's history that an amend, a rebase or a cherry-pick has made of one that HEAD lacks,
+// or "". These keep the author and the time.
+func rewriteOf(commit string) string {
+	// This fails if the clone lacks the commit.
+	own, err := git("log", "-1", "--no-show-signature", "--format=%at %ae", commit, "--")
+	if err != nil {
+		return ""
+	}
+	others, _ := git("log", "--no-show-signature", "--format=%H %at %ae", commit+"..HEAD", "--")
+	for _, line := range others {
+		if hash, authorship, _ := strings.Cut(line, " "); authorship == own[0] {
+			return hash
+		}
+	}
+	return ""
+}
+
 // wasRewritten reports whether an amend or a rebase of the current branch has replaced a commit that HEAD lacks.
 func wasRewritten(commit string) bool {
 	branch, err := git("symbolic-ref", "HEAD")
@@ -103,7 +120,9 @@ func wasRewritten(commit string) bool {
 // checkOwn fails for an uncommitted failure that "git checkout" has brought along from a later commit or another branch.
 // A pass here says nothing about it.
 func (h history) checkOwn(part string, r row) error {
-	isCommitted := slices.ContainsFunc(h.records, func(known record) bool { return known.part == part && known.commit == r.commit })
+	isCommitted := slices.ContainsFunc(h.records, func(known record) bool {
+		return known.addedBy != "" && known.part == part && known.commit == r.commit
+	})
 	if !r.needsAllTurns() || isCommitted || h.age(r.commit) >= 0 || wasRewritten(r.commit) {
 		return nil
 	}

@@ -172,5 +172,9 @@ func (r *soakRun) printWhatIsLeft() error {
 	if r.minutes > 0 && tooLong != nil {
 		fmt.Fprintf(r.out, "These need a budget of more than %g minutes: %s\n", r.minutes, namesOf(tooLong))
 	}
+	failing := those(left, func(s standing) bool { return s.outcome == failed })
+	if r.names == nil && r.unrecorded == nil && failing != nil {
+		return fmt.Errorf("these parts are still failing: %s", namesOf(failing))
+	}
 	return nil
 }

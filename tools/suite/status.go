@@ -55,6 +55,7 @@ func standingsOf(parts []part, tests []test) ([]standing, error) {
 			return nil, err
 		}
 		standings[i].stored = stored.row(p.name)
+		standings[i].foreign = h.checkOwn(p.name, standings[i].stored)
 	}
 	slices.SortStableFunc(standings, func(a, b standing) int {
 		return cmp.Or(cmp.Compare(a.urgency, b.urgency), cmp.Compare(b.age, a.age))
@@ -64,7 +65,6 @@ func standingsOf(parts []part, tests []test) ([]standing, error) {
 
 func (h history) standingOf(p part, r row, tests []test) (standing, error) {
 	s := standing{part: p, row: r, urgency: isNewOrChanged, age: len(h.commits)}
-	s.foreign = h.checkOwn(p.name, r)
 	switch {
 	case r.outcome == failed:
 		s.urgency = hasFailed
