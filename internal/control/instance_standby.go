@@ -65,7 +65,7 @@ type ExitStandbyRequest struct {
 
 // ExitStandby opens an EXIT_STANDBY activity and raises desired by the capacity of the
 // instances. They are registered with the balancers that the group has now. An instance
-// whose machine has ended fails at once, and convergence launches another one.
+// whose machine has ended for good fails at once, and convergence launches another one.
 func (o Operations) ExitStandby(tx *fsm.Tx, req ExitStandbyRequest) (*autoscaling.Activity, error) {
 	g, instances, a, err := newMove(tx, req.Caller, req.Group, req.Instances, autoscaling.ExitStandby, note.PutBack)
 	if err != nil {
@@ -79,6 +79,7 @@ func (o Operations) ExitStandby(tx *fsm.Tx, req ExitStandbyRequest) (*autoscalin
 		func() *refusal { return refuseRequest(tx, g, &a) },
 		func() *refusal { return refuseIfSuspended(g, autoscaling.ProcessLaunch) },
 		func() *refusal { return checkStates(instances, autoscaling.Standby) },
+		func() *refusal { return o.refuseWhileOff(tx, instances) },
 		func() *refusal { return refuseReturn(g, to) },
 		func() *refusal { return o.refuseUnusable(tx, g) },
 		func() *refusal { return refuseBeyondBound(tx, g, to) },
@@ -93,6 +94,19 @@ func (o Operations) ExitStandby(tx *fsm.Tx, req ExitStandbyRequest) (*autoscalin
 	}
 	lifecycle.SettleActivity(tx, activity.ID)
 	return tx.Activity(activity.ID), nil
+}
+
+// refuseWhileOff keeps instances on standby whose machines are off and can be started. Their return would delete them.
+func (o Operations) refuseWhileOff(tx *fsm.Tx, instances []*autoscaling.Instance) *refusal {
+	const remedy = "its machine is not known to run: start it and try again in a minute, or remove the instance"
+	b := batch{field: "instances"}
+	for n, i := range instances {
+		mayBeStarted := o.Revives != nil && o.Revives(i.Provider) && !tx.Group(i.Group).SingleUse
+		if i.Stopped && mayBeStarted {
+			b.refuse(n, autoscaling.WrongState, note.Because(describeWrongState(i), note.Text(remedy)))
+		}
+	}
+	return b.refusal()
 }
 
 // refuseReturn is refuseOutOfBounds with the way out: a group of fixed size is always at max_size.

@@ -16,6 +16,8 @@ type Operations struct {
 	Ownership ownership.Policy
 	// TakesHosts reports whether the compute provider takes machines of the other as hosts; "": of any. Nil: all do.
 	TakesHosts func(provider, machines string) bool
+	// Revives reports whether a machine of the compute provider may be started again after its end. Nil: none may.
+	Revives func(provider string) bool
 	// CheckRedisQuery and CheckJQ check the syntax of what a namespace's metric sources evaluate. Nil: the poll does.
 	CheckRedisQuery, CheckJQ func(string) error
 }

@@ -11,11 +11,15 @@ import (
 
 // Kinds of findings about what only the administrator of a platform can repair.
 const (
+	KindLeftDisk           = "LEFT_DISK"
 	KindLockedClone        = "LOCKED_CLONE"
 	KindMachineUnreachable = "MACHINE_UNREACHABLE"
 )
 
-var lockedClone = phrasePattern(phrase.CloneIsLocked, 1)
+var (
+	lockedClone = phrasePattern(phrase.CloneIsLocked, 1)
+	leftDisk    = phrasePattern(phrase.DiskIsLeft, 2)
+)
 
 // platformRemedies has what helps against the errors of a platform. $1 and $2 are the values of the phrase.
 var platformRemedies = []struct {
@@ -59,6 +63,16 @@ var platformRemedies = []struct {
 			"delete the files of this cluster's machines in /etc/pve/nodes/$1/qemu-server",
 	},
 	{
+		pattern: phrasePattern(phrase.GuestIsFrozen, 1),
+		advice:  "after an io-error, free space in the storage of VM $1 or repair it; then resume the guest, or remove its instance",
+		command: "qm resume $1",
+	},
+	{
+		pattern: leftDisk,
+		advice:  "the API token cannot delete a disk without its machine, so do that as root on node $1",
+		command: "pvesm free $2",
+	},
+	{
 		pattern: lockedClone,
 		advice:  "no API token can delete VM $1 and its disk, so do that as root on the Proxmox node that has it",
 		command: "qm config $1 | grep -x 'lock: clone' && qm unlock $1 && qm destroy $1 --destroy-unreferenced-disks 1",
@@ -100,12 +114,16 @@ func PlatformFindings(r fsm.Reader, problems map[string][]string) []Finding {
 			found := Finding{
 				Kind: KindMachineUnreachable, Severity: Warning, Resource: "cluster",
 				Problem: "provider " + provider + ": " + problem,
-				Next:    "such a machine is replaced only if it fails a health check, and its deletion waits",
+				Next:    "such a machine is replaced only if it fails a health check, and its deletion may wait",
 				Advice:  remedy.advice, Command: remedy.command,
 			}
 			if lockedClone.MatchString(problem) {
 				found.Kind = KindLockedClone
 				found.Next = "other launches go on"
+			}
+			if leftDisk.MatchString(problem) {
+				found.Kind = KindLeftDisk
+				found.Next = "this is shown for a day, also if you delete the disk"
 			}
 			f.add(found)
 		}

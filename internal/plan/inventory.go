@@ -20,6 +20,8 @@ type Inventory struct {
 	Lag time.Duration
 	// Doubts makes Compare report no machine as lost; see Suspects.
 	Doubts bool
+	// Revives is set if a machine that has ended may run again.
+	Revives bool
 	// Missing has the beginning of the first listing in which an instance's machine was missing.
 	Missing map[autoscaling.InstanceID]time.Duration
 
@@ -253,7 +255,7 @@ func (v *Inventory) compareGroup(l *Listing, group autoscaling.UID) (machines in
 				agrees = false // until a later listing
 			} else if f != nil {
 				facts = append(facts, f)
-			} else if f, sure := l.unparked(i, m); sure {
+			} else if f, sure := v.startedByOthers(l, i, m); sure {
 				facts = append(facts, f)
 			} else if f != nil {
 				agrees = false

@@ -57,6 +57,20 @@ func ended(i *autoscaling.Instance, m *providers.Machine) bool {
 	return m.State == providers.MachineStopped || m.State == providers.MachineParked && !i.MayBeParked()
 }
 
+// startedByOthers returns what to write if a machine runs that the state has as ended or parked. sure is false if the
+// listing may be older than that record.
+func (v *Inventory) startedByOthers(l *Listing, i *autoscaling.Instance, m *providers.Machine) (f Fact, sure bool) {
+	mayRunAgain := v.Revives && m.State == providers.MachineRunning && m.ID == i.MachineID
+	if !mayRunAgain || !reports.MayRevive(l.Now.Reader, i) {
+		return l.unparked(i, m)
+	}
+	if host := l.Covering(i.Host); host != nil {
+		was := host.Before.Instance(i.Group, i.ID)
+		sure = was != nil && was.Stopped
+	}
+	return func(tx *fsm.Tx) { reports.RecordMachineRevived(tx, i.Group, i.ID) }, sure
+}
+
 // unparked returns what to write if the machine of a WARMED instance runs: another program has resumed it, or the state
 // was restored. It would work without being counted or checked. sure is false if the listing may be older than the parking.
 func (l *Listing) unparked(i *autoscaling.Instance, m *providers.Machine) (f Fact, sure bool) {

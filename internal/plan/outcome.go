@@ -160,7 +160,7 @@ func (m Machine) launchFailed(message note.Note, cause error) Fact {
 	r := reports.LaunchFailure{
 		Group: m.Instance.Group, Instance: m.Instance.ID, Message: message,
 		OutOfCapacity: providers.ClassOf(cause) == providers.OutOfCapacity,
-		Blocked:       errors.Is(cause, providers.ErrFrozen),
+		Blocked:       errors.Is(cause, providers.ErrFrozen) || errors.Is(cause, providers.ErrIncidental),
 		JobMayRun:     m.mayHaveStartedJob(cause),
 	}
 	failed := func(tx *fsm.Tx) { reports.RecordLaunchFailed(tx, r) }

@@ -31,3 +31,15 @@ type ProblemReporter interface {
 	// IsUnreachable reports whether the platform had lost contact with the machine by then. It makes no request.
 	IsUnreachable(machineID string) bool
 }
+
+// Reviver is implemented by compute providers on whose platform people may start a machine again after its end.
+type Reviver interface {
+	// Revives reports whether a machine that is listed as RUNNING after its end is certain to run.
+	Revives() bool
+}
+
+// Revives reports whether the provider, which may be nil, is a Reviver that does.
+func Revives(c Compute) bool {
+	reviver, ok := c.(Reviver)
+	return ok && reviver.Revives()
+}

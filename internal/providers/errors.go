@@ -78,3 +78,6 @@ var ErrHostBroken = errors.New("the host cannot create machines")
 
 // ErrBootFailed says that a machine will never join.
 var ErrBootFailed = errors.New("cloud-init has failed")
+
+// ErrIncidental is a cause of a failed launch that says nothing about its specification: the next one is likely to work.
+var ErrIncidental = errors.New("the next launch may work")

@@ -14,7 +14,7 @@ type LaunchFailure struct {
 	// OutOfCapacity says that the zone or type has no room; the next one is tried at once.
 	OutOfCapacity bool
 	Message       note.Note
-	Blocked       bool // by a frozen node
+	Blocked       bool // by a frozen node, or by an accident on the platform
 	JobMayRun     bool // its command may have started
 }
 

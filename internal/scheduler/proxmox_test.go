@@ -39,11 +39,13 @@ func newPVE(f *fixture) *pveFixture {
 	return &pveFixture{fixture: f, API: api, transport: api, addresses: "10.0.5.0/24"}
 }
 
-func onProxmox(t *testing.T, test func(*testing.T, *pveFixture)) {
+func onProxmox(t *testing.T, test func(*testing.T, *pveFixture)) { onProxmoxAtLevel(t, 6, test) }
+
+func onProxmoxAtLevel(t *testing.T, level int32, test func(*testing.T, *pveFixture)) {
 	t.Setenv("FAKE_TOKEN", proxmoxtest.Token)
 	bubble.Test(t, func(t *testing.T) {
 		f := newPVE(newFixture(t, options{}))
-		f.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(6, "test"); return nil })
+		f.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(level, "test"); return nil })
 		f.configure()
 		f.editApp(usePVETemplate)
 		f.failOver()
@@ -86,6 +88,7 @@ func (f *pveFixture) failOver() {
 	}
 	f.scheduler.Compute["sim"] = f.cloud
 	f.ops.Platform.(*controltest.Platform).Unreachable = f.cloud.(providers.ProblemReporter).IsUnreachable
+	f.ops.Revives = func(string) bool { return providers.Revives(f.cloud) }
 	f.lead()
 }
 
@@ -381,4 +384,63 @@ func TestProxmoxMachinesJoinAsHosts(t *testing.T) {
 		e.scale(1)
 		f.eventually(time.Minute, "nothing is left", f.isEmpty)
 	})
+}
+
+func TestProxmoxMachineComesBackFromWorkOnStandby(t *testing.T) {
+	onProxmoxAtLevel(t, 5, func(t *testing.T, f *pveFixture) {
+		g := f.group("web", 1, withPoolAndList)
+		f.serves(g, 1)
+		ids := []string{string(f.instances(g)[0].ID)}
+		f.accepted(func(tx *fsm.Tx) (*autoscaling.Activity, error) {
+			return f.ops.EnterStandby(tx, control.EnterStandbyRequest{Group: webGroup, Instances: ids, Decrement: true})
+		})
+		time.Sleep(2 * time.Minute)
+		for _, work := range []func(*pveCluster){
+			func(c *pveCluster) { c.AsRoot("qmshutdown", c.Machines()[0]) },
+			func(c *pveCluster) { c.AsRoot("qmrestore", c.Machines()[0]) },
+			func(c *pveCluster) { c.Machines()[0].Started = time.Now() },
+		} {
+			if f.inState(g, autoscaling.Standby) != 1 {
+				t.Fatalf("it has left standby while it was off\n%s", f.dump())
+			}
+			f.With(work)
+			time.Sleep(time.Minute)
+			f.must(func(tx *fsm.Tx) error {
+				_, err := f.ops.ExitStandby(tx, control.ExitStandbyRequest{Group: webGroup, Instances: ids})
+				return err
+			})
+		}
+		time.Sleep(time.Minute)
+		if f.inState(g, autoscaling.InService) != 1 || f.launched(g) != 1 {
+			t.Fatalf("it does not serve again\n%s", f.dump())
+		}
+		f.deleteWeb()
+		f.eventually(3*time.Minute, "nothing is left", f.isEmpty)
+	})
+}
+
+func TestProxmoxDeployOutlastsOneBrokenNode(t *testing.T) {
+	tier.Long(t)
+	for broken, want := range map[string]autoscaling.RefreshState{
+		"pve3": autoscaling.RefreshSuccessful, "pve1 pve2 pve3": autoscaling.RefreshRolledBack,
+	} {
+		onProxmox(t, func(t *testing.T, f *pveFixture) {
+			g := f.group("web", 2, nil)
+			f.serves(g, 2)
+			f.With(func(c *pveCluster) {
+				for node := range strings.FieldsSeq(broken) {
+					c.Nodes[node].StartError = "bridge 'vmbr0' does not exist"
+				}
+			})
+			f.editApp(func(t *autoscaling.Template) { t.UserData = "#cloud-config" })
+			f.must(func(tx *fsm.Tx) error {
+				_, err := f.ops.RefreshGroup(tx, control.RefreshGroupRequest{Name: webGroup})
+				return err
+			})
+			f.eventually(30*time.Minute, string(want), func() bool { return f.View().Group(g).Refresh.State == want })
+			if f.launched(g) < 4 {
+				t.Errorf("no second node was tried\n%s", f.dump())
+			}
+		})
+	}
 }

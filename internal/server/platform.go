@@ -88,6 +88,10 @@ func (p *platform) IsUnreachable(i *autoscaling.Instance) bool {
 	return ok && reporter.IsUnreachable(i.MachineID)
 }
 
+func (p *platform) revives(provider string) bool {
+	return providers.Revives(p.outside.compute[provider])
+}
+
 func (p *platform) KeepsNames(provider string) bool {
 	_, keeps := p.outside.compute[provider].(providers.NameKeeper)
 	return keeps

@@ -169,6 +169,7 @@ func (n *Node) build() error {
 	operations := control.Operations{Platform: n.platform, CheckKey: n.keys.Check, Ownership: c.Providers.ownership()}
 	operations.Ownership.AccessControl = c.AuthEnabled
 	operations.TakesHosts = c.Providers.takesBoughtHosts
+	operations.Revives = n.platform.revives
 	operations.CheckRedisQuery = redis.CheckQuery
 	operations.CheckJQ = httpjson.CheckJQ
 	if err := cmp.Or(n.openACMEPools(), n.openTraces()); err != nil {

@@ -51,6 +51,8 @@ const (
 	CloneIsLocked  = "an interrupted clone has left VM %s locked"
 	MachineIsAway  = "VM %s exists, but the API token does not see it"
 	MachineIDTaken = "VMID %s belongs to another machine"
+	GuestIsFrozen  = "the guest of VM %s is frozen"
+	DiskIsLeft     = "a deletion on node %s has left disk %s behind"
 )
 
 // OtherStore is what a provider that has lost its data responds from.

@@ -53,9 +53,11 @@ type Cluster struct {
 
 // Node is a member of the cluster.
 type Node struct {
-	Offline   bool
-	MemoryMiB int
-	Booted    time.Time
+	Offline         bool
+	MemoryMiB       int
+	Booted          time.Time
+	HasNoStatistics bool   // as just after its boot
+	StartError      string // why no machine starts there
 }
 
 // VM is a virtual machine or a template.
@@ -68,8 +70,9 @@ type VM struct {
 	Boots   int
 	CPU     float64 // 1: all cores are busy
 	IsDeaf  bool    // it ignores a shutdown
+	Halt    string  // why QEMU does not run its guest, such as "io-error"
 
-	shutdown   time.Time // of the last request that it has ignored
+	shutdown   time.Time // when the last request that it has ignored times out
 	deleting   string    // the key of a disk whose deletion is pending
 	statistics object
 }
@@ -106,6 +109,16 @@ func (c *Cluster) Reboot(v *VM, pause time.Duration) {
 		c.begin(v.Node, "qmstart", v.ID, 0, func() string { return c.boot(v) })
 		return "OK"
 	})
+}
+
+// AsRoot powers the machine off in a task of root, such as qmshutdown, qmrollback or qmrestore.
+func (c *Cluster) AsRoot(kind string, v *VM) {
+	v.PowerOff()
+	if kind == "qmrollback" || kind == "qmrestore" {
+		v.Config["vmgenid"] = rand.Text()
+	}
+	id := c.begin(v.Node, kind, v.ID, 0, func() string { return "OK" })
+	c.tasks[len(c.tasks)-1].id = strings.Replace(id, user, "root@pam", 1)
 }
 
 // Backup locks the machine for a while, in a job for several. If its node goes offline meanwhile, the lock stays.

@@ -26,6 +26,14 @@ func (c *Cluster) status(*http.Request) any {
 	return []object{{"type": "cluster", "quorate": asNumber(2*online > len(c.Nodes))}}
 }
 
+func (c *Cluster) nodeStatus(r *http.Request) any {
+	node := r.PathValue("node")
+	if c.Denied == "Sys.Audit" {
+		return forbid("/nodes/"+node, c.Denied)
+	}
+	return object{"uptime": int(time.Since(c.Nodes[node].Booted).Seconds())}
+}
+
 func (c *Cluster) nextID(r *http.Request) any {
 	id := r.FormValue("vmid")
 	if c.VMs[number(id)] != nil {
@@ -43,6 +51,9 @@ func (v *VM) status() object {
 	}
 	if v.Runs() && v.Boots == 0 { // for a backup
 		s["qmpstatus"] = "prelaunch"
+	}
+	if v.Runs() && v.Halt != "" {
+		s["qmpstatus"] = v.Halt
 	}
 	if lock := v.Config["lock"]; lock != "" {
 		s["lock"] = lock
@@ -70,6 +81,9 @@ func (c *Cluster) report() {
 		v.statistics = v.status()
 		v.statistics["maxcpu"] = max(1, number(v.Config["cores"]))
 		delete(v.statistics, "lock")
+		if halt, ok := v.statistics["qmpstatus"]; ok {
+			v.statistics["status"] = halt
+		}
 	}
 }
 
@@ -81,6 +95,9 @@ func (c *Cluster) resources(*http.Request) any {
 		storageStatus := "available"
 		if node.Offline {
 			entry["status"] = "offline"
+			storageStatus = "unknown"
+		} else if node.HasNoStatistics {
+			entry["status"] = "unknown"
 			storageStatus = "unknown"
 		} else if c.Denied != "Sys.Audit" {
 			maps.Copy(entry, object{"maxcpu": 8, "maxmem": node.MemoryMiB << 20, "uptime": int(time.Since(node.Booted).Seconds())})

@@ -15,6 +15,7 @@ type task struct {
 	start, end     time.Time
 	effect         func() (status string) // at the end
 	status         string                 // "": it runs
+	warning        string                 // in its log
 }
 
 // begin returns the id of a new task, which takes longer than others by extra.
@@ -51,6 +52,8 @@ func (c *Cluster) readTask(r *http.Request) any {
 	switch {
 	case n < 0:
 		return badParameter("upid", "no such task")
+	case r.PathValue("part") == "log" && c.tasks[n].warning != "":
+		return []object{{"n": 1, "t": c.tasks[n].warning}}
 	case r.PathValue("part") == "log":
 		return []object{{"n": 1, "t": "TASK ERROR: " + c.tasks[n].status}}
 	case c.tasks[n].status == "":

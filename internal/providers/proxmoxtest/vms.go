@@ -114,18 +114,22 @@ func (c *Cluster) resize(r *http.Request, v *VM) any {
 	})
 }
 
-// power lets a shutdown that the guest ignores hold the machine's lock for a minute.
+// power lets a shutdown that the guest ignores hold the machine's lock until its timeout.
 func (c *Cluster) power(r *http.Request, v *VM) any {
 	verb := r.PathValue("verb")
 	overrules := r.FormValue("overrule-shutdown") == "1"
+	timeout := time.Duration(cmp.Or(number(r.FormValue("timeout")), 60)) * time.Second
+	if verb == "shutdown" && v.Halt == "paused" {
+		return fail("VM is paused - cannot shutdown")
+	}
 	return c.change(v, "qm"+verb, func() string {
 		switch {
 		case verb == "start":
 			return c.boot(v)
 		case verb == "shutdown" && v.IsDeaf:
-			v.shutdown = time.Now()
+			v.shutdown = time.Now().Add(timeout)
 			return "VM quit/powerdown failed - got timeout"
-		case time.Since(v.shutdown) < time.Minute && !overrules:
+		case time.Now().Before(v.shutdown) && !overrules:
 			return fmt.Sprintf("can't lock file '/var/lock/qemu-server/lock-%d.conf' - got timeout", v.ID)
 		}
 		v.PowerOff()
@@ -136,6 +140,9 @@ func (c *Cluster) power(r *http.Request, v *VM) any {
 func (c *Cluster) boot(v *VM) (status string) {
 	if v.Runs() {
 		return fmt.Sprintf("VM %d already running", v.ID)
+	}
+	if failure := c.Nodes[v.Node].StartError; failure != "" {
+		return failure
 	}
 	v.Started = time.Now()
 	v.Boots++
@@ -170,8 +177,12 @@ func (c *Cluster) destroy(_ *http.Request, v *VM) any {
 	case v.Runs():
 		return fail("VM %d is running - destroy failed", v.ID)
 	}
+	own := len(c.tasks)
 	return c.change(v, "qmdestroy", func() string {
-		c.LeftDisks += asNumber(c.DiskError != "" && v.Config["scsi0"] != "")
+		if volume, _, _ := strings.Cut(v.Config["scsi0"], ","); c.DiskError != "" && volume != "" {
+			c.LeftDisks++
+			c.tasks[own].warning = fmt.Sprintf("Could not remove disk '%s', check manually: %s", volume, c.DiskError)
+		}
 		delete(c.VMs, v.ID)
 		return "OK"
 	})

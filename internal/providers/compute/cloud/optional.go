@@ -53,3 +53,9 @@ func (p *Provider) IsUnreachable(machineID string) bool {
 	reporter, ok := p.platform.(providers.ProblemReporter)
 	return ok && reporter.IsUnreachable(machineID)
 }
+
+// Revives implements providers.Reviver.
+func (p *Provider) Revives() bool {
+	reviver, ok := p.platform.(providers.Reviver)
+	return ok && reviver.Revives()
+}

@@ -71,6 +71,8 @@ type Server struct {
 	Message    string // why it is Stopped
 	PoweredOff bool   // it is Stopped by a shutdown, or Off on a platform that does not remember starts
 	Err        error  // why it has Failed, with a class; only Get has to set it
-	// Interrupted is set if it is Stopped because its host has restarted.
+	// Interrupted is set if it is Stopped from outside, as by a restart of its host.
 	Interrupted bool
+	// BootEnd is until when it may miss a shutdown. Only Get sets it, on a platform that repeats the request.
+	BootEnd time.Time
 }

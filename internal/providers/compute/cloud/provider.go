@@ -129,10 +129,14 @@ func (p *Provider) StopOrKill(ctx context.Context, fence providers.Fence, _, ins
 	if err := p.platform.Stop(ctx, s, false); err != nil {
 		return false, unlessGone(err)
 	}
-	graceful, cancel := context.WithTimeout(ctx, timeout)
+	boot := max(0, time.Until(s.BootEnd))
+	graceful, cancel := context.WithTimeout(ctx, boot+timeout)
 	defer cancel()
 	if s, err = p.await(graceful, s, isDown); err == nil || graceful.Err() == nil {
 		return false, unlessGone(err)
+	}
+	if boot > 0 && ctx.Err() != nil { // the caller has allowed only for the timeout, and calls again
+		return false, err
 	}
 	return p.powerOff(ctx, s)
 }

@@ -49,6 +49,12 @@ func TestMachineWithoutAnInstanceOrAReadableMarkHoldsItsAddress(t *testing.T) {
 	eachOnFake(t, map[string]accident{
 		"offline": func(f *fixture, _ *proxmoxtest.VM) { f.With(func(c *cluster) { c.Nodes["pve1"].Offline = true }) },
 		"silent":  func(f *fixture, _ *proxmoxtest.VM) { f.respond(statusNotForwarded, "", "/nodes/pve1") },
+		"untagged copy": func(f *fixture, v *proxmoxtest.VM) {
+			v.Config["name"] = "mine"
+			delete(v.Config, "tags")
+			f.With(func(c *cluster) { c.Copy(v, 200) })
+			check(f.T, f.remove(first))
+		},
 		"taken over": func(_ *fixture, v *proxmoxtest.VM) {
 			v.Config["name"] = "mine"
 			v.Config["description"] = "mine"
@@ -190,10 +196,16 @@ func TestDiskDoesNotOutliveItsMachine(t *testing.T) {
 			}
 		})
 
-		f.launch(newSpec(second))
+		node := f.launch(newSpec(second)).Node
 		f.With(func(c *cluster) { c.DiskError = "volume is still in use (snapshot?)" })
+		f.With(func(c *cluster) { c.Nodes[node].HasNoStatistics = true })
+		f.wantError(f.remove(second), providers.Throttled, "waits for storage disks")
+		f.With(func(c *cluster) { c.Nodes[node].HasNoStatistics = false })
 		check(f.T, f.remove(second))
 		f.wantLeft(0, 0)
+		f.wantProblem("has left disk disks:base-disk-0 behind")
+		time.Sleep(25 * time.Hour)
+		f.wantProblem("")
 	})
 }
 

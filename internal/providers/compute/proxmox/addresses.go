@@ -74,13 +74,13 @@ func (p *platform) tagAddress(ctx context.Context, v vm) error {
 // a restore or a change of the settings. Of two machines with one address, the later one sees the other.
 func (p *platform) checkAddress(ctx context.Context, s *overview, m mark) error {
 	if ip, _ := netip.ParseAddr(m.Address); !p.settings.AddressPool.Contains(ip) {
-		return providers.Errorf(providers.Failed, "address %q is not in address-pool %s; the next instance gets another",
+		return mishap("address %q is not in address-pool %s; the next instance gets another",
 			m.Address, p.settings.AddressPool)
 	}
 	p.readNew(ctx, s)
 	for _, vmid := range p.addressHolders(s)[m.Address] {
 		if vmid != m.VMID {
-			return providers.Errorf(providers.Failed, "VM %d has address %s already; the next instance gets another", vmid, m.Address)
+			return mishap("VM %d has address %s already; the next instance gets another", vmid, m.Address)
 		}
 	}
 	return nil

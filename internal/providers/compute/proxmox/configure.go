@@ -38,7 +38,7 @@ func (p *platform) Configure(ctx context.Context, server cloud.Server, spec prov
 // equip gives a clone its seed, hardware and disk size.
 func (p *platform) equip(ctx context.Context, s *overview, v vm, spec providers.MachineSpec) error {
 	if v.mark.Address != spec.Address {
-		return providers.Errorf(providers.Failed, "VM %d was created with address %s before the state was restored", v.VMID, v.mark.Address)
+		return mishap("VM %d was created with address %s before the state was restored", v.VMID, v.mark.Address)
 	}
 	if err := p.checkAddress(ctx, s, v.mark); err != nil {
 		return err
@@ -62,8 +62,7 @@ func (p *platform) equip(ctx context.Context, s *overview, v vm, spec providers.
 	if says(err, "shrinking") {
 		return invalid("diskGib %d is below the %s of template %s", x.DiskGiB, v.config.property(disk, "size"), spec.Image)
 	}
-	p.noteFailure(v.Node, v.mark, err)
-	return blameStorage(err, v.config.storageOf(disk), v.Node)
+	return p.noteFailure(v.Node, v.mark, blameStorage(err, v.config.storageOf(disk), v.Node))
 }
 
 // hardware returns the keys in which a machine differs from its template.
@@ -110,10 +109,10 @@ func (p *platform) markConfigured(ctx context.Context, v vm) error {
 		return err
 	}
 	if now.runs() && now.Lock != backupLock {
-		return providers.Errorf(providers.Failed, "others have started VM %d before it was configured", v.VMID)
+		return mishap("others have started VM %d before it was configured", v.VMID)
 	}
 	v.mark.Stage = configured
 	v.mark.Generation = string(v.config["vmgenid"])
-	v.mark.EarlierStart = earlier.last().UPID
+	v.mark.EarlierStart = earlier.start.UPID
 	return p.writeMark(ctx, v)
 }

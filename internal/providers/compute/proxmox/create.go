@@ -3,6 +3,7 @@ package proxmox
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -32,8 +33,10 @@ func (p *platform) Named(ctx context.Context, name string) ([]cloud.Server, erro
 		case err != nil:
 			return nil, err
 		case holder == ownMachine:
+			p.endSlowClone(instance)
 			return []cloud.Server{server}, nil
 		case holder != runningClone:
+			p.endSlowClone(instance)
 			return nil, nil
 		}
 		_ = providers.Pause(ctx, maxTaskPause) // the next round returns if ctx has ended
@@ -43,7 +46,7 @@ func (p *platform) Named(ctx context.Context, name string) ([]cloud.Server, erro
 func stillCloning(vmid int) error { return tryLater(time.Second, "VM %d: %w", vmid, cloud.ErrBuilding) }
 
 // Create uploads the seed, and then clones the template. So the seed shows whose a clone is while no token can see it.
-func (p *platform) Create(ctx context.Context, name string, spec providers.MachineSpec) (cloud.Server, error) {
+func (p *platform) Create(ctx context.Context, name string, spec providers.MachineSpec) (_ cloud.Server, err error) {
 	x, err := extrasOf(spec)
 	if err != nil {
 		return cloud.Server{}, err
@@ -51,26 +54,24 @@ func (p *platform) Create(ctx context.Context, name string, spec providers.Machi
 	if err := p.clones.take(ctx); err != nil {
 		return cloud.Server{}, err
 	}
-	defer p.clones.release()
+	defer func() { p.leaveClone(spec.Instance, errors.Is(err, cloud.ErrBuilding)) }()
 	m := mark{
 		VMID: p.settings.vmidOf(spec.Instance), Stage: cloned, Address: spec.Address, Labels: spec.Labels,
-		Provider: p.name, Created: time.Now().UTC().Truncate(time.Second),
+		Provider: p.name, Created: time.Now().UTC().Truncate(time.Second), StopTimeout: spec.StopTimeout,
 	}
 	m.Seed = p.seedOf(m)
 	at, err := p.place(ctx, m, spec, x)
 	if err != nil {
 		return cloud.Server{}, err
 	}
-	defer p.unreserve(spec.Instance)
 	m.MemoryMiB = at.memoryMiB
 	err = p.uploadSeed(ctx, at.node, m.Seed, p.seedContent(m, spec))
 	if err == nil {
 		err = p.clone(ctx, name, m, at, x)
 	}
 	if err != nil {
-		p.noteFailure(at.node, m, err)
 		p.sweepSoon()
-		return cloud.Server{}, err
+		return cloud.Server{}, p.noteFailure(at.node, m, err)
 	}
 	return p.Get(ctx, m.server(cloud.Building).ID)
 }
@@ -108,9 +109,9 @@ func (p *platform) checkFree(ctx context.Context, m mark) error {
 		return nil
 	case holder == lockedClone:
 		p.sweepSoon()
-		return providers.Errorf(providers.Failed, phrase.CloneIsLocked, strconv.Itoa(m.VMID))
+		return mishap(phrase.CloneIsLocked, strconv.Itoa(m.VMID))
 	case holder == otherMachine:
-		return providers.Errorf(providers.Failed, phrase.MachineIDTaken, strconv.Itoa(m.VMID))
+		return mishap(phrase.MachineIDTaken, strconv.Itoa(m.VMID))
 	}
 	return providers.Errorf(providers.Conflict, "an earlier request has created VM %d", m.VMID)
 }

@@ -58,6 +58,16 @@ func failure(reason string) error {
 	return providers.Errorf(providers.Failed, "%s", reason)
 }
 
+// incidental is the failure of a launch that a refresh does not hold against its version.
+type incidental struct{ error }
+
+func (e incidental) Unwrap() []error { return []error{e.error, providers.ErrIncidental} }
+
+// mishap returns a failure that concerns only one instance.
+func mishap(format string, args ...any) error {
+	return incidental{providers.Errorf(providers.Failed, format, args...)}
+}
+
 func lacksRight(right, path string) error {
 	return providers.Errorf(providers.Unauthorized, phrase.RightMissing, right, path)
 }

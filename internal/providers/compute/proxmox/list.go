@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -23,6 +24,7 @@ func (p *platform) List(ctx context.Context, cluster string) ([]cloud.Server, er
 		return nil, err
 	}
 	p.readNew(ctx, s)
+	p.endSlowClones()
 	servers := map[int]cloud.Server{}
 	doubtful := map[string][]vm{} // by node
 	for vmid, v := range p.allKnown() {
@@ -34,7 +36,7 @@ func (p *platform) List(ctx context.Context, cluster string) ([]cloud.Server, er
 		servers[vmid] = v.mark.server(cloud.Unreachable)
 		switch {
 		case !s.isOnline(r.Node):
-		case r.runs() && v.server.State == cloud.Running && !v.isEnding:
+		case r.runs() && v.server.State == cloud.Running && !v.isEnding && v.mark.Stopping.IsZero():
 			servers[vmid] = v.server
 		default:
 			doubtful[r.Node] = append(doubtful[r.Node], v)
@@ -53,7 +55,10 @@ func (p *platform) List(ctx context.Context, cluster string) ([]cloud.Server, er
 	return slices.Collect(maps.Values(servers)), ctx.Err()
 }
 
-// readNew reads the machines that may have a mark, once. A later call tries again for those that cannot be read.
+// maxOtherReads is how many machines that are unlikely to have a mark a call reads. A copy may be among them.
+const maxOtherReads = 20
+
+// readNew reads each machine once. A later call tries again for those that cannot be read.
 func (p *platform) readNew(ctx context.Context, s *overview) {
 	first, last := p.settings.vmidRange()
 	known := p.allKnown()
@@ -63,14 +68,22 @@ func (p *platform) readNew(ctx context.Context, s *overview) {
 		isRecorded[vmid] = true
 	}
 	unread := map[string][]resource{} // by node
+	var others []resource
 	for vmid, r := range s.vms {
 		v, isKnown := known[vmid]
 		isInRange := vmid >= first && vmid <= last
 		mayHaveMark := isKnown || isInRange || isRecorded[vmid] || strings.Contains(r.Name, cloud.Name("i-"))
 		isCurrent := isKnown && v.Lock == r.Lock
-		if mayHaveMark && !isCurrent && s.shows(vmid) && s.isOnline(r.Node) {
+		switch {
+		case isCurrent, !s.shows(vmid), !s.isOnline(r.Node):
+		case mayHaveMark:
 			unread[r.Node] = append(unread[r.Node], r)
+		case r.Template != "1" && len(others) < maxOtherReads:
+			others = append(others, r)
 		}
+	}
+	for _, r := range others {
+		unread[r.Node] = append(unread[r.Node], r)
 	}
 	askNodes(ctx, slices.Collect(maps.Keys(unread)), func(ctx context.Context, node string) (v vm, err error) {
 		for _, r := range unread[node] {
@@ -93,18 +106,21 @@ func (p *platform) check(ctx context.Context, s *overview, node string, vms []vm
 	servers := map[int]cloud.Server{}
 	for _, v := range vms {
 		now, isThere := present[v.VMID]
-		mayLackMark := v.mark.Stage == configured && now.Lock != backupLock
-		hasBooted := v.mark.Stage == started || mayLackMark
+		mayBeForBackup := now.Lock == backupLock || s.vms[v.VMID].Status == "prelaunch"
+		hasBooted := v.mark.Stage != cloned && !mayBeForBackup
 		isRecent := time.Since(v.readTime) < rereadPause
 		switch {
 		case !isThere:
 		case v.mark.Stage == cloned && isRecent && !now.runs():
 			servers[v.VMID] = v.mark.server(cloud.Unconfigured)
+		case now.runs() && s.vms[v.VMID].isFrozen():
+			servers[v.VMID] = v.mark.server(cloud.Unreachable)
 		case hasBooted && now.runs():
+			p.repeatShutdown(ctx, s, v)
 			v.server = v.mark.server(cloud.Running)
 			p.remember(v)
 			servers[v.VMID] = v.server
-		case v.server.State == cloud.Stopped, v.server.State == cloud.Off && isRecent:
+		case v.server.State == cloud.Stopped && !now.runs(), v.server.State == cloud.Off && isRecent:
 			servers[v.VMID] = v.server
 		default:
 			if server, err := p.getIn(ctx, s, v.VMID, v.mark.instance()); err == nil {
@@ -137,21 +153,25 @@ func (p *platform) addUnread(s *overview, cluster string, servers map[int]cloud.
 	}
 }
 
-// noteSilence records the nodes that have machines of the cluster and do not respond.
+// noteSilence records the nodes that have machines of the cluster and do not respond, and the guests that are frozen.
 func (p *platform) noteSilence(s *overview, servers map[int]cloud.Server, errs map[string]error) {
 	counts := map[string]int{}
 	cutOff := map[int]bool{}
-	for vmid := range servers {
+	var frozen []string
+	for _, vmid := range slices.Sorted(maps.Keys(servers)) {
 		node := s.vms[vmid].Node
 		if !s.isOnline(node) || says(errs[node], nodeIsSilent(node).Error()) {
 			counts[node]++
+			cutOff[vmid] = true
+		} else if r := s.vms[vmid]; r.isFrozen() {
+			frozen = append(frozen, fmt.Sprintf(phrase.GuestIsFrozen+" (%s)", strconv.Itoa(vmid), r.Status))
 			cutOff[vmid] = true
 		}
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.cutOff = cutOff
-	p.silent = nil
+	p.silent = frozen
 	for _, node := range slices.Sorted(maps.Keys(counts)) {
 		p.silent = append(p.silent, fmt.Sprintf(phrase.NodeIsSilent+", and has %d of the cluster's machines", node, counts[node]))
 	}

@@ -27,7 +27,7 @@ const (
 type mark struct {
 	// VMID tells the machine from its copies, which have the same description.
 	VMID int `json:"vmid"`
-	// Generation is its vmgenid, which changes when it is restored from a backup.
+	// Generation is its vmgenid, which changes when it is restored from a backup or a snapshot.
 	Generation string `json:"generation,omitempty"`
 	Stage      stage  `json:"stage"`
 	// EarlierStart is the last task that has started a former machine with this VMID.
@@ -38,6 +38,9 @@ type mark struct {
 	Seed         string            `json:"seed"`
 	Created      time.Time         `json:"created"`
 	Labels       map[string]string `json:"labels"`
+	StopTimeout  time.Duration     `json:"stopTimeout,omitempty"`
+	// Stopping is when AS has first asked it to shut down.
+	Stopping time.Time `json:"stopping,omitzero"`
 }
 
 const markNotice = "AS manages this machine, and knows it by the next line. Do not change that line.\n\n"

@@ -157,24 +157,36 @@ func (m mark) groupOn(node string) groupOnNode {
 }
 
 // noteFailure has the mark's group avoid the node, if the error of a launch may be due to that.
-func (p *platform) noteFailure(node string, m mark, err error) {
+// It returns the error, as incidental until a launch fails that could avoid the first such node, or on a second one.
+func (p *platform) noteFailure(node string, m mark, err error) error {
 	if !hasClass(err, providers.Failed, providers.OutOfCapacity) {
-		return
+		return err
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	hasFailedBefore := func(other string) bool {
+		t, hasFailed := p.failed[m.groupOn(other)]
+		return hasFailed && (other != node || t.Before(m.Created))
+	}
+	nodes := p.latest.online()
+	mayBeTheNode := len(nodes) > 1 && !slices.ContainsFunc(nodes, hasFailedBefore)
 	p.failed[m.groupOn(node)] = time.Now()
+	if mayBeTheNode {
+		return incidental{err}
+	}
+	return err
 }
 
 // reserve chooses the site with the fewest machines of the group, and then with the most free memory. Those that are
-// likely to fail come last. The machine counts there until unreserve, by when it is known.
+// likely to fail come last. The machine counts there until its clone has ended, by when it is known.
 func (p *platform) reserve(s *overview, sites []site, m mark) (site, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	free, siblings := p.load(s, m)
 	maps.DeleteFunc(p.failed, func(_ groupOnNode, t time.Time) bool { return time.Since(t) > avoidTime })
 	risk := func(at site) int {
-		if _, hasFailed := p.failed[m.groupOn(at.node)]; hasFailed || at.template.Lock != "" {
+		hasStorages := s.storage(at.node, at.storage).isAvailable() && s.storage(at.node, p.settings.SeedStorage).isAvailable()
+		if _, hasFailed := p.failed[m.groupOn(at.node)]; hasFailed || !hasStorages || at.template.Lock != "" {
 			return 1
 		}
 		return 0
@@ -195,12 +207,6 @@ func (p *platform) reserve(s *overview, sites []site, m mark) (site, error) {
 	}
 	return at, providers.Errorf(providers.OutOfCapacity, phrase.NodeLacksRoom+": %d MiB, and the machine needs %d",
 		at.node, max(0, free[at.node]), at.memoryMiB)
-}
-
-func (p *platform) unreserve(instance string) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	delete(p.planned, instance)
 }
 
 // load returns the free MiB of each node, and how many machines of the mark's group it has. A machine of any instance

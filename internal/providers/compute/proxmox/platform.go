@@ -27,12 +27,16 @@ type platform struct {
 
 	mu      sync.Mutex
 	known   map[int]vm    // by VMID
-	planned map[string]vm // by instance, while Create runs
-	silent  []string      // the problems with nodes, by the last listing
-	cutOff  map[int]bool  // the VMIDs on those nodes
+	planned map[string]vm // by instance, until its clone has ended
+	silent  []string      // the problems with nodes and frozen guests, by the last listing
+	cutOff  map[int]bool  // the VMIDs that those concern
 	swept   sweepResult
 	latest  *overview
 	failed  map[groupOnNode]time.Time // when a launch has last failed there
+	// slowClones has the instances whose clones have outlasted their calls. Each holds a slot.
+	slowClones map[string]bool
+	shutdowns  map[int]shutdown     // by VMID
+	leftDisks  map[string]time.Time // problems, and when they arose
 }
 
 func newPlatform(s *Settings, d providers.Dependencies, api *client) *platform {
@@ -46,6 +50,9 @@ func newPlatform(s *Settings, d providers.Dependencies, api *client) *platform {
 		planned:      map[string]vm{},
 		latest:       &overview{},
 		failed:       map[groupOnNode]time.Time{},
+		slowClones:   map[string]bool{},
+		shutdowns:    map[int]shutdown{},
+		leftDisks:    map[string]time.Time{},
 	}
 	if d.IsLive != nil {
 		p.isLive = d.IsLive
@@ -74,11 +81,15 @@ func (p *platform) Store(ctx context.Context) (string, error) {
 	return "", providers.Errorf(providers.Unavailable, "the Proxmox node has no pve-root-ca.pem")
 }
 
+// Revives implements providers.Reviver.
+func (*platform) Revives() bool { return true }
+
 // Problems implements providers.ProblemReporter.
 func (p *platform) Problems() []string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return slices.Concat(p.silent, slices.Sorted(maps.Values(p.swept.problems)))
+	maps.DeleteFunc(p.leftDisks, func(_ string, t time.Time) bool { return time.Since(t) > leftDiskTime })
+	return slices.Concat(p.silent, slices.Sorted(maps.Values(p.swept.problems)), slices.Sorted(maps.Keys(p.leftDisks)))
 }
 
 // IsUnreachable implements providers.ProblemReporter.

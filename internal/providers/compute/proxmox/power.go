@@ -22,8 +22,7 @@ func (p *platform) Start(ctx context.Context, s cloud.Server) error {
 	}
 	err = p.api.run(ctx, form(http.MethodPost, v.path()+"/status/start", nil))
 	if err != nil && !says(err, "already running") {
-		p.noteFailure(v.Node, v.mark, err)
-		return err
+		return p.noteFailure(v.Node, v.mark, err)
 	}
 	v, err = p.locateIn(ctx, overview, v.VMID, v.mark.instance())
 	if err != nil {
@@ -31,40 +30,6 @@ func (p *platform) Start(ctx context.Context, s cloud.Server) error {
 	}
 	v.mark.Stage = started
 	return p.writeMark(ctx, v)
-}
-
-// WaitsForShutdown implements cloud.Patient. The task of a shutdown fails after a minute, and leaves the guest running.
-func (*platform) WaitsForShutdown() {}
-
-func (p *platform) Stop(ctx context.Context, s cloud.Server, force bool) error {
-	v, _, err := p.locate(ctx, s.ID)
-	if err = cmp.Or(err, v.checkUnlocked()); err != nil {
-		return err
-	}
-	v.isEnding = true
-	p.remember(v)
-	if force {
-		return p.powerOff(ctx, v)
-	}
-	return p.shutDown(ctx, v)
-}
-
-// shutDown does not wait for the guest. It returns an error if a new lock has kept the request from reaching it.
-func (p *platform) shutDown(ctx context.Context, v vm) error {
-	var id string
-	err := p.api.call(ctx, form(http.MethodPost, v.path()+"/status/shutdown", nil), &id)
-	if says(err, "is paused") { // like a guest that ignores the request
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	brief, cancel := context.WithTimeout(ctx, briefWait)
-	defer cancel()
-	if err := p.api.await(brief, id); says(err, "is locked") {
-		return err
-	}
-	return nil
 }
 
 func (p *platform) powerOff(ctx context.Context, v vm) error {
@@ -77,12 +42,15 @@ func (p *platform) powerOff(ctx context.Context, v vm) error {
 
 // Delete deletes the seed before the machine, so that a repeated call still finds out about it.
 func (p *platform) Delete(ctx context.Context, s cloud.Server) error {
+	if err := p.awaitGuest(ctx, s); err != nil {
+		return err
+	}
 	if err := p.deletions.take(ctx); err != nil {
 		return err
 	}
 	defer p.deletions.release()
-	v, _, err := p.locate(ctx, s.ID)
-	if err = cmp.Or(err, v.checkUnlocked()); err != nil {
+	v, overview, err := p.locate(ctx, s.ID)
+	if err = cmp.Or(err, v.checkDeletable()); err != nil {
 		return err
 	}
 	if err := p.unprotect(ctx, v); err != nil {
@@ -93,7 +61,7 @@ func (p *platform) Delete(ctx context.Context, s cloud.Server) error {
 		err = p.powerOff(ctx, v)
 	}
 	if err == nil {
-		err = p.deleteDisks(ctx, v)
+		err = p.deleteDisks(ctx, overview, v)
 	}
 	if err != nil {
 		return err
@@ -106,16 +74,28 @@ func (p *platform) Delete(ctx context.Context, s cloud.Server) error {
 	if hasClass(err, providers.Unauthorized) && storage == p.settings.SeedStorage { // a former one may be gone with its rights
 		return err
 	}
-	return p.api.run(ctx, request{method: http.MethodDelete, path: v.path() + "?purge=1"})
+	return p.destroy(ctx, v)
 }
 
-// unprotect lifts the protection that a clone has from its template. It returns an error for one that a person has set.
-func (p *platform) unprotect(ctx context.Context, v vm) error {
-	switch {
-	case v.config["protection"] != "1":
-		return nil
-	case v.mark.Stage == cloned:
-		return p.update(ctx, v, url.Values{"protection": {"0"}})
+// checkDeletable returns an error while people keep the machine, or may want to. One that they have restored may be
+// leaving only because it was off for that, unless AS has stopped it since.
+func (v vm) checkDeletable() error {
+	switch err := v.checkUnlocked(); {
+	case err != nil:
+		return err
+	case v.config["protection"] == "1" && v.mark.Stage != cloned:
+		return providers.Errorf(providers.Failed, "VM %d is protected in Proxmox: `qm set %[1]d --protection 0` lets it be deleted", v.VMID)
+	case v.isRestored():
+		return providers.Errorf(providers.Failed,
+			"VM %d has been restored, and is left alone: clone it if you need it, then `qm destroy %[1]d`", v.VMID)
 	}
-	return providers.Errorf(providers.Failed, "VM %d is protected in Proxmox: `qm set %[1]d --protection 0` lets it be deleted", v.VMID)
+	return nil
+}
+
+// unprotect lifts the protection that a clone has from its template.
+func (p *platform) unprotect(ctx context.Context, v vm) error {
+	if v.config["protection"] != "1" {
+		return nil
+	}
+	return p.update(ctx, v, url.Values{"protection": {"0"}})
 }

@@ -220,6 +220,7 @@ func TestRestoredBackupIsLeftAloneAndHoldsItsAddress(t *testing.T) {
 		v.Config["vmgenid"] = "after a rollback"
 		f.failOver()
 		f.wantListed(providers.MachineRunning)
+		check(f.T, f.Stop(f.ctx(), fence, "", first, time.Minute))
 		check(f.T, f.remove(first))
 		f.With(func(c *cluster) { c.Copy(v, v.ID) })
 		f.wantListed()

@@ -1,6 +1,7 @@
 package proxmox
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -43,6 +44,19 @@ type resource struct {
 func (r resource) path() string { return fmt.Sprintf("/nodes/%s/qemu/%d", r.Node, r.VMID) }
 
 func (r resource) runs() bool { return r.Status == "running" }
+
+func (r resource) isAvailable() bool { return r.Status == "available" }
+
+// isFrozen reports whether QEMU has halted the guest, and not for a task. In an overview, Status is that of QMP.
+func (r resource) isFrozen() bool {
+	halts := []string{"io-error", "internal-error", "guest-panicked", "paused", "suspended"}
+	return r.Lock == "" && slices.Contains(halts, cmp.Or(r.QMPStatus, r.Status))
+}
+
+// bootEnd returns when a running guest is taken to have booted.
+func (r resource) bootEnd() time.Time {
+	return time.Now().Add(bootTime - time.Duration(r.Uptime)*time.Second)
+}
 
 // overview is all that the token sees of the cluster. Which machines exist, and where, is current.
 type overview struct {

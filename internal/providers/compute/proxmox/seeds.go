@@ -108,7 +108,7 @@ func (p *platform) seeds(ctx context.Context, s *overview) ([]seedFile, error) {
 	var nodes []string
 	for _, node := range s.online() {
 		storage := s.storage(node, p.settings.SeedStorage)
-		if storage.Shared == "1" && storage.Status == "available" {
+		if storage.Shared == "1" && storage.isAvailable() {
 			nodes = []string{node}
 			break
 		}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/url"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/asctl/as/internal/providers"
@@ -13,6 +12,9 @@ import (
 
 // rebootTime is for how long after the shutdown of a reboot its start is awaited.
 const rebootTime = time.Minute
+
+// restoreTime is for how long a start is awaited after a rollback or a restore, which leave the machine off.
+const restoreTime = 10 * time.Minute
 
 // backupLock is the lock of a backup. That runs QEMU also for a machine that is off, without booting it.
 const backupLock = "backup"
@@ -49,8 +51,13 @@ func (p *platform) observe(ctx context.Context, s *overview, v vm) (cloud.Server
 			now.Lock = ""
 		}
 		v.server = v.mark.server(stateOf(v.mark, now, history))
+		if now.runs() {
+			v.server.BootEnd = now.bootEnd()
+		}
 		if v.server.State == cloud.Stopped {
-			explainEnd(&v.server, s.nodes[v.Node], history)
+			if err := p.explainEnd(ctx, &v); err != nil {
+				return cloud.Server{}, err
+			}
 		}
 	}
 	p.remember(v)
@@ -76,61 +83,54 @@ func (p *platform) status(ctx context.Context, v vm) (now resource, err error) {
 	return now, err
 }
 
-// history has the starts and reboots of a machine that have not failed, the newest first.
-type history []task
-
-func (p *platform) history(ctx context.Context, v vm) (h history, err error) {
-	tasks, err := p.api.tasks(ctx, v.Node, url.Values{"vmid": {strconv.Itoa(v.VMID)}, "source": {"all"}})
-	for _, t := range tasks {
-		if t.UPID == v.mark.EarlierStart {
-			break
-		}
-		isStart := t.Type == "qmstart" || t.Type == "qmreboot"
-		hasFailed := !t.runs() && !isSuccess(t.Status)
-		if isStart && !hasFailed {
-			h = append(h, t)
-		}
-	}
-	return h, err
-}
-
-// last returns zero if there is none.
-func (h history) last() task {
-	if len(h) == 0 {
-		return task{}
-	}
-	return h[0]
-}
-
 // stateOf returns the state of a configured machine. The history shows a first start whose leader could not record it.
 func stateOf(m mark, now resource, h history) cloud.State {
-	last := h.last()
-	reboots := last.Type == "qmreboot" && time.Since(time.Unix(last.EndTime, 0)) < rebootTime
+	hasNeverRun := m.Stage != started && h.start.UPID == ""
 	switch {
-	case now.QMPStatus == "prelaunch" && m.Stage != started && len(h) == 0:
+	case now.QMPStatus == "prelaunch" && hasNeverRun:
 		return cloud.Off
+	case now.QMPStatus == "prelaunch", now.isFrozen():
+		return cloud.Starting
 	case now.runs():
 		return cloud.Running
-	case last.runs(), reboots:
-		return cloud.Starting
-	case m.Stage != started && len(h) == 0:
+	case hasNeverRun:
 		return cloud.Off
+	case h.awaitsStart():
+		return cloud.Starting
 	case now.Lock != "" && now.Lock != "suspended": // a backup in stop mode starts it again
 		return cloud.Starting
 	}
 	return cloud.Stopped
 }
 
-// explainEnd says why a server is stopped. Proxmox does not tell a shutdown from a crash of QEMU.
-func explainEnd(s *cloud.Server, node resource, h history) {
+// explainEnd says why a server is stopped. It reads the history again, since the task that has stopped it may be new.
+// A guest's own shutdown has no task, but neither has a crash of QEMU.
+func (p *platform) explainEnd(ctx context.Context, v *vm) error {
+	h, err := p.history(ctx, *v)
+	if err != nil {
+		return err
+	}
+	var node struct{ Uptime float64 } // that of an overview is missing after a boot, or from before it
+	if err := p.api.get(ctx, "/nodes/"+v.Node+"/status", &node); err != nil && !hasClass(err, providers.Unauthorized) {
+		return err
+	}
+	s := &v.server
 	start := s.CreateTime
-	if len(h) > 0 {
-		start = time.Unix(h.last().StartTime, 0)
+	if h.start.UPID != "" {
+		start = time.Unix(h.start.StartTime, 0)
 	}
-	s.Interrupted = node.Uptime > 0 && time.Since(start).Seconds() > node.Uptime+statisticsAge.Seconds()
-	s.PoweredOff = !s.Interrupted
-	s.Message = "it was powered off"
-	if s.Interrupted {
-		s.Message = "Proxmox node " + node.Node + " has restarted"
+	switch {
+	case h.awaitsStart():
+		s.State = cloud.Starting
+	case node.Uptime > 0 && time.Since(start).Seconds() > node.Uptime+statisticsAge.Seconds():
+		s.Interrupted = true
+		s.Message = "Proxmox node " + v.Node + " has restarted"
+	case h.interruption.UPID != "":
+		s.Interrupted = true
+		s.Message = "task " + h.interruption.Type + " of " + h.interruption.user() + " has stopped it"
+	default:
+		s.PoweredOff = true
+		s.Message = "it was powered off"
 	}
+	return nil
 }

@@ -31,6 +31,12 @@ func (p *platform) sweepSoon() {
 	p.swept.pause = minSweepPause
 }
 
+func (p *platform) isReported(vmid int) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.swept.problems[vmid] != ""
+}
+
 // sweepIfDue deletes the cluster's seeds that have neither a machine nor an instance, and finds the machines that have
 // a seed and are not visible.
 func (p *platform) sweepIfDue(ctx context.Context, cluster string) {

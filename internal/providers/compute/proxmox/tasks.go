@@ -45,10 +45,14 @@ func (c *client) run(ctx context.Context, r request) error {
 	return c.await(ctx, id)
 }
 
+func taskPath(id string) string {
+	node, _, _ := strings.Cut(strings.TrimPrefix(id, "UPID:"), ":")
+	return "/nodes/" + url.PathEscape(node) + "/tasks/" + url.PathEscape(id)
+}
+
 // await returns the outcome of a task.
 func (c *client) await(ctx context.Context, id string) error {
-	node, _, _ := strings.Cut(strings.TrimPrefix(id, "UPID:"), ":")
-	path := "/nodes/" + url.PathEscape(node) + "/tasks/" + url.PathEscape(id)
+	path := taskPath(id)
 	for pause := minTaskPause; providers.Pause(ctx, pause) == nil; pause = min(2*pause, maxTaskPause) {
 		var state struct{ Status, ExitStatus string }
 		err := c.get(ctx, path+"/status", &state)

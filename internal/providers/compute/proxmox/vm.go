@@ -28,12 +28,16 @@ type vm struct {
 // instanceOf returns the instance, of any cluster, for which the machine was created. It is "" for what people have
 // made of one: a copy, a template, or a backup that was restored after the instance had ended.
 func (p *platform) instanceOf(v vm) string {
-	isRestored := v.mark.Generation != "" && v.mark.Generation != string(v.config["vmgenid"])
-	isRevived := isRestored && !p.isLive(v.mark.instance())
+	isRevived := v.isRestored() && !p.isLive(v.mark.instance())
 	if v.mark.VMID != v.VMID || v.config["template"] == "1" || isRevived {
 		return ""
 	}
 	return v.mark.instance()
+}
+
+// isRestored reports whether people have put a backup or a snapshot in the machine's place.
+func (v vm) isRestored() bool {
+	return v.mark.Generation != "" && v.mark.Generation != string(v.config["vmgenid"])
 }
 
 // read returns the machine with its present configuration.
@@ -80,6 +84,7 @@ func (p *platform) overview(ctx context.Context) (*overview, error) {
 		p.latest = s
 	}
 	maps.DeleteFunc(p.known, func(vmid int, v vm) bool { return !s.shows(vmid) && !v.readTime.After(s.time) })
+	maps.DeleteFunc(p.shutdowns, func(vmid int, _ shutdown) bool { return !s.shows(vmid) })
 	return s, nil
 }
 
@@ -123,8 +128,10 @@ func (p *platform) locateIn(ctx context.Context, s *overview, vmid int, instance
 
 // explainAbsence returns the error for a machine that the token does not see.
 func (p *platform) explainAbsence(ctx context.Context, vmid int) error {
-	p.sweepSoon() // it reports a hidden machine, and deletes the seed of one that others have deleted
 	isTaken, err := p.api.isTaken(ctx, vmid)
+	if !isTaken || !p.isReported(vmid) {
+		p.sweepSoon() // it reports a hidden machine, and deletes the seed of one that others have deleted
+	}
 	switch {
 	case err != nil:
 		return err

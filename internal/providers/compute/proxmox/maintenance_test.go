@@ -1,0 +1,162 @@
+package proxmox
+
+import (
+	"errors"
+	"fmt"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/proxmoxtest"
+)
+
+// after changes the fake while a call runs.
+func (f *fixture) after(d time.Duration, change func()) {
+	time.AfterFunc(d, func() { f.With(func(*cluster) { change() }) })
+}
+
+func TestDeletionGivesARunningGuestItsStopTimeout(t *testing.T) {
+	onFake(t, func(f *fixture) {
+		spec := newSpec(first)
+		spec.StopTimeout = 3 * time.Minute
+		v := f.launch(spec)
+		v.IsDeaf = true
+		time.Sleep(time.Hour)
+		f.failOver()
+		if err := f.remove(first); err == nil || !v.Runs() {
+			f.Fatalf("its power is cut within two minutes; error %v", err)
+		}
+		check(f.T, f.remove(first))
+		f.wantLeft(0, 0)
+	})
+}
+
+func TestRestoredMachineIsNotDeletedForHavingBeenOff(t *testing.T) {
+	eachOnFake(t, map[string]string{"snapshot": "qmrollback", "backup": "qmrestore"}, func(f *fixture, kind string) {
+		v := f.launch(newSpec(first))
+		f.With(func(c *cluster) { c.AsRoot(kind, v) })
+		f.wantListed(providers.MachineBuilding)
+		time.Sleep(time.Hour)
+		if m := f.wantListed(providers.MachineStopped)[0]; !m.Interrupted {
+			f.Errorf("listed as %+v", m)
+		}
+		f.wantError(f.remove(first), providers.Failed, "has been restored")
+		v.Started = time.Now()
+		f.failOver()
+		f.wantError(f.remove(first), providers.Failed, "has been restored")
+		f.wantListed(providers.MachineRunning)
+	})
+}
+
+func TestEndThatOthersCauseIsAnInterruption(t *testing.T) {
+	type accident func(*cluster, *proxmoxtest.VM)
+	eachOnFake(t, map[string]accident{
+		"shutdown":    func(c *cluster, v *proxmoxtest.VM) { c.AsRoot("qmshutdown", v) },
+		"stop":        func(c *cluster, v *proxmoxtest.VM) { c.AsRoot("qmstop", v) },
+		"hibernation": func(c *cluster, v *proxmoxtest.VM) { c.AsRoot("qmsuspend", v) },
+		"power failure": func(c *cluster, v *proxmoxtest.VM) {
+			v.PowerOff()
+			c.Nodes[v.Node].Booted = time.Now()
+			c.Nodes[v.Node].HasNoStatistics = true
+		},
+	}, func(f *fixture, happen accident) {
+		v := f.launch(newSpec(first))
+		time.Sleep(time.Hour)
+		f.With(func(c *cluster) { happen(c, v) })
+		if m := f.wantListed(providers.MachineStopped)[0]; !m.Interrupted || m.PoweredOff {
+			f.Errorf("listed as %+v", m)
+		}
+	})
+}
+
+func TestFrozenGuestIsReportedAndKept(t *testing.T) {
+	onFake(t, func(f *fixture) {
+		v := f.launch(newSpec(first))
+		v.Halt = "io-error"
+		id := f.wantListed(providers.MachineBuilding)[0].ID
+		f.wantProblem("is frozen (io-error)")
+		if !f.Compute.(providers.ProblemReporter).IsUnreachable(id) {
+			f.Error("a scale-in would not take it first")
+		}
+		v.Halt = ""
+		f.wantListed(providers.MachineRunning)
+		f.wantProblem("")
+	})
+}
+
+func TestBackupDoesNotReviveAMachine(t *testing.T) {
+	onFake(t, func(f *fixture) {
+		v := f.launch(newSpec(first))
+		v.PowerOff()
+		f.wantListed(providers.MachineStopped)
+		f.With(func(c *cluster) { c.Backup(v, time.Minute) })
+		v.Started = time.Now()
+		v.Halt = "prelaunch"
+		f.wantListed(providers.MachineBuilding)
+	})
+}
+
+func TestMissedSignalIsRepeatedByTheNextLeader(t *testing.T) {
+	eachOnFake(t, map[string]string{"booting": "", "paused": "paused"}, func(f *fixture, halt string) {
+		v := f.launch(newSpec(first))
+		v.IsDeaf = true
+		v.Halt = halt
+		check(f.T, f.Compute.(providers.Signaller).Signal(f.ctx(), fence, "", first))
+		v.IsDeaf = false
+		v.Halt = ""
+		f.failOver()
+		f.wantListed(providers.MachineRunning)
+		if m := f.wantListed(providers.MachineStopped)[0]; !m.PoweredOff {
+			f.Errorf("listed as %+v", m)
+		}
+	})
+}
+
+func TestStopWaitsForABootingGuest(t *testing.T) {
+	onFake(t, func(f *fixture) {
+		v := f.launch(newSpec(first))
+		v.IsDeaf = true
+		f.after(45*time.Second, func() { v.IsDeaf = false })
+		killed, err := f.Compute.(providers.KillReporter).StopOrKill(f.ctx(), fence, "", first, 30*time.Second)
+		if killed || err != nil {
+			f.Errorf("killed: %v, error %v", killed, err)
+		}
+	})
+}
+
+func TestSlowClonesKeepTheirSlotsAndMemory(t *testing.T) {
+	onFake(t, func(f *fixture) {
+		f.With(func(c *cluster) { c.CloneTime = 9 * time.Minute })
+		var calls sync.WaitGroup
+		for n := range 9 {
+			spec := newSpec(fmt.Sprintf("i-%017x", n))
+			spec.MemoryMiB = 30 << 10
+			calls.Go(func() {
+				for range 20 {
+					if _, err := f.Ensure(f.ctx(), fence, spec); !hasClass(err, providers.Throttled) {
+						return
+					}
+				}
+			})
+		}
+		defer calls.Wait()
+		time.Sleep(7 * time.Minute)
+		f.wantLeft(maxDiskTasks, maxDiskTasks)
+		calls.Wait()
+		f.wantLeft(6, 6)
+	})
+}
+
+func TestOnlyTheFirstNodeThatFailsExcusesTheVersion(t *testing.T) {
+	onFake(t, func(f *fixture) {
+		f.respond(500, `{"message": "storage is not online"}`, "/clone")
+		for _, instance := range []string{first, second} {
+			err := f.ensure(newSpec(instance))
+			f.wantError(err, providers.Failed, "not online")
+			if isExcused := errors.Is(err, providers.ErrIncidental); isExcused != (instance == first) {
+				f.Errorf("%s is excused: %v", instance, isExcused)
+			}
+		}
+	})
+}

@@ -1,0 +1,147 @@
+package proxmox
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"net/url"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/compute/cloud"
+)
+
+// A guest misses a shutdown while it boots, reboots or is paused, and nothing tells whether it has got one. So the mark
+// records the request, and the listings of any leader repeat it until the machine is off.
+const (
+	// bootTime is the uptime from which a guest's time to stop counts.
+	bootTime = time.Minute
+	// The pause between two requests is a quarter of the time since the first, within these bounds.
+	minShutdownPause, maxShutdownPause = 10 * time.Second, 5 * time.Minute
+)
+
+// shutdown is what this node has done to stop a machine.
+type shutdown struct {
+	sent   time.Time // the last request
+	cutOff time.Time // when a deletion no longer waits for the guest
+}
+
+// changeShutdown returns the machine's entry as it is after the change.
+func (p *platform) changeShutdown(vmid int, change func(*shutdown)) shutdown {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	d := p.shutdowns[vmid]
+	change(&d)
+	p.shutdowns[vmid] = d
+	return d
+}
+
+// WaitsForShutdown implements cloud.Patient. The task of a shutdown fails at its timeout, and leaves the guest running.
+func (*platform) WaitsForShutdown() {}
+
+func (p *platform) Stop(ctx context.Context, s cloud.Server, force bool) error {
+	v, _, err := p.locate(ctx, s.ID)
+	if err = cmp.Or(err, v.checkUnlocked()); err != nil {
+		return err
+	}
+	v.isEnding = true
+	p.remember(v)
+	err = p.markStopping(ctx, v)
+	switch {
+	case force: // also if the shutdown of another user keeps the mark from being written
+		return p.powerOff(ctx, v)
+	case err != nil:
+		return err
+	}
+	return p.shutDown(ctx, v)
+}
+
+// markStopping records that AS ends a running machine. That makes one that was restored an ordinary one again.
+func (p *platform) markStopping(ctx context.Context, v vm) error {
+	if !v.mark.Stopping.IsZero() && !v.isRestored() {
+		return nil
+	}
+	if now, err := p.status(ctx, v); err != nil || !now.runs() {
+		return err
+	}
+	v.mark.Stopping = time.Now().UTC().Truncate(time.Second)
+	v.mark.Generation = string(v.config["vmgenid"])
+	p.changeShutdown(v.VMID, func(d *shutdown) { d.sent = time.Now() }) // the first request is the caller's
+	if err := p.writeMark(ctx, v); err != nil {
+		return err
+	}
+	_, err := p.read(ctx, v.resource)
+	return err
+}
+
+// shutDown does not wait for the guest. It returns an error if a new lock has kept the request from reaching it.
+func (p *platform) shutDown(ctx context.Context, v vm) error {
+	id, err := p.sendShutdown(ctx, v)
+	if says(err, "is paused") { // like a guest that misses the request
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	brief, cancel := context.WithTimeout(ctx, briefWait)
+	defer cancel()
+	if err := p.api.await(brief, id); says(err, "is locked") {
+		return err
+	}
+	return nil
+}
+
+// sendShutdown returns the id of a task that frees the machine's lock before the next request.
+func (p *platform) sendShutdown(ctx context.Context, v vm) (id string, err error) {
+	p.changeShutdown(v.VMID, func(d *shutdown) { d.sent = time.Now() })
+	err = p.api.call(ctx, form(http.MethodPost, v.path()+"/status/shutdown", url.Values{"timeout": {"5"}}), &id)
+	return id, err
+}
+
+// repeatShutdown asks a running machine again if that is due, unless people keep it. After an error, the next turn does.
+func (p *platform) repeatShutdown(ctx context.Context, s *overview, v vm) {
+	if v.mark.Stopping.IsZero() {
+		return
+	}
+	pause := min(max(time.Since(v.mark.Stopping)/4, minShutdownPause), maxShutdownPause)
+	isDue := false
+	p.changeShutdown(v.VMID, func(d *shutdown) {
+		if isDue = time.Since(d.sent) >= pause; isDue {
+			d.sent = time.Now()
+		}
+	})
+	if !isDue {
+		return
+	}
+	v, err := p.locateIn(ctx, s, v.VMID, v.mark.instance())
+	if err == nil && !v.mark.Stopping.IsZero() && v.checkDeletable() == nil {
+		_, _ = p.sendShutdown(ctx, v)
+	}
+}
+
+// awaitGuest gives a guest that runs at its deletion its time to stop, over several calls. It has had no stop if it was
+// started again after its end, or has no instance.
+func (p *platform) awaitGuest(ctx context.Context, s cloud.Server) error {
+	if s.BootEnd.IsZero() { // it is off
+		return nil
+	}
+	v, _, err := p.locate(ctx, s.ID)
+	if err = cmp.Or(err, v.checkDeletable()); err != nil {
+		return err
+	}
+	timeout := max(0, time.Until(s.BootEnd)) + cmp.Or(v.mark.StopTimeout, autoscaling.DefaultStopTimeout)
+	for {
+		d := p.changeShutdown(v.VMID, func(d *shutdown) { d.cutOff = cmp.Or(d.cutOff, time.Now().Add(timeout)) })
+		if now, err := p.status(ctx, v); err != nil || !now.runs() || time.Now().After(d.cutOff) {
+			return err
+		}
+		if time.Since(d.sent) >= minShutdownPause {
+			if err := p.shutDown(ctx, v); err != nil {
+				return err
+			}
+		} else if providers.Pause(ctx, maxTaskPause) != nil {
+			return tryLater(time.Second, "VM %d still shuts down", v.VMID)
+		}
+	}
+}
