@@ -47,6 +47,8 @@ import (
 //	settle                  let five minutes pass
 //	break|hold|mend GROUP   its machines fail, or wait for a volume, or work again
 //	break|mend SOURCE       its polls fail, or work again
+//	hold SOURCE             no worker has registered in it
+//	break|mend checks       all busy checks fail, or work again
 //	die GROUP               its next machine ends, which no listing shows until the host is asked; then as break
 //	linger GROUP            its jobs run until it is mended
 //	busy GROUP              its instances that may finish do so only when it is mended
@@ -116,12 +118,16 @@ func newComposeWorld(t testing.TB, hasRepository bool) *composeWorld {
 		cfg.V1.Keys = w.keys
 		cfg.V1.InspectImage = factsByName
 		cfg.V1.MayHaveEnded = w.mayHaveEnded
-		cfg.V1.PollSource = func(_ context.Context, _ fsm.Reader, s *autoscaling.MetricSource, _ string) (float64, []string, error) {
+		cfg.V1.PollSource = func(_ context.Context, _ fsm.Reader, s *autoscaling.MetricSource, query string) (float64, []string, error) {
 			if w.faults[s.ID] == "break" {
 				return 0, nil, errors.New("nothing listens")
 			}
+			if strings.HasPrefix(query, "SCARD") && w.faults[s.ID] != "hold" {
+				return 1, nil, nil
+			}
 			return 0, nil, nil
 		}
+		cfg.V1.Busy = w
 		cfg.V1.ContainerProviders = []string{"sim"}
 		cfg.V1.Operations.Ownership.Pools = map[ownership.Name][]string{{Provider: "edge", ID: "web"}: nil}
 		if hasRepository {
@@ -137,6 +143,17 @@ func newComposeWorld(t testing.TB, hasRepository bool) *composeWorld {
 		return nil
 	})
 	return w
+}
+
+func (*composeWorld) CheckBusy(context.Context, []*autoscaling.Instance) {}
+
+func (*composeWorld) Signals(string) bool { return true }
+
+func (w *composeWorld) BusyAnswer(*autoscaling.Instance) autoscaling.BusyAnswer {
+	if w.faults["checks"] == "break" {
+		return autoscaling.BusyAnswer{State: autoscaling.BusyUnknown, Message: "no such process"}
+	}
+	return autoscaling.BusyAnswer{State: autoscaling.Idle}
 }
 
 // factsByName knows that postgres exposes its port, that wordpress declares a volume, and nothing of unpushed.

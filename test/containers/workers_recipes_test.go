@@ -51,10 +51,13 @@ var recipes = map[string]recipe{
 	},
 	"table": {
 		heading: "A table in PostgreSQL", image: "postgres", program: "worker.sh",
-		store: "db: {image: postgres, environment: {POSTGRES_USER: shop, POSTGRES_PASSWORD: $PASSWORD}}",
-		files: map[string]string{"handle.sh": "echo begun; sleep 60; echo ended"},
-		enqueue: `until psql $DATABASE_URL -c "create table tasks (id serial, state text default 'waiting', run_at timestamptz default now());
-			insert into tasks default values"; do sleep 2; done`,
+		store: "db: {image: postgres, environment: {POSTGRES_USER: shop, POSTGRES_PASSWORD: $PASSWORD}, " +
+			"volumes: [./app/tasks.sql:/docker-entrypoint-initdb.d/tasks.sql]}",
+		files: map[string]string{
+			"handle.sh": "echo begun; sleep 60; echo ended",
+			"tasks.sql": "create table tasks (id serial, state text default 'waiting', run_at timestamptz default now())",
+		},
+		enqueue: `psql $DATABASE_URL -c "insert into tasks default values"`,
 	},
 }
 
@@ -66,7 +69,7 @@ const importNode = `
 	cp -L --parents $(ldd bin/node | grep -o '/[^ ]* (' | tr -d '(') .
 	tar -c . -C "$1" node_modules | docker --host "$0" import - node`
 
-// TestTheRecipesForQueuesWork runs the guide's own text: a task wakes a worker, which finishes it after its removal.
+// TestTheRecipesForQueuesWork runs the guide's own text: a worker takes a task, and finishes it after its removal.
 func TestTheRecipesForQueuesWork(t *testing.T) {
 	tier.Soak(t, "projects")
 	if !*fullWorkers {
@@ -119,6 +122,7 @@ func (p *workerProject) writeRecipe(r recipe) {
 	p.must(os.Mkdir(filepath.Join(p.dir, "app"), 0o700))
 	for name, text := range r.files {
 		p.writeFile("app/"+name, text)
+		p.must(os.Chmod(filepath.Join(p.dir, "app", name), 0o444)) // for the user postgres
 	}
 	if r.program != "" {
 		p.writeFile("app/"+r.program, blocks[1][1])

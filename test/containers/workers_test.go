@@ -240,9 +240,7 @@ func (p *workerProject) start() {
 	p.write(p.queueLibrary.command, 1)
 	p.want(0, "is ready", "apply", "--wait")
 	p.want(0, "", "diff")
-	if n := p.count(".counts.total"); n != 0 {
-		p.Fatalf("%d workers run without a task", n)
-	}
+	p.awaitCount(".counts.total", func(n int) bool { return n == 0 }) // the worker that apply has tried
 	var i instance
 	p.must(json.Unmarshal([]byte(p.asctl("instance", "list", "redis", "-n", p.name, "--jq", ".instances[0]")), &i))
 	_, port, err := net.SplitHostPort(i.Endpoints[0].Address)

@@ -29,11 +29,6 @@ func (p *project) finish(ctx context.Context, refreshes *rollout) error {
 		return err
 	}
 	p.warnDifferentImages(groups)
-	if p.Flags.Wait {
-		if err := p.checkSources(ctx); err != nil {
-			return err
-		}
-	}
 	for _, g := range groups {
 		if p.Flags.Wait {
 			p.NameFinishing(ctx, g)

@@ -53,6 +53,8 @@ type turn struct {
 	isWritten, applied, ended bool
 	readiness                 *app.Readiness
 	progress                  app.Progress
+	// trial is nil unless its workers have yet to show that they work.
+	trial *trial
 	// told is the last reason that was printed.
 	told string
 }
@@ -77,8 +79,10 @@ func newSequence(p *project, whole *applier) *sequence {
 		t.isAwaited = p.Flags.Wait || p.plan.Awaits(service) || tasksFollow
 		q.turns = append(q.turns, t)
 	}
+	testsSources := slices.ContainsFunc(q.turns, (*turn).hasSources) // which may read any service
 	isOptional := map[*turn]bool{}
 	for _, t := range slices.Backward(q.turns) { // a service comes before those that depend on it
+		t.isAwaited = t.isAwaited || testsSources
 		t.isRequired = t.isRequired || !isOptional[t]
 		for _, d := range t.DependsOn {
 			other := q.turn(d.ID)
@@ -103,6 +107,9 @@ func (q *sequence) run(ctx context.Context) error {
 		return err
 	}
 	if err := q.settle(ctx); err != nil {
+		return err
+	}
+	if err := q.checkSources(ctx); err != nil {
 		return err
 	}
 	q.isClosing = true
@@ -177,6 +184,9 @@ func (q *sequence) takeTurn(ctx context.Context, t *turn) error {
 	t.applied = true
 	t.ended = !t.isAwaited
 	t.readiness = q.FollowReadiness(q.groupName(t.ID))
+	if err := q.beginTrial(ctx, t); err != nil {
+		return err
+	}
 	return q.check(ctx, t)
 }
 
@@ -204,13 +214,19 @@ func (q *sequence) check(ctx context.Context, t *turn) (err error) {
 	if err == nil && t.progress.Ready && q.Flags.Wait {
 		err = q.checkVersion(ctx, t)
 	}
+	if err == nil && t.progress.Ready && t.trial != nil {
+		err = q.judgeTrial(ctx, t)
+	}
+	if err != nil && t.trial != nil {
+		err = q.failTrial(ctx, t, err)
+	}
 	t.ended = err != nil || t.progress.Ready
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case err != nil && t.isRequired:
 		return fmt.Errorf("service %s: %w", t.Name, err)
-	case err != nil && q.Flags.Wait, err != nil && q.plan.HandsOverTo(t.Turn):
+	case err != nil && q.verifies(t), err != nil && q.plan.HandsOverTo(t.Turn):
 		q.tolerated = append(q.tolerated, fmt.Errorf("service %s: %w", t.Name, err))
 	case err != nil:
 		q.Note("warning: service %s, which none requires: %v", t.Name, err)

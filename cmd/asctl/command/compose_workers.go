@@ -13,6 +13,7 @@ import (
 	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/client"
 	"github.com/asctl/as/cmd/asctl/compose/apply"
+	"github.com/asctl/as/cmd/asctl/compose/translate"
 	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/cmd/asctl/resource"
 	"github.com/asctl/as/internal/autoscaling"
@@ -43,77 +44,116 @@ func (p *project) deleteSources(ctx context.Context, ids []string, word string) 
 const sourcePatience = 30 * time.Second
 
 // checkSources polls for each rule that reads a source of the namespace. A group of size 0 is ready without a number, and
-// would stay empty. Only x-as.queue fails the apply: the queue or table of another source may appear with the first task.
-func (p *project) checkSources(ctx context.Context) (failures error) {
-	deadline := time.Now().Add(min(sourcePatience, cmp.Or(p.Flags.Timeout, sourcePatience)))
-	for _, t := range p.plan.Turns {
+// would stay empty.
+func (q *sequence) checkSources(ctx context.Context) (failures error) {
+	for _, t := range q.turns {
 		for _, rule := range t.Rules {
-			isOfQueue := t.IsOfQueue(p.groupName(t.ID) + "/rules/" + rule.ID)
-			failure, err := p.pollFor(ctx, rule.Spec)
-			for isOfQueue && failure != "" && time.Now().Before(deadline) {
-				if client.Sleep(ctx, time.Second) != nil {
-					return app.Exit{Code: app.ExitInterrupted, Err: errors.New("detached; see asctl doctor")}
-				}
-				failure, err = p.pollFor(ctx, rule.Spec)
+			if !q.verifies(t) || !q.readsOwnSource(rule.Spec) {
+				continue
 			}
-			blind := fmt.Sprintf("service %s: rule %s starts no instance until source %s has a number: %s",
-				t.Name, rule.ID, sourceReadBy(rule.Spec), failure)
-			switch {
-			case isOfQueue && err != nil: // another rule may read a source of the nodes, which cannot be tested
-				failures = errors.Join(failures, fmt.Errorf("service %s is applied, but its queue cannot be tested: %w", t.Name, err))
-			case failure == "":
-			case isOfQueue:
-				failures = errors.Join(failures, errors.New(blind))
-			default:
-				p.Note("warning: %s", blind)
+			if err := q.awaitNumber(ctx, rule.Spec); err != nil {
+				failures = errors.Join(failures, fmt.Errorf("service %s is applied, but rule %s starts no instance until source %s "+
+					"has a number: %w", t.Name, rule.ID, sourceReadBy(rule.Spec), err))
 			}
 		}
 	}
 	return failures
 }
 
-// pollFor returns why the rule's source has no number, or "".
-func (p *project) pollFor(ctx context.Context, rule *pb.Rule) (string, error) {
+// readsOwnSource is false for a rule with a source of the nodes, which cannot be tested.
+func (q *sequence) readsOwnSource(rule proto.Message) bool {
 	id := sourceReadBy(rule)
-	if id == "" {
-		return "", nil
+	declares := func(t *turn) bool {
+		return slices.ContainsFunc(t.Sources, func(s translate.Source) bool { return s.ID == id })
 	}
-	metric := cmp.Or(rule.GetLoad().GetMetric(), rule.GetTargetTracking().GetMetric())
-	request := &pb.TestMetricSourceRequest{Name: autoscaling.MetricSourceResource(p.model.Namespace, id), Query: metric.Query}
-	poll, err := pb.NewMetricSourceServiceClient(p.conn).TestMetricSource(ctx, request)
-	return poll.GetFailure(), err
+	return q.cluster.Sources[id] != nil || slices.ContainsFunc(q.turns, declares)
 }
 
-// restoreQueues follows a failed walk. A worker that keeps its old version must be sized by the queue of that version.
-func (q *sequence) restoreQueues(ctx context.Context) {
-	for _, t := range q.turns {
-		for _, s := range t.planned {
-			isUpdated := t.isWritten && !q.Flags.DryRun && s.current != nil && len(s.paths) > 0
-			if !isUpdated || !t.IsOfQueue(s.name) {
-				continue
-			}
-			if err := q.undoIfHeldBack(ctx, t, s); err != nil && !isSuperseded(err) {
-				q.Note("warning: the old version of service %s may be sized by the queue of the new one: %v", t.Name, err)
-			}
+func (p *project) awaitNumber(ctx context.Context, rule *pb.Rule) error {
+	deadline := p.Now().Add(cmp.Or(p.Flags.Timeout, sourcePatience))
+	metric := cmp.Or(rule.GetLoad().GetMetric(), rule.GetTargetTracking().GetMetric())
+	for {
+		poll, err := p.poll(ctx, sourceReadBy(rule), metric.GetQuery())
+		if err != nil || poll.Failure == "" {
+			return err
+		}
+		if p.Now().After(deadline) {
+			return errors.New(poll.Failure)
+		}
+		if client.Sleep(ctx, 2*app.PollInterval) != nil {
+			return app.Exit{Code: app.ExitInterrupted, Err: errors.New("detached; see asctl doctor")}
 		}
 	}
 }
 
-func (q *sequence) undoIfHeldBack(ctx context.Context, t *turn, s *step) error {
-	if err := q.checkMark(ctx); err != nil {
+func (p *project) poll(ctx context.Context, source, query string) (*pb.TestMetricSourceResponse, error) {
+	request := &pb.TestMetricSourceRequest{Name: autoscaling.MetricSourceResource(p.model.Namespace, source), Query: query}
+	return pb.NewMetricSourceServiceClient(p.conn).TestMetricSource(ctx, request)
+}
+
+// restoreQueues follows a failed walk. A worker that keeps its old version must be sized as that version was.
+func (q *sequence) restoreQueues(ctx context.Context) {
+	for _, t := range q.turns {
+		steps := slices.DeleteFunc(slices.Clone(t.planned), func(s *step) bool { return !q.changesQueue(s) })
+		isResized := len(steps) > 0 || t.trial != nil
+		if !t.isWritten || q.Flags.DryRun || !isResized {
+			continue
+		}
+		if err := q.undoIfHeldBack(ctx, t, steps); err != nil && !isSuperseded(err) {
+			q.Note("warning: the old version of service %s may be sized by the queue of the new one: %v", t.Name, err)
+		}
+		if t.trial != nil && t.trial.raisesMinimum {
+			q.Note("note: service %s keeps minSize 1 until an apply has seen a worker run", t.Name)
+		}
+	}
+}
+
+// changesQueue leaves out a new source, which sizes nothing without its rule.
+func (q *sequence) changesQueue(s *step) bool {
+	if s.kind != resource.Rules {
+		return s.kind == resource.MetricSources && s.current != nil && s.changes()
+	}
+	didRead := s.current != nil && q.readsOwnSource(s.current)
+	willRead := s.document != nil && q.readsOwnSource(s.document.Spec)
+	reads := didRead || willRead
+	return reads && s.changes()
+}
+
+func (q *sequence) undoIfHeldBack(ctx context.Context, t *turn, steps []*step) error {
+	if err := q.checkMark(ctx); err != nil || t.IsNew() {
 		return err
 	}
 	g, err := pb.NewGroupServiceClient(q.conn).GetGroup(ctx, &pb.GetGroupRequest{Name: q.groupName(t.ID)})
 	if err != nil || !app.IsHeldBack(g) {
 		return err
 	}
-	old := proto.Clone(s.current).ProtoReflect()
-	old.Clear(old.Descriptor().Fields().ByName("etag"))
-	if _, err := s.kind.Update(ctx, q.conn, old.Interface(), s.paths); err != nil {
+	had := q.cluster.Groups[t.ID]
+	sizes := &pb.Group{Name: g.Name, MinSize: had.MinSize, MaxSize: had.MaxSize}
+	failures := q.patch(ctx, apply.Patch{Group: sizes, Paths: []string{"min_size", "max_size"}})
+	t.trial = nil
+	for _, s := range steps {
+		if err := q.undo(ctx, s); err != nil {
+			failures = errors.Join(failures, err)
+			continue
+		}
+		q.Note("%s: %s is as before, for the old version", t.Name, resource.NounAndName(s.name))
+	}
+	return failures
+}
+
+func (q *sequence) undo(ctx context.Context, s *step) (err error) {
+	if s.current == nil {
+		_, err = s.kind.Delete(ctx, q.conn, s.name, resource.Deletion{})
 		return err
 	}
-	q.Note("%s: %s is as before, for the old version", t.Name, resource.NounAndName(s.name))
-	return nil
+	old := proto.Clone(s.current)
+	old.ProtoReflect().Clear(old.ProtoReflect().Descriptor().Fields().ByName("etag"))
+	if s.document == nil {
+		_, err = s.kind.Create(ctx, q.conn, s.name, old)
+	} else {
+		_, err = s.kind.Update(ctx, q.conn, old, s.paths)
+	}
+	return err
 }
 
 // findFinishing returns why an orphan cannot go yet, or "". The old instances of any service may use it until they end.

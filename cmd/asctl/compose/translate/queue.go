@@ -11,8 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"google.golang.org/protobuf/types/known/durationpb"
-
 	"github.com/asctl/as/cmd/asctl/manifest"
 	"github.com/asctl/as/internal/autoscaling"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -30,7 +28,7 @@ var (
 	queueKey = at("x-as", "queue")
 	// loadKeys are passed on to the rule.
 	loadKeys  = []string{"perInstance", "period", "scaleInWindow", "idleAfter"}
-	queueKeys = append([]string{"library", "names", "url"}, loadKeys...)
+	queueKeys = append([]string{"library", "names", "url", "stop"}, loadKeys...)
 )
 
 // worker is a service that takes tasks from queues.
@@ -53,6 +51,8 @@ type worker struct {
 	defaultName string
 	// dueTerms count the delayed tasks of the queue Q, if the worker fetches them.
 	dueTerms []string
+	// workerTerms count the workers that have registered in Redis.
+	workerTerms []string
 	// check is the busy check. obstacle says why the library's does not fit.
 	check    []string
 	obstacle string
@@ -105,7 +105,7 @@ func (s *service) workerIn(line commandLine) *worker {
 				args = slices.Delete(args, verb, verb+1)
 			}
 			isWorker := verb >= 0 || verbs == nil
-			isUser := n > 0 && slices.Contains([]string{"gosu", "su-exec"}, path.Base(line.words[n-1]))
+			isUser := n > 0 && userSwitch.MatchString(line.words[n-1])
 			if isProgram && isWorker && !isUser {
 				return &worker{service: s, library: library, line: line, program: n, args: args}
 			}
@@ -145,8 +145,7 @@ func (s *service) translateQueue() {
 		w.library.read(w)
 		w.addQueueRule(w.addQueueSource())
 		w.addBusyCheck()
-		w.passSignal()
-		w.checkSignal()
+		w.protectStop()
 	}
 }
 
@@ -211,6 +210,11 @@ func (w *worker) queueNames() (names []string) {
 			w.refuse(key, "x-as.queue.names must be a list of queues, such as [default, mail]")
 			return nil
 		}
+		isOmitted := func(name string) bool { return !strings.ContainsAny(name, "$`") && !slices.Contains(names, name) }
+		if slices.ContainsFunc(splitNames(w.expand(strings.Join(w.names, ","), false)), isOmitted) {
+			w.refuse(key, "x-as.queue.names lacks a queue of the command, whose tasks would start no worker: add it, or remove the key")
+			return nil
+		}
 		return sortedSet(names)
 	}
 	if len(w.names) == 0 && w.library.queueSetting != "" {
@@ -218,7 +222,7 @@ func (w *worker) queueNames() (names []string) {
 		return nil
 	}
 	list := w.expand(cmp.Or(strings.Join(w.names, ","), w.defaultName), false)
-	names = strings.Fields(strings.ReplaceAll(list, ",", " "))
+	names = splitNames(list)
 	if len(names) == 0 || !w.isInCommand() || strings.ContainsAny(list, "$`") || w.hidesOptions() {
 		w.refuse(key, "its command does not show its queues: set x-as.queue.names, such as [default, mail]")
 		return nil
@@ -226,20 +230,27 @@ func (w *worker) queueNames() (names []string) {
 	return sortedSet(names)
 }
 
-// query counts the waiting, running and due tasks of the queues.
-func (w *worker) query(names []string) string {
-	var terms []string
+func splitNames(list string) []string { return strings.Fields(strings.ReplaceAll(list, ",", " ")) }
+
+// termsFor repeats the terms for each queue, with its name in place of Q.
+func termsFor(names, terms []string) (all []string) {
 	for _, name := range names {
-		for _, term := range slices.Concat(w.library.terms, w.dueTerms) {
+		for _, term := range terms {
 			words := strings.Split(term, " ")
 			key := strings.Replace(words[1], "Q", name, 1)
 			words[1] = strconv.Quote(key)
 			if !strings.ContainsAny(words[1], ` '\+`) {
 				words[1] = key
 			}
-			terms = append(terms, strings.Join(words, " "))
+			all = append(all, strings.Join(words, " "))
 		}
 	}
+	return all
+}
+
+// query counts the waiting, running and due tasks of the queues.
+func (w *worker) query(names []string) string {
+	terms := termsFor(names, slices.Concat(w.library.terms, w.dueTerms))
 	return strings.Join(append(terms, w.library.sharedTerms...), " + ")
 }
 
@@ -270,8 +281,10 @@ func (w *worker) addQueueRule(source string) {
 	if size := w.Group.GetMaxSize(); size > 0 && size == w.Group.GetMinSize() {
 		w.warn(queueKey, "its size stays %d; to follow the queue, add group: {minSize: 0, maxSize: N} to x-as", size)
 	}
-	w.QueueNote = strings.TrimSuffix(fmt.Sprintf("service %s follows the %s queue %s, with perInstance %v; %s",
-		w.Name, w.library.title, strings.Join(names, " + "), load["perInstance"], w.needs), "; ")
+	w.WorkerQueries = sortedSet(termsFor(names, w.workerTerms))
+	_, origin := w.findURL()
+	w.QueueNote = strings.TrimSuffix(fmt.Sprintf("service %s follows the %s queue %s at %s, with perInstance %v; %s",
+		w.Name, w.library.title, strings.Join(names, " + "), origin, load["perInstance"], w.needs), "; ")
 }
 
 func (w *worker) maxBusyTime() time.Duration {
@@ -286,86 +299,9 @@ func (w *worker) addBusyCheck() {
 	case w.obstacle != "":
 		w.refuse(queueKey, "AS cannot tell when it is busy: %s; change that, or set x-as.group.busyCheck", w.obstacle)
 	case w.check == nil:
-		w.warn(queueKey, "AS cannot tell when %s is busy, and cuts a task after stop_grace_period: "+
-			"set x-as.group.busyCheck, as in docs/guide/workers.md", w.library.title)
+		w.refuse(queueKey, "AS cannot tell when %s is busy: set x-as.group.busyCheck, as in docs/guide/workers.md", w.library.title)
 	default:
 		check.Command = w.check
 		w.Group.BusyCheck = check
 	}
-}
-
-// checkSignal warns of what turns the stop signal into the end of a task.
-func (w *worker) checkSignal() {
-	signal := strings.TrimPrefix(strings.ToUpper(w.compose.StopSignal), "SIG")
-	if slices.Contains([]string{"QUIT", "KILL", "3", "9"}, signal) {
-		w.warn(at("stop_signal"), "its stop_signal cuts the running tasks: remove that key")
-	}
-	for _, word := range w.line.words[:w.program] {
-		if name := path.Base(word); slices.Contains([]string{"watchmedo", "su", "runuser"}, name) {
-			w.warn(at("command"), "%s kills the worker seconds after the stop signal, and so cuts its tasks: start the worker without it", name)
-		}
-	}
-}
-
-var tiniForGroup = regexp.MustCompile(`\btini(-static)?( -[svw]+)* -[svw]*g`)
-
-// spareChildren keeps dumb-init, the entry point of many images, from signalling the worker's whole process group.
-// tini does that only on request, which gets a warning.
-func (w *worker) spareChildren() {
-	words := slices.Concat(w.Configuration.Command, w.Configuration.Args)
-	if tiniForGroup.MatchString(strings.Join(words, " ")) || w.variable("TINI_KILL_PROCESS_GROUP") != "" {
-		w.warn(queueKey, "tini also signals the worker's children, which cuts tasks: remove its -g, or TINI_KILL_PROCESS_GROUP")
-	}
-	const name = "DUMB_INIT_SETSID"
-	if w.compose.Environment[name] == nil {
-		w.Configuration.Env[name] = "0"
-	}
-}
-
-// passSignal lets the one stop signal reach the worker. A shell does not pass it on, and process 1 misses it until it
-// has a handler. Such a worker would go on taking tasks until it is killed.
-func (w *worker) passSignal() {
-	c := w.Configuration
-	c.StopTimeout = durationpb.New(max(c.StopTimeout.AsDuration(), minWorkerStop))
-	if !w.isInCommand() {
-		w.QueueNote += "; a script must start the worker with exec"
-		return
-	}
-	first := slices.IndexFunc(w.line.words[:w.program], func(word string) bool { return !assignment.MatchString(word) })
-	if first < 0 {
-		first = w.program
-	}
-	lacksExec := w.line.script != nil && w.line.words[first] != "exec"
-	if !w.line.isLast || w.hasSibling {
-		w.refuse(at("command"), "its shell would not pass the stop signal on: make the only worker the script's last command, without | or &")
-		return
-	}
-	if w.options != nil {
-		w.line.insert(c, len(w.line.words), w.options...)
-	}
-	if w.wrapper != nil && w.compose.StopSignal == "" {
-		w.wrap(first)
-	}
-	if lacksExec {
-		w.line.insert(c, first, "exec")
-	}
-	if w.compose.Init == nil {
-		w.settings["init"] = true
-	}
-}
-
-// launcher matches a word of the programs and scripts that run any command, unlike the first one of "airflow celery worker".
-var launcher = regexp.MustCompile(
-	`(^|/)(env|nice|tini(-static)?|dumb-init|gosu|su-exec|setpriv|run-program|--)$|run$|\.sh$|entrypoint|-instrument$`)
-
-// wrap puts the wrapper before the worker. first is the index of the command's first word that is no assignment.
-func (w *worker) wrap(first int) {
-	before := w.line.words[min(first, w.start()):w.start()]
-	isDirect := len(before) == 0 || before[len(before)-1] == "exec"
-	if !isDirect && !slices.ContainsFunc(before, launcher.MatchString) {
-		w.warn(at("command"), "behind a program that AS does not know, %s can lose a task that it takes as it stops: start it directly",
-			w.library.title)
-		return
-	}
-	w.line.insert(w.Configuration, w.start(), w.wrapper...)
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	_ "embed"
 	"fmt"
-	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -65,11 +64,13 @@ var queueLibraries = map[string]*queueLibrary{
 var (
 	//go:embed scripts/rq.sh
 	rqCheck string
-	//go:embed scripts/rq-stop.sh
-	rqLauncher string
+	//go:embed scripts/python.sh
+	pythonLauncher string
+	//go:embed scripts/parents.sh
+	parentsCheck string
 	//go:embed scripts/rq-stop.py
 	rqStop string
-	//go:embed scripts/celery-stop.sh
+	//go:embed scripts/celery-stop.py
 	celeryStop string
 	//go:embed scripts/celery.py
 	celeryControl string
@@ -80,11 +81,17 @@ var (
 	byAnswer string
 )
 
-var (
-	pythonName = regexp.MustCompile(`(^|/)python[\d.]*$`)
-	// hostProgram matches the programs that take a library's command as an argument, and run it in their own process.
-	hostProgram = regexp.MustCompile(`(^|/)(python[\d.]*|manage\.py|django-admin|flask)$`)
-)
+// hostProgram matches the programs that take a library's command as an argument, and run it in their own process.
+var hostProgram = regexp.MustCompile(`(^|/)(python[\d.]*|manage\.py|django-admin|flask)$`)
+
+// pythonWrapper runs the code in place of the worker. It ends before the first task if the image would defeat that.
+func pythonWrapper(code string) []string {
+	return []string{"sh", "-c", parentsCheck + "check_parents $$\n" + pythonLauncher, "sh", code}
+}
+
+func celeryStopOf(node string) string {
+	return fmt.Sprintf("node = %q\ncontrol = r'''%s'''\n%s", node, celeryControl, celeryStop)
+}
 
 // start returns the index of the word that starts the worker: its program, or the one that runs that.
 func (w *worker) start() int {
@@ -121,17 +128,18 @@ func (w *worker) readRQ() {
 	if maySchedule { // or a due task would keep an idle worker for ever
 		w.dueTerms = []string{"ZDUE rq:scheduled:Q"}
 	}
+	w.workerTerms = []string{"SCARD rq:workers:Q"}
 	class := cmp.Or(w.args.value("-w", "--worker-class"), w.variable("RQ_WORKER_CLASS"))
 	if !slices.Contains([]string{"", "rq.Worker", "rq.worker.Worker"}, class) {
 		w.obstacle = "its worker class may not fork for each task"
+		w.unsafe("AS does not know how its worker class stops: use the default one")
 		return
 	}
 	w.check = []string{"sh", "-c", rqCheck}
-	w.wrapper = []string{"sh", "-c", rqLauncher, "sh", rqStop}
+	w.wrapper = pythonWrapper(rqStop)
 }
 
 func (w *worker) readCelery() {
-	w.spareChildren()
 	w.url = w.args.value("-b", "--broker")
 	if queues := w.args.value("-Q", "--queues"); queues != "" {
 		w.names = []string{queues}
@@ -141,13 +149,14 @@ func (w *worker) readCelery() {
 	w.concurrency = cmp.Or(most, w.args.value("-c", "--concurrency"), w.variable("CELERY_WORKER_CONCURRENCY"))
 	if w.args.value("-P", "--pool") == "solo" {
 		w.concurrency = "1"
+		w.obstacle = "the pool solo answers nothing during a task"
+		w.unsafe("a stop cuts the task of the pool solo: write -P threads -c 1")
 	}
-	w.needs = "the program must set task_acks_late = True, and should set worker_prefetch_multiplier = 1"
-	if w.args.has("-B", "--beat") {
-		w.warn(at("command"), "with --beat, each worker sends the periodic tasks, and at size 0 none does: give beat a service of its own")
-	}
-	if w.variable("REMAP_SIGTERM") == "SIGQUIT" {
-		w.warn(queueKey, "with REMAP_SIGTERM, the stop signal cuts the running tasks: remove that variable")
+	w.needs = "the program must set task_acks_late = True, and should set worker_prefetch_multiplier = 1; " +
+		"a delayed task counts as a running one"
+	isSingle := w.Group.GetMinSize() == 1 && w.Group.GetMaxSize() == 1
+	if w.args.has("-B", "--beat") && !isSingle {
+		w.refuse(at("command"), "with --beat, each worker sends the periodic tasks, and at size 0 none does: give beat a service of its own")
 	}
 	node := cmp.Or(w.args.value("-n", "--hostname"), "%h")
 	name, host, hasName := strings.Cut(node, "@")
@@ -160,28 +169,14 @@ func (w *worker) readCelery() {
 	isUnique := hasHost && w.compose.Hostname == ""
 	if !isUnique || strings.Contains(node, "$") {
 		w.obstacle = "its Celery nodes need names of their own, such as -n mail@%h without the key hostname"
+		w.unsafe(w.obstacle)
 		return
 	}
-	w.check = slices.Concat([]string{"sh", "-c", byAnswer, "sh"}, w.python(), []string{"-c", celeryControl, node})
-	python := w.python() // the wrapper runs behind its launcher already
-	w.wrapper = []string{"sh", "-c", celeryStop, "sh", python[len(python)-1], celeryControl, node}
-}
-
-// python returns the command for the Python that has the worker's packages.
-func (w *worker) python() []string {
-	if !w.isInCommand() {
-		return []string{"python3"}
+	w.check = []string{"sh", "-c", byAnswer, "sh", "-c", celeryControl, node}
+	w.wrapper = pythonWrapper(celeryStopOf(node))
+	if !w.stopsItself() { // or its remote control may be off
+		w.workerTerms = []string{"SCARD _kombu.binding.celery.pidbox"}
 	}
-	before := w.line.words[:w.start()]
-	program := w.line.words[w.start()]
-	if !pythonName.MatchString(program) {
-		directory, _ := path.Split(program)
-		program = directory + "python3"
-	}
-	if n := slices.Index(before, "run"); n > 0 { // of poetry, uv or pipenv
-		return append(slices.Clone(before[n-1:]), program)
-	}
-	return []string{program}
 }
 
 func (w *worker) readSidekiq() {
@@ -195,14 +190,19 @@ func (w *worker) readSidekiq() {
 	if w.args.value("-C", "--config") == "" {
 		w.concurrency = cmp.Or(w.concurrency, "5")
 	}
-	w.check = []string{"sh", "-c", sidekiqCheck}
+	if w.Group.GetMinSize() == 0 {
+		w.warn(queueKey, "at size 0, nothing sends the periodic jobs of sidekiq-cron or sidekiq-scheduler: if it has any, set minSize: 1")
+	}
+	w.workerTerms = []string{"SCARD processes"}
+	w.check = []string{"sh", "-c", parentsCheck + sidekiqCheck, "sh", "parents"}
 	limit := int(w.maxBusyTime().Seconds())
 	switch given := w.args.value("-t", "--timeout"); {
-	case !w.isInCommand():
+	case w.stopsItself():
+		w.check = []string{"sh", "-c", sidekiqCheck}
 		w.needs = fmt.Sprintf("the program must start Sidekiq with --timeout %d", limit)
 	case given == "":
 		w.options = []string{"--timeout", fmt.Sprint(limit)}
 	case w.number(given) < limit:
-		w.warn(at("command"), "Sidekiq cuts its tasks after its --timeout, which is below maxBusyTime: remove that option")
+		w.unsafe("Sidekiq cuts its tasks after its --timeout, which is below maxBusyTime: remove that option")
 	}
 }

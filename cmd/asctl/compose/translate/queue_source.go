@@ -52,7 +52,7 @@ func parseRedisURL(text string) *url.URL {
 
 // addQueueSource returns the id of the source. No message quotes the URL.
 func (w *worker) addQueueSource() string {
-	id := queueSourceID(w.ID)
+	id := w.QueueSourceID()
 	text, origin := w.findURL()
 	u := parseRedisURL(text)
 	switch key := at("x-as", "queue", "url"); {
@@ -64,6 +64,8 @@ func (w *worker) addQueueSource() string {
 			"for another broker, use x-as.metricSources and x-as.rules", origin)
 	case ownHost.MatchString(u.Hostname()):
 		w.refuse(key, "%s names no host that all workers share: set x-as.queue.url, such as redis://redis:6379/0", origin)
+	case w.compose.ExtraHosts[u.Hostname()] != nil:
+		w.refuse(key, "%s names a host of extra_hosts, which only the container knows: set x-as.queue.url with its address", origin)
 	case w.compose.Environment[queueVariable] != nil:
 		w.refuse(at("environment", queueVariable), "x-as.queue sets the variable %s itself: remove it", queueVariable)
 	default:
@@ -104,15 +106,9 @@ func (w *worker) warnOfSharedDatabase(u *url.URL) {
 	}
 }
 
-// IsOfQueue reports whether x-as.queue has added the rule or the source with the full name.
-func (s *Service) IsOfQueue(name string) bool {
-	isRule := strings.HasSuffix(name, "/rules/"+queueRuleID)
-	isSource := strings.HasSuffix(name, "/metricSources/"+queueSourceID(s.ID))
-	hasQueueName := isRule || isSource
-	return s.QueueNote != "" && hasQueueName
-}
-
-func queueSourceID(service string) string {
+// QueueSourceID returns the id of the source that x-as.queue adds.
+func (s *Service) QueueSourceID() string {
+	service := s.ID
 	const maxService = 57
 	if len(service) > maxService {
 		sum := sha256.Sum256([]byte(service))

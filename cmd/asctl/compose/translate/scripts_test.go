@@ -10,13 +10,14 @@ import (
 )
 
 // checksAndStops prints the checks' exit codes without a worker and with an idle one, and then what each stop loses.
+// Last come the refusals of another worker class, of a shim, and of a shell above the worker.
 const checksAndStops = `
 	busybox ip link set lo up
 	redis-server --save '' >/dev/null &
 	check() { busybox sh -c "$@" >&2; printf '%s ' $?; }
 	check "$RQ"
 	check "$SIDEKIQ"
-	check "$ANSWER" sh python3 -c 'import missing'
+	check "$ANSWER" sh -c 'import missing'
 	until redis-cli ping >&2; do sleep 0.1; done
 	busybox sh -c "$LAUNCHER" sh "$RQ_STOP" python3 -u -m rq.cli "$VERB" >&2 &
 	until redis-cli info | grep -q blocked_clients:1; do sleep 0.1; done
@@ -25,7 +26,11 @@ const checksAndStops = `
 	wait $!
 	echo exit $?
 	python3 stops.py rq 1 busybox sh -c "$LAUNCHER" sh "$RQ_STOP" rq "$VERB" --with-scheduler
-	python3 stops.py celery 1 busybox sh -c "$CELERY_STOP" sh python3 "$CONTROL" celery@%h celery -A stops "$VERB" -c 2`
+	python3 stops.py celery 1 busybox sh -c "$LAUNCHER" sh "$CELERY_STOP" celery -A stops "$VERB" -c 2
+	python3 stops.py celery 1 busybox sh -c "$LAUNCHER" sh "$CELERY_STOP" python3 -m celery -A stops "$VERB" -c 2 -P threads
+	check "$LAUNCHER" sh "$RQ_STOP" rq "$VERB" --burst -w rq.SimpleWorker
+	check "$LAUNCHER" sh "$RQ_STOP" ldd --version
+	check "$PARENTS"`
 
 func TestChecksNeedAWorkerAndStopsLoseNoTask(t *testing.T) {
 	tier.Soak(t, "projects")
@@ -38,12 +43,13 @@ func TestChecksNeedAWorkerAndStopsLoseNoTask(t *testing.T) {
 	c.Env = []string{
 		"PATH=/usr/bin:/bin", "PYTHONDONTWRITEBYTECODE=1", "AS_QUEUE_URL=redis://127.0.0.1", "VERB=worker",
 		"RQ=" + rqCheck, "SIDEKIQ=" + sidekiqCheck, "ANSWER=" + byAnswer,
-		"LAUNCHER=" + rqLauncher, "RQ_STOP=" + rqStop, "CELERY_STOP=" + celeryStop, "CONTROL=" + celeryControl,
+		"LAUNCHER=" + pythonLauncher, "RQ_STOP=" + rqStop, "CELERY_STOP=" + celeryStopOf("celery@%h"),
+		"PARENTS=" + parentsCheck + "check_parents $$",
 	}
 	var log strings.Builder
 	c.Stderr = &log
 	out, err := c.Output()
-	if want := "2 2 2 1 exit 0\nlost 0 twice 0\nlost 0 twice 0\n"; err != nil || string(out) != want {
+	if want := "2 2 2 1 exit 0\nlost 0 twice 0\nlost 0 twice 0\nlost 0 twice 0\n1 1 2 "; err != nil || string(out) != want {
 		t.Errorf("got %q, %v; want %q\n%s", out, err, want, &log)
 	}
 }

@@ -1,24 +1,70 @@
-import os, socket, sys, time
-from kombu import Connection, pidbox
+# With NODE, prints whether that node is busy. With NODE PID as-watch, waits for that child, and stops it on SIGTERM.
+import sys
+del sys.path[:sys.path[0] == ""]
+import os, signal, socket, threading, time
 host = socket.gethostname()
 name, _, domain = host.partition(".")
 node = sys.argv[1].replace("%h", host).replace("%n", name).replace("%d", domain)
-def ask(command, waits=(2, 4, 10, 14, 30), **arguments):
+def connect():
+    from kombu import Connection, pidbox
+    limits = {"max_retries": 1, "socket_timeout": 30, "socket_connect_timeout": 10}
+    broker = Connection(os.environ["AS_QUEUE_URL"], transport_options=limits)
+    return pidbox.Mailbox("celery", type="fanout", accept=["json"])(broker)
+def ask(mailbox, command, waits=(2, 4, 10, 30), **arguments):
     for seconds in waits:  # a node that starts misses the first ones
         for reply in mailbox.call([node], command, arguments, timeout=seconds):
             return reply[node]
-    sys.exit("the Celery node " + node + " does not answer: it starts or stops, or x-as.queue is wrong")
-def stop():
+    raise TimeoutError("the Celery node " + node + " does not answer: it starts or stops, or x-as.queue.url is not its broker")
+def drain(mailbox):
     # After a signal, Celery never reads the answer to its last pop, which stays open for a second.
-    for queues in iter(lambda: ask("active_queues"), []):
+    for queues in iter(lambda: ask(mailbox, "active_queues"), []):
         for queue in queues:
-            ask("cancel_consumer", queue=queue["name"])
+            ask(mailbox, "cancel_consumer", queue=queue["name"])
     time.sleep(2)
-    ask("ping")
+    is_prefork = "writes" in ask(mailbox, "stats")["pool"]
+    quiet = 0
+    while not is_prefork and quiet < 2:  # the other pools acknowledge nothing during a shutdown
+        time.sleep(3)
+        has_tasks = ask(mailbox, "reserved") or ask(mailbox, "active", safe=True)
+        quiet = 0 if has_tasks else quiet + 1
     mailbox.cast([node], "shutdown")
-with Connection(os.environ["AS_QUEUE_URL"], transport_options={"max_retries": 1}) as broker:
-    mailbox = pidbox.Mailbox("celery", type="fanout", accept=["json"])(broker)
-    if sys.argv[2:]:
-        stop()
-    else:
-        print("idle" if ask("active", [20], safe=True) == [] else "busy")
+def stop(pid):
+    absences = 0
+    while absences < 30:
+        absences += 1
+        try:
+            mailbox = connect()
+            with mailbox.connection as broker:
+                if any(node + ".celery.pidbox" in row for row in broker.default_channel.get_table("celery.pidbox")):
+                    absences = 0
+                    return drain(mailbox)
+        except Exception as error:
+            print("AS tries again to stop Celery:", error, file=sys.stderr)
+        time.sleep(2)
+    os.kill(pid, signal.SIGTERM)  # it is not connected to this Redis, so it has no pop open there
+def watch(pid):
+    is_stopping = sys.argv[3] == "as-stop"
+    if is_stopping:
+        threading.Thread(target=stop, args=[pid], daemon=True).start()
+    while True:
+        ended, status = os.waitpid(pid, 0 if is_stopping else os.WNOHANG)
+        if ended:
+            os._exit(os.WEXITSTATUS(status) if os.WIFEXITED(status) else 128 + os.WTERMSIG(status))
+        if signal.sigwait([signal.SIGTERM, signal.SIGCHLD]) == signal.SIGTERM:
+            words = open("/proc/self/cmdline").read().split("\0")
+            os.execv(sys.executable, words[:-2] + ["as-stop"])  # which the check sees
+def check():
+    mailbox = connect()
+    with mailbox.connection:
+        if ask(mailbox, "active", [2, 18], safe=True):
+            return "busy"
+        stats = ask(mailbox, "stats", [8])
+    if stats["pool"].get("processes") == [stats["pid"]]:
+        sys.exit("Celery's pool solo answers nothing during a task: start it with -P threads -c 1")
+    return "idle"
+if sys.argv[2:]:
+    watch(int(sys.argv[2]))
+try:
+    print(check())
+except Exception as error:
+    sys.exit(repr(error))

@@ -14,12 +14,21 @@ def pop_briefly(cls, queues, timeout, *args, **options):
     if stopping:
         stop(stopping.pop())
     return pop(cls, queues, timeout and min(timeout, 2), *args, **options)
+def refuse(what):
+    sys.exit("AS cannot stop %s without a loss: use RQ's own classes, or set x-as.queue.stop to own, and a busyCheck" % what)
+def register_if_known(worker):
+    methods = "execute_job", "fork_work_horse", "request_stop", "_shutdown", "_install_signal_handlers"
+    is_changed = any(getattr(type(worker), name, None) != getattr(Worker, name, None) for name in methods)
+    if is_changed or worker.queue_class.dequeue_any.__func__ is not pop_briefly:
+        refuse(type(worker).__name__)
+    return register(worker)
 try:
     from rq import Queue, Worker
-    stop, pop = Worker._shutdown, Queue.dequeue_any.__func__
+    stop, pop, register = Worker._shutdown, Queue.dequeue_any.__func__, Worker.register_birth
     Worker._shutdown, Queue.dequeue_any = stop_later, classmethod(pop_briefly)
-except (ImportError, AttributeError) as error:
-    print("AS does not know this RQ, which can lose a task that it takes as it stops:", error, file=sys.stderr)
+    next(base for base in Worker.__mro__ if "register_birth" in vars(base)).register_birth = register_if_known
+except AttributeError as error:
+    refuse("this version of RQ (%s)" % error)
 if is_module:
     del sys.argv[0]
     runpy.run_module(sys.argv[0], run_name="__main__", alter_sys=True)

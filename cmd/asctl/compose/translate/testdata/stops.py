@@ -17,6 +17,7 @@ redis = Redis.from_url(url)
 
 
 def work():
+    time.sleep(0.3)  # so that one runs during the stop
     redis.incr("done")
 
 
