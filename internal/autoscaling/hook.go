@@ -46,6 +46,10 @@ type LifecycleHook struct {
 	Failure *HookFailure `cbor:"31,keyasint,omitempty" level:"6"`
 	// Kept is the last instance that the hook has kept for inspection.
 	Kept InstanceID `cbor:"32,keyasint,omitempty" level:"6"`
+	// Limited is set if a caller whose grant is limited to groups has set the job.
+	Limited bool `cbor:"33,keyasint,omitempty" level:"6"`
+	// Retired is set on what is left of a deleted hook: its former jobs, for a rollback.
+	Retired bool `cbor:"34,keyasint,omitempty" level:"6"`
 }
 
 // Bounds of a hook.

@@ -18,7 +18,7 @@ const (
 // HookCause is why an instance is launched or removed.
 type HookCause string
 
-// The causes. CauseScaleOut is only that of a launch.
+// The causes. CauseScaleOut is only that of a launch, and CauseBackup that of a stop and the start after it.
 const (
 	CauseScaleOut  HookCause = "SCALE_OUT"
 	CauseScaleIn   HookCause = "SCALE_IN"
@@ -26,6 +26,7 @@ const (
 	CauseDeploy    HookCause = "DEPLOY"
 	CauseFinished  HookCause = "FINISHED"
 	CauseOther     HookCause = "OTHER"
+	CauseBackup    HookCause = "BACKUP"
 )
 
 // FormerJob is what a launch hook ran for a configuration up to a version. A rollback launches such a version, which may
@@ -33,8 +34,10 @@ const (
 type FormerJob struct {
 	Configuration UID      `cbor:"1,keyasint,omitempty"`
 	LastVersion   int32    `cbor:"2,keyasint,omitempty"`
-	Job           *JobSpec `cbor:"3,keyasint,omitempty"` // nil: the hook lets these versions pass
+	Job           *JobSpec `cbor:"3,keyasint,omitempty"`
 	JobGroup      string   `cbor:"4,keyasint,omitempty"`
+	// ByProgram is set if a program completes the hook for these versions. Without that and a job, they pass.
+	ByProgram bool `cbor:"5,keyasint,omitempty"`
 }
 
 // HookFailure is a job of a hook that did not succeed.
@@ -54,6 +57,7 @@ type WaitJob struct {
 	// InInstance is that of Spec, and stays.
 	InInstance bool      `cbor:"4,keyasint,omitempty"`
 	Cause      HookCause `cbor:"5,keyasint,omitempty"`
+	Limited    bool      `cbor:"6,keyasint,omitempty"` // that of the hook
 }
 
 // HookRun binds a job to the instance that waits for it.
@@ -64,8 +68,10 @@ type HookRun struct {
 	Address    string     `cbor:"4,keyasint,omitempty"`
 	Transition Transition `cbor:"5,keyasint,omitempty"`
 	Cause      HookCause  `cbor:"6,keyasint,omitempty"`
-	// PlaceBy is when the instance has waited for its hook's heartbeat_timeout.
+	// PlaceBy is when the job has waited for its hook's heartbeat_timeout.
 	PlaceBy Time `cbor:"7,keyasint,omitempty" time:"deadline"`
+	// HasEnded is set if the instance's machine was known to have ended when the job was recorded.
+	HasEnded bool `cbor:"8,keyasint,omitempty"`
 }
 
 // FormerIndex returns the index of the former job that a version has; -1: it has the present one.

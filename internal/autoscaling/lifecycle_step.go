@@ -17,7 +17,7 @@ const (
 	StepStop          // TERMINATING_PROCEED: stop the machine
 	StepRevoke        // TERMINATING_PROCEED: remove its address from the access lists
 	StepDelete        // TERMINATING_PROCEED: delete the machine
-	StepHooks         // *_WAIT, and DETACHING with run_hooks: held by hooks
+	StepHooks         // *_WAIT, DETACHING with run_hooks, and PENDING before a backup: held by hooks
 	StepRelease       // DETACHING and TERMINATING_PROCEED: remove the cluster's tag from a machine that lives on
 	StepPark          // PARKING, and PENDING for a backup: park the machine. State level 2
 	StepBackup        // PENDING: stay stopped while a backup reads the volumes. State level 6

@@ -161,7 +161,7 @@ func (o Operations) UpdateConfiguration(tx *fsm.Tx, req UpdateConfigurationReque
 	touchMeta(tx, &c.Meta)
 	check := o.Ownership.GuardConfiguration(tx, &c, was, v)
 	putVersions(tx, &c, was, v, configurationEvent(&c, autoscaling.EventConfigurationUpdated, message))
-	if err := checkLaunchLimits(tx.Reader, &c); err != nil {
+	if err := cmp.Or(checkLaunchLimits(tx.Reader, &c), o.checkHookJobsOfUsers(tx.Reader, &c, was)); err != nil {
 		return nil, nil, err
 	}
 	if err := cmp.Or(check(), o.checkHostVersions(tx.Reader, &c), o.checkNamedVersions(tx.Reader, &c)); err != nil {

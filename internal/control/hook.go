@@ -45,12 +45,19 @@ func (o Operations) UpdateLifecycleHook(
 	return lifecycleHooks.update(tx, req, o.checkHook)
 }
 
-// DeleteLifecycleHook deletes a hook. Instances that wait in it go on waiting.
+// DeleteLifecycleHook deletes a hook. Instances that wait in it go on waiting. If its job waits for
+// the next version, the earlier versions keep theirs.
 func (o Operations) DeleteLifecycleHook(tx *fsm.Tx, req ChildRequest) error {
-	return lifecycleHooks.delete(tx, req, func(g *autoscaling.Group, h *autoscaling.LifecycleHook) error {
+	var deleted *autoscaling.LifecycleHook
+	err := lifecycleHooks.delete(tx, req, func(g *autoscaling.Group, h *autoscaling.LifecycleHook) error {
 		forgetFailuresOf(tx, g, h)
+		deleted = h
 		return nil
 	})
+	if err == nil && deleted.NextVersion {
+		retire(tx, *deleted)
+	}
+	return err
 }
 
 // checkHook checks a hook. The notification target must exist when it is set or

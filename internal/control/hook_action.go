@@ -2,6 +2,7 @@ package control
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -21,7 +22,7 @@ type CompleteLifecycleActionRequest struct {
 
 // CompleteLifecycleAction ends waits with a result and returns the completed actions.
 // An instance continues after the CONTINUE of its last wait. ABANDON and ROLLBACK end its
-// other waits as well.
+// other waits as well, but ABANDON spares terminating jobs.
 func (o Operations) CompleteLifecycleAction(tx *fsm.Tx, req CompleteLifecycleActionRequest) ([]lifecycle.PendingAction, error) {
 	switch req.Result {
 	case autoscaling.ResultContinue, autoscaling.ResultAbandon, autoscaling.ResultRollback:
@@ -41,6 +42,9 @@ func (o Operations) CompleteLifecycleAction(tx *fsm.Tx, req CompleteLifecycleAct
 	}
 	completed := make([]lifecycle.PendingAction, 0, len(found))
 	for _, f := range found {
+		if err := req.checkMayCancelJob(tx, g, f); err != nil {
+			return nil, err
+		}
 		c := *f.instance
 		action := lifecycle.ActionOf(&c, f.wait)
 		if err := lifecycle.CompleteWait(tx, tx.Group(g.UID), &c, f.wait, req.Result, req.Caller.name(), &action); err != nil {
@@ -49,6 +53,19 @@ func (o Operations) CompleteLifecycleAction(tx *fsm.Tx, req CompleteLifecycleAct
 		completed = append(completed, action)
 	}
 	return completed, nil
+}
+
+// checkMayCancelJob keeps programs and instances from ending a wait in place of its job. A caller that could delete the hook may.
+func (req CompleteLifecycleActionRequest) checkMayCancelJob(tx *fsm.Tx, g *autoscaling.Group, f addressedWait) error {
+	const format = "instance %s %s: only an editor of the group can cancel that, with --instance and --hook"
+	switch w := &f.instance.Waits[f.wait]; {
+	case w.Job == nil:
+	case tx.Rights != nil && !tx.Rights.Edits(g):
+		return autoscaling.Errorf(autoscaling.PermissionDenied, format, f.instance.ID, note.HookWaitsForJob(w.Hook))
+	case req.Token != "", req.Instance == "":
+		return autoscaling.Errorf(autoscaling.WrongState, format, f.instance.ID, note.HookWaitsForJob(w.Hook))
+	}
+	return nil
 }
 
 func canRollBack(i *autoscaling.Instance) error {

@@ -21,13 +21,16 @@ func (o Operations) checkHookJob(tx *fsm.Tx, g *autoscaling.Group, h, was *autos
 			return err
 		}
 	}
-	was = cmp.Or(was, &autoscaling.LifecycleHook{})
+	was = cmp.Or(was, retiredHook(tx.Reader, g, h.ID), &autoscaling.LifecycleHook{})
 	h.NextVersion = h.NextVersion && hasLaunchJob(h)
 	isSameJob := reflect.DeepEqual(h.Job, was.Job) && h.JobGroup == was.JobGroup && h.Transition == was.Transition
 	if isSameJob && h.NextVersion == was.NextVersion && slices.Equal(h.Causes, was.Causes) {
 		return nil
 	}
 	h.Failure = nil
+	if !isSameJob {
+		h.Limited = h.Job != nil && tx.LimitedToGroups
+	}
 	h.Former = formerJobs(tx.Reader, g, h, was)
 	if h.Job == nil {
 		forgetFailuresOf(tx, g, was)
@@ -134,6 +137,25 @@ func (o Operations) checkKeepsHookJobs(tx *fsm.Tx, g *autoscaling.Group, old *au
 	return nil
 }
 
+// checkHookJobsOfUsers checks the jobs that hooks run in the groups of a configuration whose latest or default version has got
+// another provider.
+func (o Operations) checkHookJobsOfUsers(r fsm.Reader, c, was *autoscaling.Configuration) error {
+	providerOf := func(version int32) string {
+		return cmp.Or(r.ConfigurationVersion(c.UID, version), &autoscaling.ConfigurationVersion{}).Template.Provider
+	}
+	if providerOf(c.Latest) == providerOf(was.Latest) && providerOf(c.Default) == providerOf(was.Default) {
+		return nil
+	}
+	for g := range r.GroupsUsing(c.UID) {
+		for h := range hooksRunningIn(r, g) {
+			if err := o.checkRunsHookJob(r, g, h); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
 // hooksRunningIn returns the hooks of all groups whose jobs run in the given one.
 func hooksRunningIn(r fsm.Reader, runner *autoscaling.Group) iter.Seq[*autoscaling.LifecycleHook] {
 	return func(yield func(*autoscaling.LifecycleHook) bool) {
@@ -167,7 +189,7 @@ func refuseJobGroupDeletion(r fsm.Reader, g *autoscaling.Group) *refusal {
 
 // secretsOfHooks returns the ids of the secrets that the group's hooks give to their jobs for the version.
 func secretsOfHooks(r fsm.Reader, g *autoscaling.Group, configuration autoscaling.UID, version int32) (ids []string) {
-	for h := range r.LifecycleHooks(g.UID) {
+	for h := range r.HooksWithRetired(g.UID) {
 		if job, _ := h.JobFor(configuration, version); job != nil {
 			ids = slices.AppendSeq(ids, maps.Values(job.SecretEnv))
 		}

@@ -24,7 +24,7 @@ func formerJobs(r fsm.Reader, g *autoscaling.Group, h, was *autoscaling.Lifecycl
 	if named == nil || !hasLaunchJob(h) {
 		return nil
 	}
-	var replaced autoscaling.FormerJob
+	replaced := autoscaling.FormerJob{ByProgram: was.Transition == autoscaling.TransitionLaunching && !was.Retired}
 	if hasLaunchJob(was) {
 		replaced = autoscaling.FormerJob{Job: was.Job, JobGroup: was.JobGroup}
 	}
@@ -69,6 +69,7 @@ func forgetUnused(former []autoscaling.FormerJob, inUse []*autoscaling.Configura
 
 // beginAwaitedJobs gives the jobs that waited for the group's next version to the one that it names now.
 func beginAwaitedJobs(tx *fsm.Tx, g *autoscaling.Group, named *autoscaling.ConfigurationVersion) {
+	forgetRetired(tx, g, named)
 	for _, was := range hooksAwaitingVersion(tx.Reader, g) {
 		h := *was
 		h.NextVersion = false
@@ -78,10 +79,46 @@ func beginAwaitedJobs(tx *fsm.Tx, g *autoscaling.Group, named *autoscaling.Confi
 }
 
 func hooksAwaitingVersion(r fsm.Reader, g *autoscaling.Group) (hooks []*autoscaling.LifecycleHook) {
-	for h := range r.LifecycleHooks(g.UID) {
+	for h := range r.HooksWithRetired(g.UID) {
 		if h.NextVersion {
 			hooks = append(hooks, h)
 		}
 	}
 	return hooks
+}
+
+// retire keeps the former jobs of a deleted hook, out of the callers' sight. A new hook with its id takes them over.
+func retire(tx *fsm.Tx, h autoscaling.LifecycleHook) {
+	if count(tx.HooksWithRetired(h.Group)) >= 2*autoscaling.MaxHooks {
+		return
+	}
+	h.Retired = true
+	h.Job = nil
+	h.Former = slices.Clone(h.Former)
+	for n := range h.Former {
+		h.Former[n].ByProgram = false
+	}
+	tx.PutLifecycleHook(&h)
+}
+
+func retiredHook(r fsm.Reader, g *autoscaling.Group, id string) *autoscaling.LifecycleHook {
+	for h := range r.HooksWithRetired(g.UID) {
+		if h.Retired && h.ID == id {
+			return h
+		}
+	}
+	return nil
+}
+
+// forgetRetired deletes the retired hooks that have no job for a version in use.
+func forgetRetired(tx *fsm.Tx, g *autoscaling.Group, named *autoscaling.ConfigurationVersion) {
+	for _, h := range slices.Collect(tx.HooksWithRetired(g.UID)) {
+		hasJob := func(v *autoscaling.ConfigurationVersion) bool {
+			job, _ := h.JobFor(v.Configuration, v.Version)
+			return job != nil
+		}
+		if h.Retired && !h.NextVersion && !slices.ContainsFunc(versionsInUse(tx.Reader, g, named), hasJob) {
+			tx.DeleteLifecycleHook(g.UID, h.ID)
+		}
+	}
 }

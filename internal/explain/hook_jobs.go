@@ -60,6 +60,9 @@ func (f *finder) refineHookWait(found Finding, g *autoscaling.Group, i *autoscal
 		return found
 	}
 	found.Cause = describeJobWait(f.Reader, w)
+	if w.Job.ID == "" && lifecycle.AwaitsVeto(f.Reader, g, i) {
+		found.Cause = "its job starts after the hooks without a job, which may answer ROLLBACK"
+	}
 	found.Next = "the instance goes on when the job ends; completing the hook cancels the job"
 	if j := lifecycle.JobOfWait(f.Reader, w); j != nil && j.State == autoscaling.Initial && !lifecycle.AwaitsHost(j) {
 		found.Severity = Warning

@@ -176,11 +176,25 @@ var lifecycleHooks = children[autoscaling.LifecycleHook]{
 }
 
 func (r Reader) LifecycleHook(group autoscaling.UID, id string) *autoscaling.LifecycleHook {
-	return lifecycleHooks.get(r, group, id)
+	if h := lifecycleHooks.get(r, group, id); h != nil && !h.Retired {
+		return h
+	}
+	return nil
 }
 
 // LifecycleHooks returns the group's lifecycle hooks by id.
 func (r Reader) LifecycleHooks(group autoscaling.UID) iter.Seq[*autoscaling.LifecycleHook] {
+	return func(yield func(*autoscaling.LifecycleHook) bool) {
+		for h := range lifecycleHooks.of(r, group) {
+			if !h.Retired && !yield(h) {
+				return
+			}
+		}
+	}
+}
+
+// HooksWithRetired is LifecycleHooks with the deleted hooks whose former jobs are kept.
+func (r Reader) HooksWithRetired(group autoscaling.UID) iter.Seq[*autoscaling.LifecycleHook] {
 	return lifecycleHooks.of(r, group)
 }
 

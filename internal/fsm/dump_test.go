@@ -103,7 +103,7 @@ func dumpGroup(line func(string, ...any), r Reader, g *autoscaling.Group) {
 	for t := range r.ScheduledTasks(g.UID) {
 		line(" task %+v found %v", *t, r.ScheduledTask(g.UID, t.ID) == t)
 	}
-	for h := range r.LifecycleHooks(g.UID) {
+	for h := range r.HooksWithRetired(g.UID) {
 		line(" hook %+v found %v", *h, r.LifecycleHook(g.UID, h.ID) == h)
 	}
 	for n := range r.Notifications(g.UID) {

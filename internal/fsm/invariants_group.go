@@ -96,8 +96,8 @@ func (c *check) children(s *shard) {
 			previous = id.b
 		}
 	}
-	c.must(len(s.hooks) <= autoscaling.MaxHooks,
-		"%d lifecycle hooks exceed the limit of %d", len(s.hooks), autoscaling.MaxHooks)
+	hooks := slices.DeleteFunc(slices.Clone(s.hooks), func(h *autoscaling.LifecycleHook) bool { return h.Retired })
+	c.must(len(hooks) <= autoscaling.MaxHooks, "%d lifecycle hooks exceed the limit of %d", len(hooks), autoscaling.MaxHooks)
 	c.must(g.State != autoscaling.GroupDeleted || s.live.len() == 0,
 		"deleted, but has %d instances that are not final", s.live.len())
 }

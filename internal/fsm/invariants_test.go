@@ -146,7 +146,7 @@ func TestEachBrokenInvariantIsReported(t *testing.T) {
 		"deleted, but has the lifecycle hook warm-up":                                  group(func(g *autoscaling.Group) { g.State = autoscaling.GroupDeleted }),
 		"deleted, but has 5 instances that are not final":                              group(func(g *autoscaling.Group) { g.State = autoscaling.GroupDeleted }),
 		"3 counted and unproven instances exceed the limit of 1, and launches went on": group(func(g *autoscaling.Group) { g.Max, g.Desired = 0, 0 }),
-		`state PENDING has no step "HOOKS"`:                                            instance("i-2", func(i *autoscaling.Instance) { i.Step = autoscaling.StepHooks }),
+		`state PENDING has no step "CHECK"`:                                            instance("i-2", func(i *autoscaling.Instance) { i.Step = autoscaling.StepCheck }),
 		"PENDING without a deadline":                                                   instance("i-2", func(i *autoscaling.Instance) { i.Deadline = 0 }),
 		"PENDING, but has the end time":                                                instance("i-2", func(i *autoscaling.Instance) { i.EndTime = 1 }),
 		"instance i-2 is launched by activity 8, which does not":                       instance("i-2", func(i *autoscaling.Instance) { i.Activity = 8 }),

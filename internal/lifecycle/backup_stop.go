@@ -6,7 +6,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// A backup stops an instance by taking it back to PENDING, where it stays counted. It passes the steps DRAIN, PARK and
+// A backup stops an instance by taking it back to PENDING, where it stays counted. It passes the steps DRAIN, HOOKS, PARK and
 // BACKUP, and from START on those of any launch. If one of these fails, it is replaced.
 
 // BeginBackupStop takes an instance in service out of it for the job, which has its StopDeadline. It needs state level 6.
@@ -15,6 +15,7 @@ func BeginBackupStop(tx *fsm.Tx, i *autoscaling.Instance, job autoscaling.Instan
 	c.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.StoppedFor = job })
 	c.Health = autoscaling.HealthInitializing
 	c.ClearUnhealthy()
+	c.Waits = nil
 	EnterState(tx, &c, autoscaling.Pending, note.BackupStops(job))
 }
 
@@ -33,6 +34,7 @@ func EndBackupStop(tx *fsm.Tx, i *autoscaling.Instance) {
 	c := *i
 	c.LaunchDeadline = tx.Now().Add(LaunchTimeout(tx.Group(i.Group).For(i)))
 	c.StatusReason = ""
+	c.Waits = nil
 	FinishStep(tx, &c, "")
 }
 

@@ -65,7 +65,7 @@ func FinishDeletion(tx *fsm.Tx, g *autoscaling.Group) {
 }
 
 func deleteHooks(tx *fsm.Tx, group autoscaling.UID) {
-	for _, h := range slices.Collect(tx.LifecycleHooks(group)) {
+	for _, h := range slices.Collect(tx.HooksWithRetired(group)) {
 		tx.DeleteLifecycleHook(group, h.ID)
 	}
 }

@@ -21,7 +21,8 @@ func PendingActions(r fsm.Reader, group autoscaling.UID) iter.Seq[PendingAction]
 	return func(yield func(PendingAction) bool) {
 		counts := r.Counts(group)
 		c := counts.ByState
-		if c[autoscaling.PendingWait]+c[autoscaling.TerminatingWait]+c[autoscaling.Detaching]+counts.Warming == 0 {
+		mayRestart := c[autoscaling.Pending] > 0 && r.Group(group).Exclusive
+		if !mayRestart && c[autoscaling.PendingWait]+c[autoscaling.TerminatingWait]+c[autoscaling.Detaching]+counts.Warming == 0 {
 			return
 		}
 		for i := range r.Instances(group) {
@@ -39,9 +40,5 @@ func PendingActions(r fsm.Reader, group autoscaling.UID) iter.Seq[PendingAction]
 
 // ActionOf returns the instance's wait n as an action.
 func ActionOf(i *autoscaling.Instance, n int) PendingAction {
-	a := PendingAction{Instance: i.ID, Activity: ActivityOf(i), Transition: autoscaling.TransitionTerminating, HookWait: i.Waits[n]}
-	if i.State.Launching() {
-		a.Transition = autoscaling.TransitionLaunching
-	}
-	return a
+	return PendingAction{Instance: i.ID, Activity: ActivityOf(i), Transition: transitionOf(i), HookWait: i.Waits[n]}
 }

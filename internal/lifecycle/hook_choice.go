@@ -11,9 +11,11 @@ import (
 // hookHolds reports whether a hook of the instance's transition holds it. Only a job outside the instance has a use for a
 // machine that has ended, or is not recorded yet.
 func hookHolds(r fsm.Reader, g *autoscaling.Group, h *autoscaling.LifecycleHook, i *autoscaling.Instance, now autoscaling.Time) bool {
+	if isRestarting(i) {
+		return holdsRestart(h, i)
+	}
 	if h.Transition == autoscaling.TransitionLaunching {
-		job, _ := h.JobFor(i.Configuration, i.Version)
-		return h.Job == nil || job != nil
+		return holdsLaunch(r, g, h, i)
 	}
 	if len(h.Causes) > 0 && !slices.Contains(h.Causes, hookCause(r, g, i)) {
 		return false
@@ -23,13 +25,58 @@ func hookHolds(r fsm.Reader, g *autoscaling.Group, h *autoscaling.LifecycleHook,
 		mayBeCreated := i.Origin == autoscaling.OriginCreated && i.Failure() == "" // by a call that is under way
 		return mayBeCreated && h.Job != nil && !h.Job.InInstance
 	case h.Job != nil:
-		return !h.Job.InInstance || isReachable(i)
+		return !h.Job.InInstance || owesJobInside(i)
 	case keepsForInspection(r, g, h, i):
-		return isReachable(i) && g.State != autoscaling.GroupDeleting && !keepsAnother(r, h, i) && !blocksSuccessor(r, g, i, now)
+		mustGo := g.State == autoscaling.GroupDeleting || AwaitsMove(r, g)
+		return isReachable(i) && !mustGo && !keepsAnother(r, h, i) && !blocksSuccessor(r, g, i, now)
 	case i.Stopped, i.StoppedFor != "" && !i.MachineRunning:
 		return false
 	}
-	return !endsBeforeTraffic(i)
+	isRemovedAfterService := i.Served && i.Leaving != 0
+	return isRemovedAfterService || !endsBeforeTraffic(i)
+}
+
+func holdsLaunch(r fsm.Reader, g *autoscaling.Group, h *autoscaling.LifecycleHook, i *autoscaling.Instance) bool {
+	n := autoscaling.FormerIndex(h.Former, i.Configuration, i.Version)
+	if n < 0 {
+		return !h.Retired
+	}
+	return h.Former[n].ByProgram || newWaitJob(r, g, h, i) != nil
+}
+
+// owesJobInside reports whether a leaving instance waits for a job in it. In one that a backup has stopped, the job has run
+// before, or is reported as missed. A machine that is not the group's to end gets the job only on request.
+func owesJobInside(i *autoscaling.Instance) bool {
+	if i.OnlyReleased() && i.State != autoscaling.Detaching {
+		return false
+	}
+	isParked := i.StoppedFor != "" && !i.Stopped && !i.HostLost
+	return isReachable(i) || isParked
+}
+
+// newerLaunchHook returns the id of a hook whose job the instance may not have run, or "".
+func newerLaunchHook(r fsm.Reader, i *autoscaling.Instance) string {
+	for h := range r.LifecycleHooks(i.Group) {
+		job, _ := h.JobFor(i.Configuration, i.Version)
+		if job != nil && h.Transition == autoscaling.TransitionLaunching && max(h.CreateTime, h.UpdateTime) > i.CreateTime {
+			return h.ID
+		}
+	}
+	return ""
+}
+
+// EndInspections lets the instances go that the group's hooks keep for inspection.
+func EndInspections(tx *fsm.Tx, group autoscaling.UID) {
+	for _, a := range slices.Collect(PendingActions(tx.Reader, group)) {
+		if h := tx.LifecycleHook(group, a.Hook); h == nil || h.Kept != a.Instance || a.Job != nil {
+			continue
+		}
+		c := *tx.Instance(group, a.Instance)
+		cloneWaits(&c)
+		n := slices.IndexFunc(c.Waits, func(w autoscaling.HookWait) bool { return w.Hook == a.Hook })
+		endWait(tx, &c, n, autoscaling.ResultContinue, endedByRemoval, "")
+		continueWaits(tx, &c, note.InstanceRemoved())
+	}
 }
 
 // isReachable reports whether a command can run in the instance.
@@ -97,6 +144,9 @@ func RunsJobInVictims(r fsm.Reader, g *autoscaling.Group, cause autoscaling.Hook
 
 // hookCause returns why the instance is launched or removed. Its own condition goes before its activity.
 func hookCause(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) autoscaling.HookCause {
+	if isRestarting(i) {
+		return autoscaling.CauseBackup
+	}
 	if i.State.Launching() {
 		return causeOfActivity(r.Activity(i.Activity))
 	}

@@ -30,7 +30,7 @@ var endedBecause = map[string]func(...any) note.Note{
 // outlives its state.
 func leaveWaits(tx *fsm.Tx, i *autoscaling.Instance) {
 	result, by := autoscaling.ResultContinue, endedByRemoval
-	if i.State.Launching() {
+	if transitionOf(i) == autoscaling.TransitionLaunching {
 		result = autoscaling.ResultAbandon
 	}
 	if i.Stopped {
@@ -70,7 +70,9 @@ func endWait(tx *fsm.Tx, i *autoscaling.Instance, n int, result autoscaling.Hook
 	e.Subject = w.Hook
 	e.Details = autoscaling.NewDetails("token", string(w.Token), "hook", w.Hook, "result", string(result), "ended_by", by)
 	tx.Emit(e)
-	cancelWaitJob(tx, w)
+	if isTakenOver := i.Restarts() && by == endedByRemoval; !isTakenOver { // see stopJobOf
+		cancelWaitJob(tx, w)
+	}
 }
 
 // DescribeEndedWait returns how a wait ended, as the rest of a sentence that begins

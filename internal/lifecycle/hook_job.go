@@ -18,7 +18,9 @@ func newWaitJob(r fsm.Reader, g *autoscaling.Group, h *autoscaling.LifecycleHook
 	if spec == nil {
 		return nil
 	}
-	return &autoscaling.WaitJob{Spec: spec, Group: cmp.Or(group, g.ID), InInstance: spec.InInstance, Cause: hookCause(r, g, i)}
+	return &autoscaling.WaitJob{
+		Spec: spec, Group: cmp.Or(group, g.ID), InInstance: spec.InInstance, Cause: hookCause(r, g, i), Limited: h.Limited,
+	}
 }
 
 // NextJobWait returns the index of the wait whose job runs now or next, or -1. The jobs of an instance run in the order of
@@ -66,7 +68,7 @@ func StartHookJob(tx *fsm.Tx, platform Platform, i *autoscaling.Instance) {
 	}
 	job := autoscaling.Job{Spec: *w.Job.Spec, Hook: &autoscaling.HookRun{
 		Group: i.Group, Hook: w.Hook, Instance: i.ID, Address: cmp.Or(i.Addresses...),
-		Transition: ActionOf(i, n).Transition, Cause: w.Job.Cause, PlaceBy: w.StartTime.Add(w.HeartbeatTimeout),
+		Transition: ActionOf(i, n).Transition, Cause: w.Job.Cause, PlaceBy: placeBy(tx, runner, w), HasEnded: i.Stopped && !i.HostLost,
 	}}
 	start := StartJob
 	if w.Job.InInstance {
@@ -103,6 +105,8 @@ func hookJobVersion(r fsm.Reader, platform Platform, i *autoscaling.Instance, jo
 	switch {
 	case v == nil:
 		return nil, nil, note.NoConfiguration(g.ID)
+	case job.InInstance && job.Limited && i.Origin == autoscaling.OriginAttached: // it may have another group's secrets
+		return nil, nil, note.HookJobNotAllowed()
 	case job.InInstance && !platform.RunsJobsInInstances(i.Provider):
 		return nil, nil, note.InInstanceUnsupported(i.Provider)
 	case !platform.RunsJobs(v.Template.Provider):

@@ -15,7 +15,16 @@ import (
 // vacatingTime is how long other jobs wait for the place of an instance whose job has found none.
 const vacatingTime = time.Minute
 
-// awaitPlace lets a hook's job wait for capacity until its instance has waited for heartbeat_timeout, since that instance may
+// placeBy returns until when the wait's job, which is recorded now, may wait for capacity. The wait for its turn counts only
+// if another job has found no place meanwhile.
+func placeBy(tx *fsm.Tx, runner *autoscaling.Group, w *autoscaling.HookWait) autoscaling.Time {
+	if vacatedBy(tx.Reader, runner.UID, w.StartTime) != 0 {
+		return w.StartTime.Add(w.HeartbeatTimeout)
+	}
+	return tx.Now().Add(w.HeartbeatTimeout)
+}
+
+// awaitPlace lets a hook's job wait for capacity only for heartbeat_timeout, since its instance may
 // be what holds the capacity. The job waits on while another hook's job is about to free some. j is the caller's own copy.
 func awaitPlace(tx *fsm.Tx, j *autoscaling.Instance) {
 	j.Deadline = max(j.Job.Hook.PlaceBy, j.CreateTime.Add(autoscaling.MinHeartbeatTimeout))
@@ -29,7 +38,7 @@ func awaitPlace(tx *fsm.Tx, j *autoscaling.Instance) {
 		}
 	}
 	if tx.Now() >= j.Deadline {
-		j.Deadline = max(j.Deadline, vacatedBy(tx.Reader, j))
+		j.Deadline = max(j.Deadline, vacatedBy(tx.Reader, j.Group, j.CreateTime))
 	}
 	if tx.Now() >= j.Deadline {
 		EndJob(tx, j, autoscaling.JobFailed, note.HookJobUnplaced(j.StatusReason))
@@ -45,11 +54,11 @@ func IsForOwnHosts(r fsm.Reader, j *autoscaling.Instance) bool {
 	return j.Job.Hook != nil && hosts != nil && hosts.UID == j.Job.Hook.Group
 }
 
-// vacatedBy returns when the first instance should be gone whose job was given up while j waited, or 0. Later ones do not
+// vacatedBy returns when the first instance should be gone whose job was given up since an instant, or 0. Later ones do not
 // count, so the wait stays bounded where no instance has what the jobs lack.
-func vacatedBy(r fsm.Reader, j *autoscaling.Instance) (by autoscaling.Time) {
-	for other := range r.FinalJobs(j.Group) { // the newest end first
-		if other.EndTime < j.CreateTime {
+func vacatedBy(r fsm.Reader, runner autoscaling.UID, since autoscaling.Time) (by autoscaling.Time) {
+	for other := range r.FinalJobs(runner) { // the newest end first
+		if other.EndTime < since {
 			break
 		}
 		if other.Job.Reason.SameCode(note.HookJobUnplaced("")) {

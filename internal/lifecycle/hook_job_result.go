@@ -35,7 +35,7 @@ func judgeEndedJob(w *autoscaling.HookWait, j *autoscaling.Instance) JobVerdict 
 	verdict := JobVerdict{Result: w.DefaultResult, Why: describeJob(j), Succeeded: j.Job.Result == autoscaling.JobSucceeded}
 	ranAndFailed := j.Job.Result == autoscaling.JobFailed && j.RunningSince != 0
 	switch {
-	case ranAndFailed && j.Job.Hook.Transition == autoscaling.TransitionLaunching:
+	case ranAndFailed && j.Job.Hook.Transition == autoscaling.TransitionLaunching && w.Job.Cause != autoscaling.CauseBackup:
 		verdict.Result = autoscaling.ResultAbandon
 	case ranAndFailed, verdict.Succeeded:
 		verdict.Result = autoscaling.ResultContinue
@@ -77,12 +77,19 @@ func recordVerdict(tx *fsm.Tx, i *autoscaling.Instance, w *autoscaling.HookWait,
 	switch {
 	case !verdict.Succeeded:
 		h.Failure = &autoscaling.HookFailure{Instance: i.ID, JobGroup: w.Job.Group, Job: w.Job.ID, Reason: verdict.Why, Time: tx.Now()}
-	case h.Failure != nil && i.State.Launching() && !stays(tx.Reader, i.Group, h.Failure.Instance):
+	case h.Failure != nil && transitionOf(i) == autoscaling.TransitionLaunching && !stays(tx.Reader, i.Group, h.Failure.Instance):
 		h.Failure = nil
 	default:
 		return
 	}
 	tx.PutLifecycleHook(&h)
+}
+
+// recordCutJob records as a failure that a caller or the deadline has ended wait n in place of its job, if it has one.
+func recordCutJob(tx *fsm.Tx, i *autoscaling.Instance, n int) {
+	if w := &i.Waits[n]; w.Job != nil {
+		recordVerdict(tx, i, w, JobVerdict{Why: note.HookEnded(w.Hook, DescribeEndedWait(w), "")})
+	}
 }
 
 func stays(r fsm.Reader, group autoscaling.UID, id autoscaling.InstanceID) bool {

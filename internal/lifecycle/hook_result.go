@@ -1,6 +1,8 @@
 package lifecycle
 
 import (
+	"cmp"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
@@ -14,14 +16,17 @@ func CompleteWait(tx *fsm.Tx, g *autoscaling.Group, c *autoscaling.Instance, n i
 	by string, action *PendingAction) error {
 	why := note.Note("")
 	if result == autoscaling.ResultRollback {
-		if stays := obstacleToRollBack(tx, g, c); stays != "" {
+		if stays := obstacleToRollBack(tx.Reader, g, c); stays != "" {
 			result, why = autoscaling.ResultContinue, note.RollbackContinues(stays)
-		} else if err := checkRollBackBounds(tx, g, c); err != nil {
+		} else if err := cmp.Or(checkNoJobHasBegun(c), checkRollBackBounds(tx, g, c)); err != nil {
 			return err
 		}
 	}
 	cloneWaits(c)
 	endWait(tx, c, n, result, by, why)
+	if result != autoscaling.ResultRollback {
+		recordCutJob(tx, c, n)
+	}
 	metadata := action.Metadata
 	action.HookWait = c.Waits[n]
 	action.Metadata = metadata
@@ -30,7 +35,8 @@ func CompleteWait(tx *fsm.Tx, g *autoscaling.Group, c *autoscaling.Instance, n i
 }
 
 // applyWaitResult acts on the result of wait n, which has just ended. The instance goes
-// on when its last wait ends; ABANDON and ROLLBACK end its other waits as well.
+// on when its last wait ends; ABANDON and ROLLBACK end its other waits as well, but
+// ABANDON spares terminating jobs.
 func applyWaitResult(tx *fsm.Tx, g *autoscaling.Group, c *autoscaling.Instance, n int) {
 	w := &c.Waits[n]
 	said := note.HookDecided(w.Hook, w.Result, w.EndedBy)
@@ -41,12 +47,9 @@ func applyWaitResult(tx *fsm.Tx, g *autoscaling.Group, c *autoscaling.Instance, 
 	case w.Result == autoscaling.ResultAbandon && c.State == autoscaling.PendingWait:
 		endWaits(tx, c, autoscaling.ResultAbandon, endedByOtherHook)
 		FailLaunch(tx, c, said)
-	case w.Result == autoscaling.ResultAbandon && w.EndedBy == endedByDeadline:
+	case w.Result == autoscaling.ResultAbandon:
 		endProgramWaits(tx, c, autoscaling.ResultAbandon, endedByOtherHook)
 		continueWaits(tx, c, said)
-	case w.Result == autoscaling.ResultAbandon:
-		endWaits(tx, c, autoscaling.ResultAbandon, endedByOtherHook)
-		FinishStep(tx, c, said)
 	default:
 		continueWaits(tx, c, said)
 	}
@@ -75,6 +78,7 @@ func expireWaits(tx *fsm.Tx, g *autoscaling.Group, c *autoscaling.Instance) {
 		last = due
 		w := &c.Waits[due]
 		endWait(tx, c, due, w.DefaultResult, endedByDeadline, "")
+		recordCutJob(tx, c, due)
 		if w.Result == autoscaling.ResultAbandon {
 			break
 		}

@@ -1,6 +1,8 @@
 package lifecycle
 
 import (
+	"slices"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
@@ -9,8 +11,8 @@ import (
 // obstacleToRollBack returns why a terminating instance cannot go back into service; ""
 // if it can. Only healthy instances can, and only from a scale-in or a requested
 // removal.
-func obstacleToRollBack(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) note.Note {
-	a := tx.Activity(i.Leaving)
+func obstacleToRollBack(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) note.Note {
+	a := r.Activity(i.Leaving)
 	switch {
 	case g.State == autoscaling.GroupDeleting:
 		return note.GroupIsDeleted()
@@ -26,6 +28,20 @@ func obstacleToRollBack(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instanc
 		return note.LeavesBy(a.ID, a.Kind)
 	}
 	return ""
+}
+
+// AwaitsVeto reports whether a program may still answer ROLLBACK. The instance's jobs wait for that, since nothing undoes them.
+func AwaitsVeto(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bool {
+	isForProgram := func(w autoscaling.HookWait) bool { return w.Open() && w.Job == nil }
+	return i.State == autoscaling.TerminatingWait && slices.ContainsFunc(i.Waits, isForProgram) && obstacleToRollBack(r, g, i) == ""
+}
+
+func checkNoJobHasBegun(i *autoscaling.Instance) error {
+	if n := slices.IndexFunc(i.Waits, hasStartedJob); n >= 0 {
+		return autoscaling.Errorf(autoscaling.WrongState,
+			"instance %s cannot return to service: the job of hook %s has begun", i.ID, i.Waits[n].Hook)
+	}
+	return nil
 }
 
 // checkRollBackBounds refuses a rollback that would bring the group above its bounds:

@@ -1,22 +1,22 @@
 package lifecycle
 
 import (
+	"cmp"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 )
 
-// holdingHooks returns the hooks that hold the instance in its current transition:
-// launching in PENDING and PENDING_WAIT, else terminating.
+// holdingHooks returns the hooks that hold the instance in its current transition.
 func holdingHooks(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) []*autoscaling.LifecycleHook {
-	transition := autoscaling.TransitionTerminating
 	switch {
 	case g == nil, i.ID.IsJob():
 		return nil
-	case i.State.Launching() && i.Resumed(), i.Restarts(): // the launch hooks ran before it was parked
+	case isRestarting(i):
+	case i.State.Launching() && i.Resumed(): // the launch hooks ran before it was parked
 		return nil
 	case i.State.Launching():
-		transition = autoscaling.TransitionLaunching
 	case g.SkipHooks:
 		return nil
 	case i.State == autoscaling.Detaching && !i.RunHooks:
@@ -26,8 +26,8 @@ func holdingHooks(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) []*
 		return nil // it is attached, or detached in the end
 	}
 	var hooks []*autoscaling.LifecycleHook
-	for h := range tx.LifecycleHooks(g.UID) {
-		if h.Transition == transition && hookHolds(tx.Reader, g, h, i, tx.Now()) {
+	for h := range tx.HooksWithRetired(g.UID) {
+		if h.Transition == transitionOf(i) && hookHolds(tx.Reader, g, h, i, tx.Now()) {
 			hooks = append(hooks, h)
 		}
 	}
@@ -44,12 +44,16 @@ func isHeldByHooks(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) bo
 func openWaits(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 	hooks := holdingHooks(tx, g, i)
 	now := tx.Now()
+	before := i.Waits
 	i.Waits = make([]autoscaling.HookWait, len(hooks))
 	for n, h := range hooks {
 		i.Waits[n] = autoscaling.HookWait{
 			Token: autoscaling.HookToken(i.ID, tx.NewUID()), Hook: h.ID, Metadata: h.Metadata,
 			HeartbeatTimeout: h.HeartbeatTimeout, DefaultResult: h.DefaultResult,
-			StartTime: now, Job: newWaitJob(tx.Reader, g, h, i),
+			StartTime: now, Job: cmp.Or(stopJobOf(before, h), newWaitJob(tx.Reader, g, h, i)),
+		}
+		if isRestarting(i) {
+			i.Waits[n].DefaultResult = autoscaling.ResultContinue
 		}
 		next, last := i.Waits[n].Timeouts()
 		i.Waits[n].Deadline = now.Add(next)
@@ -72,15 +76,15 @@ func announceWaits(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 	}
 	for n := range i.Waits {
 		w, a := &i.Waits[n], ActionOf(i, n)
+		if w.Job != nil { // no program is to end it
+			continue
+		}
 		target := ""
 		if h := tx.LifecycleHook(g.UID, w.Hook); h != nil {
 			target = h.NotificationTarget
 		}
 		e := InstanceEvent(tx, i, autoscaling.EventHookWaiting,
 			note.HookWaits(w.Hook, w.Deadline, w.DefaultResult))
-		if w.Job != nil {
-			e.Message = note.HookWaitsForJob(w.Hook)
-		}
 		e.Subject = w.Hook
 		e.Details = autoscaling.NewDetails("token", string(w.Token), "hook", w.Hook, "instance", string(i.ID), "transition",
 			string(a.Transition),

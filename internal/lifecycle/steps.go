@@ -62,6 +62,9 @@ func isNeeded(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, s autos
 		isUnchecked := !i.ID.IsJob() && !PassedHealthChecks(g, i)
 		return isUnchecked || joinsNames(g, i)
 	case autoscaling.StepHooks:
+		if i.State == autoscaling.Pending {
+			return needsStopJobs(tx, g, i)
+		}
 		return isHeldByHooks(tx, g, i)
 	case autoscaling.StepDrain:
 		if i.State == autoscaling.Pending && !i.Restarts() {
@@ -71,7 +74,7 @@ func isNeeded(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, s autos
 	case autoscaling.StepStop:
 		return i.MachineID != "" && !i.Stopped && !i.HostLost && !leavesAlive(i)
 	case autoscaling.StepPark:
-		return i.State == autoscaling.Parking || IsStoppedByBackup(tx.Reader, i)
+		return i.State == autoscaling.Parking || IsStoppedByBackup(tx.Reader, i) || HasStopJobs(i)
 	case autoscaling.StepBackup:
 		return i.Restarts() && !i.MachineRunning
 	case autoscaling.StepRevoke:

@@ -80,7 +80,7 @@ var ways = []transitionCase{
 
 	{autoscaling.InService, autoscaling.EnteringStandby, "put on standby", serving + "; enter-standby web instances=i1"},
 	{
-		autoscaling.InService, autoscaling.Pending, "stopped for a backup: only then does PENDING have the steps DRAIN, PARK and BACKUP",
+		autoscaling.InService, autoscaling.Pending, "stopped for a backup: only then does PENDING have the steps DRAIN, HOOKS, PARK and BACKUP",
 		group1 + " max=1 hooks=warm LAUNCHING timeout=100s default=CONTINUE; drive; advance 100s; drive; back-up",
 	},
 	{autoscaling.InService, autoscaling.Detaching, "detached", serving + "; detach web instances=i1"},

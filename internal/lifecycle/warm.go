@@ -54,9 +54,11 @@ func (f WarmFitness) Objection(i *autoscaling.Instance) note.Note {
 	h, end := f.r.Host(i.Provider, i.Host), LifetimeEnd(f.g, i)
 	isSilentForLong := h != nil && h.IsSilent() && h.Doubt != ""
 	isPresumedLost := h != nil && h.Unconfirmed
-	switch {
+	switch hook := newerLaunchHook(f.r, i); {
 	case f.isOutdated(i):
 		return note.WarmOutdated()
+	case hook != "":
+		return note.HookIsNewer(hook)
 	case i.HostLost, isSilentForLong, isPresumedLost: // parked machines cannot show that their host is alive
 		return note.HostIsSilent(i.Host)
 	case h != nil && h.Drain != nil:

@@ -3,6 +3,7 @@ package plan
 import (
 	"maps"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -47,5 +48,6 @@ func hookVariables(job *autoscaling.Job) map[string]string {
 	env["AS_HOOK_ADDRESS"] = job.Hook.Address
 	env["AS_HOOK_TRANSITION"] = string(job.Hook.Transition)
 	env["AS_HOOK_CAUSE"] = string(job.Hook.Cause)
+	env["AS_HOOK_ENDED"] = strconv.FormatBool(job.Hook.HasEnded)
 	return env
 }

@@ -14,7 +14,9 @@ func TestHooksWithoutRoom(t *testing.T) {
 		"nothing makes room":     "desired 4; 1m; quota 0; hook a twin; desired 0; 210s; ? 0 hooks, machines 0",
 		"crashes lend the quota": "desired 2; 1m; quota 2; hook a twin; crash; 100s; ? 2 hooks, pool 2",
 		"and their places":       "desired 2; 1m; shrink; hook a twin; crash; 100s; ? 2 hooks, pool 2",
-		"none is kept":           "desired 1; 1m; quota 1; hook look plain UNHEALTHY; sick; 1m; ? serving [v1]",
+		"after a long queue": `desired 1; 1m; hook a inside; hook b twin; last 5m; quota 1; desired 0; 390s;
+			quota 2; 1m; ? 2 hooks`,
+		"none is kept": "desired 1; 1m; quota 1; hook look plain UNHEALTHY; sick; 1m; ? serving [v1]",
 		"launches have turns": `desired 10; 1m; hook up inside; hook a inside; last 30m; desired 0; 1m;
 			last 5s; desired 1; 1m; ? pool 1`,
 	})
@@ -34,5 +36,14 @@ func TestHookJobsThroughOtherChanges(t *testing.T) {
 		"a restore":              "last 5m; desired 0; 30s; doubt; 1m; ? machines 1; 5m; ? machines 0",
 		"a forced drain":         "hook up; deploy; 20s; drain-last; 15m; ? was forced, refresh SUCCESSFUL",
 		"a slow deploy":          "hook up inside patient; last 70m; deploy; 80m; ? refresh SUCCESSFUL",
+	})
+}
+
+func TestHookJobsKeepToRights(t *testing.T) {
+	playAll(t, 6, "unanswered; deploy; create; 1m", map[string]string{
+		"an operator cancels none":    "hook a inside; desired 0; 20s; operator complete CONTINUE; ! only an editor",
+		"an entrusted machine":        "hook a inside; foreign entrusted; remove; 1m; ? 1 hooks",
+		"but not for a group's token": "limited hook a inside; foreign entrusted; remove; 1m; ? 0 hooks, is attached",
+		"a machine that stays alive":  "hook a inside; foreign; remove; 1m; ? 0 hooks",
 	})
 }

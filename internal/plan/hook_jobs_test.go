@@ -20,11 +20,12 @@ func TestLaunchJobs(t *testing.T) {
 		"need no heartbeat": "last 30m; hook up inside; desired 1; 29m; ? pool 0; 3m; ? serving [v1], records 1",
 		"fail the launch": `exit 3; hook up inside lenient; hook up2; desired 1; 1m; ? pool 0, SCALE_OUT FAILED, exit status 3;
 			exit 0; 4m; ? serving [v1], failures [twin`,
-		"end by hand":      "last 1h; hook up; desired 1; 30s; complete CONTINUE; 30s; ? jobs [CANCELLED], serving [v1], machines 1",
-		"give the default": "last 1h; hook up lenient; desired 1; 30s; kill; 30s; ? serving [v1], failures [job",
-		"outlast the hook": "hook up1; hook up2; desired 1; 12s; unhook up2; 1m; ? up2:SCALE_OUT",
-		"after a restore":  "last 1m; hook up1 lenient; hook up2 lenient; desired 1; 30s; doubt; 3m; ? 1 hooks, serving [v1]",
-		"run once if warm": "hook up inside; set large empty warm; 2m; ? 1 hooks; quota 1; desired 1; 1m; ? 1 hooks, serving [v1]",
+		"end by hand":       "last 1h; hook up; desired 1; 30s; complete CONTINUE; 30s; ? jobs [CANCELLED], serving [v1], machines 1",
+		"give the default":  "last 1h; hook up lenient; desired 1; 30s; kill; 30s; ? serving [v1], failures [job",
+		"outlast the hook":  "hook up1; hook up2; desired 1; 12s; unhook up2; 1m; ? up2:SCALE_OUT",
+		"after a restore":   "last 1m; hook up1 lenient; hook up2 lenient; desired 1; 30s; doubt; 3m; ? 1 hooks, serving [v1]",
+		"reach a warm pool": "set large empty warm; 2m; hook up inside; desired 1; 2m; ? serving [v1], 2 hooks",
+		"run once if warm":  "hook up inside; set large empty warm; 2m; ? 1 hooks; quota 1; desired 1; 1m; ? 1 hooks, serving [v1]",
 	})
 	playAll(t, 6, withJobGroup+"create; 1m", map[string]string{
 		"roll a deploy back": `hook up inside only9 next; deploy; 5m; ? ROLLED_BACK, hook up: job, exit status 127;
@@ -34,6 +35,10 @@ func TestLaunchJobs(t *testing.T) {
 			rollback; 3m; ? serving [v1], hooks [only2:DEPLOY only1:DEPLOY]`,
 		"stay through many changes": "hook up inside only1;" + strings.Repeat("hook up inside only9 next; deploy; 2s;", 12) +
 			"5m; ? ROLLED_BACK; crash; 12m; ? serving [v1], only1:",
+		"leave a program its versions": "hook up plain; hook up inside next; crash; 1m; ? waits 1., pool 0, 0 hooks",
+		"outlast a prune": `hook up inside only1; hook up inside only1 next; unhook up; deploy; 3m; ? serving [v2], 0 hooks;
+			hook up inside only2; rollback; 3m; ? serving [v1], hooks [only1:DEPLOY]`,
+		"of a pruned hook":           "hook up inside; hook up inside next; unhook up; deploy; 3m; rollback; 3m; ? 1 hooks; delete force; 2m; ? DELETED",
 		"stop waiting for a version": "hook up inside next; crash; 1m; ? 0 hooks; hook up inside; crash; 3m; ? 1 hooks",
 	})
 }
@@ -59,12 +64,16 @@ func TestTerminatingJobs(t *testing.T) {
 		"after a lost host":  "silence; lose; 3m; ? hooks [b:UNHEALTHY], waits 0.",
 		"after a bad launch": "hook up inside only9 next; deploy; 5m; ? hooks [only9:DEPLOY a:UNHEALTHY, b:UNHEALTHY",
 		"after a failure":    "exit 1; desired 0; 2m; ? 2 hooks, failures [job, machines 0",
-		"after a deadline":   "hook z plain; last 3m; desired 0; 8m; ? 2 hooks, jobs [SUCCEEDED], failures [twin",
+		"after a deadline":   "hook z plain; last 3m; desired 0; 10m; ? 2 hooks, jobs [SUCCEEDED], failures [twin",
 		"before a machine":   "desired 0; 2m; hang; desired 1; 3s; desired 0; ? waits 1.",
 		"after a deaf job":   "deaf; last 1h; desired 0; 30s; kill; 30s; ? 1 hooks; 2m; ? 2 hooks",
 		"for their causes":   "hook a inside DEPLOY; hook b twin SCALE_IN; desired 0; 2m; ? hooks [b:SCALE_IN]",
 		"without capacity":   "quota 1; desired 0; 100s; ? waits 1.; 50s; ? machines 0, heartbeatTimeout, quota",
-		"until a ROLLBACK":   "last 1m; desired 0; 30s; complete ROLLBACK; 2m; ? serving [v1], jobs [CANCELLED], 1 hooks",
+		"bar a ROLLBACK":     "last 1m; desired 0; 30s; complete ROLLBACK; ! has begun; 3m; ? jobs [SUCCEEDED], 2 hooks",
+		"not before a veto":  "hook z plain; desired 0; 1m; answer ROLLBACK; 1m; ? serving [v1], 0 hooks, failures [twin",
+		"after an ABANDON":   "last 1m; hook z plain; desired 0; 30s; answer ABANDON; 4m; ? jobs [SUCCEEDED], 2 hooks",
+		"despite a program":  "last 1m; desired 0; 30s; answer CONTINUE; ! --instance",
+		"cancelled by hand":  "last 1m; desired 0; 30s; complete CONTINUE; 3m; ? jobs [CANCELLED], failures [hook a",
 	})
 }
 
@@ -85,6 +94,7 @@ func TestHookJobsThatCannotRunAreRefused(t *testing.T) {
 		"on a cloud":        "provider vms; deploy; create empty; hook a inside; ! only the type docker; hook a; ! jobGroup",
 		"exclusive":         "deploy; create exclusive; hook a; ! exclusive; hook a inside",
 		"becomes exclusive": "deploy; create; hook a; set exclusive; ! exclusive",
+		"moves to a cloud":  "deploy; create empty; hook a inside; provider vms; configure; ! only the type docker",
 		"in two places":     "deploy; create; hook a inside twin; ! together",
 		"launch with cause": "deploy; create; hook up DEPLOY; ! only for the transition",
 	})

@@ -36,12 +36,17 @@ func (w *jobWorld) requestAboutHooks(tx *fsm.Tx, verb, arg string) error {
 		return errorOf(w.ops.CreateLifecycleHook(tx, req))
 	case "unhook":
 		return w.ops.DeleteLifecycleHook(tx, control.ChildRequest{Name: name})
-	case "complete":
-		first := slices.Collect(lifecycle.PendingActions(tx.Reader, w.group().UID))[0]
-		req := control.CompleteLifecycleActionRequest{Group: theGroup, Token: string(first.Token), Result: autoscaling.HookResult(arg)}
-		return errorOf(w.ops.CompleteLifecycleAction(tx, req))
+	case "complete", "answer":
+		return w.completeAction(tx, verb, autoscaling.HookResult(arg))
 	case "delete-twin":
 		return errorOf(w.ops.DeleteGroup(tx, control.DeleteGroupRequest{Name: control.GroupName{Namespace: "default", ID: "twin"}}))
+	}
+	return w.requestBesideHooks(tx, verb, arg)
+}
+
+// requestBesideHooks makes the requests that the jobs of hooks have to get through.
+func (w *jobWorld) requestBesideHooks(tx *fsm.Tx, verb, arg string) error {
+	switch verb {
 	case "drain-last":
 		req := control.DrainHostRequest{HostRequest: hostRequest(w.lastHost), Force: true, Deadline: w.now.Add(time.Second)}
 		return errorOf(w.ops.DrainHost(tx, req))
@@ -62,6 +67,28 @@ func (w *jobWorld) requestAboutHooks(tx *fsm.Tx, verb, arg string) error {
 		return nil
 	case "back-up":
 		return w.stopForBackup(tx)
+	case "limited", "operator": // the rest of the step is the request of such a token
+		tx.LimitedToGroups = true
+		tx.Rights = groupRights{edits: verb == "limited"}
+		verb, arg, _ = strings.Cut(arg, " ")
+		return w.requestAboutHooks(tx, verb, arg)
+	case "foreign": // as after attach --run-hooks
+		i := *slices.Collect(tx.Instances(w.group().UID))[0]
+		i.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.Origin = autoscaling.OriginAttached })
+		i.RunHooks = true
+		i.Entrusted = arg == "entrusted"
+		tx.PutInstance(&i)
+		return nil
+	case "configure":
+		name := control.ConfigurationName{Namespace: "default", ID: "app"}
+		req := controltest.EditConfiguration(tx.Reader, name, func(t *autoscaling.Template) { *t = w.template })
+		_, _, err := w.ops.UpdateConfiguration(tx, req)
+		return err
+	case "move":
+		return beginMove(tx, w.ops)
+	case "end-backup":
+		lifecycle.EndJob(tx, lifecycle.RunningBackup(tx.Reader, w.group()), autoscaling.JobCancelled, "")
+		return nil
 	case "skip-hooks":
 		return errorOf(w.ops.DeleteGroup(tx, control.DeleteGroupRequest{Name: theGroup, Force: true, SkipHooks: true}))
 	case "doubt":
@@ -77,6 +104,23 @@ func (w *jobWorld) requestAboutHooks(tx *fsm.Tx, verb, arg string) error {
 		return errorOf(w.ops.SetInstanceHealth(tx, req))
 	}
 	panic("unknown step " + verb)
+}
+
+type groupRights struct {
+	fsm.Rights
+	edits bool
+}
+
+func (r groupRights) Edits(*autoscaling.Group) bool { return r.edits }
+
+// completeAction names the first action, as a person does. An "answer" has the token of the last one, as a program does.
+func (w *jobWorld) completeAction(tx *fsm.Tx, verb string, result autoscaling.HookResult) error {
+	all := slices.Collect(lifecycle.PendingActions(tx.Reader, w.group().UID))
+	req := control.CompleteLifecycleActionRequest{Group: theGroup, Instance: string(all[0].Instance), Hook: all[0].Hook, Result: result}
+	if verb == "answer" {
+		req = control.CompleteLifecycleActionRequest{Group: theGroup, Token: string(all[len(all)-1].Token), Result: result}
+	}
+	return errorOf(w.ops.CompleteLifecycleAction(tx, req))
 }
 
 // setHookTraits gives the hook a job whose command is its id. The command "only2" fails in any version but v2.
@@ -122,7 +166,8 @@ func (w *jobWorld) exitCodeOf(id string) int32 {
 	run := hookJobRun{*j.Job.Hook, id, j.Job.Spec.Command[0]}
 	running := 0
 	for _, other := range w.hookJobs {
-		if other.Instance == run.Instance && other.Hook == run.Hook {
+		isOtherStart := (other.Cause == "BACKUP") != (run.Cause == "BACKUP")
+		if other.Instance == run.Instance && other.Hook == run.Hook && !isOtherStart {
 			w.fail("%s and %s run hook %s for %s", other.job, id, run.Hook, run.Instance)
 		}
 		if record, _ := w.recordOf(other.job); record.Job.Result == "" {

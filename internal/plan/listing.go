@@ -16,6 +16,8 @@ func seen(v fsm.Reader, i *autoscaling.Instance, m *providers.Machine) Fact {
 	switch {
 	case m.State == providers.MachineBuilding:
 		return nil
+	case ended(i, m) && lifecycle.HasStopJobs(i): // step PARK keeps the machine
+		return nil
 	case ended(i, m) && i.MachineID != "" && !i.Stopped:
 		return exited(i, m.Clean())
 	case i.Origin == autoscaling.OriginAttached && !i.Adopted && m.State == providers.MachineRunning:

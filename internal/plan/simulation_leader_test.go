@@ -9,6 +9,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/reports"
@@ -271,6 +272,9 @@ func (s *simulation) effect(term uint64, m plan.Machine, late bool) (answer prov
 	case plan.Remove:
 		err = s.cloud.remove(term, id)
 	case plan.Park:
+		if ended := s.cloud.machines[id]; ended != nil && ended.State == providers.MachineStopped && lifecycle.HasStopJobs(m.Instance) {
+			ended.State = providers.MachineParked // as with ParkEnded
+		}
 		answer, err = s.cloud.move(term, id, providers.MachineRunning, providers.MachineParked)
 	case plan.Resume:
 		answer, err = s.cloud.move(term, id, providers.MachineParked, providers.MachineRunning)

@@ -318,8 +318,10 @@ type ParkMode string
 
 const (
 	ParkStopped ParkMode = "STOPPED" // shut down; its disks stay
-	ParkPaused  ParkMode = "PAUSED"  // frozen; its memory stays in use
-	ParkSaved   ParkMode = "SAVED"   // its memory is on a disk
+	// ParkEnded is ParkStopped that also parks a machine whose program has ended. Only a CommandRunner gets it.
+	ParkEnded  ParkMode = "ENDED"
+	ParkPaused ParkMode = "PAUSED" // frozen; its memory stays in use
+	ParkSaved  ParkMode = "SAVED"  // its memory is on a disk
 )
 
 // Parker is implemented by compute providers that can park machines. A parked machine uses no CPU and runs again sooner

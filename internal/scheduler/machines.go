@@ -171,6 +171,9 @@ func (l *lane) call(ctx context.Context, v fsm.View, m plan.Machine) (providers.
 		if i.Restarts() {
 			mode = providers.ParkStopped
 		}
+		if lifecycle.HasStopJobs(i) {
+			mode = providers.ParkEnded
+		}
 		return parker.Park(ctx, l.t.fence, i.Host, string(i.ID), mode, lifecycle.StopTimeout(i))
 	case plan.Release:
 		if adopter, ok := l.compute.(providers.Adopter); ok {

@@ -75,6 +75,9 @@ func (turns hookTurns) take(r fsm.Reader, g *autoscaling.Group, i *autoscaling.I
 	if job.Spec == nil || turns[i.ID] || len(turns) >= autoscaling.MaxHookJobs || lifecycle.SkipsHooks(g, i) {
 		return false
 	}
+	if lifecycle.AwaitsVeto(r, g, i) {
+		return false
+	}
 	if !i.State.Launching() && len(turns) >= autoscaling.MaxHookJobs-launchTurns && hasLaunchJob(r, g) {
 		return false
 	}

@@ -68,10 +68,24 @@ func (m *Move) failure(r fsm.Reader, now autoscaling.Time) note.Note {
 		return ""
 	}
 	staysInService := !i.ID.IsJob() && lifecycle.IsStaying(i) // as after a hook's ROLLBACK
-	if staysInService || now.Sub(m.StartTime) > stopTimeout {
+	if staysInService || m.isOverdue(i, now) {
 		return note.MoveNotStopped(i.ID, r.Group(i.Group).ID)
 	}
 	return ""
+}
+
+// isOverdue reports whether the instance or job should have stopped. The jobs of hooks have timeouts of their own.
+func (m *Move) isOverdue(i *autoscaling.Instance, now autoscaling.Time) bool {
+	since := m.StartTime
+	if i.ID.IsJob() && i.Job.Hook != nil {
+		since = max(since, i.StateTime)
+	}
+	for _, w := range i.Waits {
+		if w.Job != nil {
+			since = max(since, w.EndTime)
+		}
+	}
+	return lifecycle.NextJobWait(i) < 0 && now.Sub(since) > stopTimeout
 }
 
 // unstopped returns an instance or a job of the groups that may have a machine with the old data, or nil.
@@ -110,6 +124,7 @@ func (m *Move) stop(tx *fsm.Tx) {
 			lifecycle.BeginRemoval(tx, tx.Group(a.Group), tx.Instance(a.Group, i.ID), &a, a.Cause)
 		}
 		lifecycle.PutActivity(tx, &a)
+		lifecycle.EndInspections(tx, a.Group)
 	}
 }
 

@@ -63,8 +63,14 @@ func (e *engine) park(
 ) (_ providers.Machine, err error) {
 	defer func() { err = e.blameDisk(ctx, err) }()
 	runs := false
+	takesEnded := mode == providers.ParkEnded
+	if takesEnded {
+		mode = providers.ParkStopped
+	}
 	h, err := e.currentAfter(ctx, fence, instance, func(h holding, next *entry) error {
-		if runs = h.container != nil && e.describe(h.container, h.last()).State == providers.MachineRunning; runs {
+		runs = h.container != nil && e.describe(h.container, h.last()).State == providers.MachineRunning
+		keepsEnded := takesEnded && h.container != nil && h.container.State.Status == container.StateExited
+		if runs || keepsEnded {
 			next.park = parking(mode, h.container)
 		}
 		return nil

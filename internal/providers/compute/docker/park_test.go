@@ -38,6 +38,22 @@ func TestAContainerThatIsParkedDuringAListingIsParked(t *testing.T) {
 	}
 }
 
+func TestAContainerWhoseProgramHasEndedIsParkedOnRequest(t *testing.T) {
+	tier.Real(t)
+	d := sharedDaemon(t)
+	p := newProvider(t, d)
+	id := launch(t, p, specOf(testInstance)).ID
+	if _, err := d.Client.ContainerStop(t.Context(), id, client.ContainerStopOptions{Timeout: new(0)}); err != nil {
+		t.Fatal(err)
+	}
+	if m, err := p.Park(t.Context(), fence(1), testHost, testInstance, providers.ParkEnded, 0); m.State != providers.MachineParked {
+		t.Fatalf("parked %+v, error %v", m, err)
+	}
+	if m, err := p.Resume(t.Context(), fence(1), testHost, testInstance); m.ID != id || m.State != providers.MachineRunning {
+		t.Errorf("resumed %+v, error %v", m, err)
+	}
+}
+
 func TestAResumedContainerKeepsTheResultOfItsLastHealthcheck(t *testing.T) {
 	tier.Real(t)
 	d := sharedDaemon(t)
