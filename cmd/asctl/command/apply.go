@@ -272,6 +272,9 @@ func (a *applier) take(ctx context.Context, s *step) (err error) {
 	switch {
 	case s.isTaken:
 	case s.document == nil:
+		if err := a.keepForRollback(ctx, s); err != nil {
+			return err
+		}
 		_, err = s.kind.Delete(ctx, a.conn, s.name, resource.Deletion{})
 		if status.Code(err) == codes.NotFound {
 			err = nil

@@ -92,3 +92,25 @@ func (a *applier) settleNextVersions(ctx context.Context, steps []*step) error {
 	}
 	return nil
 }
+
+// keepForRollback precedes a prune. If a launch job goes with a deploy, next_version lets the earlier versions keep it.
+func (a *applier) keepForRollback(ctx context.Context, s *step) error {
+	had, _ := s.current.(*pb.LifecycleHook)
+	if !resource.HasLaunchJob(had) {
+		return nil
+	}
+	group, _ := resource.SplitName(s.name)
+	deploys, err := a.changesVersion(ctx, group)
+	if err != nil || deploys == had.NextVersion {
+		return err
+	}
+	_, err = s.kind.Update(ctx, a.conn, &pb.LifecycleHook{Name: s.name, NextVersion: deploys}, []string{"next_version"})
+	switch status.Code(err) {
+	case codes.NotFound:
+	case codes.PermissionDenied, codes.FailedPrecondition:
+		a.Note("warning: a rollback starts the old version without %s: %s", resource.NounAndName(s.name), status.Convert(err).Message())
+	default:
+		return err
+	}
+	return nil
+}

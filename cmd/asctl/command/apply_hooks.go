@@ -79,12 +79,13 @@ func (a *applier) checkPaused(d *manifest.Document, current proto.Message) {
 // hookAgrees reports whether the existing hook has all values that the wanted one sets.
 func hookAgrees(wanted, existing *pb.LifecycleHook) bool {
 	sameCauses := slices.Equal(slices.Sorted(slices.Values(wanted.Causes)), slices.Sorted(slices.Values(existing.Causes)))
-	return wanted.Transition == existing.Transition &&
-		(wanted.Job == nil || proto.Equal(wanted.Job, existing.Job)) &&
-		(wanted.JobGroup == "" || output.Last(wanted.JobGroup) == existing.JobGroup) &&
-		(len(wanted.Causes) == 0 || sameCauses) &&
-		(wanted.HeartbeatTimeout == nil || proto.Equal(wanted.HeartbeatTimeout, existing.HeartbeatTimeout)) &&
-		(wanted.DefaultResult == pb.LifecycleHook_RESULT_UNSPECIFIED || wanted.DefaultResult == existing.DefaultResult) &&
-		(wanted.NotificationTarget == "" || output.Last(wanted.NotificationTarget) == output.Last(existing.NotificationTarget)) &&
-		(wanted.Metadata == "" || wanted.Metadata == existing.Metadata)
+	hasJob := wanted.Job == nil || proto.Equal(wanted.Job, existing.Job)
+	hasJobGroup := wanted.JobGroup == "" || output.Last(wanted.JobGroup) == existing.JobGroup
+	hasCauses := len(wanted.Causes) == 0 || sameCauses
+	hasTimeout := wanted.HeartbeatTimeout == nil || proto.Equal(wanted.HeartbeatTimeout, existing.HeartbeatTimeout)
+	hasResult := wanted.DefaultResult == pb.LifecycleHook_RESULT_UNSPECIFIED || wanted.DefaultResult == existing.DefaultResult
+	hasTarget := wanted.NotificationTarget == "" || output.Last(wanted.NotificationTarget) == output.Last(existing.NotificationTarget)
+	hasMetadata := wanted.Metadata == "" || wanted.Metadata == existing.Metadata
+	hasTransition := wanted.Transition == existing.Transition
+	return hasTransition && hasJob && hasJobGroup && hasCauses && hasTimeout && hasResult && hasTarget && hasMetadata
 }

@@ -146,6 +146,9 @@ func (q *sequence) sendHooks(ctx context.Context, t *turn) error {
 	if !slices.ContainsFunc(t.planned, func(s *step) bool { return s.kind == resource.Hooks && s.changes() }) {
 		return nil
 	}
+	if err := q.emptyBeforePrune(ctx, t); err != nil {
+		return err
+	}
 	a, err := q.compareAgain(ctx, t)
 	if err != nil {
 		return err
@@ -166,6 +169,20 @@ func (q *sequence) sendHooks(ctx context.Context, t *turn) error {
 		}
 	}
 	return nil
+}
+
+// emptyBeforePrune stops a service that becomes one that runs once, while it still has its terminating jobs.
+func (q *sequence) emptyBeforePrune(ctx context.Context, t *turn) error {
+	hasStopJob := func(s *step) bool {
+		h, _ := s.current.(*pb.LifecycleHook)
+		return h.GetJob() != nil && !resource.HasLaunchJob(h)
+	}
+	if !t.Once || !slices.ContainsFunc(t.planned, hasStopJob) {
+		return nil
+	}
+	none := &pb.Group{Name: q.groupName(t.ID), MinSize: new(int32(0)), MaxSize: new(int32(0))}
+	hasAny := func(g *pb.Group) bool { return g.GetCounts().GetTotal() > 0 }
+	return q.resize(ctx, t.Service, none, hasAny, "no container", "can lose its hooks with none")
 }
 
 // plannedVerb returns what the plan does to a resource, in one operation or in several, or "" for nothing.

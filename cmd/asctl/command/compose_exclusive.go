@@ -26,21 +26,28 @@ func (p *project) shrink(ctx context.Context, s *translate.Service) error {
 	if !s.Group.Exclusive {
 		return nil
 	}
+	wanted := &pb.Group{Name: p.groupName(s.ID), MinSize: s.Group.MinSize, MaxSize: s.Group.MaxSize}
+	return p.resize(ctx, s, wanted, mustShrink, "one container", "can become exclusive with one")
+}
+
+// resize gives a group that is too large the wanted sizes, and waits until it no longer is. goal and purpose are for messages.
+func (p *project) resize(
+	ctx context.Context, s *translate.Service, wanted *pb.Group, isTooLarge func(*pb.Group) bool, goal, purpose string,
+) error {
 	groups := pb.NewGroupServiceClient(p.conn)
-	request := &pb.GetGroupRequest{Name: p.groupName(s.ID)}
+	request := &pb.GetGroupRequest{Name: wanted.Name}
 	g, err := groups.GetGroup(ctx, request)
-	if err != nil || !mustShrink(g) {
+	if err != nil || !isTooLarge(g) {
 		return err
 	}
-	wanted := &pb.Group{Name: g.Name, MinSize: s.Group.MinSize, MaxSize: s.Group.MaxSize}
 	if _, err := resource.Groups.Update(ctx, p.conn, wanted, []string{"min_size", "max_size", "warm_pool"}); err != nil {
 		return err
 	}
-	p.Note("%s: waiting until it has one container", s.Name)
+	p.Note("%s: waiting until it has %s", s.Name, goal)
 	deadline := p.Now().Add(cmp.Or(p.patientWith(s.ID).Flags.Timeout, shrinkTimeout))
 	for p.Now().Before(deadline) {
 		g, err = groups.GetGroup(ctx, request)
-		if err != nil || !mustShrink(g) {
+		if err != nil || !isTooLarge(g) {
 			return err
 		}
 		if err := client.Sleep(ctx, app.PollInterval); err != nil {
@@ -48,6 +55,6 @@ func (p *project) shrink(ctx context.Context, s *translate.Service) error {
 		}
 	}
 	return app.Exit{Code: app.ExitTimedOut, Err: fmt.Errorf(
-		"group %s still has %d instances, and can become exclusive with one: see %s",
-		s.ID, g.Counts.GetTotal(), resource.CommandOn(g.Name, "explain group"))}
+		"group %s still has %d instances, and %s: see %s",
+		s.ID, g.Counts.GetTotal(), purpose, resource.CommandOn(g.Name, "explain group"))}
 }

@@ -86,7 +86,8 @@ func deleteDocuments(ctx context.Context, c *call, documents []*manifest.Documen
 		keepsAnother := slices.ContainsFunc(documents, func(other *manifest.Document) bool { return uses(d, other) })
 		waits := wait || keepsAnother
 		err := deleteDocument(ctx, c, d, how, waits && !c.Flags.DryRun)
-		if isGoing := err == nil || isGoneOrGoing(err); isGoing && keepsAnother && !c.Flags.DryRun {
+		isGoing := err == nil || isGoneOrGoing(err)
+		if isGoing && keepsAnother && !c.Flags.DryRun {
 			err = (&applier{call: c, conn: conn}).awaitDeletion(ctx, name)
 		}
 		if c.Flags.DryRun && isFreedBy(gone, hooks, name, err) {

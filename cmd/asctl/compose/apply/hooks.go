@@ -68,8 +68,6 @@ func (p *planner) checkLostHooks(t *Turn) {
 		case t.ForgottenFiles != "":
 			p.refuse("service %s would lose hook %s: repeat %s; if it should go, run %s",
 				t.Name, id, t.ForgottenFiles, resource.CommandOn(h.Name, "hook delete"))
-		case resource.HasLaunchJob(h) && t.had.GetCounts().GetInService() > 0 && p.startsAnew(t):
-			p.warn("service %s loses hook %s before its deploy, so a rollback starts the old version without it", t.Name, id)
 		}
 	}
 }
