@@ -165,7 +165,8 @@ func (r *rig) applyGiteaRecipe(gate string) {
 	standIns := strings.NewReplacer(
 		"https://gitea.example.com", giteaURL,
 		"docker\n  image: python:3-alpine", "local\n  command: [python3]",
-		"docker\n  image: gitea/act_runner:latest", fmt.Sprintf("cloud\n  image: tiny\n  files: [{path: /run.sh, content: %q}]", script),
+		"docker\n  image: gitea/act_runner:latest", "cloud\n  image: tiny",
+		"files: [", fmt.Sprintf("files: [{path: /run.sh, content: %q}, ", script),
 		"[sh, -c,", "[/busybox, sh, -c,", "tini -- run.sh", "/busybox sh -e /run.sh",
 	)
 	r.Cleanup(func() { // after a failure, processes may still wait for CI jobs

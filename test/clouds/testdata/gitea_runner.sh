@@ -1,4 +1,6 @@
 # Stands in for an ephemeral act_runner: it registers, takes one job, and reports its success once the test lets it.
+# SIGTERM ends its polling, but not its job.
+trap 'signaled=1' TERM
 call() {
 	/busybox wget -qO- --header 'Content-Type: application/json' --header "x-runner-uuid: $uuid" --header "x-runner-token: $token" \
 		--post-data "$2" "$GITEA_INSTANCE_URL/api/actions/runner.v1.RunnerService/$1"
@@ -11,6 +13,7 @@ uuid=$(echo "$runner" | field uuid)
 token=$(echo "$runner" | field token)
 while [ -z "$task" ]; do
 	/busybox sleep 1
+	[ -z "$signaled" ] || exit 0
 	task=$(call FetchTask '{}' | field id)
 done
 /busybox wget -qO- "$GATE"
