@@ -25,6 +25,7 @@ var _ interface {
 type process struct {
 	jobKey  // zero in the crowd
 	cause   string
+	args    []string
 	machine providers.Machine // a command has no host, and is in no listing
 }
 
@@ -33,14 +34,14 @@ func (p *process) isCommand() bool { return p.machine.Host == "" }
 
 func (jobCloud) RunsJobs() {}
 
-// create adds a process, unless it exists. A job's command is the name of its hook.
+// create adds a process, unless it exists. A job's command is the name of its hook and a script.
 func (c jobCloud) create(m providers.Machine, args []string, env map[string]string) providers.Machine {
 	c.d.mu.Lock()
 	defer c.d.mu.Unlock()
 	if c.d.processes[m.ID] == nil {
 		m.State = providers.MachineCreated
 		key := jobKey{env["AS_HOOK_INSTANCE"], cmp.Or(args...)}
-		c.d.processes[m.ID] = &process{jobKey: key, cause: env["AS_HOOK_CAUSE"], machine: m}
+		c.d.processes[m.ID] = &process{jobKey: key, cause: env["AS_HOOK_CAUSE"], args: args, machine: m}
 	}
 	return c.d.processes[m.ID].machine
 }

@@ -54,7 +54,8 @@
 // its older samples. Package virtual tests real elections. The group has no pool, so its check is that of its machines.
 // From seed 5000 on, half of the groups have a busy check, which is a command, and a third are single-use.
 // From seed 6000 on, two thirds have hooks with jobs, of which some fail or hang. A second group with the same hooks
-// grows to 25 at once, and the leader dies during the jobs.
+// grows to 25 at once, and the leader dies during the jobs. From seed 7000 on, the launch job changes beside a warm pool,
+// or comes and goes with a deploy that is rolled back; hooks are deleted mid-way, and workers try to complete them.
 //
 // To add a behavior of workers, extend program and work. A way of scaling is a feature, and a command or an accident
 // is one of steps. checkCutTask, checkVictim and checkKill judge G3. Any new draw changes the seeds of seeds_test.go, unless

@@ -35,11 +35,12 @@ const (
 	inTools    = "}, jobGroup: tools"
 )
 
-// jobFields are the hooks with jobs. An edit changes only where they run.
+// jobFields are the hooks with jobs.
 type jobFields struct {
 	jobPlaces    map[string]string // by hook
 	reportCauses []string
 	keepsFailed  bool
+	scriptEdits  int
 }
 
 func (f *jobFields) hasJob(hook string) bool { return f.jobPlaces[hook] != "" }
@@ -65,6 +66,7 @@ func (d *days) drawJobs(r dice) {
 	}
 	f.reportCauses = []string{pick(r, "SCALE_IN", "DEPLOY"), pick(r, "UNHEALTHY", "FINISHED", "OTHER")}
 	f.keepsFailed = r.oneIn(3)
+	d.recordScript()
 }
 
 func (f *jobFields) renderJobs() string {
@@ -89,8 +91,8 @@ func (f *jobFields) renderJobs() string {
 		}
 		if f.hasJob(hook) {
 			text += document("LifecycleHook", hook,
-				"transition: %s, heartbeatTimeout: 30s, defaultResult: ABANDON, job: {command: [%s], timeout: %s%s",
-				when, hook, jobTimeout, f.jobPlaces[hook])
+				"transition: %s, heartbeatTimeout: 30s, defaultResult: ABANDON, job: {command: [%s, %s], timeout: %s%s",
+				when, hook, f.script(), jobTimeout, f.jobPlaces[hook])
 		}
 	}
 	text += strings.ReplaceAll(text, "group: worker", "group: crowd")
@@ -105,8 +107,12 @@ func (d *days) planJobSteps(r dice) {
 	if d.files.jobPlaces == nil {
 		return
 	}
+	steps := []func(*days, dice){(*days).deployBadJob, (*days).moveJob, (*days).gatherCrowd, (*days).removeDuringElection}
+	if d.seed >= firstHookEditSeed {
+		steps = append(steps, (*days).editLaunchJob, (*days).regretLaunchJob, (*days).deleteHookMidway)
+	}
 	for at := 2 * time.Hour; at < runTime-2*time.Hour; at += r.minutes(110, 170, 290) {
-		step := pick(r, (*days).deployBadJob, (*days).moveJob, (*days).gatherCrowd, (*days).removeDuringElection)
+		step := pick(r, steps...)
 		own := newDice(d.seed, r.Uint64())
 		d.after(at, func() { step(d, own) })
 	}
@@ -132,9 +138,7 @@ func (d *days) moveJob(r dice) {
 // gatherCrowd launches many instances at once, and removes them during their launch jobs or later.
 func (d *days) gatherCrowd(r dice) {
 	resize := func(size int) {
-		if !d.asctl("group", "set-desired", "crowd", fmt.Sprint(size)) {
-			d.t.Fatal("the crowd keeps its size")
-		}
+		d.resizeCrowd(size)
 		d.loseLeaderSoon(r)
 	}
 	d.after(pick(r, 2*tick, 15*time.Minute), func() {
@@ -142,6 +146,12 @@ func (d *days) gatherCrowd(r dice) {
 		resize(0)
 	})
 	resize(crowdSize)
+}
+
+func (d *days) resizeCrowd(size int) {
+	if !d.asctl("group", "set-desired", "crowd", fmt.Sprint(size)) {
+		d.t.Fatal("the crowd keeps its size")
+	}
 }
 
 func (d *days) removeDuringElection(r dice) {

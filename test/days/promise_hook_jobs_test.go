@@ -20,6 +20,7 @@ type jobKey struct{ instance, hook string }
 // jobHistory is what the cloud and the promises remember of jobs.
 type jobHistory struct {
 	jobDice   dice
+	scripts   []launchScript
 	processes map[string]*process // those that exist, by id
 	jobRuns   map[jobKey]*process // all that have started
 }
@@ -72,16 +73,21 @@ func (w *worker) takeAutoWaits() {
 func (d *days) checkHookJobs() {
 	for _, w := range d.serving {
 		job := d.jobRuns[jobKey{w.id, prepareHook}]
-		isPrepared := job != nil && job.machine.Exit == providers.Exit{Known: true}
-		if d.files.hasJob(prepareHook) && !isPrepared {
-			d.breakf(hookJobs, "%s serves, and its launch job has not succeeded", w.id)
+		script := ""
+		if job != nil && job.machine.Exit == (providers.Exit{Known: true}) {
+			script = job.args[1]
+		}
+		if !d.hasRunItsScript(w, script) {
+			d.breakf(hookJobs, "%s serves after %q, which is not the launch job of its version", w.id, script)
 		}
 	}
 	for _, w := range d.existing {
 		if len(w.openAutoHooks) == 0 {
 			continue
 		}
-		d.expect(goal{promise: hookJobs, what: w.id + " waits for " + strings.Join(w.openAutoHooks, ", "), takes: keepTime})
+		if awaitsVeto := w.state == pb.Instance_TERMINATING_WAIT && len(w.openWaits) > 0; !awaitsVeto {
+			d.expect(goal{promise: hookJobs, what: w.id + " waits for " + strings.Join(w.openAutoHooks, ", "), takes: keepTime})
+		}
 		if w.state != pb.Instance_TERMINATING_WAIT || w.isHeldAtEnd {
 			continue
 		}

@@ -74,6 +74,10 @@ func (d *days) deployTwice(r dice) {
 
 func (d *days) deployAndRegret(r dice) {
 	d.deployGood(r)
+	d.regretSoon(r)
+}
+
+func (d *days) regretSoon(r dice) {
 	d.after(r.minutes(1, 4, 20), func() {
 		source := int(d.group.GetRefresh().GetSource().GetVersion())
 		if d.flaws[source] != works {

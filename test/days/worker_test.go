@@ -138,6 +138,7 @@ func (d *days) work(w *worker) {
 		d.finishTask(w)
 	}
 	d.completeHooks(w)
+	d.completeJobsHooks(w)
 	isReady := w.machine.Check != providers.CheckStarting && !w.isWarm && !w.isSignaled
 	wantsTask := isReady && w.state != pb.Instance_TERMINATING_WAIT && len(d.queue.waiting) > 0
 	keepsProtection := wantsTask && d.program.renews && !isAhead(w.retryTime)
