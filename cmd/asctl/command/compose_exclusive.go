@@ -40,7 +40,12 @@ func (p *project) resize(
 	if err != nil || !isTooLarge(g) {
 		return err
 	}
-	if _, err := resource.Groups.Update(ctx, p.conn, wanted, []string{"min_size", "max_size", "warm_pool"}); err != nil {
+	paths := []string{"min_size", "max_size", "warm_pool"}
+	if g.Exclusive { // its max_size is always 1
+		wanted.DesiredCapacity = wanted.MaxSize
+		paths = []string{"min_size", "desired_capacity"}
+	}
+	if _, err := resource.Groups.Update(ctx, p.conn, wanted, paths); err != nil {
 		return err
 	}
 	p.Note("%s: waiting until it has %s", s.Name, goal)
