@@ -196,8 +196,16 @@ func backUp(t *testing.T, s *story.Story) {
 			Spec:   autoscaling.JobSpec{Command: []string{"backup"}, Timeout: 2 * lifecycle.MaxBackupStop, InInstance: true},
 			Backup: &autoscaling.BackupRun{StopDeadline: tx.Now().Add(lifecycle.MaxBackupStop)},
 		})
+		flush := autoscaling.DefaultLifecycleHook()
+		flush.Meta = autoscaling.Meta{Namespace: g.Namespace, ID: "flush", UID: tx.NewUID()}
+		flush.Group = g.UID
+		flush.Transition = autoscaling.TransitionTerminating
+		flush.Job = &autoscaling.JobSpec{Command: []string{"flush"}, InInstance: true}
+		tx.PutLifecycleHook(&flush)
 		lifecycle.BeginBackupStop(tx, i, j.ID)
 	})
+	s.Drive()
+	s.Exec("complete web CONTINUE instance=i1 hook=flush")
 	s.Drive()
 	s.Advance(lifecycle.MaxBackupStop)
 	s.Drive()

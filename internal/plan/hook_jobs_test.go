@@ -38,7 +38,8 @@ func TestLaunchJobs(t *testing.T) {
 		"leave a program its versions": "hook up plain; hook up inside next; crash; 1m; ? waits 1., pool 0, 0 hooks",
 		"outlast a prune": `hook up inside only1; hook up inside only1 next; unhook up; deploy; 3m; ? serving [v2], 0 hooks;
 			hook up inside only2; rollback; 3m; ? serving [v1], hooks [only1:DEPLOY]`,
-		"of a pruned hook":           "hook up inside; hook up inside next; unhook up; deploy; 3m; rollback; 3m; ? 1 hooks; delete force; 2m; ? DELETED",
+		"of a pruned hook": `hook up inside; hook up inside next; unhook up; deploy; 3m;
+			rollback; 3m; ? 1 hooks; delete force; 2m; ? DELETED`,
 		"stop waiting for a version": "hook up inside next; crash; 1m; ? 0 hooks; hook up inside; crash; 3m; ? 1 hooks",
 	})
 }
