@@ -160,7 +160,7 @@ func (o Operations) checkSpec(tx *fsm.Tx, g, was *autoscaling.Group) error {
 	if err := cmp.Or(checkBecomesExclusive(tx.Reader, g, old), o.checkGroupJobs(tx, g, old)); err != nil {
 		return err
 	}
-	if err := checkSharedVolumes(tx.Reader, g, old); err != nil {
+	if err := cmp.Or(checkSharedVolumes(tx.Reader, g, old), checkKeepsTasks(tx.Reader, g, old)); err != nil {
 		return err
 	}
 	if err := cmp.Or(o.checkParkMode(g, old, v), o.checkHostVersion(tx.Reader, g, v), checkLaunchLimit(tx.Reader, g, v)); err != nil {

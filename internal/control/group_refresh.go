@@ -131,13 +131,24 @@ func (o Operations) RollbackGroup(tx *fsm.Tx, req GroupRequest) (*autoscaling.Gr
 	})
 }
 
-// WakeForRefresh gives a sleeping group the instance that its canary is compared with.
+// WakeForRefresh gives a sleeping group the instance that its canary is compared with, and an empty group of workers its
+// canary.
 func (o Operations) WakeForRefresh(tx *fsm.Tx, group autoscaling.UID) {
-	if g := tx.Group(group); g != nil && g.State == autoscaling.GroupActive && g.IsAsleep() && g.Refresh.Is(autoscaling.RefreshCanary) {
-		o.resize(tx, new(*g), 1, &capacityRequest{
-			trigger: autoscaling.Trigger{Kind: autoscaling.TriggerSystem}, action: note.RefreshWakes(g.Refresh.ID),
-		})
+	g := tx.Group(group)
+	if g == nil || g.State != autoscaling.GroupActive || !g.Refresh.Is(autoscaling.RefreshCanary) {
+		return
 	}
+	g = new(*g)
+	why := note.RefreshWakes(g.Refresh.ID)
+	if !g.IsAsleep() {
+		if !lifecycle.AwaitsTasks(tx.Reader, g) {
+			return
+		}
+		why = note.Text("a refresh needs a worker to try its version")
+		g.Refresh = new(*g.Refresh)
+		g.Refresh.Owed = max(0, 1-lifecycle.StandingCapacity(tx.Reader, group))
+	}
+	o.resize(tx, g, 1, &capacityRequest{trigger: autoscaling.Trigger{Kind: autoscaling.TriggerSystem}, action: why})
 }
 
 // changeRefresh calls change with a copy of the group, and puts that unless change fails.
@@ -229,9 +240,10 @@ func isInGapOfRefresh(r fsm.Reader, g *autoscaling.Group) bool {
 	return f.Is(autoscaling.RefreshCanary) || lifecycle.HasServed(r, g.UID, lifecycle.MatchVersion(r, f.Source.Digest), f.StartTime)
 }
 
-// servesOnDemand reports whether the group is asleep or waking. Its users rely on it although no instance is in service.
+// servesOnDemand reports whether the group is asleep, waking, or awaits tasks. Its users rely on it although no instance
+// is in service.
 func servesOnDemand(r fsm.Reader, g *autoscaling.Group) bool {
-	if g.IsAsleep() {
+	if g.IsAsleep() || lifecycle.AwaitsTasks(r, g) {
 		return true
 	}
 	for a := range r.RunningActivities(g.UID) {

@@ -48,7 +48,7 @@ func (o Operations) ApplyRuleChange(tx *fsm.Tx, c RuleChange) {
 	if SleepHold(tx.Reader, g, tx.Now()) != "" {
 		return
 	}
-	to := min(max(c.To-finishedSince(g, c.Group), g.AutomaticMin()), g.Max)
+	to := min(max(c.To-finishedSince(g, c.Group), lifecycle.RuleMin(g)), g.Max)
 	isOutdated := g.Generation != c.Group.Generation || g.Desired != c.Group.Desired || finishedSince(g, c.Group) > 0
 	if isOutdated && (c.To < c.Group.Desired || to < g.Desired) {
 		return

@@ -8,6 +8,25 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 )
 
+// checkKeepsTasks refuses the settings with which a worker would lose a task, or keep an old version for ever.
+func checkKeepsTasks(r fsm.Reader, g *autoscaling.Group, old *autoscaling.GroupSpec) error {
+	if g.HasWarmPool() && lifecycle.RunsTasks(g) {
+		switch {
+		case g.BusyCheck == nil:
+			return autoscaling.FieldErrorf("warm_pool", "needs a busy_check in a single-use group, or an instance could be parked with its task")
+		case g.WarmPool.Reuse:
+			return autoscaling.FieldErrorf("warm_pool.reuse", "cannot be combined with busy_check: an idle worker may take a task at any time")
+		case g.WarmPool.Mode != autoscaling.ParkStopped:
+			return autoscaling.FieldErrorf("warm_pool.mode", "must be STOPPED with a busy_check: a queue still hands tasks to a frozen worker")
+		}
+	}
+	if g.SingleUse != old.SingleUse && g.BusyCheck == nil && r.Counts(g.UID).Live > 0 {
+		return autoscaling.Errorf(autoscaling.WrongState, "without a busy_check, single_use can change only while group %s has no instances, "+
+			"since it would hold for those too: scale it to 0 first, or create another group", g.ID)
+	}
+	return nil
+}
+
 // checkLaunchLimit refuses a single-use group a version, which may be nil, whose machines it could rent without a bound.
 func checkLaunchLimit(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) error {
 	if !lifecycle.LacksLaunchLimit(r, &g.GroupSpec, v) {

@@ -46,6 +46,7 @@ func RebootDrainOf(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time, answ
 		}
 		if home := lifecycle.DecideVolumes(r, g, lifecycle.ConfigurationOf(r, g)).HoldingOn(h.Provider, h.ID); home != nil {
 			d.stays(g, "cannot start during the reboot", volumeIsHere(home))
+			continue
 		}
 		d.addStopped(r, h, g, now)
 	}
@@ -125,7 +126,7 @@ func (d *RebootDrain) addInstances(
 
 // addStopped adds a group whose workers the drain removes, and that has none on other hosts.
 func (d *RebootDrain) addStopped(r fsm.Reader, h *autoscaling.Host, g *autoscaling.Group, now autoscaling.Time) {
-	o := upkeep.StopsForReboot(r, g, now)
+	o := upkeep.StopsForReboot(r, g, h, now)
 	if o == nil || g.Desired == 0 || lifecycle.ProviderOf(r, g) != h.Provider {
 		return
 	}
@@ -157,9 +158,11 @@ func taskWaitEnd(
 func whyImmovable(
 	r fsm.Reader, h *autoscaling.Host, i *autoscaling.Instance, o *lifecycle.Obstacle, now autoscaling.Time,
 ) string {
-	home := lifecycle.VolumeHolding(r, r.Group(i.Group), i)
+	g := r.Group(i.Group)
+	home := lifecycle.VolumeHolding(r, g, i)
+	takesTasks := i.State.Launching() || i.State == autoscaling.InService && lifecycle.MayBeBusy(g, i)
 	switch {
-	case !lifecycle.IsStaying(i):
+	case !lifecycle.IsStaying(i), takesTasks && h.Drains(i, now) && upkeep.StopsForReboot(r, g, h, now) != nil:
 		return ""
 	case home != nil:
 		return volumeIsHere(home)

@@ -38,7 +38,7 @@ func (f *finder) lastMove(g *autoscaling.Group) *autoscaling.Activity {
 
 // heldRequests adds the rules, alarms and scheduled tasks that ask for another desired capacity in vain.
 func (f *finder) heldRequests(g *autoscaling.Group, statuses []autoscaling.RuleStatus) {
-	floor := g.AutomaticMin()
+	floor := lifecycle.RuleMin(g)
 	for _, s := range statuses {
 		if s.Wins {
 			floor = max(floor, s.Capacity)

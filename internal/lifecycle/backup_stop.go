@@ -45,6 +45,9 @@ func AbandonBackupStop(tx *fsm.Tx, i *autoscaling.Instance, why note.Note) {
 		EndJob(tx, j, autoscaling.JobFailed, why)
 	}
 	c := *i
+	if c.RunningSince == 0 && MayBeBusy(tx.Group(i.Group), i) { // it may finish if it leaves before that start
+		c.RunningSince = tx.Now()
+	}
 	c.MachineRunning = false
 	FinishStep(tx, &c, why)
 }

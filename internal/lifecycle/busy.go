@@ -48,10 +48,19 @@ func MayBeBusy(g *autoscaling.Group, i *autoscaling.Instance) bool {
 	return !isBroken && !i.HostLost && !hasFailedLaunch
 }
 
-// runsProgram also holds during min_uptime, before MachineRunning is set: a worker takes tasks from its start.
+// RunsTasks reports whether the group has told AS that its instances work on tasks.
+func RunsTasks(g *autoscaling.Group) bool { return g.BusyCheck != nil || g.SingleUse }
+
+// AwaitsReboot reports whether the group's workers keep off the host, even if their volume is there.
+func AwaitsReboot(g *autoscaling.Group, h *autoscaling.Host) bool {
+	isWorker := g.BusyCheck != nil && len(g.Balancers) == 0
+	return isWorker && h.Drain != nil && h.Drain.ForReboot
+}
+
+// runsProgram also holds before MachineRunning is set, as during min_uptime: a worker takes tasks from its start.
 func runsProgram(i *autoscaling.Instance) bool {
-	isYoung := i.RunningSince != 0 && !i.Served && !i.Stopped
-	return i.MachineRunning || isYoung
+	hasStarted := i.RunningSince != 0 && !i.Stopped
+	return i.MachineRunning || hasStarted
 }
 
 func isIdle(answer autoscaling.BusyAnswer, now autoscaling.Time) bool {

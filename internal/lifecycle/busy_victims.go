@@ -108,7 +108,7 @@ func (o Occupancy) pick(rules placement.VictimRules, live []*autoscaling.Instanc
 	}
 	givenUp := slices.DeleteFunc(slices.Clone(live), func(i *autoscaling.Instance) bool { return o.busy[i.ID] == "" })
 	for _, c := range placement.PickVictims(rules, givenUp, n) {
-		picked = append(picked, placement.Choice{Instance: c.Instance, Why: o.busy[c.ID], MayBeBusy: true})
+		picked = append(picked, placement.Choice{Instance: c.Instance, Why: o.busy[c.ID]})
 	}
 	return picked
 }

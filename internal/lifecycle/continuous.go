@@ -16,9 +16,9 @@ func HasActiveRule(r fsm.Reader, group autoscaling.UID) bool {
 }
 
 // DesiredFollows reports whether desired follows the actual capacity. With an active continuous rule it does not: the
-// rule would raise it again after each failed launch, without a backoff.
+// rule would raise it again after each failed launch, without a backoff. Nor does it where a surplus stays for its tasks.
 func DesiredFollows(r fsm.Reader, g *autoscaling.Group) bool {
-	return g.DesiredMode == autoscaling.DesiredFollows && !HasActiveRule(r, g.UID)
+	return g.DesiredMode == autoscaling.DesiredFollows && !RunsTasks(g) && !HasActiveRule(r, g.UID)
 }
 
 // HistoryRule returns the rule whose load the group's history has: the first enabled one with a metric, an active one

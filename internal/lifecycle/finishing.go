@@ -22,19 +22,26 @@ func beginStop(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 	i.Deadline = tx.Now().Add(LongestStop(i))
 }
 
-// FinishAfterLateStart lets an instance finish whose start has returned only after its removal began. No call of that
-// removal has been made, since a machine gets one at a time. i is the caller's own copy.
+// LeavesUnstarted reports whether the instance leaves without a recorded start, and may finish if its machine runs.
+func LeavesUnstarted(r fsm.Reader, i *autoscaling.Instance) bool {
+	if !i.State.LeavingForGood() || runsProgram(i) || i.Stopped || leavesAlive(i) {
+		return false
+	}
+	running := *i
+	running.MachineRunning = true
+	return MayBeBusy(r.Group(i.Group), &running)
+}
+
+// FinishAfterLateStart lets an instance finish whose start is known only after its removal began. No call of that
+// removal has been made: a machine gets one at a time, and none between a lost answer and the next listing. i is the
+// caller's own copy.
 func FinishAfterLateStart(tx *fsm.Tx, i *autoscaling.Instance) {
-	g := tx.Group(i.Group)
-	if runsProgram(i) || !isNeeded(tx, g, i, autoscaling.StepStop) {
+	if !LeavesUnstarted(tx.Reader, i) {
 		return
 	}
 	i.MachineRunning = true
-	if !MayBeBusy(g, i) {
-		return
-	}
 	if i.State == autoscaling.TerminatingProceed {
-		beginStep(tx, g, i, autoscaling.StepStop)
+		beginStep(tx, tx.Group(i.Group), i, autoscaling.StepStop)
 	}
 	PutInstance(tx, i)
 }
@@ -99,6 +106,22 @@ func HasTasksToFinish(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) b
 // NeedsSignal reports whether a finishing instance has yet to get its stop signal.
 func NeedsSignal(i *autoscaling.Instance) bool {
 	return i.IsFinishing() && i.Finish().SignalTime == 0 && !i.IsForcedOut()
+}
+
+// GiveUpSignal gives an ordinary stop to an instance whose signal has just failed again, once it would have been killed
+// after a signal. i is the caller's own copy.
+func GiveUpSignal(tx *fsm.Tx, i *autoscaling.Instance) {
+	const leastAttempts = 5
+	waited := tx.Now().Sub(i.StateTime)
+	if !NeedsSignal(i) || i.Attempts < leastAttempts || waited < StopTimeout(i) {
+		return
+	}
+	if h := tx.Host(i.Provider, i.Host); h != nil && h.IsSilent() { // the signal may work when it is back
+		return
+	}
+	if waited >= i.Finish().Limit || isForced(tx.Reader, tx.Group(i.Group), i, tx.Now()) {
+		i.ChangeTrouble(func(t *autoscaling.Trouble) { t.Finish = nil })
+	}
 }
 
 // RecordSignal starts the time in which the instance may finish. isSent is false if its provider has no separate signal.

@@ -32,7 +32,8 @@ func hostsForJob(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configuratio
 	use := hostUseFor(r, g)
 	for h := range r.Hosts(v.Template.Provider) {
 		hasHosts = hasHosts || !h.Missing
-		if !pin.Allows(h) || h.Rests(now) || !g.MayRunOn(v, h) ||
+		keepsOff := job == nil && AwaitsReboot(g, h)
+		if keepsOff || !pin.Allows(h) || h.Rests(now) || !g.MayRunOn(v, h) ||
 			slices.ContainsFunc(tried, func(p autoscaling.Placement) bool { return p.Host == h.ID }) {
 			continue
 		}
@@ -170,7 +171,7 @@ func MakesRoom(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now 
 		return false
 	}
 	isInOtherZone := h.Zone != "" && !WithZones(r, g).HasZone(h.Zone)
-	if isInOtherZone || !g.MayRunOn(v, h) {
+	if isInOtherZone || AwaitsReboot(g, h) || !g.MayRunOn(v, h) {
 		return false
 	}
 	taken, own := hostUseFor(r, g).of(h)

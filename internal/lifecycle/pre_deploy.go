@@ -147,7 +147,7 @@ func refreshAfterPreDeploy(tx *fsm.Tx, g *autoscaling.Group, f autoscaling.Refre
 	}
 	hasSource := f.Source.Digest != f.Target.Digest && !g.NeedsPreDeploy(f.Source.Digest)
 	isFirstVersion := !hasSource && !RedoesPreDeploy(g)
-	expectsGap := g.Exclusive || g.ScalesToZero() || IsBetweenInstances(tx.Reader, g)
+	expectsGap := g.Exclusive || g.ScalesToZero() || IsBetweenInstances(tx.Reader, g) || AwaitsTasks(tx.Reader, g)
 	nothingServes := tx.Counts(g.UID).Serving == 0
 	switch {
 	case failure != "" && hasSource && g.Rollout.AutoRollback:

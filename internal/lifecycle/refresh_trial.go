@@ -22,6 +22,20 @@ func WithoutCanary(g *autoscaling.Group, f autoscaling.RefreshStatus) autoscalin
 	return f
 }
 
+// AwaitsTasks reports whether the group is empty only until its load rule counts a task. A refresh then launches a worker.
+func AwaitsTasks(r fsm.Reader, g *autoscaling.Group) bool {
+	mayGrow := g.Max > 0 && !Suspends(g, autoscaling.ProcessAlarm)
+	return g.Desired == 0 && RunsTasks(g) && mayGrow && HasLoadRule(r, g.UID)
+}
+
+// RuleMin returns the capacity below which no continuous rule takes the group. A refresh keeps a worker to judge.
+func RuleMin(g *autoscaling.Group) int32 {
+	if RunsTasks(g) && g.Desired > 0 && g.Refresh.Advances() {
+		return max(g.Min, 1)
+	}
+	return g.AutomaticMin()
+}
+
 // HasServed reports whether an instance of the version has been in service: a live one, or one that has ended since a time.
 func HasServed(r fsm.Reader, group autoscaling.UID, version VersionMatcher, since autoscaling.Time) bool {
 	for i := range r.Instances(group) {

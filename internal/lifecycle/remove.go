@@ -185,7 +185,7 @@ func removeVictims(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, vi
 		if victim.Why != "" {
 			addVictim(a, c.ID, victim.Why)
 		}
-		if why := note.RemovedBy(a.Kind, a.ID, victim.Why); victim.MayBeBusy || !reuse(tx, g, &c, a, why) {
+		if why := note.RemovedBy(a.Kind, a.ID, victim.Why); MayBeBusy(g, &c) || !reuse(tx, g, &c, a, why) {
 			BeginRemoval(tx, g, &c, a, why)
 		}
 		removed += c.Capacity()

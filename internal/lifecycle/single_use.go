@@ -56,7 +56,7 @@ func SingleUseFloor(r fsm.Reader, g *autoscaling.Group) int32 {
 	case rule == nil, !rule.IsActive(), Suspends(g, autoscaling.ProcessAlarm):
 		return g.Desired
 	case HasLoadRule(r, g.UID):
-		return g.AutomaticMin()
+		return RuleMin(g)
 	}
 	return max(g.Min, 1) // a tracking rule needs an instance to measure
 }

@@ -160,6 +160,8 @@ func describeVolumeWait(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Confi
 		return d.Why
 	case !isInZones(r, g, d.Host):
 		return note.VolumeStays(d.Volume, d.Host.ID, note.VolumeHostExcluded())
+	case AwaitsReboot(g, d.Host):
+		return note.VolumeStays(d.Volume, d.Host.ID, note.HostIsCordoned(d.Host.ID))
 	}
 	uncordoned := *d.Host
 	uncordoned.Cordoned = false

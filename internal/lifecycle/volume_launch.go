@@ -14,11 +14,14 @@ func Reaches(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVer
 	return isInZones(r, g, h) && g.MayRunOn(v, h)
 }
 
-// ObstacleToMove returns why a launch cannot follow its volume to another host; "": it can. A cordon is no obstacle.
+// ObstacleToMove returns why a launch cannot follow its volume to another host; "": it can. A mere cordon is no obstacle.
 func ObstacleToMove(r fsm.Reader, i *autoscaling.Instance, h *autoscaling.Host, now autoscaling.Time) note.Note {
 	g, v := r.Group(i.Group), r.ConfigurationVersion(i.Configuration, i.Version)
 	if !isInZones(r, g, h) {
 		return note.VolumeHostExcluded()
+	}
+	if AwaitsReboot(g, h) && !i.ID.IsJob() {
+		return note.HostIsCordoned(h.ID)
 	}
 	taken, _ := hostUseFor(r, g).of(h)
 	fits := h.Allocatable().Hold(taken.Plus(placement.DemandOf(&g.GroupSpec, &v.Template).Size, 1))

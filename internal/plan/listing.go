@@ -22,6 +22,9 @@ func seen(v fsm.Reader, i *autoscaling.Instance, m *providers.Machine) Fact {
 		return exited(i, m.Clean())
 	case i.Origin == autoscaling.OriginAttached && !i.Adopted && m.State == providers.MachineRunning:
 		return adopted(i, m.Clean())
+	case m.State == providers.MachineRunning && !i.Warm && lifecycle.LeavesUnstarted(v, i): // a warm one may be parked by now
+		r := machineReport(i, m.Clean())
+		return func(tx *fsm.Tx) { reports.RecordMachineLaunched(tx, r, r) }
 	case m.State == providers.MachineRunning && (reports.HasMoved(i, m.Addresses) ||
 		reports.HasOtherEndpoints(v, i, publishedOf(m)) || reports.HasOtherCheck(v, i, machineChecks[m.Check])):
 		r := machineReport(i, m.Clean())
@@ -106,7 +109,9 @@ func (l *Listing) predatesResume(i *autoscaling.Instance, m *providers.Machine) 
 		return true
 	}
 	wasStopping := was.Restarts() && was.Step != autoscaling.StepStart
-	return wasStopping || !was.MachineRunning
+	showsLostResume := m.State == providers.MachineRunning && lifecycle.LeavesUnstarted(l.Now.Reader, i) // no call repeats it
+	isUnconfirmed := !was.MachineRunning && !showsLostResume
+	return wasStopping || isUnconfirmed
 }
 
 // expected reports whether the instance's machine should be listed.

@@ -58,7 +58,7 @@ func (l *look) decideRefresh(outside Outside, step *upkeep.RefreshStep) {
 	if step != nil {
 		l.decideUnlessHeld(outside.HoldReplacements && !step.Urgent(), "refresh", func(tx *fsm.Tx) { upkeep.StepRefresh(tx, step) })
 	}
-	if group := l.g.UID; upkeep.RefreshWakes(l.g) {
+	if group := l.g.UID; upkeep.RefreshWakes(l.r, l.g) {
 		l.try("refresh", func(tx *fsm.Tx, o control.Operations) error { o.WakeForRefresh(tx, group); return nil })
 	}
 }

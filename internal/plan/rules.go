@@ -193,7 +193,7 @@ func (s *Rules) fleet(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, 
 	return scaling.Fleet{
 		MaxErrorPercent: g.RolloutOrDefault().MaxErrorPercent, Shortage: g.UsedUpConnections(),
 		Version: version, Launching: r.Counts(g.UID).Serving < g.Desired, Refreshing: g.Refresh.Runs(),
-		Desired: g.Desired, Min: g.AutomaticMin(), Max: g.Max, LaunchTime: s.launchTime, Asleep: g.IsAsleep(),
+		Desired: g.Desired, Min: lifecycle.RuleMin(g), Max: g.Max, LaunchTime: s.launchTime, Asleep: g.IsAsleep(),
 		HasAllotment: v != nil && v.Template.CPUMillis > 0,
 		FinishTime:   g.Uses().FinishTime,
 		Handover:     control.HandoverOf(r, g, now),

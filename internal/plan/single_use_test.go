@@ -168,7 +168,7 @@ func TestSingleUseDeploysCutNoTask(t *testing.T) {
 }
 
 func TestSingleUseTriesAVersionBetweenTwoWaves(t *testing.T) {
-	for tasks, want := range map[int]autoscaling.RefreshState{10: autoscaling.RefreshSuccessful, 30: autoscaling.RefreshRolledBack} {
+	for _, tasks := range []int{10, 30} {
 		w := newRunners(t, nil)
 		w.enqueue(tasks, 10*time.Second)
 		w.pass(19 * time.Second)
@@ -176,8 +176,17 @@ func TestSingleUseTriesAVersionBetweenTwoWaves(t *testing.T) {
 		w.broken[2] = time.Second
 		w.ExecAll("update-configuration web image=broken; drive")
 		w.pass(time.Minute)
-		w.wantRefresh(want)
+		w.wantRefresh(autoscaling.RefreshRolledBack)
 	}
+}
+
+func TestSingleUseTriesAVersionAtSizeZero(t *testing.T) {
+	w := newRunners(t, nil)
+	w.pass(6 * time.Minute)
+	w.ExecAll("update-configuration web image=good")
+	w.pass(8 * time.Minute)
+	w.wantRefresh(autoscaling.RefreshSuccessful)
+	w.want(0, 1, 0)
 }
 
 func TestSingleUseDeployReplacesTheInstancesOfAnIdleGroup(t *testing.T) {

@@ -31,6 +31,7 @@ func RecordEffectFailed(tx *fsm.Tx, r EffectFailure) {
 		i.Attempts++
 		i.RetryTime = tx.Now().Add(max(r.RetryAfter, lifecycle.EffectRetryDelay(i)))
 		i.StatusReason = r.Message
+		lifecycle.GiveUpSignal(tx, i)
 		return true
 	})
 }

@@ -47,6 +47,7 @@ type askedInstance struct {
 	// awaitedSince is set while decisions have no use for the answer, and wait for the next.
 	awaitedSince autoscaling.Time
 	readTime     autoscaling.Time
+	repeatTime   autoscaling.Time // of its stop signal
 }
 
 // checkQueue has the instances of a group that are to be asked, in order.
@@ -128,6 +129,7 @@ func (b *busyChecks) enqueue(id autoscaling.InstanceID, asked *askedInstance) {
 // work asks the group's instances until none waits.
 func (b *busyChecks) work(ctx context.Context, group autoscaling.UID) {
 	for id := b.next(group); id != "" && ctx.Err() == nil; id = b.next(group) {
+		b.repeatSignal(ctx, group, id)
 		if isNews := b.record(id, b.ask(ctx, group, id)); isNews {
 			b.t.post(func(context.Context) { b.t.mark(b.t.group(group)) })
 			continue

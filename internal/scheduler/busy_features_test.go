@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/metrics"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/upkeep"
 )
@@ -22,32 +24,48 @@ func (w *taskGroup) edit(change func(*autoscaling.GroupSpec)) {
 
 func (w *taskGroup) wantDeployed() {
 	w.t.Helper()
-	if f := w.View().Group(w.uid).Refresh; f.State != autoscaling.RefreshSuccessful {
+	w.wantRefresh(autoscaling.RefreshSuccessful)
+}
+
+func (w *taskGroup) wantRefresh(state autoscaling.RefreshState) {
+	w.t.Helper()
+	if f := w.View().Group(w.uid).Refresh; f.State != state {
 		w.t.Fatalf("the deploy is %s: %s %s\n%s", f.State, f.Progress, f.Cause, w.dump())
 	}
 }
 
 func withLongTasks(s *autoscaling.GroupSpec) { s.BusyCheck.MaxBusyTime = 3 * time.Hour }
 
-func TestBusyVictimIsNotParked(t *testing.T) {
-	for _, doing := range []string{"task", "crash"} {
-		withTaskGroup(t, 1, reusedOnly, func(_ *testing.T, w *taskGroup) {
-			ruled{w.fixture, w.uid}.changeGroup(func(g *autoscaling.Group) { g.Suspended = []autoscaling.Process{autoscaling.ProcessLaunch} })
-			id := string(w.first[0].ID)
-			w.balancer.set(func() { w.balancer.open[id] = 1 })
-			w.setDesired("work", 0)
-			w.after(2*time.Second, 0, 0, 0)
-			w.give(doing, w.first...)
-			w.balancer.set(func() { delete(w.balancer.open, id) })
-			w.after(5*time.Minute, 0, 1, 0)
-		})
-	}
+func withStoppedPool(s *autoscaling.GroupSpec, size int32) {
+	s.WarmPool = &autoscaling.WarmPoolSpec{Size: size, Mode: autoscaling.ParkStopped}
+}
+
+func TestBusyGroupRefusesWhatWouldCutTasks(t *testing.T) {
+	withTaskGroup(t, 1, nil, func(t *testing.T, w *taskGroup) {
+		for want, change := range map[string]func(*autoscaling.GroupSpec){
+			"warm_pool.reuse":  warmPool(1, true),
+			"warm_pool.mode":   warmPool(1, false),
+			"has no instances": singleUseInZoneA,
+			"warm_pool: needs": func(s *autoscaling.GroupSpec) {
+				singleUseInZoneA(s)
+				withStoppedPool(s, 1)
+			},
+		} {
+			err := w.Do(t.Context(), func(tx *fsm.Tx) error {
+				_, err := w.ops.UpdateGroup(tx, controltest.EditGroup(tx.Reader, taskGroupName, change))
+				return err
+			})
+			if err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("%v, want %q", err, want)
+			}
+		}
+	})
 }
 
 func TestBusyLaunchForTheWarmPoolIsNotParked(t *testing.T) {
 	withTaskGroup(t, 1, nil, func(_ *testing.T, w *taskGroup) {
 		w.edit(func(s *autoscaling.GroupSpec) {
-			warmPool(2, false)(s)
+			withStoppedPool(s, 2)
 			s.Max = 3
 			s.MinUptime = new(10 * time.Second)
 		})
@@ -64,12 +82,16 @@ func TestBusyLaunchForTheWarmPoolIsNotParked(t *testing.T) {
 
 func TestBusyInstanceFinishesIfItLeavesBeforeItsStartIsRecorded(t *testing.T) {
 	for name, c := range map[string]struct {
-		isWarm bool
-		lag    time.Duration
-	}{"create": {false, 20 * time.Millisecond}, "start": {false, 200 * time.Millisecond}, "resume": {true, 10 * time.Second}} {
+		isWarm, isLost bool
+		lag            time.Duration
+	}{
+		"create": {false, false, 20 * time.Millisecond}, "lost create": {false, true, 20 * time.Millisecond},
+		"start": {false, false, 200 * time.Millisecond}, "lost start": {false, true, 200 * time.Millisecond},
+		"resume": {true, false, 10 * time.Second}, "lost resume": {true, true, 10 * time.Second},
+	} {
 		change := func(s *autoscaling.GroupSpec) {
 			if c.isWarm {
-				warmPool(1, false)(s)
+				withStoppedPool(s, 1)
 			}
 			s.Max = 1
 		}
@@ -88,6 +110,10 @@ func TestBusyInstanceFinishesIfItLeavesBeforeItsStartIsRecorded(t *testing.T) {
 				t.Log("it leaves at step", i.Step)
 				w.give("task", i)
 				w.setDesired("work", 0)
+				if c.isLost {
+					time.Sleep(c.lag / 4)
+					w.otherNodeLeads()
+				}
 				w.after(3*time.Minute, 0, 1, 0)
 				w.give("", i)
 				w.after(time.Minute, 0, 0, 0)
@@ -239,13 +265,112 @@ func TestBusyCanaryIsWatchedUntilItAnswers(t *testing.T) {
 			if state := w.View().Group(w.uid).Refresh.State; state != autoscaling.RefreshCanary {
 				t.Fatalf("the refresh is %s while its canary loads", state)
 			}
-			if answers {
-				w.give("", canaries...)
-			} else {
-				time.Sleep(4 * time.Minute)
+			if !answers {
+				time.Sleep(6 * time.Minute)
+				w.wantRefresh(autoscaling.RefreshRolledBack)
+				return
 			}
+			w.give("", canaries...)
 			time.Sleep(2 * time.Minute)
 			w.wantDeployed()
 		})
 	}
+}
+
+// idleFor has the queue stay empty.
+func (w *taskGroup) idleFor(d time.Duration) {
+	for range d / (5 * time.Second) {
+		if _, err := w.scheduler.Samples.Put(w.uid, []metrics.Sample{{Metric: "tasks"}}); err != nil {
+			w.t.Fatal(err)
+		}
+		time.Sleep(5 * time.Second)
+	}
+}
+
+func TestBusyGroupTriesAVersionAtSizeZero(t *testing.T) {
+	for doing, want := range map[string]autoscaling.RefreshState{"": autoscaling.RefreshSuccessful, "load": autoscaling.RefreshRolledBack} {
+		withTaskGroup(t, 0, func(s *autoscaling.GroupSpec) { s.Max = 1 }, func(t *testing.T, w *taskGroup) {
+			w.must(func(tx *fsm.Tx) error {
+				_, err := w.ops.CreateRule(tx, control.CreateChildRequest[autoscaling.Rule]{
+					Parent: taskGroupName, NewMeta: control.NewMeta{ID: "tasks"},
+					Record: autoscaling.Rule{Load: &autoscaling.LoadRule{
+						Metric:      autoscaling.Metric{Source: "push", Name: "tasks", Statistic: autoscaling.StatisticAverage},
+						PerInstance: 1, Period: 15 * time.Second, ScaleInWindow: time.Minute, IdleAfter: time.Minute,
+					}},
+				})
+				return err
+			})
+			w.edit(func(s *autoscaling.GroupSpec) {
+				s.Rollout = new(autoscaling.DefaultRollout())
+				s.Rollout.OnChange = true
+			})
+			w.idleFor(2 * time.Minute)
+			w.deploy("v2")
+			w.idleFor(5 * time.Second)
+			tried := w.instances(w.uid)
+			if len(tried) != 1 || !tried[0].Canary {
+				t.Fatal(w.dump())
+			}
+			w.give(doing, tried...)
+			w.idleFor(7 * time.Minute)
+			w.wantRefresh(want)
+			w.give("", tried...)
+			w.idleFor(3 * time.Minute)
+			w.after(0, 0, 0, 0)
+		})
+	}
+}
+
+func TestBusyVersionWithoutACanaryMustAnswer(t *testing.T) {
+	withTaskGroup(t, 0, func(s *autoscaling.GroupSpec) { s.Max = 1 }, func(_ *testing.T, w *taskGroup) {
+		w.resign()
+		w.setDesired("work", 1)
+		w.deploy("v2")
+		w.lead()
+		time.Sleep(5 * time.Second)
+		w.give("load", w.instances(w.uid)...)
+		time.Sleep(9 * time.Minute)
+		w.wantRefresh(autoscaling.RefreshRolledBack)
+	})
+}
+
+func TestBusyInstanceThatTakesNoSignalEndsAtMaxBusyTime(t *testing.T) {
+	withTaskGroup(t, 1, nil, func(_ *testing.T, w *taskGroup) {
+		w.refusesSignals.Store(true)
+		w.give("task", w.first...)
+		w.remove(w.first[0], false)
+		w.after(19*time.Minute, 1, 1, 0)
+		w.after(7*time.Minute, 1, 0, 1)
+	})
+}
+
+func TestBusySurplusDoesNotRaiseADesiredThatFollows(t *testing.T) {
+	follows := func(s *autoscaling.GroupSpec) { s.DesiredMode = autoscaling.DesiredFollows }
+	withTaskGroup(t, 3, follows, func(_ *testing.T, w *taskGroup) {
+		w.give("task", w.first...)
+		w.setDesired("work", 1)
+		w.after(time.Minute, 3, 0, 0)
+		w.give("", w.first...)
+		w.after(2*time.Minute, 1, 0, 0)
+	})
+}
+
+type guestCloud struct{ *taskCloud }
+
+func (guestCloud) SignalsGuests() {}
+
+func TestBusyGuestGetsItsShutdownAgain(t *testing.T) {
+	withTaskGroup(t, 1, nil, func(t *testing.T, w *taskGroup) {
+		w.resign()
+		w.scheduler.Compute["sim"] = guestCloud{w.taskCloud}
+		w.lead()
+		w.give("task", w.first...)
+		w.remove(w.first[0], false)
+		time.Sleep(10 * time.Minute)
+		w.taskCloud.mu.Lock()
+		defer w.taskCloud.mu.Unlock()
+		if n := w.signals[string(w.first[0].ID)]; n < 5 || n > 20 {
+			t.Errorf("%d shutdowns in ten minutes", n)
+		}
+	})
 }

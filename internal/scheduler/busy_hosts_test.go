@@ -268,3 +268,33 @@ func TestBusyInstanceFailsTheMoveOfItsVolume(t *testing.T) {
 		}
 	})
 }
+
+func TestBusyInstancesFinishTogetherInASerialDrain(t *testing.T) {
+	withTaskGroupOn(t, taskHosts, 4, inZones("a b"), func(_ *testing.T, w *taskGroup) {
+		w.give("task", w.first...)
+		w.drain("h1", func(r *control.DrainHostRequest) { r.Parallel = 1 })
+		w.after(3*time.Minute, 4, 2, 0)
+	})
+}
+
+func TestBusyInstanceWithAVolumeEndsBeforeAReboot(t *testing.T) {
+	withSaving(t, asItIs, func(t *testing.T, s *saving) {
+		s.editGroup(checkedByMetric)
+		s.drain("h1", forReboot)
+		time.Sleep(3 * time.Minute)
+		d := explain.RebootDrainOf(s.View().Reader, s.hostIs("h1"), s.Now(), nil)
+		if len(s.instances(s.g))+len(d.Pending) > 0 || len(d.Staying) != 1 {
+			t.Fatalf("%+v\n%s", d, s.dump())
+		}
+		s.must(func(tx *fsm.Tx) error {
+			h := *tx.Host("sim", "h1")
+			h.Drain = nil
+			tx.PutHost(&h)
+			return nil
+		})
+		time.Sleep(time.Minute)
+		if s.inState(s.g, autoscaling.InService) != 1 {
+			t.Error(s.dump())
+		}
+	})
+}

@@ -33,6 +33,8 @@ type taskCloud struct {
 	// startLag is how long a machine runs before its start or resume returns.
 	startLag atomic.Int64
 	starting atomic.Int32
+
+	refusesSignals atomic.Bool
 }
 
 func (c *taskCloud) lag() {
@@ -75,6 +77,9 @@ func (c *taskCloud) Exec(ctx context.Context, _, instance string, o providers.Ex
 func (c *taskCloud) Signal(_ context.Context, _ providers.Fence, _, instance string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.refusesSignals.Load() {
+		return providers.Errorf(providers.Failed, "the domain is paused")
+	}
 	c.signals[instance]++
 	return nil
 }
@@ -182,7 +187,7 @@ func (w *taskGroup) deploy(image string) {
 			Name:     control.ConfigurationName{Namespace: "default", ID: "app"},
 			Template: autoscaling.Template{Provider: "sim", Image: image},
 		})
-		if err == nil {
+		if err == nil && !tx.Group(w.uid).RolloutOrDefault().OnChange {
 			_, err = w.ops.RefreshGroup(tx, control.RefreshGroupRequest{Name: taskGroupName})
 		}
 		return err

@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"context"
+	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
@@ -23,6 +24,37 @@ func (l *lane) signal(ctx context.Context, i *autoscaling.Instance) error {
 		return plan.ErrCannotSignal
 	}
 	return signaller.Signal(ctx, l.t.fence, i.Host, string(i.ID))
+}
+
+// guestSignaller is a provider whose signal is a shutdown, which a guest misses while it boots.
+type guestSignaller interface {
+	providers.Signaller
+	SignalsGuests()
+}
+
+// leastSignalPause is the first pause between two shutdowns. It grows to a quarter of the time since the first.
+const leastSignalPause = 15 * time.Second
+
+// repeatSignal asks a finishing guest to shut down again, if that is due. Nothing is written.
+func (b *busyChecks) repeatSignal(ctx context.Context, group autoscaling.UID, id autoscaling.InstanceID) {
+	i := b.t.State.View().Instance(group, id)
+	if i == nil || !i.IsFinishing() || i.Finish().SignalTime == 0 {
+		return
+	}
+	guests, ok := b.t.Compute[i.Provider].(guestSignaller)
+	now, first := b.t.Now(), i.Finish().SignalTime
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	asked := b.entry(i, now)
+	if !ok || now.Sub(max(first, asked.repeatTime)) < max(leastSignalPause, now.Sub(first)/4) {
+		return
+	}
+	asked.repeatTime = now
+	b.t.calls.Go(func() {
+		ctx, cancel := context.WithTimeout(ctx, b.t.Limits.CallTimeout)
+		defer cancel()
+		_ = guests.Signal(ctx, b.t.fence, i.Host, string(id)) // another one follows
+	})
 }
 
 // kill is an ordinary stop for a machine that could not get its signal.

@@ -135,7 +135,12 @@ func (o *observer) compare(ctx context.Context, answers []answer) {
 	}
 	o.removeExtras(ctx, &listing)
 	facts, strangers := o.inventory.Compare(listing)
-	o.t.reporter.all(facts)
+	releasesCalls := func(a answer) bool { return len(a.waiting) > 0 || !o.host(a.host.id).listed }
+	if slices.ContainsFunc(answers, releasesCalls) { // they must know what became of calls whose answers were lost
+		o.t.reporter.await(ctx, facts)
+	} else {
+		o.t.reporter.all(facts)
+	}
 	asking, cancel := context.WithTimeout(ctx, o.t.Limits.CallTimeout)
 	defer cancel()
 	o.t.reporter.all(o.confirmLosses(asking))

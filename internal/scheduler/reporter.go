@@ -62,6 +62,21 @@ func (r *reporter) all(facts []plan.Fact) {
 	}
 }
 
+// await reports facts, and returns when each is written or refused, or ctx has ended.
+func (r *reporter) await(ctx context.Context, facts []plan.Fact) {
+	done := make(chan struct{}, len(facts))
+	for _, f := range facts {
+		r.report(fact{apply: f, then: func(context.Context, error) { done <- struct{}{} }})
+	}
+	for range facts {
+		select {
+		case <-done:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
 // complain logs an error, with the stack if it is a panic.
 func (t *term) complain(message string, err error) {
 	var p *panicError

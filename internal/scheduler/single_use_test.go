@@ -46,8 +46,8 @@ func TestSingleUseInstanceDelaysARebootUnderABacklog(t *testing.T) {
 
 func TestSingleUseInstanceDelaysTheMoveOfItsVolume(t *testing.T) {
 	withSaving(t, asItIs, func(t *testing.T, s *saving) {
+		ruled{s.fixture, s.g}.changeGroup(func(g *autoscaling.Group) { singleUseInZoneA(&g.GroupSpec) })
 		s.editGroup(func(g *autoscaling.GroupSpec) {
-			singleUseInZoneA(g)
 			g.Exclusive = false
 			g.SharedVolumes = []string{"data"}
 		})

@@ -34,7 +34,7 @@ func drainsOf(r fsm.Reader, group autoscaling.UID) (found drains) {
 // instance of a fenced host without a drain.
 func staysWithVolume(r fsm.Reader, g *autoscaling.Group, h *autoscaling.Host) bool {
 	isGone := h.Fenced && !g.Exclusive
-	if isGone || !g.FollowsVolumes() {
+	if isGone || !g.FollowsVolumes() || lifecycle.AwaitsReboot(g, h) {
 		return false
 	}
 	return slices.ContainsFunc(slices.Collect(r.Instances(g.UID)), func(i *autoscaling.Instance) bool {
@@ -67,7 +67,7 @@ func (d drains) forces(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instan
 		return h.Fenced || isDue
 	}
 	if h != nil && h.Drain.ForReboot {
-		return d.move(i, now) && lifecycle.MayBeBusy(g, i) && StopsForReboot(r, g, now) != nil
+		return d.move(i, now) && lifecycle.MayBeBusy(g, i) && StopsForReboot(r, g, h, now) != nil
 	}
 	if h != nil && g.SingleUse { // it is never idle, and its instances would stay for their tasks
 		return h.Drain.Forces(now)
@@ -79,12 +79,11 @@ func (d drains) forces(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instan
 
 // StopsForReboot returns the lack of hosts for which a drain for a reboot removes the group's workers without
 // replacements, or nil. If they stayed, they would take tasks until the host goes down.
-func StopsForReboot(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *lifecycle.Obstacle {
-	isWorker := g.BusyCheck != nil && len(g.Balancers) == 0
-	if !isWorker || lifecycle.Suspends(g, autoscaling.ProcessTerminate) {
+func StopsForReboot(r fsm.Reader, g *autoscaling.Group, h *autoscaling.Host, now autoscaling.Time) *lifecycle.Obstacle {
+	if !lifecycle.AwaitsReboot(g, h) || lifecycle.Suspends(g, autoscaling.ProcessTerminate) {
 		return nil
 	}
-	if o := lifecycle.ObstacleOf(r, g, now, ^(lifecycle.Halts | lifecycle.LackOfHosts)); o.Is(lifecycle.ByFullHosts) {
+	if o := lifecycle.ObstacleOf(r, g, now, ^(lifecycle.Halts | lifecycle.LackOfHosts)); o.Is(lifecycle.ByFullHosts | lifecycle.ByVolume) {
 		return o
 	}
 	return nil
@@ -165,6 +164,9 @@ func leaving(r fsm.Reader, h *autoscaling.Host) (n int32) {
 	for i := range r.InstancesOnHost(h.Provider, h.ID) {
 		if i.Group != group {
 			group, replaced = i.Group, lifecycle.BeingReplaced(r, i.Group)
+		}
+		if i.IsFinishing() && r.Counts(group).Serving >= r.Group(group).Desired { // it has been replaced
+			continue
 		}
 		if !i.Warm && !i.State.Counted() && i.State != autoscaling.Standby || replaced[i.ID] {
 			n++

@@ -7,6 +7,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
 
@@ -82,7 +83,7 @@ func (d *refreshDecision) next() *RefreshStep {
 		return d.blocked()
 	case d.awaitsPreDeploy():
 		return d.update(&RefreshStep{kind: stepBlock, message: lifecycle.DescribePreDeployWait(d.r, d.g)})
-	case RefreshWakes(d.g):
+	case RefreshWakes(d.r, d.g):
 		return nil
 	case watchWait != "":
 		return d.update(&RefreshStep{kind: stepWatch, watch: f.Watch, message: watchWait})
@@ -102,8 +103,9 @@ func (d *refreshDecision) next() *RefreshStep {
 }
 
 // RefreshWakes reports whether the group has to be woken for its canary.
-func RefreshWakes(g *autoscaling.Group) bool {
-	return g.Refresh.Is(autoscaling.RefreshCanary) && g.IsAsleep() && describeFreeze(g) == "" &&
+func RefreshWakes(r fsm.Reader, g *autoscaling.Group) bool {
+	isEmpty := g.IsAsleep() || lifecycle.AwaitsTasks(r, g)
+	return g.Refresh.Is(autoscaling.RefreshCanary) && isEmpty && describeFreeze(g) == "" &&
 		!g.NeedsPreDeploy(g.Refresh.Target.Digest)
 }
 
@@ -238,8 +240,8 @@ func (d *refreshDecision) wait() *RefreshStep {
 	switch over := end != 0 && d.now >= end; {
 	case over && !d.f.Approved && d.mayExitAtOnce():
 		return nil
-	case over && !d.f.Approved && d.awaitsFirstAnswer(end):
-		return d.update(&RefreshStep{kind: stepWait, message: note.Text("waiting for the canaries to answer their busy check")})
+	case over && !d.f.Approved && len(d.silentWorkers()) > 0:
+		return d.awaitFirstAnswer(end)
 	case d.f.Approved, over && !d.g.NeedsApproval():
 		return d.endWait()
 	case over:

@@ -1,25 +1,52 @@
 package upkeep
 
 import (
-	"slices"
+	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/lifecycle"
 )
 
-// awaitsFirstAnswer reports whether the wait for the canaries goes on beyond its end, because one does not answer its busy
-// check. A worker is in service from its start, and its program may still be loading, and then fail. The wait is bounded,
-// since the check may be what is broken.
-func (d *refreshDecision) awaitsFirstAnswer(end autoscaling.Time) bool {
-	if d.Answers == nil || d.now >= end.Add(lifecycle.BusyFailureLimit) {
-		return false
+// A worker is in service from its start, while its program may still be loading, and then fail or hang. So a refresh ends
+// no wait before the new version has answered its busy check.
+
+// maxWitnesses is how many new instances are asked in a wait without canaries.
+const maxWitnesses = 3
+
+// silentWorkers returns the new instances whose answers the wait needs: that of each canary, or else of any witness.
+func (d *refreshDecision) silentWorkers() []*autoscaling.Instance {
+	if d.Answers == nil || d.f.Finished > 0 {
+		return nil
 	}
-	return slices.ContainsFunc(d.canaries, func(id autoscaling.InstanceID) bool {
-		i := d.r.Instance(d.g.UID, id)
+	if len(d.canaries) > 0 {
+		return d.silentAmong(d.canaries)
+	}
+	if silent := d.silentAmong(d.witnesses); len(silent) == len(d.witnesses) {
+		return silent
+	}
+	return nil
+}
+
+func (d *refreshDecision) silentAmong(ids []autoscaling.InstanceID) (silent []*autoscaling.Instance) {
+	for i := range named(d.r, d.g.UID, ids) {
 		if !lifecycle.MayBeBusy(d.g, i) || d.g.BusyCheckOf(i).Metric != "" { // a worker may push its first sample with a task
-			return false
+			continue
 		}
-		state := d.Answers(i).State
-		return state != autoscaling.Busy && state != autoscaling.Idle
-	})
+		if state := d.Answers(i).State; state != autoscaling.Busy && state != autoscaling.Idle {
+			silent = append(silent, i)
+		}
+	}
+	return silent
+}
+
+// awaitFirstAnswer continues a wait beyond its end, and fails the refresh if a worker stays silent.
+func (d *refreshDecision) awaitFirstAnswer(end autoscaling.Time) *RefreshStep {
+	for _, i := range d.silentWorkers() {
+		answer := d.Answers(i)
+		if answer.State == autoscaling.BusyUnknown && d.now >= end.Add(lifecycle.BusyFailureLimit) {
+			return d.fail(note.Because(note.Text(fmt.Sprintf("%s does not answer its busy check", i.ID)), note.Text(answer.Message)))
+		}
+	}
+	return d.update(&RefreshStep{kind: stepWait, message: note.Text("waiting for the new instances to answer their busy check")})
 }

@@ -33,6 +33,7 @@ type RefreshTally struct {
 
 	capacity   int32                    // of the new instances
 	canaries   []autoscaling.InstanceID // in service
+	witnesses  []autoscaling.InstanceID // a few of the other new instances in service
 	launching  *autoscaling.Instance    // the new instance that has been launching longest
 	firstEntry autoscaling.Time         // of the new instances that are in service; 0: none is
 	lastEntry  autoscaling.Time         // of a new instance into service
@@ -209,6 +210,9 @@ func (t *RefreshTally) addNew(i *autoscaling.Instance) {
 		t.canaries = append(t.canaries, i.ID)
 	default:
 		t.replaced++
+		if len(t.witnesses) < maxWitnesses && t.g.BusyCheck != nil {
+			t.witnesses = append(t.witnesses, i.ID)
+		}
 	}
 	if i.State == autoscaling.InService {
 		t.firstEntry = autoscaling.Earliest(t.firstEntry, i.StateTime)

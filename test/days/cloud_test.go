@@ -25,7 +25,9 @@ var _ interface {
 
 func (cloud) ValidateSpec(providers.MachineSpec) error        { return nil }
 func (cloud) Hosts(context.Context) ([]providers.Host, error) { return hosts, nil }
-func (cloud) ParkModes() []providers.ParkMode                 { return []providers.ParkMode{providers.ParkPaused} }
+func (cloud) ParkModes() []providers.ParkMode {
+	return []providers.ParkMode{providers.ParkPaused, providers.ParkStopped}
+}
 
 func (c cloud) Ensure(_ context.Context, fence providers.Fence, spec providers.MachineSpec) (providers.Machine, error) {
 	c.d.mu.Lock()

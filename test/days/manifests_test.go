@@ -44,7 +44,9 @@ func (f *files) renderGroup() string {
 	if f.has(lifetime) {
 		spec += fmt.Sprintf(", maxInstanceLifetime: %s", f.maxLifetime)
 	}
-	if f.has(warmPool) {
+	if f.has(warmPool) && f.hasBusyCheck() {
+		spec += ", warmPool: {size: 2, mode: STOPPED}"
+	} else if f.has(warmPool) {
 		spec += fmt.Sprintf(", warmPool: {size: 2, reuse: %t}", f.reusesWarm)
 	}
 	return document("Group", "worker", "%s", spec+f.renderWork())

@@ -19,10 +19,10 @@ func (d *days) checkDeploy() {
 		return
 	}
 	isNew := func(w *worker) bool { return w.version == p.version }
-	p.metAccident = p.metAccident || hungLaunch.applies(d) || d.trouble.isRecent()
+	p.metAccident = p.metAccident || hungLaunch.applies(d) || d.trouble.isRecent() || isAhead(d.busyFailsUntil)
 	refresh := d.group.GetRefresh()
 	isAtCanary := refresh.GetState() == pb.Refresh_CANARY
-	p.wasEmpty = p.wasEmpty || d.desired == 0
+	p.wasEmpty = p.wasEmpty || d.desired == 0 && !d.files.triesAtZero()
 	if int(refresh.GetTarget().GetVersion()) == p.version && !d.isRefreshing() {
 		d.deploy = nil
 		d.checkOutcome(p, refresh)

@@ -40,6 +40,9 @@ func (d *days) checkReturnByMetrics() {
 		awaitsCooldown: f.hasAlarms(), exceptions: []*exception{blindness, scaleOut, badVersion},
 	}
 	asked := f.windowSize()
+	if d.isRefreshing() && f.triesAtZero() {
+		asked = max(asked, 1)
+	}
 	if f.has(loadRule) {
 		asked = max(asked, d.loadSize())
 		g.takes = idleAfter

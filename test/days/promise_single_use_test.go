@@ -33,7 +33,7 @@ func (d *days) checkLaunch(isWarm bool) {
 		d.breakf(singleUse, "more than %d launches in an hour", f.maxLaunches)
 	}
 	followsLoad := f.isSingleUse && f.has(loadRule) && !f.hasSchedule() && !f.has(windowRule)
-	if !followsLoad || isWarm || count(d.existing, d.mayHaveToGo) > 0 {
+	if !followsLoad || isWarm || d.deploy != nil || count(d.existing, d.mayHaveToGo) > 0 {
 		return
 	}
 	hasFinish := time.Since(d.finishTime) < time.Minute && time.Since(d.earlyTime) > time.Minute

@@ -42,7 +42,7 @@ func (d *days) editFiles(r dice) {
 func (d *days) newVersion(f flaw) {
 	d.files.version++
 	d.flaws[d.files.version] = f
-	d.deploy = &deploy{version: d.files.version, wasEmpty: d.desired == 0}
+	d.deploy = &deploy{version: d.files.version, wasEmpty: d.desired == 0 && !d.files.triesAtZero()}
 	d.logf("== version %d %s", d.files.version, f)
 }
 

@@ -19,6 +19,9 @@ type workFields struct {
 
 func (f *workFields) hasBusyCheck() bool { return f.maxBusyTime > 0 }
 
+// triesAtZero reports whether a deploy keeps one worker, even if no task waits.
+func (f *files) triesAtZero() bool { return f.has(loadRule) && (f.hasBusyCheck() || f.isSingleUse) }
+
 // hidesTasks reports whether AS has to assume a task in each instance.
 func (f *workFields) hidesTasks() bool { return f.isSingleUse && !f.hasBusyCheck() }
 
@@ -49,7 +52,7 @@ func (d *days) drawWork(r dice) {
 	if r.oneIn(2) {
 		f.maxBusyTime = r.minutes(15, 60)
 		f.stopTimeout = r.minutes(1, 1, 5)
-		f.reusesWarm = r.oneIn(2)
+		r.oneIn(2) // the known seeds depend on this draw
 		p.protects = p.protects && r.oneIn(2)
 		p.lingers = r.oneIn(3)
 		p.fallsSilent = r.oneIn(3)
@@ -64,12 +67,15 @@ func (d *days) drawWork(r dice) {
 	}
 }
 
-// suitSingleUse gives a single-use group a load rule in place of other metrics, and the lifetime that it may need.
+// suitSingleUse gives a single-use group a load rule in place of other metrics, and without a check a lifetime and no pool.
 func (f *files) suitSingleUse() {
 	if f.isSingleUse && f.hasMetrics() {
 		onMetrics := []feature{simpleAlarms, stepAlarms, trackingRule, loadRule}
 		f.features = slices.DeleteFunc(f.features, func(one feature) bool { return slices.Contains(onMetrics, one) })
 		f.features = append(f.features, loadRule)
+	}
+	if f.hidesTasks() {
+		f.features = slices.DeleteFunc(f.features, func(one feature) bool { return one == warmPool })
 	}
 	if f.hidesTasks() && !f.has(lifetime) {
 		f.features = append(f.features, lifetime)

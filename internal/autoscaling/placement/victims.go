@@ -39,8 +39,6 @@ type VictimRules struct {
 type Choice struct {
 	*autoscaling.Instance
 	Why note.Note
-	// MayBeBusy is set if the instance leaves although it is not known to be idle.
-	MayBeBusy bool
 }
 
 // PickVictims chooses the instances that leave when the capacity of a group goes

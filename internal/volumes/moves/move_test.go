@@ -91,6 +91,18 @@ func TestAMoveEndsWhateverGoesWrong(t *testing.T) {
 	}
 }
 
+func TestAMoveWaitsForAFinishingWorker(t *testing.T) {
+	w := newWorld(t)
+	w.group("worker", func(s *autoscaling.GroupSpec) {
+		sharing("files")(s)
+		s.BusyCheck = &autoscaling.BusyCheck{Metric: "busy", MaxBusyTime: 3 * time.Hour}
+	}, "files:/files")
+	w.moveUntil(autoscaling.MoveStopping, "files")
+	w.Advance(3 * time.Hour)
+	w.report(nil)
+	w.expect(w.outcome("worker"), "IN_PROGRESS")
+}
+
 func TestTheReportOfACancelledMoveDoesNotCountForTheNext(t *testing.T) {
 	w := newWorld(t)
 	w.moveUntil(autoscaling.MoveCopying, "data")

@@ -67,6 +67,9 @@ func (m *Move) failure(r fsm.Reader, now autoscaling.Time) note.Note {
 	if i == nil || m.Phase == autoscaling.MoveChecking {
 		return ""
 	}
+	if f := i.Finish(); f != nil && now.Sub(i.StateTime) < f.Limit+stopTimeout { // its task has a limit of its own
+		return ""
+	}
 	staysInService := !i.ID.IsJob() && lifecycle.IsStaying(i) // as after a hook's ROLLBACK
 	if staysInService || m.isOverdue(i, now) {
 		return note.MoveNotStopped(i.ID, r.Group(i.Group).ID)

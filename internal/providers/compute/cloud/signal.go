@@ -24,6 +24,9 @@ func (g signaller) Signal(ctx context.Context, fence providers.Fence, _, instanc
 	return unlessGone(g.provider.platform.Stop(ctx, s, false))
 }
 
+// SignalsGuests has the scheduler repeat Signal, since a guest that boots misses it.
+func (signaller) SignalsGuests() {}
+
 func (g signaller) Kill(ctx context.Context, fence providers.Fence, _, instance string) (bool, error) {
 	ctx = withPriority(ctx, providers.PriorityDelete)
 	s, err := g.provider.find(ctx, fence, instance)

@@ -16,6 +16,9 @@ func (p *Provider) Signal(ctx context.Context, fence providers.Fence, host, inst
 	return p.change(ctx, host, func(s *session) error { return s.signal(ctx, fence, instance) })
 }
 
+// SignalsGuests has the scheduler repeat Signal, since a guest that boots misses it.
+func (*Provider) SignalsGuests() {}
+
 // Kill implements providers.Signaller. A stop without time presses no button.
 func (p *Provider) Kill(ctx context.Context, fence providers.Fence, host, instance string) (bool, error) {
 	return p.StopOrKill(ctx, fence, host, instance, 0)
