@@ -1,6 +1,7 @@
 package proxmox
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -74,14 +75,70 @@ func (p *platform) destroy(ctx context.Context, v vm) error {
 	if err := p.api.await(ctx, id); err != nil {
 		return err
 	}
-	var lines []struct{ T string }
-	err := p.api.get(ctx, taskPath(id)+"/log?limit=1000", &lines)
+	return p.readDestruction(ctx, v.Node, id, time.Now())
+}
+
+// destruction is a finished task that has deleted a machine.
+type destruction struct {
+	end      time.Time
+	problems []string
+}
+
+// readDestruction reads each task's log once.
+func (p *platform) readDestruction(ctx context.Context, node, id string, end time.Time) error {
 	p.mu.Lock()
-	defer p.mu.Unlock()
+	_, isRead := p.destroyed[id]
+	p.mu.Unlock()
+	if isRead {
+		return nil
+	}
+	var lines []struct{ T string }
+	if err := p.api.get(ctx, taskPath(id)+"/log?limit=1000", &lines); err != nil {
+		return err
+	}
+	d := destruction{end: end}
 	for _, line := range lines {
 		if found := leftDisk.FindStringSubmatch(line.T); found != nil {
-			p.leftDisks[fmt.Sprintf(phrase.DiskIsLeft, v.Node, found[1])] = time.Now()
+			d.problems = append(d.problems, fmt.Sprintf(phrase.DiskIsLeft, node, found[1]))
 		}
 	}
-	return err
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	maps.DeleteFunc(p.destroyed, func(_ string, d destruction) bool { return time.Since(d.end) > leftDiskTime })
+	p.destroyed[id] = d
+	return nil
+}
+
+// findLeftDisks reads each node's last deletions, for those that have outlasted their call or their leader.
+// It reports whether it has seen the end of all.
+func (p *platform) findLeftDisks(ctx context.Context) bool {
+	_, user, err := p.api.credentials()
+	if err != nil {
+		return false
+	}
+	p.mu.Lock()
+	nodes := p.latest.online()
+	p.mu.Unlock()
+	filter := url.Values{"source": {"all"}, "typefilter": {"qmdestroy"}, "userfilter": {user}, "limit": {"10"}}
+	running, errs := askNodes(ctx, nodes, func(ctx context.Context, node string) (bool, error) {
+		tasks, err := p.api.tasks(ctx, node, filter)
+		for _, t := range tasks {
+			if !t.runs() && t.isWithin(leftDiskTime) {
+				err = cmp.Or(err, p.readDestruction(ctx, node, t.UPID, time.Unix(t.EndTime, 0)))
+			}
+		}
+		return slices.ContainsFunc(tasks, task.runs), err
+	})
+	return len(errs) == 0 && !slices.Contains(slices.Collect(maps.Values(running)), true)
+}
+
+// leftDisks returns the problems of recent deletions. The caller holds the mutex.
+func (p *platform) leftDisks() (problems []string) {
+	for _, d := range p.destroyed {
+		if time.Since(d.end) <= leftDiskTime {
+			problems = append(problems, d.problems...)
+		}
+	}
+	slices.Sort(problems)
+	return slices.Compact(problems)
 }

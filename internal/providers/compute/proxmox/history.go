@@ -15,7 +15,8 @@ type history struct {
 	start task // or reboot
 	stop  task // since then
 	// interruption is the last stop since then that is not one of AS.
-	interruption task
+	interruption      task
+	isStartedByOthers bool
 }
 
 func (p *platform) history(ctx context.Context, v vm) (h history, err error) {
@@ -25,15 +26,17 @@ func (p *platform) history(ctx context.Context, v vm) (h history, err error) {
 	}
 	tasks, err := p.api.tasks(ctx, v.Node, url.Values{"vmid": {strconv.Itoa(v.VMID)}, "source": {"all"}})
 	for _, t := range tasks {
+		isOwn := strings.HasPrefix(token, t.user()+"=")
 		switch {
 		case t.UPID == v.mark.EarlierStart:
 			return h, err
 		case t.starts():
 			h.start = t
+			h.isStartedByOthers = !isOwn
 			return h, err
 		case t.stops():
 			h.stop = cmp.Or(h.stop, t)
-			if isOwn := strings.HasPrefix(token, t.user()+"="); !isOwn {
+			if !isOwn {
 				h.interruption = cmp.Or(h.interruption, t)
 			}
 		}

@@ -116,7 +116,7 @@ func (p *platform) check(ctx context.Context, s *overview, node string, vms []vm
 		case now.runs() && s.vms[v.VMID].isFrozen():
 			servers[v.VMID] = v.mark.server(cloud.Unreachable)
 		case hasBooted && now.runs():
-			p.repeatShutdown(ctx, s, v)
+			p.repeatShutdown(ctx, s, v, now.startTime())
 			v.server = v.mark.server(cloud.Running)
 			p.remember(v)
 			servers[v.VMID] = v.server

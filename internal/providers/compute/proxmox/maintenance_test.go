@@ -55,6 +55,10 @@ func TestEndThatOthersCauseIsAnInterruption(t *testing.T) {
 		"shutdown":    func(c *cluster, v *proxmoxtest.VM) { c.AsRoot("qmshutdown", v) },
 		"stop":        func(c *cluster, v *proxmoxtest.VM) { c.AsRoot("qmstop", v) },
 		"hibernation": func(c *cluster, v *proxmoxtest.VM) { c.AsRoot("qmsuspend", v) },
+		"failed reboot": func(c *cluster, v *proxmoxtest.VM) {
+			c.Nodes[v.Node].StartError = "cannot allocate memory"
+			c.Reboot(v, 0)
+		},
 		"power failure": func(c *cluster, v *proxmoxtest.VM) {
 			v.PowerOff()
 			c.Nodes[v.Node].Booted = time.Now()
@@ -64,6 +68,8 @@ func TestEndThatOthersCauseIsAnInterruption(t *testing.T) {
 		v := f.launch(newSpec(first))
 		time.Sleep(time.Hour)
 		f.With(func(c *cluster) { happen(c, v) })
+		f.after(5*time.Second, func() {}) // the fake begins the next task
+		time.Sleep(rebootTime)
 		if m := f.wantListed(providers.MachineStopped)[0]; !m.Interrupted || m.PoweredOff {
 			f.Errorf("listed as %+v", m)
 		}
@@ -102,6 +108,8 @@ func TestMissedSignalIsRepeatedByTheNextLeader(t *testing.T) {
 		v := f.launch(newSpec(first))
 		v.IsDeaf = true
 		v.Halt = halt
+		v.Config["protection"] = "1"
+		time.Sleep(5 * time.Second)
 		check(f.T, f.Compute.(providers.Signaller).Signal(f.ctx(), fence, "", first))
 		v.IsDeaf = false
 		v.Halt = ""
@@ -157,6 +165,80 @@ func TestOnlyTheFirstNodeThatFailsExcusesTheVersion(t *testing.T) {
 			if isExcused := errors.Is(err, providers.ErrIncidental); isExcused != (instance == first) {
 				f.Errorf("%s is excused: %v", instance, isExcused)
 			}
+		}
+	})
+}
+
+func TestSignalReachesAGuestThatIsOffForAReboot(t *testing.T) {
+	onFake(t, func(f *fixture) {
+		v := f.launch(newSpec(first))
+		f.With(func(c *cluster) { c.Reboot(v, 5*time.Second) })
+		check(f.T, f.Compute.(providers.Signaller).Signal(f.ctx(), fence, "", first))
+		f.wantListed(providers.MachineBuilding)
+		f.wantListed(providers.MachineRunning)
+		f.wantListed(providers.MachineStopped)
+	})
+}
+
+func TestMachineThatIsRestoredDuringItsStopIsKept(t *testing.T) {
+	eachOnFake(t, map[string]string{"signalled": "", "signal refused": "create"}, func(f *fixture, lock string) {
+		v := f.launch(newSpec(first))
+		v.Config["lock"] = lock
+		_ = f.Compute.(providers.Signaller).Signal(f.ctx(), fence, "", first)
+		f.With(func(c *cluster) { c.AsRoot("qmrestore", v) })
+		delete(v.Config, "lock")
+		v.Started = time.Now()
+		check(f.T, f.Stop(f.ctx(), fence, "", first, time.Minute))
+		f.wantError(f.remove(first), providers.Failed, "has been restored")
+	})
+}
+
+func TestDeletionCutsNoPowerWithoutAShutdown(t *testing.T) {
+	eachOnFake(t, map[string]func(*fixture, *proxmoxtest.VM){
+		"backup": func(f *fixture, v *proxmoxtest.VM) {
+			f.before("/shutdown", func() { f.With(func(c *cluster) { c.Backup(v, time.Minute) }) })
+		},
+		"late start": func(f *fixture, v *proxmoxtest.VM) {
+			v.PowerOff()
+			f.before(v.Node+"/status", func() { v.Started = time.Now() })
+		},
+	}, func(f *fixture, prepare func(*fixture, *proxmoxtest.VM)) {
+		f.before("/status/stop", func() { f.Error("its power is cut") })
+		prepare(f, f.launch(newSpec(first)))
+		f.wantError(f.remove(first), providers.Throttled, "VM")
+		time.Sleep(time.Hour)
+		check(f.T, f.remove(first))
+	})
+}
+
+func TestDeletionWaitsForAGuestThatOthersHaveStarted(t *testing.T) {
+	onFake(t, func(f *fixture) {
+		v := f.launch(newSpec(first))
+		f.With(func(c *cluster) { c.AsRoot("qmstart", v) })
+		v.Started = time.Now()
+		v.IsDeaf = true
+		for range 2 {
+			f.wantError(f.remove(first), providers.Throttled, "qm stop")
+			time.Sleep(time.Hour)
+		}
+		v.IsDeaf = false
+		check(f.T, f.remove(first))
+	})
+}
+
+func TestLeftDiskOfASlowDeletionIsReportedByEachLeader(t *testing.T) {
+	onFake(t, func(f *fixture) {
+		v := f.launch(newSpec(first))
+		f.wantListed(providers.MachineRunning)
+		f.With(func(c *cluster) { c.DiskError = "volume is still in use (snapshot?)" })
+		f.before(fmt.Sprint("/qemu/", v.ID), func() { f.With(func(c *cluster) { c.TaskTime = 3 * time.Minute }) })
+		f.wantError(f.remove(first), providers.Throttled, "qmdestroy")
+		time.Sleep(2 * time.Minute)
+		check(f.T, f.remove(first))
+		for range 2 {
+			f.wantListed()
+			f.wantProblem("base-disk-0")
+			f.failOver()
 		}
 	})
 }

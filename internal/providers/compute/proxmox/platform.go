@@ -35,8 +35,8 @@ type platform struct {
 	failed  map[groupOnNode]time.Time // when a launch has last failed there
 	// slowClones has the instances whose clones have outlasted their calls. Each holds a slot.
 	slowClones map[string]bool
-	shutdowns  map[int]shutdown     // by VMID
-	leftDisks  map[string]time.Time // problems, and when they arose
+	shutdowns  map[int]shutdown       // by VMID
+	destroyed  map[string]destruction // by task
 }
 
 func newPlatform(s *Settings, d providers.Dependencies, api *client) *platform {
@@ -52,7 +52,7 @@ func newPlatform(s *Settings, d providers.Dependencies, api *client) *platform {
 		failed:       map[groupOnNode]time.Time{},
 		slowClones:   map[string]bool{},
 		shutdowns:    map[int]shutdown{},
-		leftDisks:    map[string]time.Time{},
+		destroyed:    map[string]destruction{},
 	}
 	if d.IsLive != nil {
 		p.isLive = d.IsLive
@@ -88,8 +88,7 @@ func (*platform) Revives() bool { return true }
 func (p *platform) Problems() []string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	maps.DeleteFunc(p.leftDisks, func(_ string, t time.Time) bool { return time.Since(t) > leftDiskTime })
-	return slices.Concat(p.silent, slices.Sorted(maps.Values(p.swept.problems)), slices.Sorted(maps.Keys(p.leftDisks)))
+	return slices.Concat(p.silent, slices.Sorted(maps.Values(p.swept.problems)), p.leftDisks())
 }
 
 // IsUnreachable implements providers.ProblemReporter.

@@ -42,7 +42,8 @@ func (p *platform) powerOff(ctx context.Context, v vm) error {
 
 // Delete deletes the seed before the machine, so that a repeated call still finds out about it.
 func (p *platform) Delete(ctx context.Context, s cloud.Server) error {
-	if err := p.awaitGuest(ctx, s); err != nil {
+	isOverdue, err := p.awaitGuest(ctx, s)
+	if err != nil {
 		return err
 	}
 	if err := p.deletions.take(ctx); err != nil {
@@ -58,6 +59,9 @@ func (p *platform) Delete(ctx context.Context, s cloud.Server) error {
 	}
 	now, err := p.status(ctx, v)
 	if err == nil && now.runs() {
+		if !isOverdue && v.mark.Stage != cloned {
+			return tryLater(time.Second, "VM %d has been started again", v.VMID)
+		}
 		err = p.powerOff(ctx, v)
 	}
 	if err == nil {

@@ -54,8 +54,10 @@ func (r resource) isFrozen() bool {
 }
 
 // bootEnd returns when a running guest is taken to have booted.
-func (r resource) bootEnd() time.Time {
-	return time.Now().Add(bootTime - time.Duration(r.Uptime)*time.Second)
+func (r resource) bootEnd() time.Time { return r.startTime().Add(bootTime) }
+
+func (r resource) startTime() time.Time {
+	return time.Now().Add(-time.Duration(r.Uptime) * time.Second)
 }
 
 // overview is all that the token sees of the cluster. Which machines exist, and where, is current.

@@ -23,8 +23,10 @@ const (
 
 // shutdown is what this node has done to stop a machine.
 type shutdown struct {
-	sent   time.Time // the last request
-	cutOff time.Time // when a deletion no longer waits for the guest
+	sent  time.Time // the last request
+	asked time.Time // the first request of a deletion since the guest's start
+	// metRestore is set if a stop had to wait for a restore or a rollback.
+	metRestore bool
 }
 
 // changeShutdown returns the machine's entry as it is after the change.
@@ -42,6 +44,9 @@ func (*platform) WaitsForShutdown() {}
 
 func (p *platform) Stop(ctx context.Context, s cloud.Server, force bool) error {
 	v, _, err := p.locate(ctx, s.ID)
+	if v.Lock == "create" || v.Lock == "rollback" {
+		p.changeShutdown(v.VMID, func(d *shutdown) { d.metRestore = true })
+	}
 	if err = cmp.Or(err, v.checkUnlocked()); err != nil {
 		return err
 	}
@@ -57,21 +62,25 @@ func (p *platform) Stop(ctx context.Context, s cloud.Server, force bool) error {
 	return p.shutDown(ctx, v)
 }
 
-// markStopping records that AS ends a running machine. That makes one that was restored an ordinary one again.
+// markStopping records that AS ends a machine, which may be off for a reboot. One that was restored becomes an ordinary
+// one again if it ran before its stop began.
 func (p *platform) markStopping(ctx context.Context, v vm) error {
-	if !v.mark.Stopping.IsZero() && !v.isRestored() {
+	if !v.mark.Stopping.IsZero() {
 		return nil
 	}
-	if now, err := p.status(ctx, v); err != nil || !now.runs() {
+	now, err := p.status(ctx, v)
+	if err != nil {
 		return err
 	}
 	v.mark.Stopping = time.Now().UTC().Truncate(time.Second)
-	v.mark.Generation = string(v.config["vmgenid"])
-	p.changeShutdown(v.VMID, func(d *shutdown) { d.sent = time.Now() }) // the first request is the caller's
+	d := p.changeShutdown(v.VMID, func(d *shutdown) { d.sent = time.Now() }) // the first request is the caller's
+	if now.runs() && !d.metRestore {
+		v.mark.Generation = string(v.config["vmgenid"])
+	}
 	if err := p.writeMark(ctx, v); err != nil {
 		return err
 	}
-	_, err := p.read(ctx, v.resource)
+	_, err = p.read(ctx, v.resource)
 	return err
 }
 
@@ -99,12 +108,13 @@ func (p *platform) sendShutdown(ctx context.Context, v vm) (id string, err error
 	return id, err
 }
 
-// repeatShutdown asks a running machine again if that is due, unless people keep it. After an error, the next turn does.
-func (p *platform) repeatShutdown(ctx context.Context, s *overview, v vm) {
+// repeatShutdown asks a running machine again if that is due, unless people keep it and have started it since.
+// After an error, the next turn does.
+func (p *platform) repeatShutdown(ctx context.Context, s *overview, v vm, start time.Time) {
 	if v.mark.Stopping.IsZero() {
 		return
 	}
-	pause := min(max(time.Since(v.mark.Stopping)/4, minShutdownPause), maxShutdownPause)
+	pause := shutdownPause(v.mark.Stopping)
 	isDue := false
 	p.changeShutdown(v.VMID, func(d *shutdown) {
 		if isDue = time.Since(d.sent) >= pause; isDue {
@@ -115,33 +125,54 @@ func (p *platform) repeatShutdown(ctx context.Context, s *overview, v vm) {
 		return
 	}
 	v, err := p.locateIn(ctx, s, v.VMID, v.mark.instance())
-	if err == nil && !v.mark.Stopping.IsZero() && v.checkDeletable() == nil {
+	isInUse := v.checkDeletable() != nil && start.After(v.mark.Stopping)
+	if err == nil && !v.mark.Stopping.IsZero() && v.Lock == "" && !isInUse {
 		_, _ = p.sendShutdown(ctx, v)
 	}
 }
 
 // awaitGuest gives a guest that runs at its deletion its time to stop, over several calls. It has had no stop if it was
-// started again after its end, or has no instance.
-func (p *platform) awaitGuest(ctx context.Context, s cloud.Server) error {
+// started again after its end, or has no instance. No busy check guards it, so the time has no limit if others have started it.
+func (p *platform) awaitGuest(ctx context.Context, s cloud.Server) (isOverdue bool, err error) {
 	if s.BootEnd.IsZero() { // it is off
-		return nil
+		return false, nil
 	}
 	v, _, err := p.locate(ctx, s.ID)
 	if err = cmp.Or(err, v.checkDeletable()); err != nil {
-		return err
+		return false, err
 	}
-	timeout := max(0, time.Until(s.BootEnd)) + cmp.Or(v.mark.StopTimeout, autoscaling.DefaultStopTimeout)
+	h, err := p.history(ctx, v)
+	if err != nil {
+		return false, err
+	}
+	timeout := cmp.Or(v.mark.StopTimeout, autoscaling.DefaultStopTimeout)
 	for {
-		d := p.changeShutdown(v.VMID, func(d *shutdown) { d.cutOff = cmp.Or(d.cutOff, time.Now().Add(timeout)) })
-		if now, err := p.status(ctx, v); err != nil || !now.runs() || time.Now().After(d.cutOff) {
-			return err
+		now, err := p.status(ctx, v)
+		if err != nil || !now.runs() {
+			return false, err
 		}
-		if time.Since(d.sent) >= minShutdownPause {
+		d := p.changeShutdown(v.VMID, func(*shutdown) {})
+		wasAsked := d.asked.After(now.startTime())
+		hadItsTime := wasAsked && min(time.Since(d.asked), time.Since(now.bootEnd())) > timeout
+		switch {
+		case hadItsTime && !h.isStartedByOthers:
+			return true, nil
+		case !wasAsked, time.Since(d.sent) >= shutdownPause(d.asked):
 			if err := p.shutDown(ctx, v); err != nil {
-				return err
+				return false, err
 			}
-		} else if providers.Pause(ctx, maxTaskPause) != nil {
-			return tryLater(time.Second, "VM %d still shuts down", v.VMID)
+			if !wasAsked {
+				p.changeShutdown(v.VMID, func(d *shutdown) { d.asked = time.Now() })
+			}
+		case hadItsTime:
+			return false, tryLater(outagePause, "VM %d was started by %s, and may have a task: `qm stop %[1]d` ends the wait",
+				v.VMID, h.start.user())
+		case providers.Pause(ctx, maxTaskPause) != nil:
+			return false, tryLater(time.Second, "VM %d still shuts down", v.VMID)
 		}
 	}
+}
+
+func shutdownPause(first time.Time) time.Duration {
+	return min(max(time.Since(first)/4, minShutdownPause), maxShutdownPause)
 }

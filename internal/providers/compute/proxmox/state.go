@@ -128,6 +128,9 @@ func (p *platform) explainEnd(ctx context.Context, v *vm) error {
 	case h.interruption.UPID != "":
 		s.Interrupted = true
 		s.Message = "task " + h.interruption.Type + " of " + h.interruption.user() + " has stopped it"
+	case h.start.Type == "qmreboot":
+		s.Interrupted = true
+		s.Message = "it has not started again after a reboot"
 	default:
 		s.PoweredOff = true
 		s.Message = "it was powered off"

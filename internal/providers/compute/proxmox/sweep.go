@@ -47,6 +47,10 @@ func (p *platform) sweepIfDue(ctx context.Context, cluster string) {
 	ctx, cancel := context.WithTimeout(ctx, nodeTimeout/2)
 	defer cancel()
 	problems, pause := p.sweep(ctx, cluster, last.problems)
+	isRoutine := last.pause == idleSweepPause // it is not the first, and follows no deletion
+	if !isRoutine && !p.findLeftDisks(ctx) {
+		pause = min(pause, problemSweepPause)
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.swept.problems = problems
