@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"errors"
 	"maps"
 	"os"
@@ -19,9 +18,8 @@ const journalName = "soak-results"
 // record is a row that the table has had.
 type record struct {
 	row
-	part    string
-	since   string // the commit of HEAD's history from which it counts; empty if there is none
-	addedBy string // the commit that added it to the table; empty in the journal
+	part  string
+	since string // the commit of HEAD's history from which it counts
 }
 
 func journalPath() (string, error) {
@@ -77,11 +75,11 @@ func (h history) readRecords() ([]record, error) {
 }
 
 // recordsOf returns the results in the text. A failure whose commit HEAD lacks counts from the commit that added its row,
-// or else from the commit that an amend or a rebase has made of its own.
+// or else from the commit that has brought its change.
 func (h history) recordsOf(text, addedBy string) (records []record) {
 	rows, _ := parseTable(text) // a comment or a conflict's marker has no row
 	for part, r := range rows {
-		next := record{row: r, part: part, addedBy: addedBy}
+		next := record{row: r, part: part}
 		switch age := h.age(r.commit); {
 		case age >= 0:
 			next.since = h.commits[age]
@@ -89,23 +87,20 @@ func (h history) recordsOf(text, addedBy string) (records []record) {
 			next.since = addedBy
 		case r.outcome == failed:
 			next.since = rewriteOf(r.commit)
-		case r.outcome != passed:
-			continue
 		}
-		records = append(records, next)
+		if next.since != "" {
+			records = append(records, next)
+		}
 	}
 	return records
 }
 
-// ends reports whether the record is a pass that has got beyond a failure's seed, on the same commit or a later one.
-// A failure without a place in HEAD's history may have come in by a squash, so it waits for a later run of this clone.
+// ends reports whether the record is a pass of a failure's seed, on the same commit or a later one.
 func (r record) ends(failure record, isNewer bool) bool {
-	switch {
-	case r.part != failure.part || r.outcome != passed || r.seed <= failure.seed:
+	if r.part != failure.part || r.outcome != passed || r.seed != failure.seed+1 {
 		return false
-	case r.since == "":
-		return failure.since == "" && isNewer && isAncestor(failure.commit, r.commit)
-	case failure.since == "" || failure.since == r.since:
+	}
+	if failure.since == r.since {
 		return isNewer
 	}
 	return isAncestor(failure.since, r.since)
@@ -118,64 +113,36 @@ func (r record) isOpen(older, newer []record) bool {
 		!slices.ContainsFunc(older, func(pass record) bool { return pass.ends(r, false) })
 }
 
-// inForce returns the rows that count for HEAD: the stored ones, unless they hide an open failure.
-func (h history) inForce(stored table, parts []part, tests []test) table {
+// inForce returns the rows that count for HEAD: the stored ones, unless they hide an open failure. It fails for a failure
+// that no part would repeat.
+func (h history) inForce(stored table, parts []part, tests []test) (table, error) {
+	if err := stored.checkOrphans(parts, tests); err != nil {
+		return nil, err
+	}
+	var newer []record // a newer row of the same run has the user's corrections
+	for part, r := range stored {
+		newer = append(newer, record{row: r, part: part})
+	}
 	rows := maps.Clone(stored)
 	for i, failure := range slices.Backward(h.records) {
-		if !failure.isOpen(h.records[:i], h.records[i:]) {
+		isGone := !slices.ContainsFunc(parts, func(p part) bool { return p.name == failure.part })
+		isCorrected := slices.ContainsFunc(newer, func(r record) bool {
+			isItsPart := r.part == failure.part || isGone
+			return isItsPart && r.outcome == failure.outcome && r.commit == failure.commit && r.seed == failure.seed
+		})
+		newer = append(newer, failure)
+		if isCorrected || !failure.isOpen(h.records[:i], h.records[i:]) {
 			continue
 		}
-		for _, heir := range failure.heirs(parts, tests) {
-			if heir.part == failure.part || heir.isOpen(nil, h.passesAfterMove(failure.part, heir.part)) {
-				rows.restore(heir)
-			}
+		if isGone && failure.outcome == unfinished {
+			continue
+		}
+		if err := (table{failure.part: failure.row}).checkOrphans(parts, tests); err != nil {
+			return nil, err
+		}
+		if !rows.row(failure.part).needsAllTurns() {
+			rows[failure.part] = failure.row
 		}
 	}
-	return rows
-}
-
-// passesAfterMove returns the passes of a part on commits whose table no longer has the part that is gone.
-func (h history) passesAfterMove(gone, heir string) (passes []record) {
-	for _, r := range h.records {
-		if r.part == heir && r.outcome == passed && !hadPart(r.commit, gone) {
-			passes = append(passes, r)
-		}
-	}
-	return passes
-}
-
-func hadPart(commit, part string) bool {
-	lines, _ := git("show", commit+":"+tableFile) // the commit may have no table
-	return slices.ContainsFunc(lines, func(line string) bool { return strings.HasPrefix(line, part+" ") })
-}
-
-// restore puts an open failure back. Of several, the lowest seed runs first, so that its pass does not end the others.
-func (t table) restore(failure record) {
-	r := t.row(failure.part)
-	if !r.needsAllTurns() {
-		r = failure.row
-	}
-	r.seed = min(r.seed, failure.seed)
-	t[failure.part] = r
-}
-
-// heirs returns a failure for the parts that must repeat it today. If its own part is gone, these are the parts that have
-// one of its failed tests, or if it names none, the parts that are newer.
-func (r record) heirs(parts []part, tests []test) (copies []record) {
-	isGone := !slices.ContainsFunc(parts, func(p part) bool { return p.name == r.part })
-	if !isGone && r.since != "" {
-		return []record{r}
-	}
-	for _, p := range parts {
-		own := slices.DeleteFunc(words(r.failedTests), func(name string) bool { return !p.hasTest(name, tests) })
-		mayBeRenamed := isGone && r.failedTests == "" && !hadPart(cmp.Or(r.since, r.commit), p.name)
-		hasItsTest := isGone && len(own) > 0
-		if p.name == r.part || mayBeRenamed || hasItsTest {
-			heir := r
-			heir.part = p.name
-			heir.failedTests = strings.Join(own, " ")
-			copies = append(copies, heir)
-		}
-	}
-	return copies
+	return rows, nil
 }

@@ -1,6 +1,9 @@
 package main
 
-import "testing"
+import (
+	"fmt"
+	"testing"
+)
 
 const failOnSecondSeed = "echo 'test ! -e bug || test $SOAK_SEED != 2' >var/a"
 
@@ -45,10 +48,9 @@ func TestEachSeedThatHasFailedRunsAgain(t *testing.T) {
 	p.sh(failOnSecondSeed + "; touch bug; " + commitAll)
 	p.soak(soakRun{names: words("a")}, "a")
 	p.sh("sed -i -E 's/ 2 +failed/ 7 failed/' " + tableFile + "; " + commitAll)
-	p.soak(soakRun{}, "a")
-	p.wantStatus(false, `\na .*failed`)
+	_, err := p.soak(soakRun{}, "a")
+	want(t, fmt.Sprint(err), "still failing: a")
 	p.sh("rm bug; " + commitAll)
-	p.soak(soakRun{}, "a")
 	p.soak(soakRun{}, "a")
 	p.wantStatus(true)
 }
@@ -67,7 +69,9 @@ func TestADiscardedFailureFollowsItsChange(t *testing.T) {
 			p.soak(soakRun{names: words("a")}, "a")
 			p.sh(commitAll + "; git checkout -; touch bug; " + commitAll + " --date=2000-01-01T00:00:00")
 			p.soak(soakRun{names: words("a")}, "a")
-			p.sh("git checkout .; " + script)
+			p.sh("git checkout .; git checkout upstream")
+			p.wantStatus(true)
+			p.sh("git checkout -; " + script)
 			p.wantStatus(false, `\na .*failed`)
 			p.sh("rm bug; " + commitAll)
 			p.soak(soakRun{}, "a")
@@ -83,7 +87,9 @@ func TestADiscardedFailureFollowsItsPartToANewName(t *testing.T) {
 	p.soak(soakRun{names: words("a")}, "a")
 	p.parts[0].name = "z"
 	p.sh("git checkout .; rm bug; sed -i 's/^a /z /' " + tableFile + "; " + commitAll)
-	p.wantStatus(false, `\nz .*failed`)
+	_, err := p.soak(soakRun{}, "")
+	want(t, fmt.Sprint(err), `gone: give its seed and result, "2 failed \w+"`)
+	p.sh(`sed -i "s/^z .*/z 1 2 failed $(git rev-parse --short=8 HEAD~)/" ` + tableFile)
 	p.soak(soakRun{}, "z")
 	p.wantStatus(true)
 }

@@ -87,8 +87,8 @@ func (h history) isSinceRelease(commit string) bool {
 	return age >= 0 && slices.Contains(h.sinceRelease, h.commits[age])
 }
 
-// rewriteOf returns the commit of HEAD's history that an amend, a rebase or a cherry-pick has made of one that HEAD lacks,
-// or "". These keep the author and the time.
+// rewriteOf returns the commit of HEAD's history that has the change of one that HEAD lacks, or "". An amend, a rebase
+// and a cherry-pick keep the author and the time.
 func rewriteOf(commit string) string {
 	// This fails if the clone lacks the commit.
 	own, err := git("log", "-1", "--no-show-signature", "--format=%at %ae", commit, "--")
@@ -99,6 +99,23 @@ func rewriteOf(commit string) string {
 	for _, line := range others {
 		if hash, authorship, _ := strings.Cut(line, " "); authorship == own[0] {
 			return hash
+		}
+	}
+	return squashOf(commit)
+}
+
+// squashOf returns the first commit of HEAD's history that changes all files which the given commit's branch has changed, or "".
+func squashOf(commit string) string {
+	// These fail only for a commit of another history.
+	files, _ := git("diff", "--name-only", "--no-renames", "HEAD..."+commit, "--", withoutTable)
+	if len(files) == 0 {
+		return ""
+	}
+	candidates, _ := git("rev-list", "--reverse", commit+"..HEAD", "--", files[0])
+	for _, candidate := range candidates {
+		changed, _ := git("diff", "--name-only", "--no-renames", candidate+"~", candidate)
+		if !slices.ContainsFunc(files, func(file string) bool { return !slices.Contains(changed, file) }) {
+			return candidate
 		}
 	}
 	return ""
@@ -120,10 +137,10 @@ func wasRewritten(commit string) bool {
 // checkOwn fails for an uncommitted failure that "git checkout" has brought along from a later commit or another branch.
 // A pass here says nothing about it.
 func (h history) checkOwn(part string, r row) error {
-	isCommitted := slices.ContainsFunc(h.records, func(known record) bool {
-		return known.addedBy != "" && known.part == part && known.commit == r.commit
+	isKnown := slices.ContainsFunc(h.records, func(known record) bool {
+		return known.part == part && known.commit == r.commit
 	})
-	if !r.needsAllTurns() || isCommitted || h.age(r.commit) >= 0 || wasRewritten(r.commit) {
+	if !r.needsAllTurns() || isKnown || h.age(r.commit) >= 0 || wasRewritten(r.commit) {
 		return nil
 	}
 	return fmt.Errorf("%s has not passed on %s, which HEAD does not have; commit %s on that branch, or here if you have dropped it",

@@ -43,8 +43,8 @@ func (t table) checkOrphans(parts []part, tests []test) error {
 		}
 		index := slices.IndexFunc(parts, func(p part) bool { return p.name == name })
 		if index < 0 {
-			return fmt.Errorf("%s: part %s is %s, and gone: give its seed and result to each part that has its tests now",
-				tableFile, name, r.outcome)
+			return fmt.Errorf("%s: part %s is %s, and gone: give its seed and result, \"%d %s\", to each part that has its tests now",
+				tableFile, name, r.outcome, r.seed, r.resultText())
 		}
 		for _, failedTest := range words(r.failedTests) {
 			if !parts[index].hasTest(failedTest, tests) {

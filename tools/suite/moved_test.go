@@ -30,9 +30,8 @@ func TestAFailedTestCannotLeaveItsPartUnnoticed(t *testing.T) {
 	want(t, fmt.Sprint(err), "TestBad has failed in part a, which no longer has it")
 
 	p.sh("sed -i '/^a /d' " + tableFile)
-	standings, err = standingsOf(p.parts[1:], tests)
-	must(t, err)
-	want(t, standings[0].line(standings[0].name), `^b\t.*failed \w+ a:TestBad$`)
+	_, err = standingsOf(p.parts[1:], tests)
+	want(t, fmt.Sprint(err), "part a is failed, and gone")
 }
 
 func TestARowThatChangesDuringARunKeepsTheFailedTestsOfBothSides(t *testing.T) {

@@ -222,7 +222,7 @@ func TestAFailureThatIsMergedDuringARunStays(t *testing.T) {
 }
 
 func TestAFailureOutlastsAPassOnACommitWithoutItsCause(t *testing.T) {
-	commitCode := strings.Replace(commitAll, "git add .", "touch fix; git add fix", 1)
+	commitCode := strings.Replace(commitAll, "git add .", "touch fix; git add fix", 1) + " --date=2000-01-01T00:00:00"
 	for _, c := range []struct{ name, script, result string }{
 		{"earlier", "git reset --keep HEAD~", "failed"},
 		{"another branch", "git checkout -b other HEAD~; " + commitCode, "failed"},

@@ -44,8 +44,8 @@ func standingsOf(parts []part, tests []test) ([]standing, error) {
 	if err != nil {
 		return nil, err
 	}
-	rows := h.inForce(stored, parts, tests)
-	if err := rows.checkOrphans(parts, tests); err != nil {
+	rows, err := h.inForce(stored, parts, tests)
+	if err != nil {
 		return nil, err
 	}
 	standings := make([]standing, len(parts))
