@@ -25,6 +25,16 @@ func needsStopJobs(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) bo
 	return isHeldByHooks(tx, g, &waiting)
 }
 
+// RepeatsLaunchJobs reports whether launch jobs follow the start of a machine that a backup has stopped.
+func RepeatsLaunchJobs(tx *fsm.Tx, i *autoscaling.Instance) bool {
+	if !i.Restarts() {
+		return false
+	}
+	waiting := *i
+	waiting.State = autoscaling.PendingWait
+	return isHeldByHooks(tx, tx.Group(i.Group), &waiting)
+}
+
 // transitionOf returns the transition whose hooks hold the instance now, or next.
 func transitionOf(i *autoscaling.Instance) autoscaling.Transition {
 	isBeforeStop := i.Restarts() && i.Step == autoscaling.StepHooks

@@ -82,6 +82,8 @@ func (c Command) Outcome(id string, status providers.CommandStatus, err error) F
 	switch {
 	case j.Step == autoscaling.StepDelete: // the platform forgets a command by itself
 		return deleted(j)
+	case c.comesTooLate(err):
+		return c.ended(autoscaling.JobFailed, note.Text(err.Error()))
 	case j.Step == autoscaling.StepCreate:
 		return c.created(id, err)
 	case err != nil && c.instanceIsGivenUp():
@@ -101,6 +103,14 @@ func (c Command) Outcome(id string, status providers.CommandStatus, err error) F
 		return func(tx *fsm.Tx) { reports.RecordMachineRunning(tx, reports.Machine{Group: j.Group, Instance: j.ID}) }
 	}
 	return c.waits("")
+}
+
+// comesTooLate reports whether the command cannot begin because the program has ended before a backup's stop. No listing
+// records that end, and the service is down for as long as the job waits.
+func (c Command) comesTooLate(err error) bool {
+	begins := c.Action == CreateCommand || c.Action == StartCommand
+	isRefused := err != nil && providers.ClassOf(err) == providers.Conflict
+	return begins && isRefused && c.Instance != nil && lifecycle.HasStopJobs(c.Instance)
 }
 
 func (c Command) created(id string, err error) Fact {

@@ -94,10 +94,13 @@ func (l *Listing) unparked(i *autoscaling.Instance, m *providers.Machine) (f Fac
 }
 
 // predatesResume reports whether the listed machine may be from before the instance's last resume had ended. It may
-// be listed as running although it is parked, or as parked although it runs. Only its end is certain.
+// be listed as running although it is parked, or as parked although it runs. Its end is certain, except around a
+// backup's stop, which starts a machine again that a job has ended.
 func (l *Listing) predatesResume(i *autoscaling.Instance, m *providers.Machine) bool {
 	wasParked := i.Resumed() || i.StoppedFor != ""
-	if !wasParked || m.State == providers.MachineStopped {
+	isStopped := m.State == providers.MachineStopped
+	hasEndedForGood := isStopped && i.StoppedFor == ""
+	if !wasParked || hasEndedForGood {
 		return false
 	}
 	host := l.Covering(i.Host)
@@ -110,7 +113,7 @@ func (l *Listing) predatesResume(i *autoscaling.Instance, m *providers.Machine) 
 	}
 	wasStopping := was.Restarts() && was.Step != autoscaling.StepStart
 	showsLostResume := m.State == providers.MachineRunning && lifecycle.LeavesUnstarted(l.Now.Reader, i) // no call repeats it
-	isUnconfirmed := !was.MachineRunning && !showsLostResume
+	isUnconfirmed := !was.MachineRunning && !showsLostResume && !isStopped
 	return wasStopping || isUnconfirmed
 }
 

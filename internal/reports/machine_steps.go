@@ -74,7 +74,8 @@ func recordRunning(tx *fsm.Tx, i, c *autoscaling.Instance, r Machine) {
 	if !admitEndpoints(tx, c, r) {
 		return
 	}
-	if c.Step == autoscaling.StepStart && !hasRunBefore && isYoung(tx, c, r.MinUptime) {
+	needsUptime := !hasRunBefore || lifecycle.RepeatsLaunchJobs(tx, c) // they may rely on it, as in the first launch
+	if c.Step == autoscaling.StepStart && needsUptime && isYoung(tx, c, r.MinUptime) {
 		if c.RetryTime != i.RetryTime || c.Step != i.Step {
 			lifecycle.PutInstance(tx, c)
 		}
