@@ -146,18 +146,25 @@ func RecordSignal(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID, 
 	PutInstance(tx, &c)
 }
 
+// LeastSignalPause is the first pause between two shutdowns of a guest. It grows to a quarter of the time since the first.
+const LeastSignalPause = 15 * time.Second
+
 // KillDue returns why a finishing instance is killed now, or "" and when to decide again. Only an answer from after the
 // stop timeout counts: an earlier one may precede a task that the instance took before its signal.
 func KillDue(r fsm.Reader, i *autoscaling.Instance, now autoscaling.Time, answers Answers) (note.Note, autoscaling.Time) {
 	g := r.Group(i.Group)
 	f := i.Finish()
 	timeoutEnd := f.SignalTime.Add(StopTimeout(i))
+	firstCheck := min(f.SignalTime.Add(LeastSignalPause), timeoutEnd)
 	switch {
 	case i.IsForcedOut():
 		return note.KilledForced(), 0
 	case f.SignalTime == 0:
 		return "", 0
+	case now < firstCheck:
+		return "", firstCheck
 	case now < timeoutEnd:
+		answers.of(i) // the checks repeat a guest's shutdown
 		return "", timeoutEnd
 	case isForced(r, g, i, now):
 		return note.KilledForced(), 0

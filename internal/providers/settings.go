@@ -37,6 +37,8 @@ type Dependencies struct {
 	// machines that such instances have at a provider. Both may be nil.
 	IsLive       func(instance string) bool
 	LiveMachines func(provider string) []string
+	// LeavingFor returns for how long an instance has been unhealthy or on its way out, or 0. It may be nil.
+	LeavingFor func(instance string) time.Duration
 	// AddedHosts returns the provider's hosts in this node's state, and SSHKey what logs in to them. Nil: there are none.
 	AddedHosts func(provider string) []Host
 	SSHKey     func() (ed25519.PrivateKey, error)

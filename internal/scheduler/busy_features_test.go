@@ -359,6 +359,22 @@ type guestCloud struct{ *taskCloud }
 
 func (guestCloud) SignalsGuests() {}
 
+func TestGuestGetsItsShutdownAgainWithinItsStopTimeout(t *testing.T) {
+	withTaskGroup(t, 1, nil, func(t *testing.T, w *taskGroup) {
+		w.resign()
+		w.scheduler.Compute["sim"] = guestCloud{w.taskCloud}
+		w.lead()
+		w.give("task", w.first...)
+		w.remove(w.first[0], false)
+		time.Sleep(autoscaling.DefaultStopTimeout - time.Second)
+		w.taskCloud.mu.Lock()
+		defer w.taskCloud.mu.Unlock()
+		if n := w.signals[string(w.first[0].ID)]; n < 2 {
+			t.Errorf("%d shutdowns", n)
+		}
+	})
+}
+
 func TestBusyGuestGetsItsShutdownAgain(t *testing.T) {
 	withTaskGroup(t, 1, nil, func(t *testing.T, w *taskGroup) {
 		w.resign()

@@ -2,7 +2,6 @@ package scheduler
 
 import (
 	"context"
-	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
@@ -32,9 +31,6 @@ type guestSignaller interface {
 	SignalsGuests()
 }
 
-// leastSignalPause is the first pause between two shutdowns. It grows to a quarter of the time since the first.
-const leastSignalPause = 15 * time.Second
-
 // repeatSignal asks a finishing guest to shut down again, if that is due. Nothing is written.
 func (b *busyChecks) repeatSignal(ctx context.Context, group autoscaling.UID, id autoscaling.InstanceID) {
 	i := b.t.State.View().Instance(group, id)
@@ -46,7 +42,7 @@ func (b *busyChecks) repeatSignal(ctx context.Context, group autoscaling.UID, id
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	asked := b.entry(i, now)
-	if !ok || now.Sub(max(first, asked.repeatTime)) < max(leastSignalPause, now.Sub(first)/4) {
+	if !ok || now.Sub(max(first, asked.repeatTime)) < max(lifecycle.LeastSignalPause, now.Sub(first)/4) {
 		return
 	}
 	asked.repeatTime = now

@@ -18,6 +18,7 @@ import (
 	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/proxmox"
 	"github.com/asctl/as/internal/providers/proxmoxtest"
@@ -73,6 +74,9 @@ func (f *pveFixture) failOver() {
 				return i.MachineID
 			}
 			return ""
+		},
+		LeavingFor: func(id string) time.Duration {
+			return lifecycle.LeavingFor(f.View().Reader, autoscaling.InstanceID(id), f.Now())
 		},
 		LiveMachines: func(string) (ids []string) {
 			for g := range f.View().LiveGroups() {
@@ -416,6 +420,31 @@ func TestProxmoxMachineComesBackFromWorkOnStandby(t *testing.T) {
 		}
 		f.deleteWeb()
 		f.eventually(3*time.Minute, "nothing is left", f.isEmpty)
+	})
+}
+
+func TestProxmoxKeepsAMachineThatIsRestoredBetweenTwoLeaders(t *testing.T) {
+	onProxmox(t, func(t *testing.T, f *pveFixture) {
+		g := f.group("web", 1, nil)
+		f.serves(g, 1)
+		f.With(func(c *pveCluster) { c.Machines()[0].Config["lock"] = "create" })
+		f.setDesired("web", 0)
+		time.Sleep(10 * time.Second)
+		f.resign()
+		f.With(func(c *pveCluster) {
+			v := c.Machines()[0]
+			c.AsRoot("qmrestore", v)
+			delete(v.Config, "lock")
+			v.Started = time.Now()
+		})
+		time.Sleep(5 * time.Minute)
+		f.failOver()
+		time.Sleep(2 * time.Minute)
+		if f.isEmpty() {
+			t.Fatalf("it is deleted\n%s", f.dump())
+		}
+		f.With(func(c *pveCluster) { delete(c.VMs, c.Machines()[0].ID) })
+		f.eventually(10*time.Minute, "its instance ends", func() bool { return len(f.instances(g)) == 0 })
 	})
 }
 

@@ -1,7 +1,10 @@
 package server
 
 import (
+	"time"
+
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
 )
 
@@ -15,6 +18,10 @@ func (n *Node) recordedMachine(instance string) string {
 func (n *Node) isLive(instance string) bool {
 	i := n.cluster.View().FindInstance(autoscaling.InstanceID(instance))
 	return i != nil && !i.State.Final()
+}
+
+func (n *Node) leavingFor(instance string) time.Duration {
+	return lifecycle.LeavingFor(n.cluster.View().Reader, autoscaling.InstanceID(instance), n.cluster.Now())
 }
 
 func (n *Node) liveMachines(provider string) (ids []string) {

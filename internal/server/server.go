@@ -100,6 +100,7 @@ func New(config Config, log hclog.Logger) (*Node, error) {
 	dependencies.RecordedMachine = n.recordedMachine
 	dependencies.IsLive = n.isLive
 	dependencies.LiveMachines = n.liveMachines
+	dependencies.LeavingFor = n.leavingFor
 	dependencies.ServiceEndpoints = n.serviceEndpoints
 	dependencies.PushedImage = n.pushedImage
 	dependencies.Dev = config.Dev

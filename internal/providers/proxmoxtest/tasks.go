@@ -80,5 +80,6 @@ func (c *Cluster) listTasks(r *http.Request) any {
 		}
 		found = append(found, entry)
 	}
-	return found
+	limit := cmp.Or(number(r.FormValue("limit")), 50)
+	return found[:min(limit, len(found))]
 }

@@ -3,6 +3,8 @@ package cloud
 import (
 	"context"
 	"errors"
+	"sync"
+	"time"
 
 	"github.com/asctl/as/internal/providers"
 )
@@ -30,6 +32,29 @@ func (p *Provider) configure(ctx context.Context, fence providers.Fence, s Serve
 		return s, nil
 	}
 	return s, err
+}
+
+// ShutdownPacer is implemented by platforms on which a stop repeats its shutdown, in case the guest has missed it.
+type ShutdownPacer interface {
+	// ShutdownPause returns the pause before the next request, given the time of the first.
+	ShutdownPause(first time.Time) time.Duration
+}
+
+// awaitShutdown returns a server that has been asked to shut down, once it is down.
+func (p *Provider) awaitShutdown(ctx context.Context, s Server) (Server, error) {
+	var repeats sync.WaitGroup
+	defer repeats.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if pacer, ok := p.platform.(ShutdownPacer); ok {
+		first := time.Now()
+		repeats.Go(func() {
+			for providers.Pause(ctx, pacer.ShutdownPause(first)) == nil {
+				_ = p.platform.Stop(ctx, s, false) // another one follows
+			}
+		})
+	}
+	return p.await(ctx, s, isDown)
 }
 
 // OfferAddresses implements providers.AddressOfferer.

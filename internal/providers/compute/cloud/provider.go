@@ -132,7 +132,7 @@ func (p *Provider) StopOrKill(ctx context.Context, fence providers.Fence, _, ins
 	boot := max(0, time.Until(s.BootEnd))
 	graceful, cancel := context.WithTimeout(ctx, boot+timeout)
 	defer cancel()
-	if s, err = p.await(graceful, s, isDown); err == nil || graceful.Err() == nil {
+	if s, err = p.awaitShutdown(graceful, s); err == nil || graceful.Err() == nil {
 		return false, unlessGone(err)
 	}
 	if boot > 0 && ctx.Err() != nil { // the caller has allowed only for the timeout, and calls again

@@ -15,16 +15,57 @@ type history struct {
 	start task // or reboot
 	stop  task // since then
 	// interruption is the last stop since then that is not one of AS.
-	interruption      task
-	isStartedByOthers bool
+	interruption  task
+	isStartedByAS bool
+	hasMigrated   bool // since then
+	// isPartial is set if the start is unknown, and a node that may know it does not respond.
+	isPartial bool
 }
 
-func (p *platform) history(ctx context.Context, v vm) (h history, err error) {
+// tasksOf asks for more than a node keeps. Repeated shutdowns would push the start out of the default of 50.
+func (c *client) tasksOf(ctx context.Context, node string, vmid int) ([]task, error) {
+	return c.tasks(ctx, node, url.Values{"vmid": {strconv.Itoa(vmid)}, "source": {"all"}, "limit": {"5000"}})
+}
+
+// history returns what the machine's present node knows.
+func (p *platform) history(ctx context.Context, v vm) (history, error) {
+	tasks, err := p.api.tasksOf(ctx, v.Node, v.VMID)
+	if err != nil {
+		return history{}, err
+	}
+	return p.historyIn(tasks, v)
+}
+
+// wholeHistory asks all nodes if the machine may have last run on another one. Its tasks stay behind in a migration.
+func (p *platform) wholeHistory(ctx context.Context, s *overview, v vm) (history, error) {
+	h, err := p.history(ctx, v)
+	hasRunHere := h.start.StartTime >= v.mark.Created.Unix() && !h.hasMigrated
+	if err != nil || hasRunHere {
+		return h, err
+	}
+	brief, cancel := context.WithTimeout(ctx, briefWait)
+	defer cancel()
+	byNode, errs := askNodes(brief, s.online(), func(ctx context.Context, node string) ([]task, error) {
+		return p.api.tasksOf(ctx, node, v.VMID)
+	})
+	if err := errs[v.Node]; err != nil {
+		return h, err
+	}
+	var tasks []task
+	for _, node := range s.online() {
+		tasks = append(tasks, byNode[node]...)
+	}
+	slices.SortStableFunc(tasks, newestFirst)
+	h, err = p.historyIn(tasks, v)
+	h.isPartial = h.start.UPID == "" && len(byNode) < len(s.nodes)
+	return h, err
+}
+
+func (p *platform) historyIn(tasks []task, v vm) (h history, err error) {
 	token, _, err := p.api.credentials()
 	if err != nil {
 		return h, err
 	}
-	tasks, err := p.api.tasks(ctx, v.Node, url.Values{"vmid": {strconv.Itoa(v.VMID)}, "source": {"all"}})
 	for _, t := range tasks {
 		isOwn := strings.HasPrefix(token, t.user()+"=")
 		switch {
@@ -32,8 +73,10 @@ func (p *platform) history(ctx context.Context, v vm) (h history, err error) {
 			return h, err
 		case t.starts():
 			h.start = t
-			h.isStartedByOthers = !isOwn
+			h.isStartedByAS = isOwn
 			return h, err
+		case t.Type == "qmigrate" && !t.hasFailed():
+			h.hasMigrated = true
 		case t.stops():
 			h.stop = cmp.Or(h.stop, t)
 			if !isOwn {

@@ -36,7 +36,7 @@ func (p *platform) List(ctx context.Context, cluster string) ([]cloud.Server, er
 		servers[vmid] = v.mark.server(cloud.Unreachable)
 		switch {
 		case !s.isOnline(r.Node):
-		case r.runs() && v.server.State == cloud.Running && !v.isEnding && v.mark.Stopping.IsZero():
+		case r.runs() && v.server.State == cloud.Running && !v.isEnding:
 			servers[vmid] = v.server
 		default:
 			doubtful[r.Node] = append(doubtful[r.Node], v)
@@ -116,7 +116,6 @@ func (p *platform) check(ctx context.Context, s *overview, node string, vms []vm
 		case now.runs() && s.vms[v.VMID].isFrozen():
 			servers[v.VMID] = v.mark.server(cloud.Unreachable)
 		case hasBooted && now.runs():
-			p.repeatShutdown(ctx, s, v, now.startTime())
 			v.server = v.mark.server(cloud.Running)
 			p.remember(v)
 			servers[v.VMID] = v.server

@@ -55,6 +55,25 @@ func TestEndThatOthersCauseIsAnInterruption(t *testing.T) {
 		"shutdown":    func(c *cluster, v *proxmoxtest.VM) { c.AsRoot("qmshutdown", v) },
 		"stop":        func(c *cluster, v *proxmoxtest.VM) { c.AsRoot("qmstop", v) },
 		"hibernation": func(c *cluster, v *proxmoxtest.VM) { c.AsRoot("qmsuspend", v) },
+		"stop and migration": func(c *cluster, v *proxmoxtest.VM) {
+			c.AsRoot("qmstop", v)
+			v.Node = "pve3"
+		},
+		"stop on another node": func(c *cluster, v *proxmoxtest.VM) {
+			c.AsRoot("qmigrate", v)
+			v.Node = "pve3"
+			c.AsRoot("qmstop", v)
+			v.Node = "pve1"
+		},
+		"stop on a node that is offline now": func(c *cluster, v *proxmoxtest.VM) {
+			c.AsRoot("qmstop", v)
+			c.Nodes[v.Node].Offline = true
+			v.Node = "pve3"
+		},
+		"hibernation without its task": func(_ *cluster, v *proxmoxtest.VM) {
+			v.PowerOff()
+			v.Config["lock"] = "suspended"
+		},
 		"failed reboot": func(c *cluster, v *proxmoxtest.VM) {
 			c.Nodes[v.Node].StartError = "cannot allocate memory"
 			c.Reboot(v, 0)
@@ -65,7 +84,7 @@ func TestEndThatOthersCauseIsAnInterruption(t *testing.T) {
 			c.Nodes[v.Node].HasNoStatistics = true
 		},
 	}, func(f *fixture, happen accident) {
-		v := f.launch(newSpec(first))
+		v := f.launch(inZone(first, "pve1"))
 		time.Sleep(time.Hour)
 		f.With(func(c *cluster) { happen(c, v) })
 		f.after(5*time.Second, func() {}) // the fake begins the next task
@@ -103,7 +122,7 @@ func TestBackupDoesNotReviveAMachine(t *testing.T) {
 	})
 }
 
-func TestMissedSignalIsRepeatedByTheNextLeader(t *testing.T) {
+func TestMissedSignalCanBeRepeatedByTheNextLeader(t *testing.T) {
 	eachOnFake(t, map[string]string{"booting": "", "paused": "paused"}, func(f *fixture, halt string) {
 		v := f.launch(newSpec(first))
 		v.IsDeaf = true
@@ -115,6 +134,7 @@ func TestMissedSignalIsRepeatedByTheNextLeader(t *testing.T) {
 		v.Halt = ""
 		f.failOver()
 		f.wantListed(providers.MachineRunning)
+		check(f.T, f.Compute.(providers.Signaller).Signal(f.ctx(), fence, "", first))
 		if m := f.wantListed(providers.MachineStopped)[0]; !m.PoweredOff {
 			f.Errorf("listed as %+v", m)
 		}
@@ -169,25 +189,24 @@ func TestOnlyTheFirstNodeThatFailsExcusesTheVersion(t *testing.T) {
 	})
 }
 
-func TestSignalReachesAGuestThatIsOffForAReboot(t *testing.T) {
+func TestStopReachesAGuestThatIsOffForAReboot(t *testing.T) {
 	onFake(t, func(f *fixture) {
 		v := f.launch(newSpec(first))
 		f.With(func(c *cluster) { c.Reboot(v, 5*time.Second) })
-		check(f.T, f.Compute.(providers.Signaller).Signal(f.ctx(), fence, "", first))
-		f.wantListed(providers.MachineBuilding)
-		f.wantListed(providers.MachineRunning)
+		f.before("/status/stop", func() { f.Error("its power is cut") })
+		check(f.T, f.Stop(f.ctx(), fence, "", first, time.Minute))
 		f.wantListed(providers.MachineStopped)
 	})
 }
 
-func TestMachineThatIsRestoredDuringItsStopIsKept(t *testing.T) {
-	eachOnFake(t, map[string]string{"signalled": "", "signal refused": "create"}, func(f *fixture, lock string) {
+func TestMachineThatIsRestoredDuringItsRemovalIsKept(t *testing.T) {
+	eachOnFake(t, map[string]string{"snapshot": "qmrollback", "backup": "qmrestore"}, func(f *fixture, kind string) {
 		v := f.launch(newSpec(first))
-		v.Config["lock"] = lock
-		_ = f.Compute.(providers.Signaller).Signal(f.ctx(), fence, "", first)
-		f.With(func(c *cluster) { c.AsRoot("qmrestore", v) })
-		delete(v.Config, "lock")
+		f.left = time.Now()
+		f.With(func(c *cluster) { c.AsRoot(kind, v) })
 		v.Started = time.Now()
+		time.Sleep(time.Hour)
+		f.failOver()
 		check(f.T, f.Stop(f.ctx(), fence, "", first, time.Minute))
 		f.wantError(f.remove(first), providers.Failed, "has been restored")
 	})
@@ -219,6 +238,7 @@ func TestDeletionWaitsForAGuestThatOthersHaveStarted(t *testing.T) {
 		v.IsDeaf = true
 		for range 2 {
 			f.wantError(f.remove(first), providers.Throttled, "qm stop")
+			f.With((*cluster).ForgetTasks)
 			time.Sleep(time.Hour)
 		}
 		v.IsDeaf = false

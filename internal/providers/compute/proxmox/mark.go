@@ -39,8 +39,6 @@ type mark struct {
 	Created      time.Time         `json:"created"`
 	Labels       map[string]string `json:"labels"`
 	StopTimeout  time.Duration     `json:"stopTimeout,omitempty"`
-	// Stopping is when AS has first asked it to shut down.
-	Stopping time.Time `json:"stopping,omitzero"`
 }
 
 const markNotice = "AS manages this machine, and knows it by the next line. Do not change that line.\n\n"

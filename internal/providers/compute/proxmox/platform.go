@@ -19,9 +19,10 @@ type platform struct {
 	name     string // of the provider; a cluster may have several on one Proxmox
 	settings *Settings
 	api      *client
-	// isLive and liveMachines ask the state.
+	// isLive, liveMachines and leavingFor ask the state.
 	isLive       func(instance string) bool
 	liveMachines func() []string
+	leavingFor   func(instance string) time.Duration
 	clones       slots
 	deletions    slots
 
@@ -44,6 +45,7 @@ func newPlatform(s *Settings, d providers.Dependencies, api *client) *platform {
 		name: d.Name, settings: s, api: api,
 		isLive:       func(string) bool { return true },
 		liveMachines: func() []string { return nil },
+		leavingFor:   func(string) time.Duration { return 0 },
 		clones:       make(slots, maxDiskTasks),
 		deletions:    make(slots, maxDiskTasks),
 		known:        map[int]vm{},
@@ -56,6 +58,9 @@ func newPlatform(s *Settings, d providers.Dependencies, api *client) *platform {
 	}
 	if d.IsLive != nil {
 		p.isLive = d.IsLive
+	}
+	if d.LeavingFor != nil {
+		p.leavingFor = d.LeavingFor
 	}
 	if d.LiveMachines != nil {
 		p.liveMachines = func() []string { return d.LiveMachines(d.Name) }

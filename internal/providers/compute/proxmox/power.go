@@ -82,7 +82,7 @@ func (p *platform) Delete(ctx context.Context, s cloud.Server) error {
 }
 
 // checkDeletable returns an error while people keep the machine, or may want to. One that they have restored may be
-// leaving only because it was off for that, unless AS has stopped it since.
+// leaving only because it was off for that, unless a stop has accepted the restore.
 func (v vm) checkDeletable() error {
 	switch err := v.checkUnlocked(); {
 	case err != nil:

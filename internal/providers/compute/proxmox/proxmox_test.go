@@ -1,6 +1,7 @@
 package proxmox
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,6 +33,7 @@ type fixture struct {
 	providers.Compute
 	settings *Settings
 	recorded map[string]string // the machines of live instances
+	left     time.Time         // when the instances began to leave; zero: just now
 	// intercept may respond in place of the fake.
 	intercept func(*http.Request) (*http.Response, error)
 }
@@ -53,6 +55,7 @@ func (f *fixture) failOver() {
 		RecordedMachine: func(instance string) string { return f.recorded[instance] },
 		IsLive:          func(instance string) bool { return f.recorded[instance] != "" },
 		LiveMachines:    func(string) []string { return slices.Collect(maps.Values(f.recorded)) },
+		LeavingFor:      func(string) time.Duration { return time.Since(cmp.Or(f.left, time.Now())) },
 	}, f)
 	check(f.T, err)
 }
@@ -218,6 +221,7 @@ func TestRestoredBackupIsLeftAloneAndHoldsItsAddress(t *testing.T) {
 	onFake(t, func(f *fixture) {
 		v := f.launch(newSpec(first))
 		v.Config["vmgenid"] = "after a rollback"
+		time.Sleep(bootTime)
 		f.failOver()
 		f.wantListed(providers.MachineRunning)
 		check(f.T, f.Stop(f.ctx(), fence, "", first, time.Minute))

@@ -12,8 +12,8 @@ import (
 	"github.com/asctl/as/internal/providers/compute/cloud"
 )
 
-// A guest misses a shutdown while it boots, reboots or is paused, and nothing tells whether it has got one. So the mark
-// records the request, and the listings of any leader repeat it until the machine is off.
+// A guest misses a shutdown while it boots, reboots or is paused, and nothing tells whether it has got one. So whoever
+// waits for its end repeats the request: a stop, a deletion, or the scheduler after a signal.
 const (
 	// bootTime is the uptime from which a guest's time to stop counts.
 	bootTime = time.Minute
@@ -25,8 +25,6 @@ const (
 type shutdown struct {
 	sent  time.Time // the last request
 	asked time.Time // the first request of a deletion since the guest's start
-	// metRestore is set if a stop had to wait for a restore or a rollback.
-	metRestore bool
 }
 
 // changeShutdown returns the machine's entry as it is after the change.
@@ -44,15 +42,12 @@ func (*platform) WaitsForShutdown() {}
 
 func (p *platform) Stop(ctx context.Context, s cloud.Server, force bool) error {
 	v, _, err := p.locate(ctx, s.ID)
-	if v.Lock == "create" || v.Lock == "rollback" {
-		p.changeShutdown(v.VMID, func(d *shutdown) { d.metRestore = true })
-	}
 	if err = cmp.Or(err, v.checkUnlocked()); err != nil {
 		return err
 	}
 	v.isEnding = true
 	p.remember(v)
-	err = p.markStopping(ctx, v)
+	err = p.acceptRestore(ctx, v)
 	switch {
 	case force: // also if the shutdown of another user keeps the mark from being written
 		return p.powerOff(ctx, v)
@@ -62,31 +57,26 @@ func (p *platform) Stop(ctx context.Context, s cloud.Server, force bool) error {
 	return p.shutDown(ctx, v)
 }
 
-// markStopping records that AS ends a machine, which may be off for a reboot. One that was restored becomes an ordinary
-// one again if it ran before its stop began.
-func (p *platform) markStopping(ctx context.Context, v vm) error {
-	if !v.mark.Stopping.IsZero() {
+// acceptRestore makes a restored machine an ordinary one again if it has been up since before its instance began to
+// leave. A restore restarts QEMU, so it has then neither caused the removal nor met it.
+func (p *platform) acceptRestore(ctx context.Context, v vm) error {
+	if !v.isRestored() {
 		return nil
 	}
 	now, err := p.status(ctx, v)
-	if err != nil {
+	wasUpBefore := now.runs() && time.Since(now.bootEnd()) >= p.leavingFor(v.mark.instance())
+	if err != nil || !wasUpBefore {
 		return err
 	}
-	v.mark.Stopping = time.Now().UTC().Truncate(time.Second)
-	d := p.changeShutdown(v.VMID, func(d *shutdown) { d.sent = time.Now() }) // the first request is the caller's
-	if now.runs() && !d.metRestore {
-		v.mark.Generation = string(v.config["vmgenid"])
-	}
-	if err := p.writeMark(ctx, v); err != nil {
-		return err
-	}
-	_, err = p.read(ctx, v.resource)
-	return err
+	v.mark.Generation = string(v.config["vmgenid"])
+	return p.writeMark(ctx, v)
 }
 
 // shutDown does not wait for the guest. It returns an error if a new lock has kept the request from reaching it.
 func (p *platform) shutDown(ctx context.Context, v vm) error {
-	id, err := p.sendShutdown(ctx, v)
+	p.changeShutdown(v.VMID, func(d *shutdown) { d.sent = time.Now() })
+	var id string // of a task that frees the machine's lock before the next request
+	err := p.api.call(ctx, form(http.MethodPost, v.path()+"/status/shutdown", url.Values{"timeout": {"5"}}), &id)
 	if says(err, "is paused") { // like a guest that misses the request
 		return nil
 	}
@@ -101,38 +91,8 @@ func (p *platform) shutDown(ctx context.Context, v vm) error {
 	return nil
 }
 
-// sendShutdown returns the id of a task that frees the machine's lock before the next request.
-func (p *platform) sendShutdown(ctx context.Context, v vm) (id string, err error) {
-	p.changeShutdown(v.VMID, func(d *shutdown) { d.sent = time.Now() })
-	err = p.api.call(ctx, form(http.MethodPost, v.path()+"/status/shutdown", url.Values{"timeout": {"5"}}), &id)
-	return id, err
-}
-
-// repeatShutdown asks a running machine again if that is due, unless people keep it and have started it since.
-// After an error, the next turn does.
-func (p *platform) repeatShutdown(ctx context.Context, s *overview, v vm, start time.Time) {
-	if v.mark.Stopping.IsZero() {
-		return
-	}
-	pause := shutdownPause(v.mark.Stopping)
-	isDue := false
-	p.changeShutdown(v.VMID, func(d *shutdown) {
-		if isDue = time.Since(d.sent) >= pause; isDue {
-			d.sent = time.Now()
-		}
-	})
-	if !isDue {
-		return
-	}
-	v, err := p.locateIn(ctx, s, v.VMID, v.mark.instance())
-	isInUse := v.checkDeletable() != nil && start.After(v.mark.Stopping)
-	if err == nil && !v.mark.Stopping.IsZero() && v.Lock == "" && !isInUse {
-		_, _ = p.sendShutdown(ctx, v)
-	}
-}
-
 // awaitGuest gives a guest that runs at its deletion its time to stop, over several calls. It has had no stop if it was
-// started again after its end, or has no instance. No busy check guards it, so the time has no limit if others have started it.
+// started again after its end, or has no instance. No busy check guards it, so the time has a limit only if AS has started it.
 func (p *platform) awaitGuest(ctx context.Context, s cloud.Server) (isOverdue bool, err error) {
 	if s.BootEnd.IsZero() { // it is off
 		return false, nil
@@ -155,9 +115,9 @@ func (p *platform) awaitGuest(ctx context.Context, s cloud.Server) (isOverdue bo
 		wasAsked := d.asked.After(now.startTime())
 		hadItsTime := wasAsked && min(time.Since(d.asked), time.Since(now.bootEnd())) > timeout
 		switch {
-		case hadItsTime && !h.isStartedByOthers:
+		case hadItsTime && h.isStartedByAS:
 			return true, nil
-		case !wasAsked, time.Since(d.sent) >= shutdownPause(d.asked):
+		case !wasAsked, time.Since(d.sent) >= p.ShutdownPause(d.asked):
 			if err := p.shutDown(ctx, v); err != nil {
 				return false, err
 			}
@@ -165,14 +125,14 @@ func (p *platform) awaitGuest(ctx context.Context, s cloud.Server) (isOverdue bo
 				p.changeShutdown(v.VMID, func(d *shutdown) { d.asked = time.Now() })
 			}
 		case hadItsTime:
-			return false, tryLater(outagePause, "VM %d was started by %s, and may have a task: `qm stop %[1]d` ends the wait",
-				v.VMID, h.start.user())
+			return false, tryLater(outagePause, "others may have started VM %d for a task: `qm stop %[1]d` ends the wait", v.VMID)
 		case providers.Pause(ctx, maxTaskPause) != nil:
 			return false, tryLater(time.Second, "VM %d still shuts down", v.VMID)
 		}
 	}
 }
 
-func shutdownPause(first time.Time) time.Duration {
+// ShutdownPause implements cloud.ShutdownPacer.
+func (*platform) ShutdownPause(first time.Time) time.Duration {
 	return min(max(time.Since(first)/4, minShutdownPause), maxShutdownPause)
 }

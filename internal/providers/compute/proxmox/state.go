@@ -55,7 +55,7 @@ func (p *platform) observe(ctx context.Context, s *overview, v vm) (cloud.Server
 			v.server.BootEnd = now.bootEnd()
 		}
 		if v.server.State == cloud.Stopped {
-			if err := p.explainEnd(ctx, &v); err != nil {
+			if err := p.explainEnd(ctx, s, &v); err != nil {
 				return cloud.Server{}, err
 			}
 		}
@@ -105,8 +105,8 @@ func stateOf(m mark, now resource, h history) cloud.State {
 
 // explainEnd says why a server is stopped. It reads the history again, since the task that has stopped it may be new.
 // A guest's own shutdown has no task, but neither has a crash of QEMU.
-func (p *platform) explainEnd(ctx context.Context, v *vm) error {
-	h, err := p.history(ctx, *v)
+func (p *platform) explainEnd(ctx context.Context, overview *overview, v *vm) error {
+	h, err := p.wholeHistory(ctx, overview, *v)
 	if err != nil {
 		return err
 	}
@@ -131,6 +131,12 @@ func (p *platform) explainEnd(ctx context.Context, v *vm) error {
 	case h.start.Type == "qmreboot":
 		s.Interrupted = true
 		s.Message = "it has not started again after a reboot"
+	case v.Lock == "suspended":
+		s.Interrupted = true
+		s.Message = "it is hibernated"
+	case h.isPartial:
+		s.Interrupted = true
+		s.Message = "it is off, and a Proxmox node that may know why does not respond"
 	default:
 		s.PoweredOff = true
 		s.Message = "it was powered off"

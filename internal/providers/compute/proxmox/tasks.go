@@ -28,11 +28,13 @@ func (t task) runs() bool { return t.Status == "RUNNING" }
 
 func isSuccess(status string) bool { return status == "OK" || strings.HasPrefix(status, "WARNINGS") }
 
+func newestFirst(a, b task) int { return cmp.Compare(b.StartTime, a.StartTime) }
+
 // tasks returns the node's tasks that match the filter, the newest first.
 func (c *client) tasks(ctx context.Context, node string, filter url.Values) ([]task, error) {
 	var found []task
 	err := c.get(ctx, "/nodes/"+node+"/tasks?"+filter.Encode(), &found)
-	slices.SortStableFunc(found, func(a, b task) int { return cmp.Compare(b.StartTime, a.StartTime) })
+	slices.SortStableFunc(found, newestFirst)
 	return found, err
 }
 
