@@ -27,6 +27,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/ownership"
+	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/reports"
 	"github.com/asctl/as/internal/rpc"
 	"github.com/asctl/as/internal/rpc/rpctest"
@@ -153,7 +154,8 @@ func (w *composeWorld) BusyAnswer(*autoscaling.Instance) autoscaling.BusyAnswer 
 	if w.faults["checks"] == "break" {
 		return autoscaling.BusyAnswer{State: autoscaling.BusyUnknown, Message: "no such process"}
 	}
-	return autoscaling.BusyAnswer{State: autoscaling.Idle}
+	now := autoscaling.Time(w.Now.Load())
+	return autoscaling.BusyAnswer{State: autoscaling.Idle, AskTime: now, Time: now}
 }
 
 // factsByName knows that postgres exposes its port, that wordpress declares a volume, and nothing of unpushed.
@@ -203,13 +205,13 @@ func (w *composeWorld) pass(steps int) {
 	for range steps {
 		w.Now.Add(int64(5 * time.Second / time.Microsecond))
 		for range 4 {
-			w.Decide()
+			w.Do(w.decide)
 			w.Do(func(tx *fsm.Tx) error {
 				for _, m := range moves.All(tx.Reader) {
 					m.Advance(tx, w.advanceRestore)
 				}
 				for _, g := range slices.Collect(tx.Groups("")) {
-					for _, portion := range upkeep.Portions(tx.Reader, w.Operations().Platform, g.UID, tx.Now(), nil) {
+					for _, portion := range upkeep.Portions(tx.Reader, w.Operations().Platform, g.UID, tx.Now(), w.BusyAnswer) {
 						portion(tx)
 					}
 					for _, i := range slices.Collect(tx.LiveRecords(g.UID)) {
@@ -220,6 +222,18 @@ func (w *composeWorld) pass(steps int) {
 			})
 		}
 	}
+}
+
+// decide lets the server hear the same busy checks as asctl.
+func (w *composeWorld) decide(tx *fsm.Tx) error {
+	for _, g := range slices.Collect(tx.Groups("")) {
+		for _, d := range plan.Look(tx.Reader, g.UID, tx.Now(), plan.Outside{Answers: w.BusyAnswer}).Decisions {
+			if err := d.Apply(tx, w.Operations()); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 func (w *composeWorld) move(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {

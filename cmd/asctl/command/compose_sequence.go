@@ -184,9 +184,7 @@ func (q *sequence) takeTurn(ctx context.Context, t *turn) error {
 	t.applied = true
 	t.ended = !t.isAwaited
 	t.readiness = q.FollowReadiness(q.groupName(t.ID))
-	if err := q.beginTrial(ctx, t); err != nil {
-		return err
-	}
+	q.beginTrial(t)
 	return q.check(ctx, t)
 }
 
@@ -214,7 +212,7 @@ func (q *sequence) check(ctx context.Context, t *turn) (err error) {
 	if err == nil && t.progress.Ready && q.Flags.Wait {
 		err = q.checkVersion(ctx, t)
 	}
-	if err == nil && t.progress.Ready && t.trial != nil {
+	if err == nil && t.trial != nil {
 		err = q.judgeTrial(ctx, t)
 	}
 	if err != nil && t.trial != nil {

@@ -3,7 +3,9 @@ package command
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"fmt"
+	"maps"
 	"time"
 
 	"github.com/asctl/as/cmd/asctl/app"
@@ -14,7 +16,8 @@ import (
 )
 
 // A worker that follows a source of its own is ready only when an instance has shown that its program, its check and its
-// source fit together. Until then its minSize is at least 1, so that the next apply finds a trial that has not passed.
+// source fit together. The server tries a deploy, but not a first version, and knows nothing of the source. A label records
+// what has passed, so an apply that ends early has nothing to undo, and the next one tries again.
 
 const (
 	// trialPatience is how long a worker in service may take to load its program.
@@ -24,31 +27,30 @@ const (
 )
 
 type trial struct {
-	// raisesMinimum reports that the group has a minSize of 1 only for the trial.
-	raisesMinimum bool
-	start, asked  time.Time
-	// doubt is what the last question has left open.
+	// hasAskedForWorker reports that the command has raised the desired capacity from 0.
+	hasAskedForWorker bool
+	start, asked      time.Time
+	// doubt is what the workers have yet to show, or "".
 	doubt string
 }
 
+const noWorker = "no worker is in service"
+
 // beginTrial follows the documents of a service.
-func (q *sequence) beginTrial(ctx context.Context, t *turn) error {
+func (q *sequence) beginTrial(t *turn) {
 	followsQueue := t.hasSources() && apply.IsWorker(t.Group) && t.Group.GetMaxSize() > 0
 	if !followsQueue || q.Flags.DryRun {
-		return nil
-	}
-	mayBeEmpty := t.changes && t.Group.GetMinSize() == 0
-	if t.Group.GetSingleUse() { // it may end before it is asked
-		if mayBeEmpty {
-			q.Note("warning: service %s is for single use, so only its next task shows whether this version works", t.Name)
-		}
-		return nil
+		return
 	}
 	waiting := new(*q.App)
 	waiting.Flags.Wait = true
 	t.readiness = waiting.FollowReadiness(q.groupName(t.ID))
-	t.trial = &trial{raisesMinimum: mayBeEmpty}
-	return q.setTrialMinimum(ctx, t, 1)
+	switch {
+	case !t.Group.GetSingleUse(): // or it may end before it is asked
+		t.trial = &trial{doubt: noWorker}
+	case t.IsNew() && t.Group.GetMinSize() == 0:
+		q.Note("warning: service %s is for single use, so only its next task shows whether this version works", t.Name)
+	}
 }
 
 // verifies reports whether the command tests the workers and the sources of the service.
@@ -59,34 +61,35 @@ func (q *sequence) verifies(t *turn) bool {
 
 func (t *turn) hasSources() bool { return len(t.Sources) > 0 }
 
-func (q *sequence) setTrialMinimum(ctx context.Context, t *turn, size int32) error {
-	if !t.trial.raisesMinimum {
-		return nil
-	}
-	return q.patch(ctx, apply.Patch{Group: &pb.Group{Name: q.groupName(t.ID), MinSize: &size}, Paths: []string{"min_size"}})
+// trialDigest stands for all that a trial shows. The version has the address of the Redis.
+func (t *turn) trialDigest() string {
+	check := t.Group.GetBusyCheck()
+	sum := sha256.Sum256(fmt.Appendln(nil, t.version, t.WorkerQueries, check.GetCommand(), check.GetHttp(), check.GetPort()))
+	return fmt.Sprintf("%x", sum[:8])
 }
 
 // judgeTrial takes the readiness from a service until its trial has passed.
 func (q *sequence) judgeTrial(ctx context.Context, t *turn) error {
+	wasEmpty := q.cluster.Groups[t.ID].GetDesiredCapacity() == 0 // so its rule may remove the canary as soon as the deploy ends
+	if !t.progress.Ready && !wasEmpty {
+		return nil
+	}
 	now := q.Now()
-	t.trial.start = cmp.Or(t.trial.start, now)
-	t.progress.Ready = false
-	if now.Sub(t.trial.asked) >= trialInterval {
-		doubt, err := q.findDoubt(ctx, t)
-		switch {
-		case app.ExitCode(err) == app.ExitUnavailable:
-			doubt = "waiting for the cluster to respond"
-		case err != nil:
-			return err
-		case doubt == "":
-			err = q.setTrialMinimum(ctx, t, 0)
-			t.progress.Ready = err == nil
-			t.trial = nil
+	if t.trial.doubt == "" || now.Sub(t.trial.asked) >= trialInterval {
+		t.trial.asked = now
+		err := q.advanceTrial(ctx, t)
+		if app.ExitCode(err) == app.ExitUnavailable {
+			t.trial.doubt = "waiting for the cluster to respond"
+		} else if err != nil {
+			t.progress.Ready = false
 			return err
 		}
-		t.trial.doubt = doubt
-		t.trial.asked = q.Now()
 	}
+	if t.trial == nil || !t.progress.Ready {
+		return nil
+	}
+	t.progress.Ready = false
+	t.trial.start = cmp.Or(t.trial.start, now)
 	t.progress.Reason = t.trial.doubt
 	patience := cmp.Or(q.Flags.Timeout, trialPatience)
 	if now.Sub(t.trial.start) <= patience {
@@ -99,20 +102,57 @@ func (q *sequence) judgeTrial(ctx context.Context, t *turn) error {
 	return err
 }
 
-// findDoubt returns what the workers have yet to show, or "".
-func (q *sequence) findDoubt(ctx context.Context, t *turn) (string, error) {
-	name := q.groupName(t.ID)
-	g, err := pb.NewGroupServiceClient(q.conn).GetGroup(ctx, &pb.GetGroupRequest{Name: name})
-	if err != nil || g.GetDesiredCapacity() == 0 { // an earlier apply has tried it
-		return "", err
+// advanceTrial asks the workers. If the service is ready, it ends a trial that has passed, or gets a worker for it.
+func (q *sequence) advanceTrial(ctx context.Context, t *turn) error {
+	groups := pb.NewGroupServiceClient(q.conn)
+	g, err := groups.GetGroup(ctx, &pb.GetGroupRequest{Name: q.groupName(t.ID)})
+	if err != nil {
+		return err
 	}
-	answers, err := pb.NewInstanceServiceClient(q.conn).CheckBusy(ctx, &pb.CheckBusyRequest{Parent: name})
+	isEmpty := g.GetDesiredCapacity() == 0
+	wasTried := g.Labels[apply.TriedLabel] == t.trialDigest()
+	if wasTried && isEmpty {
+		t.trial.doubt = ""
+	}
+	if t.trial.doubt != "" {
+		t.trial.doubt, err = q.findDoubt(ctx, t, g)
+	}
+	switch {
+	case err != nil, !t.progress.Ready:
+	case t.trial.doubt == "":
+		t.trial = nil
+		if !wasTried {
+			q.recordTrial(ctx, t, g)
+		}
+	case isEmpty: // its rule takes that back
+		_, err = groups.SetDesiredCapacity(ctx, &pb.SetDesiredCapacityRequest{Name: g.Name, DesiredCapacity: new(int32(1))})
+		t.progress.Ready = t.trial.hasAskedForWorker // the first launch takes nothing of the trial's time
+		t.trial.hasAskedForWorker = true
+	}
+	return err
+}
+
+func (q *sequence) recordTrial(ctx context.Context, t *turn, g *pb.Group) {
+	labels := map[string]string{}
+	maps.Copy(labels, g.Labels)
+	labels[apply.TriedLabel] = t.trialDigest()
+	if err := q.patch(ctx, apply.Patch{Group: &pb.Group{Name: g.Name, Labels: labels}, Paths: []string{"labels"}}); err != nil {
+		q.Note("warning: the next apply tries a worker of service %s again: %v", t.Name, err)
+	}
+}
+
+// findDoubt returns what the workers have yet to show, or "".
+func (q *sequence) findDoubt(ctx context.Context, t *turn, g *pb.Group) (string, error) {
+	answers, err := pb.NewInstanceServiceClient(q.conn).CheckBusy(ctx, &pb.CheckBusyRequest{Parent: g.Name})
 	if err != nil {
 		return "", err
 	}
-	doubt := "no worker is in service"
+	doubt := t.trial.doubt // the worker that it is about may have left
+	// After a revert, a version with another number has the same content.
+	areAllCurrent := t.progress.Ready && g.Counts.GetOutdated() == 0
 	for _, i := range answers.Instances {
-		if i.State != pb.Instance_IN_SERVICE || i.Configuration.GetVersion() != g.LaunchConfiguration.GetVersion() {
+		isCurrent := areAllCurrent || i.Configuration.GetVersion() == t.version
+		if i.State != pb.Instance_IN_SERVICE || !isCurrent {
 			continue
 		}
 		hasAnswered := i.Busy.GetState() == pb.BusyAnswer_BUSY || i.Busy.GetState() == pb.BusyAnswer_IDLE
@@ -141,7 +181,7 @@ func (q *sequence) findAbsence(ctx context.Context, t *turn) (string, error) {
 	return "", nil
 }
 
-// failTrial takes back a deploy of this command that the server has let pass, as it does at size 0.
+// failTrial takes back a deploy of this command that the server has let pass, as it does for a worker on another Redis.
 func (q *sequence) failTrial(ctx context.Context, t *turn, failure error) error {
 	if t.IsNew() || app.ExitCode(failure) != app.ExitError || q.checkMark(ctx) != nil {
 		return failure

@@ -95,15 +95,14 @@ func (p *project) poll(ctx context.Context, source, query string) (*pb.TestMetri
 func (q *sequence) restoreQueues(ctx context.Context) {
 	for _, t := range q.turns {
 		steps := slices.DeleteFunc(slices.Clone(t.planned), func(s *step) bool { return !q.changesQueue(s) })
-		isResized := len(steps) > 0 || t.trial != nil
+		had := q.cluster.Groups[t.ID]
+		keepsBounds := had.GetMinSize() == t.Group.GetMinSize() && had.GetMaxSize() == t.Group.GetMaxSize()
+		isResized := len(steps) > 0 || t.trial != nil && !keepsBounds
 		if !t.isWritten || q.Flags.DryRun || !isResized {
 			continue
 		}
 		if err := q.undoIfHeldBack(ctx, t, steps); err != nil && !isSuperseded(err) {
 			q.Note("warning: the old version of service %s may be sized by the queue of the new one: %v", t.Name, err)
-		}
-		if t.trial != nil && t.trial.raisesMinimum {
-			q.Note("note: service %s keeps minSize 1 until an apply has seen a worker run", t.Name)
 		}
 	}
 }
@@ -130,7 +129,6 @@ func (q *sequence) undoIfHeldBack(ctx context.Context, t *turn, steps []*step) e
 	had := q.cluster.Groups[t.ID]
 	sizes := &pb.Group{Name: g.Name, MinSize: had.MinSize, MaxSize: had.MaxSize}
 	failures := q.patch(ctx, apply.Patch{Group: sizes, Paths: []string{"min_size", "max_size"}})
-	t.trial = nil
 	for _, s := range steps {
 		if err := q.undo(ctx, s); err != nil {
 			failures = errors.Join(failures, err)

@@ -22,7 +22,12 @@ type record struct {
 	protections []string
 	// isCopy reports that the service gets no host name from the files.
 	isCopy bool
+	// tried is the value of TriedLabel.
+	tried string
 }
+
+// TriedLabel has a digest of the last version and check with which an apply has seen a worker run.
+const TriedLabel = "compose-tried"
 
 const (
 	recordPrefix    = "compose-"
@@ -50,6 +55,7 @@ func (p *planner) recordOf(t *Turn) record {
 		volumes:     valuesFor(t.Service, ":", given.Volumes),
 		protections: common(protections, t.GroupPaths),
 		isCopy:      t.last.isCopy,
+		tried:       t.last.tried,
 	}
 }
 
@@ -75,6 +81,7 @@ func (p *planner) writeRecord(t *Turn) {
 func (r record) labels() labels {
 	l := labels{}
 	l.set(nameLabel, r.name)
+	l.set(TriedLabel, r.tried)
 	l.set(filesLabel, strings.Join(r.files, "/"))
 	l.set(envFilesLabel, strings.Join(r.envFiles, "/"))
 	l.set(hostnameLabel, strings.Join(r.hostnames, ","))
@@ -98,6 +105,7 @@ func readRecord(l labels) record {
 		ports:       l.list(portLabel, ","),
 		protections: l.list(protectionLabel, ","),
 		isCopy:      l.get(copyLabel) == "true",
+		tried:       l.get(TriedLabel),
 	}
 	for n := range len(l) {
 		if mount := l.get(volumeLabel + strconv.Itoa(n+1)); mount != "" {
