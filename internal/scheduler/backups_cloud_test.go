@@ -27,6 +27,7 @@ type savingCloud struct {
 	contents      map[string]string // by snapshot
 	isBroken      bool
 	hangsCold     bool
+	ignoresSignal bool
 	refusesPark   bool
 	refusesResume bool
 	level         int32  // of the state
@@ -121,6 +122,13 @@ func (c *savingCloud) Park(
 	}
 	lost := c.call(ctx, false, func() { m, err = c.Cloud.Park(ctx, f, host, instance, mode, timeout) })
 	return m, errors.Join(err, lost)
+}
+
+func (c *savingCloud) Signal(ctx context.Context, f providers.Fence, host, instance string) error {
+	if c.ignoresSignal {
+		return nil
+	}
+	return c.Cloud.Signal(ctx, f, host, instance)
 }
 
 func (c *savingCloud) Resume(ctx context.Context, f providers.Fence, host, instance string) (m providers.Machine, err error) {

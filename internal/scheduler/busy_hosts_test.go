@@ -12,6 +12,7 @@ import (
 	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/metrics"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/test/tier"
@@ -254,6 +255,27 @@ func TestBusyInstanceDelaysTheStopOfABackup(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestATaskThatBeginsWithTheStopOfABackupMayFinish(t *testing.T) {
+	for task, want := range map[time.Duration]int{3 * time.Minute: 1, lifecycle.MaxBackupStop + time.Minute: 0} {
+		withSaving(t, func(c *savingCloud) { c.ignoresSignal = true }, func(t *testing.T, s *saving) {
+			s.editGroup(checkedByMetric)
+			s.answer(0, 5*time.Second)
+			s.backUp()
+			s.eventually(time.Minute, "its stop begins", func() bool { return s.instance().State != autoscaling.InService })
+			time.Sleep(time.Second)
+			s.answer(1, task)
+			if !s.instance().IsFinishing() || s.running() != 1 {
+				t.Fatalf("a task of %s is cut\n%s", task, s.dump())
+			}
+			s.answer(0, 5*time.Second)
+			time.Sleep(2 * time.Minute)
+			if good, _ := s.cloud.backups(); len(good) != want || s.inState(s.g, autoscaling.InService) != 1 {
+				t.Errorf("after a task of %s, the backups are %v\n%s", task, good, s.dump())
+			}
+		})
+	}
 }
 
 func TestBusyInstanceFailsTheMoveOfItsVolume(t *testing.T) {

@@ -36,9 +36,11 @@ func CheckStop(r fsm.Reader, g *autoscaling.Group) error {
 }
 
 // CanRestart reports whether a stop keeps the instance. It replaces one that has never served or has ended, and any
-// below state level 6, where an older leader could not start it again.
+// below state level 6, where an older leader could not start it again. It also replaces a worker, which may take a task
+// until its signal: only a removal lets it finish.
 func CanRestart(r fsm.Reader, i *autoscaling.Instance) bool {
-	return r.HasLevel(6) && i.Served && !i.Stopped && !i.HostLost
+	isWorker := r.Group(i.Group).BusyCheckOf(i) != nil
+	return r.HasLevel(6) && i.Served && !i.Stopped && !i.HostLost && !isWorker
 }
 
 // HasOtherJob reports whether a stop would end a job of the group, or of its hooks.
