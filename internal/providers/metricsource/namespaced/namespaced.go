@@ -78,12 +78,26 @@ func (s Source) open() (providers.MetricSource, error) {
 	case autoscaling.RedisSource:
 		return redis.OpenConfined(u, s.Secrets[r.PasswordSecret], s.dial)
 	case autoscaling.HTTPJSONSource:
-		settings := httpjson.Settings{Settings: s.webSettings(*u), JQ: r.JQ}
+		settings := httpjson.Settings{Settings: s.webSettings(*u), JQ: strictJQ(r)}
 		return settings.OpenWith(s.dial)
 	default:
 		settings := prometheus.Settings{Settings: s.webSettings(*u)}
 		return settings.OpenWith(s.dial)
 	}
+}
+
+// strictJQ makes `PATH | length` fail if the document lacks the path. For jq that is 0, which would scale a group in.
+// An explicit null stays 0, since many programs write an empty list so.
+func strictJQ(r *autoscaling.MetricSource) string {
+	rest, takesLength := strings.CutSuffix(strings.TrimSpace(r.JQ), "length")
+	path, hasPath := strings.CutSuffix(strings.TrimSpace(rest), "|")
+	if !takesLength || !hasPath || r.RunsProgram() {
+		return r.JQ
+	}
+	return fmt.Sprintf(`path(%s) as $p
+		| if $p == [] or getpath($p) != null or (getpath($p[:-1]) | . != null and has($p[-1]))
+		then getpath($p) | length
+		else error("the document has nothing at \($p)") end`, path)
 }
 
 func (s Source) url() (*url.URL, error) {

@@ -103,6 +103,22 @@ func TestOnlyAnExternalSourceLeavesItsNamespace(t *testing.T) {
 	}
 }
 
+func TestAMissingListHasNoLength(t *testing.T) {
+	app := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `{"jobs": [[], [1]], "none": null, "length": 7}`)
+	}))
+	defer app.Close()
+	for jq, want := range map[string]string{
+		".job | length": "nothing at", ".a.b|length": "nothing at", ".jobs[2] | length": "nothing at",
+		".jobs | length": "= 2.", ".jobs[-1] | length": "= 1.", ".none | length": "= 0.", ". | length": "= 3.",
+		".length": "= 7.", ".job // [] | length": "= 0.",
+	} {
+		s := sourceAt(app.Listener.Addr().String(), "http://app")
+		s.Record.JQ = jq
+		expect(t, s, "", want)
+	}
+}
+
 func TestNoAddressNamesAFile(t *testing.T) {
 	server := listen(t, func(net.Conn) { t.Error("a refused source has connected") })
 	file := t.TempDir() + "/file"
