@@ -13,6 +13,9 @@ import { GroupsPage } from "./pages/groups";
 import { HostsPage } from "./pages/hosts";
 import { SignIn } from "./pages/sign-in";
 import { Data, Headline } from "./parts/basics";
+import { ProjectsPage } from "./project/list";
+import { ProjectPage } from "./project/page";
+import { VolumesPage } from "./volumes/page";
 
 export function App() {
   return useStore(session, (s) => s.locked) ? <SignIn /> : <Identified />;
@@ -41,6 +44,9 @@ function Pages() {
         <Guard path={path}>
           <Switch>
             <Route path="/" component={GroupsPage} />
+            <Route path="/projects" component={ProjectsPage} />
+            <Route path="/:namespace/projects/:project">{(params) => <ProjectPage key={path} {...params} />}</Route>
+            <Route path="/volumes" component={VolumesPage} />
             <Route path="/hosts" component={HostsPage} />
             <Route path="/events" component={EventsPage} />
             <Route path="/cluster" component={ClusterPage} />

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { imageChange } from "./format";
+import { bytes, capital, imageChange } from "./format";
 
 test.for([
   ["shop:1.4", "shop:1.5", "shop:1.4 → 1.5"],
@@ -11,4 +11,14 @@ test.for([
   ["hub:5000/shop", "hub:5000/store", "hub:5000/shop → hub:5000/store"],
 ])("the change from %s to %s is %s", ([from = "", to = "", text]) => {
   expect(imageChange(from, to)).toBe(text);
+});
+
+test("capital leaves a name as it is", () => {
+  const names = ["i-8023 has failed", "web@2 is gone", "shop_data is full", "shop.test is taken"];
+  expect(names.map((text) => capital(text))).toEqual(names);
+  expect(capital("scale-in of i-8023")).toBe("Scale-in of i-8023");
+});
+
+test("bytes tells an empty volume from an unknown size", () => {
+  expect([undefined, "0", "1023", "1536", 2 ** 30].map(bytes)).toEqual(["–", "0 B", "1023 B", "1.5 KiB", "1.0 GiB"]);
 });

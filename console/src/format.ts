@@ -10,7 +10,9 @@ export function words(constant = ""): string {
   return constant.toLowerCase().replaceAll("_", " ");
 }
 
+/** capital starts a sentence, unless its first word is a name such as i-8023 or web@2. */
 export function capital(text = ""): string {
+  if (/^\S*([\d_@/=]|\.\w)|^[a-z]-/.test(text)) return text;
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
@@ -82,3 +84,18 @@ export function pairs(map: Record<string, string> = {}): string {
 
 export const hourly = (price?: number | string, currency?: string) =>
   price && list([`${price}`, currency, "an hour"], " ");
+
+/** bytes writes a size as asctl does. JSON has 64-bit numbers as strings. */
+export function bytes(size?: number | string): string {
+  if (size === undefined) return "–";
+  const units = ["B", "KiB", "MiB", "GiB", "TiB"];
+  const power = units.findLastIndex((_, n) => n === 0 || Number(size) >= 1024 ** n);
+  return `${(Number(size) / 1024 ** power).toFixed(power > 0 ? 1 : 0)} ${units[power]}`;
+}
+
+/** exactTime writes a time with its date and the browser's zone. */
+export function exactTime(time = ""): string {
+  return new Date(time).toLocaleString("en-GB", { dateStyle: "medium", timeStyle: "long" });
+}
+
+export const backupMethod = (method = "") => (method === "files" ? "files (live copy)" : method);

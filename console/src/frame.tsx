@@ -7,14 +7,27 @@ import { last, span } from "./format";
 import { clock } from "./parts/basics";
 import { useParams } from "./routes";
 
-const pages = { "/": "Groups", "/hosts": "Hosts", "/events": "Events", "/cluster": "Cluster" };
+const pages = {
+  "/": "Groups",
+  "/projects": "Projects",
+  "/volumes": "Volumes",
+  "/hosts": "Hosts",
+  "/events": "Events",
+  "/cluster": "Cluster",
+};
+
+/** sectionOf returns the page of the bar that a path belongs to. */
+function sectionOf(path: string): string {
+  if (path in pages) return path;
+  return /^\/[^/]+\/projects\//.test(path) ? "/projects" : "/";
+}
 
 export function Bar() {
   const [path] = useLocation();
   const namespace = useParams().get("namespace");
   const { principal, accessControl } = useCaller().data ?? {};
   const hasToken = useStore(session, (s) => s.token !== "");
-  const current = path in pages ? path : "/";
+  const current = sectionOf(path);
   return (
     <header className="bar">
       <Link href="/" className="mark">
@@ -45,11 +58,12 @@ export function Bar() {
 
 function Namespaces() {
   const [path, navigate] = useLocation();
-  const inGroup = /^\/([^/]+)\/groups\//.exec(path)?.[1];
-  const chosen = useParams().get("namespace") || inGroup || "";
+  const inPath = /^\/([^/]+)\/(groups|projects)\//.exec(path)?.[1];
+  const chosen = useParams().get("namespace") || inPath || "";
   const listed = useList<{ name?: string }>("namespaces", { pageSize: 1000 }, 60_000).data?.rows ?? [];
   const all = new Set([...listed.map((n) => last(n.name)), chosen].filter(Boolean));
-  const choose = (id: string) => navigate(`${path === "/events" ? path : "/"}${id && `?namespace=${id}`}`);
+  const page = path === "/hosts" || path === "/cluster" ? "/" : sectionOf(path);
+  const choose = (id: string) => navigate(`${page}${id && `?namespace=${id}`}`);
   return (
     <select aria-label="Namespace" value={chosen} onChange={(event) => choose(event.target.value)}>
       <option value="">All namespaces</option>

@@ -14,6 +14,12 @@ export function scopeOf(name = ""): Scope {
   return groups === "groups" ? { namespace, group, kind, id } : { namespace };
 }
 
+/** groupTitle names a group, with its namespace unless that is the default one. */
+export function groupTitle(name?: string): string {
+  const { namespace, group } = scopeOf(name);
+  return namespace === "default" ? (group ?? "") : `${namespace}/${group}`;
+}
+
 /** pageOf returns the page that shows a resource, below /ui; undefined if there is none. */
 export function pageOf(name = ""): string | undefined {
   if (name === "cluster" || name.startsWith("nodes/")) return "/cluster";
@@ -23,6 +29,7 @@ export function pageOf(name = ""): string | undefined {
   const page = `/${namespace}/groups/${group}`;
   if (kind === "instances") return `${page}/instances?instance=${id}`;
   if (kind === "activities") return `${page}/activities?activity=${id}`;
+  if (kind === "jobs") return `${page}/jobs?job=${id}`;
   return kind ? `${page}/definition` : page;
 }
 

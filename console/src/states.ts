@@ -1,4 +1,4 @@
-import type { Activity, Group, Instance, Refresh } from "./api/types";
+import type { Activity, Explanation, Group, Instance, Refresh } from "./api/types";
 import { words } from "./format";
 
 /** Tone is a colour. Each means a state, and stands beside a word. */
@@ -79,4 +79,23 @@ export function groupStates(g: Group): Shown[] {
     if (tone !== "serving") all.push({ tone, text: `${n} ${text}` });
   }
   return all;
+}
+
+/** hasCapacity reports whether the group has its desired capacity in service, and healthy. */
+export function hasCapacity({ counts: c = {}, desiredCapacity = 0 }: Group): boolean {
+  const { inService = 0, unhealthy = 0, total = 0, counted = 0 } = c;
+  const failing = Math.min(inService, Math.max(0, unhealthy - (total - inService)));
+  const isSettled = !c.initial && !c.pending && !c.waiting && failing === 0;
+  // Only the counted capacity has the instances' weights.
+  return inService - failing >= desiredCapacity || (isSettled && counted >= desiredCapacity);
+}
+
+/** The doubts for which asctl's --wait goes on after a restore or a rollback. */
+const obstacles = ["SHORT", "HOST_SILENT", "HOST_NEEDED", "CRASH_LOOP", "VOLUME_HAS_BACKUP", "BACKUPS_NOT_LISTED"];
+
+/** obstacleOf returns why a group is not ready, if it is not. */
+export function obstacleOf(g: Group, { readiness }: Explanation): string | undefined {
+  const doubt = readiness?.doubts?.find((d) => obstacles.includes(d.code ?? ""));
+  if (!doubt && hasCapacity(g)) return undefined;
+  return doubt?.reason || "it has fewer healthy instances than desired";
 }

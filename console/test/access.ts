@@ -1,4 +1,4 @@
-import type { Page } from "playwright-core";
+import type { Locator } from "playwright-core";
 import { describe, expect, test } from "vitest";
 import {
   button,
@@ -44,29 +44,20 @@ describe("access", () => {
     expect(sent).toEqual(["/v1/caller"]);
   });
 
-  test("a viewer is refused: every action is disabled, with the missing role", async () => {
+  test("a viewer gets no button for an action, but the missing role", async () => {
     const context = await newProfile(await newToken("viewer@*"));
-    const refused = async (page: Page, role: string, ...labels: string[]) => {
-      for (const label of labels) expect(await button(page, label).isDisabled(), label).toBe(true);
-      await shows(page.getByRole("main"), `Needs the role ${role}`);
+    const refused = async (where: Locator, role: string, ...labels: string[]) => {
+      await shows(where, `need the role ${role}`);
+      for (const label of labels) expect(await button(where, label).count(), label).toBe(0);
     };
     const page = await open("default/groups/web/instances", context);
     await page.getByRole("cell").getByRole("link").first().click();
-    await refused(
-      page,
-      "operator@default",
-      "Set desired",
-      "Pause",
-      "Start refresh",
-      "Remove",
-      "Protect",
-      "Enter standby",
-    );
-    await shows(panel(page), "Needs the role operator@default");
+    await refused(page.getByRole("main"), "operator@default", "Set desired", "Pause", "Start refresh");
+    await refused(panel(page), "operator@default", "Remove", "Protect", "Enter standby");
     await page.keyboard.press("Escape");
     await page.getByRole("link", { name: "Definition" }).click();
-    await refused(page, "operator@default", "Execute");
-    await refused(await open("hosts?host=rack/h1", context), "operator@*", "Cordon", "Drain");
+    await refused(table(page, "Rules"), "executor@default", "Execute");
+    await refused(panel(await open("hosts?host=rack/h1", context)), "operator@*", "Cordon", "Drain");
   });
 
   test("a grant for one namespace shows that one, and the API's refusal for the rest", async () => {

@@ -1,30 +1,7 @@
-import axe from "axe-core";
-import type { Locator, Page } from "playwright-core";
+import type { Locator } from "playwright-core";
 import { describe, expect, test } from "vitest";
+import { violations } from "./harness/axe";
 import { button, cluster, idOf, instancesOf, newGroup, newProfile, open, panel, shows } from "./world";
-
-/** violations returns what axe finds serious or critical. Dark differs from light only in its colours. */
-async function violations(page: Page): Promise<string[]> {
-  await page.getByText("Loading", { exact: true }).first().waitFor({ state: "hidden" });
-  await page.evaluate(axe.source);
-  const found: string[] = [];
-  for (const colorScheme of ["light", "dark"] as const) {
-    await page.emulateMedia({ colorScheme });
-    const options: axe.RunOptions = {
-      resultTypes: ["violations"],
-      ...(colorScheme === "dark" && { runOnly: ["color-contrast", "link-in-text-block"] }),
-    };
-    const all = await page.evaluate(async (options) => {
-      await Promise.allSettled(document.getAnimations().map((animation) => animation.finished));
-      return (await (window as unknown as { axe: typeof axe }).axe.run(options)).violations;
-    }, options);
-    for (const { id, impact, nodes } of all) {
-      if (impact === "serious" || impact === "critical")
-        found.push(`${colorScheme}: ${id}: ${nodes[0]?.html} ${nodes[0]?.failureSummary}`);
-    }
-  }
-  return found;
-}
 
 describe("axe finds nothing serious, light and dark", () => {
   const group = "default/groups/web";
@@ -103,7 +80,17 @@ test("the keyboard alone signs in, finds an instance, changes it and reaches eve
   await page.keyboard.press("Escape");
   await expect.poll(() => hasFocus(link(id))).toBe(true);
 
-  for (const name of ["Activities", "Requests", "Jobs", "Definition", "Hosts", "Cluster", "Events"]) {
+  for (const name of [
+    "Activities",
+    "Requests",
+    "Jobs",
+    "Definition",
+    "Projects",
+    "Volumes",
+    "Hosts",
+    "Cluster",
+    "Events",
+  ]) {
     await use(link(name));
     await expect.poll(() => page.title()).toContain(name);
   }

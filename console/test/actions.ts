@@ -40,6 +40,10 @@ async function perform(
   expect(shown).toBe(`asctl ${command}`);
   await cluster.asctl(...shown.split(" ").slice(1), "--dry-run", "--yes");
   await button(dialog, label).click();
+  if (command.includes("--wait")) {
+    await shows(dialog, "Succeeded");
+    await button(dialog, "Close").click();
+  }
   await dialog.waitFor({ state: "hidden" });
 }
 
@@ -150,8 +154,8 @@ describe("each action works, and asctl accepts its command", () => {
     await shows(main, /Refresh 1, from shop@1 to shop@2.*Canary,? now/);
     await perform(main, "Continue", "group continue-refresh shop", "wait ends");
     await shows(main, /Bake,? now.*2 of 2 instances replaced/);
-    await perform(main, "Roll back", "group rollback shop", "by shop@1");
-    await expect.poll(state).toBe("ROLLED_BACK");
+    await perform(main, "Roll back", "group rollback shop --wait", "by shop@1");
+    expect(await state()).toBe("ROLLED_BACK");
     await perform(main, "Start refresh", "group refresh shop --all", "by shop@2", "Replace all");
     await perform(main, "Cancel refresh", "group cancel-refresh shop", "canaries leave");
     await expect.poll(state).toBe("CANCELLED");

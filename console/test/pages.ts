@@ -118,7 +118,7 @@ describe("each page equals the API", () => {
     await eventually(async () =>
       expect(await cells(table(page, "Activities"), "Activity", "Status")).toEqual(
         (await listed()).map((a) => [
-          expect.stringMatching(new RegExp(`^${words(a.kind)} ${idOf(a)}$`, "i")),
+          expect.stringMatching(new RegExp(`^${words(a.kind)} · activity ${idOf(a)}$`, "i")),
           words(a.status),
         ]),
       ),
@@ -143,7 +143,7 @@ describe("each page equals the API", () => {
   test("a group's volumes have the age of their last backup", async () => {
     await newGroup("db", 0, { maxSize: 1, exclusive: true });
     const page = await open("default/groups/db/definition");
-    await shows(page.getByRole("main"), "Volumes The group has none.");
+    await shows(page.getByRole("main"), "Volumes Backups The group has none.");
     // Simulated hosts have no volumes, so these take the place of the response.
     const own = { host: "h1", groups: ["namespaces/default/groups/db"] };
     const volumes: Volume[] = [
@@ -171,12 +171,19 @@ describe("each page equals the API", () => {
         hosts.map(({ name = "", state, allocated: a, allocatable: room }) => [
           name.replace("hosts/", ""),
           words(state),
-          `${a?.instances ?? 0}${room?.instances ? ` of ${room.instances}` : ""}`,
+          `${a?.instances ?? 0}`, // the only limit here is the number of loopback addresses
           `${(a?.cpuMillis ?? 0) / 1000}${room?.cpuMillis ? ` of ${room.cpuMillis / 1000}` : ""} cores`,
         ]),
       );
     });
     await shows(headline(page), "All 3 hosts are ready");
+  });
+
+  test("volumes without a repository, and no projects", async () => {
+    const page = await open("volumes");
+    await shows(page.getByRole("main"), "No group has a volume The cluster has no backup repository");
+    await page.getByRole("link", { name: "Projects" }).click();
+    await shows(headline(page), "No Compose projects yet");
   });
 
   test("the cluster", async () => {

@@ -15,6 +15,20 @@ describe("workers", () => {
     await shows(table(page, "Metric sources"), /jobs JSON http:\/\/forge\/jobs \.total ?$/);
   });
 
+  test("the jobs of a hook are shown although they run in another group", async () => {
+    await cluster.apply(manifest("Configuration", "tools", { provider: "local", command: ["true"] }));
+    await newGroup("tools", 0, { configuration: "tools" });
+    await newGroup("enrolled", 0);
+    const job = { command: ["sh", "-c", "echo enrolls $AS_HOOK_INSTANCE"] };
+    await cluster.apply(
+      manifest("LifecycleHook", "enrolled/enroll", { transition: "LAUNCHING", jobGroup: "tools", job }),
+    );
+    await cluster.setDesired("enrolled", 1);
+    const page = await open("default/groups/enrolled/work");
+    await table(page, "Last jobs of hooks in group tools").getByRole("link").click();
+    await shows(page.getByRole("complementary"), /enrolls i-\w+/);
+  });
+
   test("an editor asks who is busy, and a removed worker is finishing", async () => {
     // Processes outlive the nodes, so this one ends with the cluster's directory.
     const worker = `
@@ -35,8 +49,8 @@ describe("workers", () => {
     );
     const path = "default/groups/worker/instances";
     const viewer = await open(path, await newProfile(await newToken("viewer@default")));
-    await shows(viewer.getByRole("main"), "Needs the role editor@default");
-    expect(await button(viewer, "Check who is busy").isDisabled()).toBe(true);
+    await shows(viewer.getByRole("main"), "needs the role editor@default");
+    expect(await button(viewer, "Check who is busy").count()).toBe(0);
 
     const page = await open(path);
     await button(page, "Check who is busy").click();

@@ -1,19 +1,18 @@
-import type { Browser, BrowserContext, Locator, Page } from "playwright-core";
-import { afterAll, afterEach, beforeAll, expect, vi } from "vitest";
+import type { Browser, BrowserContext, Page } from "playwright-core";
+import { afterAll, afterEach, beforeAll, expect } from "vitest";
 import type { Instance } from "../src/api/types";
 import { launch, profile } from "./harness/browser";
 import { Cluster, manifest, until } from "./harness/cluster";
+import { button, faults, watch } from "./harness/page";
+
+export * from "./harness/page";
 
 export let cluster: Cluster;
 let browser: Browser;
 const contexts: BrowserContext[] = [];
 
-/** Violations of the content security policy, and uncaught errors. Each fails the test in which it happens. */
-export const faults: string[] = [];
-
 export const web = "namespaces/default/groups/web";
 export const poolPort = 17500;
-const patience = 40_000;
 
 beforeAll(async () => {
   const host = (zone: string) => ({ zone, "cpu-millis": 4000, "memory-mib": 8192 });
@@ -68,13 +67,7 @@ afterAll(async () => {
 export async function newProfile(token = cluster.admin, lasting = false): Promise<BrowserContext> {
   const context = await profile(browser, cluster, token);
   if (!lasting) contexts.push(context);
-  context.setDefaultTimeout(patience);
-  context.on("weberror", (error) => faults.push(String(error.error())));
-  await context.addInitScript(() =>
-    addEventListener("securitypolicyviolation", (event) =>
-      reportError(new Error(`violates ${event.violatedDirective}`)),
-    ),
-  );
+  await watch(context);
   return context;
 }
 
@@ -120,35 +113,6 @@ export function serving(group: string, size: number): Promise<string[]> {
 
 export function idOf({ name = "" }: { name?: string }): string {
   return name.split("/").at(-1) ?? "";
-}
-
-/** eventually repeats assertions until they hold. */
-export function eventually(assertions: () => Promise<unknown>): Promise<unknown> {
-  return vi.waitFor(assertions, { timeout: patience, interval: 100 });
-}
-
-/** shows waits until an element has the text. */
-export async function shows(element: Locator, text: string | RegExp): Promise<void> {
-  await eventually(async () => expect((await element.allInnerTexts()).join("\n").replace(/\s+/g, " ")).toMatch(text));
-}
-
-export const headline = (page: Page) => page.getByRole("heading", { level: 1 });
-export const table = (page: Page, name: string) => page.getByRole("table", { name, exact: true });
-export const button = (within: Page | Locator, name: string) => within.getByRole("button", { name, exact: true });
-export const panel = (page: Page) => page.getByRole("complementary", { name: /^(Instance|Activity|Host) / });
-export const row = (page: Page, name: string) =>
-  page.getByRole("row").filter({ has: page.getByRole("link", { name, exact: true }) });
-export const isLive = (page: Page) => shows(page.getByRole("status"), /live/);
-
-/** cells returns the text of a table's rows, in the columns with these titles. */
-export function cells(of: Locator, ...titles: string[]): Promise<string[][]> {
-  return of.evaluate((element: HTMLTableElement, titles) => {
-    // biome-ignore lint/performance/useDomNodeTextContent: only the text that is rendered counts
-    const [head = [], ...rows] = [...element.rows].map((r) => [...r.cells].map((cell) => cell.innerText.trim()));
-    return rows.map((r) =>
-      titles.map((title) => r[head.findIndex((h) => h.startsWith(title))] ?? `no column ${title}`),
-    );
-  }, titles);
 }
 
 /** requestsIn returns the paths that a page asks for when its clock, which must be installed, jumps by minutes. */

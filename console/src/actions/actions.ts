@@ -1,6 +1,8 @@
+import { repositoryTimeout } from "../api/request";
 import type { Group, Host, Instance, Permission, Rule } from "../api/types";
 import { last, list } from "../format";
 import { scopeOf } from "../routes";
+import { backupWork, restoreWork, rollbackWork, type Work } from "./work";
 
 /** Input is what the dialog asks for: a number, or a flag. */
 export interface Input {
@@ -26,6 +28,10 @@ export interface Action {
   command: string;
   /** What happens, for a change whose response does not tell. */
   effect?: string;
+  /** Set if the dialog follows the change to its end. */
+  work?: Work;
+  /** For the response, in milliseconds. */
+  timeout?: number;
 }
 
 export type Values = Record<string, number | boolean>;
@@ -77,7 +83,7 @@ export function groupActions(g: Group): Action[] {
 }
 
 export function refreshActions(g: Group): Action[] {
-  const { state, endTime, waitEndTime } = g.refresh ?? {};
+  const { endTime, waitEndTime } = g.refresh ?? {};
   const of = `the refresh of ${last(g.name)}`;
   const all = [
     !endTime &&
@@ -91,9 +97,49 @@ export function refreshActions(g: Group): Action[] {
         title: `Cancel ${of}`,
         effect: "Its canaries leave, and all other instances stay.",
       }),
-    state !== "ROLLING_BACK" && state !== "ROLLED_BACK" && ofGroup(g, "Roll back", "rollback", "rollback", {}),
+    ...rollbackActions(g),
   ];
   return all.filter((action) => typeof action === "object");
+}
+
+/** rollbackActions has the rollback of the group's newest refresh, if there is one to take back. */
+export function rollbackActions(g: Group): Action[] {
+  const isTakenBack = g.refresh?.state === "ROLLING_BACK" || g.refresh?.state === "ROLLED_BACK";
+  if (!g.refresh || isTakenBack) return [];
+  const command = `group rollback ${last(g.name)} --wait`;
+  return [ofGroup(g, "Roll back", "rollback", "rollback", { command, work: rollbackWork })];
+}
+
+export function backUpAction(namespace: string, volume: string, method?: string): Action {
+  const name = `namespaces/${namespace}/volumes/${volume}`;
+  const label = "Accept its size, however small, so that old backups are removed again";
+  return {
+    label: "Back up now",
+    title: `Back up ${volume}`,
+    path: `${name}:backUp`,
+    inputs: [{ field: "accept", label, initial: false, flag: "--accept" }],
+    permission: "EDIT",
+    resource: name,
+    command: `volume backup ${volume}`,
+    work: backupWork(volume, method),
+    timeout: repositoryTimeout,
+  };
+}
+
+/** restoreAction restores the backup of a time, or the newest one. */
+export function restoreAction(namespace: string, volume: string, time?: string, fromCluster?: string): Action {
+  const flags = [time && `--at ${time}`, fromCluster && `--from-cluster ${fromCluster}`, "--wait"];
+  return {
+    label: time ? "Restore" : "Restore the newest",
+    title: `Restore ${volume}`,
+    path: `namespaces/${namespace}/volumes:restore`,
+    body: { volume, time, fromCluster },
+    permission: "EDIT",
+    resource: `namespaces/${namespace}`,
+    command: list(["volume restore", volume, ...flags], " "),
+    work: restoreWork,
+    timeout: repositoryTimeout,
+  };
 }
 
 export function executeAction({ name = "" }: Rule): Action {

@@ -11,6 +11,7 @@ import { Command } from "../parts/basics";
 import { Text } from "../parts/text";
 import { type Action, commandOf, type Values } from "./actions";
 import { missingRole } from "./permission";
+import { Following, Reported } from "./progress";
 
 // The dialog lives beside the page, so that it outlasts the button that opened it.
 const opened = new Store<{ action?: Action }>({});
@@ -19,26 +20,26 @@ export function useOffline(): boolean {
   return useStore(link, (l) => !l.reachable || l.leaderless);
 }
 
-/** Buttons shows a button for each action. Those that cannot be used are disabled, with the reason. */
-export function Buttons({ of }: { of: Action[] }) {
+/** Buttons shows a button for each action that the caller may take and, unless it is `quiet`, the role for the others. */
+export function Buttons({ of, quiet }: { of: Action[]; quiet?: boolean }) {
   const caller = useCaller().data ?? {};
   const offline = useOffline();
   const roles = of.map((action) => missingRole(caller, action.permission, action.resource));
-  const missing = roles.find(Boolean);
+  const allowed = of.filter((_, n) => !roles[n]);
+  const missing = !quiet && roles.find(Boolean);
   if (of.length === 0) return null;
   return (
     <div className="buttons">
-      {of.map((action, n) => (
-        <button
-          key={action.label}
-          type="button"
-          disabled={offline || roles[n] !== undefined}
-          onClick={() => opened.set({ action })}
-        >
+      {allowed.map((action) => (
+        <button key={action.label} type="button" disabled={offline} onClick={() => opened.set({ action })}>
           {action.label}
         </button>
       ))}
-      {missing && <span className="muted">Needs the role {missing}</span>}
+      {missing && (
+        <span className="muted">
+          {allowed.length > 0 ? "Other actions" : "Actions"} need the role {missing}
+        </span>
+      )}
     </div>
   );
 }
@@ -76,19 +77,26 @@ function Dialog({ action }: { action: Action }) {
   const complete = (action.inputs ?? []).every(
     ({ field, initial }) => typeof initial !== "number" || !(Number.isNaN(values[field]) || values[field] === initial),
   );
-  const preview = useQuery({
-    queryKey: [`${action.path}:preview`, body],
-    queryFn: async ({ signal }): Promise<Outcome> =>
-      (await send(action.path, { body: { ...body, validateOnly: true }, signal })).json(),
-    enabled: complete,
-    gcTime: 0,
-  });
+  const { work, timeout } = action;
   const change = useMutation({
-    mutationFn: () => send(action.path, { body: { ...body, requestId } }),
+    mutationFn: async (pinned?: object): Promise<object> =>
+      (await send(action.path, { body: { ...body, ...pinned, requestId }, timeout })).json(),
     onSuccess: () => {
+      if (work) return;
       dialog.current?.close();
       markStale((path) => path !== "caller");
     },
+  });
+  const started = work && change.data;
+  const preview = useQuery({
+    queryKey: [`${action.path}:preview`, body],
+    queryFn: async ({ signal }): Promise<Outcome> =>
+      (await send(action.path, { body: { ...body, validateOnly: true }, signal, timeout })).json(),
+    enabled: ({ state }) => {
+      const isPinned = work?.pin !== undefined && state.status !== "pending";
+      return complete && !isPinned && !change.isPending && !started;
+    },
+    gcTime: 0,
   });
   useEffect(() => dialog.current?.showModal(), []);
   const set = (field: string, value: number | boolean) => {
@@ -98,7 +106,7 @@ function Dialog({ action }: { action: Action }) {
   };
   const submit = (event: SyntheticEvent) => {
     event.preventDefault();
-    change.mutate();
+    change.mutate(preview.data && work?.pin?.(preview.data));
   };
   const error = change.error ?? preview.error;
   const unknown = change.error instanceof ApiError && ["UNREACHABLE", "OUTCOME_UNKNOWN"].includes(change.error.reason);
@@ -112,44 +120,50 @@ function Dialog({ action }: { action: Action }) {
     >
       <form onSubmit={submit}>
         <h2 id="action">{action.title}</h2>
-        {action.inputs?.map(({ field, label, initial }) =>
-          typeof initial === "number" ? (
-            <label key={field} className="field">
-              {label}
-              <input
-                type="number"
-                min={0}
-                required
-                readOnly={busy}
-                defaultValue={initial}
-                onChange={(e) => set(field, e.target.valueAsNumber)}
-              />
-            </label>
-          ) : (
-            <label key={field}>
-              <input type="checkbox" disabled={busy} onChange={(e) => set(field, e.target.checked)} /> {label}
-            </label>
-          ),
-        )}
+        {!started &&
+          action.inputs?.map(({ field, label, initial }) =>
+            typeof initial === "number" ? (
+              <label key={field} className="field">
+                {label}
+                <input
+                  type="number"
+                  min={0}
+                  required
+                  readOnly={busy}
+                  defaultValue={initial}
+                  onChange={(e) => set(field, e.target.valueAsNumber)}
+                />
+              </label>
+            ) : (
+              <label key={field}>
+                <input type="checkbox" disabled={busy} onChange={(e) => set(field, e.target.checked)} /> {label}
+              </label>
+            ),
+          )}
         <div className="outcome" aria-live="polite">
-          {error ? (
+          {started ? (
+            <Following work={work} started={started} requestId={requestId} />
+          ) : error ? (
             <p className="failing">
               {capital(error.message)}
               {unknown && " The change may have been made. Trying again here makes it only once."}
             </p>
           ) : (
-            complete && preview.data && <Preview action={action} of={preview.data} />
+            complete &&
+            (preview.data ? <Preview action={action} of={preview.data} /> : <p className="muted">Making a dry run</p>)
           )}
         </div>
-        {complete && <Command>{commandOf(action, values)}</Command>}
+        {complete && !started && <Command>{commandOf(action, values)}</Command>}
         <div className="buttons">
-          <button
-            type="submit"
-            className="primary"
-            disabled={offline || busy || !complete || !(preview.isSuccess || unknown)}
-          >
-            {action.label}
-          </button>
+          {!started && (
+            <button
+              type="submit"
+              className="primary"
+              disabled={offline || busy || !complete || !(preview.isSuccess || unknown)}
+            >
+              {action.label}
+            </button>
+          )}
           <button type="button" className="plain" disabled={busy} onClick={() => dialog.current?.close()}>
             Close
           </button>
@@ -163,12 +177,12 @@ const shownVictims = 8;
 
 /** Preview tells what the dry run has returned: an activity, or a group with its refresh. */
 function Preview({ action, of }: { action: Action; of: Outcome }) {
+  if (action.work) return <Reported of={action.work.describe(of)} />;
   if (action.effect) return <p>{action.effect}</p>;
   const { refresh, victims = [], notes = [], fromCapacity: from = 0, toCapacity: to = 0 } = of;
   if (refresh) {
-    const goal = refresh.state === "ROLLING_BACK" ? refresh.source : refresh.target;
     return (
-      <p>{`Replaces ${count(refresh.remaining ?? 0, "instance")} by ${version(goal)}. It starts with: ${words(refresh.state)}.`}</p>
+      <p>{`Replaces ${count(refresh.remaining ?? 0, "instance")} by ${version(refresh.target)}. It starts with: ${words(refresh.state)}.`}</p>
     );
   }
   return (

@@ -33,6 +33,9 @@ export function errorOf(status: Status, fallback: string): ApiError {
   return error;
 }
 
+/** The node may take a minute to give up on the backup repository. In milliseconds. */
+export const repositoryTimeout = 120_000;
+
 interface Options {
   params?: Params;
   body?: object;

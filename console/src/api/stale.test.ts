@@ -15,6 +15,9 @@ test.for<[string, boolean]>([
   [`${web}/instances/i-1:logs`, false],
   ["namespaces/default/configurations/web/versions", false],
   ["namespaces/default/volumes", false],
+  ["namespaces/default/backups", false],
+  ["namespaces/-/backupStatus", false],
+  ["hosts:usage", false],
   ["cluster", false],
 ])("an event of a group concerns %s: %s", ([path, concerned]) => {
   expect(concerns({ namespace: "default", group: "web" }, path)).toBe(concerned);

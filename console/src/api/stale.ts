@@ -2,10 +2,11 @@ import type { Query } from "@tanstack/react-query";
 import { isDenied, queries } from "./queries";
 import type { Event } from "./types";
 
-/** concerns reports whether an event may change the path. Queries, logs, versions, sources and volumes are only polled. */
+/** concerns reports whether an event may change the path. What is dear to read, or has no events, is only polled. */
 export function concerns(event: Event, path: string): boolean {
-  if (/(:query|:logs|:ticks|\/configurations\/[^/]+\/versions)$|^caller$/.test(path)) return false;
-  if (/^namespaces\/[^/]+\/(volumes|metricSources)$/.test(path)) return false;
+  if (/(:query|:logs|:ticks|:usage|:progress|\/configurations\/[^/]+\/versions)$|^(caller|certificates)$/.test(path))
+    return false;
+  if (/^namespaces\/[^/]+\/(volumes|backups|backupStatus|metricSources)$/.test(path)) return false;
   if (!event.group) return true;
   const group = /^namespaces\/([^/]+)\/groups\/([^/:]+)/.exec(path);
   return group ? group[1] === event.namespace && group[2] === event.group : path !== "cluster" && path !== "namespaces";

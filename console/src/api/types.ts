@@ -1,6 +1,11 @@
 // The JSON forms of the API's messages. Every field may be absent.
 export type { ActivityJson as Activity } from "../gen/autoscaling/v1/activity_pb";
 export type { AlarmTaskJson as AlarmTask } from "../gen/autoscaling/v1/alarm_task_pb";
+export type {
+  BackupJson as Backup,
+  BackupStatusJson as BackupStatus,
+  RestoreVolumesResponseJson as Restores,
+} from "../gen/autoscaling/v1/backup_pb";
 export type { ClusterStatusJson as Cluster } from "../gen/autoscaling/v1/cluster_pb";
 export type { ConditionJson as Condition } from "../gen/autoscaling/v1/condition_pb";
 export type { ConfigurationJson as Configuration } from "../gen/autoscaling/v1/configuration_pb";
@@ -26,4 +31,4 @@ export type { RefreshJson as Refresh } from "../gen/autoscaling/v1/rollout_pb";
 export type { RuleJson as Rule } from "../gen/autoscaling/v1/rule_pb";
 export type { ScheduledTaskJson as ScheduledTask } from "../gen/autoscaling/v1/scheduled_task_pb";
 export type { CallerJson as Caller } from "../gen/autoscaling/v1/token_pb";
-export type { VolumeJson as Volume } from "../gen/autoscaling/v1/volume_pb";
+export type { ListVolumesResponseJson as VolumeList, VolumeJson as Volume } from "../gen/autoscaling/v1/volume_pb";

@@ -13,6 +13,8 @@ function desired({ fromCapacity: from = 0, toCapacity: to = 0 }: Activity): stri
   return from === to ? String(to) : `${from} to ${to}`;
 }
 
+const kindOf = (a: Activity) => (a.isRestore ? "restore volume" : words(a.kind));
+
 function took({ startTime = "", endTime }: Activity): string {
   return endTime ? span((Date.parse(endTime) - Date.parse(startTime)) / 1000) : "";
 }
@@ -21,10 +23,10 @@ const columns: Column<Activity>[] = [
   {
     title: "Activity",
     main: true,
-    width: 172,
+    width: 200,
     cell: (a) => (
       <>
-        {capital(words(a.kind))} <span className="muted">{last(a.name)}</span>
+        {capital(kindOf(a))} <span className="muted">· activity {last(a.name)}</span>
       </>
     ),
   },
@@ -122,7 +124,7 @@ function ActivityPanel({ name }: { name: string }) {
               of={{
                 Status: <State {...activityState(a)} />,
                 Progress: a.status === "IN_PROGRESS" && `${a.progressPercent ?? 0} %`,
-                Kind: words(a.kind),
+                Kind: kindOf(a),
                 Desired: desired(a),
                 Trigger: list([words(a.trigger?.kind), a.trigger?.principal]),
                 Version: a.configuration && <code>{version(a.configuration)}</code>,

@@ -43,16 +43,12 @@ export function CheckBusy({ group }: { group: string }) {
     mutationFn: async () => (await send(`${group}/instances:checkBusy`, { body: {}, timeout: 60_000 })).json(),
     onSettled: () => markStale((path) => path.startsWith(`${group}/instances`)),
   });
+  if (missing) return <p className="below">Asking who is busy needs the role {missing}</p>;
   return (
     <div className="buttons">
-      <button
-        type="button"
-        disabled={offline || check.isPending || missing !== undefined}
-        onClick={() => check.mutate()}
-      >
+      <button type="button" disabled={offline || check.isPending} onClick={() => check.mutate()}>
         Check who is busy
       </button>
-      {missing && <span className="muted">Needs the role {missing}</span>}
       {check.error && (
         <span className="error" role="alert">
           {capital(check.error.message)}

@@ -1,32 +1,15 @@
 import { useQuery } from "@tanstack/react-query";
 import { Link } from "wouter";
 import { useList } from "../api/queries";
-import { read, send } from "../api/request";
-import type { Activity, AlarmTask, Group, Points, Rule } from "../api/types";
+import { read } from "../api/request";
+import type { Activity, AlarmTask, Group, Rule } from "../api/types";
 import { capital, last, words } from "../format";
 import { Data, Section } from "../parts/basics";
-import { Choices } from "../parts/filters";
 import { pageOf, useParams } from "../routes";
 import { activityState } from "../states";
 import { Plot, type Samples } from "./plot";
-import { capacityLines, column, type Line, ranges, viewsOf } from "./series";
-
-async function sample(
-  group: string,
-  lines: Line[],
-  [from, to]: [number, number],
-  period: number,
-  signal: AbortSignal,
-): Promise<Samples> {
-  const start = Math.floor(from / period) * period;
-  const length = Math.floor((to - start) / period) + 1;
-  const columns = lines.map(async ({ source, metric, statistic }) => {
-    const params = { source, metric, statistic, period: `${period}s`, startTime: new Date(start * 1000).toISOString() };
-    const points: Points = await (await send(`${group}/metrics:query`, { params, signal })).json();
-    return column(points, start, period, length);
-  });
-  return { from, to, times: Array.from({ length }, (_, n) => start + n * period), values: await Promise.all(columns) };
-}
+import { RangeChoices, sample, spanOf, useRange } from "./samples";
+import { capacityLines, viewsOf } from "./series";
 
 /** Chart shows capacity above one metric, with a tick for each activity between them. */
 export function Chart({ group, newest }: { group: Group; newest: Activity[] }) {
@@ -35,22 +18,19 @@ export function Chart({ group, newest }: { group: Group; newest: Activity[] }) {
   const rules = useList<Rule>(`${name}/rules`);
   const alarms = useList<AlarmTask>(`${name}/alarmTasks`);
   const views = viewsOf(group, rules.data?.rows ?? [], alarms.data?.rows ?? []);
-  const young = Date.now() - Date.parse(group.createTime ?? "") < 3_600_000;
-  const rangeKey = Object.hasOwn(ranges, params.get("range")) ? params.get("range") : young ? "15m" : "6h";
+  const { rangeKey, range, every } = useRange(group);
   const viewKey = views.has(params.get("metric")) ? params.get("metric") : ([...views.keys()][0] ?? "");
-  const [range, view] = [ranges[rangeKey], views.get(viewKey)];
-  const every = rangeKey === "15m" ? 5_000 : 30_000;
+  const view = views.get(viewKey);
   const samples = useQuery({
     queryKey: [`${name}/metrics:query`, rangeKey, view],
     queryFn: async ({ signal }) => {
       if (!range || !view) return null;
-      const now = Date.now() / 1000;
-      const span: [number, number] = [now - range.length, now];
+      const span = spanOf(group, range.length);
       const period = Math.max(range.period, view.period);
       const [capacity, metric] = await Promise.all([
-        sample(name, capacityLines, span, range.period, signal),
+        sample(group, capacityLines, span, range.period, signal),
         // Capacity is shown without a metric that cannot be read.
-        sample(name, view.lines, span, period, signal).catch((error: Error) => error.message),
+        sample(group, view.lines, span, period, signal).catch((error: Error) => error.message),
       ]);
       const thresholds = view.thresholds.map((t) => ({ ...t, value: (t.value * period) / (t.sumOver ?? period) }));
       return { capacity, metric, thresholds };
@@ -76,12 +56,7 @@ export function Chart({ group, newest }: { group: Group; newest: Activity[] }) {
           </option>
         ))}
       </select>
-      <Choices
-        label="Time range"
-        name="range"
-        chosen={rangeKey}
-        of={Object.fromEntries(Object.entries(ranges).map(([key, r]) => [key, r.title]))}
-      />
+      <RangeChoices chosen={rangeKey} />
     </div>
   );
   return (
@@ -91,7 +66,7 @@ export function Chart({ group, newest }: { group: Group; newest: Activity[] }) {
           {(got) =>
             got && (
               <>
-                <Plot lines={capacityLines} samples={got.capacity} steps />
+                <Plot lines={capacityLines} samples={got.capacity} steps upper />
                 <Ticks of={[...activities.values()]} over={got.capacity} />
                 {typeof got.metric === "string" ? (
                   <p className="error">{capital(got.metric)}</p>
@@ -110,6 +85,10 @@ export function Chart({ group, newest }: { group: Group; newest: Activity[] }) {
           }
         </Data>
       </div>
+      <p className="below">
+        Above: instances. Below: {view.title}
+        {view.unit && `, in ${view.unit}`}.
+      </p>
     </Section>
   );
 }

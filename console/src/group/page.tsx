@@ -5,6 +5,7 @@ import { useResource } from "../api/queries";
 import type { Group } from "../api/types";
 import { last } from "../format";
 import { Data, Headline } from "../parts/basics";
+import { projectOf, projectPageOf } from "../project/services";
 import { pageOf, scopeOf } from "../routes";
 import { Activities } from "./activities";
 import { Definition } from "./definition";
@@ -12,9 +13,11 @@ import { Instances } from "./instances";
 import { Jobs } from "./jobs";
 import { Overview } from "./overview";
 import { Requests } from "./requests";
+import { useBacklogRules, Workers } from "./workers";
 
 const tabs = [
   { path: "", title: "Overview", Content: Overview },
+  { path: "work", title: "Work", Content: Workers },
   { path: "instances", title: "Instances", Content: Instances },
   { path: "activities", title: "Activities", Content: Activities },
   { path: "requests", title: "Requests", Content: Requests },
@@ -25,6 +28,9 @@ const tabs = [
 export function GroupPage({ name, tab = "" }: { name: string; tab?: string }) {
   const group = useResource<Group>(name);
   const { Content = Overview } = tabs.find((t) => t.path === tab) ?? {};
+  const hasBacklog = useBacklogRules(name).length > 0;
+  const showsWork = hasBacklog || group.data?.busyCheck || group.data?.singleUse || tab === "work";
+  const shown = tabs.filter((t) => t.path !== "work" || showsWork);
   return (
     <>
       <div className="group-bar">
@@ -33,11 +39,12 @@ export function GroupPage({ name, tab = "" }: { name: string; tab?: string }) {
           <strong>{last(name)}</strong>
         </span>
         <nav className="choices" aria-label="Group">
-          {tabs.map(({ path, title }) => (
+          {shown.map(({ path, title }) => (
             <Link key={path} href={`${pageOf(name)}${path && `/${path}`}`} aria-current={path === tab || undefined}>
               {title}
             </Link>
           ))}
+          {group.data && projectOf(group.data) && <Link href={projectPageOf(group.data)}>Project</Link>}
         </nav>
         {group.data && <Buttons of={groupActions(group.data)} />}
       </div>

@@ -14,8 +14,10 @@ export interface Samples {
 interface Props {
   lines: Line[];
   samples: Samples;
-  /** The plot shows whole numbers as steps, and leaves the time axis to the plot below. */
+  /** The plot shows whole numbers as steps. */
   steps?: boolean;
+  /** It leaves the time axis to the plot below. */
+  upper?: boolean;
   thresholds?: View["thresholds"];
 }
 
@@ -25,6 +27,7 @@ const right = 104;
 const font = '12px "IBM Plex Sans", sans-serif';
 const lineHeight = 14;
 
+const scaleOf = (line: Line) => (line.onRight ? "right" : "y");
 const color = (name: string) => () => getComputedStyle(document.documentElement).getPropertyValue(name);
 const compact = new Intl.NumberFormat("en", { notation: "compact", maximumSignificantDigits: 3 });
 
@@ -60,7 +63,7 @@ function drawLabels(plot: uPlot, { lines, thresholds = [] }: Props): void {
     if (value != null)
       labels.push({
         text: `${compact.format(value)} ${line.label}`,
-        y: plot.valToPos(value, "y", true),
+        y: plot.valToPos(value, scaleOf(line), true),
         color: line.color,
       });
   });
@@ -71,32 +74,35 @@ function drawLabels(plot: uPlot, { lines, thresholds = [] }: Props): void {
   for (const label of labels.sort((a, b) => b.y - a.y)) {
     free = Math.min(label.y, free - lineHeight * ratio);
     ctx.fillStyle = color(label.color)();
-    ctx.fillText(label.text, bbox.left + bbox.width + 8 * ratio, free, (right - 8) * ratio);
+    ctx.fillText(label.text, (plot.width - right + 8) * ratio, free, (right - 8) * ratio);
   }
   ctx.restore();
 }
 
 function optionsOf(now: () => Props, onCursor: (index?: number) => void): Omit<uPlot.Options, "width"> {
-  const { lines, steps } = now();
+  const { lines, steps, upper } = now();
+  const onRight = lines.find((line) => line.onRight);
   const axis = { font, stroke: color("--muted"), ticks: { show: false } };
   const top = (max: number | null) => Math.max(max ?? 0, ...(now().thresholds ?? []).map((t) => t.value)) * 1.1 || 1;
   return {
-    height: steps ? 156 : 200,
-    padding: [12, right, steps ? 6 : 0, 0],
+    height: upper ? 156 : 200,
+    padding: [12, right, upper ? 6 : 0, 0],
     legend: { show: false },
     cursor: { y: false, drag: { x: false }, points: { show: false }, sync: { key: "chart" } },
     scales: {
       x: { range: () => [now().samples.from, now().samples.to] },
       y: { range: (_, min, max) => [Math.min(0, min ?? 0), top(max)] },
+      // More room above it keeps a load apart from a size that is proportional to it.
+      right: { range: (_, min, max) => [Math.min(0, min ?? 0), 1.25 * top(max)] },
     },
     axes: [
       {
         ...axis,
-        show: !steps,
+        show: !upper,
         size: 28,
         space: 72,
         grid: { show: false },
-        values: (_, all) => all.map((t) => timeOfDay(t)),
+        values: (_, all) => all.map((t) => (t % 60 === 0 ? timeOfDay(t) : null)),
       },
       {
         ...axis,
@@ -112,10 +118,22 @@ function optionsOf(now: () => Props, onCursor: (index?: number) => void): Omit<u
         values: (_, all) => all.map((v) => (v === null ? null : compact.format(v))),
         ...(steps && { incrs: [0, 1, 2, 3, 4, 5, 6].flatMap((e) => [1, 2, 5].map((n) => n * 10 ** e)) }),
       },
+      {
+        ...axis,
+        show: onRight !== undefined,
+        scale: "right",
+        side: 1,
+        size: left,
+        space: 28,
+        stroke: color(onRight?.color ?? "--muted"),
+        grid: { show: false },
+        values: (_, all) => all.map((v) => compact.format(v)),
+      },
     ],
     series: [
       {},
       ...lines.map((line) => ({
+        scale: scaleOf(line),
         stroke: color(line.color),
         width: line.dashed ? 1 : 1.5,
         dash: line.dashed ? [4, 3] : undefined,

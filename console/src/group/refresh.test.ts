@@ -1,5 +1,5 @@
 import { expect, test, vi } from "vitest";
-import { trackOf } from "./refresh";
+import { progressOf, trackOf } from "./refresh";
 
 vi.hoisted(() => vi.useFakeTimers()); // the clock of the page needs a document
 
@@ -19,4 +19,10 @@ test.for([
 test("trackOf has all stages behind a success, and no place for a rollback", () => {
   expect(trackOf({ state: "SUCCESSFUL" }, [])).toEqual({ stages: ["Canary", "100 %", "Bake"], at: 3 });
   expect(trackOf({ state: "ROLLING_BACK" }, []).at).toBeUndefined();
+});
+
+test("progressOf counts nothing if a rollback has only withdrawn canaries", () => {
+  const rollback = { state: "ROLLED_BACK", source: { name: "web", version: 1 } } as const;
+  expect(progressOf(rollback)).toBe("the group launches web@1");
+  expect(progressOf({ ...rollback, replaced: 2 })).toBe("2 of 2 instances back at web@1");
 });

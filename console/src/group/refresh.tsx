@@ -23,6 +23,16 @@ export function trackOf({ state, replaced = 0, remaining = 0 }: Refresh, checkpo
   return { stages, at: at[state ?? ""] };
 }
 
+/** progressOf says what a refresh has replaced. Canaries do not count, so one that ends early has nothing to count. */
+export function progressOf({ state, source, endTime, replaced = 0, remaining = 0 }: Refresh): string {
+  const total = replaced + remaining;
+  const goesBack = state === "ROLLING_BACK" || state === "ROLLED_BACK";
+  if (total > 0)
+    return `${replaced} of ${count(total, "instance")} ${goesBack ? `back at ${version(source)}` : "replaced"}`;
+  if (goesBack) return `the group launches ${version(source)}`;
+  return endTime ? "no instance was replaced" : "no instance is to be replaced";
+}
+
 type Cohort = NonNullable<NonNullable<Refresh["traffic"]>["new"]> & { name: string };
 
 const columns: Column<Cohort>[] = [
@@ -39,7 +49,7 @@ const columns: Column<Cohort>[] = [
 
 export function RefreshSection({ group, refresh: r }: { group: Group; refresh: Refresh }) {
   const { stages, at } = trackOf(r, group.rollout?.checkpoints ?? []);
-  const { replaced = 0, remaining = 0, skipped = 0, traffic } = r;
+  const { skipped = 0, traffic } = r;
   const state = refreshState(r);
   const images = imageChange(useImage(group.name, r.source), useImage(group.name, r.target));
   // Continue is about one wait, and must not end the next.
@@ -69,7 +79,7 @@ export function RefreshSection({ group, refresh: r }: { group: Group; refresh: R
           <p>
             <State tone={state.tone} text={capital(state.text)} />
             {r.endTime && " "}
-            <Time at={r.endTime} />: {replaced} of {count(replaced + remaining, "instance")} replaced
+            <Time at={r.endTime} />: {progressOf(r)}
             {skipped > 0 && `, ${skipped} skipped`}.{" "}
             {r.waitEndTime && (
               <>

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { column } from "./series";
+import { column, viewsOf } from "./series";
 
 const point = (seconds: number, value?: number | "NaN") => ({ time: new Date(seconds * 1000).toISOString(), value });
 
@@ -7,4 +7,17 @@ test("column keeps gaps, reads an absent value as 0, and drops what is outside o
   const points = [point(59, 9), point(60, 1), point(95), point(100, "NaN"), point(110, 9)];
   expect(column({ points }, 60, 10, 5)).toEqual([1, null, null, 0, null]);
   expect(column({}, 60, 10, 2)).toEqual([null, null]);
+});
+
+test("column has nothing from before the group", () => {
+  expect(column({ points: [point(60, 2), point(70, 2), point(80, 2)] }, 60, 10, 3, 75)).toEqual([null, null, 2]);
+  expect(column({ points: [point(70, 2)] }, 60, 10, 2, 75)).toEqual([null, 2]);
+});
+
+test.for([
+  [{ latency: {} }, "requests/s"],
+  [{ targetTracking: { metric: { source: "provider", name: "cpu_utilization" } } }, "% of one instance's CPU"],
+  [{ load: { metric: { source: "push", name: "requests" } } }, "units of requests"],
+] as const)("the load of %j is in %s", ([rule, unit]) => {
+  expect(viewsOf({}, [{ name: "r", ...rule }], []).get("rule/r")?.unit).toBe(unit);
 });

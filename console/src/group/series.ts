@@ -10,11 +10,14 @@ export interface Line {
   /** A custom property of the style sheet. */
   color: string;
   dashed?: boolean;
+  /** It has the axis on the right. */
+  onRight?: boolean;
 }
 
 /** View is what the lower plot can show. `period` is the usual time between its samples, in seconds. */
 export interface View {
   title: string;
+  unit?: string;
   lines: Line[];
   period: number;
   /** `sumOver` is the period, in seconds, of a threshold for a sum. */
@@ -35,6 +38,21 @@ export const ranges: Record<string, { title: string; words: string; length: numb
   "7d": { title: "7 days", words: "in this week", length: 604_800, period: 1_800 },
 };
 
+const units: [metric: RegExp, unit: string][] = [
+  [/^provider\/cpu_utilization$/, "% of one instance's CPU"],
+  [/^provider\/memory_utilization$/, "% of one instance's memory"],
+  [/^provider\/cpu_/, "% of one instance's time"],
+  [/^provider\/network_/, "bytes/s"],
+  [/^balancer\/(requests|requests_per_target|completed|errors|rejected)$/, "requests/s"],
+  [/^balancer\/(open_requests|queued)$/, "requests"],
+  [/^balancer\/(latency|queue_time)_/, "seconds"],
+];
+
+/** unitOf knows the units of the metrics that AS measures itself. */
+function unitOf({ source, name }: Metric): string | undefined {
+  return units.find(([metric]) => metric.test(`${source}/${name}`))?.[1];
+}
+
 /** viewsOf returns the metrics that a group has reason to show, by their key in the URL. Those that scale it come first. */
 export function viewsOf(group: Group, rules: Rule[], alarms: AlarmTask[]): Map<string, View> {
   const views = new Map<string, View>();
@@ -44,7 +62,7 @@ export function viewsOf(group: Group, rules: Rule[], alarms: AlarmTask[]): Map<s
     const key = list([source, metric, special], "/");
     const line: Line = { label: name || source, source, metric, statistic, color: "--ink" };
     const title = list([name || `${source}: ${metric}`, special]);
-    const view = views.get(key) ?? { title, lines: [line], period, thresholds: [] };
+    const view = views.get(key) ?? { title, unit: unitOf({ source, name }), lines: [line], period, thresholds: [] };
     views.set(key, view);
     return view;
   };
@@ -52,11 +70,13 @@ export function viewsOf(group: Group, rules: Rule[], alarms: AlarmTask[]): Map<s
     const kind = rule.targetTracking ?? rule.load;
     if (!kind && !rule.latency) continue;
     const id = last(rule.name);
+    const metric = kind?.metric ?? { source: "balancer", name: "requests" };
     const lines: Line[] = [{ label: "load", source: "rule", metric: `${id}/load`, color: "--ink" }];
     if (!rule.load)
       lines.push({ label: "forecast", source: "rule", metric: `${id}/forecast`, color: "--muted", dashed: true });
     views.set(`rule/${id}`, {
       title: `load of rule ${id}`,
+      unit: unitOf(metric) ?? `units of ${metric.name || metric.query || metric.source}`,
       lines,
       period: seconds(kind?.period ?? "15s"),
       thresholds: [],
@@ -79,12 +99,22 @@ export function viewsOf(group: Group, rules: Rule[], alarms: AlarmTask[]): Map<s
   return views;
 }
 
-/** column puts points on a grid of periods from `start`. A period without a point is null, so gaps stay gaps. */
-export function column({ points = [] }: Points, start: number, period: number, length: number): (number | null)[] {
+/**
+ * column puts points on a grid of periods from `start`. A period without a point is null, so gaps stay gaps. So is one
+ * that began before the group was `created`, unless it still runs: the first slot of the history begins earlier.
+ */
+export function column(
+  { points = [] }: Points,
+  start: number,
+  period: number,
+  length: number,
+  created = 0,
+): (number | null)[] {
   const values = Array<number | null>(length).fill(null);
   for (const { time = "", value = 0 } of points) {
     const n = Math.floor((Date.parse(time) / 1000 - start) / period);
-    if (n >= 0 && n < length && Number.isFinite(value)) values[n] = Number(value);
+    const isTooEarly = start + n * period < created && n < length - 1;
+    if (!isTooEarly && n >= 0 && n < length && Number.isFinite(value)) values[n] = Number(value);
   }
   return values;
 }

@@ -1,6 +1,7 @@
 import { executeAction } from "../actions/actions";
 import { Buttons } from "../actions/dialog";
 import { useList } from "../api/queries";
+import type { Params } from "../api/request";
 import type { AlarmTask, Hook, Metric, Rule, ScheduledTask } from "../api/types";
 import { capital, count, duration, last, list, number, words } from "../format";
 import { Data, Section, State, Time } from "../parts/basics";
@@ -132,13 +133,15 @@ const hooks: Column<Hook>[] = [
 export function Children<T extends { name?: string }>({
   title,
   path,
+  params,
   columns,
 }: {
   title: string;
   path: string;
+  params?: Params;
   columns: Column<T>[];
 }) {
-  const children = useList<T>(path, { pageSize: 1000 }, 5_000);
+  const children = useList<T>(path, { pageSize: 1000, ...params }, 5_000);
   return (
     <Section title={title}>
       <Data of={children}>

@@ -1,24 +1,18 @@
-import { Link } from "wouter";
 import { type Page, useList } from "../api/queries";
 import type { Finding, Group } from "../api/types";
-import { capital, count, hostnames, last, version, words } from "../format";
+import { count, hostnames, version, words } from "../format";
 import { GroupImage } from "../group/image";
 import { Figure } from "../group/traffic";
 import { Command, Data, Headline, Section, State, States, Time } from "../parts/basics";
 import { NoMatch, Search } from "../parts/filters";
+import { Findings } from "../parts/findings";
 import { Strip } from "../parts/strip";
 import { type Column, Pager, Table } from "../parts/table";
-import { Text } from "../parts/text";
-import { pageOf, scopeOf, useParams } from "../routes";
+import { groupTitle, pageOf, useParams } from "../routes";
 import { groupStates, refreshState, type Shown } from "../states";
 
-function title(name?: string): string {
-  const { namespace, group } = scopeOf(name);
-  return namespace === "default" ? (group ?? "") : `${namespace}/${group}`;
-}
-
 const columns: Column<Group>[] = [
-  { title: "Group", main: true, width: 200, order: "name", cell: (g) => title(g.name), below: firstHostname },
+  { title: "Group", main: true, width: 200, order: "name", cell: (g) => groupTitle(g.name), below: firstHostname },
   {
     title: "Serving of desired",
     main: true,
@@ -73,7 +67,9 @@ function refreshCell({ refresh: r }: Group) {
   return (
     <>
       <State {...refreshState(r)} />{" "}
-      <span className="muted">{r.endTime ? <Time at={r.endTime} /> : `${replaced} of ${replaced + remaining}`}</span>
+      <span className="muted">
+        {r.endTime ? <Time at={r.endTime} /> : replaced + remaining > 0 && `${replaced} of ${replaced + remaining}`}
+      </span>
     </>
   );
 }
@@ -146,60 +142,5 @@ export function GroupsPage() {
         </Section>
       )}
     </>
-  );
-}
-
-const firstFindings = 3;
-
-function Findings({ all }: { all: Finding[] }) {
-  const params = useParams();
-  const expanded = params.get("findings") === "all";
-  if (all.length === 0) return null;
-  return (
-    <>
-      <ul className="findings" aria-label="Findings">
-        {(expanded ? all : all.slice(0, firstFindings)).map((f) => (
-          <FindingItem key={`${f.kind} ${f.resource} ${f.problem}`} of={f} />
-        ))}
-      </ul>
-      {all.length > firstFindings && (
-        <Link href={params.to({ findings: expanded ? undefined : "all" })}>
-          {expanded ? "Show fewer findings" : `Show ${all.length - firstFindings} more`}
-        </Link>
-      )}
-    </>
-  );
-}
-
-function FindingItem({ of: f }: { of: Finding }) {
-  const page = pageOf(f.resource) ?? pageOf(f.group);
-  const subject = f.group
-    ? title(f.group)
-    : f.resource?.startsWith("hosts/")
-      ? f.resource.slice("hosts/".length)
-      : last(f.resource);
-  return (
-    <li>
-      <div className="subject">
-        {page ? <Link href={page}>{subject}</Link> : subject !== "-" && <span>{subject}</span>}
-        <span className="muted">
-          <State
-            tone={f.severity === "ERROR" ? "failing" : f.severity === "WARNING" ? "waiting" : "resting"}
-            text={capital(words(f.severity))}
-          />
-          {f.since && " · "}
-          <Time at={f.since} />
-        </span>
-      </div>
-      <div>
-        <p>
-          <Text>{f.problem}</Text>
-        </p>
-        {f.command && <Command>{f.command}</Command>}
-      </div>
-      <p className="cause">
-        <Text>{`${f.cause ?? ""} ${f.next ?? ""} ${f.advice ?? ""}`}</Text>
-      </p>
-    </li>
   );
 }

@@ -2,12 +2,14 @@ import { hostActions } from "../actions/actions";
 import { Buttons } from "../actions/dialog";
 import { type Page, useList, useResource } from "../api/queries";
 import type { Group, Host } from "../api/types";
-import { capital, count, hourly, last, list, number, pairs, words } from "../format";
+import { capital, count, hourly, last, list, pairs, words } from "../format";
 import { Conditions, Data, Facts, Headline, Section, States, Time } from "../parts/basics";
+import { Meter } from "../parts/meter";
 import { Panel } from "../parts/panel";
 import { type Column, Pager, Table } from "../parts/table";
 import { useParams } from "../routes";
 import type { Shown } from "../states";
+import { HostUsage } from "./host-usage";
 
 const idOf = (h: Host) => (h.name ?? "").slice("hosts/".length);
 
@@ -18,24 +20,17 @@ function statesOf(h: Host): Shown[] {
   return all.concat((h.conditions ?? []).map((c) => ({ tone: "waiting", text: words(c.type) })));
 }
 
-function Meter({ used = 0, of = 0, per, unit }: { used?: number; of?: number; per: number; unit: string }) {
-  return (
-    <span className="meter">
-      <span>
-        {list([number(used / per), of && number(of / per)], " of ")} {unit}
-      </span>
-      <span className={of ? "track" : undefined}>
-        {of > 0 && <span style={{ width: `${Math.min(100, (100 * used) / of)}%` }} />}
-      </span>
-    </span>
-  );
-}
-
 const cpu = (h: Host) => <Meter used={h.allocated?.cpuMillis} of={h.allocatable?.cpuMillis} per={1000} unit="cores" />;
 const memory = (h: Host) => <Meter used={h.allocated?.memoryMib} of={h.allocatable?.memoryMib} per={1024} unit="GiB" />;
 const kind = ({ bought: b }: Host) => (b ? list(["rented", hourly(b.hourlyPrice, b.currency)]) : "fixed");
-const instances = (h: Host) =>
-  list([String(h.allocated?.instances ?? 0), h.allocatable?.instances && String(h.allocatable.instances)], " of ");
+
+/** A higher limit is the size of a range of addresses, and says nothing about the host. */
+const highestLimit = 10_000;
+
+function instances({ allocated, allocatable }: Host): string {
+  const limit = allocatable?.instances ?? 0;
+  return list([String(allocated?.instances ?? 0), limit > 0 && limit <= highestLimit && String(limit)], " of ");
+}
 
 const columns: Column<Host>[] = [
   { title: "Host", main: true, width: 240, order: "name", cell: idOf },
@@ -103,6 +98,7 @@ export function HostsPage() {
           )
         }
       </Data>
+      {hosts.data && <HostUsage of={hosts.data.rows} />}
       {drains.map((h) => (
         <Section key={h.name} title={`Drain of ${idOf(h)}`}>
           <Drain of={h} />

@@ -29,3 +29,9 @@ test("piecesOf links neither the group itself nor what has no page", () => {
   ];
   expect(piecesOf({ text: "web is fine.", links })).toEqual([{ text: "web is fine." }]);
 });
+
+test("piecesOf puts no link into a command", () => {
+  const text = "Run `asctl instance logs web/i-1`.";
+  const links = [{ kind: "instance", name: "namespaces/default/groups/web/instances/i-1" }];
+  expect(piecesOf({ text, links })[0]).toEqual({ text });
+});

@@ -10,6 +10,9 @@ export interface Piece {
   href?: string;
 }
 
+/** An even number of backticks follows. */
+const outsideCode = "(?=[^`]*(?:`[^`]*`[^`]*)*$)";
+
 /** piecesOf splits a statement at the resources that it names. Those that its text lacks follow it. */
 export function piecesOf({ text = "", links = [] }: Statement): Piece[] {
   const pieces: Piece[] = [{ text }];
@@ -18,7 +21,10 @@ export function piecesOf({ text = "", links = [] }: Statement): Piece[] {
     if (!href || kind === "group" || pieces.some((piece) => piece.href === href && piece.text.endsWith(last(name))))
       continue;
     // Ids have only letters, digits and hyphens. A number alone could be anything.
-    const mention = new RegExp(`(?<![\\w-])(${kind === "activity" ? "activity " : ""}${last(name)})(?![\\w-])`, "i");
+    const mention = new RegExp(
+      `(?<![\\w-])(${kind === "activity" ? "activity " : ""}${last(name)})(?![\\w-])${outsideCode}`,
+      "i",
+    );
     const at = pieces.findIndex((piece) => !piece.href && mention.test(piece.text));
     const found = mention.exec(pieces[at]?.text ?? "");
     if (found) {

@@ -11,5 +11,10 @@ test.each([
   ["Activity 3 (SCALE_OUT) ended FAILED at 2026-01-02T03:04:05Z.", "Activity 3 (scale out) ended failed [ago]."],
   ['last output: "FAILED at 2026-01-02T03:04:05Z"', 'last output: "FAILED at 2026-01-02T03:04:05Z"'],
   ["MODE=ACTIVE and DB_PASSWORD, WARM_POOL_SHORT", "MODE=ACTIVE and DB_PASSWORD, warm pool short"],
+  [
+    "run `asctl x --status FAILED --at 2026-01-02T03:04:05Z` or `y`",
+    "run asctl x --status FAILED --at 2026-01-02T03:04:05Z or y",
+  ],
+  ['output: "a `b`", and one `', 'output: "a `b`", and one `'],
   ["at 2026-13-45T99:00:00Z", "at 2026-13-45T99:00:00Z"],
 ])("partsOf %s", (sentence, want) => expect(shown(sentence)).toBe(want));

@@ -1,4 +1,3 @@
-import { Fragment } from "react";
 import { words } from "../format";
 import { Time } from "./basics";
 
@@ -12,18 +11,20 @@ const constants = [
   "DELETION_WAITING|NOT_ROLLED_OUT|GROWTH_DID_NOT_HELP",
 ].join("|");
 const stamp = String.raw`\d{4}-\d\d-\d\dT[\d:.]+Z`;
-const token = new RegExp(String.raw`("[^"]*")|(\bat )?(${stamp})|(?<![\w=-])(${constants})(?![\w=])`, "g");
+const code = "`([^`]+)`";
+const token = new RegExp(String.raw`("[^"]*")|${code}|(\bat )?(${stamp})|(?<![\w=-])(${constants})(?![\w=])`, "g");
 
-export type Part = { at: number } & ({ text: string } | { time: string; relative: boolean });
+export type Part = { at: number } & ({ text: string; isCode?: boolean } | { time: string; relative: boolean });
 
-/** partsOf finds the times in a sentence of the service, and writes its constants as words. Quoted output stays. */
+/** partsOf finds times and `code` in a sentence of the service, and writes its constants as words. Quoted output stays. */
 export function partsOf(sentence: string): Part[] {
   const parts: Part[] = [];
   let end = 0;
-  for (const { 0: whole, 1: quoted, 2: preposition, 3: time, index: at } of sentence.matchAll(token)) {
+  for (const { 0: whole, 1: quoted, 2: command, 3: preposition, 4: time, index: at } of sentence.matchAll(token)) {
     if (quoted || (time && Number.isNaN(Date.parse(time)))) continue;
     if (at > end) parts.push({ at: end, text: sentence.slice(end, at) });
     if (time) parts.push({ at, time, relative: preposition !== undefined });
+    else if (command) parts.push({ at, text: command, isCode: true });
     else parts.push({ at, text: at === 0 ? whole.charAt(0) + words(whole.slice(1)) : words(whole) });
     end = at + whole.length;
   }
@@ -42,11 +43,12 @@ function Clock({ at }: { at: string }) {
   );
 }
 
+function Shown({ part }: { part: Part }) {
+  if ("text" in part) return part.isCode ? <code>{part.text}</code> : part.text;
+  return part.relative ? <Time at={part.time} /> : <Clock at={part.time} />;
+}
+
 /** Text shows a sentence of the service. */
 export function Text({ children = "" }: { children?: string }) {
-  return partsOf(children).map((part) => (
-    <Fragment key={part.at}>
-      {"text" in part ? part.text : part.relative ? <Time at={part.time} /> : <Clock at={part.time} />}
-    </Fragment>
-  ));
+  return partsOf(children).map((part) => <Shown key={part.at} part={part} />);
 }

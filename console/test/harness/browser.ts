@@ -1,7 +1,6 @@
 import { existsSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { type Browser, type BrowserContext, chromium } from "playwright-core";
-import type { Cluster } from "./cluster";
 
 function findChromium(): string {
   const directories = (process.env.PATH ?? "").split(delimiter);
@@ -14,7 +13,7 @@ function findChromium(): string {
 }
 
 /** launch starts a headless Chromium that trusts the cluster's certificates. */
-export function launch(cluster: Cluster): Promise<Browser> {
+export function launch(cluster: { keys: string[] }): Promise<Browser> {
   return chromium.launch({
     executablePath: findChromium(),
     // Chromium does not start as root with its sandbox. Playwright's default is to turn it off for everyone.
@@ -33,7 +32,11 @@ export function launch(cluster: Cluster): Promise<Browser> {
 }
 
 /** profile returns a browser profile with an empty cache that remembers the token, if there is one, for every node. */
-export function profile(browser: Browser, cluster: Cluster, token: string): Promise<BrowserContext> {
+export function profile(
+  browser: Browser,
+  cluster: { nodes: { url: string }[] },
+  token: string,
+): Promise<BrowserContext> {
   const localStorage = [{ name: "as-token", value: token }];
   const origins = token ? cluster.nodes.map((node) => ({ origin: node.url, localStorage })) : [];
   return browser.newContext({ viewport: { width: 1440, height: 900 }, storageState: { cookies: [], origins } });

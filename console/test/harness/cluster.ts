@@ -29,6 +29,12 @@ export async function until<T>(what: string, check: () => Promise<T>, timeout = 
   throw new Error(`gave up waiting until ${what}`, { cause });
 }
 
+/** keyHash returns the hash of the public key in a certificate's file. */
+export function keyHash(file: string): string {
+  const key = new X509Certificate(readFileSync(file)).publicKey.export({ type: "spki", format: "der" });
+  return createHash("sha256").update(key).digest("base64");
+}
+
 /** Node is one asserver, on a loopback address of its own. */
 export class Node {
   private process?: ChildProcess;
@@ -139,10 +145,7 @@ export class Cluster {
 
   /** The hashes of the nodes' public keys, by which a browser trusts them and nothing else. */
   get keys(): string[] {
-    return this.nodes.map(({ id }) => {
-      const key = new X509Certificate(this.read(`pki/${id}.pem`)).publicKey.export({ type: "spki", format: "der" });
-      return createHash("sha256").update(key).digest("base64");
-    });
+    return this.nodes.map(({ id }) => keyHash(join(this.directory, `pki/${id}.pem`)));
   }
 
   private get any(): Node {

@@ -1,0 +1,12 @@
+import { expect, test } from "vitest";
+import { keyOf, rowsOf } from "./rows";
+
+test("a volume that no host has gets a row, and the first if a group waits for it", () => {
+  const data = { id: "data", provider: "docker", host: "h1", groups: ["namespaces/shop/groups/db"] };
+  const rows = rowsOf([data], { blog: { missing: [{ volume: "posts" }], released: [{ volume: "old" }] } });
+  expect(rows.map((row) => [keyOf(row), row.namespace, row.absence])).toEqual([
+    ["blog/posts", "blog", "missing"],
+    ["docker/h1/data", "shop", undefined],
+    ["blog/old", "blog", "released"],
+  ]);
+});
