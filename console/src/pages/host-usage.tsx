@@ -8,6 +8,8 @@ import { type Column, Table } from "../parts/table";
 
 /** A measurement starts a container on each host. */
 const interval = 60_000;
+/** A response does not wait for a slow host. The measurement goes on, and a read soon after gets it. */
+const attempts = 3;
 
 const cpu = ({ usage }: Host) => <Meter used={Math.round(Number(usage?.cpuPercent ?? 0))} of={100} per={1} unit="%" />;
 const memory = ({ usage }: Host) => (
@@ -35,8 +37,11 @@ export function HostUsage({ of }: { of: Host[] }) {
   const measured = useQuery({
     queryKey: ["hosts:usage", names],
     queryFn: async ({ signal }) => {
-      const { hosts = [] } = await read<{ hosts?: Host[] }>("hosts", { ...page, measureUsage: true }, signal);
-      return hosts.filter((h) => h.usage && names.includes(h.name));
+      for (let attempt = 1; ; attempt++) {
+        const { hosts = [] } = await read<{ hosts?: Host[] }>("hosts", { ...page, measureUsage: true }, signal);
+        const ready = hosts.filter((h) => h.state === "READY" && names.includes(h.name));
+        if (attempt === attempts || ready.every((h) => h.usage)) return ready.filter((h) => h.usage);
+      }
     },
     refetchInterval: polling(interval),
   });

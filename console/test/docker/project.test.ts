@@ -12,7 +12,7 @@ import type { Backup, Group, Host, Instance } from "../../src/api/types";
 import { last } from "../../src/format";
 import { violations } from "../harness/axe";
 import { launch, profile } from "../harness/browser";
-import { keyHash } from "../harness/cluster";
+import { keyHash, until } from "../harness/cluster";
 import { button, cells, eventually, faults, headline, shows, table, watch } from "../harness/page";
 
 const { AS_BIN = "", AS_CACERT = "", AS_CONSOLE = "", AS_PICTURES } = process.env;
@@ -194,10 +194,10 @@ test("a worker's group shows its backlog, who is busy, and the output of a hook"
 test("the hosts show what is in use", async () => {
   const page = await open("hosts", "viewer");
   await shows(table(page, "In use"), /engines\/h1 \d+ %/);
-  const { hosts } = await get<{ hosts: Host[] }>("host list --usage");
+  const measure = async () => (await get<{ hosts: Host[] }>("host list --usage")).hosts[0]?.usage;
   const [[memory = "", disk = ""] = []] = await cells(table(page, "In use"), "Memory", "Disk");
   const mibIn = (text: string) => text.split(" of ").map((n) => Number.parseFloat(n.replaceAll(",", "")) * 1024);
-  const { memoryTotalMib = 0, diskUsedMib = 0 } = hosts[0]?.usage ?? {};
+  const { memoryTotalMib = 0, diskUsedMib = 0 } = await until("asctl has a measurement", measure);
   expect((mibIn(memory)[1] ?? 0) / memoryTotalMib).toBeCloseTo(1, 1);
   expect((mibIn(disk)[0] ?? 0) / diskUsedMib).toBeCloseTo(1, 1);
   await inspect(page, "hosts");
