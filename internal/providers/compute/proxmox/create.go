@@ -65,6 +65,7 @@ func (p *platform) Create(ctx context.Context, name string, spec providers.Machi
 		return cloud.Server{}, err
 	}
 	m.MemoryMiB = at.memoryMiB
+	m.Node = at.node
 	err = p.uploadSeed(ctx, at.node, m.Seed, p.seedContent(m, spec))
 	if err == nil {
 		err = p.clone(ctx, name, m, at, x)

@@ -94,16 +94,23 @@ func (h history) awaitsStart() bool {
 	return h.start.runs() || reboots || isJustRestored
 }
 
+// hasMoved reports whether the machine has changed its node since its last known start. A live migration has a start.
+func (h history) hasMoved(v vm) bool {
+	return h.hasMigrated || cmp.Or(taskNode(h.start.UPID), v.mark.Node, v.Node) != v.Node
+}
+
 func (t task) hasFailed() bool { return !t.runs() && !isSuccess(t.Status) }
 
 func (t task) starts() bool { return (t.Type == "qmstart" || t.Type == "qmreboot") && !t.hasFailed() }
 
 func (t task) restores() bool { return t.Type == "qmrollback" || t.Type == "qmrestore" }
 
-// stops includes a shutdown or a reboot that has timed out, which the guest may still obey.
+// stops includes a shutdown or a reboot that has timed out or was aborted, which the guest may still obey.
 func (t task) stops() bool {
 	isStop := slices.Contains([]string{"qmshutdown", "qmstop", "qmsuspend"}, t.Type)
-	return isStop && !t.hasFailed() || t.restores() || strings.Contains(t.Status, "powerdown failed")
+	asksGuest := t.Type == "qmshutdown" || t.Type == "qmreboot"
+	mayBeObeyed := asksGuest && t.hasFailed() && !busy.MatchString(t.Status)
+	return isStop && !t.hasFailed() || t.restores() || mayBeObeyed
 }
 
 // isWithin reports whether the task runs, or has ended less than d ago.

@@ -70,6 +70,21 @@ func TestEndThatOthersCauseIsAnInterruption(t *testing.T) {
 			c.Nodes[v.Node].Offline = true
 			v.Node = "pve3"
 		},
+		"recovery from a node that has left": func(c *cluster, v *proxmoxtest.VM) {
+			v.PowerOff()
+			delete(c.Nodes, v.Node)
+			delete(c.VMs, 9001)
+			v.Node = "pve3"
+		},
+		"recovery from the target of a migration": func(c *cluster, v *proxmoxtest.VM) {
+			c.AsRoot("qmigrate", v)
+			c.Nodes["pve3"].Offline = true
+		},
+		"power failure and recovery": func(c *cluster, v *proxmoxtest.VM) {
+			v.PowerOff()
+			c.Nodes[v.Node].Booted = time.Now()
+			v.Node = "pve3"
+		},
 		"hibernation without its task": func(_ *cluster, v *proxmoxtest.VM) {
 			v.PowerOff()
 			v.Config["lock"] = "suspended"
@@ -92,6 +107,25 @@ func TestEndThatOthersCauseIsAnInterruption(t *testing.T) {
 		if m := f.wantListed(providers.MachineStopped)[0]; !m.Interrupted || m.PoweredOff {
 			f.Errorf("listed as %+v", m)
 		}
+	})
+}
+
+func TestAbortedShutdownMayStillStopTheGuest(t *testing.T) {
+	for status, want := range map[string]bool{"received interrupt": true, "VM is locked (backup)": false} {
+		if got := (task{Type: "qmshutdown", Status: status}).stops(); got != want {
+			t.Errorf("%q stops it: %v", status, got)
+		}
+	}
+}
+
+func TestLaunchAvoidsASharedTemplateThatIsLocked(t *testing.T) {
+	onFake(t, func(f *fixture) {
+		f.With(func(c *cluster) {
+			c.Shared = true
+			delete(c.VMs, 9003)
+			c.Backup(c.VMs[9001], time.Hour)
+		})
+		check(f.T, f.ensure(inZone(first, "pve3")))
 	})
 }
 

@@ -30,6 +30,8 @@ type mark struct {
 	// Generation is its vmgenid, which changes when it is restored from a backup or a snapshot.
 	Generation string `json:"generation,omitempty"`
 	Stage      stage  `json:"stage"`
+	// Node is where it was created. That node's tasks are lost when it leaves the cluster.
+	Node string `json:"node,omitempty"`
 	// EarlierStart is the last task that has started a former machine with this VMID.
 	EarlierStart string            `json:"earlierStart,omitempty"`
 	Provider     string            `json:"provider"`

@@ -104,7 +104,8 @@ func (p *platform) templatesOf(ctx context.Context, node, name string) (template
 }
 
 // templateFor returns the node's own template, or else one of another node with which it shares the storages.
-func (s *overview) templateFor(node string, templates map[string][]vm, x extras) (vm, bool) {
+// Of those it prefers one that is not locked.
+func (s *overview) templateFor(node string, templates map[string][]vm, x extras) (best vm, isFound bool) {
 	if own := templates[node]; len(own) > 0 {
 		return own[0], true
 	}
@@ -118,11 +119,13 @@ func (s *overview) templateFor(node string, templates map[string][]vm, x extras)
 		for _, drive := range append(template.config.drives(), "efidisk0", "tpmstate0") {
 			storages = append(storages, template.config.storageOf(drive))
 		}
-		if !slices.ContainsFunc(storages, isLocal) {
-			return template, true
+		needsAnother := !isFound || best.Lock != ""
+		if needsAnother && !slices.ContainsFunc(storages, isLocal) {
+			best = template
+			isFound = true
 		}
 	}
-	return vm{}, false
+	return best, isFound
 }
 
 // checkStorages returns an error unless the node has space for the disk and the seed.

@@ -137,6 +137,9 @@ func (p *platform) explainEnd(ctx context.Context, overview *overview, v *vm) er
 	case h.isPartial:
 		s.Interrupted = true
 		s.Message = "it is off, and a Proxmox node that may know why does not respond"
+	case h.hasMoved(*v): // the node on which it ran may have failed
+		s.Interrupted = true
+		s.Message = "it is off, and has been moved to Proxmox node " + v.Node
 	default:
 		s.PoweredOff = true
 		s.Message = "it was powered off"

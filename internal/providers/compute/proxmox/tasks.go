@@ -47,9 +47,13 @@ func (c *client) run(ctx context.Context, r request) error {
 	return c.await(ctx, id)
 }
 
-func taskPath(id string) string {
+func taskNode(id string) string {
 	node, _, _ := strings.Cut(strings.TrimPrefix(id, "UPID:"), ":")
-	return "/nodes/" + url.PathEscape(node) + "/tasks/" + url.PathEscape(id)
+	return node
+}
+
+func taskPath(id string) string {
+	return "/nodes/" + url.PathEscape(taskNode(id)) + "/tasks/" + url.PathEscape(id)
 }
 
 // await returns the outcome of a task.
