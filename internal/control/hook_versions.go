@@ -95,6 +95,11 @@ func retire(tx *fsm.Tx, h autoscaling.LifecycleHook) {
 	h.Retired = true
 	h.Job = nil
 	h.Former = slices.Clone(h.Former)
+	g := tx.Group(h.Group)
+	isRolledBack := g.Refresh.Governs() && !g.Refresh.Advances()
+	if named, _ := lifecycle.NamedVersion(tx.Reader, g); named != nil && isRolledBack { // it may be deployed again
+		h.Former = endFormerJobs(h.Former, named.Configuration, named.Version)
+	}
 	for n := range h.Former {
 		h.Former[n].ByProgram = false
 	}

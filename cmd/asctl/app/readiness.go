@@ -186,11 +186,16 @@ func (r *Readiness) warn(text string) {
 func IsHeldBack(g *pb.Group) bool { return hasFailedDeploy(g) || g.GetPreDeployStatus().GetStale() }
 
 func hasFailedDeploy(g *pb.Group) bool {
+	return IsRolledBack(g) || g.GetPreDeployStatus().GetFailure() != ""
+}
+
+// IsRolledBack reports whether the group launches the source of its last refresh in place of the version that it names.
+func IsRolledBack(g *pb.Group) bool {
 	notRolledOut := slices.ContainsFunc(g.GetConditions(), func(c *pb.Condition) bool {
 		return c.Type == "NOT_ROLLED_OUT" && c.Status == pb.Condition_TRUE
 	})
 	rollsBack := g.GetRefresh().GetState() == pb.Refresh_ROLLING_BACK
-	return notRolledOut || rollsBack || g.GetPreDeployStatus().GetFailure() != ""
+	return notRolledOut || rollsBack
 }
 
 func describeRefresh(f *pb.Refresh) string {

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -93,7 +94,8 @@ func (a *applier) settleNextVersions(ctx context.Context, steps []*step) error {
 	return nil
 }
 
-// keepForRollback precedes a prune. If a launch job goes with a deploy, next_version lets the earlier versions keep it.
+// keepForRollback precedes a prune. If a launch job goes with a deploy, or after one has failed, next_version lets the
+// earlier versions keep it.
 func (a *applier) keepForRollback(ctx context.Context, s *step) error {
 	had, _ := s.current.(*pb.LifecycleHook)
 	if !resource.HasLaunchJob(had) {
@@ -101,10 +103,15 @@ func (a *applier) keepForRollback(ctx context.Context, s *step) error {
 	}
 	group, _ := resource.SplitName(s.name)
 	deploys, err := a.changesVersion(ctx, group)
-	if err != nil || deploys == had.NextVersion {
+	if err != nil {
 		return err
 	}
-	_, err = s.kind.Update(ctx, a.conn, &pb.LifecycleHook{Name: s.name, NextVersion: deploys}, []string{"next_version"})
+	g, err := pb.NewGroupServiceClient(a.conn).GetGroup(ctx, &pb.GetGroupRequest{Name: group})
+	keeps := deploys || app.IsRolledBack(g)
+	if err != nil || keeps == had.NextVersion {
+		return err
+	}
+	_, err = s.kind.Update(ctx, a.conn, &pb.LifecycleHook{Name: s.name, NextVersion: keeps}, []string{"next_version"})
 	switch status.Code(err) {
 	case codes.NotFound:
 	case codes.PermissionDenied, codes.FailedPrecondition:
