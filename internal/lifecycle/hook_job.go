@@ -18,6 +18,11 @@ func newWaitJob(r fsm.Reader, g *autoscaling.Group, h *autoscaling.LifecycleHook
 	if spec == nil {
 		return nil
 	}
+	needsSecondMachine := !spec.InInstance && cmp.Or(group, g.ID) == g.ID
+	if needsSecondMachine && g.Exclusive && !g.AllowJobs { // a former job, from before the group became exclusive
+		spec = new(*spec)
+		spec.InInstance = true
+	}
 	return &autoscaling.WaitJob{
 		Spec: spec, Group: cmp.Or(group, g.ID), InInstance: spec.InInstance, Cause: hookCause(r, g, i), Limited: h.Limited,
 	}

@@ -29,6 +29,7 @@ func TestHookJobsThroughOtherChanges(t *testing.T) {
 	tier.Long(t)
 	playAll(t, 6, withJobGroup+"create; 1m; last 1m; hook a inside", map[string]string{
 		"a former group is gone": "hook up twin; hook up next; deploy; 5m; delete-twin; rollback; 5m; ? serving [v1]",
+		"it becomes exclusive":   "hook up only1; hook up inside only9 next; set exclusive; deploy; 12m; ? serving [v1], only1:",
 		"the group is pruned":    "hook b twin; desired 0; 30s; unhook b; delete-twin; 3m; ? 2 hooks, twin exists",
 		"the secret is pruned":   "secret; hook b inside secret; desired 0; 30s; unhook b; delete-secret; ! used by; 3m; delete-secret",
 		"a warm pool reuses":     "set large reusing; desired 0; 2m; ? a:SCALE_IN",
