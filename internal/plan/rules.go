@@ -190,6 +190,7 @@ func (s *Rules) fleet(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, 
 	if v != nil {
 		version = v.Digest
 	}
+	objection := cmp.Or(in.Operations.RuleChangeObstacle(r, g, g.Desired-1), AlarmObjection(r, g, now, in.AlarmInputs))
 	return scaling.Fleet{
 		MaxErrorPercent: g.RolloutOrDefault().MaxErrorPercent, Shortage: g.UsedUpConnections(),
 		Version: version, Launching: r.Counts(g.UID).Serving < g.Desired, Refreshing: g.Refresh.Runs(),
@@ -198,7 +199,7 @@ func (s *Rules) fleet(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, 
 		FinishTime:   g.Uses().FinishTime,
 		Handover:     control.HandoverOf(r, g, now),
 		FromWindow:   s.windowCapacity(r, g),
-		Objection:    cmp.Or(in.Operations.RuleChangeObstacle(r, g, g.Desired-1), AlarmObjection(r, g, now, in.AlarmInputs)),
+		Objection:    cmp.Or(objection, trialObjection(r, g, now)),
 		Hold:         cmp.Or(control.RuleHold(g, now), control.SleepHold(r, g, now)),
 	}
 }
