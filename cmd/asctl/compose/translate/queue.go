@@ -41,6 +41,8 @@ type worker struct {
 	args    arguments
 	// hasSibling reports that the script starts another worker beside it.
 	hasSibling bool
+	// background has the words of the commands that the script leaves running before it.
+	background arguments
 	// assigned has the variables that the command sets before the worker starts. They may have a $, as from expand.
 	assigned map[string]string
 
@@ -67,12 +69,16 @@ func (w *worker) isInCommand() bool { return len(w.line.words) > 0 }
 // findWorker looks for a library's command. The last one counts. Without any, the worker has no library.
 func (s *service) findWorker() *worker {
 	found := &worker{service: s}
-	var assignments []string
+	var assignments, background []string
 	for _, line := range commandLines(s.Configuration) {
 		if w := s.workerIn(line); w != nil {
 			w.hasSibling = found.hasSibling || found.line.isInBackground
 			w.assign(slices.Concat(assignments, line.words[:w.program]))
+			w.background = background
 			found = w
+		}
+		if line.isInBackground {
+			background = append(background, line.words...)
 		}
 		if len(line.words) > 0 && line.words[0] == "export" {
 			assignments = append(assignments, line.words...)
@@ -146,6 +152,7 @@ func (s *service) translateQueue() {
 		w.addQueueRule(w.addQueueSource())
 		w.addBusyCheck()
 		w.protectStop()
+		w.warnOfBackground()
 	}
 }
 

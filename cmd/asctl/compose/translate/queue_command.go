@@ -76,6 +76,7 @@ func splitScript(script *string) (lines []commandLine) {
 			l := &lines[len(lines)-1]
 			l.offsets = append(l.offsets[:len(l.words)], match[0], match[1])
 			l.words = append(l.words, unquoted(token))
+			l.isInBackground = l.isInBackground || token == "--detach"
 		}
 		if isWord || isOperator {
 			isOpen = isWord

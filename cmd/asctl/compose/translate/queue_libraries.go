@@ -101,10 +101,21 @@ func (w *worker) start() int {
 	return w.program
 }
 
+// rqSwitches returns the options that take no value. Django has its own, and its -v takes one.
+func (w *worker) rqSwitches() []string {
+	switches := []string{"--", "-b", "--burst", "--verbose", "-q", "--quiet", "-s", "--with-scheduler",
+		"-d", "--disable-default-exception-handler", "--disable-job-desc-logging",
+		"--skip-checks", "--traceback", "--no-color", "--force-color"}
+	isDjango := w.start() < w.program && strings.HasPrefix(w.line.words[w.program], "rqworker")
+	if isDjango {
+		return switches
+	}
+	return append(switches, "-v")
+}
+
 func (w *worker) readRQ() {
 	w.url = w.args.value("-u", "--url")
-	w.names = w.args.operands("--", "-b", "--burst", "-v", "--verbose", "-q", "--quiet", "-s", "--with-scheduler",
-		"-d", "--disable-default-exception-handler", "--disable-job-desc-logging")
+	w.names = w.args.operands(w.rqSwitches()...)
 	hasSettings := cmp.Or(w.args.value("-c", "--config"), w.variable("RQ_CONFIG")) != ""
 	if !hasSettings {
 		w.defaultName = "default"
@@ -155,8 +166,9 @@ func (w *worker) readCelery() {
 	w.needs = "the program must set task_acks_late = True, and should set worker_prefetch_multiplier = 1; " +
 		"a delayed task counts as a running one"
 	isSingle := w.Group.GetMinSize() == 1 && w.Group.GetMaxSize() == 1
-	if w.args.has("-B", "--beat") && !isSingle {
-		w.refuse(at("command"), "with --beat, each worker sends the periodic tasks, and at size 0 none does: give beat a service of its own")
+	runsBeat := w.args.has("-B", "--beat") || w.background.has("beat")
+	if runsBeat && !isSingle {
+		w.refuse(at("command"), "with beat, each worker sends the periodic tasks, and at size 0 none does: give beat a service of its own")
 	}
 	node := cmp.Or(w.args.value("-n", "--hostname"), "%h")
 	name, host, hasName := strings.Cut(node, "@")

@@ -50,6 +50,13 @@ func (w *worker) protectStop() {
 	}
 }
 
+func (w *worker) warnOfBackground() {
+	if len(w.background) > 0 {
+		w.warn(at("command"), "what its script starts in the background runs once for each worker, never at size 0, "+
+			"and is killed when the worker ends: give that a service of its own")
+	}
+}
+
 // stopObstacle returns what keeps the signal from the worker or its wrapper, or "".
 func (w *worker) stopObstacle() string {
 	signal := strings.TrimPrefix(strings.ToUpper(w.compose.StopSignal), "SIG")
