@@ -92,16 +92,18 @@ func (o Operations) RollbackGroup(tx *fsm.Tx, req GroupRequest) (*autoscaling.Gr
 		launch := lifecycle.ConfigurationOf(tx.Reader, g)
 		switch {
 		case f.State == autoscaling.RefreshRollingBack:
-			return autoscaling.Errorf(autoscaling.NoChange, "refresh %d is going back to %s already", f.ID, f.Source)
+			return autoscaling.Errorf(autoscaling.NoChange, "refresh %d is already rolling back to %s", f.ID, f.Source)
 		case source == nil, !f.Governs() && tx.Configuration(source.Configuration).Deleted:
-			return autoscaling.Errorf(autoscaling.DependencyMissing, "%s, the source of refresh %d, was deleted", f.Source, f.ID)
+			return autoscaling.Errorf(autoscaling.DependencyMissing,
+				"cannot roll back: %s, which ran before refresh %d, was deleted; deploy the version that you want", f.Source, f.ID)
 		case g.NeedsPreDeploy(source.Digest):
-			return autoscaling.Errorf(autoscaling.WrongState, "%s, the source of refresh %d, has not passed its preDeploy", f.Source, f.ID)
+			return autoscaling.Errorf(autoscaling.WrongState,
+				"cannot roll back: %s, which ran before refresh %d, has not passed its preDeploy", f.Source, f.ID)
 		case launch == nil:
 			return lifecycle.MissingDependency("configuration", note.NoConfiguration(g.ID))
 		case !f.Runs() && launch.Digest == source.Digest && lifecycle.MostOutdated(tx.Reader, g, source) == nil &&
 			!lifecycle.ChangesImageByRollback(tx.Reader, g):
-			return autoscaling.Errorf(autoscaling.NoChange, "group %s is at %s, the source of refresh %d, already", g.ID, f.Source, f.ID)
+			return autoscaling.Errorf(autoscaling.NoChange, "group %s already runs %s, as before refresh %d", g.ID, f.Source, f.ID)
 		}
 		if err := o.Platform.ValidateTemplate(&source.Template, true); err != nil {
 			return lifecycle.MissingDependency("configuration", note.VersionUnusable(f.Source.Name, source.Version, err))

@@ -107,7 +107,7 @@ func (o Operations) DeleteSecret(tx *fsm.Tx, name SecretName) error {
 			return inUse("secret %s is the image_pull_secret of configuration %s", c.ID)
 		}
 		if slices.Contains(secretsOf(v), s.ID) {
-			return inUse("secret %s is in secret_env or files of configuration %s", c.ID)
+			return inUse("secret %s is in secretEnv or files of configuration %s", c.ID)
 		}
 	}
 	tx.DeleteSecret(s.Namespace, s.ID)
@@ -222,7 +222,7 @@ func checkAddedSecrets(tx *fsm.Tx, t *autoscaling.Template, was *autoscaling.Con
 	for _, key := range slices.Sorted(maps.Keys(ids)) {
 		if was == nil || was.Template.Secrets()[key] != ids[key] {
 			return autoscaling.Errorf(autoscaling.PermissionDenied,
-				"%s is limited to groups and cannot add %s to secret_env or files: "+
+				"%s is limited to groups and cannot add %s to secretEnv or files: "+
 					"that needs the role editor in the whole namespace",
 				tx.Principal, key)
 		}

@@ -160,7 +160,8 @@ func checkRestore(r fsm.Reader, m *moves.Move, namespace string) error {
 	isForeign := func(g *autoscaling.Group) bool { return g.Namespace != namespace }
 	if len(groups) == 0 || slices.ContainsFunc(groups, isForeign) {
 		return autoscaling.Errorf(autoscaling.InUse,
-			"volume %s must be followed by groups of namespace %s, and by no others", m.Homes[0].Name, namespace)
+			"volume %s can be restored only if an exclusive group of namespace %s mounts it, or groups there share it, "+
+				"and no other namespace uses it; asctl volume list shows its users", m.Homes[0].Name, namespace)
 	}
 	for _, g := range groups {
 		if refused := refuseDuringMove(r, g); refused != nil {

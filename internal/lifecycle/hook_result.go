@@ -40,6 +40,9 @@ func CompleteWait(tx *fsm.Tx, g *autoscaling.Group, c *autoscaling.Instance, n i
 func applyWaitResult(tx *fsm.Tx, g *autoscaling.Group, c *autoscaling.Instance, n int) {
 	w := &c.Waits[n]
 	said := note.HookDecided(w.Hook, w.Result, w.EndedBy)
+	if w.EndedBy == endedByDeadline {
+		said = note.HookDecided(w.Hook, w.Result, note.HookDefault())
+	}
 	switch {
 	case w.Result == autoscaling.ResultRollback:
 		endWaits(tx, c, autoscaling.ResultRollback, endedByOtherHook)

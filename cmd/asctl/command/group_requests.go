@@ -175,7 +175,7 @@ func (g *groupRequests) noteMissing(response *pb.QueryRequestsResponse) {
 // noteReach says how far back the rows reach.
 func (g *groupRequests) noteReach(response *pb.QueryRequestsResponse) {
 	if response.OmittedCount > 0 {
-		g.Note("older requests that are left out: %d; see --limit", response.OmittedCount)
+		g.Note("only the newest requests are shown; raise --limit to see %d more", response.OmittedCount)
 	}
 	all := output.Time(response.AllSinceTime)
 	failedOrSlow := output.Time(response.FailedOrSlowSinceTime)

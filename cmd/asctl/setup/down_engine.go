@@ -38,7 +38,8 @@ func (d *down) inspectContainers(ctx context.Context, l *leaver) error {
 		return cluster == d.ClusterID
 	})
 	if l.engine.foreign != nil {
-		return fmt.Errorf("it has containers of another cluster than %s; if that cluster is gone, remove them there\n"+
+		return fmt.Errorf("the host has containers that belong to a different cluster, not to %s; "+
+			"if their cluster is gone, run this on the host\n"+
 			"docker rm -f %s", d.Name, strings.Join(l.engine.foreign, " "))
 	}
 	return nil

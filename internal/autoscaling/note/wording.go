@@ -211,6 +211,7 @@ var (
 	HookWaits         = define("HOOK_WAITS", "waits in hook {hook} until {deadline:time}, else {result}")
 	HookPostponed     = define("HOOK_POSTPONED", "{caller}: hook {hook} waits until {deadline:time}")
 	HookDecided       = define("HOOK_DECIDED", "hook {hook}: {result} by {by}")
+	HookDefault       = define("HOOK_DEFAULT", "default, because the hook timed out")
 	HookEnded         = define("HOOK_ENDED", "hook {hook} {how}[: {why}]")
 	WaitExpired       = define("WAIT_EXPIRED", "ended with its default result, {result}, at its deadline, {deadline:time}")
 	WaitEnded         = define("WAIT_ENDED", "ended with {result} at {time:time}: {reason}")

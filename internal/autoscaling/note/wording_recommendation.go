@@ -29,7 +29,7 @@ var (
 	RecommendsLimited = define("RECOMMENDS_LIMITED", "{arithmetic}; max_scale_in keeps {capacity}")
 	RecommendsPartial = define("RECOMMENDS_PARTIAL",
 		"{arithmetic}; keeps {capacity}, since that is only a lower bound[ ({why})]")
-	RecommendsBlind   = define("RECOMMENDS_BLIND", "[{why}; ]when_blind {policy} recommends {capacity}")
+	RecommendsBlind   = define("RECOMMENDS_BLIND", "[{why}; ]without data, the rule follows whenBlind ({policy}) and asks for size {capacity}")
 	RecommendsInvalid = define("RECOMMENDS_INVALID", "the value {value}[ of a serving capacity of {serving}] is not a valid load")
 )
 

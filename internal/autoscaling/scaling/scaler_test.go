@@ -233,7 +233,7 @@ func TestABlindRuleFollowsItsPolicyAndNeverShrinks(t *testing.T) {
 		policy.After = 2 * tick
 		g := newScaled(5, cpuRule(func(r *autoscaling.Rule) { r.WhenBlind = &policy }))
 		g.expect(t, 5, 5, want, want)
-		g.expectStatus(t, "cpu", autoscaling.RuleBlind, "when_blind "+string(policy.Policy))
+		g.expectStatus(t, "cpu", autoscaling.RuleBlind, "whenBlind ("+string(policy.Policy))
 		if since := g.Statuses()[0].Since; since != midnight.Add(tick) {
 			t.Errorf("blind since %v", since)
 		}
