@@ -31,3 +31,16 @@ func TestHelpListsEverydayCommandsFirst(t *testing.T) {
 		}
 	}
 }
+
+func TestTheFlagsOfAGroupAreDividedWithTheSizeFirst(t *testing.T) {
+	help := run(t, newFake(), "", "group", "create", "--help").out.String()
+	if !regexp.MustCompile(`edge/web\n\nSize:\n +--min .*\n +--max `).MatchString(help) {
+		t.Errorf("the size is not first:\n%s", help)
+	}
+	// A new flag is listed here until it is given a section.
+	others := regexp.MustCompile(`(?s)Other flags:.*?\n\n`).FindString(help)
+	want := []string{"--deletion-protection", "--help", "--label", "--propagate-label"}
+	if got := regexp.MustCompile(`--[a-z-]+`).FindAllString(others, -1); !slices.Equal(got, want) {
+		t.Errorf("%v have no section, want %v", got, want)
+	}
+}

@@ -81,7 +81,9 @@ func writeCommand(b *bytes.Buffer, c *cobra.Command) {
 	if !c.HasParent() {
 		fmt.Fprint(b, "All commands have these flags:\n\n")
 	}
-	if flags.HasAvailableFlags() {
+	if divided := command.DividedFlags(c); divided != "" {
+		writeBlock(b, unindent(divided))
+	} else if flags.HasAvailableFlags() {
 		writeBlock(b, unindent(flags.FlagUsagesWrapped(width)))
 	}
 }

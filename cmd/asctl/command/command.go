@@ -30,11 +30,14 @@ Exit codes: 0 success, 1 error, 2 usage, 3 not found, 4 conflict or failed preco
 124 timed out, 130 interrupted.`
 
 const examples = `  asctl apply -f web.yaml            create or update what the file describes
+  asctl apply -f compose.yaml --hostname web=shop.example.com --wait
   asctl example                      list manifests to start from
   asctl group list
   asctl instance list web
   asctl instance logs web --since 10m
   asctl rule execute web/add-two --wait
+  asctl group rollback web --wait    return to the version before the last deploy
+  asctl volume backups               list the backups that "volume restore" can bring back
   asctl event watch web
   asctl explain instance i-0123456789abcdef0
   asctl doctor                       list what is late or wrong, and what to do about it
@@ -98,6 +101,7 @@ func New(a *app.App) *cobra.Command {
 		root.AddCommand(v.build(a))
 	}
 	divideHelp(root)
+	divideFlags(root)
 	return root
 }
 

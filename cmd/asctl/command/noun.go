@@ -59,7 +59,7 @@ func nouns() []noun {
 		{name: "offering", aliases: []string{"offerings"}, short: "How many more instances of a configuration fit on the hosts", verbs: []verb{
 			listAs("list", resource.Offerings, "List how many more instances of a configuration fit, by host", "offering list --configuration web"),
 		}},
-		{name: "volume", aliases: []string{"volumes"}, short: "The named volumes of the hosts", verbs: volumeVerbs()},
+		{name: "volume", aliases: []string{"volumes"}, short: "Volumes and their backups: list, back up, restore, move", verbs: volumeVerbs()},
 		{name: "provider", short: "The providers that the servers' configuration has", verbs: []verb{forgetMachinesVerb(), removeMachineVerb(), conformVerb()}},
 		{name: "explain", short: "Explain the state of a group or an instance", verbs: explainVerbs()},
 		{name: "export", short: "Write manifests of existing resources", verbs: exportVerbs()},

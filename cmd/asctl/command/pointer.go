@@ -7,6 +7,9 @@ import (
 	"github.com/spf13/cobra"
 )
 
+const alertPointer = "use asctl notification-target create NAME --url URL --findings error to be told of problems, " +
+	"or asctl alarm-task create to scale by a metric"
+
 // pointers say what does the job of commands that other tools have.
 var pointers = map[string]string{
 	"logs":             "use asctl instance logs GROUP",
@@ -14,6 +17,17 @@ var pointers = map[string]string{
 	"scale":            "use asctl group set-desired GROUP NUMBER",
 	"restart":          "use asctl group refresh GROUP --all",
 	"deploy":           "use asctl apply -f FILE --wait",
+	"up":               "use asctl apply -f compose.yaml --wait for a project, or asctl cluster up USER@HOST... for a cluster",
+	"down":             "use asctl delete -f compose.yaml for a project",
+	"rollback":         "use asctl group rollback GROUP",
+	"backup":           "use asctl volume backup VOLUME for data, or asctl snapshot save FILE for the cluster's state",
+	"backups":          "use asctl volume backups",
+	"restore":          "use asctl volume restore VOLUME for data, or asctl snapshot restore FILE for the cluster's state",
+	"exec":             "use asctl instance exec GROUP -- COMMAND",
+	"run":              "use asctl job run GROUP -- COMMAND",
+	"status":           "use asctl group list for groups, asctl cluster status for nodes, or asctl doctor for problems",
+	"alert":            alertPointer,
+	"alerts":           alertPointer,
 	"group logs":       "use asctl instance logs GROUP",
 	"group scale":      "use asctl group set-desired GROUP NUMBER",
 	"group restart":    "use asctl group refresh GROUP --all",
@@ -24,10 +38,7 @@ var pointers = map[string]string{
 // pointer returns what to do instead of an unknown command, or "". It also knows a verb before its noun: get groups.
 func pointer(c *cobra.Command, words []string) string {
 	typed := strings.Join(append(strings.Fields(c.CommandPath())[1:], words[0]), " ")
-	if pointers[typed] != "" || c.HasParent() {
-		return pointers[typed]
-	}
-	if len(words) > 1 {
+	if len(words) > 1 && !c.HasParent() {
 		swapped := slices.Concat([]string{words[1], words[0]}, words[2:])
 		if words[0] == "get" && len(words) == 2 {
 			swapped[1] = "list"
@@ -36,5 +47,5 @@ func pointer(c *cobra.Command, words []string) string {
 			return "the noun comes first: " + strings.Join(append([]string{found.CommandPath()}, rest...), " ")
 		}
 	}
-	return ""
+	return pointers[typed]
 }

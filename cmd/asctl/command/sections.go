@@ -13,9 +13,10 @@ var sections = []struct {
 }{
 	{"Everyday commands:", []string{"apply", "diff", "doctor", "example", "explain", "group", "instance", "top"}},
 	{"Applications:", []string{"certificate", "configuration", "convert", "delete", "export", "hook", "image", "job", "secret"}},
+	{"Data and backups:", []string{"snapshot", "volume"}},
 	{"Scaling:", []string{"alarm-task", "forecast", "metric", "metric-source", "rule", "scheduled-task", "simulate"}},
 	{"History and notifications:", []string{"activity", "audit", "event", "notification", "notification-target"}},
-	{"Cluster and hosts:", []string{"cluster", "debug", "host", "node", "offering", "provider", "snapshot", "volume"}},
+	{"Cluster and hosts:", []string{"cluster", "debug", "host", "node", "offering", "provider"}},
 	{"Access:", []string{"access-key", "auth", "context", "namespace", "tls", "token"}},
 }
 
