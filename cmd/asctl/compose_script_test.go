@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/url"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -56,6 +57,8 @@ import (
 //	slow GROUP OTHER        for ten minutes, the machines of the first wait and those of the other fail
 //	started [GROUP...]      check which machines have started since the last time; GROUP=VALUE has the secret KEY
 //	frozen asctl...         run it, and check that it succeeds and changes nothing
+//
+// With the variable TERMINAL, asctl writes to a terminal, and stderr has what stays on its screen.
 //
 // The scripts backups_* have a repository, and a restored volume counts as started:
 //
@@ -337,6 +340,11 @@ func (w *composeWorld) run(ts *testscript.TestScript, times int, args []string) 
 			Environ: func() []string { return variables },
 			Dial:    func(ctx context.Context, _ string) (net.Conn, error) { return w.Nodes[0].Dial(ctx) },
 		}
+		if ts.Getenv("TERMINAL") != "" {
+			a.OutTerminal = true
+			a.ErrTerminal = true
+			a.Width = func() int { return 80 }
+		}
 		if w.meanwhile != nil {
 			defer w.interrupt(ctx, ts, a)()
 		}
@@ -345,13 +353,26 @@ func (w *composeWorld) run(ts *testscript.TestScript, times int, args []string) 
 	commands.Wait()
 	for _, r := range results {
 		fmt.Fprint(ts.Stdout(), r.out.String())
-		fmt.Fprint(ts.Stderr(), r.err.String())
+		fmt.Fprint(ts.Stderr(), leftOnScreen(r.err.String()))
 		if strings.Contains(r.out.String()+r.err.String(), "hunter") {
 			ts.Fatalf("the output has the value of a secret")
 		}
 		if r.code != want {
 			ts.Fatalf("exit code %d, want %d", r.code, want)
 		}
+	}
+}
+
+// leftOnScreen returns the output without the lines that a board has erased.
+func leftOnScreen(output string) string {
+	for {
+		at := regexp.MustCompile(`\r\x1b\[(\d+)A\x1b\[J`).FindStringSubmatchIndex(output)
+		if at == nil {
+			return output
+		}
+		erased, _ := strconv.Atoi(output[at[2]:at[3]])
+		lines := slices.Collect(strings.Lines(output[:at[0]]))
+		output = strings.Join(lines[:len(lines)-erased], "") + output[at[1]:]
 	}
 }
 

@@ -39,6 +39,8 @@ type App struct {
 	Flags Flags
 	// Converges reports that the command can be repeated as it is, without a request id. It is set before Connect.
 	Converges bool
+	// OmitsWrites reports that the command sums up what it creates and updates, so Done prints only other changes.
+	OmitsWrites bool
 
 	conn *client.Cluster
 	// dryRunShown reports that the output says that nothing was changed.

@@ -56,6 +56,8 @@ type Progress struct {
 	Failing bool
 	// Reason is what the group waits for. It may be empty.
 	Reason string
+	// Summary says in a few words how far its refresh is. It is empty if there is none, or a job comes first.
+	Summary string
 	// AwaitsJob reports that it waits for its preDeploy job. Job is the job's id once it has one, and JobDelay what
 	// keeps it from starting, if anything.
 	AwaitsJob bool

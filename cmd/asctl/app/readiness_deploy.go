@@ -51,6 +51,9 @@ func (r *Readiness) checkDeploy(ctx context.Context, g *pb.Group) Progress {
 		Failing:   g.Refresh.GetState() == pb.Refresh_ROLLING_BACK,
 		AwaitsJob: awaited != "",
 	}
+	if !p.AwaitsJob {
+		p.Summary = summarizeRefresh(g)
+	}
 	newest := g.PreDeployStatus.GetJob()
 	if !p.AwaitsJob || newest == "" {
 		return p
@@ -64,6 +67,24 @@ func (r *Readiness) checkDeploy(ctx context.Context, g *pb.Group) Progress {
 	}
 	p.Job = r.job
 	return p
+}
+
+func summarizeRefresh(g *pb.Group) string {
+	f := g.Refresh
+	switch {
+	case f.GetState() == pb.Refresh_ROLLING_BACK:
+		return "rolling back: " + f.Message
+	case resource.AwaitsApproval(g):
+		return "waiting for " + resource.CommandOn(g.Name, "group continue-refresh")
+	}
+	text := "deploying"
+	if total := f.GetReplaced() + f.GetRemaining(); total > 0 {
+		text += fmt.Sprintf(", %d of %d replaced", f.GetReplaced(), total)
+	}
+	if f.GetWaitEndTime() != nil {
+		text += ", watching the new version"
+	}
+	return text
 }
 
 // jobFailure returns the error of a group whose preDeploy job has failed. Another attempt has the same image, because

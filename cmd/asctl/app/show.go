@@ -35,6 +35,10 @@ func (a *App) AsDocument() bool {
 
 // Done writes a line that says what was done to a resource: group/web paused.
 func (a *App) Done(noun, name, what string) {
+	isWrite := what == "created" || what == "updated" || what == "unchanged" || what == "set"
+	if isWrite && a.OmitsWrites {
+		return
+	}
 	if a.Flags.DryRun {
 		what += " (dry run)"
 		a.dryRunShown = true

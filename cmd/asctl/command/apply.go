@@ -52,6 +52,7 @@ the project's name unless you give -n. A service changes when those that it depe
 What the files omit returns to its default, and a deploy that has failed or was rolled back is tried again. A service that
 the files no longer have stays, unless you give --remove-orphans. Give the same files and flags each time: --hostname SERVICE=,
 --port SERVICE= and --volume SERVICE:PATH= remove what they have added. asctl convert prints the manifests.
+A terminal shows one line for each service, and leaves out the notes that the last apply has shown.
 
 If the files need a volume that has a backup and that no host has, nothing is applied. --restore fills each such volume
 from its newest backup before its group starts, also one that was deleted or released. It waits for that, and then runs the
@@ -69,6 +70,7 @@ asctl group release-volume.`,
 			addPrune(c, &prune)
 			addComposeFlags(c, &compose)
 			addPlanFlags(c, &compose)
+			c.command.Flags().Bool("verbose", false, "Compose: on a terminal too, print the build's output, each step and all notes")
 		},
 		run: func(ctx context.Context, c *call) error {
 			switch in, err := composeInput(c, files, &compose); {

@@ -24,10 +24,12 @@ func applyCompose(ctx context.Context, c *call, in *composeFiles, flags *compose
 	if err != nil {
 		return err
 	}
+	defer p.board.done()
 	if c.command.Flags().Changed("prune") {
 		c.Note("note: --prune has no effect on Compose files: omitted keys are always reset, and --remove-orphans deletes services")
 	}
 	whole, err := p.prepare(ctx)
+	p.noteRepeats()
 	if err != nil {
 		return err
 	}
@@ -53,6 +55,7 @@ func (p *project) carryOut(ctx context.Context, whole *applier) error {
 		return err
 	}
 	q := newSequence(p, whole)
+	q.showQueued()
 	err = q.run(ctx)
 	if err != nil {
 		q.retreat(ctx)
@@ -67,6 +70,8 @@ func (p *project) carryOut(ctx context.Context, whole *applier) error {
 		p.Note("warning: unused secrets stay until the next apply: %v", err)
 	}
 	refreshes.checkImages(ctx, whole.steps)
+	p.board.done()
+	p.repeats.save()
 	return p.finish(ctx, refreshes)
 }
 

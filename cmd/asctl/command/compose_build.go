@@ -15,13 +15,16 @@ import (
 	"time"
 
 	"go.yaml.in/yaml/v3"
+	"google.golang.org/grpc/status"
 
 	"github.com/asctl/as/cmd/asctl/client"
 	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/compose/translate"
 	"github.com/asctl/as/cmd/asctl/image"
 	"github.com/asctl/as/cmd/asctl/output"
+	"github.com/asctl/as/cmd/asctl/resource"
 	"github.com/asctl/as/internal/autoscaling"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
 // checkBeforeBuild returns the refusals of the plan, which assumes the images that run. The final plan has its other
@@ -131,10 +134,33 @@ func (p *project) pushAgain(ctx context.Context, s *translate.Service, id string
 }
 
 func (p *project) pushFor(ctx context.Context, s *translate.Service, own *image.Image) (reference string, _ error) {
-	pushed, err := p.push(ctx, p.namespace, translate.ImageRepository(s.ID), own)
+	pushed, err := p.pushShown(ctx, s, own)
 	isRefused := err != nil && ctx.Err() == nil && !client.IsResumable(err)
 	p.hasPushed = p.hasPushed || !isRefused
 	return pushed.GetReference(), err
+}
+
+// pushShown is push with its progress on the board, if there is one.
+func (p *project) pushShown(ctx context.Context, s *translate.Service, own *image.Image) (*pb.Image, error) {
+	name := translate.ImageRepository(s.ID)
+	if p.board == nil {
+		return p.push(ctx, p.namespace, name, own)
+	}
+	conn, err := p.Connect()
+	if err != nil {
+		return nil, err
+	}
+	push := image.Push{Namespace: p.namespace, Repository: name}
+	push.Progress = func(sent image.Progress) {
+		p.board.set(s.Name, "sending its image, "+resource.ByteSize(sent.Bytes)+" so far")
+	}
+	push.Retrying = func(err error) { p.Note("%s: %s; trying again", name, status.Convert(err).Message()) }
+	pushed, _, err := push.Run(ctx, conn, own)
+	if err != nil {
+		return nil, fmt.Errorf("push %s: %w", name, err)
+	}
+	p.board.set(s.Name, "built and sent")
+	return pushed, nil
 }
 
 // build runs the user's docker compose build on the project's files, and one more with the tags and the platform. That
@@ -151,10 +177,11 @@ func (p *project) build(ctx context.Context, tags map[string]string) error {
 		docker.Environment = append(docker.Environment, "DOCKER_DEFAULT_PLATFORM=")
 	}
 	names := slices.Sorted(maps.Keys(tags))
-	p.Note("building %s", strings.Join(names, ", "))
-	quoted := &quotingWriter{to: p.Err}
+	log, end := p.watchBuild(names)
+	quoted := &quotingWriter{to: log}
 	err = docker.Run(ctx, input, quoted, slices.Concat(args, []string{"-f", "-", "build", "--"}, names)...)
 	quoted.flush()
+	end(err)
 	if err != nil {
 		return fmt.Errorf("docker compose build: %w", err)
 	}

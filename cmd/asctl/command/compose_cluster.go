@@ -152,7 +152,7 @@ func (p *project) readImages(ctx context.Context, pull bool) (waited bool, _ err
 		for n, s := range open {
 			images[s.ID] = facts[n]
 			if facts[n].Pulling && pull && !waited {
-				p.Note("%s: %s its image", s.Name, fetching(s))
+				p.showState(s.Name, fetching(s)+" its image")
 			}
 		}
 		open = slices.DeleteFunc(open, func(s *translate.Service) bool { return !images[s.ID].Pulling })

@@ -48,7 +48,7 @@ func (p *project) resize(
 	if _, err := resource.Groups.Update(ctx, p.conn, wanted, paths); err != nil {
 		return err
 	}
-	p.Note("%s: waiting until it has %s", s.Name, goal)
+	p.showState(s.Name, "waiting until it has "+goal)
 	deadline := p.Now().Add(cmp.Or(p.patientWith(s.ID).Flags.Timeout, shrinkTimeout))
 	for p.Now().Before(deadline) {
 		g, err = groups.GetGroup(ctx, request)

@@ -30,7 +30,11 @@ func masked(service *translate.Service, m proto.Message) proto.Message {
 func (p *project) maskOutput(ctx context.Context) {
 	p.addEarlierValues()
 	p.addUnknownPaths(ctx)
-	p.Err = newMaskedWriter(p.Err, p.model, p.request)
+	messages := newMaskedWriter(p.Err, p.model, p.request)
+	p.Err = messages
+	if p.board != nil {
+		p.board.mask = messages.mask
+	}
 	if !p.Flags.FormatGiven {
 		p.Out = resultWriter{p.Out, p.model}
 	}
@@ -118,15 +122,19 @@ func newMaskedWriter(to io.Writer, model *translate.Project, r apply.Request) *m
 }
 
 func (w *maskedWriter) Write(p []byte) (int, error) {
+	_, err := io.WriteString(w.Writer, w.mask(string(p)))
+	return len(p), err
+}
+
+func (w *maskedWriter) mask(lines string) string {
 	var text strings.Builder
-	for line := range strings.Lines(w.values.Replace(string(p))) {
+	for line := range strings.Lines(w.values.Replace(lines)) {
 		if output, isQuoted := strings.CutPrefix(line, quotedLine); isQuoted {
 			line = quotedLine + w.parts.Apply(output)
 		}
 		text.WriteString(line)
 	}
-	_, err := io.WriteString(w.Writer, text.String())
-	return len(p), err
+	return text.String()
 }
 
 // maskedSteps returns the steps for a diff. Those that print fields are masked copies.

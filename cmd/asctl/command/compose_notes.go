@@ -17,7 +17,8 @@ import (
 func (p *project) finish(ctx context.Context, refreshes *rollout) error {
 	groups, err := refreshes.groups(ctx, "")
 	if err != nil {
-		p.Note("warning: the groups cannot be read again: %v", err) // the changes were made
+		p.Note("warning: the changes were applied, but asctl cannot check the services: %v; see asctl group list -n %s",
+			err, p.model.Namespace)
 		return nil
 	}
 	if p.Flags.Wait {
@@ -62,9 +63,12 @@ func (p *project) noteSites(ctx context.Context) {
 			for _, name := range b.Hostnames {
 				host := autoscaling.HostOf(name)
 				_, domain, _ := strings.Cut(host, ".")
-				if slices.Contains(certified, host) || slices.Contains(certified, "*."+domain) {
+				switch {
+				case slices.Contains(certified, host), slices.Contains(certified, "*."+domain):
 					p.Note("%s is at https://%s", s.Name, name)
-				} else {
+				case p.board != nil && strings.HasSuffix("."+host, ".localhost"):
+					p.Note("%s is at %s; with asserver --dev, open http://%s:7500%s", s.Name, name, host, strings.TrimPrefix(name, host))
+				default:
 					p.Note("%s is at %s, in pool %s of balancer %s", s.Name, name, b.Pool, b.Provider)
 				}
 			}

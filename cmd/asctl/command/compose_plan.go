@@ -23,7 +23,9 @@ func (p *project) makePlan(ctx context.Context, pull bool) error {
 	if err := p.readAndPlan(ctx, pull); err != nil {
 		return err
 	}
-	return p.showMessages(p.plan.Messages)
+	messages := p.plan.Messages
+	messages.Notes = p.withoutRepeats(messages.Notes)
+	return p.showMessages(messages)
 }
 
 // readAndPlan reads what the plan still needs, and makes it.

@@ -41,6 +41,9 @@ type project struct {
 	digest    string
 	// localStart is when the command found that its namespace does not exist, by its own clock.
 	localStart time.Time
+	// board and repeats are nil unless a person watches an apply.
+	board   *serviceBoard
+	repeats *repeats
 }
 
 // composeInput returns the files if they are Compose files, and nil if they are manifests.
@@ -117,7 +120,11 @@ func openProject(ctx context.Context, c *call, in *composeFiles, typed *composeF
 	p.model = model
 	p.files = in
 	p.flags = flags
-	for _, warning := range model.Warnings {
+	if c.wantsBoard() {
+		p.openBoard()
+		p.repeats = p.readRepeats()
+	}
+	for _, warning := range p.withoutRepeats(model.Warnings) {
 		c.Note("warning: %s", warning)
 	}
 	p.maskOutput(ctx)

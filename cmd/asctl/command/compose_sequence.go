@@ -182,6 +182,7 @@ func (q *sequence) takeTurn(ctx context.Context, t *turn) error {
 		return err
 	}
 	t.applied = true
+	q.board.set(t.Name, t.change())
 	t.ended = !t.isAwaited
 	t.readiness = q.FollowReadiness(q.groupName(t.ID))
 	q.beginTrial(t)
@@ -219,6 +220,10 @@ func (q *sequence) check(ctx context.Context, t *turn) (err error) {
 		err = q.failTrial(ctx, t, err)
 	}
 	t.ended = err != nil || t.progress.Ready
+	goesOn := ctx.Err() != nil || app.ExitCode(err) == app.ExitTimedOut
+	if err != nil && !goesOn {
+		q.board.set(t.Name, "failed")
+	}
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
@@ -228,6 +233,8 @@ func (q *sequence) check(ctx context.Context, t *turn) (err error) {
 		q.tolerated = append(q.tolerated, fmt.Errorf("service %s: %w", t.Name, err))
 	case err != nil:
 		q.Note("warning: service %s, which none requires: %v", t.Name, err)
+	case q.board != nil:
+		q.showProgress(t)
 	default:
 		q.tell(t)
 	}
@@ -283,6 +290,9 @@ func (q *sequence) noteUnapplied() {
 	for _, t := range q.turns {
 		if t.changes && !t.applied {
 			names = append(names, t.Name)
+			q.board.set(t.Name, "not applied")
+		} else if !t.applied {
+			q.board.set(t.Name, "unchanged")
 		}
 	}
 	if len(names) > 0 {
