@@ -64,7 +64,7 @@ func command() *cobra.Command {
 		Short: "A node of an AS cluster",
 		Long: "asserver runs a node of an AS cluster.\n\nEvery flag is also a key of the configuration file and an environment variable: grpc-addr is\n" +
 			"--grpc-addr and ASSERVER_GRPC_ADDR. A flag wins over the environment, the environment over the file.",
-		Example:       "  asserver --dev\n  asserver --config node1.yaml",
+		Example:       "  asserver --dev\n  asserver --dev --docker\n  asserver --config node1.yaml",
 		Version:       version.String(),
 		SilenceErrors: true, SilenceUsage: true,
 		Args: cobra.NoArgs,

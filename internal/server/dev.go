@@ -73,7 +73,7 @@ func (n *Node) consoleURL(listening net.Addr) string {
 }
 
 // devCleanUpTimeout bounds the removal of the machines of a --dev node.
-const devCleanUpTimeout = 20 * time.Second
+const devCleanUpTimeout = time.Minute
 
 // removeTemporary ends the machines of a node whose state was in memory, because nothing else knows them. It releases
 // attached machines that were not entrusted to the cluster. Then it removes the node's directory.
@@ -93,9 +93,11 @@ func (n *Node) removeTemporary() error {
 			for _, h := range hosts {
 				listing, err := c.List(ctx, h.ID, fence.Cluster)
 				errs = append(errs, err)
+				n.stopContainers(ctx, c, fence, h.ID, listing.Machines)
 				for _, m := range listing.Machines {
 					errs = append(errs, n.forgetMachine(ctx, c, fence, h.ID, m.Instance))
 				}
+				errs = append(errs, removeNames(ctx, c, fence, h.ID))
 			}
 		}
 	}

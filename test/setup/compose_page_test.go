@@ -31,12 +31,13 @@ CMD ["gunicorn", "--bind", ":8000", "--access-logfile", "-", "notes.wsgi"]
 	shortenDeploys = `sed -i '0,/^$/s//  x-as: {group: {rollout: {checkpointDelay: 1s, bakeTime: 1s}}}/' notes/*.yaml`
 )
 
-// followComposePage runs all commands of docs/guide/compose.md, and leaves no container.
+// followComposePage runs the commands of docs/guide/compose.md that need hosts, and leaves no container.
 func (s *site) followComposePage(composeFile string) {
 	s.needCompose()
 	s.startUnderCompose(composeFile)
 	s.on(s.You, shortenDeploys)
-	s.runCommands(inNotes.Replace(s.page("docs/" + composePage)))
+	_, withHosts, _ := strings.Cut(s.page("docs/"+composePage), "\n## Check the file\n")
+	s.runCommands(inNotes.Replace(withHosts))
 	for _, node := range s.nodes {
 		s.await(node, listRelays+"; docker ps -a | grep notes", "^$")
 	}

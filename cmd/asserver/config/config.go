@@ -5,6 +5,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -26,6 +27,7 @@ type Config struct {
 	Server server.Config
 	File   string // the configuration file; may be empty
 
+	docker              bool
 	logLevel, logFormat string
 	providers, dialects *yaml.Node // as in the file
 	unread              error      // what the file has beyond its first document
@@ -40,6 +42,7 @@ func (c *Config) Register(flags *pflag.FlagSet) {
 	s := &c.Server
 	flags.StringVar(&c.File, "config", "", "read the configuration from `file`")
 	flags.BoolVar(&s.Dev, "dev", false, "run one node on loopback with providers to try, in memory unless data-dir is set")
+	flags.BoolVar(&c.docker, "docker", false, "with dev, also run containers and Compose files on this computer's Docker Engine")
 	flags.StringVar(&s.NodeID, "node-id", "", "name this node `id`, which is unique in the cluster")
 	flags.StringVar(&s.DataDir, "data-dir", "", "keep the replicated log and state in `directory`")
 	flags.StringVar(&s.GRPCAddr, "grpc-addr", s.GRPCAddr, "serve gRPC on `host:port`")
@@ -159,6 +162,11 @@ func (c *Config) Load(flags *pflag.FlagSet) error {
 	}
 	if c.Server.Repository.Password, err = secret.Parse(c.backupPassword); err != nil {
 		return fmt.Errorf("backup-password: %w", err)
+	}
+	if c.docker {
+		if err := c.Server.AddOwnEngine(cmp.Or(os.Getenv("DOCKER_HOST"), "unix:///var/run/docker.sock")); err != nil {
+			return fmt.Errorf("docker: %w", err)
+		}
 	}
 	if c.Server.Dev {
 		if err := c.Server.PrepareDev(); err != nil {

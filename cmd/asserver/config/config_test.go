@@ -1,6 +1,7 @@
 package config
 
 import (
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -288,5 +289,33 @@ func TestAuditAndLimitsAreSections(t *testing.T) {
 		if _, err := load(t, node+text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v", text, err)
 		}
+	}
+}
+
+func TestDockerNeedsDevAndAnEngineOnThisComputer(t *testing.T) {
+	t.Chdir(t.TempDir()) // the path of a socket must be short
+	engine, err := new(net.ListenConfig).Listen(t.Context(), "unix", "engine")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer engine.Close()
+	for _, test := range []struct{ endpoint, file, want string }{
+		{"unix://engine", "node-id: n1", "only possible with --dev"},
+		{"unix://engine", "{dev: true, providers: {compute: {containers: {type: sim}}}}", "already has a provider"},
+		{"unix://missing", "dev: true", "start Docker"},
+		{"ssh://engine", "dev: true", "must be on this computer"},
+	} {
+		t.Setenv("DOCKER_HOST", test.endpoint)
+		if _, err := load(t, test.file, "--docker"); err == nil || !strings.Contains(err.Error(), test.want) {
+			t.Errorf("%+v: %v", test, err)
+		}
+	}
+	t.Setenv("DOCKER_HOST", "unix://engine")
+	s, err := load(t, "", "--dev", "--docker", "--data-dir", t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if p := s.Server.Providers.Compute; p["containers"] == nil || p["local"] == nil {
+		t.Errorf("providers are %+v", p)
 	}
 }

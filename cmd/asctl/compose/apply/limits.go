@@ -83,6 +83,13 @@ func (p *planner) describeExcess(name string, added int) string {
 		total, name, p.project.Namespace, quota)
 }
 
+const noDocker = "the cluster has no provider of type docker, which Compose files need: " +
+	"start asserver --dev --docker to use this computer's Docker, or set up hosts with asctl cluster up"
+
+func (c *Cluster) lacksDocker() bool {
+	return c.Settings != nil && len(c.Settings.ContainerProviders) == 0
+}
+
 // checkSettings compares the provider and the pools with those of the servers. Those have the last word, but can check
 // nothing in a namespace that does not exist.
 func (p *planner) checkSettings() {
@@ -94,10 +101,15 @@ func (p *planner) checkSettings() {
 	}
 	var doubts []Refusal
 	if !slices.Contains(p.Settings.ContainerProviders, p.provider()) {
-		text := fmt.Sprintf("provider %s is none of type docker, which Compose files need and asctl cluster up sets up; "+
-			"choose another with --provider", p.provider())
+		text := fmt.Sprintf("provider %s is not of type docker, which Compose files need; choose another with --provider", p.provider())
+		if p.lacksDocker() {
+			text = noDocker
+		}
 		p.Hints = append(p.Hints, text)
-		if len(p.hosts()) == 0 {
+		buildsInVain := p.lacksDocker() && p.Flags.Provider == "" && len(p.project.Builds()) > 0
+		if buildsInVain {
+			p.Refusals = append(p.Refusals, Refusal{Text: text})
+		} else if len(p.hosts()) == 0 {
 			doubts = append(doubts, Refusal{Text: text})
 		}
 	}

@@ -2,6 +2,7 @@ package apply
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"path"
@@ -98,6 +99,8 @@ func (p *planner) findProvider() (string, error) {
 			return DefaultProvider, nil
 		case len(names) == 1:
 			return names[0], nil
+		case len(names) > 1 && p.lacksDocker():
+			return "", errors.New(noDocker)
 		case len(names) > 1:
 			return "", fmt.Errorf("the providers %s have hosts: name the one of type docker with --provider",
 				strings.Join(names, ", "))

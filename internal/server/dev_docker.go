@@ -1,0 +1,74 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/compute/docker"
+)
+
+// devContainers is the provider's name, as after asctl cluster up.
+const devContainers = "containers"
+
+// AddOwnEngine gives a --dev node a provider whose only host is the Docker Engine at the endpoint. The host has no
+// address, so no port is published, and the node reaches the containers on their bridge.
+func (c *Config) AddOwnEngine(endpoint string) error {
+	socket, isLocal := strings.CutPrefix(endpoint, "unix://")
+	switch {
+	case !c.Dev:
+		return errors.New("only possible with --dev; a cluster gets Docker hosts from asctl host add")
+	case c.Providers.Compute[devContainers] != nil:
+		return fmt.Errorf("the configuration file already has a provider %s", devContainers)
+	case !isLocal:
+		return fmt.Errorf("DOCKER_HOST is %s, but the engine must be on this computer: unset it, or set it to unix://PATH", endpoint)
+	}
+	conn, err := (&net.Dialer{Timeout: 5 * time.Second}).Dial("unix", socket)
+	if err != nil {
+		return fmt.Errorf("%w; start Docker, join the group docker, or name its socket in DOCKER_HOST", err)
+	}
+	settings := &docker.Settings{Hosts: map[string]docker.Host{"docker": {Zone: autoscaling.DefaultZone, Endpoint: endpoint}}}
+	settings.SetDefaults()
+	if c.Providers.Compute == nil {
+		c.Providers.Compute = Named[providers.Compute]{}
+	}
+	c.Providers.Compute[devContainers] = settings
+	return conn.Close()
+}
+
+// devStopTimeout is that of docker compose down.
+const devStopTimeout = 10 * time.Second
+
+// stopContainers lets programs save their data before they are removed, since volumes outlast the node.
+func (n *Node) stopContainers(ctx context.Context, c providers.Compute, fence providers.Fence, host string, all []providers.Machine) {
+	if _, isDocker := c.(*docker.Provider); !isDocker {
+		return
+	}
+	var stops sync.WaitGroup
+	for _, m := range all {
+		i := n.cluster.View().FindInstance(autoscaling.InstanceID(m.Instance))
+		if i != nil && !i.OnlyReleased() {
+			stops.Go(func() { _ = c.Stop(ctx, fence, host, m.Instance, devStopTimeout) }) // the removal reports what fails
+		}
+	}
+	stops.Wait()
+}
+
+// removeNames removes the relays and the networks that the cluster has on a host.
+func removeNames(ctx context.Context, c providers.Compute, fence providers.Fence, host string) error {
+	keeper, ok := c.(providers.NameKeeper)
+	if !ok {
+		return nil
+	}
+	namespaces, err := keeper.NamespacesWithNames(ctx, host, fence.Cluster)
+	for _, namespace := range namespaces {
+		err = errors.Join(err, keeper.SetNames(ctx, fence, host, namespace, nil))
+	}
+	return err
+}
