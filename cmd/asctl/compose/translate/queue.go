@@ -66,21 +66,30 @@ type worker struct {
 
 func (w *worker) isInCommand() bool { return len(w.line.words) > 0 }
 
+var (
+	// onlyMentions matches the programs that do not run what their arguments name.
+	onlyMentions      = regexp.MustCompile(`^(echo|printf|cd|mkdir|rm|chown|chmod|gem)$`)
+	startsCeleryNodes = regexp.MustCompile(`celery .*\bmulti (re)?start`)
+)
+
 // findWorker looks for a library's command. The last one counts. Without any, the worker has no library.
 func (s *service) findWorker() *worker {
 	found := &worker{service: s}
 	var assignments, background []string
+	hasStartedOne := false
 	for _, line := range commandLines(s.Configuration) {
 		if w := s.workerIn(line); w != nil {
-			w.hasSibling = found.hasSibling || found.line.isInBackground
+			w.hasSibling = hasStartedOne
+			hasStartedOne = hasStartedOne || !onlyMentions.MatchString(line.words[0])
 			w.assign(slices.Concat(assignments, line.words[:w.program]))
 			w.background = background
 			found = w
 		}
+		hasStartedOne = hasStartedOne || startsCeleryNodes.MatchString(strings.Join(line.words, " "))
 		if line.isInBackground {
 			background = append(background, line.words...)
 		}
-		if len(line.words) > 0 && line.words[0] == "export" {
+		if line.setsVariables() {
 			assignments = append(assignments, line.words...)
 		}
 	}
@@ -185,7 +194,9 @@ func (w *worker) expand(word string, withSecrets bool) string {
 	return shellReference.ReplaceAllStringFunc(word, func(reference string) string {
 		name, otherwise, _ := strings.Cut(strings.Trim(reference, "${}"), ":-")
 		mayBeSecret := w.Configuration.SecretEnv[name] != "" || w.assigned[name] != ""
-		if mayBeSecret && !withSecrets {
+		mayBeSetElsewhere := w.variable(name) == "" // by the image, or by a file that the script reads
+		isUnfitForNames := mayBeSecret || mayBeSetElsewhere
+		if isUnfitForNames && !withSecrets {
 			return "$"
 		}
 		return cmp.Or(w.variable(name), otherwise, "$")

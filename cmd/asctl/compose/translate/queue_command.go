@@ -85,6 +85,12 @@ func splitScript(script *string) (lines []commandLine) {
 	return lines
 }
 
+// setsVariables reports whether the line's assignments also hold for later ones.
+func (l commandLine) setsVariables() bool {
+	program := slices.IndexFunc(l.words, func(word string) bool { return !assignment.MatchString(word) })
+	return program < 0 || l.words[program] == "export"
+}
+
 func unquoted(token string) string {
 	if words, err := shellwords.Parse(token); err == nil && len(words) == 1 {
 		return words[0]

@@ -150,6 +150,9 @@ func (w *worker) readRQ() {
 	w.wrapper = pythonWrapper(rqStop)
 }
 
+// beatOption also matches -B among other switches, as in -EB.
+var beatOption = regexp.MustCompile(`^(--beat$|-E?B)`)
+
 func (w *worker) readCelery() {
 	w.url = w.args.value("-b", "--broker")
 	if queues := w.args.value("-Q", "--queues"); queues != "" {
@@ -166,7 +169,7 @@ func (w *worker) readCelery() {
 	w.needs = "the program must set task_acks_late = True, and should set worker_prefetch_multiplier = 1; " +
 		"a delayed task counts as a running one"
 	isSingle := w.Group.GetMinSize() == 1 && w.Group.GetMaxSize() == 1
-	runsBeat := w.args.has("-B", "--beat") || w.background.has("beat")
+	runsBeat := slices.ContainsFunc(w.args, beatOption.MatchString) || w.background.has("beat")
 	if runsBeat && !isSingle {
 		w.refuse(at("command"), "with beat, each worker sends the periodic tasks, and at size 0 none does: give beat a service of its own")
 	}

@@ -61,6 +61,9 @@ def check():
         stats = ask(mailbox, "stats", [8])
     if stats["pool"].get("processes") == [stats["pid"]]:
         sys.exit("Celery's pool solo answers nothing during a task: start it with -P threads -c 1")
+    options = stats.get("broker", {}).get("transport_options") or {}
+    if set(options.get("priority_steps", [])) - {0, 3, 6, 9}:
+        sys.exit("x-as.queue counts only Celery's default priority_steps: remove that setting")
     return "idle"
 if sys.argv[2:]:
     watch(int(sys.argv[2]))
