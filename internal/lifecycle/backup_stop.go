@@ -34,7 +34,6 @@ func EndBackupStop(tx *fsm.Tx, i *autoscaling.Instance) {
 	c := *i
 	c.LaunchDeadline = tx.Now().Add(LaunchTimeout(tx.Group(i.Group).For(i)))
 	c.StatusReason = ""
-	c.Waits = nil
 	FinishStep(tx, &c, "")
 }
 

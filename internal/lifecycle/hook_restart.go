@@ -14,7 +14,10 @@ import (
 func isRestarting(i *autoscaling.Instance) bool { return i.Returns() && i.StoppedFor != "" }
 
 // HasStopJobs reports whether jobs prepare the instance for a backup's stop, or have done so. They may end its program.
-func HasStopJobs(i *autoscaling.Instance) bool { return i.Restarts() && len(i.Waits) > 0 }
+// It is false from step START on, although their waits stay until the program runs: see stopJobOf.
+func HasStopJobs(i *autoscaling.Instance) bool {
+	return i.Restarts() && len(i.Waits) > 0 && i.Step != autoscaling.StepStart
+}
 
 func needsStopJobs(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) bool {
 	if !IsStoppedByBackup(tx.Reader, i) {

@@ -82,6 +82,9 @@ func recordRunning(tx *fsm.Tx, i, c *autoscaling.Instance, r Machine) {
 		return
 	}
 	c.MachineRunning = true
+	if c.Restarts() {
+		c.Waits = nil // the new run of the program gets its own terminating jobs
+	}
 	if c.Step == autoscaling.StepCreate {
 		lifecycle.FinishStep(tx, c, note.Text(r.MachineID))
 		return
