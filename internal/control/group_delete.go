@@ -106,6 +106,7 @@ func (o Operations) deleteGroup(tx *fsm.Tx, g autoscaling.Group, req DeleteGroup
 	if req.SkipHooks {
 		lifecycle.EndTerminatingWaits(tx, &g, lifecycle.Portion-activity.Removals)
 	}
+	lifecycle.EndInspections(tx, g.UID)
 	if tx.Counts(g.UID).InstancesAndJobs() == 0 {
 		lifecycle.FinishDeletion(tx, tx.Group(g.UID))
 	}

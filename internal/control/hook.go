@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -45,19 +46,35 @@ func (o Operations) UpdateLifecycleHook(
 	return lifecycleHooks.update(tx, req, o.checkHook)
 }
 
-// DeleteLifecycleHook deletes a hook. Instances that wait in it go on waiting. If its job waits for
-// the next version, the earlier versions keep theirs.
+// DeleteLifecycleHook deletes a hook, or the jobs that a pruned one has left. Instances that wait in it go on waiting.
 func (o Operations) DeleteLifecycleHook(tx *fsm.Tx, req ChildRequest) error {
-	var deleted *autoscaling.LifecycleHook
-	err := lifecycleHooks.delete(tx, req, func(g *autoscaling.Group, h *autoscaling.LifecycleHook) error {
+	withRetired := *lifecycleHooks
+	withRetired.get = func(r fsm.Reader, group autoscaling.UID, id string) *autoscaling.LifecycleHook {
+		return cmp.Or(r.LifecycleHook(group, id), retiredHook(r, group, id))
+	}
+	return withRetired.delete(tx, req, func(g *autoscaling.Group, h *autoscaling.LifecycleHook) error {
 		forgetFailuresOf(tx, g, h)
-		deleted = h
 		return nil
 	})
-	if err == nil && deleted.NextVersion {
-		retire(tx, *deleted)
+}
+
+// PruneHookRequest asks to delete a hook, and to leave earlier versions their launch jobs.
+type PruneHookRequest struct {
+	ChildRequest
+	// BeforeDeploy counts the version that the group names now among the earlier ones.
+	BeforeDeploy bool
+}
+
+// PruneLifecycleHook deletes a hook so that a rollback launches a version as it was.
+func (o Operations) PruneLifecycleHook(tx *fsm.Tx, req PruneHookRequest) error {
+	g, h, err := FindLifecycleHook(tx.Reader, req.Name)
+	if err != nil {
+		return err
 	}
-	return err
+	if err := o.DeleteLifecycleHook(tx, req.ChildRequest); err != nil {
+		return err
+	}
+	return retire(tx, g, h, req.BeforeDeploy)
 }
 
 // checkHook checks a hook. The notification target must exist when it is set or

@@ -21,7 +21,7 @@ func (o Operations) checkHookJob(tx *fsm.Tx, g *autoscaling.Group, h, was *autos
 			return err
 		}
 	}
-	was = cmp.Or(was, retiredHook(tx.Reader, g, h.ID), &autoscaling.LifecycleHook{})
+	was = cmp.Or(was, retiredHook(tx.Reader, g.UID, h.ID), &autoscaling.LifecycleHook{})
 	h.NextVersion = h.NextVersion && hasLaunchJob(h)
 	isSameJob := reflect.DeepEqual(h.Job, was.Job) && h.JobGroup == was.JobGroup && h.Transition == was.Transition
 	if isSameJob && h.NextVersion == was.NextVersion && slices.Equal(h.Causes, was.Causes) {
@@ -56,7 +56,8 @@ func (o Operations) checkHookJob(tx *fsm.Tx, g *autoscaling.Group, h, was *autos
 
 // forgetFailuresOf lets a group launch at once when a job changes or goes that may have failed its launches.
 func forgetFailuresOf(tx *fsm.Tx, g *autoscaling.Group, was *autoscaling.LifecycleHook) {
-	if hasLaunchJob(was) && lifecycle.HasFailures(tx.Reader, g) {
+	ranForLaunches := hasLaunchJob(was) || was.Retired
+	if ranForLaunches && lifecycle.HasFailures(tx.Reader, g) {
 		mended := *g
 		lifecycle.ResetLaunchFailures(tx, &mended)
 		lifecycle.PutGroup(tx, &mended)

@@ -78,6 +78,10 @@ func beginAwaitedJobs(tx *fsm.Tx, g *autoscaling.Group, named *autoscaling.Confi
 	}
 }
 
+func isSameVersion(v, other *autoscaling.ConfigurationVersion) bool {
+	return other != nil && v.Configuration == other.Configuration && v.Version == other.Version
+}
+
 func hooksAwaitingVersion(r fsm.Reader, g *autoscaling.Group) (hooks []*autoscaling.LifecycleHook) {
 	for h := range r.HooksWithRetired(g.UID) {
 		if h.NextVersion {
@@ -87,27 +91,33 @@ func hooksAwaitingVersion(r fsm.Reader, g *autoscaling.Group) (hooks []*autoscal
 	return hooks
 }
 
-// retire keeps the former jobs of a deleted hook, out of the callers' sight. A new hook with its id takes them over.
-func retire(tx *fsm.Tx, h autoscaling.LifecycleHook) {
-	if count(tx.HooksWithRetired(h.Group)) >= 2*autoscaling.MaxHooks {
-		return
+// retire keeps the jobs that a deleted hook had for earlier versions. A new hook with its id takes them over.
+func retire(tx *fsm.Tx, g *autoscaling.Group, was *autoscaling.LifecycleHook, beforeDeploy bool) error {
+	named, _ := lifecycle.NamedVersion(tx.Reader, g)
+	if named == nil || !hasLaunchJob(was) {
+		return nil
 	}
+	h := *was
+	h.NextVersion = beforeDeploy
+	h.Former = formerJobs(tx.Reader, g, &h, was)
 	h.Retired = true
 	h.Job = nil
-	h.Former = slices.Clone(h.Former)
-	g := tx.Group(h.Group)
-	isRolledBack := g.Refresh.Governs() && !g.Refresh.Advances()
-	if named, _ := lifecycle.NamedVersion(tx.Reader, g); named != nil && isRolledBack { // it may be deployed again
-		h.Former = endFormerJobs(h.Former, named.Configuration, named.Version)
-	}
+	h.UpdateTime = tx.Now()
 	for n := range h.Former {
 		h.Former[n].ByProgram = false
 	}
 	tx.PutLifecycleHook(&h)
+	forgetRetired(tx, g, named)
+	if retired := count(tx.HooksWithRetired(g.UID)) - count(tx.LifecycleHooks(g.UID)); retired > autoscaling.MaxHooks {
+		return autoscaling.Errorf(autoscaling.WrongState,
+			"group %s already keeps the jobs of %d pruned hooks for a rollback: `asctl hook delete` ends that of %s for all versions",
+			g.ID, autoscaling.MaxHooks, h.ID)
+	}
+	return nil
 }
 
-func retiredHook(r fsm.Reader, g *autoscaling.Group, id string) *autoscaling.LifecycleHook {
-	for h := range r.HooksWithRetired(g.UID) {
+func retiredHook(r fsm.Reader, group autoscaling.UID, id string) *autoscaling.LifecycleHook {
+	for h := range r.HooksWithRetired(group) {
 		if h.Retired && h.ID == id {
 			return h
 		}

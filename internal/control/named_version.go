@@ -59,7 +59,7 @@ func followNamedVersion(tx *fsm.Tx, g *autoscaling.Group, before groupVersions) 
 	named, _ := lifecycle.NamedVersion(tx.Reader, g)
 	changed := (named == nil) != (before.named == nil) || named != nil && named.Digest != before.named.Digest
 	starts := named != nil && g.RefreshesOnChange() && (changed || !before.onChange)
-	if named != nil && changed {
+	if named != nil && !isSameVersion(named, before.named) { // also with an equal digest
 		beginAwaitedJobs(tx, g, named)
 	}
 	if starts && changed {

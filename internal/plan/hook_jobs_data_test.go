@@ -113,6 +113,8 @@ func TestJobsAroundTheStopForABackup(t *testing.T) {
 		"the backup ends before":    "back-up; end-backup; 3m; ? 0 hooks, serving [v1]",
 		"a removal in a job":        "back-up; 30s; desired 0; 15s; ? machines 1; 2m; ? hooks [a:BACKUP], failures [twin, machines 0",
 		"a removal in the stop":     "back-up; 2m; desired 0; 1m; ? hooks [a:BACKUP], failures [twin, machines 0",
+		"the start fails":           "back-up; 2m; fail-start; 1m; ? hooks [a:BACKUP, failures [twin",
+		"a removal afterwards":      "unhook up; back-up; 2m; end-backup; 2m; desired 0; 2m; ? hooks [a:BACKUP a:SCALE_IN]",
 		"a missed job is told":      "back-up; 2m; hook c inside; desired 0; 1m; ? failures [the machine, machines 0",
 		"a job ends the program":    "back-up; 30s; crash; 2m; end-backup; 2m; ? " + restarted,
 	})

@@ -36,12 +36,25 @@ func TestLaunchJobs(t *testing.T) {
 		"stay through many changes": "hook up inside only1;" + strings.Repeat("hook up inside only9 next; deploy; 2s;", 12) +
 			"5m; ? ROLLED_BACK; crash; 12m; ? serving [v1], only1:",
 		"leave a program its versions": "hook up plain; hook up inside next; crash; 1m; ? waits 1., pool 0, 0 hooks",
-		"outlast a prune": `hook up inside only1; hook up inside only1 next; unhook up; deploy; 3m; ? serving [v2], 0 hooks;
+		"outlast a prune": `hook up inside only1; prune-hook up next; deploy; 3m; ? serving [v2], 0 hooks;
 			hook up inside only2; rollback; 3m; ? serving [v1], hooks [only1:DEPLOY]`,
-		"of a pruned hook": `hook up inside; hook up inside next; unhook up; deploy; 3m;
+		"of a pruned hook": `hook up inside; prune-hook up next; deploy; 3m;
 			rollback; 3m; ? 1 hooks; delete force; 2m; ? DELETED`,
+		"end with a deletion": "hook up inside; hook up inside next; unhook up; crash; 3m; ? serving [v1], 0 hooks",
+		"end after a prune":   "hook up inside; prune-hook up next; unhook up; crash; 3m; ? serving [v1], 0 hooks",
+		"outlast a later rename": `hook up inside; deploy; 3m; prune-hook up; hook up2 inside;
+			rollback; 3m; ? serving [v1], hooks [up:DEPLOY up:DEPLOY]`,
+		"are kept up to a bound":     prunesOf(autoscaling.MaxHooks+1) + "! already keeps",
 		"stop waiting for a version": "hook up inside next; crash; 1m; ? 0 hooks; hook up inside; crash; 3m; ? 1 hooks",
 	})
+}
+
+func prunesOf(hooks int) string {
+	var script strings.Builder
+	for n := range hooks {
+		fmt.Fprintf(&script, "hook up%d inside; prune-hook up%[1]d next;", n)
+	}
+	return script.String()
 }
 
 func TestAHundredLaunchJobsTakeTurns(t *testing.T) {
@@ -85,6 +98,7 @@ func TestAFailedInstanceIsKept(t *testing.T) {
 			1m; ? machines 1; sick; 30s; ? waits 1.`,
 		"only if it runs":      "crash; 30s; ? waits 0., machines 1",
 		"only if it is sick":   "desired 0; 30s; ? machines 0",
+		"nor a deletion":       "sick; 15s; ? waits 1.; delete force; 45s; ? DELETED",
 		"and delays no deploy": "sick; 15s; deploy; 90s; ? waits 1., refresh SUCCESSFUL",
 	})
 }

@@ -36,6 +36,9 @@ func (w *jobWorld) requestAboutHooks(tx *fsm.Tx, verb, arg string) error {
 		return errorOf(w.ops.CreateLifecycleHook(tx, req))
 	case "unhook":
 		return w.ops.DeleteLifecycleHook(tx, control.ChildRequest{Name: name})
+	case "prune-hook":
+		req := control.PruneHookRequest{ChildRequest: control.ChildRequest{Name: name}, BeforeDeploy: traits == "next"}
+		return w.ops.PruneLifecycleHook(tx, req)
 	case "complete", "answer":
 		return w.completeAction(tx, verb, autoscaling.HookResult(arg))
 	case "delete-twin":
@@ -88,6 +91,11 @@ func (w *jobWorld) requestBesideHooks(tx *fsm.Tx, verb, arg string) error {
 		return beginMove(tx, w.ops)
 	case "end-backup":
 		lifecycle.EndJob(tx, lifecycle.RunningBackup(tx.Reader, w.group()), autoscaling.JobCancelled, "")
+		return nil
+	case "fail-start": // after a backup's stop
+		lifecycle.EndJob(tx, lifecycle.RunningBackup(tx.Reader, w.group()), autoscaling.JobCancelled, "")
+		lifecycle.EndBackupStop(tx, lifecycle.ReturningInstance(tx.Reader, w.group()))
+		lifecycle.FailLaunch(tx, new(*lifecycle.ReturningInstance(tx.Reader, w.group())), "")
 		return nil
 	case "skip-hooks":
 		return errorOf(w.ops.DeleteGroup(tx, control.DeleteGroupRequest{Name: theGroup, Force: true, SkipHooks: true}))

@@ -274,10 +274,7 @@ func (a *applier) take(ctx context.Context, s *step) (err error) {
 	switch {
 	case s.isTaken:
 	case s.document == nil:
-		if err := a.keepForRollback(ctx, s); err != nil {
-			return err
-		}
-		_, err = s.kind.Delete(ctx, a.conn, s.name, resource.Deletion{})
+		err = a.sendPrune(ctx, s)
 		if status.Code(err) == codes.NotFound {
 			err = nil
 		}

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -9,7 +10,6 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -55,29 +55,57 @@ func (s *step) setNextVersion(next bool) {
 
 // changesVersion reports whether the group names a version, and the steps make it name another.
 func (a *applier) changesVersion(ctx context.Context, group string) (bool, error) {
-	s := a.stepOf(group)
-	if s == nil {
-		current, err := resource.Groups.Get(ctx, a.conn, group, pb.Consistency_CONSISTENCY_UNSPECIFIED)
-		if err != nil {
-			return false, err
-		}
-		s = &step{current: current}
+	s, err := a.stepOrCurrent(ctx, resource.Groups, group)
+	if err != nil {
+		return false, err
 	}
 	had, _ := s.current.(*pb.Group)
 	if had.GetConfiguration().GetName() == "" {
 		return false, nil
 	}
+	name := configurationOf(group, had)
+	wanted := had
 	if slices.ContainsFunc(s.paths, func(path string) bool { return strings.HasPrefix(path, "configuration") }) {
+		wanted = s.outcome().(*pb.Group)
+	} else if a.stepOf(name) == nil {
+		return false, nil
+	}
+	if configurationOf(group, wanted) != name {
 		return true, nil
 	}
-	version := had.Configuration.Version
-	followsLatest := version.GetNumberValue() == 0 && version.GetStringValue() != "DEFAULT"
-	configuration := a.stepOf(configurationOf(group, had))
-	return followsLatest && configuration != nil && apply.MakesVersion(configuration.paths), nil
+	configuration, err := a.stepOrCurrent(ctx, resource.Configurations, name)
+	if err != nil {
+		return true, unlessWithheld(err)
+	}
+	before, _ := configuration.current.(*pb.Configuration)
+	after := &pb.Configuration{Version: before.GetVersion(), DefaultVersion: before.GetDefaultVersion()}
+	if apply.MakesVersion(configuration.paths) {
+		after.Version++
+	}
+	if slices.Contains(configuration.paths, "default_version") {
+		after.DefaultVersion = configuration.outcome().(*pb.Configuration).DefaultVersion
+	}
+	return versionNamedBy(had, before) != versionNamedBy(wanted, after), nil
 }
 
-// settleNextVersions follows the steps. A job still waits if the version has stayed, as when a group is pinned to the one
-// that it had, or if an equal apply has brought the version first.
+// stepOrCurrent returns the step of a resource, or else one that has only its present state.
+func (a *applier) stepOrCurrent(ctx context.Context, k *resource.Kind, name string) (*step, error) {
+	if s := a.stepOf(name); s != nil {
+		return s, nil
+	}
+	current, err := k.Get(ctx, a.conn, name, pb.Consistency_CONSISTENCY_UNSPECIFIED)
+	return &step{current: current}, err
+}
+
+func versionNamedBy(g *pb.Group, c *pb.Configuration) int32 {
+	version := g.GetConfiguration().GetVersion()
+	if version.GetStringValue() == "DEFAULT" {
+		return c.GetDefaultVersion()
+	}
+	return cmp.Or(int32(version.GetNumberValue()), c.GetVersion())
+}
+
+// settleNextVersions follows the steps. A job still waits if an equal apply has brought the version first.
 func (a *applier) settleNextVersions(ctx context.Context, steps []*step) error {
 	for _, s := range steps {
 		if h, _ := s.outcome().(*pb.LifecycleHook); !h.GetNextVersion() || a.Flags.DryRun {
@@ -94,30 +122,18 @@ func (a *applier) settleNextVersions(ctx context.Context, steps []*step) error {
 	return nil
 }
 
-// keepForRollback precedes a prune. If a launch job goes with a deploy, or after one has failed, next_version lets the
-// earlier versions keep it.
-func (a *applier) keepForRollback(ctx context.Context, s *step) error {
-	had, _ := s.current.(*pb.LifecycleHook)
-	if !resource.HasLaunchJob(had) {
-		return nil
+// sendPrune deletes the step's resource. Earlier versions keep a launch job, as they do when it changes.
+func (a *applier) sendPrune(ctx context.Context, s *step) error {
+	if had, _ := s.current.(*pb.LifecycleHook); !resource.HasLaunchJob(had) {
+		_, err := s.kind.Delete(ctx, a.conn, s.name, resource.Deletion{})
+		return err
 	}
 	group, _ := resource.SplitName(s.name)
 	deploys, err := a.changesVersion(ctx, group)
 	if err != nil {
 		return err
 	}
-	g, err := pb.NewGroupServiceClient(a.conn).GetGroup(ctx, &pb.GetGroupRequest{Name: group})
-	keeps := deploys || app.IsRolledBack(g)
-	if err != nil || keeps == had.NextVersion {
-		return err
-	}
-	_, err = s.kind.Update(ctx, a.conn, &pb.LifecycleHook{Name: s.name, NextVersion: keeps}, []string{"next_version"})
-	switch status.Code(err) {
-	case codes.NotFound:
-	case codes.PermissionDenied, codes.FailedPrecondition:
-		a.Note("warning: a rollback starts the old version without %s: %s", resource.NounAndName(s.name), status.Convert(err).Message())
-	default:
-		return err
-	}
-	return nil
+	request := &pb.DeleteLifecycleHookRequest{Name: s.name, KeepForRollback: true, BeforeDeploy: deploys}
+	_, err = pb.NewLifecycleHookServiceClient(a.conn).DeleteLifecycleHook(ctx, request)
+	return err
 }

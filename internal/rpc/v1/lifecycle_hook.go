@@ -53,6 +53,9 @@ func (s lifecycleHookService) ListLifecycleHooks(
 	ctx context.Context, req *pb.ListLifecycleHooksRequest,
 ) (*pb.ListLifecycleHooksResponse, error) {
 	page, err := s.listChildren(ctx, req)
+	if err == nil {
+		s.warnOfPrunedJobs(ctx, req.GetParent())
+	}
 	return &pb.ListLifecycleHooksResponse{LifecycleHooks: page.Rows, NextPageToken: page.Next, TotalSize: page.Total}, err
 }
 
@@ -65,7 +68,12 @@ func (s lifecycleHookService) UpdateLifecycleHook(
 func (s lifecycleHookService) DeleteLifecycleHook(
 	ctx context.Context, req *pb.DeleteLifecycleHookRequest,
 ) (*emptypb.Empty, error) {
-	return s.deleteChild(ctx, req)
+	if !req.GetKeepForRollback() {
+		return s.deleteChild(ctx, req)
+	}
+	hook := control.ChildRequest{Name: childName(req.GetName())}
+	prune := control.PruneHookRequest{ChildRequest: hook, BeforeDeploy: req.GetBeforeDeploy()}
+	return remove(ctx, s.api, req, s.operations.PruneLifecycleHook, prune)
 }
 
 // lifecycleHookMessage shows a hook of the group.

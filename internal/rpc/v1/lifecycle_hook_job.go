@@ -3,10 +3,13 @@ package v1
 import (
 	"context"
 	"fmt"
+	"strings"
+	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/rpc"
 	"github.com/asctl/as/internal/rpc/convert"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -56,6 +59,30 @@ func addHookRun(m *pb.Job, r fsm.Reader, run *autoscaling.HookRun) {
 	m.HookInstance = string(run.Instance)
 	if g := r.Group(run.Group); g != nil {
 		m.HookGroup = g.ID
+	}
+}
+
+// warnOfPrunedJobs names the pruned hooks whose jobs the group's new instances still run, since no list has them.
+func (a *api) warnOfPrunedJobs(ctx context.Context, group string) {
+	r := a.node.View().Reader
+	g, err := control.FindGroup(r, groupName(group))
+	if err != nil {
+		return
+	}
+	v := lifecycle.ConfigurationOf(r, g)
+	if v == nil {
+		return
+	}
+	var ids []string
+	for h := range r.HooksWithRetired(g.UID) {
+		isBeingApplied := h.NextVersion && a.node.Now().Sub(h.UpdateTime) < time.Minute
+		if job, _ := h.JobFor(v.Configuration, v.Version); h.Retired && job != nil && !isBeingApplied {
+			ids = append(ids, h.ID)
+		}
+	}
+	if len(ids) > 0 {
+		rpc.Warn(ctx, fmt.Sprintf("group %s launches version %d, which keeps the jobs of pruned hooks: %s; `asctl hook delete` ends one",
+			g.ID, v.Version, strings.Join(ids, ", ")))
 	}
 }
 

@@ -966,7 +966,12 @@ type DeleteLifecycleHookRequest struct {
 	// changes nothing. The same id with other content is refused (`ALREADY_EXISTS`, `IDEMPOTENCY_MISMATCH`).
 	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// Dry run: all checks are made and the response is returned, but nothing is changed.
-	ValidateOnly  bool `protobuf:"varint,3,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	ValidateOnly bool `protobuf:"varint,3,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	// Lets the versions before the one that the group names keep their launch job, as `asctl apply --prune` does. Default
+	// false: no version runs the job, even if an earlier deletion has kept it.
+	KeepForRollback bool `protobuf:"varint,4,opt,name=keep_for_rollback,json=keepForRollback,proto3" json:"keep_for_rollback,omitempty"`
+	// With `keep_for_rollback`: the present version keeps the job too, since another is about to be deployed.
+	BeforeDeploy  bool `protobuf:"varint,5,opt,name=before_deploy,json=beforeDeploy,proto3" json:"before_deploy,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1018,6 +1023,20 @@ func (x *DeleteLifecycleHookRequest) GetRequestId() string {
 func (x *DeleteLifecycleHookRequest) GetValidateOnly() bool {
 	if x != nil {
 		return x.ValidateOnly
+	}
+	return false
+}
+
+func (x *DeleteLifecycleHookRequest) GetKeepForRollback() bool {
+	if x != nil {
+		return x.KeepForRollback
+	}
+	return false
+}
+
+func (x *DeleteLifecycleHookRequest) GetBeforeDeploy() bool {
+	if x != nil {
+		return x.BeforeDeploy
 	}
 	return false
 }
@@ -1802,12 +1821,14 @@ const file_autoscaling_v1_lifecycle_hook_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly:\xf7\x01\xbaH\xf3\x01\x1a\xf0\x01\n" +
-	"\x13lifecycle_hook.name\x12alifecycle_hook.name must be namespaces/{namespace}/groups/{group}/lifecycleHooks/{lifecycle_hook}\x1avthis.lifecycle_hook.name.matches('^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/lifecycleHooks/[a-z0-9-]{1,63}$')\"\xdf\x01\n" +
+	"\x13lifecycle_hook.name\x12alifecycle_hook.name must be namespaces/{namespace}/groups/{group}/lifecycleHooks/{lifecycle_hook}\x1avthis.lifecycle_hook.name.matches('^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/lifecycleHooks/[a-z0-9-]{1,63}$')\"\xb0\x02\n" +
 	"\x1aDeleteLifecycleHookRequest\x12s\n" +
 	"\x04name\x18\x01 \x01(\tB_\xe0A\x02\xbaHY\xc8\x01\x01rT2R^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/lifecycleHooks/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xf3\x02\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\x12*\n" +
+	"\x11keep_for_rollback\x18\x04 \x01(\bR\x0fkeepForRollback\x12#\n" +
+	"\rbefore_deploy\x18\x05 \x01(\bR\fbeforeDeploy\"\xf3\x02\n" +
 	"\x1bListLifecycleActionsRequest\x12X\n" +
 	"\x06parent\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
 	"\tpage_size\x18\x02 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\bpageSize\x12'\n" +

@@ -26,7 +26,7 @@ func (c *Cluster) Hook(service, id string) *pb.LifecycleHook {
 
 // MakesVersion reports whether the change of these fields of a configuration gives it a new version.
 func MakesVersion(paths []string) bool {
-	return len(without(paths, []string{"labels", "external_names"})) > 0
+	return len(without(paths, []string{"labels", "external_names", "dialect_fields", "default_version"})) > 0
 }
 
 // planHooks leaves out the hooks that a service cannot have yet, and says when the others begin to run.
