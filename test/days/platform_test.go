@@ -20,7 +20,7 @@ func (platform) IsUnreachable(*autoscaling.Instance) bool           { return fal
 func (platform) KeepsNames(string) bool                             { return false }
 
 func (platform) ParkModes(string) []autoscaling.ParkMode {
-	return []autoscaling.ParkMode{autoscaling.ParkPaused}
+	return []autoscaling.ParkMode{autoscaling.ParkPaused, autoscaling.ParkStopped}
 }
 
 func (platform) MetricSource(name string) lifecycle.MetricSource {
