@@ -28,11 +28,11 @@ const (
 	failsItsJob flaw = "fails its launch job"
 )
 
-// The places of a job, as the end of its hook's spec.
+// The places of a job, as the end of its hook's spec. Each resets the others, since an apply keeps what it omits.
 const (
-	inInstance = ", inInstance: true}"
-	inOwnGroup = "}"
-	inTools    = "}, jobGroup: tools"
+	inInstance = `, inInstance: true}, jobGroup: ""`
+	inOwnGroup = `, inInstance: false}, jobGroup: ""`
+	inTools    = `, inInstance: false}, jobGroup: tools`
 )
 
 // jobFields are the hooks with jobs.
