@@ -52,7 +52,7 @@ func openWaits(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 			HeartbeatTimeout: h.HeartbeatTimeout, DefaultResult: h.DefaultResult,
 			StartTime: now, Job: cmp.Or(stopJobOf(before, h), newWaitJob(tx.Reader, g, h, i)),
 		}
-		if isRestarting(i) {
+		if isRestarting(i) || keepsForInspection(tx.Reader, g, h, i) { // ABANDON would end the other hooks' waits
 			i.Waits[n].DefaultResult = autoscaling.ResultContinue
 		}
 		next, last := i.Waits[n].Timeouts()

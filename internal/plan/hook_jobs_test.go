@@ -96,10 +96,11 @@ func TestAFailedInstanceIsKept(t *testing.T) {
 	playAll(t, 6, withJobGroup+"create; 1m; hook look plain UNHEALTHY", map[string]string{
 		"one at a time": `sick; 30s; ? waits 1., pool 1, machines 2; sick; 1m; ? waits 1., records 3, machines 2;
 			1m; ? machines 1; sick; 30s; ? waits 1.`,
-		"only if it runs":      "crash; 30s; ? waits 0., machines 1",
-		"only if it is sick":   "desired 0; 30s; ? machines 0",
-		"nor a deletion":       "sick; 15s; ? waits 1.; delete force; 45s; ? DELETED",
-		"and delays no deploy": "sick; 15s; deploy; 90s; ? waits 1., refresh SUCCESSFUL",
+		"only if it runs":        "crash; 30s; ? waits 0., machines 1",
+		"only if it is sick":     "desired 0; 30s; ? machines 0",
+		"and ends no other wait": "hook save plain patient; sick; 3m; ? waits 1., machines 2",
+		"nor a deletion":         "sick; 15s; ? waits 1.; delete force; 45s; ? DELETED",
+		"and delays no deploy":   "sick; 15s; deploy; 90s; ? waits 1., refresh SUCCESSFUL",
 	})
 }
 

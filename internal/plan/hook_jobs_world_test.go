@@ -155,6 +155,8 @@ func setHookTraits(h *autoscaling.LifecycleHook, id, traits string) {
 			h.NextVersion = true
 		case "plain":
 			h.Job = nil
+		case "patient":
+			h.HeartbeatTimeout = time.Hour
 		case "lenient":
 			h.DefaultResult = autoscaling.ResultContinue
 		case "only1", "only2", "only9":
