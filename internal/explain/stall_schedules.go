@@ -194,7 +194,9 @@ func (f *finder) scheduledMinimum(g *autoscaling.Group) (raiser *autoscaling.Sch
 		if *t.Capacity.Min != g.Desired {
 			continue
 		}
-		if moved := f.lastMove(g); moved.ID == t.LastRun.Activity || moved.StartTime < t.LastRun.Time {
+		moved := f.lastMove(g)
+		hasHeldRules := moved.Decision != nil && moved.To < moved.From
+		if moved.ID == t.LastRun.Activity || moved.StartTime < t.LastRun.Time || hasHeldRules {
 			raiser = t
 		}
 	}
