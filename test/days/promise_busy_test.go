@@ -42,13 +42,13 @@ func (d *days) checkVictim(w *worker) {
 	if w.state != pb.Instance_IN_SERVICE || !w.runs() {
 		return
 	}
-	w.wasUnhealthy = d.trouble.isRecent()
+	w.wasUnhealthy = isAhead(d.trouble.end.Add(time.Minute + d.program.startTime())) // its successor may have started first
 	d.checkSingleUseVictim(w)
 	hasWaited := time.Since(d.balancedTime) >= d.files.maxBusyTime
 	failedFor := min(time.Since(d.busyFailsFrom), d.busyFailsUntil.Sub(d.busyFailsFrom))
 	countsAsIdle := failedFor >= busyFailureTime && isAhead(d.busyFailsUntil.Add(answerLifetime))
 	switch {
-	case !d.files.hasBusyCheck(), d.mayHaveToGo(w), hasWaited:
+	case !d.files.hasBusyCheck(), d.mayHaveToGo(w), w.wasUnhealthy, hasWaited:
 	case countsAsIdle:
 		if isAhead(d.busyFailsUntil) {
 			d.after(time.Minute, func() { d.expectFinding("BUSY_CHECK_FAILING") })

@@ -37,7 +37,7 @@ func (d *days) checkReturnByMetrics() {
 	g := goal{
 		promise: comeback, what: "the group stays larger than its rules ask",
 		progress:       [...]int{d.desired, int(d.term.Load())}, // a new leader watches a whole scale-in window itself
-		awaitsCooldown: f.hasAlarms(), exceptions: []*exception{blindness, scaleOut, badVersion},
+		awaitsCooldown: f.hasAlarms(), exceptions: []*exception{blindness, scaleOut, badVersion, failingChecks},
 	}
 	asked := f.windowSize()
 	if d.isRefreshing() && f.triesAtZero() {

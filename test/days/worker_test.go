@@ -131,6 +131,9 @@ func (d *days) work(w *worker) {
 		return
 	}
 	d.runCheck(w)
+	if w.isBusy() && w.state == pb.Instance_PENDING_WAIT { // the wait has opened after it took a task
+		d.completeHooks(w)
+	}
 	if w.isBusy() {
 		if isAhead(w.taskEnd) {
 			return
