@@ -145,7 +145,7 @@ func taskWaitEnd(
 	start := h.Drain.StartTime
 	switch {
 	case answers.IsBusy(g, i, now):
-		return start.Add(cmp.Or(g.BusyCheck, g.BusyCheckOf(i)).MaxBusyTime)
+		return start.Add(lifecycle.MaxBusyTime(g, i))
 	case g.MayHaveTask(i):
 		return start.Add(g.MaxInstanceLifetime)
 	case i.HasProtectedTask():

@@ -15,11 +15,18 @@ import (
 // beginStop decides whether the instance may finish, and sets the step's deadline. i is the caller's own copy.
 func beginStop(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 	if i.Finish() == nil && MayBeBusy(g, i) && !isForced(tx.Reader, g, i, tx.Now()) {
-		limit := max(cmp.Or(g.BusyCheck, g.BusyCheckOf(i)).MaxBusyTime, StopTimeout(i))
+		limit := max(MaxBusyTime(g, i), StopTimeout(i))
 		i.ChangeTrouble(func(t *autoscaling.Trouble) { t.Finish = &autoscaling.Finish{Limit: limit} })
 		i.MachineRunning = true // also within min_uptime, so that listings notice its end
 	}
 	i.Deadline = tx.Now().Add(LongestStop(i))
+}
+
+// MaxBusyTime returns the limit for an instance that has a busy check. A deploy can raise it for the old version's tasks,
+// but not lower it.
+func MaxBusyTime(g *autoscaling.Group, i *autoscaling.Instance) time.Duration {
+	own := g.BusyCheckOf(i)
+	return max(own.MaxBusyTime, cmp.Or(g.BusyCheck, own).MaxBusyTime)
 }
 
 // LeavesUnstarted reports whether the instance leaves without a recorded start, and may finish if its machine runs.
@@ -73,10 +80,16 @@ func LongestStop(i *autoscaling.Instance) time.Duration {
 
 // LongestTask returns how long an instance of the group may stay for its task.
 func LongestTask(g *autoscaling.Group) time.Duration {
-	if g.BusyCheck == nil {
-		return autoscaling.MaxProtection
+	var longest time.Duration
+	if g.BusyCheck != nil {
+		longest = g.BusyCheck.MaxBusyTime
 	}
-	return autoscaling.MaxProtection + g.BusyCheck.MaxBusyTime
+	for _, kept := range g.Kept {
+		if check := kept.Settings.BusyCheck; check != nil {
+			longest = max(longest, check.MaxBusyTime)
+		}
+	}
+	return autoscaling.MaxProtection + longest
 }
 
 // isForced reports whether a caller wants the instance gone regardless of its task.

@@ -151,7 +151,7 @@ func TestBusySurplusIsDeployed(t *testing.T) {
 }
 
 func TestBusyCheckStaysWithTheOldVersion(t *testing.T) {
-	for _, next := range []*autoscaling.BusyCheck{nil, {Metric: "busy", MaxBusyTime: time.Hour}} {
+	for _, next := range []*autoscaling.BusyCheck{nil, {Metric: "busy", MaxBusyTime: time.Minute}} {
 		withTaskGroup(t, 2, nil, func(_ *testing.T, w *taskGroup) {
 			w.give("task", w.first...)
 			w.deploy("v2")
