@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/asctl/as/cmd/asctl/app"
@@ -32,6 +33,8 @@ type trial struct {
 	start, asked      time.Time
 	// doubt is what the workers have yet to show, or "".
 	doubt string
+	// lacksSource reports that the last poll has failed, and hasFailed that the doubt has outlasted the trial's time.
+	lacksSource, hasFailed bool
 }
 
 const noWorker = "no worker is in service"
@@ -89,7 +92,9 @@ func (q *sequence) judgeTrial(ctx context.Context, t *turn) error {
 		return nil
 	}
 	t.progress.Ready = false
-	t.trial.start = cmp.Or(t.trial.start, now)
+	if t.trial.start.IsZero() || q.awaitsQueue(t) {
+		t.trial.start = now
+	}
 	t.progress.Reason = t.trial.doubt
 	patience := cmp.Or(q.Flags.Timeout, trialPatience)
 	if now.Sub(t.trial.start) <= patience {
@@ -99,7 +104,14 @@ func (q *sequence) judgeTrial(ctx context.Context, t *turn) error {
 	if patience < trialPatience {
 		return app.Exit{Code: app.ExitTimedOut, Err: err}
 	}
+	t.trial.hasFailed = true
 	return err
+}
+
+// awaitsQueue reports whether the trial's source may be a service that still starts, which has a time limit of its own.
+func (q *sequence) awaitsQueue(t *turn) bool {
+	mayBeQueue := func(other *turn) bool { return other.trial == nil && other.isOnItsWay() }
+	return t.trial.lacksSource && q.Flags.Timeout == 0 && slices.ContainsFunc(q.turns, mayBeQueue)
 }
 
 // advanceTrial asks the workers. If the service is ready, it ends a trial that has passed, or gets a worker for it.
@@ -124,6 +136,9 @@ func (q *sequence) advanceTrial(ctx context.Context, t *turn) error {
 		if !wasTried {
 			q.recordTrial(ctx, t, g)
 		}
+	case isEmpty && slices.Contains(g.SuspendedProcesses, pb.Group_ALARM): // no rule would remove the worker
+		t.trial = nil
+		q.Note("warning: no worker of service %s is tried, since it has none and the process ALARM is suspended", t.Name)
 	case isEmpty: // its rule takes that back
 		_, err = groups.SetDesiredCapacity(ctx, &pb.SetDesiredCapacityRequest{Name: g.Name, DesiredCapacity: new(int32(1))})
 		t.progress.Ready = t.trial.hasAskedForWorker // the first launch takes nothing of the trial's time
@@ -168,6 +183,7 @@ func (q *sequence) findDoubt(ctx context.Context, t *turn, g *pb.Group) (string,
 func (q *sequence) findAbsence(ctx context.Context, t *turn) (string, error) {
 	for _, query := range t.WorkerQueries {
 		poll, err := q.poll(ctx, t.QueueSourceID(), query)
+		t.trial.lacksSource = poll.GetFailure() != ""
 		switch {
 		case err != nil:
 			return "", err
@@ -181,6 +197,15 @@ func (q *sequence) findAbsence(ctx context.Context, t *turn) (string, error) {
 	return "", nil
 }
 
+// isVersionSound reports whether a service is unready for another reason than its version, such as a quota or a protection.
+func (q *sequence) isVersionSound(ctx context.Context, t *turn, g *pb.Group) bool {
+	t.trial.doubt = noWorker // a canary that has passed may have crashed since
+	doubt, err := q.findDoubt(ctx, t, g)
+	hasNoPlace := doubt == noWorker && g.Refresh.GetSkipped() >= max(g.GetDesiredCapacity(), 1)
+	isSound := doubt == "" || hasNoPlace
+	return err == nil && isSound
+}
+
 // failTrial takes back a deploy of this command that the server has let pass, as it does for a worker on another Redis.
 func (q *sequence) failTrial(ctx context.Context, t *turn, failure error) error {
 	if t.IsNew() || app.ExitCode(failure) != app.ExitError || q.checkMark(ctx) != nil {
@@ -190,6 +215,9 @@ func (q *sequence) failTrial(ctx context.Context, t *turn, failure error) error 
 	g, err := groups.GetGroup(ctx, &pb.GetGroupRequest{Name: q.groupName(t.ID)})
 	isOwn := g.GetRefresh().GetId() != q.cluster.Groups[t.ID].GetRefresh().GetId() && g.GetLaunchConfiguration().GetVersion() == t.version
 	if err != nil || !isOwn || g.Refresh.GetState() != pb.Refresh_SUCCESSFUL {
+		return failure
+	}
+	if !t.trial.hasFailed && q.isVersionSound(ctx, t, g) {
 		return failure
 	}
 	if _, err := groups.RollbackGroup(ctx, &pb.RollbackGroupRequest{Name: g.Name}); err != nil {

@@ -123,10 +123,12 @@ func (q *sequence) undoIfHeldBack(ctx context.Context, t *turn, steps []*step) e
 		return err
 	}
 	g, err := pb.NewGroupServiceClient(q.conn).GetGroup(ctx, &pb.GetGroupRequest{Name: q.groupName(t.ID)})
-	if err != nil || !app.IsHeldBack(g) {
+	had := q.cluster.Groups[t.ID]
+	hasFailedWithoutDeploy := t.trial != nil && t.trial.hasFailed && g.GetRefresh().GetId() == had.GetRefresh().GetId()
+	keepsVersion := app.IsHeldBack(g) || hasFailedWithoutDeploy
+	if err != nil || !keepsVersion {
 		return err
 	}
-	had := q.cluster.Groups[t.ID]
 	sizes := &pb.Group{Name: g.Name, MinSize: had.MinSize, MaxSize: had.MaxSize}
 	failures := q.patch(ctx, apply.Patch{Group: sizes, Paths: []string{"min_size", "max_size"}})
 	for _, s := range steps {
