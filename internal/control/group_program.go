@@ -59,6 +59,7 @@ func versionsInUse(r fsm.Reader, g *autoscaling.Group, named *autoscaling.Config
 	if f := g.Refresh; f != nil {
 		add(f.Source.Configuration, f.Source.Version)
 		add(f.Target.Configuration, f.Target.Version)
+		add(f.EarlierSource.Configuration, f.EarlierSource.Version)
 	}
 	for i := range r.Instances(g.UID) {
 		add(i.Configuration, i.Version)

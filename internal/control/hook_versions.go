@@ -35,11 +35,32 @@ func formerJobs(r fsm.Reader, g *autoscaling.Group, h, was *autoscaling.Lifecycl
 		replaced.LastVersion = r.Configuration(v.Configuration).Latest
 		former = append(former, replaced)
 	}
-	first := named.Version
 	if h.NextVersion {
-		first++
+		return forgetUnused(endFormerJobs(former, named.Configuration, named.Version+1), inUse)
 	}
-	return forgetUnused(endFormerJobs(former, named.Configuration, first), inUse)
+	return forgetUnused(beginJob(former, h, named, inUse), inUse)
+}
+
+// beginJob gives the hook's present job to the named version, to later ones, and to those in use with equal content.
+// Instances stay at such a version when a failed deploy is reverted, so the next rollback launches it.
+func beginJob(former []autoscaling.FormerJob, h *autoscaling.LifecycleHook, named *autoscaling.ConfigurationVersion,
+	inUse []*autoscaling.ConfigurationVersion,
+) []autoscaling.FormerJob {
+	for _, v := range inUse {
+		n := autoscaling.FormerIndex(former, v.Configuration, v.Version)
+		if n < 0 || v.Digest != named.Digest {
+			continue
+		}
+		earlier := former[n]
+		earlier.LastVersion = v.Version - 1
+		own := autoscaling.FormerJob{Configuration: v.Configuration, LastVersion: v.Version}
+		if !h.Retired {
+			own.Job = h.Job
+			own.JobGroup = h.JobGroup
+		}
+		former = slices.Insert(slices.Clone(former), n, earlier, own)
+	}
+	return endFormerJobs(former, named.Configuration, named.Version)
 }
 
 // endFormerJobs leaves the versions of the configuration from the first one on to the present job.
@@ -73,7 +94,7 @@ func beginAwaitedJobs(tx *fsm.Tx, g *autoscaling.Group, named *autoscaling.Confi
 	for _, was := range hooksAwaitingVersion(tx.Reader, g) {
 		h := *was
 		h.NextVersion = false
-		h.Former = endFormerJobs(h.Former, named.Configuration, named.Version)
+		h.Former = beginJob(h.Former, &h, named, versionsInUse(tx.Reader, g, named))
 		tx.PutLifecycleHook(&h)
 	}
 }
@@ -99,8 +120,8 @@ func retire(tx *fsm.Tx, g *autoscaling.Group, was *autoscaling.LifecycleHook, be
 	}
 	h := *was
 	h.NextVersion = beforeDeploy
-	h.Former = formerJobs(tx.Reader, g, &h, was)
 	h.Retired = true
+	h.Former = formerJobs(tx.Reader, g, &h, was)
 	h.Job = nil
 	h.UpdateTime = tx.Now()
 	for n := range h.Former {

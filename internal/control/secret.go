@@ -135,6 +135,7 @@ func SecretUsers(r fsm.Reader, namespace string) map[string][]string {
 		ids = append(ids, secretsOfWaits(r, g)...)
 		if f := g.Refresh; f != nil { // a rollback runs the former jobs, whose secrets no client can see
 			ids = append(ids, secretsOfHooks(r, g, f.Source.Configuration, f.Source.Version)...)
+			ids = append(ids, secretsOfHooks(r, g, f.EarlierSource.Configuration, f.EarlierSource.Version)...)
 		}
 		if g.Refresh.Governs() {
 			add(version{g.Refresh.Source.Configuration, g.Refresh.Source.Version})

@@ -49,6 +49,22 @@ func TestLaunchJobs(t *testing.T) {
 	})
 }
 
+func TestARollbackHasTheLaunchJobsOfItsContent(t *testing.T) {
+	tier.Long(t)
+	const rollsBack = "; 1m; deploy; 3m; rollback; 3m; ? serving [v1]"
+	playAll(t, 6, withJobGroup+"create; 1m; hook up inside only9; deploy; 3m", map[string]string{
+		"changed after a revert": "revert 1; hook up inside" + rollsBack + ", up:DEPLOY up:DEPLOY]",
+		"changed with it":        "hook up inside next; revert 1" + rollsBack + ", up:DEPLOY up:DEPLOY]",
+		"pruned after it":        "revert 1; prune-hook up" + rollsBack + ", 1 hooks",
+	})
+	playAll(t, 6, withJobGroup+"create migrating; 2m; secret; hook up inside secret", map[string]string{
+		"a version in between": `hook up inside only2 next; deploy; 4m; hook up inside only1 next; revert 1; 4m;
+			rollback; 4m; ? hooks [only2:DEPLOY only1:DEPLOY only2:DEPLOY]`,
+		"after a repeated preDeploy fails": `deploy; 4m; undo; exit 1; refresh; 3m; exit 0; prune-hook up;
+			delete-secret; ! used by; rollback; 4m; ? serving [v1], 2 hooks`,
+	})
+}
+
 func prunesOf(hooks int) string {
 	var script strings.Builder
 	for n := range hooks {
@@ -98,7 +114,7 @@ func TestAFailedInstanceIsKept(t *testing.T) {
 			1m; ? machines 1; sick; 30s; ? waits 1.`,
 		"only if it runs":        "crash; 30s; ? waits 0., machines 1",
 		"only if it is sick":     "desired 0; 30s; ? machines 0",
-		"and ends no other wait": "hook save plain patient; sick; 3m; ? waits 1., machines 2",
+		"and ends no other wait": "hook save plain unhurried; sick; 3m; ? waits 1., machines 2",
 		"nor a deletion":         "sick; 15s; ? waits 1.; delete force; 45s; ? DELETED",
 		"and delays no deploy":   "sick; 15s; deploy; 90s; ? waits 1., refresh SUCCESSFUL",
 	})

@@ -155,7 +155,7 @@ func setHookTraits(h *autoscaling.LifecycleHook, id, traits string) {
 			h.NextVersion = true
 		case "plain":
 			h.Job = nil
-		case "patient":
+		case "unhurried":
 			h.HeartbeatTimeout = time.Hour
 		case "lenient":
 			h.DefaultResult = autoscaling.ResultContinue
