@@ -42,6 +42,11 @@ var protectedAboveMax = &exception{
 	applies: func(d *days) bool { return d.canaries == 0 && count(d.serving, (*worker).isProtected) > d.maxSize },
 }
 
+var unknownAboveMax = &exception{
+	name: "single-use instances without a check that fill the surge", words: "next launch",
+	applies: func(d *days) bool { return d.files.hidesTasks() && len(d.serving) > d.maxSize },
+}
+
 var badVersion = &exception{
 	name: "a bad version", words: "fail|exit|crash|launch",
 	applies: func(d *days) bool { return d.flaws[int(d.group.GetLaunchConfiguration().GetVersion())] != works },
