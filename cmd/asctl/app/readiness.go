@@ -260,7 +260,7 @@ func (r *Readiness) checkLaunches(
 	}
 	launches := slices.ContainsFunc(activities, func(a *pb.Activity) bool { return mayLaunch(a, g) })
 	if launches {
-		return Progress{Reason: cmp.Or(r.launchDelay(ctx), v.reason)}, nil
+		return Progress{Reason: cmp.Or(r.launchDelay(ctx, g), v.reason)}, nil
 	}
 	reasons, _ := blockedBy(g)
 	progress := Progress{Reason: cmp.Or(v.reason, strings.Join(reasons, "; "))}
@@ -284,11 +284,14 @@ func (r *Readiness) checkLaunches(
 }
 
 // launchDelay returns why an instance is late, or "". It never fails: waiting works without it.
-func (r *Readiness) launchDelay(ctx context.Context) string {
+func (r *Readiness) launchDelay(ctx context.Context, g *pb.Group) string {
 	query := resource.Query{Parent: r.group, Filter: "state != IN_SERVICE"}
 	_, items, _ := resource.Instances.List(ctx, r.app.conn, query, movingRead)
 	for _, m := range items {
 		i := m.(*pb.Instance)
+		if i.Finishing && !g.Exclusive { // its successor does not wait for it
+			continue
+		}
 		if hooks := resource.HeldBy(i); hooks != "" {
 			return fmt.Sprintf("instance %s is held by %s", output.Last(i.Name), hooks)
 		}

@@ -47,7 +47,7 @@ func (r *Readiness) checkDeploy(ctx context.Context, g *pb.Group) Progress {
 	r.deployed = r.app.Now()
 	awaited := g.PreDeployStatus.GetWaitReason()
 	p := Progress{
-		Reason:    cmp.Or(awaited, r.launchDelay(ctx), describeRefresh(g.Refresh)),
+		Reason:    cmp.Or(awaited, r.launchDelay(ctx, g), describeRefresh(g.Refresh)),
 		Failing:   g.Refresh.GetState() == pb.Refresh_ROLLING_BACK,
 		AwaitsJob: awaited != "",
 	}
