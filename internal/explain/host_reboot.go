@@ -160,7 +160,8 @@ func whyImmovable(
 ) string {
 	g := r.Group(i.Group)
 	home := lifecycle.VolumeHolding(r, g, i)
-	takesTasks := i.State.Launching() || i.State == autoscaling.InService && lifecycle.MayBeBusy(g, i)
+	isAtWork := i.State == autoscaling.InService && lifecycle.MayBeBusy(g, i)
+	takesTasks := i.State.Launching() || isAtWork
 	switch {
 	case !lifecycle.IsStaying(i), takesTasks && h.Drains(i, now) && upkeep.StopsForReboot(r, g, h, now) != nil:
 		return ""

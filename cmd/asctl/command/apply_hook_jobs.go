@@ -110,7 +110,8 @@ func isMisfit(err error, hook string) bool {
 
 // isCuredByOthers reports whether a step is refused only for the present state of a hook or a runner that the steps change.
 func (a *applier) isCuredByOthers(s *step, err error) bool {
-	if isOfRunner := s.kind == resource.Groups || s.kind == resource.Configurations; isOfRunner && s.current != nil {
+	isOfRunner := s.kind == resource.Groups || s.kind == resource.Configurations
+	if isOfRunner && s.current != nil {
 		return slices.ContainsFunc(a.steps, func(hook *step) bool {
 			return hook.kind == resource.Hooks && hook.changes() && isMisfit(err, hook.name)
 		})

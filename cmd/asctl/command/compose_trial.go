@@ -21,8 +21,8 @@ import (
 // what has passed, so an apply that ends early has nothing to undo, and the next one tries again.
 
 const (
-	// trialPatience is how long a worker in service may take to load its program.
-	trialPatience = 5 * time.Minute
+	// trialTimeout is how long a worker in service may take to load its program.
+	trialTimeout = 5 * time.Minute
 	// trialInterval spares the workers, since each question starts a process in each.
 	trialInterval = 2 * time.Second
 )
@@ -96,12 +96,12 @@ func (q *sequence) judgeTrial(ctx context.Context, t *turn) error {
 		t.trial.start = now
 	}
 	t.progress.Reason = t.trial.doubt
-	patience := cmp.Or(q.Flags.Timeout, trialPatience)
-	if now.Sub(t.trial.start) <= patience {
+	timeout := cmp.Or(q.Flags.Timeout, trialTimeout)
+	if now.Sub(t.trial.start) <= timeout {
 		return nil
 	}
-	err := fmt.Errorf("not ready after %s: %s", patience, t.trial.doubt)
-	if patience < trialPatience {
+	err := fmt.Errorf("not ready after %s: %s", timeout, t.trial.doubt)
+	if timeout < trialTimeout {
 		return app.Exit{Code: app.ExitTimedOut, Err: err}
 	}
 	t.trial.hasFailed = true

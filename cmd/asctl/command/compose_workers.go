@@ -97,7 +97,8 @@ func (q *sequence) restoreQueues(ctx context.Context) {
 		steps := slices.DeleteFunc(slices.Clone(t.planned), func(s *step) bool { return !q.changesQueue(s) })
 		had := q.cluster.Groups[t.ID]
 		keepsBounds := had.GetMinSize() == t.Group.GetMinSize() && had.GetMaxSize() == t.Group.GetMaxSize()
-		isResized := len(steps) > 0 || t.trial != nil && !keepsBounds
+		triesNewBounds := t.trial != nil && !keepsBounds
+		isResized := len(steps) > 0 || triesNewBounds
 		if !t.isWritten || q.Flags.DryRun || !isResized {
 			continue
 		}

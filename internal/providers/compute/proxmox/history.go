@@ -101,7 +101,10 @@ func (h history) hasMoved(v vm) bool {
 
 func (t task) hasFailed() bool { return !t.runs() && !isSuccess(t.Status) }
 
-func (t task) starts() bool { return (t.Type == "qmstart" || t.Type == "qmreboot") && !t.hasFailed() }
+func (t task) starts() bool {
+	isStart := t.Type == "qmstart" || t.Type == "qmreboot"
+	return isStart && !t.hasFailed()
+}
 
 func (t task) restores() bool { return t.Type == "qmrollback" || t.Type == "qmrestore" }
 
@@ -110,7 +113,8 @@ func (t task) stops() bool {
 	isStop := slices.Contains([]string{"qmshutdown", "qmstop", "qmsuspend"}, t.Type)
 	asksGuest := t.Type == "qmshutdown" || t.Type == "qmreboot"
 	mayBeObeyed := asksGuest && t.hasFailed() && !busy.MatchString(t.Status)
-	return isStop && !t.hasFailed() || t.restores() || mayBeObeyed
+	hasStopped := isStop && !t.hasFailed()
+	return hasStopped || t.restores() || mayBeObeyed
 }
 
 // isWithin reports whether the task runs, or has ended less than d ago.

@@ -169,7 +169,8 @@ func (p *platform) noteFailure(node string, m mark, err error) error {
 	defer p.mu.Unlock()
 	hasFailedBefore := func(other string) bool {
 		t, hasFailed := p.failed[m.groupOn(other)]
-		return hasFailed && (other != node || t.Before(m.Created))
+		isOfSameWave := other == node && !t.Before(m.Created)
+		return hasFailed && !isOfSameWave
 	}
 	nodes := p.latest.online()
 	mayBeTheNode := len(nodes) > 1 && !slices.ContainsFunc(nodes, hasFailedBefore)
