@@ -19,6 +19,9 @@ func (d *days) checkReturn() {
 			promise: comeback, what: "more instances serve than are desired", progress: len(d.serving),
 			exceptions: []*exception{protection},
 		}
+		if d.files.hidesTasks() { // a new rule must itself see that the queue stays empty
+			g.takes = idleAfter
+		}
 		d.checkBusySurplus(g)
 		g.exceptions = append(g.exceptions, allBusy, hiddenTasks)
 		d.expect(g)
