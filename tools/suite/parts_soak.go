@@ -206,8 +206,8 @@ func outsideParts() []part {
 				packages: words("internal/providers/compute/... internal/..."), except: words(dockerProvider),
 			}},
 		},
-		marked("clouds", lxd, "gitea python3").watching(cloudCode, "internal/providers/compute/hetzner internal/providers/compute/incus",
-			"internal/providers/compute/proxmox"),
+		marked("clouds", lxd, "gitea python3").inHalves().atATime(3).watching(cloudCode,
+			"internal/providers/compute/hetzner internal/providers/compute/incus", "internal/providers/compute/proxmox"),
 		partOf("openstack", openstack, "curl ip python3").inHalves().
 			watching(cloudCode, "internal/providers/compute/openstack"),
 		partOf("dialects", dialects, "aws-clients python3-boto3 prometheus ip").watching("internal/rpc/dialects"),
