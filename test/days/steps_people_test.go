@@ -101,6 +101,7 @@ func (d *days) standBy(r dice) {
 	}
 	w := pick(r, d.serving...)
 	name := "worker/" + w.id
+	d.earlyTime = time.Now()
 	if !d.asctl("instance", "enter-standby", name, fmt.Sprint("--decrement=", r.oneIn(2))) {
 		return
 	}

@@ -119,8 +119,10 @@ func (d *days) removeWorker(r dice) {
 	}
 	d.after(r.minutes(2, 8), func() {
 		if w.isRemoved && w.runs() && r.oneIn(2) {
-			w.isForced = true
-			d.asctl("instance", "remove", name, "--yes", "--force")
+			w.isForced = true // the kill may come before the answer
+			if !d.asctl("instance", "remove", name, "--yes", "--force") {
+				w.isForced = false
+			}
 		}
 	})
 }
