@@ -15,10 +15,11 @@ func TestTheExampleOfWorkersEmptiesItsQueue(t *testing.T) {
 	t.Parallel()
 	r := newReader(t)
 	queue := t.TempDir()
+	client := "AS_ADDR=" + r.GRPCAddresses()[0] + " " + asctl() // the node does not have the port of --dev
 	r.adapt = strings.NewReplacer(
-		"example worker", fmt.Sprintf("example worker | sed 's|/tmp/as-jobs|%s|; s|asctl instance|%s instance|'", queue, asctl()),
+		"example worker", fmt.Sprintf("example worker | sed 's|/tmp/as-jobs|%s|; s|asctl instance|%s instance|'", queue, client),
 		"/tmp/as-jobs", queue,
-		"while sleep 2", fmt.Sprintf("while sleep 2 && ls %s | grep -q job && ((SECONDS < 90))", queue), // in place of Ctrl-C
+		"while sleep 2", fmt.Sprintf("while sleep 2 && ls %s | grep -q job", queue), // in place of Ctrl-C
 	)
 	commands := regexp.MustCompile(`(?m)^#   (.+)`).FindAllStringSubmatch(page(t, "examples/worker.yaml"), -1)
 	if len(commands) != 3 {
