@@ -82,7 +82,7 @@ var allBusy = &exception{
 }
 
 var manyFinish = &exception{
-	name: "maxSize instances that finish", words: "finish", remedy: "--force",
+	name: "maxSize instances that finish", words: "finish", remedy: "--force|hook complete",
 	applies: func(d *days) bool { return d.finishing > 0 && len(d.leaving) >= d.maxSize },
 }
 
