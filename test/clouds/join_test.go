@@ -76,7 +76,7 @@ func (r joinRig) mustJoin(name string) providers.Listing {
 
 func TestOnlyTheRightMachineJoinsAfterCloudInit(t *testing.T) {
 	tier.Soak(t, "clouds")
-	r := newJoinRig(t, 21)
+	r := newJoinRig(t, 11)
 	r.boot("good", lxdtest.Debian, "#!/bin/sh\nsleep 1; echo grüß >/root/done")
 	r.boot("bad", lxdtest.Docker, "#!/bin/sh\nexit 3")
 	r.mustJoin("good")
@@ -96,7 +96,7 @@ func TestOnlyTheRightMachineJoinsAfterCloudInit(t *testing.T) {
 
 func TestHostsJoinWithAnyUserDataAndFromSnapshots(t *testing.T) {
 	tier.Soak(t, "clouds")
-	r := newJoinRig(t, 22)
+	r := newJoinRig(t, 12)
 	for name, own := range map[string]string{
 		"jinja": "## template: jinja\n#!/bin/sh\ntouch /root/{{ 'do' + 'ne' }}",
 		"mime": "Content-Type: multipart/mixed; boundary=b\nMIME-Version: 1.0\n\n--b\nContent-Type: text/cloud-config\n\n" +
