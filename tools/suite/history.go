@@ -30,9 +30,9 @@ func readHistory() (history, error) {
 	if err != nil {
 		return history{}, err
 	}
-	match := regexp.MustCompile(`(?m)^released=(\w+)`).FindSubmatch(script)
+	match := regexp.MustCompile(`(?m)^released=([0-9a-f]{7,40})\b`).FindSubmatch(script)
 	if match == nil {
-		return history{}, fmt.Errorf("%s does not name the last release", releaseFile)
+		return history{}, fmt.Errorf("%s does not name the last release by the hash of its commit", releaseFile)
 	}
 	h := history{release: string(match[1])}
 	base, err := git("merge-base", h.release, "HEAD") // the release itself, unless it was made on a branch
@@ -101,20 +101,33 @@ func rewriteOf(commit string) string {
 			return hash
 		}
 	}
-	return squashOf(commit)
+	if squash := squashOf(commit); squash != "" || !isFixup(commit) {
+		return squash
+	}
+	return rewriteOf(commit + "~") // this ends at the first commit that is no fixup
 }
 
-// squashOf returns the first commit of HEAD's history that changes all files which the given commit's branch has changed, or "".
+// isFixup reports whether "git rebase --autosquash" folds the commit into an earlier one.
+func isFixup(commit string) bool {
+	subject, _ := git("log", "-1", "--no-show-signature", "--format=%s", commit, "--") // the caller has found the commit
+	return slices.ContainsFunc(subject, regexp.MustCompile(`^(fixup|squash|amend)! `).MatchString)
+}
+
+// squashOf returns the first commit of HEAD's history that changes all files which the given commit's branch has changed, or
+// after which they are all as on that branch. It returns "" if there is none.
 func squashOf(commit string) string {
 	// These fail only for a commit of another history.
 	files, _ := git("diff", "--name-only", "--no-renames", "HEAD..."+commit, "--", withoutTable)
 	if len(files) == 0 {
 		return ""
 	}
-	candidates, _ := git("rev-list", "--reverse", commit+"..HEAD", "--", files[0])
+	candidates, _ := git(append([]string{"rev-list", "--reverse", commit + "..HEAD", "--"}, files...)...)
 	for _, candidate := range candidates {
 		changed, _ := git("diff", "--name-only", "--no-renames", candidate+"~", candidate)
 		if !slices.ContainsFunc(files, func(file string) bool { return !slices.Contains(changed, file) }) {
+			return candidate
+		}
+		if _, differs := git(append([]string{"diff", "--quiet", commit, candidate, "--"}, files...)...); differs == nil {
 			return candidate
 		}
 	}
