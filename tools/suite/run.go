@@ -5,13 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"io"
 	"os"
 	"os/exec"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -37,6 +35,8 @@ type runner struct {
 	isCI  bool
 	seed  string // of soak, or ""
 	turn  string // selects the sample; "": all cases run
+
+	edited []string // the names of tests that do not wait for their turn
 }
 
 // keepOnly selects the tests that a pattern of "go test -run" matches.
@@ -189,28 +189,10 @@ func (r *runner) runStep(ctx context.Context, p part, s step, log io.Writer) ste
 	return result
 }
 
-// inTurn returns about one test in period. A test's turn follows from its name, so that a new
-// test moves no other.
-func (r *runner) inTurn(tests []test, period int) (some []test) {
-	turn, err := strconv.ParseUint(r.turn, 10, 32)
-	if takeTurns := err == nil && r.only == "" && period > 1; !takeTurns {
-		return tests
-	}
-	for _, t := range tests {
-		if tier.IsTurn(turn, int(crc32.ChecksumIEEE([]byte(t.name))), period) {
-			some = append(some, t)
-		}
-	}
-	if some == nil {
-		return tests
-	}
-	return some
-}
-
 // environment tells the tests of a step their tiers, their seed and the programs that they may use.
 func (r *runner) environment(p part, s step) ([]string, error) {
 	env := slices.Concat(os.Environ(), s.env)
-	env = append(env, tier.Variable+"="+strings.Join(s.tiers, ","), tier.SeedVariable+"="+r.seed, tier.TurnVariable+"="+r.turn)
+	env = append(env, tier.Variable+"="+strings.Join(s.tiers, ","), tier.SeedVariable+"="+r.seed, tier.TurnVariable+"="+r.turnOfCases(s))
 	env = append(env, "MAKEFLAGS=") // "make -i soak" would let the steps of make pass
 	if s.race {
 		env = append(env, "CGO_ENABLED=1")

@@ -43,7 +43,7 @@ func (r *soakRun) run(ctx context.Context) error {
 	var results []partResult
 	var stopped error
 	for _, s := range wanted {
-		fits := r.minutes == 0 || time.Since(start).Minutes()+s.minutes <= r.minutes
+		fits := r.minutes == 0 || time.Since(start).Minutes()+s.nextMinutes() <= r.minutes
 		mustRun := r.names != nil || r.only != "" || s.outcome == failed
 		if !fits && mustRun {
 			stopped = errors.Join(stopped, fmt.Errorf("%s does not fit into %g minutes, and has not run", s.name, r.minutes))
@@ -94,7 +94,8 @@ func (r *soakRun) wants(s standing) bool {
 // a file.
 func (r *soakRun) runAndRecord(ctx context.Context, s standing) (partResult, error) {
 	one := r.runner
-	if one.seed == "" && r.only == "" { // a test that the user names does not wait for its turn
+	one.edited = s.edited
+	if one.seed == "" {
 		one.seed = strconv.FormatUint(s.seed, 10)
 		if !s.needsAllTurns() {
 			one.turn = one.seed
@@ -119,7 +120,7 @@ func (r *soakRun) runAndRecord(ctx context.Context, s standing) (partResult, err
 	isDecided := ctx.Err() == nil || result.total().FailedByItself
 	next := running
 	if counts && isDecided {
-		next = s.after(result, r.tree.commit)
+		next = s.after(result, r.tree.commit, s.needsAllTurns() || s.turns > 1)
 	}
 	next = next.withFailedTests(result, s.part, r.tests)
 	return result, errors.Join(changed, replaceRow(s.name, running, next))
@@ -152,7 +153,7 @@ func changesTests(entry string) bool {
 		})
 	}
 	family, _, _ := strings.Cut(name, "_")
-	isReadByTests := slices.Contains(words("AS COMPOSE FUZZ GOARCH GOOS GORACE PLATFORMS RAPID SOAK"), family)
+	isReadByTests := slices.Contains(words("AS COMPOSE FUZZ GOARCH GOEXPERIMENT GOOS GORACE PLATFORMS PROXMOX RAPID SOAK"), family)
 	isUsual := value == "" || slices.Contains(words("RAPID_SEED=1 RAPID_CHECKS=50 GORACE=atexit_sleep_ms=0"), entry)
 	return isReadByTests && !isUsual
 }
@@ -168,7 +169,7 @@ func (r *soakRun) printWhatIsLeft() error {
 		return nil
 	}
 	fmt.Fprintf(r.out, "\nLeft for the next run, about %.0f minutes: %s\n", minutesOf(left), namesOf(left))
-	tooLong := those(left, func(s standing) bool { return s.minutes >= r.minutes })
+	tooLong := those(left, func(s standing) bool { return s.nextMinutes() >= r.minutes })
 	if r.minutes > 0 && tooLong != nil {
 		fmt.Fprintf(r.out, "These need a budget of more than %g minutes: %s\n", r.minutes, namesOf(tooLong))
 	}

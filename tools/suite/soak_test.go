@@ -166,6 +166,8 @@ func TestOnlyAWholeRunOnACommitIsRecorded(t *testing.T) {
 		{variable: "PLATFORMS=linux/amd64", reason: "PLATFORMS"},
 		{variable: "SOAK_TIME=1m", reason: "SOAK_TIME"},
 		{variable: "AS_ENGINE=podman", reason: "AS_ENGINE"},
+		{variable: "PROXMOX_URL=https://127.0.0.1:1", reason: "PROXMOX_URL"},
+		{variable: "GOEXPERIMENT=nogreenteagc", reason: "GOEXPERIMENT"},
 		{variable: "RAPID_CHECKS=1", reason: "RAPID_CHECKS"},
 		{variable: "GOFLAGS=-trimpath -short", reason: "GOFLAGS"},
 	} {

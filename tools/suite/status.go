@@ -29,6 +29,9 @@ type standing struct {
 	remark  string
 	foreign error // why no result of HEAD may replace the row, or nil
 	stored  row   // as the file has it, even if another is in force
+
+	edited []string // the names of tests that do not wait for their turn
+	turns  float64  // the size of the next run: 1, or more if tests run out of turn
 }
 
 // isDue reports whether the part has a reason to run, other than its age.
@@ -54,6 +57,11 @@ func standingsOf(parts []part, tests []test) ([]standing, error) {
 		if err != nil {
 			return nil, err
 		}
+		standings[i].edited, err = h.editedTests(p, standings[i].row)
+		if err != nil {
+			return nil, err
+		}
+		standings[i].turns = standings[i].countTurns(tests)
 		standings[i].stored = stored.row(p.name)
 		standings[i].foreign = h.checkOwn(p.name, standings[i].stored)
 	}

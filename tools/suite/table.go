@@ -67,13 +67,13 @@ func (r row) during(commit string) row {
 
 // after returns the row after a run. A failure keeps the seed, so that other cases cannot hide it, and the minutes,
 // since it may have ended early.
-func (r row) after(result partResult, commit string) row {
+func (r row) after(result partResult, commit string, hadOtherTurns bool) row {
 	if result.total().Failures != nil {
 		r.outcome = failed
 		r.commit = commit
 		return r
 	}
-	if r.needsAllTurns() && result.testTime().Minutes() > r.minutes { // the next run has only one turn
+	if hadOtherTurns && result.testTime().Minutes() > r.minutes { // the next run has only one turn
 		return row{minutes: r.minutes, isEstimate: r.isEstimate, seed: r.seed + 1, outcome: passed, commit: commit}
 	}
 	tenths := math.Ceil(result.testTime().Minutes() * 10)
