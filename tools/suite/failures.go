@@ -20,6 +20,8 @@ type record struct {
 	row
 	part  string
 	since string // the commit of HEAD's history from which it counts
+
+	isGuess bool // the fault may have come after that commit, so an earlier run proves nothing
 }
 
 func journalPath() (string, error) {
@@ -75,7 +77,7 @@ func (h history) readRecords() ([]record, error) {
 }
 
 // recordsOf returns the results in the text. A failure whose commit HEAD lacks counts from the commit that added its row,
-// or else from the commit that has brought its change.
+// or else from the commit that may have brought its change.
 func (h history) recordsOf(text, addedBy string) (records []record) {
 	rows, _ := parseTable(text) // a comment or a conflict's marker has no row
 	for part, r := range rows {
@@ -87,6 +89,10 @@ func (h history) recordsOf(text, addedBy string) (records []record) {
 			next.since = addedBy
 		case r.outcome == failed:
 			next.since = rewriteOf(r.commit)
+			if next.since == "" {
+				next.since = firstTraceOf(r.commit)
+				next.isGuess = true
+			}
 		}
 		if next.since != "" {
 			records = append(records, next)
@@ -100,8 +106,9 @@ func (r record) ends(failure record, isNewer bool) bool {
 	if r.part != failure.part || r.outcome != passed || r.seed != failure.seed+1 {
 		return false
 	}
-	if failure.since == r.since {
-		return isNewer
+	needsNewer := failure.isGuess || failure.since == r.since
+	if needsNewer && !isNewer {
+		return false
 	}
 	return isAncestor(failure.since, r.since)
 }

@@ -97,20 +97,21 @@ func TestADiscardedFailureFollowsItsPartToANewName(t *testing.T) {
 func TestADiscardedFailureOutlastsTheTidyingOfItsBranch(t *testing.T) {
 	const git = "git -c user.name=test -c user.email=test@example.com -c sequence.editor=true "
 	for name, script := range map[string]string{
-		"autosquash": git + "rebase -i --autosquash upstream",
-		"split":      "git reset HEAD~3; git add bug; " + git + "commit -m first; " + commitAll,
+		"autosquash":       git + "rebase -i --autosquash upstream",
+		"split":            "git reset HEAD~3; git add bug; " + git + "commit -m first; " + commitAll,
+		"split and edited": "git reset HEAD~3; git add bug; " + git + "commit -m first; echo 23 >>list; " + commitAll,
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := newProject(t)
 			p.soak(soakRun{}, "abcd")
 			p.sh(failOnSecondSeed + "; seq 20 >list; " + commitAll)
-			p.sh("git checkout -b upstream; sed -i 1d list; " + commitAll + "; git checkout -")
+			p.sh("git checkout -b upstream; sed -i 1d list; " + commitAll + "; touch later; " + commitAll)
+			p.soak(soakRun{names: words("a")}, "a")
+			p.sh(commitAll + "; git checkout -")
 			p.sh("echo 21 >>list; " + git + "commit -am list; touch bug; " + commitAll + " --date=2000-01-01T00:00:00")
 			p.sh("echo 22 >>list; " + git + "commit -a --fixup=HEAD~ --date=2001-01-01T00:00:00")
 			p.soak(soakRun{names: words("a")}, "a")
-			p.sh("git checkout .; git checkout upstream")
-			p.wantStatus(true)
-			p.sh("git checkout -; " + script)
+			p.sh("git checkout .; " + script)
 			p.wantStatus(false, `\na .*failed`)
 			p.sh("rm bug; " + commitAll)
 			p.soak(soakRun{}, "a")

@@ -101,37 +101,22 @@ func rewriteOf(commit string) string {
 			return hash
 		}
 	}
-	if squash := squashOf(commit); squash != "" || !isFixup(commit) {
-		return squash
-	}
-	return rewriteOf(commit + "~") // this ends at the first commit that is no fixup
+	return ""
 }
 
-// isFixup reports whether "git rebase --autosquash" folds the commit into an earlier one.
-func isFixup(commit string) bool {
-	subject, _ := git("log", "-1", "--no-show-signature", "--format=%s", commit, "--") // the caller has found the commit
-	return slices.ContainsFunc(subject, regexp.MustCompile(`^(fixup|squash|amend)! `).MatchString)
-}
-
-// squashOf returns the first commit of HEAD's history that changes all files which the given commit's branch has changed, or
-// after which they are all as on that branch. It returns "" if there is none.
-func squashOf(commit string) string {
+// firstTraceOf returns the first commit of HEAD's history that may have a part of a branch that HEAD lacks, or "". However
+// the branch was squashed, split or edited, such a commit changes one of the branch's files.
+func firstTraceOf(tip string) string {
 	// These fail only for a commit of another history.
-	files, _ := git("diff", "--name-only", "--no-renames", "HEAD..."+commit, "--", withoutTable)
+	files, _ := git("diff", "--name-only", "--no-renames", "HEAD..."+tip, "--", withoutTable)
 	if len(files) == 0 {
 		return ""
 	}
-	candidates, _ := git(append([]string{"rev-list", "--reverse", commit + "..HEAD", "--"}, files...)...)
-	for _, candidate := range candidates {
-		changed, _ := git("diff", "--name-only", "--no-renames", candidate+"~", candidate)
-		if !slices.ContainsFunc(files, func(file string) bool { return !slices.Contains(changed, file) }) {
-			return candidate
-		}
-		if _, differs := git(append([]string{"diff", "--quiet", commit, candidate, "--"}, files...)...); differs == nil {
-			return candidate
-		}
+	commits, _ := git(append([]string{"rev-list", "--reverse", tip + "..HEAD", "--"}, files...)...)
+	if len(commits) == 0 {
+		return ""
 	}
-	return ""
+	return commits[0]
 }
 
 // wasRewritten reports whether an amend or a rebase of the current branch has replaced a commit that HEAD lacks.
