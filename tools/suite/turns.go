@@ -33,10 +33,10 @@ func (r *runner) turnOfCases(s step) string {
 	return strconv.Itoa(turn / max(s.period, 1))
 }
 
-// These match lines of a diff. The header of a hunk names the function above its first line.
+// These match lines of a diff that shows each changed function whole.
 var (
 	addedTest         = regexp.MustCompile(`^\+func (Test\w*)`)
-	addedOrEditedTest = regexp.MustCompile(`^(?:\+|@@ .* @@ )func (Test\w*)`)
+	addedOrEditedTest = regexp.MustCompile(`^[+ ]func (Test\w*)`)
 )
 
 // editedTests returns the names of the tests that were added or edited since a part's pass. If HEAD has no such pass,
@@ -51,7 +51,9 @@ func (h history) editedTests(p part, r row) (names []string, _ error) {
 		base = r.commit
 		pattern = addedOrEditedTest
 	}
-	lines, err := git("diff", "--unified=0", "--inter-hunk-context=0", "--no-color", "--no-ext-diff", base, "--", "*_test.go")
+	// By default, git takes any unindented word for the start of a function, such as "services:" in a string.
+	lines, err := git("-c", "diff.default.xfuncname=^(func|type|var|const) ", "diff", "--function-context",
+		"--unified=0", "--inter-hunk-context=0", "--no-color", "--no-ext-diff", base, "--", "*_test.go")
 	for _, line := range lines {
 		if match := pattern.FindStringSubmatch(line); match != nil {
 			names = append(names, match[1])

@@ -3,6 +3,8 @@ package main
 import (
 	"fmt"
 	"os"
+	"slices"
+	"strings"
 	"testing"
 )
 
@@ -44,6 +46,24 @@ func TestANewOrEditedTestDoesNotWaitForItsTurn(t *testing.T) {
 	p.sh(`sed -i 's/^}/\tcheck()\n}/' a/C_test.go; ` + commitAll)
 	p.wantOfA(`\(TestC\|TestD\|TestE\)`)
 	p.wantOfA(`\(TestA\|TestC\)`)
+}
+
+func TestAnEditCountsBelowUnindentedTextAndInATestWithALongName(t *testing.T) {
+	p := newHalves(t)
+	long := "Test" + strings.Repeat("Long", 25)
+	source := "package p\n"
+	for _, name := range []string{"TestBefore", "TestEdited", "TestBetween", long, "TestAfter"} {
+		source += fmt.Sprintf("\nfunc %s() {\n\tapply(`\nservices:\n`)\n\tcheck%[1]s()\n}\n", name)
+	}
+	must(t, os.WriteFile("a/more_test.go", []byte(source), 0o644))
+	p.sh(commitAll + "; sed -i 's/checkTestEdited/other/; /checkTestLong/d' a/more_test.go")
+	h, err := readHistory()
+	must(t, err)
+	names, err := h.editedTests(p.parts[0], row{outcome: passed, commit: h.commits[0]})
+	must(t, err)
+	if !slices.Equal(names, []string{"TestEdited", long}) {
+		t.Errorf("the edited tests are %q", names)
+	}
 }
 
 func TestTheCasesOfATestThatTakesTurnsGetEachTurn(t *testing.T) {
