@@ -112,6 +112,7 @@ func (a *API) route(method, path string, serve handler) {
 	a.mux.HandleFunc(method+" /api2/json"+path, func(w http.ResponseWriter, r *http.Request) {
 		a.With(func(c *Cluster) {
 			c.Requests++
+			w.Header().Set("Date", time.Now().Add(c.ClockLead).UTC().Format(http.TimeFormat))
 			var data any
 			switch node := c.Nodes[r.PathValue("node")]; {
 			case r.Header.Get("Authorization") != "PVEAPIToken="+c.Token:

@@ -38,6 +38,8 @@ type Cluster struct {
 	Clones    int // that have succeeded
 	// TaskTime is how long a task takes, and CloneTime how much longer that of a clone does.
 	TaskTime, CloneTime time.Duration
+	// ClockLead is by how much the dates of responses and listed tasks are ahead.
+	ClockLead time.Duration
 	// DiskError is why disks cannot be deleted. LeftDisks counts those that have outlived their machines.
 	DiskError string
 	LeftDisks int

@@ -73,10 +73,10 @@ func (c *Cluster) listTasks(r *http.Request) any {
 		if cmp.Or(vmid, t.vmid) != t.vmid || t.node != r.PathValue("node") || cmp.Or(r.FormValue("typefilter"), t.kind) != t.kind {
 			continue
 		}
-		entry := object{"upid": t.id, "type": t.kind, "starttime": t.start.Unix(), "status": cmp.Or(t.status, "RUNNING")}
+		entry := object{"upid": t.id, "type": t.kind, "starttime": t.start.Add(c.ClockLead).Unix(), "status": cmp.Or(t.status, "RUNNING")}
 		entry["id"] = fmt.Sprint(t.vmid)
 		if t.status != "" {
-			entry["endtime"] = t.end.Unix()
+			entry["endtime"] = t.end.Add(c.ClockLead).Unix()
 		}
 		found = append(found, entry)
 	}

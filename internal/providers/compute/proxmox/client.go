@@ -26,6 +26,7 @@ type client struct {
 	urls    []string
 	token   secret.Source
 	current atomic.Int64 // counts the changes to the next URL
+	clock   serverClock
 }
 
 // request is one call of the API. path may have a query.
@@ -71,6 +72,7 @@ func (c *client) call(ctx context.Context, r request, result any) error {
 		var response *http.Response
 		response, err = c.send(ctx, c.urls[turn%int64(len(c.urls))], token, r)
 		if err == nil {
+			c.clock.observe(response)
 			err = decode(r, response, result)
 			_ = response.Body.Close()
 			if !isOutOfOrder(r, response.StatusCode) {

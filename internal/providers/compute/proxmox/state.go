@@ -117,7 +117,8 @@ func (p *platform) explainEnd(ctx context.Context, overview *overview, v *vm) er
 	s := &v.server
 	start := s.CreateTime
 	if h.start.UPID != "" {
-		start = time.Unix(h.start.StartTime, 0)
+		// The earlier by both clocks, since only the node that responds may be behind.
+		start = time.Unix(h.start.StartTime, 0).Add(min(0, p.api.clock.lead()))
 	}
 	switch {
 	case h.awaitsStart():

@@ -34,6 +34,7 @@ func newestFirst(a, b task) int { return cmp.Compare(b.StartTime, a.StartTime) }
 func (c *client) tasks(ctx context.Context, node string, filter url.Values) ([]task, error) {
 	var found []task
 	err := c.get(ctx, "/nodes/"+node+"/tasks?"+filter.Encode(), &found)
+	c.clock.localize(found)
 	slices.SortStableFunc(found, newestFirst)
 	return found, err
 }
