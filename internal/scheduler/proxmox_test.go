@@ -68,7 +68,8 @@ func (f *pveFixture) failOver() {
 	find := func(id string) *autoscaling.Instance { return f.View().FindInstance(autoscaling.InstanceID(id)) }
 	var err error
 	f.cloud, err = s.OpenWith(providers.Dependencies{
-		IsLive: func(id string) bool { return find(id) != nil && !find(id).State.Final() },
+		IsLive:    func(id string) bool { return find(id) != nil && !find(id).State.Final() },
+		IsPending: func(id string) bool { return find(id) != nil && find(id).State == autoscaling.Pending },
 		RecordedMachine: func(id string) string {
 			if i := find(id); i != nil {
 				return i.MachineID

@@ -20,6 +20,11 @@ func (n *Node) isLive(instance string) bool {
 	return i != nil && !i.State.Final()
 }
 
+func (n *Node) isPending(instance string) bool {
+	i := n.cluster.View().FindInstance(autoscaling.InstanceID(instance))
+	return i != nil && i.State == autoscaling.Pending
+}
+
 func (n *Node) leavingFor(instance string) time.Duration {
 	return lifecycle.LeavingFor(n.cluster.View().Reader, autoscaling.InstanceID(instance), n.cluster.Now())
 }

@@ -99,6 +99,7 @@ func New(config Config, log hclog.Logger) (*Node, error) {
 	dependencies.ClusterAccess, dependencies.HasLevel = n.clusterAccess, n.hasLevel
 	dependencies.RecordedMachine = n.recordedMachine
 	dependencies.IsLive = n.isLive
+	dependencies.IsPending = n.isPending
 	dependencies.LiveMachines = n.liveMachines
 	dependencies.LeavingFor = n.leavingFor
 	dependencies.ServiceEndpoints = n.serviceEndpoints

@@ -34,9 +34,10 @@ func (p *platform) List(ctx context.Context, cluster string) ([]cloud.Server, er
 			continue
 		}
 		servers[vmid] = v.mark.server(cloud.Unreachable)
+		needsPresentPower := v.isEnding || p.isPending(v.mark.instance()) // a listing may end its minimum uptime
 		switch {
 		case !s.isOnline(r.Node):
-		case r.runs() && v.server.State == cloud.Running && !v.isEnding:
+		case r.runs() && v.server.State == cloud.Running && !needsPresentPower:
 			servers[vmid] = v.server
 		default:
 			doubtful[r.Node] = append(doubtful[r.Node], v)

@@ -19,8 +19,9 @@ type platform struct {
 	name     string // of the provider; a cluster may have several on one Proxmox
 	settings *Settings
 	api      *client
-	// isLive, liveMachines and leavingFor ask the state.
+	// isLive, isPending, liveMachines and leavingFor ask the state.
 	isLive       func(instance string) bool
+	isPending    func(instance string) bool
 	liveMachines func() []string
 	leavingFor   func(instance string) time.Duration
 	clones       slots
@@ -44,6 +45,7 @@ func newPlatform(s *Settings, d providers.Dependencies, api *client) *platform {
 	p := &platform{
 		name: d.Name, settings: s, api: api,
 		isLive:       func(string) bool { return true },
+		isPending:    func(string) bool { return false },
 		liveMachines: func() []string { return nil },
 		leavingFor:   func(string) time.Duration { return 0 },
 		clones:       make(slots, maxDiskTasks),
@@ -58,6 +60,9 @@ func newPlatform(s *Settings, d providers.Dependencies, api *client) *platform {
 	}
 	if d.IsLive != nil {
 		p.isLive = d.IsLive
+	}
+	if d.IsPending != nil {
+		p.isPending = d.IsPending
 	}
 	if d.LeavingFor != nil {
 		p.leavingFor = d.LeavingFor
