@@ -49,8 +49,7 @@ func (p *platform) sites(ctx context.Context, s *overview, spec providers.Machin
 		case len(own) > 1:
 			return nil, invalid(phrase.TwoTemplates+" on node %s", spec.Image, node)
 		case !hasTemplate:
-			lack = providers.Errorf(providers.OutOfCapacity,
-				phrase.NoTemplate+" on node %s, or in shared storage on a node that is online", spec.Image, node)
+			lack = s.explainNoTemplate(node, spec.Image, templates, x)
 		case cores > 0 && float64(spec.CPUMillis) > 1000*cores: // only its start would fail
 			obstacle = providers.Errorf(providers.OutOfCapacity, "cpuMillis %d is above the %g CPUs of node %s", spec.CPUMillis, cores, node)
 		default:
@@ -126,6 +125,19 @@ func (s *overview) templateFor(node string, templates map[string][]vm, x extras)
 		}
 	}
 	return best, isFound
+}
+
+// explainNoTemplate returns why the node has no template to clone. Another node may share several of that name.
+func (s *overview) explainNoTemplate(node, name string, templates map[string][]vm, x extras) error {
+	for _, other := range slices.Sorted(maps.Keys(templates)) {
+		for _, template := range templates[other] {
+			if _, servesAlone := s.templateFor(node, map[string][]vm{other: {template}}, x); servesAlone {
+				return providers.Errorf(providers.OutOfCapacity, phrase.TwoTemplates+" on node %s", name, other)
+			}
+		}
+	}
+	return providers.Errorf(providers.OutOfCapacity,
+		phrase.NoTemplate+" on node %s, or in shared storage on a node that is online", name, node)
 }
 
 // checkStorages returns an error unless the node has space for the disk and the seed.

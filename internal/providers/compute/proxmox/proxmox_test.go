@@ -379,6 +379,7 @@ func TestTemplateIsFoundByItsPresentName(t *testing.T) {
 		}
 		f.With(func(c *cluster) { c.VMs[9003].Node = "pve2" })
 		f.wantError(f.ensure(inZone(second, "pve2")), providers.InvalidConfiguration, "several templates")
+		f.wantError(f.ensure(inZone(second, "pve1")), providers.OutOfCapacity, "several templates are named debian-13 on node pve2")
 	})
 }
 
