@@ -14,6 +14,8 @@ const (
 	idleListPause = 30 * time.Second
 	// throttleTimeout is how long listings may be throttled before that counts as an outage, which users are shown.
 	throttleTimeout = 10 * time.Minute
+	// stuckAttempts is after how many failures a removal counts as stuck. Its pauses are then about idleListPause.
+	stuckAttempts = 7
 )
 
 // listPause returns the provider's ListPause; 0: it has no budget.
@@ -24,21 +26,39 @@ func (o *observer) listPause() time.Duration {
 	return 0
 }
 
-// isIdle reports whether the provider has a budget, and none of its machines is starting, leaving or missing.
+// isIdle reports whether the provider has a budget, and none of its machines is starting, leaving or missing. Removals
+// that are stuck do not count.
 func (o *observer) isIdle(v fsm.View) bool {
 	if o.listPause() == 0 || len(o.inventory.Missing) > 0 {
 		return false
 	}
 	for g := range v.LiveGroups() {
-		if !allRest(v.Counts(g.UID)) && lifecycle.ProviderOf(v.Reader, g) == o.provider {
+		if !allRest(v.Counts(g.UID)) && lifecycle.ProviderOf(v.Reader, g) == o.provider && !onlyStuckRemovals(v, g.UID, o.t.Now()) {
 			return false
 		}
 	}
 	return true
 }
 
-func allRest(c fsm.Counts) bool {
-	return c.InstancesAndJobs() == c.ByState[autoscaling.InService]+c.ByState[autoscaling.Standby]+c.ByState[autoscaling.Warmed]
+// onlyStuckRemovals reports whether each instance that does not rest waits for another attempt at a stuck removal.
+func onlyStuckRemovals(v fsm.View, group autoscaling.UID, now autoscaling.Time) bool {
+	c := v.Counts(group)
+	if c.InstancesAndJobs() != resting(c)+c.ByState[autoscaling.TerminatingProceed] {
+		return false
+	}
+	for i := range v.Instances(group) {
+		isStuck := i.Attempts >= stuckAttempts && now < i.RetryTime
+		if i.State == autoscaling.TerminatingProceed && !isStuck {
+			return false
+		}
+	}
+	return true
+}
+
+func allRest(c fsm.Counts) bool { return c.InstancesAndJobs() == resting(c) }
+
+func resting(c fsm.Counts) int32 {
+	return c.ByState[autoscaling.InService] + c.ByState[autoscaling.Standby] + c.ByState[autoscaling.Warmed]
 }
 
 // pace sets when the budget allows the host's next listing. It reports whether this one was throttled, and is to be
