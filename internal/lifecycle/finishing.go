@@ -122,8 +122,8 @@ func NeedsSignal(i *autoscaling.Instance) bool {
 }
 
 // GiveUpSignal gives an ordinary stop to an instance whose signal has just failed again, once it would have been killed
-// after a signal. i is the caller's own copy.
-func GiveUpSignal(tx *fsm.Tx, i *autoscaling.Instance) {
+// after a signal. If that stop fails too, it would only cut a task later, so it needs force. i is the caller's own copy.
+func GiveUpSignal(tx *fsm.Tx, i *autoscaling.Instance, stopFailsToo bool) {
 	const leastAttempts = 5
 	waited := tx.Now().Sub(i.StateTime)
 	if !NeedsSignal(i) || i.Attempts < leastAttempts || waited < StopTimeout(i) {
@@ -132,7 +132,8 @@ func GiveUpSignal(tx *fsm.Tx, i *autoscaling.Instance) {
 	if h := tx.Host(i.Provider, i.Host); h != nil && h.IsSilent() { // the signal may work when it is back
 		return
 	}
-	if waited >= i.Finish().Limit || isForced(tx.Reader, tx.Group(i.Group), i, tx.Now()) {
+	isStopDue := waited >= i.Finish().Limit && !stopFailsToo
+	if isStopDue || isForced(tx.Reader, tx.Group(i.Group), i, tx.Now()) {
 		i.ChangeTrouble(func(t *autoscaling.Trouble) { t.Finish = nil })
 	}
 }

@@ -82,6 +82,11 @@ func (m Machine) failed(answer providers.Machine, class providers.Class, err err
 	if errors.Is(err, ErrCannotSignal) {
 		return signalled(i, false), false
 	}
+	if errors.Is(err, providers.ErrStopFailsToo) {
+		r := m.effectFailure(note.Text(err.Error()), RetryAfter(err))
+		r.StopFailsToo = true
+		return func(tx *fsm.Tx) { reports.RecordEffectFailed(tx, r) }, class == providers.UnknownOutcome
+	}
 	switch class {
 	case providers.OutOfCapacity, providers.QuotaExceeded, providers.InvalidConfiguration, providers.Unauthorized,
 		providers.Conflict, providers.Failed, providers.StaleEpoch:
@@ -146,9 +151,13 @@ func HostBroken(provider, host string, err error) Fact {
 
 // Failure returns the fact that the effect failed and is tried again after a pause.
 func (m Machine) Failure(message note.Note, retryAfter time.Duration) Fact {
-	i := m.Instance
-	r := reports.EffectFailure{Group: i.Group, Instance: i.ID, State: i.State, Step: m.step(), Message: message, RetryAfter: retryAfter}
+	r := m.effectFailure(message, retryAfter)
 	return func(tx *fsm.Tx) { reports.RecordEffectFailed(tx, r) }
+}
+
+func (m Machine) effectFailure(message note.Note, retryAfter time.Duration) reports.EffectFailure {
+	i := m.Instance
+	return reports.EffectFailure{Group: i.Group, Instance: i.ID, State: i.State, Step: m.step(), Message: message, RetryAfter: retryAfter}
 }
 
 // LaunchFailure returns the fact that the launch failed, in this zone or altogether.

@@ -18,6 +18,8 @@ type EffectFailure struct {
 	Step       autoscaling.Step
 	Message    note.Note
 	RetryAfter time.Duration // at least; 0: by the number of attempts
+	// StopFailsToo is set if a signal has failed, and an ordinary stop would do no better.
+	StopFailsToo bool
 }
 
 // RecordEffectFailed delays the next attempt at the instance's current step. The step's
@@ -31,7 +33,7 @@ func RecordEffectFailed(tx *fsm.Tx, r EffectFailure) {
 		i.Attempts++
 		i.RetryTime = tx.Now().Add(max(r.RetryAfter, lifecycle.EffectRetryDelay(i)))
 		i.StatusReason = r.Message
-		lifecycle.GiveUpSignal(tx, i)
+		lifecycle.GiveUpSignal(tx, i, r.StopFailsToo)
 		return true
 	})
 }

@@ -18,11 +18,19 @@ type signaller struct{ provider *Provider }
 func (g signaller) Signal(ctx context.Context, fence providers.Fence, _, instance string) error {
 	ctx = withPriority(ctx, providers.PriorityDelete)
 	s, err := g.provider.find(ctx, fence, instance)
-	if err != nil || isDown(s) {
-		return unlessGone(err)
+	if err == nil && !isDown(s) {
+		err = g.provider.platform.Stop(ctx, s, false)
 	}
-	return unlessGone(g.provider.platform.Stop(ctx, s, false))
+	if unlessGone(err) == nil {
+		return nil
+	}
+	return failedShutdown{err}
 }
+
+// failedShutdown adds a cause to an error, and keeps its text and class.
+type failedShutdown struct{ error }
+
+func (e failedShutdown) Unwrap() []error { return []error{e.error, providers.ErrStopFailsToo} }
 
 // SignalsGuests has the scheduler repeat Signal, since a guest that boots misses it.
 func (signaller) SignalsGuests() {}
