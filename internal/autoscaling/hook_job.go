@@ -38,6 +38,8 @@ type FormerJob struct {
 	JobGroup      string   `cbor:"4,keyasint,omitempty"`
 	// ByProgram is set if a program completes the hook for these versions. Without that and a job, they pass.
 	ByProgram bool `cbor:"5,keyasint,omitempty"`
+	// IsSingle limits it to LastVersion, which was in use when the job changed for an earlier version. These come first.
+	IsSingle bool `cbor:"6,keyasint,omitempty"`
 }
 
 // HookFailure is a job of a hook that did not succeed.
@@ -76,7 +78,11 @@ type HookRun struct {
 
 // FormerIndex returns the index of the former job that a version has; -1: it has the present one.
 func FormerIndex(former []FormerJob, configuration UID, version int32) int {
-	return slices.IndexFunc(former, func(f FormerJob) bool { return f.Configuration == configuration && version <= f.LastVersion })
+	return slices.IndexFunc(former, func(f FormerJob) bool {
+		isInRange := version < f.LastVersion && !f.IsSingle
+		hasVersion := version == f.LastVersion || isInRange
+		return f.Configuration == configuration && hasVersion
+	})
 }
 
 // JobFor returns what the hook runs for an instance of the version, which may be nil, and its job group.

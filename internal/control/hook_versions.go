@@ -9,7 +9,8 @@ import (
 )
 
 // A launch job belongs to the version that its group names when the job is set, and to later ones. Each earlier version keeps
-// the job that it had, or none, so that a rollback launches it as it was.
+// the job that it had, or none, so that a rollback launches it as it was. So does a later version that a pin has left, until
+// the group names it again.
 
 // maxFormerJobs is the number of former jobs beyond which a hook forgets those of unused versions.
 const maxFormerJobs = 10
@@ -36,7 +37,7 @@ func formerJobs(r fsm.Reader, g *autoscaling.Group, h, was *autoscaling.Lifecycl
 		former = append(former, replaced)
 	}
 	if h.NextVersion {
-		return forgetUnused(endFormerJobs(former, named.Configuration, named.Version+1), inUse)
+		return forgetUnused(endFormerJobs(keepLaterJobs(former, named, inUse), named.Configuration, named.Version+1), inUse)
 	}
 	return forgetUnused(beginJob(former, h, named, inUse), inUse)
 }
@@ -46,9 +47,14 @@ func formerJobs(r fsm.Reader, g *autoscaling.Group, h, was *autoscaling.Lifecycl
 func beginJob(former []autoscaling.FormerJob, h *autoscaling.LifecycleHook, named *autoscaling.ConfigurationVersion,
 	inUse []*autoscaling.ConfigurationVersion,
 ) []autoscaling.FormerJob {
+	former = keepLaterJobs(former, named, inUse)
 	for _, v := range inUse {
+		if v.Digest != named.Digest {
+			continue
+		}
+		former = withoutSingleJob(former, v)
 		n := autoscaling.FormerIndex(former, v.Configuration, v.Version)
-		if n < 0 || v.Digest != named.Digest {
+		if n < 0 {
 			continue
 		}
 		earlier := former[n]
@@ -63,9 +69,37 @@ func beginJob(former []autoscaling.FormerJob, h *autoscaling.LifecycleHook, name
 	return endFormerJobs(former, named.Configuration, named.Version)
 }
 
-// endFormerJobs leaves the versions of the configuration from the first one on to the present job.
+// keepLaterJobs gives an entry of its own to each version in use that comes after the named one.
+func keepLaterJobs(former []autoscaling.FormerJob, named *autoscaling.ConfigurationVersion, inUse []*autoscaling.ConfigurationVersion,
+) []autoscaling.FormerJob {
+	for _, v := range inUse {
+		n := autoscaling.FormerIndex(former, v.Configuration, v.Version)
+		isLater := v.Configuration == named.Configuration && v.Version > named.Version
+		if n < 0 || !isLater || former[n].IsSingle {
+			continue
+		}
+		own := former[n]
+		own.LastVersion = v.Version
+		own.IsSingle = true
+		former = append([]autoscaling.FormerJob{own}, former...)
+	}
+	return former
+}
+
+func withoutSingleJob(former []autoscaling.FormerJob, v *autoscaling.ConfigurationVersion) []autoscaling.FormerJob {
+	return slices.DeleteFunc(slices.Clone(former), func(f autoscaling.FormerJob) bool {
+		return f.IsSingle && f.Configuration == v.Configuration && f.LastVersion == v.Version
+	})
+}
+
+// endFormerJobs leaves the versions of the configuration from the first one on to the present job, except for single ones.
 func endFormerJobs(former []autoscaling.FormerJob, configuration autoscaling.UID, first int32) (kept []autoscaling.FormerJob) {
+	var singles []autoscaling.FormerJob
 	for _, f := range former {
+		if f.IsSingle {
+			singles = append(singles, f)
+			continue
+		}
 		if f.Configuration == configuration {
 			f.LastVersion = min(f.LastVersion, first-1)
 		}
@@ -73,7 +107,7 @@ func endFormerJobs(former []autoscaling.FormerJob, configuration autoscaling.UID
 			kept = append(kept, f)
 		}
 	}
-	return kept
+	return append(singles, kept...)
 }
 
 func forgetUnused(former []autoscaling.FormerJob, inUse []*autoscaling.ConfigurationVersion) (kept []autoscaling.FormerJob) {
@@ -88,14 +122,18 @@ func forgetUnused(former []autoscaling.FormerJob, inUse []*autoscaling.Configura
 	return kept
 }
 
-// beginAwaitedJobs gives the jobs that waited for the group's next version to the one that it names now.
-func beginAwaitedJobs(tx *fsm.Tx, g *autoscaling.Group, named *autoscaling.ConfigurationVersion) {
+// beginAwaitedJobs gives the jobs that waited for the group's next version to the one that it names now. It has
+// launched the previous one until now.
+func beginAwaitedJobs(tx *fsm.Tx, g *autoscaling.Group, named, previous *autoscaling.ConfigurationVersion) {
 	forgetRetired(tx, g, named)
 	for _, was := range hooksAwaitingVersion(tx.Reader, g) {
 		h := *was
 		h.NextVersion = false
-		h.Former = beginJob(h.Former, &h, named, versionsInUse(tx.Reader, g, named))
-		tx.PutLifecycleHook(&h)
+		isInPresentRange := autoscaling.FormerIndex(withoutSingleJob(h.Former, named), named.Configuration, named.Version) < 0
+		if was.NextVersion || isInPresentRange {
+			h.Former = beginJob(h.Former, &h, named, append(versionsInUse(tx.Reader, g, named), previous))
+			tx.PutLifecycleHook(&h)
+		}
 	}
 }
 
@@ -103,9 +141,11 @@ func isSameVersion(v, other *autoscaling.ConfigurationVersion) bool {
 	return other != nil && v.Configuration == other.Configuration && v.Version == other.Version
 }
 
+// hooksAwaitingVersion returns the hooks whose job waits for the next version, or for the end of a pin.
 func hooksAwaitingVersion(r fsm.Reader, g *autoscaling.Group) (hooks []*autoscaling.LifecycleHook) {
+	isSingle := func(f autoscaling.FormerJob) bool { return f.IsSingle }
 	for h := range r.HooksWithRetired(g.UID) {
-		if h.NextVersion {
+		if h.NextVersion || slices.ContainsFunc(h.Former, isSingle) {
 			hooks = append(hooks, h)
 		}
 	}

@@ -60,7 +60,7 @@ func followNamedVersion(tx *fsm.Tx, g *autoscaling.Group, before groupVersions) 
 	changed := (named == nil) != (before.named == nil) || named != nil && named.Digest != before.named.Digest
 	starts := named != nil && g.RefreshesOnChange() && (changed || !before.onChange)
 	if named != nil && !isSameVersion(named, before.named) { // also with an equal digest
-		beginAwaitedJobs(tx, g, named)
+		beginAwaitedJobs(tx, g, named, cmp.Or(before.launch, named))
 	}
 	if starts && changed {
 		lifecycle.RepeatPreDeploy(tx.Reader, g, named.Digest)

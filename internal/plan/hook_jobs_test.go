@@ -65,6 +65,24 @@ func TestARollbackHasTheLaunchJobsOfItsContent(t *testing.T) {
 	})
 }
 
+func TestARollbackOfAPinHasTheLaunchJobOfItsVersion(t *testing.T) {
+	tier.Long(t)
+	const pins = "hook up inside only1 next; pin 1; 3m; ? serving [v1];"
+	const rollsBack = "; rollback; 3m; ? serving [v2], only2:DEPLOY]"
+	playAll(t, 6, withJobGroup+"deploy; create; 1m; hook up inside only2", map[string]string{
+		"changed with the pin": pins + "0s" + rollsBack,
+		"changed after it":     "pin 1; 3m; hook up inside only1" + rollsBack,
+		"changed twice":        pins + "hook up inside only9" + rollsBack,
+		"pruned with it":       "prune-hook up next; pin 1; 3m" + rollsBack,
+		"added with it":        "hook up2 inside only1 next; pin 1; 3m" + rollsBack,
+		"at size 0":            "desired 0; 1m; hook up inside only1 next; pin 1; 1m; desired 1; 3m" + rollsBack,
+		"the pin fails":        "hook up inside only9 next; pin 1; 5m; ? ROLLED_BACK; crash; 12m; ? serving [v2]",
+		"the pin ends":         "hook up inside next; pin 1; 3m; unpin; 3m; ? serving [v2], hooks [up:DEPLOY up:DEPLOY]",
+		"it ends with a job":   pins + "hook up inside next; unpin; 3m; ? serving [v2], up:DEPLOY]; rollback; 3m; ? only1:DEPLOY]",
+		"it ends without one":  "prune-hook up next; pin 1; 3m; unpin; 3m; ? serving [v2], 0 hooks",
+	})
+}
+
 func prunesOf(hooks int) string {
 	var script strings.Builder
 	for n := range hooks {

@@ -41,6 +41,12 @@ func (w *jobWorld) requestAboutHooks(tx *fsm.Tx, verb, arg string) error {
 		return w.ops.PruneLifecycleHook(tx, req)
 	case "complete", "answer":
 		return w.completeAction(tx, verb, autoscaling.HookResult(arg))
+	case "pin": // to a build; the first version has none
+		edit := func(spec *autoscaling.GroupSpec) { spec.Configuration.Version = numberOf(arg) + 1 }
+		return errorOf(w.ops.UpdateGroup(tx, controltest.EditGroup(tx.Reader, theGroup, edit)))
+	case "unpin":
+		edit := func(spec *autoscaling.GroupSpec) { spec.Configuration.Version = 0 }
+		return errorOf(w.ops.UpdateGroup(tx, controltest.EditGroup(tx.Reader, theGroup, edit)))
 	case "delete-twin":
 		return errorOf(w.ops.DeleteGroup(tx, control.DeleteGroupRequest{Name: control.GroupName{Namespace: "default", ID: "twin"}}))
 	}

@@ -35,7 +35,7 @@ func hookCause(cause autoscaling.HookCause) pb.LifecycleHook_Cause {
 func firstJobVersion(r fsm.Reader, g *autoscaling.Group, h *autoscaling.LifecycleHook) (first int32) {
 	c := r.ConfigurationByID(g.Namespace, g.Configuration.ID)
 	for _, f := range h.Former {
-		if c != nil && f.Configuration == c.UID {
+		if c != nil && f.Configuration == c.UID && !f.IsSingle {
 			first = max(first, f.LastVersion+1)
 		}
 	}
