@@ -49,6 +49,11 @@ func (p *project) readNamespace(ctx context.Context) error {
 	for id, g := range c.Groups {
 		c.Unsettled[id] = resource.RefreshRuns(g.Refresh) || app.IsHeldBack(g)
 	}
+	if p.request.RemoveOrphans {
+		if err := p.readFormerWorkers(ctx); err != nil {
+			return err
+		}
+	}
 	c.Hooks, err = listHooks(ctx, p.conn, p.namespace)
 	if err != nil {
 		return err

@@ -61,8 +61,11 @@ func (p *project) deleteServices(ctx context.Context, services []*translate.Serv
 	if err := p.readNamespace(ctx); err != nil {
 		return err
 	}
+	if err := p.readFormerWorkers(ctx); err != nil {
+		return err
+	}
 	services = p.inDeletionOrder(p.withoutForeign(services))
-	if err := p.checkDeletions(ctx, services, how); err != nil {
+	if err := cmp.Or(p.checkDeletions(ctx, services, how), p.checkStayingWorkers(services, how)); err != nil {
 		p.Note("nothing was deleted")
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -157,9 +158,41 @@ func (q *sequence) undo(ctx context.Context, s *step) (err error) {
 	return err
 }
 
+// readFormerWorkers asks the groups whose spec may not describe all of their instances. One without a check refuses.
+func (p *project) readFormerWorkers(ctx context.Context) error {
+	p.cluster.FormerWorkers = map[string]bool{}
+	for id, g := range p.cluster.Groups {
+		mayHaveOld := p.cluster.Unsettled[id] || g.Counts.GetOutdated() > 0 || g.Counts.GetTerminating() > 0
+		if !mayHaveOld || apply.IsWorker(g) || !p.owner().Owns(g.Labels) {
+			continue
+		}
+		_, err := pb.NewInstanceServiceClient(p.conn).CheckBusy(ctx, &pb.CheckBusyRequest{Parent: g.Name})
+		if unlessWithheld(err) != nil && !isGoneOrGoing(err) {
+			return err
+		}
+		p.cluster.FormerWorkers[id] = err == nil
+	}
+	return nil
+}
+
+// checkStayingWorkers refuses to delete services under a worker of the project that is not among them, as after a rename.
+func (p *project) checkStayingWorkers(services []*translate.Service, how resource.Deletion) error {
+	for _, id := range slices.Sorted(maps.Keys(p.cluster.Groups)) {
+		g := p.cluster.Groups[id]
+		goes := slices.ContainsFunc(services, func(s *translate.Service) bool { return s.ID == id })
+		mayWork := p.cluster.HasWorkers(id) && g.Counts.GetTotal()+g.Counts.GetTerminating() > 0
+		if mayWork && !goes && !how.SkipHooks && p.owner().Owns(g.Labels) {
+			return app.Exit{Code: app.ExitConflict, Err: fmt.Errorf(
+				"service %s would stay, and its tasks may need the others: add its file or profile, or first run %s",
+				id, resource.CommandOn(g.Name, "group delete", "--force", "--wait"))}
+		}
+	}
+	return nil
+}
+
 // findFinishing returns why an orphan cannot go yet, or "". The old instances of any service may use it until they end.
 func (q *sequence) findFinishing(ctx context.Context, o apply.Operation) (string, error) {
-	isWorker := apply.IsWorker(q.cluster.Groups[o.Service])
+	isWorker := q.cluster.HasWorkers(o.Service)
 	if o.Action != apply.Delete || !o.IsLast || isWorker || q.Flags.DryRun {
 		return "", nil
 	}

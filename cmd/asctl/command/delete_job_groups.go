@@ -77,7 +77,7 @@ func isFreedBy(gone []string, hooks []*pb.LifecycleHook, runner string, err erro
 // inDeletionOrder takes the services in the opposite order of depends_on.
 func (p *project) inDeletionOrder(services []*translate.Service) []*translate.Service {
 	slices.SortStableFunc(services, func(a, b *translate.Service) int {
-		return apply.WorkersFirst(p.cluster.Groups[a.ID], p.cluster.Groups[b.ID])
+		return p.cluster.WorkersFirst(a.ID, b.ID)
 	})
 	uses := func(a, b *translate.Service) bool {
 		return apply.RunsJobsIn(p.cluster.Hooks, p.groupName(a.ID), p.groupName(b.ID))

@@ -40,7 +40,7 @@ func refreshVerbs(group argument) []verb {
 			long: "With --wait, the exit code is 1 unless the refresh ends ROLLED_BACK. To go back further, name the version:\n" +
 				"asctl group update web --configuration web@3.",
 			examples: []string{"group rollback web --wait"},
-			method:   "RollbackGroup", args: []argument{group}, show: showRefresh("is rolling back", pb.Refresh_ROLLED_BACK),
+			method:   "RollbackGroup", args: []argument{group}, show: showRollback,
 		},
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/rpc"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -37,7 +38,7 @@ func (s instanceService) CheckBusy(ctx context.Context, req *pb.CheckBusyRequest
 	if err != nil {
 		return nil, err
 	}
-	if g.BusyCheck == nil {
+	if !hasBusyCheck(v.Reader, g) {
 		return nil, autoscaling.Errorf(autoscaling.WrongState, "group %s has no busy_check", g.ID)
 	}
 	return &pb.CheckBusyResponse{Instances: convertAll(s.checkBusy(ctx, g), func(i *autoscaling.Instance) *pb.Instance {
@@ -45,13 +46,29 @@ func (s instanceService) CheckBusy(ctx context.Context, req *pb.CheckBusyRequest
 	})}, nil
 }
 
+// hasBusyCheck also holds while an instance is left from before the check's removal, and may finish its task.
+func hasBusyCheck(r fsm.Reader, g *autoscaling.Group) bool {
+	if g.BusyCheck != nil || r.Counts(g.UID).Usage.Finishing > 0 {
+		return true
+	}
+	if len(g.Kept) == 0 {
+		return false
+	}
+	for i := range r.Instances(g.UID) {
+		if g.BusyCheckOf(i) != nil {
+			return true
+		}
+	}
+	return false
+}
+
 // checkBusy asks the running instances of the group, which may be nil, and returns them. It leaves the call time to respond.
 func (a *api) checkBusy(ctx context.Context, g *autoscaling.Group) (asked []*autoscaling.Instance) {
-	if g == nil || g.BusyCheck == nil || a.busy == nil {
+	if g == nil || a.busy == nil || !hasBusyCheck(a.node.View().Reader, g) {
 		return nil
 	}
 	for i := range a.node.View().Instances(g.UID) {
-		if i.MachineRunning && len(asked) < maxCheckedInstances {
+		if i.MachineRunning && g.BusyCheckOf(i) != nil && len(asked) < maxCheckedInstances {
 			asked = append(asked, i)
 		}
 	}

@@ -30,6 +30,8 @@ type Cluster struct {
 	Sources map[string]*pb.MetricSource
 	// Unsettled has the ids of the groups whose last deploy runs, has failed, or was rolled back.
 	Unsettled map[string]bool
+	// FormerWorkers has the ids of the groups in which only an old version has a busy check. It is read for deletions.
+	FormerWorkers map[string]bool
 	// Elsewhere are the groups of other namespaces.
 	Elsewhere []*pb.Group
 	Volumes   *pb.ListVolumesResponse

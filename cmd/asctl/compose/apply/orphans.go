@@ -75,7 +75,7 @@ func (p *planner) planOrphans() {
 		}
 		p.handOverFromBystander(g, true)
 	}
-	slices.SortStableFunc(p.Orphans, func(a, b *Orphan) int { return WorkersFirst(p.Groups[a.ID], p.Groups[b.ID]) })
+	slices.SortStableFunc(p.Orphans, func(a, b *Orphan) int { return p.WorkersFirst(a.ID, b.ID) })
 	uses := func(a, b *Orphan) bool { return RunsJobsIn(p.Hooks, p.groupName(a.ID), p.groupName(b.ID)) }
 	p.Orphans = JobGroupsLast(p.Orphans, uses, uses)
 	p.checkRenames()

@@ -11,11 +11,14 @@ import (
 // IsWorker reports whether the instances of the group, which may be nil, can outlast a deploy for their tasks.
 func IsWorker(g *pb.Group) bool { return g.GetBusyCheck() != nil || g.GetSingleUse() }
 
-// WorkersFirst orders the deletion of two groups, which may be nil. A worker may need any service to finish its task,
+// HasWorkers reports whether the instances of any version of the group can stay for their tasks.
+func (c *Cluster) HasWorkers(id string) bool { return IsWorker(c.Groups[id]) || c.FormerWorkers[id] }
+
+// WorkersFirst orders the deletion of two groups, which need not exist. A worker may need any service to finish its task,
 // whatever depends_on says.
-func WorkersFirst(a, b *pb.Group) int {
-	rank := func(g *pb.Group) int {
-		if IsWorker(g) {
+func (c *Cluster) WorkersFirst(a, b string) int {
+	rank := func(id string) int {
+		if c.HasWorkers(id) {
 			return 0
 		}
 		return 1

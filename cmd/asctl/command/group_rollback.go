@@ -1,0 +1,44 @@
+package command
+
+import (
+	"context"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/asctl/as/cmd/asctl/compose/apply"
+	"github.com/asctl/as/cmd/asctl/resource"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// applyLead is how long before the start of a deploy its apply may have written a rule or a source.
+const applyLead = time.Minute
+
+func showRollback(ctx context.Context, c *call, m proto.Message) error {
+	if g := m.(*pb.Group); apply.IsWorker(g) {
+		warnOfNewQueue(ctx, c, g)
+	}
+	return showRefresh("is rolling back", pb.Refresh_ROLLED_BACK)(ctx, c, m)
+}
+
+// warnOfNewQueue names the load rules that may count the tasks of the version that is rolled back. It leaves out what it
+// cannot read, since the rollback has begun.
+func warnOfNewQueue(ctx context.Context, c *call, g *pb.Group) {
+	conn, err := c.Connect()
+	if err != nil {
+		return
+	}
+	namespace, _ := resource.SplitName(g.Name)
+	sources, _ := listByID[*pb.MetricSource](ctx, conn, resource.MetricSources, namespace)
+	_, rules, _ := resource.Rules.List(ctx, conn, resource.Query{Parent: g.Name}, 0)
+	since := g.Refresh.GetStartTime().AsTime().Add(-applyLead)
+	for _, m := range rules {
+		rule := m.(*pb.Rule)
+		source := sources[sourceReadBy(rule)]
+		hasChanged := rule.GetUpdateTime().AsTime().After(since) || source.GetUpdateTime().AsTime().After(since)
+		if rule.GetLoad() != nil && hasChanged {
+			c.Note("warning: a rollback keeps the recent change of rule %s or its source: if the old version reads another queue, "+
+				"its tasks start no worker until you apply the old files", resource.ShortName(rule.Name))
+		}
+	}
+}
