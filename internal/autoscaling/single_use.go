@@ -14,6 +14,10 @@ type SingleUseStatus struct {
 	FutileTime  Time  `cbor:"5,keyasint,omitempty" time:"since"`
 	// IsIdle is set while the metric of each load rule has been 0 for its idle_after.
 	IsIdle bool `cbor:"6,keyasint,omitempty"`
+	// Metrics is a hash of what the load rules read. MetricsTime is when that last changed while the group was not idle:
+	// an earlier instance may have a task that they do not count.
+	Metrics     uint64 `cbor:"7,keyasint,omitempty"`
+	MetricsTime Time   `cbor:"8,keyasint,omitempty" time:"since"`
 }
 
 // Uses returns the status of a single-use group. It is zero for any other.
@@ -38,7 +42,10 @@ func (g *Group) ChangeUses(change func(*SingleUseStatus)) bool {
 // MayHaveTask reports whether the instance is of a single-use group, and nothing can tell that it has no task. A program
 // may take one as soon as its machine exists.
 func (g *Group) MayHaveTask(i *Instance) bool {
-	if !g.SingleUse || g.BusyCheckOf(i) != nil || g.Uses().IsIdle {
+	if !g.SingleUse || g.BusyCheckOf(i) != nil {
+		return false
+	}
+	if u := g.Uses(); u.IsIdle && i.CreateTime >= u.MetricsTime {
 		return false
 	}
 	isBroken := i.Stopped || i.HostLost || i.Health == HealthUnhealthy

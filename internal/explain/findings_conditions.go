@@ -199,6 +199,9 @@ func (f *finder) adviseOnRollback(found *Finding, g *autoscaling.Group) {
 	found.Problem = fmt.Sprintf("group %s still launches %s, because refresh %d to %s is %s",
 		g.ID, r.Source, r.ID, r.Target, r.State)
 	found.Cause = r.Cause.String()
+	if lifecycle.RunsTasks(g) && lifecycle.HasLoadRule(f.Reader, g.UID) {
+		found.Next += "; if the deploy has changed the queue, check that the load rule reads that of the earlier version"
+	}
 	found.Next += showRequestsOfRollback(g)
 	if _, lacked := r.Cause.Find(note.RefreshLackedConnections("", "")); lacked {
 		found.Advice = connectionsAdvice + "; then deploy again; if that is not the cause, apply a corrected manifest"

@@ -177,6 +177,7 @@ func TestSingleUseTriesAVersionBetweenTwoWaves(t *testing.T) {
 		w.ExecAll("update-configuration web image=broken; drive")
 		w.pass(time.Minute)
 		w.wantRefresh(autoscaling.RefreshRolledBack)
+		w.wantDoctor("if the deploy has changed the queue")
 	}
 }
 

@@ -91,7 +91,8 @@ func removeDone(tx *fsm.Tx, g autoscaling.Group, done []*autoscaling.Instance) {
 
 // whySurplusStays returns the reason and the message of ABOVE_DESIRED for capacity that no scale-in can take.
 func whySurplusStays(g *autoscaling.Group, capacity int32) (string, note.Note) {
-	if g.SingleUse && g.BusyCheck == nil && !g.Uses().IsIdle {
+	mayHaveTasks := !g.Uses().IsIdle || g.Uses().MetricsTime != autoscaling.Never
+	if g.SingleUse && g.BusyCheck == nil && mayHaveTasks {
 		return "SINGLE_USE", note.SurplusMayWork(capacity)
 	}
 	return "PROTECTED", note.SurplusStays(capacity)
