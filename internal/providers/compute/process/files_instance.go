@@ -3,8 +3,10 @@ package process
 import (
 	"cmp"
 	"errors"
+	"strings"
 	"time"
 
+	"github.com/asctl/as/internal/autoscaling/phrase"
 	"github.com/asctl/as/internal/providers"
 )
 
@@ -104,6 +106,10 @@ func (f files) machine(p *Provider, alive bool) providers.Machine {
 		if f.exit != nil {
 			m.Exit = f.exit.Status
 			m.Message = cmp.Or(f.exit.Message, m.Message)
+			isFailedJob := f.record.Spec.Job != nil && m.Exit.Code != 0
+			if isFailedJob && !strings.Contains(m.Message, phrase.LastOutput) { // its supervisor has recorded only the status
+				m.Message += p.lastOutput(f.record.home())
+			}
 		} else if !f.record.Halted {
 			m.Message += p.lastOutput(f.record.home()) // only the node that started it could learn its exit status
 		}

@@ -48,3 +48,19 @@ func TestJobOutlivesItsNode(t *testing.T) {
 		t.Errorf("ended as %+v, %v", m, err)
 	}
 }
+
+func TestAFailedJobQuotesItsLastLine(t *testing.T) {
+	for code, want := range map[string]string{"0": "exit status 0", "3": `exit status 3; last output: "no database"`} {
+		directory := newDirectory(t)
+		p := newNode(t, directory)
+		spec := specOf(testInstance, "sh", "-c", "echo no database; exit "+code)
+		spec.Job = &providers.JobSpec{}
+		mustRun(t, p, spec)
+		waitUntil(t, "its end", func() bool { return mustList(t, p)[0].State == providers.MachineStopped })
+		for _, node := range []*Provider{p, newNode(t, directory)} {
+			if got := mustList(t, node)[0].Message; got != want {
+				t.Errorf("message %q, want %q", got, want)
+			}
+		}
+	}
+}
