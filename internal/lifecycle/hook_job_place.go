@@ -1,11 +1,13 @@
 package lifecycle
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/autoscaling/placement"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/volumes"
 )
@@ -113,4 +115,53 @@ func jobFitsQuota(r fsm.Reader, g *autoscaling.Group, lender *autoscaling.Instan
 	}
 	limit, _ := r.Namespace(g.Namespace).Quota(autoscaling.QuotaInstances)
 	return lender != nil && usedQuota(r, g) == limit
+}
+
+// launchJobLacksRoom reports whether a successor that takes the instance's place would fail, since its launch job needs a
+// second place. A rollback may then fail in the same way.
+func launchJobLacksRoom(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
+	v := ConfigurationOf(r, g)
+	if v == nil {
+		return false
+	}
+	for h := range r.HooksWithRetired(g.UID) {
+		job, group := h.JobFor(v.Configuration, v.Version)
+		isRequired := h.Transition == autoscaling.TransitionLaunching && h.DefaultResult == autoscaling.ResultAbandon
+		if job == nil || job.InInstance || !isRequired {
+			continue
+		}
+		runner := g
+		if cmp.Or(group, g.ID) != g.ID {
+			runner = r.GroupByID(g.Namespace, group)
+		} else if g.Exclusive && !g.AllowJobs { // see newWaitJob
+			continue
+		}
+		if runner != nil && jobLacksRoomBeside(r, *runner, i, placement.DemandOf(&g.GroupSpec, &v.Template).Size, now) {
+			return true
+		}
+	}
+	return false
+}
+
+// jobLacksRoomBeside reports whether a job of the runner can get no place once a successor of the size has replaced the instance.
+func jobLacksRoomBeside(r fsm.Reader, runner autoscaling.Group, i *autoscaling.Instance, size autoscaling.Resources, now autoscaling.Time,
+) bool {
+	runner.Backoffs = nil
+	runner.OnePerHost = false
+	v := ConfigurationOf(r, &runner)
+	switch {
+	case v == nil, len(WarmToPreemptForJob(r, &runner, v, now)) > 0:
+		return false
+	case RoomInQuota(r, &runner) == 0:
+		return true
+	case r.HostGroup(v.Template.Provider) != nil, DescribeLackOfRoom(r, &runner, v, now) == "":
+		return false
+	}
+	h := r.Host(i.Provider, i.Host)
+	if h == nil || i.Provider != v.Template.Provider || !runner.MayRunOn(v, h) {
+		return true
+	}
+	taken, _ := hostUseFor(r, &runner).of(h)
+	after := taken.Plus(i.Taken(), -1).Plus(size, 1)
+	return !h.Allocatable().Hold(after.Plus(placement.DemandOf(&runner.GroupSpec, &v.Template).Size, 1))
 }

@@ -234,6 +234,9 @@ func (p *Replacer) leaveFirst(rule *causeRule, i *autoscaling.Instance, why *Obs
 	if rule.isBroken {
 		return leaveBecause(why)
 	}
+	if !rule.isRequested && p.noRoom != nil && launchJobLacksRoom(p.r, p.g, i, p.now) {
+		return waitFor(p.waitForRoom())
+	}
 	makesRoom := MakesRoom(p.r, p.g, i, p.now)
 	switch {
 	case !makesRoom && !p.planner.HasRoomOnHosts(): // no other instance could take its place

@@ -25,6 +25,23 @@ func TestHooksWithoutRoom(t *testing.T) {
 	})
 }
 
+func TestADeployKeepsItsInstanceWhileALaunchJobHasNoRoom(t *testing.T) {
+	tier.Long(t)
+	const waits = "; deploy; 4m; ? starts [v1], serving [v1]"
+	const deploys = "; deploy; 8m; ? serving [v2]"
+	playAll(t, 6, withJobGroup+"create; 1m", map[string]string{
+		"full hosts":             "hook up; shrink" + waits + ", core free; 2h; ? serving [v1]",
+		"in another group":       "hook up twin; shrink" + waits,
+		"an exclusive group":     "set exclusive; hook up twin; shrink" + waits,
+		"until the quota grows":  "hook up; quota 1" + waits + "; quota 3; 5m; ? serving [v2]",
+		"as does a lifetime":     "hook up; shrink; set mortal; 10m; ? starts [v1], serving [v1]",
+		"not for a job inside":   "hook up inside; shrink" + deploys,
+		"not if it may be left":  "hook up lenient; shrink" + deploys,
+		"not for a removal":      "hook a; shrink" + deploys,
+		"not if it gets smaller": "hook up; shrink; cpu 50" + deploys,
+	})
+}
+
 func TestHookJobsThroughOtherChanges(t *testing.T) {
 	tier.Long(t)
 	playAll(t, 6, withJobGroup+"create; 1m; last 1m; hook a inside", map[string]string{

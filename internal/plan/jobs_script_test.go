@@ -64,6 +64,8 @@ func (w *jobWorld) act(step string) {
 	case "revert":
 		w.template.Image, w.template.Env = good, map[string]string{"BUILD": arg}
 		w.apply(w.template)
+	case "cpu":
+		w.template.CPUMillis = numberOf(arg)
 	case "exit":
 		w.exitCode = numberOf(arg)
 	case "last":
