@@ -146,9 +146,14 @@ func (s groupService) UpdateGroup(ctx context.Context, req *pb.UpdateGroupReques
 }
 
 func (s groupService) DeleteGroup(ctx context.Context, req *pb.DeleteGroupRequest) (*pb.Activity, error) {
-	return startActivity(ctx, s.api, req, s.operations.DeleteGroup, control.DeleteGroupRequest{
+	warning := describeFormerJobsIn(s.node.View().Reader, groupName(req.GetName()))
+	activity, err := startActivity(ctx, s.api, req, s.operations.DeleteGroup, control.DeleteGroupRequest{
 		Caller: caller(ctx, req), Name: groupName(req.GetName()), Force: req.GetForce(), SkipHooks: req.GetSkipHooks(),
 	})
+	if err == nil && warning != "" {
+		rpc.Warn(ctx, warning)
+	}
+	return activity, err
 }
 
 func (s groupService) SetDesiredCapacity(ctx context.Context, req *pb.SetDesiredCapacityRequest) (*pb.Activity, error) {

@@ -76,7 +76,9 @@ func (a *api) warnOfPrunedJobs(ctx context.Context, group string) {
 	var ids []string
 	for h := range r.HooksWithRetired(g.UID) {
 		isBeingApplied := h.NextVersion && a.node.Now().Sub(h.UpdateTime) < time.Minute
-		if job, _ := h.JobFor(v.Configuration, v.Version); h.Retired && job != nil && !isBeingApplied {
+		job, runner := h.JobFor(v.Configuration, v.Version)
+		hasRunner := runner == "" || r.GroupByID(g.Namespace, runner) != nil
+		if h.Retired && job != nil && hasRunner && !isBeingApplied {
 			ids = append(ids, h.ID)
 		}
 	}
@@ -84,6 +86,51 @@ func (a *api) warnOfPrunedJobs(ctx context.Context, group string) {
 		rpc.Warn(ctx, fmt.Sprintf("group %s launches version %d, which keeps the jobs of pruned hooks: %s; `asctl hook delete` ends one",
 			g.ID, v.Version, strings.Join(ids, ", ")))
 	}
+}
+
+// describeFormerJobsIn returns a warning if the group's deletion takes a launch job from a version of another group, or "".
+// A job that has moved to another jobGroup needs none, since it does not depend on the version's image.
+func describeFormerJobsIn(r fsm.Reader, name control.GroupName) string {
+	runner, err := control.FindGroup(r, name)
+	if err != nil {
+		return ""
+	}
+	for g := range r.Groups(runner.Namespace) {
+		if g.UID == runner.UID || g.State == autoscaling.GroupDeleting {
+			continue
+		}
+		for h := range r.HooksWithRetired(g.UID) {
+			version := versionWithJobIn(r, g, h, runner.ID)
+			hasJobGroup := !h.Retired && h.JobGroup != "" && h.JobGroup != g.ID
+			if version == 0 || hasJobGroup {
+				continue
+			}
+			effect := "runs the hook's present job, which it may lack"
+			if h.Retired {
+				effect = "serves without that job"
+			}
+			return fmt.Sprintf("version %d of group %s has the launch job of hook %s in group %s: "+
+				"until that group exists again, a new instance of that version, as in a rollback, %s", version, g.ID, h.ID, runner.ID, effect)
+		}
+	}
+	return ""
+}
+
+// versionWithJobIn returns the version that the group launches, or that of its rollback, if its job is in the runner; else 0.
+func versionWithJobIn(r fsm.Reader, g *autoscaling.Group, h *autoscaling.LifecycleHook, runner string) int32 {
+	versions := []*autoscaling.ConfigurationVersion{lifecycle.ConfigurationOf(r, g)}
+	if f := g.Refresh; f != nil {
+		versions = append(versions, r.ConfigurationVersion(f.Source.Configuration, f.Source.Version))
+	}
+	for _, v := range versions {
+		if v == nil {
+			continue
+		}
+		if job, group := h.JobFor(v.Configuration, v.Version); job != nil && group == runner {
+			return v.Version
+		}
+	}
+	return 0
 }
 
 // warnOfKeeping warns of the hooks that keep the unhealthy instance of an exclusive group. hooks are those of the request.
