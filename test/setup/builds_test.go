@@ -76,14 +76,14 @@ func TestBuildsOnHosts(t *testing.T) {
 	s.step("all hosts are lost", elasticSite.restoreBuildsAgain)
 }
 
-// TestComposePageWithBuilds runs docs/guide/compose.md as it is. The other tests of that page pull its images.
+// TestComposePageWithBuilds runs docs/guide/compose.md as it is. TestCompose pulls its images.
 func TestComposePageWithBuilds(t *testing.T) {
 	tier.Soak(t, "builds-on-hosts")
 	s := newSite(t, 1, 2, 3)
 	s.needLimits()
 	s.needBuilds()
 	s.you(s.up())
-	s.followComposePage(s.buildNotes())
+	s.followComposePage()
 }
 
 // needBuilds starts the engine of your computer.

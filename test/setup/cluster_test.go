@@ -17,7 +17,6 @@ func TestThreeHosts(t *testing.T) {
 	s.recordSSH()
 	s.step("the production page", (*site).followPage)
 	s.try("a second run changes nothing", (*site).secondRunChangesNothing)
-	s.try("the Compose page", func(s *site) { s.followComposePage(s.pullNotes()) })
 	fourth := s.boot(4)[0]
 	s.step("under load", func(s *site) {
 		defer s.unchanged(serviceStarts, s.nodes...)()

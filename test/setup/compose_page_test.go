@@ -32,9 +32,9 @@ CMD ["gunicorn", "--bind", ":8000", "--access-logfile", "-", "notes.wsgi"]
 )
 
 // followComposePage runs the commands of docs/guide/compose.md that need hosts, and leaves no container.
-func (s *site) followComposePage(composeFile string) {
+func (s *site) followComposePage() {
 	s.needCompose()
-	s.startUnderCompose(composeFile)
+	s.startUnderCompose(s.buildNotes())
 	s.on(s.You, shortenDeploys)
 	_, withHosts, _ := strings.Cut(s.page("docs/"+composePage), "\n## Check the file\n")
 	s.runCommands(inNotes.Replace(withHosts))
