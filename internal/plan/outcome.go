@@ -90,6 +90,10 @@ func (m Machine) failed(answer providers.Machine, class providers.Class, err err
 	switch class {
 	case providers.OutOfCapacity, providers.QuotaExceeded, providers.InvalidConfiguration, providers.Unauthorized,
 		providers.Conflict, providers.Failed, providers.StaleEpoch:
+		checksUptime := m.Action == Start && i.RunningSince != 0
+		if checksUptime && class == providers.Unauthorized { // that says nothing about the machine, which may have a task
+			break
+		}
 		if m.Action == Ensure || m.Action == Start || m.Action == Adopt || m.Action == Resume {
 			return m.LaunchFailure(err), false
 		}
