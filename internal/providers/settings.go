@@ -37,7 +37,7 @@ type Dependencies struct {
 	// machines that such instances have at a provider. Both may be nil.
 	IsLive       func(instance string) bool
 	LiveMachines func(provider string) []string
-	// IsPending reports whether an instance's launch still waits for its machine, or for its minimum uptime. It may be nil.
+	// IsPending reports whether an instance is on its way into service. It may be nil.
 	IsPending func(instance string) bool
 	// LeavingFor returns for how long an instance has been unhealthy or on its way out, or 0. It may be nil.
 	LeavingFor func(instance string) time.Duration

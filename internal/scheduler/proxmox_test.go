@@ -69,7 +69,7 @@ func (f *pveFixture) failOver() {
 	var err error
 	f.cloud, err = s.OpenWith(providers.Dependencies{
 		IsLive:    func(id string) bool { return find(id) != nil && !find(id).State.Final() },
-		IsPending: func(id string) bool { return find(id) != nil && find(id).State == autoscaling.Pending },
+		IsPending: func(id string) bool { return find(id) != nil && find(id).State.Launching() },
 		RecordedMachine: func(id string) string {
 			if i := find(id); i != nil {
 				return i.MachineID

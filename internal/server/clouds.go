@@ -22,7 +22,7 @@ func (n *Node) isLive(instance string) bool {
 
 func (n *Node) isPending(instance string) bool {
 	i := n.cluster.View().FindInstance(autoscaling.InstanceID(instance))
-	return i != nil && i.State == autoscaling.Pending
+	return i != nil && i.State.Launching()
 }
 
 func (n *Node) leavingFor(instance string) time.Duration {

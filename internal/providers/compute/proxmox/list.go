@@ -34,7 +34,7 @@ func (p *platform) List(ctx context.Context, cluster string) ([]cloud.Server, er
 			continue
 		}
 		servers[vmid] = v.mark.server(cloud.Unreachable)
-		needsPresentPower := v.isEnding || p.isPending(v.mark.instance()) // a listing may end its minimum uptime
+		needsPresentPower := v.isEnding || p.isPending(v.mark.instance()) // it must not enter service after its end
 		switch {
 		case !s.isOnline(r.Node):
 		case r.runs() && v.server.State == cloud.Running && !needsPresentPower:
@@ -107,7 +107,7 @@ func (p *platform) check(ctx context.Context, s *overview, node string, vms []vm
 	servers := map[int]cloud.Server{}
 	for _, v := range vms {
 		now, isThere := present[v.VMID]
-		mayBeForBackup := now.Lock == backupLock || s.vms[v.VMID].Status == "prelaunch"
+		mayBeForBackup := now.Lock == backupLock || s.vms[v.VMID].Status == "prelaunch" || s.vms[v.VMID].Status == "shutdown"
 		hasBooted := v.mark.Stage != cloned && !mayBeForBackup
 		isRecent := time.Since(v.readTime) < rereadPause
 		switch {

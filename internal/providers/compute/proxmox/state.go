@@ -1,6 +1,7 @@
 package proxmox
 
 import (
+	"cmp"
 	"context"
 	"net/url"
 	"slices"
@@ -91,6 +92,8 @@ func stateOf(m mark, now resource, h history) cloud.State {
 		return cloud.Off
 	case now.QMPStatus == "prelaunch", now.isFrozen():
 		return cloud.Starting
+	case now.QMPStatus == "shutdown": // the guest has ended, and QEMU stays until a backup has
+		return cloud.Starting
 	case now.runs():
 		return cloud.Running
 	case hasNeverRun:
@@ -111,14 +114,20 @@ func (p *platform) explainEnd(ctx context.Context, overview *overview, v *vm) er
 		return err
 	}
 	var node struct{ Uptime float64 } // that of an overview is missing after a boot, or from before it
-	if err := p.api.get(ctx, "/nodes/"+v.Node+"/status", &node); err != nil && !hasClass(err, providers.Unauthorized) {
+	err = p.api.get(ctx, "/nodes/"+v.Node+"/status", &node)
+	lacksAudit := says(err, "Sys.Audit") // which also hides the tasks of others
+	if err != nil && !lacksAudit {
 		return err
 	}
 	s := &v.server
-	start := s.CreateTime
-	if h.start.UPID != "" {
+	start := s.CreateTime // by the clock of AS; that of the node may have been set since
+	if h.start.UPID != "" && !h.isStartedByAS {
 		// The earlier by both clocks, since only the node that responds may be behind.
 		start = time.Unix(h.start.StartTime, 0).Add(min(0, p.api.clock.lead()))
+	}
+	mayBeStoppedByAS := p.allKnown()[v.VMID].isEnding || p.leavingFor(v.mark.instance()) > 0
+	if !mayBeStoppedByAS { // others may use its token
+		h.interruption = cmp.Or(h.interruption, h.stop)
 	}
 	switch {
 	case h.awaitsStart():
@@ -141,6 +150,9 @@ func (p *platform) explainEnd(ctx context.Context, overview *overview, v *vm) er
 	case h.hasMoved(*v): // the node on which it ran may have failed
 		s.Interrupted = true
 		s.Message = "it is off, and has been moved to Proxmox node " + v.Node
+	case lacksAudit:
+		s.Interrupted = true
+		s.Message = "it is off, and the API token needs the right Sys.Audit to see why"
 	default:
 		s.PoweredOff = true
 		s.Message = "it was powered off"
