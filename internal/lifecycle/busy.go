@@ -37,12 +37,21 @@ func (a Answers) of(i *autoscaling.Instance) autoscaling.BusyAnswer {
 // failuresBesideProgram end a launch whose program may be sound, and at a task.
 var failuresBesideProgram = []note.Note{note.ParkingTimedOut("", ""), note.HookDecided("", "", ""), note.HookJobDecided("", "")}
 
+// isBesideProgram reports whether a launch's failure says nothing about its program. Of the steps that can time out, only
+// CHECK waits for the program. The others wait for providers.
+func isBesideProgram(failure note.Note) bool {
+	if values, _ := failure.Find(note.StepTimedOut("", "", "")); len(values) > 0 {
+		return values[0].String() != autoscaling.StepCheck.String()
+	}
+	return slices.ContainsFunc(failuresBesideProgram, failure.SameCode)
+}
+
 // MayBeBusy reports whether the instance has a busy check, and may have a task that is worth waiting for.
 func MayBeBusy(g *autoscaling.Group, i *autoscaling.Instance) bool {
 	if g.BusyCheckOf(i) == nil || i.ID.IsJob() || !runsProgram(i) {
 		return false
 	}
-	hasFailedLaunch := !i.Served && i.Failure() != "" && !slices.ContainsFunc(failuresBesideProgram, i.Failure().SameCode)
+	hasFailedLaunch := !i.Served && i.Failure() != "" && !isBesideProgram(i.Failure())
 	wasOnlyCutOff := i.UnhealthySource() == autoscaling.SourceHost && !g.Exclusive // which says nothing about the program
 	isBroken := i.Health == autoscaling.HealthUnhealthy && !wasOnlyCutOff
 	return !isBroken && !i.HostLost && !hasFailedLaunch

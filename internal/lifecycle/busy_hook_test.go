@@ -8,11 +8,13 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 )
 
-func TestAWorkerThatAHookAbandonsMayFinish(t *testing.T) {
+func TestAWorkerMayFinishIfItsLaunchFailsBesideIt(t *testing.T) {
 	g := &autoscaling.Group{GroupSpec: autoscaling.GroupSpec{BusyCheck: &autoscaling.BusyCheck{Command: []string{"busy"}}}}
 	for failure, want := range map[note.Note]bool{
 		note.HookJobDecided("prepare", note.JobForgotten("h1")): true,
 		note.HookDecided("prepare", "ABANDON", "deadline"):      true,
+		note.StepTimedOut("START", "10m", "no token"):           true,
+		note.StepTimedOut("REGISTER", "10m", ""):                true,
 		note.StepTimedOut("CHECK", "10m", ""):                   false,
 	} {
 		i := &autoscaling.Instance{InstanceSpec: &autoscaling.InstanceSpec{}, ID: "i-1", MachineRunning: true}
