@@ -37,11 +37,14 @@ func (a Answers) of(i *autoscaling.Instance) autoscaling.BusyAnswer {
 // failuresBesideProgram end a launch whose program may be sound, and at a task.
 var failuresBesideProgram = []note.Note{note.ParkingTimedOut("", ""), note.HookDecided("", "", ""), note.HookJobDecided("", "")}
 
-// isBesideProgram reports whether a launch's failure says nothing about its program. Of the steps that can time out, only
-// CHECK waits for the program. The others wait for providers.
-func isBesideProgram(failure note.Note) bool {
+// failedBesideProgram reports whether the failure of the launch says nothing about its program. A step that has timed out
+// has waited either for health checks or for a provider.
+func failedBesideProgram(i *autoscaling.Instance) bool {
+	failure := i.Failure()
 	if values, _ := failure.Find(note.StepTimedOut("", "", "")); len(values) > 0 {
-		return values[0].String() != autoscaling.StepCheck.String()
+		step := values[0].String()
+		awaitedMachineCheck := step == autoscaling.StepRegister.String() && i.AwaitsMachineCheck()
+		return step != autoscaling.StepCheck.String() && !awaitedMachineCheck
 	}
 	return slices.ContainsFunc(failuresBesideProgram, failure.SameCode)
 }
@@ -51,7 +54,7 @@ func MayBeBusy(g *autoscaling.Group, i *autoscaling.Instance) bool {
 	if g.BusyCheckOf(i) == nil || i.ID.IsJob() || !runsProgram(i) {
 		return false
 	}
-	hasFailedLaunch := !i.Served && i.Failure() != "" && !isBesideProgram(i.Failure())
+	hasFailedLaunch := !i.Served && i.Failure() != "" && !failedBesideProgram(i)
 	wasOnlyCutOff := i.UnhealthySource() == autoscaling.SourceHost && !g.Exclusive // which says nothing about the program
 	isBroken := i.Health == autoscaling.HealthUnhealthy && !wasOnlyCutOff
 	return !isBroken && !i.HostLost && !hasFailedLaunch

@@ -24,3 +24,14 @@ func TestAWorkerMayFinishIfItsLaunchFailsBesideIt(t *testing.T) {
 		}
 	}
 }
+
+func TestAWorkerThatNeverPassesItsHealthCommandMayNotFinish(t *testing.T) {
+	g := &autoscaling.Group{GroupSpec: autoscaling.GroupSpec{BusyCheck: &autoscaling.BusyCheck{Command: []string{"busy"}}}}
+	i := &autoscaling.Instance{InstanceSpec: &autoscaling.InstanceSpec{}, ID: "i-1", MachineRunning: true}
+	i.HeedsCheck = true
+	i.Check = autoscaling.CheckStarting
+	i.Trouble = &autoscaling.Trouble{Failure: note.StepTimedOut("REGISTER", "10m", "")}
+	if lifecycle.MayBeBusy(g, i) {
+		t.Error("it may be busy")
+	}
+}
