@@ -18,6 +18,24 @@ type SingleUseStatus struct {
 	// an earlier instance may have a task that they do not count.
 	Metrics     uint64 `cbor:"7,keyasint,omitempty"`
 	MetricsTime Time   `cbor:"8,keyasint,omitempty" time:"since"`
+	// Former is zero unless the metrics have changed with a deploy, or so recently that one may follow.
+	Former FormerQueue `cbor:"9,keyasint,omitempty"`
+}
+
+// FormerQueue has the version that ran until a group's metrics changed. It may still read the queue that they counted
+// before, and the group launches it beside a canary and after a rollback.
+type FormerQueue struct {
+	Version    VersionRef `cbor:"1,keyasint,omitempty"`
+	Metrics    uint64     `cbor:"2,keyasint,omitempty"` // the hash before the change
+	ChangeTime Time       `cbor:"3,keyasint,omitempty" time:"since"`
+}
+
+// MayMiss reports whether the metrics may not count the instance's task.
+func (u SingleUseStatus) MayMiss(i *Instance) bool {
+	former := u.Former.Version
+	isFormer := former.Version != 0 && i.Configuration == former.Configuration && i.Version == former.Version
+	isLaterLaunch := isFormer && i.CreateTime >= u.Former.ChangeTime
+	return i.CreateTime < u.MetricsTime || isLaterLaunch
 }
 
 // Uses returns the status of a single-use group. It is zero for any other.
@@ -45,7 +63,7 @@ func (g *Group) MayHaveTask(i *Instance) bool {
 	if !g.SingleUse || g.BusyCheckOf(i) != nil {
 		return false
 	}
-	if u := g.Uses(); u.IsIdle && i.CreateTime >= u.MetricsTime {
+	if u := g.Uses(); u.IsIdle && !u.MayMiss(i) {
 		return false
 	}
 	isBroken := i.Stopped || i.HostLost || i.Health == HealthUnhealthy

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
@@ -15,6 +16,7 @@ import (
 const (
 	KindTasksNotTaken      = "TASKS_NOT_TAKEN"
 	KindLaunchLimitMissing = "LAUNCH_LIMIT_MISSING"
+	KindFormerQueue        = "FORMER_QUEUE"
 )
 
 // singleUse adds instances that finish without a task, and a provider that has begun to bill since the group was applied.
@@ -33,6 +35,7 @@ func (f *finder) singleUse(g *autoscaling.Group) {
 		found.explainBy(launchFailure(f.Reader, g, note.NoTaskTaken()))
 		f.add(found)
 	}
+	f.formerQueue(g)
 	if v := lifecycle.ConfigurationOf(f.Reader, g); lifecycle.LacksLaunchLimit(f.Reader, &g.GroupSpec, v) {
 		f.add(Finding{
 			Kind: KindLaunchLimitMissing, Severity: Warning, Resource: name, Group: name,
@@ -40,6 +43,33 @@ func (f *finder) singleUse(g *autoscaling.Group) {
 			Cause:   "provider " + v.Template.Provider + " bills for machines",
 			Next:    "only backoffs limit what broken machines cost", Command: launchLimitCommand(g),
 		})
+	}
+}
+
+// formerQueue adds an old version's instance that counts as capacity for tasks that it may never take.
+func (f *finder) formerQueue(g *autoscaling.Group) {
+	const leastWait = 5 * time.Minute
+	u := g.Uses()
+	hasChanged := u.MetricsTime != autoscaling.Never || u.Former.ChangeTime != autoscaling.Never
+	isRecent := f.now.Sub(max(u.MetricsTime, u.Former.ChangeTime)) < leastWait
+	named, _ := lifecycle.NamedVersion(f.Reader, g)
+	if !hasChanged || isRecent || u.IsIdle || named == nil {
+		return
+	}
+	name := autoscaling.GroupResource(g.Namespace, g.ID)
+	for i := range f.Reader.Instances(g.UID) {
+		isOld := i.Configuration != named.Configuration || i.Version != named.Version
+		if isOld && i.State == autoscaling.InService && u.MayMiss(i) && g.MayHaveTask(i) {
+			f.add(Finding{
+				Kind: KindFormerQueue, Severity: Warning, Resource: name, Group: name,
+				Problem: fmt.Sprintf("tasks of group %s may wait for instance %s, which may read another queue", g.ID, i.ID),
+				Cause:   "its version is from before a change of the load rule's metric",
+				Next:    "it counts as capacity until it ends or reaches its lifetime",
+				Advice:  "remove it if it has no task",
+				Command: asctl(g.Namespace, "instance remove", g.ID+"/"+string(i.ID)),
+			})
+			return
+		}
 	}
 }
 

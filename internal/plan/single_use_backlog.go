@@ -1,9 +1,6 @@
 package plan
 
 import (
-	"fmt"
-	"hash/fnv"
-
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -67,7 +64,7 @@ func (s *Rules) judgeBacklog(r fsm.Reader, g *autoscaling.Group, now autoscaling
 		return nil
 	}
 	u := g.Uses()
-	if hash := s.hashMetrics(r, g); hash != 0 && hash != u.Metrics {
+	if hash := s.hashMetrics(r, g); hash != 0 && withMetrics(r, g, hash, now) != u {
 		return recordMetrics(g.UID, hash)
 	}
 	value, at := s.backlog(r, g, now, in)
@@ -77,38 +74,6 @@ func (s *Rules) judgeBacklog(r fsm.Reader, g *autoscaling.Group, now autoscaling
 		return nil
 	}
 	return recordBacklog(g.UID, verdict, isIdle)
-}
-
-// hashMetrics stands for what the active load rules read, and where. It is 0 without such a rule.
-func (s *Rules) hashMetrics(r fsm.Reader, g *autoscaling.Group) (sum uint64) {
-	for _, rule := range s.rules {
-		if rule.Load == nil || !rule.IsActive() {
-			continue
-		}
-		m := rule.Load.Metric
-		text := fmt.Appendln(nil, m.Source, m.Namespace, m.Name, m.Dimensions, m.Query)
-		if source := r.MetricSource(g.Namespace, m.Source); source != nil {
-			text = fmt.Appendln(text, source.URL, source.URLSecret, source.JQ, source.DSNSecret, source.Query)
-		}
-		h := fnv.New64a()
-		h.Write(text)
-		sum += h.Sum64()
-	}
-	return sum
-}
-
-func recordMetrics(group autoscaling.UID, hash uint64) Fact {
-	return func(tx *fsm.Tx) {
-		tx.ChangeGroup(group, func(g *autoscaling.Group) bool {
-			return g.ChangeUses(func(u *autoscaling.SingleUseStatus) {
-				if u.Metrics != 0 && u.Metrics != hash && !u.IsIdle {
-					u.MetricsTime = tx.Now()
-				}
-				u.Metrics = hash
-				u.IsIdle = false
-			})
-		})
-	}
 }
 
 func recordBacklog(group autoscaling.UID, verdict backlogVerdict, isIdle bool) Fact {
