@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"syscall"
 	"time"
 
 	"golang.org/x/net/http/httpguts"
@@ -145,6 +146,9 @@ func (a *authenticated) RoundTrip(r *http.Request) (*http.Response, error) {
 func Error(err error) error {
 	if wrapped, ok := errors.AsType[*url.Error](err); ok {
 		err = wrapped.Err
+		if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) {
+			err = fmt.Errorf("the source closed the connection without a reply (%w): check that its port speaks HTTP, and the URL's scheme", err)
+		}
 	}
 	return providers.Errorf(providers.Unavailable, "%w", err)
 }

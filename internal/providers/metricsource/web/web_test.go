@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"strings"
 	"testing"
 	"time"
 
@@ -80,5 +81,18 @@ func TestAddressesOfTheSameSource(t *testing.T) {
 		if sameSource(source, other) != want {
 			t.Errorf("%s: want %v", pair, want)
 		}
+	}
+}
+
+func TestErrorExplainsAPortThatSpeaksNoHTTP(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
+	defer server.Close()
+	response, err := server.Client().Get(server.URL)
+	if err == nil {
+		response.Body.Close()
+		t.Fatal("the server has replied")
+	}
+	if text := Error(err).Error(); !strings.Contains(text, "speaks HTTP") {
+		t.Errorf("got %q", text)
 	}
 }
