@@ -204,6 +204,9 @@ func (a *App) showProgress(bar *output.Progress, activity *pb.Activity, moving s
 	elapsed := a.Now().Sub(activity.StartTime.AsTime())
 	state := fmt.Sprintf("%d of %d", done, activity.GetCount())
 	running := activity.Status == pb.Activity_IN_PROGRESS
+	if running { // a deletion also waits for the instances of earlier activities
+		percent = min(percent, 99)
+	}
 	if replaced := replacementProgress(activity); replaced != "" {
 		state = replaced
 	} else if !running || moving == "" {

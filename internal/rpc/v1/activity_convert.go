@@ -122,7 +122,7 @@ func progressOf(a *autoscaling.Activity) int32 {
 		return 0
 	}
 	ended := int64(a.LaunchesDone) + int64(a.LaunchesFailed) + int64(a.LaunchesCancelled) + int64(a.RemovalsDone) + int64(a.RemovalsCancelled)
-	return int32(100 * ended / all)
+	return min(int32(100*ended/all), 99) // a deletion also waits for the instances of earlier activities
 }
 
 // addOutcomes lists the instances of an activity, at most MaxOutcomes: the recorded

@@ -23,6 +23,11 @@ func TestActivitiesShowHowFarTheyAre(t *testing.T) {
 	if d := cmp.Diff(want, m.GetTrigger(), protocmp.Transform()); d != "" {
 		t.Error(d)
 	}
+	waiting := *a
+	waiting.LaunchesDone = 3
+	if n := activitySummary(emptyReader, &waiting).GetProgressPercent(); n != 99 {
+		t.Errorf("an activity that still runs is done to %d%%", n)
+	}
 	refused := *a
 	refused.Status = autoscaling.ActivityRejected
 	if n := activitySummary(emptyReader, &refused).GetProgressPercent(); n != 0 {
