@@ -49,6 +49,8 @@ type worker struct {
 	// url, names and concurrency are as the command has them. Each may be empty.
 	url, concurrency string
 	names            []string
+	// excluded are the queues that it does not read, even if names has them.
+	excluded []string
 	// defaultName is the queue of a worker that names none, or "" if that is unknown.
 	defaultName string
 	// dueTerms count the delayed tasks of the queue Q, if the worker fetches them.
@@ -229,7 +231,7 @@ func (w *worker) queueNames() (names []string) {
 			return nil
 		}
 		isOmitted := func(name string) bool { return !strings.ContainsAny(name, "$`") && !slices.Contains(names, name) }
-		if slices.ContainsFunc(splitNames(w.expand(strings.Join(w.names, ","), false)), isOmitted) {
+		if slices.ContainsFunc(w.splitNames(strings.Join(w.names, ",")), isOmitted) {
 			w.refuse(key, "x-as.queue.names lacks a queue of the command, whose tasks would start no worker: add it, or remove the key")
 			return nil
 		}
@@ -239,16 +241,27 @@ func (w *worker) queueNames() (names []string) {
 		w.refuse(key, "%s may name its queues: set x-as.queue.names to all of them, or else to [%s]", w.library.queueSetting, w.defaultName)
 		return nil
 	}
-	list := w.expand(cmp.Or(strings.Join(w.names, ","), w.defaultName), false)
-	names = splitNames(list)
-	if len(names) == 0 || !w.isInCommand() || strings.ContainsAny(list, "$`") || w.hidesOptions() {
+	names = w.splitNames(cmp.Or(strings.Join(w.names, ","), w.defaultName))
+	if len(names) == 0 || !w.isInCommand() || strings.ContainsAny(strings.Join(names, ""), "$`") || w.hidesOptions() {
 		w.refuse(key, "its command does not show its queues: set x-as.queue.names, such as [default, mail]")
 		return nil
 	}
 	return sortedSet(names)
 }
 
-func splitNames(list string) []string { return strings.Fields(strings.ReplaceAll(list, ",", " ")) }
+// splitNames splits a list at its commas, and at the spaces in its variables. It leaves out the excluded queues.
+func (w *worker) splitNames(list string) (names []string) {
+	list = shellReference.ReplaceAllStringFunc(list, func(reference string) string {
+		return strings.Join(strings.Fields(w.expand(reference, false)), ",")
+	})
+	for name := range strings.SplitSeq(list, ",") {
+		name = strings.TrimSpace(name)
+		if name != "" && !slices.Contains(w.excluded, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
 
 // termsFor repeats the terms for each queue, with its name in place of Q.
 func termsFor(names, terms []string) (all []string) {

@@ -113,6 +113,9 @@ func (w *worker) rqSwitches() []string {
 	return append(switches, "-v")
 }
 
+// schedulerOption also matches -s among other switches, as in -vs.
+var schedulerOption = regexp.MustCompile(`^(--with-scheduler$|-[bdqv]*s)`)
+
 func (w *worker) readRQ() {
 	w.url = w.args.value("-u", "--url")
 	w.names = w.args.operands(w.rqSwitches()...)
@@ -131,7 +134,7 @@ func (w *worker) readRQ() {
 	if w.args.has("-b", "--burst") && !w.Group.GetSingleUse() {
 		w.warn(at("command"), "with --burst, a worker ends when its queue is empty, which counts as a crash: remove that option")
 	}
-	schedules := w.args.has("-s", "--with-scheduler")
+	schedules := slices.ContainsFunc(w.args, schedulerOption.MatchString)
 	if !schedules && !isPool {
 		w.needs = "delayed tasks and timed retries need --with-scheduler"
 	}
@@ -157,6 +160,9 @@ func (w *worker) readCelery() {
 	w.url = w.args.value("-b", "--broker")
 	if queues := w.args.value("-Q", "--queues"); queues != "" {
 		w.names = []string{queues}
+	}
+	if queues := w.expand(w.args.value("-X", "--exclude-queues"), false); !strings.ContainsAny(queues, "$`") {
+		w.excluded = strings.Split(queues, ",")
 	}
 	w.defaultName = "celery"
 	most, _, _ := strings.Cut(w.args.value("--autoscale"), ",")
