@@ -162,7 +162,7 @@ func (q *sequence) undo(ctx context.Context, s *step) (err error) {
 func (p *project) readFormerWorkers(ctx context.Context) error {
 	p.cluster.FormerWorkers = map[string]bool{}
 	for id, g := range p.cluster.Groups {
-		mayHaveOld := p.cluster.Unsettled[id] || g.Counts.GetOutdated() > 0 || g.Counts.GetTerminating() > 0
+		mayHaveOld := p.cluster.Unsettled[id] || g.Counts.GetOutdated() > 0 || g.Counts.GetTotal() > g.Counts.GetInService()
 		if !mayHaveOld || apply.IsWorker(g) || !p.owner().Owns(g.Labels) {
 			continue
 		}
@@ -221,7 +221,7 @@ func (q *sequence) findFinishing(ctx context.Context, o apply.Operation) (string
 func (q *sequence) findLeaving(ctx context.Context, t *turn) (string, error) {
 	counts := map[string]bool{} // by id; a wait outlasts its hook
 	add := func(id string, h *pb.LifecycleHook) {
-		holdsTask := q.cluster.Groups[t.ID].GetBusyCheck() != nil && !slices.Equal(h.Causes, onlyUnhealthy)
+		holdsTask := q.cluster.HasWorkers(t.ID) && !slices.Equal(h.Causes, onlyUnhealthy)
 		holdsWork := h.Job != nil || holdsTask
 		if h.Transition == pb.LifecycleHook_TERMINATING && holdsWork {
 			counts[id] = true
