@@ -33,11 +33,16 @@ func awaitPlace(tx *fsm.Tx, j *autoscaling.Instance) {
 	if AwaitsHost(j) {
 		j.Deadline = max(j.Deadline, j.CreateTime.Add(LaunchTimeout(tx.HostGroup(j.Provider))))
 	}
+	expectsPlace := AwaitsHost(j)
 	for other := range tx.Jobs(j.Group) {
 		hasPlace := other.State != autoscaling.Initial && !other.RunsInInstance() && !other.HostLost
 		if hasPlace && other.Job.Hook != nil {
 			j.Deadline = max(j.Deadline, tx.Now().Add(autoscaling.MinHeartbeatTimeout))
+			expectsPlace = true
 		}
+	}
+	if !expectsPlace && needsPlaceOfKept(tx.Reader, j, tx.Now()) {
+		EndInspections(tx, j.Job.Hook.Group)
 	}
 	if tx.Now() >= j.Deadline {
 		j.Deadline = max(j.Deadline, vacatedBy(tx.Reader, j.Group, j.CreateTime))
@@ -47,6 +52,23 @@ func awaitPlace(tx *fsm.Tx, j *autoscaling.Instance) {
 		return
 	}
 	PutInstance(tx, j)
+}
+
+// needsPlaceOfKept reports whether a launch job that has found no place lacks what an instance kept for inspection would take.
+func needsPlaceOfKept(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) bool {
+	waiting := r.Instance(j.Job.Hook.Group, j.Job.Hook.Instance)
+	if waiting == nil || waiting.State != autoscaling.PendingWait {
+		return false
+	}
+	runner := *r.Group(j.Group)
+	runner.Backoffs = nil
+	runner.OnePerHost = false
+	v := r.ConfigurationVersion(j.Configuration, j.Version)
+	if len(WarmToPreemptForJob(r, &runner, v, now)) > 0 {
+		return false
+	}
+	sharesFullHosts := waiting.Provider == j.Provider && DescribeLackOfRoom(r, &runner, v, now) != ""
+	return sharesFullHosts || RoomInQuota(r, &runner) == 0
 }
 
 // IsForOwnHosts reports whether a hook of the host group on whose hosts the job runs has started it. No host is rented for such

@@ -25,6 +25,19 @@ func TestHooksWithoutRoom(t *testing.T) {
 	})
 }
 
+func TestAKeptInstanceGivesItsPlaceToALaunchJob(t *testing.T) {
+	tier.Long(t)
+	const replaced = "; sick; 100s; ? serving [v1], waits 0., records 2"
+	playAll(t, 6, withJobGroup+"create; 1m; hook look plain UNHEALTHY unhurried", map[string]string{
+		"at the quota":        "hook up; quota 2" + replaced,
+		"in another group":    "hook up twin; quota 2" + replaced,
+		"on full hosts":       "run; 3s; shrink; 1m; hook up" + replaced,
+		"after its own job":   "hook up; hook a inside; quota 2" + replaced + ", jobs [SUCCEEDED SUCCEEDED]",
+		"not if there's room": "hook up; quota 3; sick; 5m; ? serving [v1], waits 1.",
+		"not for a removal":   "hook a; quota 2; sick; 5m; ? serving [v1], waits 1.",
+	})
+}
+
 func TestADeployKeepsItsInstanceWhileALaunchJobHasNoRoom(t *testing.T) {
 	tier.Long(t)
 	const waits = "; deploy; 4m; ? starts [v1], serving [v1]"
