@@ -75,6 +75,15 @@ func (a *App) FollowReadiness(group string) *Readiness {
 	return &Readiness{app: a, group: group, ready: ready, start: now, read: now, deployed: now, warned: map[string]bool{}}
 }
 
+// FollowWarnings returns a function that prints the warnings of the group's activities that had not ended before this call.
+// It is for a wait that reads only the group, which works without them.
+func (a *App) FollowWarnings(ctx context.Context, group string) (show func()) {
+	r := a.FollowReadiness(group)
+	show = func() { _, _ = r.activities(ctx) }
+	show()
+	return show
+}
+
 // HasStalled reports whether the group has had trouble of its own at some time of the wait, such as a failed launch.
 func (r *Readiness) HasStalled() bool { return r.hasStalled }
 

@@ -45,6 +45,8 @@ func (p *project) resize(
 		wanted.DesiredCapacity = wanted.MaxSize
 		paths = []string{"min_size", "desired_capacity"}
 	}
+	showWarnings := p.FollowWarnings(ctx, g.Name)
+	defer showWarnings()
 	if _, err := resource.Groups.Update(ctx, p.conn, wanted, paths); err != nil {
 		return err
 	}
