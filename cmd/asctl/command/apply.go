@@ -118,6 +118,7 @@ func applyFiles(ctx context.Context, c *call, files []string, prune bool, restor
 			a.Note("nothing was applied")
 			return errors.Join(failures...)
 		}
+		a.noteUnchecked()
 	}
 	var names []string
 	for _, d := range documents {

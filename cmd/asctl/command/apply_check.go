@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -58,6 +59,19 @@ func (a *applier) check(ctx context.Context) []error {
 		}
 	}
 	return failures
+}
+
+// noteUnchecked names the resources that a dry run lets pass, although the server may refuse them in the apply.
+func (a *applier) noteUnchecked() {
+	var names []string
+	for _, s := range a.steps {
+		if s.document != nil && s.changes() && s.checked == nil {
+			names = append(names, resource.NounAndName(s.name))
+		}
+	}
+	if a.Flags.DryRun && names != nil {
+		a.Note("note: not fully checked, since other changes must come first: %s", strings.Join(names, ", "))
+	}
 }
 
 // checkKept returns an error if the step's document names a rule that is pruned.

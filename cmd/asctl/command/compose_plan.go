@@ -151,6 +151,8 @@ func (p *project) check(ctx context.Context, a *applier) []error {
 		for _, hint := range p.plan.Hints {
 			p.Note("note: %s", hint)
 		}
+	} else {
+		a.noteUnchecked()
 	}
 	var orphans []*translate.Service
 	for _, id := range append(p.plan.Deleted(apply.First), p.plan.Deleted(apply.Last)...) {
