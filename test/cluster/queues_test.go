@@ -60,14 +60,18 @@ func TestQueuesLoseNoTask(t *testing.T) {
 	}
 	t.Run("RQ", func(t *testing.T) {
 		query := strings.ReplaceAll(quote("\\| RQ \\| `(.*?)`"), ":Q", ":default")
-		startQueue(t, "rq", query, quote("`(rq worker --.*?)`"), "").losesNoTask()
+		startQueue(t, "rq").applyWorkers(query, quote("`(rq worker --.*?)`"), "").losesNoTask()
 	})
 	t.Run("Celery", func(t *testing.T) {
 		tier.Soak(t, "crashes")
 		command := strings.Replace(quote("`(tini .*?)`"), "APP", "queues", 1) + " --concurrency 1"
 		settings := quote("`((?:task|worker)_\\w+ = \\w+)`")
 		query := strings.ReplaceAll(quote("\\| Celery \\| `(.*?)`"), "Q", "celery")
-		startQueue(t, "celery", query, command, settings).losesNoTask()
+		startQueue(t, "celery").applyWorkers(query, command, settings).losesNoTask()
+	})
+	t.Run("README", func(t *testing.T) {
+		tier.Soak(t, "crashes")
+		startQueue(t, "rq").followReadme()
 	})
 }
 
@@ -76,10 +80,11 @@ type taskQueue struct {
 	*world
 	library string
 	url     string
+	modules string // the directory of the tasks' code
 	redis   *redis.Client
 }
 
-func startQueue(t *testing.T, library, query, command, settings string) *taskQueue {
+func startQueue(t *testing.T, library string) *taskQueue {
 	t.Parallel()
 	addresses, err := nodes.FreePorts(1)
 	if err != nil {
@@ -96,11 +101,29 @@ func startQueue(t *testing.T, library, query, command, settings string) *taskQue
 	source := fmt.Sprintf("  metric-source:\n    queues: {type: redis, url: %q}\n", q.url)
 	q.world = start(t, nodes.Options{Size: 1, Providers: processProviders() + source})
 	q.eventually("Redis responds", func() error { return q.redis.Ping(t.Context()).Err() })
-	modules, err := filepath.Abs("testdata")
+	q.modules, err = filepath.Abs("testdata")
 	if err != nil {
 		t.Fatal(err)
 	}
-	manifest := fmt.Sprintf(queueManifest, "exec "+command, modules, q.url, settings, query)
+	return q
+}
+
+// followReadme applies the README's manifest of workers, with processes in place of containers.
+func (q *taskQueue) followReadme() {
+	_, manifest, _ := strings.Cut(page(q.T, "README.md"), "```yaml\n")
+	manifest, _, _ = strings.Cut(manifest, "```")
+	env := fmt.Sprintf(`env: {PATH: /usr/bin, PYTHONDONTWRITEBYTECODE: "1", PYTHONPATH: %q}`, q.modules)
+	asProcesses := strings.NewReplacer("containers", "local", "image: registry.example.com/shop:1", env, "args:", "command:")
+	q.expectDone("secret", "set", "redis-url", "--from-file", q.file("url", q.url))
+	q.expectDone("apply", "-f", q.file("worker.yaml", asProcesses.Replace(manifest)))
+	q.enqueue(0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12)
+	q.awaitTasks("started", "1 2") // a worker for every ten
+	q.redis.Set(q.Context(), "gate", "open", 0)
+	q.awaitTasks("done", "1 2 3 4 5 6 7 8 9 10 11 12")
+}
+
+func (q *taskQueue) applyWorkers(query, command, settings string) *taskQueue {
+	manifest := fmt.Sprintf(queueManifest, "exec "+command, q.modules, q.url, settings, query)
 	q.expectDone("apply", "-f", q.file("worker.yaml", manifest))
 	return q
 }

@@ -147,7 +147,7 @@ queue = rq.Queue(connection=redis.Redis.from_url(sys.argv[1]))
 for _ in range(3000):
     queue.enqueue("time.sleep", 0.5)
 `
-	q := startQueue(t, "rq", "LLEN rq:queue:default", "rq worker --max-jobs 10", "")
+	q := startQueue(t, "rq").applyWorkers("LLEN rq:queue:default", "rq worker --max-jobs 10", "")
 	if out, err := exec.Command("/usr/bin/python3", "-c", fill, q.url).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
