@@ -111,10 +111,19 @@ func (p *platform) checkFree(ctx context.Context, m mark) error {
 	case holder == lockedClone:
 		p.sweepSoon()
 		return mishap(phrase.CloneIsLocked, strconv.Itoa(m.VMID))
+	case holder == otherMachine && p.mayBeOffline(m.VMID):
+		return mishap("VMID %d is taken by another machine, or by this launch's clone on a node that is offline", m.VMID)
 	case holder == otherMachine:
 		return mishap(phrase.MachineIDTaken, strconv.Itoa(m.VMID))
 	}
 	return providers.Errorf(providers.Conflict, "an earlier request has created VM %d", m.VMID)
+}
+
+// mayBeOffline reports whether the machine is hidden, and a node is offline whose seeds could tell whose it is.
+func (p *platform) mayBeOffline(vmid int) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return !p.latest.shows(vmid) && len(p.latest.online()) < len(p.latest.nodes)
 }
 
 // checkVisible returns an error if the token would not see a new machine. The server would still create it.
