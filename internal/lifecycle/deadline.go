@@ -41,6 +41,10 @@ func ExpireDeadline(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID
 		AbandonBackupStop(tx, i, describeParkingTimeout(i))
 	case i.Step == autoscaling.StepBackup:
 		EndBackupStop(tx, i)
+	case outlastsLaunchTimeout(g, i, tx.Now()):
+		c.LaunchDeadline = tx.Now().Add(LaunchTimeout(g.For(i)))
+		c.Deadline = c.LaunchDeadline
+		PutInstance(tx, &c)
 	case i.State.Launching() && i.Step != autoscaling.StepDrain:
 		FailLaunch(tx, i, describeTimeout(g, i))
 	case i.State == autoscaling.Parking && i.Step != autoscaling.StepDrain:

@@ -36,6 +36,9 @@ func EnterStateUncounted(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instan
 
 // passTo is EnterState without putting the record and without counting.
 func passTo(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, s autoscaling.InstanceState, message note.Note) {
+	if s.LeavingForGood() {
+		presumeStart(tx, g, i)
+	}
 	s = detourThroughHooks(tx, g, i, s)
 	// The loop ends because each next state is later in the order of life.
 	for {

@@ -90,8 +90,7 @@ func (m Machine) failed(answer providers.Machine, class providers.Class, err err
 	switch class {
 	case providers.OutOfCapacity, providers.QuotaExceeded, providers.InvalidConfiguration, providers.Unauthorized,
 		providers.Conflict, providers.Failed, providers.StaleEpoch:
-		checksUptime := m.Action == Start && i.RunningSince != 0
-		if checksUptime && class == providers.Unauthorized { // that says nothing about the machine, which may have a task
+		if m.repeatsStart() && class == providers.Unauthorized { // that says nothing about the machine, which may have a task
 			break
 		}
 		if m.Action == Ensure || m.Action == Start || m.Action == Adopt || m.Action == Resume {
@@ -129,6 +128,14 @@ func (m Machine) failed(answer providers.Machine, class providers.Class, err err
 		return m.Failure(note.Text(err.Error()), 0), true
 	}
 	return m.Failure(note.Text(err.Error()), RetryAfter(err)), false
+}
+
+// repeatsStart reports whether the call is the start of a machine that an earlier call may have started.
+func (m Machine) repeatsStart() bool {
+	i := m.Instance
+	wasTried := i.Step == autoscaling.StepStart && i.Attempts > 0 && !i.ID.IsJob()
+	mayRun := i.RunningSince != 0 || wasTried
+	return m.Action == Start && mayRun
 }
 
 // buildGrace is for how long the creation of a machine does not count towards its launch timeout.

@@ -25,11 +25,14 @@ func (p *platform) Start(ctx context.Context, s cloud.Server) error {
 		return p.noteFailure(v.Node, v.mark, err)
 	}
 	v, err = p.locateIn(ctx, overview, v.VMID, v.mark.instance())
-	if err != nil {
-		return err
+	if err == nil {
+		v.mark.Stage = started
+		err = p.writeMark(ctx, v)
 	}
-	v.mark.Stage = started
-	return p.writeMark(ctx, v)
+	if hasClass(err, providers.Unauthorized, providers.Failed) { // which would fail the launch of a guest that runs
+		return tryLater(time.Second, "%s", err)
+	}
+	return err
 }
 
 func (p *platform) powerOff(ctx context.Context, v vm) error {

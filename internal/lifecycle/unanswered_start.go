@@ -1,0 +1,35 @@
+package lifecycle
+
+import (
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// A machine boots and takes a task also while its provider cannot say so. This file keeps that task whole.
+
+// awaitsStartReport reports whether the instance's machine may run, and its provider has yet to confirm that. A host that
+// does not answer is judged as a whole instead.
+func awaitsStartReport(i *autoscaling.Instance) bool {
+	isStarting := IsFirstLaunch(i) && i.Step == autoscaling.StepStart && !i.MachineRunning && !i.Stopped
+	mayRun := i.RunningSince != 0 || i.Attempts > 0
+	return isStarting && mayRun && i.Host == "" && !i.ID.IsJob()
+}
+
+// presumeStart lets such an instance finish if it has a busy check. Its ordinary stop could reach the machine before a
+// listing does. i is the caller's own copy, and is about to leave.
+func presumeStart(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
+	if i.RunningSince != 0 || !awaitsStartReport(i) {
+		return
+	}
+	started := *i
+	started.RunningSince = tx.Now()
+	if MayBeBusy(g, &started) {
+		*i = started
+	}
+}
+
+// outlastsLaunchTimeout reports whether such an instance is single-use without a busy check, so that it could not finish
+// after a failed launch. Its lifetime bounds the wait.
+func outlastsLaunchTimeout(g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
+	return awaitsStartReport(i) && g.MayHaveTask(i) && now < i.CreateTime.Add(g.MaxInstanceLifetime)
+}
