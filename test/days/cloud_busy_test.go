@@ -18,7 +18,7 @@ var _ interface {
 
 // Signal sends nothing when it is repeated. Like Docker, it does not know what Stop has sent.
 func (c cloud) Signal(ctx context.Context, _ providers.Fence, _, instance string) error {
-	c.change(instance, func(w *worker) {
+	_, err := c.change(instance, func(w *worker) {
 		if w.isSignalShown {
 			c.d.breakf(tasks, "the signal for %s is ordered again after it was recorded", w.id)
 		}
@@ -27,15 +27,18 @@ func (c cloud) Signal(ctx context.Context, _ providers.Fence, _, instance string
 			w.hasSignalMark = true
 		}
 	})
+	if err != nil {
+		return err
+	}
 	return providers.Pause(ctx, signalLatency)
 }
 
-func (c cloud) Kill(_ context.Context, _ providers.Fence, _, instance string) (killed bool, _ error) {
-	c.change(instance, func(w *worker) {
+func (c cloud) Kill(_ context.Context, _ providers.Fence, _, instance string) (killed bool, err error) {
+	_, err = c.change(instance, func(w *worker) {
 		killed = w.runs()
 		c.d.exit(w, exitKilled)
 	})
-	return killed, nil
+	return killed, err
 }
 
 // Exec is the busy check.
@@ -44,6 +47,8 @@ func (c cloud) Exec(_ context.Context, _, instance string, o providers.ExecOptio
 	defer c.d.mu.Unlock()
 	c.d.askTime = time.Now()
 	switch w := c.d.workers[instance]; {
+	case c.d.refusal != nil:
+		return 0, c.d.refusal
 	case w == nil || !w.runs():
 		return 0, providers.Errorf(providers.Conflict, "the machine does not run")
 	case !c.d.answers(w):

@@ -149,11 +149,14 @@ func (c jobCloud) StopOrKill(ctx context.Context, fence providers.Fence, host, i
 }
 
 func (c jobCloud) Remove(ctx context.Context, fence providers.Fence, host, instance string) error {
-	c.change(instance, func(w *worker) {
+	_, err := c.change(instance, func(w *worker) {
 		if !w.started.IsZero() {
 			c.d.checkCleanup(instance)
 		}
 	})
+	if err != nil {
+		return err
+	}
 	c.d.mu.Lock()
 	for id, p := range c.d.processes {
 		if id == instance || p.isCommand() && p.instance == instance {
@@ -180,7 +183,7 @@ func (c jobCloud) List(ctx context.Context, host, cluster string) (providers.Lis
 
 // CreateCommand makes another command when it is repeated, as Docker does.
 func (c jobCloud) CreateCommand(ctx context.Context, _ providers.Fence, command providers.Command) (string, error) {
-	if m := c.change(command.Instance, func(*worker) {}); m.ID != "" && m.State != providers.MachineRunning {
+	if m, _ := c.change(command.Instance, func(*worker) {}); m.ID != "" && m.State != providers.MachineRunning {
 		return "", providers.Errorf(providers.Conflict, "the machine does not run")
 	}
 	id := fmt.Sprint(command.Job, "@", time.Now().UnixNano())

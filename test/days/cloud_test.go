@@ -32,6 +32,9 @@ func (cloud) ParkModes() []providers.ParkMode {
 func (c cloud) Ensure(_ context.Context, fence providers.Fence, spec providers.MachineSpec) (providers.Machine, error) {
 	c.d.mu.Lock()
 	defer c.d.mu.Unlock()
+	if c.d.refusal != nil {
+		return providers.Machine{}, c.d.refusal
+	}
 	if w := c.d.workers[spec.Instance]; w != nil {
 		return w.machine, nil
 	}
@@ -54,22 +57,25 @@ func (c cloud) Ensure(_ context.Context, fence providers.Fence, spec providers.M
 }
 
 // change applies an action to the machine of an instance, if there is one, and returns the machine.
-func (c cloud) change(instance string, action func(*worker)) providers.Machine {
+func (c cloud) change(instance string, action func(*worker)) (providers.Machine, error) {
 	c.d.mu.Lock()
 	defer c.d.mu.Unlock()
+	if c.d.refusal != nil {
+		return providers.Machine{}, c.d.refusal
+	}
 	w := c.d.workers[instance]
 	if w == nil {
-		return providers.Machine{}
+		return providers.Machine{}, nil
 	}
 	action(w)
-	return w.machine
+	return w.machine, nil
 }
 
 func (c cloud) Start(ctx context.Context, _ providers.Fence, _, instance string) (providers.Machine, error) {
 	if err := providers.Pause(ctx, time.Second); err != nil {
 		return providers.Machine{}, err
 	}
-	return c.change(instance, c.d.startWorker), nil
+	return c.change(instance, c.d.startWorker)
 }
 
 func (c cloud) Stop(ctx context.Context, fence providers.Fence, host, instance string, timeout time.Duration) error {
@@ -79,12 +85,12 @@ func (c cloud) Stop(ctx context.Context, fence providers.Fence, host, instance s
 
 func (c cloud) StopOrKill(ctx context.Context, _ providers.Fence, _, instance string, timeout time.Duration) (bool, error) {
 	var exited chan struct{}
-	c.change(instance, func(w *worker) {
+	_, err := c.change(instance, func(w *worker) {
 		exited = w.exited
 		c.d.signal(w)
 	})
 	if exited == nil {
-		return false, nil
+		return false, err
 	}
 	select {
 	case <-exited:
@@ -92,18 +98,18 @@ func (c cloud) StopOrKill(ctx context.Context, _ providers.Fence, _, instance st
 	case <-ctx.Done():
 		return false, ctx.Err()
 	case <-time.After(timeout):
-		c.change(instance, func(w *worker) { c.d.exit(w, exitKilled) })
-		return true, nil
+		_, err = c.change(instance, func(w *worker) { c.d.exit(w, exitKilled) })
+		return err == nil, err
 	}
 }
 
 func (c cloud) Remove(_ context.Context, _ providers.Fence, _, instance string) error {
-	c.change(instance, func(w *worker) {
+	_, err := c.change(instance, func(w *worker) {
 		c.d.signal(w)
 		c.d.exit(w, exitKilled)
 		c.d.existing = slices.DeleteFunc(c.d.existing, func(other *worker) bool { return other == w })
 	})
-	return nil
+	return err
 }
 
 func (c cloud) Park(
@@ -115,7 +121,7 @@ func (c cloud) Park(
 			c.d.cutTask(w)
 			w.machine.State = providers.MachineParked
 		}
-	}), nil
+	})
 }
 
 func (c cloud) Resume(_ context.Context, _ providers.Fence, _, instance string) (providers.Machine, error) {
@@ -124,12 +130,15 @@ func (c cloud) Resume(_ context.Context, _ providers.Fence, _, instance string) 
 			w.machine.State = providers.MachineRunning
 			w.isWarm = false
 		}
-	}), nil
+	})
 }
 
 func (c cloud) List(_ context.Context, host, _ string) (providers.Listing, error) {
 	c.d.mu.Lock()
 	defer c.d.mu.Unlock()
+	if c.d.refusal != nil {
+		return providers.Listing{}, c.d.refusal
+	}
 	listing := providers.Listing{Store: host}
 	for _, w := range c.d.existing {
 		if w.machine.Host == host {
@@ -152,6 +161,9 @@ func (c cloud) Watch(ctx context.Context, host string, changed func()) error {
 func (c cloud) Usage(_ context.Context, host, _ string) (all []providers.Usage, _ error) {
 	c.d.mu.Lock()
 	defer c.d.mu.Unlock()
+	if c.d.refusal != nil {
+		return nil, c.d.refusal
+	}
 	for _, w := range c.d.existing {
 		if w.machine.Host != host || !w.runs() {
 			continue

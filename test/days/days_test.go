@@ -70,6 +70,7 @@ type days struct {
 	flaws      map[int]flaw // by version
 	agenda     []appointment
 	isDraining bool
+	isAtQuota  bool
 
 	delays  map[string]*delay // by goal
 	deploy  *deploy
@@ -107,6 +108,7 @@ func (d *days) live(length time.Duration) {
 	d.planSteps(newDice(d.seed, 4))
 	d.planBusySteps(newDice(d.seed, 6))
 	d.planJobSteps(newDice(d.seed, 21))
+	d.planEpisodes(newDice(d.seed, 30), 10*time.Minute)
 	for at := tick; at < length; at += tick {
 		d.unlocked(func() { time.Sleep(time.Until(start.Add(at))) })
 		d.passTick()

@@ -10,6 +10,7 @@
 //	                With a busy check, a scale-in and parking take idle workers, and only a departure causes checks. The
 //	                signal comes once. The kill waits for stopTimeout and an idle answer to that leader, or for maxBusyTime.
 //	                A single-use worker without a busy check stays until the queue has been empty for idleAfter.
+//	                It also keeps a task of a queue that the rule no longer reads.
 //	G4  Deploys     A good version is deployed under any backlog. A bad one is rolled back, and does not hold up the next.
 //	G5  Hooks       Each instance passes the hooks of the files that were last applied, and waits for no other.
 //	G6  Health      Instances are not replaced for a brief trouble that all of them share.
@@ -33,7 +34,7 @@
 //   - Busy instances, which hold a scale-in for maxBusyTime, and single-use ones that may have a task. Here explain is enough.
 //   - As many finishing instances as maxSize, which hold a canary or a wave, but no rollback.
 //   - maxLaunchesPerHour.
-//   - A blind source.
+//   - A blind source, a full quota, or a compute provider that refuses all calls.
 //   - The runaway bound: more than maxSize instances are leaving, or stay for their protections. Up to maxSize
 //     finishing ones do not count.
 //   - Machines that cannot work: one that hangs, a failed dependency, or a bad version that the group launches.
@@ -56,6 +57,15 @@
 // From seed 6000 on, two thirds have hooks with jobs, of which some fail or hang. A second group with the same hooks
 // grows to 25 at once, and the leader dies during the jobs. From seed 7000 on, the launch job changes beside a warm pool,
 // or comes and goes with a deploy that is rolled back; hooks are deleted mid-way, and workers try to complete them.
+//
+// From seed 8000 on, episodes fill gaps of 45 minutes between the other steps:
+//
+//   - A pin to the previous version changes or prunes the launch job, and is later removed. In a group without a warm
+//     pool, it may be rolled back first.
+//   - The provider refuses calls for longer than launchTimeout, while a worker within its minUptime has a task. The group
+//     has a maxBusyTime above the longest task, and no warm pool, job or terminating hook.
+//   - A deploy moves a single-use group without a busy check, and its load rule, to another queue. It may be rolled back.
+//   - A deploy meets a quota that leaves no room for the machine of a launch job.
 //
 // To add a behavior of workers, extend program and work. A way of scaling is a feature, and a command or an accident
 // is one of steps. checkCutTask, checkVictim and checkKill judge G3. Any new draw changes the seeds of seeds_test.go, unless

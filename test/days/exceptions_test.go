@@ -90,8 +90,18 @@ var hiddenTasks = &exception{
 	name: "single-use instances that may have tasks", words: "task", isOrdinary: true,
 	applies: func(d *days) bool {
 		seesNoWork := d.files.has(loadRule) && min(time.Since(d.workTime), time.Since(d.blindUntil), time.Since(d.downUntil)) > idleAfter
-		return d.files.hidesTasks() && !seesNoWork
+		return d.files.hidesTasks() && (!seesNoWork || count(d.serving, d.readsFormerQueue) > 0)
 	},
+}
+
+var fullQuota = &exception{
+	name: "the quota", words: "quota",
+	applies: func(d *days) bool { return d.isAtQuota },
+}
+
+var refusingProvider = &exception{
+	name: "a provider that refuses all calls", words: "refuses|unreachable",
+	applies: func(d *days) bool { return d.refusal != nil },
 }
 
 var launchLimit = &exception{

@@ -46,6 +46,8 @@ type files struct {
 	workFields
 	jobFields
 	version          int
+	pin              int // the version that the group names; 0: the latest
+	queueVersion     int // the first that reads the second queue; 0: none does
 	minSize, maxSize int
 	features         []feature
 	hooks            []string

@@ -46,7 +46,8 @@ func (d *days) expect(g goal) {
 		d.delays[g.what] = late
 	}
 	late.stated = now
-	causes := slices.DeleteFunc(slices.Clone(g.exceptions), func(e *exception) bool { return !e.applies(d) })
+	possible := append([]*exception{refusingProvider}, g.exceptions...)
+	causes := slices.DeleteFunc(possible, func(e *exception) bool { return !e.applies(d) })
 	if len(causes) > 0 {
 		late.unexcused = now
 	}

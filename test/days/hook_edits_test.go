@@ -14,6 +14,7 @@ const firstHookEditSeed = 7000
 // launchScript is what the launch job runs from a version on.
 type launchScript struct {
 	version int
+	except  int      // the version that a pin has left, which keeps its job
 	name    string   // empty: there is no job
 	spared  []string // the instances that were launched before, and were not parked
 }
@@ -21,6 +22,9 @@ type launchScript struct {
 // recordScript notes the launch job of the files, which are about to be applied.
 func (d *days) recordScript() {
 	s := launchScript{version: d.files.version}
+	if d.files.pin > 0 {
+		s = launchScript{version: d.files.pin, except: d.files.version}
+	}
 	if d.files.hasJob(prepareHook) {
 		s.name = d.files.script()
 	}
@@ -38,7 +42,7 @@ func (f *jobFields) script() string { return fmt.Sprint("script-", f.scriptEdits
 func (d *days) hasRunItsScript(w *worker, name string) bool {
 	for _, s := range slices.Backward(d.scripts) {
 		isOfEarlier := s.name != name && slices.Contains(s.spared, w.id)
-		if s.version <= w.version && !isOfEarlier {
+		if s.version <= w.version && s.except != w.version && !isOfEarlier {
 			return s.name == name
 		}
 	}

@@ -35,7 +35,11 @@ func document(kind, name, spec string, args ...any) string {
 }
 
 func (f *files) renderGroup() string {
-	spec := fmt.Sprintf("configuration: {name: worker}, minSize: %d, maxSize: %d", f.minSize, f.maxSize)
+	configuration := "worker"
+	if f.pin > 0 {
+		configuration += fmt.Sprint("@", f.pin)
+	}
+	spec := fmt.Sprintf("configuration: %s, minSize: %d, maxSize: %d", configuration, f.minSize, f.maxSize)
 	spec += fmt.Sprintf(", defaultCooldown: %s, defaultWarmup: 1m", f.cooldown)
 	spec += fmt.Sprintf(", rollout: {onChange: REFRESH, checkpointDelay: %s}", f.canaryTime)
 	if f.launchesFirst {
@@ -62,7 +66,11 @@ func (f *files) renderFeature(one feature) string {
 		return document("Rule", "up", "step: {steps: [{lowerBound: 0, upperBound: 9, adjustment: 1}, {lowerBound: 9, adjustment: 3}]}") +
 			document("Rule", "down", "step: {steps: [{upperBound: 0, adjustment: -1}]}") + renderAlarms("up", "down")
 	case loadRule:
-		return document("Rule", "load", "load: {metric: {source: queue}, perInstance: %d, period: 1m}", f.perInstance())
+		source := "queue"
+		if f.queueVersion > 0 {
+			source = secondQueue
+		}
+		return document("Rule", "load", "load: {metric: {source: %s}, perInstance: %d, period: 1m}", source, f.perInstance())
 	case trackingRule:
 		return document("Rule", "cpu",
 			"targetTracking: {metric: {source: provider, name: cpu_utilization}, target: 70, period: 1m, predictive: false}")

@@ -56,7 +56,7 @@ func (d *days) addNode(config *rpctest.Config) {
 		Operations: operations, Writer: n, State: n, Now: n.Now, Limits: intervals,
 		Samples: samples, Measured: n.shipper.PutMeasured,
 		Compute:       map[string]providers.Compute{"cloud": jobCloud{cloud{d}}},
-		MetricSources: map[string]providers.MetricSource{"queue": queueSource{d}},
+		MetricSources: map[string]providers.MetricSource{"queue": queueSource{d}, secondQueue: queueSource{d}},
 	})
 	d.must(err)
 	config.Auth = rpc.Auth{Enabled: true, Secret: func() string { return bootstrapSecret }}

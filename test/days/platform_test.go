@@ -24,7 +24,7 @@ func (platform) ParkModes(string) []autoscaling.ParkMode {
 }
 
 func (platform) MetricSource(name string) lifecycle.MetricSource {
-	return lifecycle.MetricSource{Exists: name == "queue"}
+	return lifecycle.MetricSource{Exists: name == "queue" || name == secondQueue}
 }
 
 func (platform) Pool(provider, _ string) lifecycle.PoolStatus {

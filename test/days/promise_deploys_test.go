@@ -31,7 +31,7 @@ func (d *days) checkDeploy() {
 	g := goal{
 		promise: deploys, what: "a deploy does not advance",
 		takes:      d.files.canaryTime + d.program.startTime(),
-		exceptions: []*exception{runawayBound, protectedAboveMax, unknownAboveMax, hungLaunch, failingChecks, launchLimit},
+		exceptions: []*exception{runawayBound, protectedAboveMax, unknownAboveMax, hungLaunch, failingChecks, launchLimit, fullQuota},
 	}
 	if isAhead(d.busyFailsUntil.Add(busyFailureTime)) { // a canary gets that long to answer
 		g.takes += busyFailureTime

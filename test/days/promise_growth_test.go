@@ -6,7 +6,7 @@ func (d *days) checkGrowth() {
 	if len(d.launching)+len(d.serving) < d.desired {
 		d.expect(goal{
 			promise: growth, what: "nothing launches below the desired capacity", progress: len(d.workers),
-			exceptions: []*exception{runawayBound, badVersion, failingChecks, launchLimit},
+			exceptions: []*exception{runawayBound, badVersion, failingChecks, launchLimit, fullQuota},
 		})
 	}
 	d.checkBrokenGroup()

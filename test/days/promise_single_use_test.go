@@ -53,7 +53,9 @@ func (d *days) noteFinish(w *worker) {
 	if d.files.isSingleUse && w.state == pb.Instance_IN_SERVICE {
 		d.finished = append(d.finished, w)
 		d.finishTime = time.Now()
-		d.sampled--
+		if !d.readsFormerQueue(w) {
+			d.sampled--
+		}
 	}
 }
 
@@ -72,7 +74,9 @@ func (d *days) checkSingleUseVictim(w *worker) {
 	isIdle := d.files.has(loadRule) && time.Since(d.workTime) >= idleAfter-time.Minute // a rule sees whole periods
 	isJustOver := time.Since(d.workTime) < tick && w.taskAge() < time.Minute
 	mustGo := w.isRemoved || w.wasUnhealthy || d.isOld(w)
-	if d.files.hidesTasks() && !isIdle && !isJustOver && !mustGo {
+	isUncounted := w.isBusy() && d.readsFormerQueue(w)
+	mayHaveTask := isUncounted || !isIdle && !isJustOver
+	if d.files.hidesTasks() && mayHaveTask && !mustGo {
 		d.breakf(tasks, "%s may have its only task, and is taken from service", w.id)
 	}
 }

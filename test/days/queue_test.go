@@ -12,6 +12,8 @@ const (
 	longestTask = 25 * time.Minute
 	// maxBacklog makes the producers wait, so that even a small group has empty nights.
 	maxBacklog = 40
+	// secondQueue is the load rule's source after a move. Both sources measure the queue that gets the new tasks.
+	secondQueue = "second-queue"
 )
 
 // queue has the tasks, as their durations. Their arrivals do not depend on what AS does.
@@ -20,6 +22,7 @@ type queue struct {
 	peakPerHour float64
 	longOneIn   int
 	waiting     []time.Duration
+	former      []time.Duration // left behind by a move
 	done, cut   int
 }
 
@@ -54,9 +57,19 @@ func (d *days) produce() {
 // metric is the value that rules and alarms read. Some queues cannot count their running tasks.
 func (d *days) metric() int {
 	if d.program.countsRunning {
-		return len(d.queue.waiting) + count(d.existing, (*worker).isBusy)
+		return len(d.queue.waiting) + count(d.existing, func(w *worker) bool { return w.isBusy() && !d.readsFormerQueue(w) })
 	}
 	return len(d.queue.waiting)
+}
+
+func (d *days) readsFormerQueue(w *worker) bool { return w.version < d.files.queueVersion }
+
+// backlogOf returns the tasks that wait in the worker's queue.
+func (d *days) backlogOf(w *worker) *[]time.Duration {
+	if d.readsFormerQueue(w) {
+		return &d.queue.former
+	}
+	return &d.queue.waiting
 }
 
 // queueSource is the metric source.

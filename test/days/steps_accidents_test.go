@@ -9,6 +9,7 @@ type accidents struct {
 	downUntil       time.Time // killed nodes start again then
 	blindUntil      time.Time
 	nextLaunchHangs bool
+	refusal         error // the compute provider's answer to all calls
 	trouble         trouble
 
 	busyFailsFrom, busyFailsUntil time.Time

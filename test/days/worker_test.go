@@ -97,7 +97,11 @@ func (d *days) startWorker(w *worker) {
 		w.machine.Check = providers.CheckStarting
 	}
 	if w.flaw == crashes || w.flaw == quits {
-		time.AfterFunc(500*time.Millisecond, func() { cloud{d}.change(w.id, d.exitEarly) })
+		time.AfterFunc(500*time.Millisecond, func() {
+			d.mu.Lock()
+			defer d.mu.Unlock()
+			d.exitEarly(w)
+		})
 	}
 }
 
@@ -143,7 +147,7 @@ func (d *days) work(w *worker) {
 	d.completeHooks(w)
 	d.completeJobsHooks(w)
 	isReady := w.machine.Check != providers.CheckStarting && !w.isWarm && !w.isSignaled
-	wantsTask := isReady && w.state != pb.Instance_TERMINATING_WAIT && len(d.queue.waiting) > 0
+	wantsTask := isReady && w.state != pb.Instance_TERMINATING_WAIT && len(*d.backlogOf(w)) > 0
 	keepsProtection := wantsTask && d.program.renews && !isAhead(w.retryTime)
 	if w.runs() && w.owesRelease && !keepsProtection {
 		d.setProtection(w, false)
@@ -181,9 +185,10 @@ func (d *days) takeTask(w *worker) {
 	if !w.runs() {
 		return
 	}
-	w.task = d.queue.waiting[0]
+	backlog := d.backlogOf(w)
+	w.task = (*backlog)[0]
 	w.taskEnd = time.Now().Add(w.task - tick/2)
-	d.queue.waiting = d.queue.waiting[1:]
+	*backlog = (*backlog)[1:]
 }
 
 func (d *days) finishTask(w *worker) {
@@ -204,7 +209,8 @@ func (d *days) cutTask(w *worker) {
 	}
 	d.logf("%s loses its task", w.id)
 	d.checkCutTask(w)
-	d.queue.waiting = append(d.queue.waiting, w.task)
+	backlog := d.backlogOf(w)
+	*backlog = append(*backlog, w.task)
 	d.queue.cut++
 	w.task = 0
 }
