@@ -76,6 +76,16 @@ func (s *Rules) judgeBacklog(r fsm.Reader, g *autoscaling.Group, now autoscaling
 	return recordBacklog(g.UID, verdict, isIdle)
 }
 
+// ForgetIdle returns a fact for each idle single-use group, after which its instances may have tasks.
+func ForgetIdle(r fsm.Reader) (facts []Fact) {
+	for g := range r.Groups("") {
+		if g.Uses().IsIdle {
+			facts = append(facts, recordBacklog(g.UID, backlogUnknown, false))
+		}
+	}
+	return facts
+}
+
 func recordBacklog(group autoscaling.UID, verdict backlogVerdict, isIdle bool) Fact {
 	return func(tx *fsm.Tx) {
 		tx.ChangeGroup(group, func(g *autoscaling.Group) bool {

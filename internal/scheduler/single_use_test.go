@@ -59,3 +59,36 @@ func TestSingleUseInstanceDelaysTheMoveOfItsVolume(t *testing.T) {
 		}
 	})
 }
+
+func TestSingleUseKeepsATaskThatBeganWithoutALeader(t *testing.T) {
+	for range 10 { // the schedule races with the rules' first evaluation
+		withTaskGroupOn(t, taskHosts, 1, singleUseInZoneA, func(t *testing.T, w *taskGroup) {
+			w.edit(func(s *autoscaling.GroupSpec) { s.Min = 1 })
+			w.createRule("work", "tasks", autoscaling.Rule{Load: &autoscaling.LoadRule{
+				Metric:      autoscaling.Metric{Source: "push", Name: "tasks", Statistic: autoscaling.StatisticAverage},
+				PerInstance: 1, Period: 15 * time.Second, ScaleInWindow: time.Minute, IdleAfter: time.Minute,
+			}})
+			for range 12 {
+				time.Sleep(10 * time.Second)
+				w.putSample(w.uid, "tasks", 0)
+			}
+			w.resign()
+			if !w.View().Group(w.uid).Uses().IsIdle {
+				t.Fatal("the group is not idle")
+			}
+			w.must(func(tx *fsm.Tx) error {
+				night := autoscaling.ScheduledTask{StartTime: tx.Now().Add(time.Minute), LaunchWindow: time.Hour}
+				night.Capacity = &autoscaling.Capacity{Min: new(int32(0)), Max: new(int32(0))}
+				_, err := w.ops.CreateScheduledTask(tx, control.CreateChildRequest[autoscaling.ScheduledTask]{
+					Parent: taskGroupName, NewMeta: control.NewMeta{ID: "night"}, Record: night,
+				})
+				return err
+			})
+			w.give("task", w.first...)
+			time.Sleep(2 * time.Minute)
+			w.lead()
+			w.after(time.Minute, 1, 0, 0)
+			w.wantDesired(w.uid, 0, "after the schedule")
+		})
+	}
+}

@@ -83,6 +83,7 @@ func (t *term) run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	t.adaptTimes(ctx)
+	t.forgetIdleGroups(ctx)
 	var own sync.WaitGroup
 	start := func(work func(context.Context)) { own.Go(func() { work(ctx) }) }
 	for range reporters {
