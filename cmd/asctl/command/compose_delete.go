@@ -13,6 +13,7 @@ import (
 
 	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/client"
+	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/compose/translate"
 	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -161,6 +162,9 @@ func (p *project) noteContents(ctx context.Context, s *translate.Service) {
 	jobs, _ := p.openJobs(ctx, s.ID) // likewise
 	for _, job := range jobs {
 		names = append(names, "the unfinished "+resource.NounAndName(job.Name))
+	}
+	if apply.HidesTasks(p.cluster.Groups[s.ID]) {
+		p.Note("warning: deleting service %s cuts the tasks of its single-use instances, which have no busyCheck", s.Name)
 	}
 	if len(names) > 0 {
 		p.Note("deleting service %s also deletes %s", s.Name, strings.Join(names, ", "))

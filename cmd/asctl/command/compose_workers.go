@@ -192,13 +192,19 @@ func (p *project) checkStayingWorkers(services []*translate.Service, how resourc
 
 // findFinishing returns why an orphan cannot go yet, or "". The old instances of any service may use it until they end.
 func (q *sequence) findFinishing(ctx context.Context, o apply.Operation) (string, error) {
-	isWorker := q.cluster.HasWorkers(o.Service)
-	if o.Action != apply.Delete || !o.IsLast || isWorker || q.Flags.DryRun {
+	if o.Action != apply.Delete || q.Flags.DryRun {
 		return "", nil
 	}
 	groups, err := listByID[*pb.Group](ctx, q.conn, resource.Groups, q.namespace)
 	if err != nil {
 		return "", err
+	}
+	if g := groups[o.Service]; apply.HidesTasks(g) { // it has launched since the plan was checked
+		shrink := resource.CommandOn(g.Name, "group update", "--min", "0", "--max", "0")
+		return fmt.Sprintf("waiting for a task of service %s; to launch no further instance: %s", o.Service, shrink), nil
+	}
+	if !o.IsLast || q.cluster.HasWorkers(o.Service) {
+		return "", nil
 	}
 	for _, t := range q.turns {
 		if reason, err := q.findLeaving(ctx, t); err != nil || reason != "" {

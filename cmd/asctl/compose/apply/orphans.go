@@ -91,7 +91,6 @@ func (p *planner) checkDeletion(g *pb.Group) {
 	lost := p.lostRoutes(g)
 	lacksFlag := len(p.Flags.Hostnames) == 0 && slices.ContainsFunc(lost, func(r route) bool { return r.isIn(last.hostnames) })
 	mayHaveNamesake := p.project.WrittenName != "" && p.project.WrittenName != p.project.Name
-	hidesTasks := g.GetSingleUse() && g.BusyCheck == nil && g.Counts.GetTotal() > 0 && g.State != pb.Group_DELETING
 	refuse := func(doubt string) {
 		p.refuse("--remove-orphans would delete service %s: %s; if it should go, run %s",
 			idOf(g), doubt, resource.CommandOn(g.Name, "group delete", "--force", "--wait"))
@@ -103,7 +102,7 @@ func (p *planner) checkDeletion(g *pb.Group) {
 		refuse("it may come from the files of another project")
 	case lacksFlag:
 		refuse("give " + hostnamesOf(lost) + " to another service with --hostname")
-	case hidesTasks:
+	case HidesTasks(g):
 		refuse("that cuts the tasks of its single-use instances, which have no busyCheck, so omit the flag until they have ended")
 	case len(lost) > 0:
 		p.warn("the host name %s goes with service %s", hostnamesOf(lost), idOf(g))

@@ -11,6 +11,11 @@ import (
 // IsWorker reports whether the instances of the group, which may be nil, can outlast a deploy for their tasks.
 func IsWorker(g *pb.Group) bool { return g.GetBusyCheck() != nil || g.GetSingleUse() }
 
+// HidesTasks reports whether the deletion of the group, which may be nil, could cut tasks that no check shows.
+func HidesTasks(g *pb.Group) bool {
+	return g.GetSingleUse() && g.BusyCheck == nil && g.Counts.GetTotal() > 0 && g.State != pb.Group_DELETING
+}
+
 // HasWorkers reports whether the instances of any version of the group can stay for their tasks.
 func (c *Cluster) HasWorkers(id string) bool { return IsWorker(c.Groups[id]) || c.FormerWorkers[id] }
 
