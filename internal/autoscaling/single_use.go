@@ -20,6 +20,8 @@ type SingleUseStatus struct {
 	MetricsTime Time   `cbor:"8,keyasint,omitempty" time:"since"`
 	// Former is zero unless the metrics have changed with a deploy, or so recently that one may follow.
 	Former FormerQueue `cbor:"9,keyasint,omitempty"`
+	// Earlier is what Former was before the metrics changed again. A rollback may still return to its version.
+	Earlier FormerQueue `cbor:"10,keyasint,omitempty"`
 }
 
 // FormerQueue has the version that ran until a group's metrics changed. It may still read the queue that they counted
@@ -32,10 +34,14 @@ type FormerQueue struct {
 
 // MayMiss reports whether the metrics may not count the instance's task.
 func (u SingleUseStatus) MayMiss(i *Instance) bool {
-	former := u.Former.Version
-	isFormer := former.Version != 0 && i.Configuration == former.Configuration && i.Version == former.Version
-	isLaterLaunch := isFormer && i.CreateTime >= u.Former.ChangeTime
-	return i.CreateTime < u.MetricsTime || isLaterLaunch
+	return i.CreateTime < u.MetricsTime || u.Former.mayFeed(i) || u.Earlier.mayFeed(i)
+}
+
+// mayFeed also holds for an instance that was idle at the change, since the queue may get further tasks.
+func (q FormerQueue) mayFeed(i *Instance) bool {
+	v := q.Version
+	hasVersion := v.Version != 0 && i.Configuration == v.Configuration && i.Version == v.Version
+	return hasVersion || i.CreateTime < q.ChangeTime
 }
 
 // Uses returns the status of a single-use group. It is zero for any other.

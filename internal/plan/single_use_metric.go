@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"hash/fnv"
+	"slices"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -55,32 +56,33 @@ func withMetrics(r fsm.Reader, g *autoscaling.Group, hash uint64, now autoscalin
 		if !u.IsIdle || missesInstance(r, g) {
 			u.MetricsTime = now
 		}
-		u.Former = formerQueue(r, g, hash, now)
+		u.Former, u.Earlier = formerQueues(r, g, hash, now)
 		u.IsIdle = false
 	case since == autoscaling.Never:
-	case g.Refresh.Governs() && !g.Refresh.Advances(): // no deploy replaces the instances that were idle at the change
-		u.MetricsTime = max(u.MetricsTime, since)
 	case now.Sub(since) >= deployLag && !hasDeploySince(g, since):
-		u.Former = autoscaling.FormerQueue{}
+		u.Former = u.Earlier
+		u.Earlier = autoscaling.FormerQueue{}
 	}
 	u.Metrics = hash
 	return u
 }
 
-// formerQueue returns what to remember of a change to hash. Several changes under one version count as one.
-func formerQueue(r fsm.Reader, g *autoscaling.Group, hash uint64, now autoscaling.Time) autoscaling.FormerQueue {
+// formerQueues returns what to remember of a change to hash. Several changes under one version count as one.
+func formerQueues(r fsm.Reader, g *autoscaling.Group, hash uint64, now autoscaling.Time) (former, earlier autoscaling.FormerQueue) {
 	version := lifecycle.RefOf(r, lifecycle.ConfigurationOf(r, g))
 	if hasDeploySince(g, now) {
 		version = g.Refresh.Source
 	}
 	u := g.Uses()
-	switch {
-	case version.Digest != u.Former.Version.Digest:
-		return autoscaling.FormerQueue{Version: version, Metrics: u.Metrics, ChangeTime: now}
-	case hash == u.Former.Metrics:
-		return autoscaling.FormerQueue{}
+	queues := []autoscaling.FormerQueue{u.Former, u.Earlier}
+	hasVersion := func(q autoscaling.FormerQueue) bool { return q.Version.Digest == version.Digest }
+	if !slices.ContainsFunc(queues, hasVersion) {
+		queues = slices.Insert(queues, 0, autoscaling.FormerQueue{Version: version, Metrics: u.Metrics, ChangeTime: now})
 	}
-	return u.Former
+	isCountedAgain := func(q autoscaling.FormerQueue) bool { return q.Metrics == hash }
+	var newest [2]autoscaling.FormerQueue
+	copy(newest[:], slices.DeleteFunc(queues, isCountedAgain))
+	return newest[0], newest[1]
 }
 
 func hasDeploySince(g *autoscaling.Group, change autoscaling.Time) bool {

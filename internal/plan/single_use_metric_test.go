@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/plan"
 )
@@ -47,6 +48,8 @@ func TestSingleUseReplacesTheIdleInstancesOfAFormerQueue(t *testing.T) {
 	w.follow("redis://redis", "next")
 	w.ExecAll("update web min=0")
 	w.pass(7 * time.Minute)
+	w.want(0, 2, 2) // a deploy may still follow
+	w.pass(4 * time.Minute)
 	w.want(0, 2, 0)
 }
 
@@ -160,7 +163,7 @@ func TestSingleUseKeepsTheTasksAtAFormerAddressInASecret(t *testing.T) {
 
 func TestSingleUseNamesInstancesThatKeepANewQueueWaiting(t *testing.T) {
 	w := newRunners(t, func(g *autoscaling.GroupSpec) { g.Min = 2 })
-	w.pass(time.Minute)
+	w.pass(6 * time.Minute)
 	w.broken[1] = 24 * time.Hour // it takes no task of the next queue
 	w.follow("redis://redis", "next")
 	w.ExecAll("update-configuration web image=next")
@@ -171,4 +174,41 @@ func TestSingleUseNamesInstancesThatKeepANewQueueWaiting(t *testing.T) {
 		t.Fatal("no task waits")
 	}
 	w.wantDoctor("FORMER_QUEUE", "instance remove")
+}
+
+func TestSingleUseKeepsATaskThatReachesTheFormerQueueDuringTheDeploy(t *testing.T) {
+	w := newRunners(t, func(g *autoscaling.GroupSpec) {
+		g.Min = 2
+		g.Rollout.CheckpointDelay = 10 * time.Minute
+	})
+	w.pass(6 * time.Minute)
+	w.follow("redis://redis", "next")
+	w.ExecAll("update-configuration web image=next")
+	w.pass(20 * time.Second)
+	working := w.giveUncountedTasks()
+	w.pass(20 * time.Minute)
+	w.wantRefresh(autoscaling.RefreshSuccessful)
+	w.wantInService(working)
+}
+
+func TestSingleUseKeepsTheTasksOfARollbackAfterASecondChange(t *testing.T) {
+	for _, pause := range []time.Duration{2 * time.Minute, 15 * time.Minute} {
+		w := newRunners(t, nil)
+		w.pass(time.Minute)
+		w.follow("redis://redis", "typo")
+		w.ExecAll("update-configuration web image=next")
+		w.pass(15 * time.Minute)
+		w.follow("redis://redis", "next")
+		w.pass(pause)
+		w.MustDo(func(tx *fsm.Tx) error {
+			_, err := w.Ops.RollbackGroup(tx, control.GroupRequest{Name: runnersName})
+			return err
+		})
+		w.pass(time.Minute)
+		w.enqueue(2, time.Hour)
+		w.pass(time.Minute)
+		working := w.giveUncountedTasks()
+		w.pass(20 * time.Minute)
+		w.wantInService(working)
+	}
 }
