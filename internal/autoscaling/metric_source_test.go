@@ -1,6 +1,9 @@
 package autoscaling
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestOnlyAPathWithAnOptionalLengthIsNoProgram(t *testing.T) {
 	paths := []string{".", ".a", ".a.b_2[0].c", ".[-1]", `."a b"["c/d"]`, ".a.[0]", ".jobs | length", ".|length", "length", " .a\n"}
@@ -11,5 +14,12 @@ func TestOnlyAPathWithAnOptionalLengthIsNoProgram(t *testing.T) {
 				t.Errorf("RunsProgram is %v for %q", got, jq)
 			}
 		}
+	}
+}
+
+func TestAURLWithARawPasswordGetsItsRemedy(t *testing.T) {
+	_, err := (&MetricSource{Type: RedisSource}).ParseURL("url", "redis://:hunter/22@redis")
+	if err == nil || !strings.Contains(err.Error(), "percent-encode") || strings.Contains(err.Error(), "hunter") {
+		t.Errorf("got %v", err)
 	}
 }

@@ -53,6 +53,9 @@ func (s *MetricSource) ParseURL(field, text string) (*url.URL, error) {
 		schemes = []string{"redis", "rediss"}
 	}
 	u, err := url.Parse(text)
+	if err != nil && strings.Contains(text, "@") {
+		return nil, FieldErrorf(field, "must be a URL: percent-encode the special characters of its password, such as / as %%2F")
+	}
 	if err != nil || u.Hostname() == "" || !slices.Contains(schemes, u.Scheme) {
 		return nil, FieldErrorf(field, "must be a URL that begins with %s://HOST or %s://HOST", schemes[0], schemes[1])
 	}
