@@ -33,6 +33,15 @@ func (g *Group) BusyCheckOf(i *Instance) *BusyCheck {
 	return g.BusyCheck
 }
 
+// AnyBusyCheck returns the spec's check, or else one that an old version has kept, or nil.
+func (g *Group) AnyBusyCheck() *BusyCheck {
+	check := g.BusyCheck
+	for n := range g.Kept {
+		check = cmp.Or(check, g.Kept[n].Settings.BusyCheck)
+	}
+	return check
+}
+
 // BusyState is what a busy check has answered.
 type BusyState string
 

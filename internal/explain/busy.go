@@ -61,7 +61,7 @@ func describeBusy(i *autoscaling.Instance, answer autoscaling.BusyAnswer, now au
 func BusyFindings(r fsm.Reader, groups iter.Seq[*autoscaling.Group], last lifecycle.Answers, now autoscaling.Time) []Finding {
 	f := &finder{Reader: r, now: now}
 	for g := range groups {
-		if g.BusyCheck != nil && !isGoing(g) {
+		if g.AnyBusyCheck() != nil && !isGoing(g) {
 			f.failingBusyCheck(g, last)
 		}
 	}

@@ -23,11 +23,12 @@ type Occupancy struct {
 
 // OccupancyOf reads the answers of all instances that a scale-in could take from service.
 func (a Answers) OccupancyOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (o Occupancy) {
-	if g.BusyCheck == nil {
+	check := g.AnyBusyCheck()
+	if check == nil {
 		return o
 	}
 	o.busy = map[autoscaling.InstanceID]note.Note{}
-	isOverdue := g.BusySurplusSince != 0 && now.Sub(g.BusySurplusSince) >= g.BusyCheck.MaxBusyTime
+	isOverdue := g.BusySurplusSince != 0 && now.Sub(g.BusySurplusSince) >= check.MaxBusyTime
 	for i := range r.Instances(g.UID) {
 		if !i.Served || !placement.CanLeave(i) || !MayBeBusy(g, i) {
 			continue
@@ -40,7 +41,7 @@ func (a Answers) OccupancyOf(r fsm.Reader, g *autoscaling.Group, now autoscaling
 		case answer.State == autoscaling.BusyUnknown && answer.Time.Sub(answer.Since) >= BusyFailureLimit:
 			o.busy[i.ID] = note.Because(note.BusyFails(BusyFailureLimit), note.Text(answer.Message))
 		case isOverdue:
-			o.busy[i.ID] = note.BusyTooLong(g.BusyCheck.MaxBusyTime)
+			o.busy[i.ID] = note.BusyTooLong(check.MaxBusyTime)
 		default:
 			o.busy[i.ID] = whyMustGo(r, g, i, now)
 		}

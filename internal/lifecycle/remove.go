@@ -38,7 +38,7 @@ func RemoveCapacity(tx *fsm.Tx, platform Platform, g *autoscaling.Group, a *auto
 	removed := cancelLaunches(tx, g, a, n)
 	a.ToRemove = n - removed
 	a.ToLower = min(a.ToRemove, lowered)
-	if a.ToRemove > 0 && tx.Counts(g.UID).Live <= maxSurvey && g.BusyCheck == nil {
+	if a.ToRemove > 0 && tx.Counts(g.UID).Live <= maxSurvey && g.AnyBusyCheck() == nil {
 		victims := PickVictims(tx.Reader, platform, g, a, tx.Now(), Occupancy{})
 		portion := victims[:min(len(victims), Portion)]
 		removed += removeVictims(tx, g, a, portion)
@@ -195,7 +195,7 @@ func removeVictims(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, vi
 
 // giveUpRemovals drops what the activity cannot remove.
 func giveUpRemovals(g *autoscaling.Group, a *autoscaling.Activity, removed int32) {
-	if a.ToRemove > 0 && g.BusyCheck != nil {
+	if a.ToRemove > 0 && g.AnyBusyCheck() != nil {
 		AddNote(a, note.TooFewIdle(removed, removed+a.ToRemove))
 	} else if a.ToRemove > 0 {
 		AddNote(a, note.RemovedFewer(removed, removed+a.ToRemove))

@@ -326,3 +326,16 @@ func TestBusyMetricKillsOnlyOnASampleFromAfterTheStopTimeout(t *testing.T) {
 		w.after(7*time.Second, 2, 0, 0)
 	})
 }
+
+func TestBusyInstanceOutlastsAScaleInIfOnlyItsVersionHasTheCheck(t *testing.T) {
+	withTaskGroup(t, 2, nil, func(_ *testing.T, w *taskGroup) {
+		w.give("task", w.first[0])
+		w.editApp(func(c *autoscaling.Template) { c.Image = "v2" })
+		w.edit(func(s *autoscaling.GroupSpec) { s.BusyCheck = nil })
+		w.setDesired("work", 1)
+		w.after(2*time.Minute, 1, 0, 0)
+		w.setDesired("work", 0)
+		w.after(2*time.Minute, 1, 0, 0)
+		w.after(20*time.Minute, 0, 1, 0)
+	})
+}

@@ -175,7 +175,7 @@ func (w *gap) findSurplus(r fsm.Reader, g *autoscaling.Group, now autoscaling.Ti
 	if len(lifecycle.WarmingUp(r, g)) > 0 {
 		return // they may count for more than those that left, but do not serve yet
 	}
-	switch hasBusy := s.occupancy.HasBusy() && g.BusyCheck != nil; {
+	switch hasBusy := s.occupancy.HasBusy() && g.AnyBusyCheck() != nil; {
 	case hasBusy && s.occupancy.AwaitsAnswers:
 		if w.busySince != 0 { // a new leader keeps the condition
 			w.awaitIdle(g, now, s.excess)

@@ -43,7 +43,7 @@ func (s decisionService) ExplainGroup(ctx context.Context, req *pb.ExplainGroupR
 		findings[n].HideGroups(rpc.CallOf(ctx).Sees)
 	}
 	e.AddFindings(g, findings)
-	if g.BusyCheck != nil || v.Counts(g.UID).Usage.Finishing > 0 {
+	if g.AnyBusyCheck() != nil || v.Counts(g.UID).Usage.Finishing > 0 {
 		e.AddBusy(v.Instances(g.UID), s.lastAnswer, now)
 	}
 	if s.missingKeys != nil {
