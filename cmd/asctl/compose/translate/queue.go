@@ -211,10 +211,12 @@ func (w *worker) number(word string) int {
 	return n
 }
 
+var anyOption = regexp.MustCompile(`(^|\s)-`)
+
 // hidesOptions reports whether a variable of the script has options for the worker.
 func (w *worker) hidesOptions() bool {
 	return slices.ContainsFunc(w.args, func(word string) bool {
-		return strings.HasPrefix(word, "$") && strings.HasPrefix(w.expand(word, true), "-")
+		return strings.HasPrefix(word, "$") && anyOption.MatchString(w.expand(word, true))
 	})
 }
 
@@ -252,7 +254,11 @@ func (w *worker) queueNames() (names []string) {
 // splitNames splits a list at its commas, and at the spaces in its variables. It leaves out the excluded queues.
 func (w *worker) splitNames(list string) (names []string) {
 	list = shellReference.ReplaceAllStringFunc(list, func(reference string) string {
-		return strings.Join(strings.Fields(w.expand(reference, false)), ",")
+		value := w.expand(reference, false)
+		if anyOption.MatchString(value) {
+			return "$"
+		}
+		return strings.Join(strings.Fields(value), ",")
 	})
 	for name := range strings.SplitSeq(list, ",") {
 		name = strings.TrimSpace(name)

@@ -154,6 +154,19 @@ func (a arguments) value(names ...string) string {
 	return values[len(values)-1]
 }
 
+// splitSwitches turns -su into -s -u. letters are the short options that take no value.
+func (a arguments) splitSwitches(letters string) (split arguments) {
+	joined := regexp.MustCompile(`^-[` + letters + `][a-zA-Z]`)
+	for _, word := range a {
+		for joined.MatchString(word) {
+			split = append(split, word[:2])
+			word = "-" + word[2:]
+		}
+		split = append(split, word)
+	}
+	return split
+}
+
 func (a arguments) has(words ...string) bool {
 	return slices.ContainsFunc(a, func(word string) bool { return slices.Contains(words, word) })
 }

@@ -113,10 +113,8 @@ func (w *worker) rqSwitches() []string {
 	return append(switches, "-v")
 }
 
-// schedulerOption also matches -s among other switches, as in -vs.
-var schedulerOption = regexp.MustCompile(`^(--with-scheduler$|-[bdqv]*s)`)
-
 func (w *worker) readRQ() {
+	w.args = w.args.splitSwitches("bdqsv")
 	w.url = w.args.value("-u", "--url")
 	w.names = w.args.operands(w.rqSwitches()...)
 	hasSettings := cmp.Or(w.args.value("-c", "--config"), w.variable("RQ_CONFIG")) != ""
@@ -134,7 +132,7 @@ func (w *worker) readRQ() {
 	if w.args.has("-b", "--burst") && !w.Group.GetSingleUse() {
 		w.warn(at("command"), "with --burst, a worker ends when its queue is empty, which counts as a crash: remove that option")
 	}
-	schedules := slices.ContainsFunc(w.args, schedulerOption.MatchString)
+	schedules := w.args.has("-s", "--with-scheduler")
 	if !schedules && !isPool {
 		w.needs = "delayed tasks and timed retries need --with-scheduler"
 	}
@@ -153,11 +151,12 @@ func (w *worker) readRQ() {
 	w.wrapper = pythonWrapper(rqStop)
 }
 
-// beatOption also matches -B among other switches, as in -EB.
-var beatOption = regexp.MustCompile(`^(--beat$|-E?B)`)
+// trueWord matches the values with which an environment variable sets a switch of Celery.
+var trueWord = regexp.MustCompile(`(?i)^(1|t|true|y|yes|on)$`)
 
 func (w *worker) readCelery() {
-	w.url = w.args.value("-b", "--broker")
+	w.args = w.args.splitSwitches("BE")
+	w.url = cmp.Or(w.variable("CELERY_BROKER_READ_URL"), w.args.value("-b", "--broker"))
 	if queues := w.args.value("-Q", "--queues"); queues != "" {
 		w.names = []string{queues}
 	}
@@ -175,7 +174,7 @@ func (w *worker) readCelery() {
 	w.needs = "the program must set task_acks_late = True, and should set worker_prefetch_multiplier = 1; " +
 		"a delayed task counts as a running one"
 	isSingle := w.Group.GetMinSize() == 1 && w.Group.GetMaxSize() == 1
-	runsBeat := slices.ContainsFunc(w.args, beatOption.MatchString) || w.background.has("beat")
+	runsBeat := w.args.has("-B", "--beat") || trueWord.MatchString(w.variable("CELERY_WORKER_BEAT")) || w.background.has("beat")
 	if runsBeat && !isSingle {
 		w.refuse(at("command"), "with beat, each worker sends the periodic tasks, and at size 0 none does: give beat a service of its own")
 	}
