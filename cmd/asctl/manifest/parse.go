@@ -61,6 +61,9 @@ func (f *file) document(root *yaml.Node, c chunk, kinds []Kind) *Document {
 				f.problem(value, "unknown apiVersion %.80q: write autoscaling/v1, or leave it out", value.Value)
 			}
 		case strings.HasPrefix(key.Value, "x-") && value.Anchor != "": // a place for an anchor, as in Compose files
+		case key.Value == "services":
+			f.problem(key, `unknown field "services": a document has kind, metadata and spec; `+
+				"asctl convert prints those for each service of a Compose file")
 		default:
 			f.problem(key, "unknown field %.80q: a document has kind, metadata and spec", key.Value)
 		}
