@@ -168,7 +168,7 @@ func hostParts() []part {
 		marked("setup", stack).inHalves().watching(setupCode, "docs/guide/production.md"),
 		marked("lost-hosts", stack, "python3-aiosmtpd").inHalves().watching(setupCode, "internal/alerting docs/operate/host-failures.md"),
 		marked("recipes", stack, lxd).inHalves().watching("examples docs/guide"),
-		marked("compose", stack, lxd, "mariadbd").watching(composeCode, "docs/guide/compose.md"),
+		marked("compose", stack, lxd, "mariadbd").inHalves().watching(composeCode, "docs/guide/compose.md"),
 		marked("proxied", stack).watching("internal/upkeep"),
 		marked("volumes", stack).inHalves().
 			watching(backupCode, setupCode, "docs/guide/backups.md docs/operate/snapshots.md docs/applications/move-volumes.md",
