@@ -132,6 +132,10 @@ func beginAwaitedJobs(tx *fsm.Tx, g *autoscaling.Group, named, previous *autosca
 		isInPresentRange := autoscaling.FormerIndex(withoutSingleJob(h.Former, named), named.Configuration, named.Version) < 0
 		if was.NextVersion || isInPresentRange {
 			h.Former = beginJob(h.Former, &h, named, append(versionsInUse(tx.Reader, g, named), previous))
+			hadFormerJob := autoscaling.FormerIndex(was.Former, named.Configuration, named.Version) >= 0
+			if hadFormerJob { // which its warm instances have run
+				h.UpdateTime = tx.Now()
+			}
 			tx.PutLifecycleHook(&h)
 		}
 	}

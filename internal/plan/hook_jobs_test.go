@@ -79,7 +79,9 @@ func TestARollbackOfAPinHasTheLaunchJobOfItsVersion(t *testing.T) {
 		"the pin fails":        "hook up inside only9 next; pin 1; 5m; ? ROLLED_BACK; crash; 12m; ? serving [v2]",
 		"the pin ends":         "hook up inside next; pin 1; 3m; unpin; 3m; ? serving [v2], hooks [up:DEPLOY up:DEPLOY]",
 		"it ends with a job":   pins + "hook up inside next; unpin; 3m; ? serving [v2], up:DEPLOY]; rollback; 3m; ? only1:DEPLOY]",
-		"it ends without one":  "prune-hook up next; pin 1; 3m; unpin; 3m; ? serving [v2], 0 hooks",
+		"it ends beside a warm pool": "set large warm; 2m; hook up inside next; pin 1; 5m; rollback; 5m; ? only2:; " +
+			"unpin; 5m; ? serving [v2], up:OTHER]",
+		"it ends without one": "prune-hook up next; pin 1; 3m; unpin; 3m; ? serving [v2], 0 hooks",
 	})
 }
 
