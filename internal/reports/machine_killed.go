@@ -118,7 +118,8 @@ func recordKill(tx *fsm.Tx, i *autoscaling.Instance, message note.Note, timeout 
 		return
 	}
 	g := tx.Group(i.Group)
-	mayHaveWork := timeout > 0 && i.Served && g.HostGroup == nil // a host was drained before
+	hasWorked := i.Served || i.Finish() != nil                    // a worker takes tasks from its start
+	mayHaveWork := timeout > 0 && hasWorked && g.HostGroup == nil // a host was drained before
 	if mayHaveWork {
 		lifecycle.CountForcedEnd(tx, i, autoscaling.ForcedEnd{
 			Kind: autoscaling.EndStopTimeout, Count: 1, Timeout: timeout, Place: i.Host, Message: message,
