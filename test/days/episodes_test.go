@@ -65,7 +65,7 @@ func (d *days) pinWithJob(r dice) bool {
 	d.recordScript()
 	d.logFiles()
 	d.apply("--prune")
-	if !r.oneIn(3) && !f.has(warmPool) { // after a rollback, the unpin keeps warm instances that have run the former job
+	if !r.oneIn(3) {
 		d.after(r.minutes(4, 20), func() {
 			d.mustAsctl("group", "rollback", "worker")
 			d.deploy = &deploy{version: earlier, isRegretted: true}
@@ -93,8 +93,7 @@ func (d *days) refuseDuringLaunch(r dice) bool {
 	idle := slices.IndexFunc(d.serving, func(w *worker) bool { return !w.isBusy() })
 	f := &d.files
 	hasOtherHooks := f.jobPlaces != nil || slices.ContainsFunc(f.hooks, func(hook string) bool { return hook != launchHook })
-	mayFinish := f.maxBusyTime > longestTask // doctor does not report the kill of a worker that has never served
-	if !mayFinish || f.has(warmPool) || hasOtherHooks || idle < 0 {
+	if f.maxBusyTime == 0 || f.has(warmPool) || hasOtherHooks || idle < 0 {
 		return false
 	}
 	d.logf("== a worker crashes, and long tasks arrive")

@@ -29,7 +29,7 @@ func (d *days) recordScript() {
 		s.name = d.files.script()
 	}
 	for _, w := range d.existing {
-		if w.state != pb.Instance_WARMED {
+		if w.state != pb.Instance_WARMED || s.name == "" { // a warm one misses nothing by a prune
 			s.spared = append(s.spared, w.id)
 		}
 	}

@@ -59,13 +59,22 @@ func (d *days) checkSchedule() {
 		d.checkLostRun(run, last.GetOutcome().String())
 	default:
 		hadSize := strings.HasSuffix(last.GetReason(), fmt.Sprint("stays ", run.size)) // a rule may have lowered it within the tick
-		if d.desired < run.size && !hadSize {
+		if d.desired < run.size && !hadSize && !d.isUndoneByFinish(last, run.size) {
 			d.breakf(growth, "the task %s has not raised the desired capacity", run.task)
 		}
 		if !d.files.has(minSchedule) {
 			d.setSize = run.size
 		}
 	}
+}
+
+// isUndoneByFinish reports whether the run has set the size, and a single-use worker's end may have lowered it within the tick.
+func (d *days) isUndoneByFinish(run *pb.ScheduledTask_Run, size int) bool {
+	if !d.files.isSingleUse || run.GetActivity() == "" {
+		return false
+	}
+	activity := call(d, pb.NewActivityServiceClient(d).GetActivity, &pb.GetActivityRequest{Name: run.GetActivity()})
+	return int(activity.GetToCapacity()) >= size
 }
 
 // lacksChange reports whether the run would change the group. No task goes below what the other rules may ask for.
