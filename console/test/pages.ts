@@ -181,7 +181,7 @@ describe("each page equals the API", () => {
 
   test("volumes without a repository, and no projects", async () => {
     const page = await open("volumes");
-    await shows(page.getByRole("main"), "No group has a volume The cluster has no backup repository");
+    await shows(page.getByRole("main"), "No volume is in use The cluster has no backup repository");
     await page.getByRole("link", { name: "Projects" }).click();
     await shows(headline(page), "No Compose projects yet");
   });

@@ -77,7 +77,8 @@ function Versions({ of: g }: { of: Group }) {
         )}
       </Data>
       <p className="empty">
-        A rollback takes the last deploy back. To go further back, apply the earlier files, or name a version:
+        A rollback takes the last deploy back. To go further back, apply the earlier files. You can also name a version,
+        unless it has older values from variables or an env_file, whose secrets a later apply has deleted:
       </p>
       <Command>{list(command, " ")}</Command>
     </Section>

@@ -2,10 +2,11 @@ import { Fragment } from "react";
 import type { Volume } from "../api/types";
 import { words } from "../format";
 import { Name, State, Time } from "../parts/basics";
-import { isSaved, type Row } from "./rows";
+import { isSaved, isUnused, type Row } from "./rows";
 
 export function LastBackup({ of }: { of: Volume }) {
   if (of.backupTime) return <Time at={of.backupTime} />;
+  if (isUnused(of)) return "not in use";
   return isSaved(of) ? "none yet" : "not backed up";
 }
 

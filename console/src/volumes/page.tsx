@@ -9,7 +9,7 @@ import { useParams } from "../routes";
 import { LastBackup, Place, Users } from "./cells";
 import { VolumePanel } from "./panel";
 import { pageSize, useStatuses, useVolumes } from "./queries";
-import { isOldData, keyOf, type Row, rowsOf } from "./rows";
+import { isOldData, isUnused, keyOf, type Row, rowsOf } from "./rows";
 
 const columns: Column<Row>[] = [
   {
@@ -39,8 +39,8 @@ const columns: Column<Row>[] = [
 function sentence(rows: Row[]): string {
   const missing = rows.filter((v) => v.absence === "missing").length;
   if (missing > 0) return `${count(missing, "volume needs", "volumes need")} a restore`;
-  const used = rows.filter((v) => v.groups?.length && !v.mark && !v.absence && !isOldData(v));
-  if (used.length === 0) return "No group has a volume";
+  const used = rows.filter((v) => v.groups?.length && !v.mark && !v.absence && !isUnused(v));
+  if (used.length === 0) return "No volume is in use";
   return `${count(used.length, "volume")} in use, ${used.filter((v) => v.backupTime).length} with a backup`;
 }
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { keyOf, rowsOf } from "./rows";
+import { isUnused, keyOf, rowsOf } from "./rows";
 
 test("a volume that no host has gets a row, and the first if a group waits for it", () => {
   const data = { id: "data", provider: "docker", host: "h1", groups: ["namespaces/shop/groups/db"] };
@@ -9,4 +9,11 @@ test("a volume that no host has gets a row, and the first if a group waits for i
     ["docker/h1/data", "shop", undefined],
     ["blog/old", "blog", "released"],
   ]);
+});
+
+test("the volume of a deleted group is not in use, unlike one that is mounted, saved or on a silent host", () => {
+  const left = { id: "data", groups: ["namespaces/shop/groups/db"] };
+  const others = [{ users: [{}] }, { backupMethod: "dump" }, { unreachable: true }];
+  expect(isUnused(left)).toBe(true);
+  expect(others.map((other) => isUnused({ ...left, ...other }))).toEqual([false, false, false]);
 });

@@ -33,5 +33,9 @@ export function rowsOf(volumes: Volume[], statuses: Record<string, BackupStatus>
 
 export const isSaved = (v: Volume) => Boolean(v.backupMethod) && v.backupMethod !== "none";
 
+/** isUnused reports whether its groups neither mount nor save the volume. It may have backups without a `backupTime`. */
+export const isUnused = (v: Volume) =>
+  Boolean(v.groups?.length) && !v.users?.length && !v.backupMethod && !v.unreachable;
+
 /** isOldData reports whether a restore or a move has set the volume aside. Only its name tells. */
 export const isOldData = (v: Volume) => !v.users?.length && !v.backupMethod && /-before-\d{8}-\d{6}$/.test(v.id ?? "");
