@@ -142,6 +142,22 @@ func TestTheLaterApplyWins(t *testing.T) {
 	}
 }
 
+func TestAnInterruptedFirstApplyLeavesNoNamespace(t *testing.T) {
+	t.Parallel()
+	p := newPipeline(t)
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	_, output := p.asctl(ctx, "apply -f - -p staging --image web=wordpress:6", "1", func(line string) {
+		if strings.Contains(line, "its image keeps data") { // a note of the plan, which follows the creation of the namespace
+			interrupt()
+		}
+	})
+	isLeft := strings.Contains(p.must("namespace list", "1"), "staging")
+	if isLeft || !strings.Contains(output, "nothing was applied") {
+		t.Errorf("the namespace is left: %t\n%s", isLeft, output)
+	}
+}
+
 func TestAKilledApplyBlocksNothing(t *testing.T) {
 	t.Parallel()
 	p := newPipeline(t)

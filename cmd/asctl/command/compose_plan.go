@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -181,6 +182,9 @@ func (p *project) createNamespace(ctx context.Context) (created bool, err error)
 	return err == nil, p.readNamespace(ctx)
 }
 
+// cleanupTimeout limits what an apply still does after Ctrl-C.
+const cleanupTimeout = 3 * time.Second
+
 // prepare builds, plans and checks everything. It creates the namespace, which the checks need. If they fail, it deletes
 // that again, unless the next command could use what was pushed. Another first apply that has found it then starts over.
 func (p *project) prepare(ctx context.Context) (*applier, error) {
@@ -195,6 +199,11 @@ func (p *project) prepare(ctx context.Context) (*applier, error) {
 			p.report(resource.Namespaces, p.namespace, "created")
 		}
 		return a, nil
+	}
+	if created && ctx.Err() != nil {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+		defer cancel()
 	}
 	now, readErr := pb.NewNamespaceServiceClient(p.conn).GetNamespace(ctx, &pb.GetNamespaceRequest{Name: p.namespace})
 	wasUnused := len(before.cluster.Groups) == 0 && len(before.cluster.Namespace.GetProjectMarks()) == 0
