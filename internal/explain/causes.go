@@ -114,6 +114,9 @@ func (f *Finding) explainBy(why failure) {
 }
 
 func (f failure) logsCommand() string {
+	if f.lacksLogs {
+		return asctl(f.group.Namespace, "activity list", f.group.ID)
+	}
 	return asctl(f.group.Namespace, "instance", "logs", f.group.ID, "--tail", "20")
 }
 

@@ -37,6 +37,7 @@ type failure struct {
 	port          int32 // at which the check fails; 0: unknown
 	isOfProbe     bool  // and not of a pool
 	hasServed     bool  // the instance was in service, so its port and address were right
+	lacksLogs     bool  // its provider keeps no output
 	isPast        bool  // so the group's present conditions do not explain it
 }
 
@@ -67,6 +68,7 @@ func failureOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationV
 	f := failure{note: n, group: g.ForVersion(v), configuration: g.Configuration.ID}
 	if v != nil {
 		f.template = v.Template
+		f.lacksLogs = lacksLogs(r, v.Template.Provider)
 		if c := r.Configuration(v.Configuration); c != nil {
 			f.configuration = c.ID
 		}

@@ -26,7 +26,9 @@ func (f *finder) condition(g *autoscaling.Group, c autoscaling.Condition) Findin
 		Kind: string(c.Type), Severity: w.severity, Resource: name, Group: name,
 		Problem: c.Message.String(), Next: w.next, Since: c.Time,
 	}
-	if w.command != "" {
+	if flags, isForLogs := strings.CutPrefix(w.command, "instance logs GROUP"); isForLogs {
+		found.Command = f.groupLogsCommand(g, strings.Fields(flags)...)
+	} else if w.command != "" {
 		found.Command = asctl(g.Namespace, strings.ReplaceAll(w.command, "GROUP", g.ID))
 	}
 	switch c.Type {
@@ -289,7 +291,7 @@ func (f *finder) replaceCommand(g *autoscaling.Group, i *autoscaling.Instance, k
 	case keptBy.Is(lifecycle.ByFullHosts):
 		return asctl("default", "host", "list")
 	case keptBy.Is(lifecycle.ByStorm):
-		return asctl(g.Namespace, "instance", "logs", g.ID, "--tail", "20")
+		return f.groupLogsCommand(g, "--tail", "20")
 	case keptBy.Is(lifecycle.ByProvider):
 		return ""
 	case g.LaunchFailures > 0:

@@ -65,7 +65,7 @@ func (f *finder) requests(g *autoscaling.Group, seen Requests) {
 		Problem: fmt.Sprintf("%.0f %% of the requests failed in the last minute", 100*failed/all),
 		Cause:   "the program responds with status 5xx, or the balancer does because no instance responds",
 		Next:    "an instance is replaced only if it also fails a health check",
-		Command: asctl(g.Namespace, "instance", "logs", g.ID, "--tail", "20"),
+		Command: f.groupLogsCommand(g, "--tail", "20"),
 	}
 	if seen.IsTCP {
 		found.Problem = fmt.Sprintf("%.0f %% of the connections failed in the last minute", 100*failed/all)

@@ -49,7 +49,7 @@ func (f *finder) failing(g *autoscaling.Group, i *autoscaling.Instance, add func
 	}
 	found.explainBy(checkFailure(f.Reader, g, i))
 	if found.class != "host" {
-		found.Command = asctl(g.Namespace, "instance", "logs", g.ID+"/"+string(i.ID), "--tail", "20")
+		found.Command = f.instanceLogsCommand(g, i, "--tail", "20")
 	}
 	switch byMachine := i.Check == autoscaling.CheckFailing; {
 	case byMachine && !i.HeedsCheck:
@@ -103,7 +103,7 @@ func (f *finder) allFailing(g *autoscaling.Group) {
 	found := Finding{
 		Kind: KindNoHealthyInstance, Severity: Error, Resource: name, Group: name, Since: first.FailingSince(),
 		Problem: "every instance in service fails a health check, such as " + failingCheck(g, first),
-		Next:    "requests are likely to fail until one passes", Command: asctl(g.Namespace, "instance", "logs", g.ID),
+		Next:    "requests are likely to fail until one passes", Command: f.groupLogsCommand(g),
 	}
 	found.explainBy(checkFailure(f.Reader, g, first))
 	f.add(found)

@@ -112,7 +112,7 @@ func (f *finder) remedyForWait(g *autoscaling.Group, why note.Note) remedy {
 	id := firstValue(why, note.InstanceStarts("", ""), note.RefreshWaitsForLaunch("", ""))
 	if i := f.Instance(g.UID, autoscaling.InstanceID(id)); i != nil {
 		return cmp.Or(remedyForHook(g, i), remedy{
-			"see `" + asctl(g.Namespace, "instance logs", g.ID+"/"+id) + "`; if the launch hangs, give it up",
+			"see `" + f.instanceLogsCommand(g, i) + "`; if the launch hangs, give it up",
 			asctl(g.Namespace, "instance remove", g.ID+"/"+id),
 		})
 	}

@@ -1,0 +1,27 @@
+package explain
+
+import (
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+// lacksLogs reports whether the provider is known to keep no output of its machines. None that rents them keeps any.
+func lacksLogs(r fsm.Reader, provider string) bool { return lifecycle.Rents(r, provider) }
+
+// groupLogsCommand returns the command for the output of the group's instances, or for their health if there is none.
+func (f *finder) groupLogsCommand(g *autoscaling.Group, flags ...string) string {
+	if lacksLogs(f.Reader, lifecycle.ProviderOf(f.Reader, g)) {
+		return asctl(g.Namespace, "instance list", g.ID)
+	}
+	return asctl(g.Namespace, append([]string{"instance logs", g.ID}, flags...)...)
+}
+
+// instanceLogsCommand returns the command for the instance's output, or for its timeline if there is none.
+func (f *finder) instanceLogsCommand(g *autoscaling.Group, i *autoscaling.Instance, flags ...string) string {
+	name := g.ID + "/" + string(i.ID)
+	if lacksLogs(f.Reader, i.Provider) {
+		return asctl(g.Namespace, "instance describe", name)
+	}
+	return asctl(g.Namespace, append([]string{"instance logs", name}, flags...)...)
+}
