@@ -239,3 +239,29 @@ func TestShutdownThatMeetsALockIsRepeated(t *testing.T) {
 		f.wantError(f.Stop(f.ctx(), fence, "", first, time.Minute), providers.Throttled, "is locked")
 	})
 }
+
+func TestGuestThatRunsAfterAFailedStartIsKept(t *testing.T) {
+	onFake(t, func(f *fixture) {
+		f.respond(http.StatusOK, `{"data": {"status": "stopped", "exitstatus": "start failed: got timeout"}}`, "qmstart")
+		f.With(func(c *cluster) { c.TaskTime = 0 })
+		f.launch(newSpec(first))
+		f.wantListed(providers.MachineRunning)
+	})
+}
+
+func TestNewLeaderReportsAnOnlineNodeThatItCannotReach(t *testing.T) {
+	eachOnFake(t, map[string]int{"connection": statusNotForwarded, "handshake": statusForwardBroken}, func(f *fixture, status int) {
+		f.launch(inZone(first, "pve1"))
+		f.respond(status, "", "/nodes/pve1")
+		f.failOver()
+		f.wantListed(providers.MachineBuilding)
+		f.wantProblem("pve1")
+	})
+}
+
+func TestOverviewWithoutNodesFailsNoLaunch(t *testing.T) {
+	onFake(t, func(f *fixture) {
+		f.respond(http.StatusOK, `{"data": []}`, "/cluster/resources")
+		f.wantError(f.ensure(newSpec(first)), providers.Unavailable, "no nodes")
+	})
+}

@@ -24,6 +24,8 @@ var (
 const (
 	// statusNotForwarded is the status of a request for another node that cannot be reached.
 	statusNotForwarded = 595
+	// statusForwardBroken is that of one whose handshake or response has failed. A change may have arrived.
+	statusForwardBroken = 596
 	// outagePause is the time between attempts while a node or a machine is out of reach.
 	outagePause = 10 * time.Second
 )
@@ -33,12 +35,13 @@ func refusal(r request, status int, reason string) error {
 	right := missingRight.FindStringSubmatch(reason)
 	node := nodeInPath.FindStringSubmatch(r.path)
 	isCertain := r.method != http.MethodGet || busy.MatchString(reason)
+	isBrokenRead := status == statusForwardBroken && r.method == http.MethodGet
 	switch {
 	case status == http.StatusUnauthorized:
 		return providers.Errorf(providers.Unauthorized, "%s: %s", phrase.TokenRefused, reason)
 	case right != nil:
 		return lacksRight(right[2], right[1])
-	case status == statusNotForwarded && node != nil:
+	case status == statusNotForwarded && node != nil, isBrokenRead && node != nil:
 		return nodeIsSilent(node[1])
 	case status == http.StatusInternalServerError && isCertain:
 		return failure(reason)

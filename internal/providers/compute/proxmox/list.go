@@ -23,7 +23,7 @@ func (p *platform) List(ctx context.Context, cluster string) ([]cloud.Server, er
 	if err != nil {
 		return nil, err
 	}
-	p.readNew(ctx, s)
+	readErrs := p.readNew(ctx, s)
 	p.endSlowClones()
 	servers := map[int]cloud.Server{}
 	doubtful := map[string][]vm{} // by node
@@ -50,7 +50,8 @@ func (p *platform) List(ctx context.Context, cluster string) ([]cloud.Server, er
 	for _, some := range checked {
 		maps.Copy(servers, some)
 	}
-	p.addUnread(s, cluster, servers)
+	maps.Copy(errs, readErrs)
+	p.addUnread(s, cluster, servers, errs)
 	p.noteSilence(s, servers, errs)
 	p.sweepIfDue(ctx, cluster)
 	return slices.Collect(maps.Values(servers)), ctx.Err()
@@ -59,8 +60,8 @@ func (p *platform) List(ctx context.Context, cluster string) ([]cloud.Server, er
 // maxOtherReads is how many machines that are unlikely to have a mark a call reads. A copy may be among them.
 const maxOtherReads = 20
 
-// readNew reads each machine once. A later call tries again for those that cannot be read.
-func (p *platform) readNew(ctx context.Context, s *overview) {
+// readNew reads each machine once. A later call tries again for those that cannot be read. It returns the errors by node.
+func (p *platform) readNew(ctx context.Context, s *overview) map[string]error {
 	first, last := p.settings.vmidRange()
 	known := p.allKnown()
 	isRecorded := map[int]bool{} // also after a change of vmids, and under another name
@@ -86,7 +87,7 @@ func (p *platform) readNew(ctx context.Context, s *overview) {
 	for _, r := range others {
 		unread[r.Node] = append(unread[r.Node], r)
 	}
-	askNodes(ctx, slices.Collect(maps.Keys(unread)), func(ctx context.Context, node string) (v vm, err error) {
+	_, errs := askNodes(ctx, slices.Collect(maps.Keys(unread)), func(ctx context.Context, node string) (v vm, err error) {
 		for _, r := range unread[node] {
 			v, err = p.read(ctx, r)
 			if hasClass(err, providers.Throttled) || ctx.Err() != nil {
@@ -95,6 +96,7 @@ func (p *platform) readNew(ctx context.Context, s *overview) {
 		}
 		return v, err
 	})
+	return errs
 }
 
 // check asks a node about its machines, since an overview may show a running one as stopped. It omits those about
@@ -141,12 +143,12 @@ func (p *platform) getIn(ctx context.Context, s *overview, vmid int, instance st
 
 // addUnread adds the machines of instances whose marks this node has never read, as when their node was offline before
 // this one became the leader. Otherwise the scheduler would keep asking for each.
-func (p *platform) addUnread(s *overview, cluster string, servers map[int]cloud.Server) {
+func (p *platform) addUnread(s *overview, cluster string, servers map[int]cloud.Server, errs map[string]error) {
 	known := p.allKnown()
 	for _, id := range p.liveMachines() {
 		vmid, instance := splitID(id)
 		_, isKnown := known[vmid]
-		if !isKnown && s.shows(vmid) && !s.isOnline(s.vms[vmid].Node) {
+		if !isKnown && s.shows(vmid) && s.isSilent(s.vms[vmid].Node, errs) {
 			labels := map[string]string{cloud.ClusterLabel: cluster, cloud.InstanceLabel: instance}
 			servers[vmid] = cloud.Server{ID: id, Labels: labels, State: cloud.Unreachable}
 		}
@@ -159,11 +161,12 @@ func (p *platform) noteSilence(s *overview, servers map[int]cloud.Server, errs m
 	cutOff := map[int]bool{}
 	var frozen []string
 	for _, vmid := range slices.Sorted(maps.Keys(servers)) {
-		node := s.vms[vmid].Node
-		if !s.isOnline(node) || says(errs[node], nodeIsSilent(node).Error()) {
-			counts[node]++
+		r := s.vms[vmid]
+		outlivesGuest := r.Status == "shutdown" && r.Lock == "" && servers[vmid].State == cloud.Starting
+		if s.isSilent(r.Node, errs) {
+			counts[r.Node]++
 			cutOff[vmid] = true
-		} else if r := s.vms[vmid]; r.isFrozen() {
+		} else if r.isFrozen() || outlivesGuest {
 			frozen = append(frozen, fmt.Sprintf(phrase.GuestIsFrozen+" (%s)", strconv.Itoa(vmid), r.Status))
 			cutOff[vmid] = true
 		}
@@ -175,4 +178,9 @@ func (p *platform) noteSilence(s *overview, servers map[int]cloud.Server, errs m
 	for _, node := range slices.Sorted(maps.Keys(counts)) {
 		p.silent = append(p.silent, fmt.Sprintf(phrase.NodeIsSilent+", and has %d of the cluster's machines", node, counts[node]))
 	}
+}
+
+// isSilent reports whether the node is offline, or a request has not reached it.
+func (s *overview) isSilent(node string, errs map[string]error) bool {
+	return !s.isOnline(node) || says(errs[node], nodeIsSilent(node).Error())
 }

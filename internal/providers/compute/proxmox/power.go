@@ -20,8 +20,7 @@ func (p *platform) Start(ctx context.Context, s cloud.Server) error {
 	if err != nil || v.mark.Stage != configured {
 		return err
 	}
-	err = p.api.run(ctx, form(http.MethodPost, v.path()+"/status/start", nil))
-	if err != nil && !says(err, "already running") {
+	if err := p.powerOn(ctx, v); err != nil {
 		return p.noteFailure(v.Node, v.mark, err)
 	}
 	v, err = p.locateIn(ctx, overview, v.VMID, v.mark.instance())
@@ -33,6 +32,25 @@ func (p *platform) Start(ctx context.Context, s cloud.Server) error {
 		return tryLater(time.Second, "%s", err)
 	}
 	return err
+}
+
+// powerOn succeeds if the machine runs afterwards. A start that has timed out may leave a guest that takes a task.
+func (p *platform) powerOn(ctx context.Context, v vm) error {
+	failed := p.api.run(ctx, form(http.MethodPost, v.path()+"/status/start", nil))
+	if says(failed, "already running") {
+		return nil
+	}
+	if !hasClass(failed, providers.Failed) {
+		return failed
+	}
+	now, err := p.status(ctx, v)
+	switch {
+	case err != nil:
+		return tryLater(time.Second, "%s", failed)
+	case now.runs() && now.QMPStatus != "prelaunch":
+		return nil
+	}
+	return failed
 }
 
 func (p *platform) powerOff(ctx context.Context, v vm) error {

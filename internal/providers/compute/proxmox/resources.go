@@ -118,6 +118,9 @@ func (c *client) resources(ctx context.Context) (*overview, error) {
 			s.storages = append(s.storages, r)
 		}
 	}
+	if err == nil && len(s.nodes) == 0 {
+		err = providers.Errorf(providers.Unavailable, "the Proxmox server lists no nodes")
+	}
 	return s, err
 }
 
