@@ -43,7 +43,7 @@ type API struct {
 func New(nodes int, taskTime time.Duration) *API {
 	a := &API{mux: http.NewServeMux(), cluster: Cluster{
 		Token: Token, Authority: "5A:1F:07", TaskTime: taskTime,
-		Nodes: map[string]*Node{}, VMs: map[int]*VM{}, ISOs: map[string][]byte{},
+		Nodes: map[string]*Node{}, VMs: map[int]*VM{}, ISOs: map[string][]byte{}, journal: map[string][]object{},
 	}}
 	c := &a.cluster
 	for n := 1; n <= nodes; n++ {
@@ -61,6 +61,7 @@ func New(nodes int, taskTime time.Duration) *API {
 	a.route("GET", "/cluster/nextid", c.nextID)
 	a.route("GET", "/nodes/localhost/certificates/info", c.certificates)
 	a.route("GET", "/nodes/{node}/status", c.nodeStatus)
+	a.route("GET", "/nodes/{node}/syslog", c.readJournal)
 	a.route("GET", "/nodes/{node}/qemu", c.listVMs)
 	a.route("GET", "/nodes/{node}/tasks", c.listTasks)
 	a.route("GET", "/nodes/{node}/tasks/{id}/{part}", c.readTask)

@@ -51,6 +51,7 @@ type Cluster struct {
 	tasks    []*task
 	running  []*task
 	reported time.Time
+	journal  map[string][]object // by NODE/UNIT
 }
 
 // Node is a member of the cluster.
@@ -119,7 +120,12 @@ func (c *Cluster) AsRoot(kind string, v *VM) {
 	if kind == "qmrollback" || kind == "qmrestore" {
 		v.Config["vmgenid"] = rand.Text()
 	}
-	id := c.begin(v.Node, kind, v.ID, 0, func() string { return "OK" })
+	c.RootTask(kind, v, "OK")
+}
+
+// RootTask adds a task of root that has no effect, and ends with the status.
+func (c *Cluster) RootTask(kind string, v *VM, status string) {
+	id := c.begin(v.Node, kind, v.ID, 0, func() string { return status })
 	c.tasks[len(c.tasks)-1].id = strings.Replace(id, user, "root@pam", 1)
 }
 

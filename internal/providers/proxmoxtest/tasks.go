@@ -16,6 +16,7 @@ type task struct {
 	effect         func() (status string) // at the end
 	status         string                 // "": it runs
 	warning        string                 // in its log
+	isForgotten    bool
 }
 
 // begin returns the id of a new task, which takes longer than others by extra.
@@ -43,7 +44,7 @@ func (c *Cluster) advance() {
 // ForgetTasks empties the history, as its rotation does.
 func (c *Cluster) ForgetTasks() {
 	for _, t := range c.tasks {
-		t.vmid = 0
+		t.isForgotten = t.status != ""
 	}
 }
 
@@ -71,6 +72,10 @@ func (c *Cluster) listTasks(r *http.Request) any {
 	found := []object{}
 	for _, t := range slices.Backward(from) {
 		if cmp.Or(vmid, t.vmid) != t.vmid || t.node != r.PathValue("node") || cmp.Or(r.FormValue("typefilter"), t.kind) != t.kind {
+			continue
+		}
+		isTooNew := r.Form.Has("until") && t.start.Add(c.ClockLead).Unix() > int64(number(r.FormValue("until")))
+		if t.isForgotten || isTooNew {
 			continue
 		}
 		entry := object{"upid": t.id, "type": t.kind, "starttime": t.start.Add(c.ClockLead).Unix(), "status": cmp.Or(t.status, "RUNNING")}

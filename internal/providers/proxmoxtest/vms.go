@@ -146,6 +146,7 @@ func (c *Cluster) boot(v *VM) (status string) {
 	}
 	v.Started = time.Now()
 	v.Boots++
+	c.log(v, "Started "+v.scope()+".")
 	if c.OnBoot != nil {
 		c.OnBoot(v)
 	}

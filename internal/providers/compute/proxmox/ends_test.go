@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
 	"time"
 
@@ -71,5 +72,97 @@ func TestStopByOthersWithTheSameTokenIsNoOrderlyEnd(t *testing.T) {
 		if m := f.wantListed(providers.MachineStopped)[0]; !m.Interrupted || m.PoweredOff {
 			f.Errorf("listed as: %s", m.Message)
 		}
+	})
+}
+
+func TestEndWithoutASuccessfulStopTaskMayBeNoPowerOff(t *testing.T) {
+	type end struct {
+		words         string
+		isInterrupted bool
+		happen        func(*fixture, *proxmoxtest.VM)
+	}
+	stopAndRotate := func(f *fixture, v *proxmoxtest.VM) {
+		f.With(func(c *cluster) { c.AsRoot("qmstop", v) })
+		time.Sleep(time.Hour)
+		f.With((*cluster).ForgetTasks)
+		f.With(func(c *cluster) { c.RootTask("vncproxy", v, "OK") })
+	}
+	eachOnFake(t, map[string]end{
+		"kill for memory": {"out of memory", false, func(f *fixture, v *proxmoxtest.VM) {
+			f.With(func(c *cluster) { c.KillForMemory(v) })
+			f.failOver()
+		}},
+		"forbidden journal": {"Sys.Syslog", false, func(f *fixture, _ *proxmoxtest.VM) {
+			f.With(func(c *cluster) { c.Denied = "Sys.Syslog" })
+		}},
+		"broken journal": {"journal", true, func(f *fixture, _ *proxmoxtest.VM) {
+			f.respond(http.StatusInternalServerError, "", "/syslog")
+		}},
+		"halted guest": {"internal-error", false, func(f *fixture, v *proxmoxtest.VM) {
+			v.Halt = "internal-error"
+			f.wantListed(providers.MachineBuilding)
+		}},
+		"aborted stop": {"qmstop", true, func(f *fixture, v *proxmoxtest.VM) {
+			f.With(func(c *cluster) { c.RootTask("qmstop", v, "received interrupt") })
+		}},
+		"rotated stop": {"task history", true, stopAndRotate},
+		"rotated stop and a new leader": {"task history", true, func(f *fixture, v *proxmoxtest.VM) {
+			stopAndRotate(f, v)
+			f.failOver()
+		}},
+	}, func(f *fixture, e end) {
+		v := f.launch(newSpec(first))
+		f.wantListed(providers.MachineRunning)
+		e.happen(f, v)
+		v.PowerOff()
+		m := f.wantListed(providers.MachineStopped)[0]
+		if m.PoweredOff || m.Interrupted != e.isInterrupted || !strings.Contains(m.Message, e.words) {
+			f.Errorf("listed as: %s; interrupted: %t", m.Message, m.Interrupted)
+		}
+		check(f.T, f.remove(first))
+	})
+}
+
+func TestPowerOffIsOrderlyAfterItsStartHasLeftTheHistory(t *testing.T) {
+	eachOnFake(t, map[string]func(*cluster){
+		"the clock is ahead":      func(c *cluster) { c.ClockLead = time.Hour },
+		"another node is offline": func(c *cluster) { c.Nodes["pve3"].Offline = true },
+	}, func(f *fixture, change func(*cluster)) {
+		f.With(change)
+		v := f.launch(inZone(first, "pve1"))
+		f.With((*cluster).ForgetTasks)
+		f.With(func(c *cluster) { c.RootTask("qmclone", c.VMs[9001], "OK") })
+		time.Sleep(time.Minute)
+		f.failOver()
+		f.wantListed(providers.MachineRunning)
+		v.PowerOff()
+		if m := f.wantListed(providers.MachineStopped)[0]; !m.PoweredOff {
+			f.Errorf("listed as: %s", m.Message)
+		}
+	})
+}
+
+func TestKillOfAFormerMachineWithTheVMIDDoesNotCount(t *testing.T) {
+	onFake(t, func(f *fixture) {
+		v := f.launch(inZone(first, "pve1"))
+		f.With(func(c *cluster) { c.KillForMemory(v) })
+		check(f.T, f.remove(first))
+		f.launch(inZone(first, "pve1")).PowerOff()
+		if m := f.wantListed(providers.MachineStopped)[0]; !m.PoweredOff {
+			f.Errorf("listed as: %s", m.Message)
+		}
+	})
+}
+
+func TestQEMUThatOutlivesItsGuestIsReported(t *testing.T) {
+	onFake(t, func(f *fixture) {
+		v := f.launch(newSpec(first))
+		f.With(func(c *cluster) { c.Backup(v, time.Minute) })
+		v.Halt = "shutdown"
+		f.wantListed(providers.MachineBuilding)
+		f.wantProblem("")
+		time.Sleep(time.Minute)
+		f.wantListed(providers.MachineBuilding)
+		f.wantProblem("(shutdown)")
 	})
 }

@@ -108,11 +108,11 @@ func (t task) starts() bool {
 
 func (t task) restores() bool { return t.Type == "qmrollback" || t.Type == "qmrestore" }
 
-// stops includes a shutdown or a reboot that has timed out or was aborted, which the guest may still obey.
+// stops includes a request that has timed out or was aborted, which the guest or QEMU may still obey.
 func (t task) stops() bool {
 	isStop := slices.Contains([]string{"qmshutdown", "qmstop", "qmsuspend"}, t.Type)
-	asksGuest := t.Type == "qmshutdown" || t.Type == "qmreboot"
-	mayBeObeyed := asksGuest && t.hasFailed() && !busy.MatchString(t.Status)
+	asksToEnd := t.Type == "qmshutdown" || t.Type == "qmstop" || t.Type == "qmreboot"
+	mayBeObeyed := asksToEnd && t.hasFailed() && !busy.MatchString(t.Status)
 	hasStopped := isStop && !t.hasFailed()
 	return hasStopped || t.restores() || mayBeObeyed
 }

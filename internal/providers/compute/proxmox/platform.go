@@ -38,6 +38,7 @@ type platform struct {
 	// slowClones has the instances whose clones have outlasted their calls. Each holds a slot.
 	slowClones map[string]bool
 	shutdowns  map[int]shutdown       // by VMID
+	sightings  map[int]sighting       // by VMID
 	destroyed  map[string]destruction // by task
 }
 
@@ -56,6 +57,7 @@ func newPlatform(s *Settings, d providers.Dependencies, api *client) *platform {
 		failed:       map[groupOnNode]time.Time{},
 		slowClones:   map[string]bool{},
 		shutdowns:    map[int]shutdown{},
+		sightings:    map[int]sighting{},
 		destroyed:    map[string]destruction{},
 	}
 	if d.IsLive != nil {

@@ -314,8 +314,10 @@ func TestGuestThatHasEndedIsNotStartedAgain(t *testing.T) {
 			v := f.launch(inZone(first, "pve1"))
 			v.PowerOff()
 			f.With(func(c *cluster) { forget(c, v) })
+			knowsStart := name != "the history is rotated"
 			f.failOver()
-			if m, err := f.Start(f.ctx(), fence, "", first); !m.PoweredOff || v.Boots != 1 {
+			m, err := f.Start(f.ctx(), fence, "", first)
+			if m.State != providers.MachineStopped || m.PoweredOff != knowsStart || v.Boots != 1 {
 				f.Errorf("%s: %d boots, %+v, error %v", name, v.Boots, m, err)
 			}
 		})

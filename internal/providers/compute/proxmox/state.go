@@ -1,7 +1,6 @@
 package proxmox
 
 import (
-	"cmp"
 	"context"
 	"net/url"
 	"slices"
@@ -104,58 +103,4 @@ func stateOf(m mark, now resource, h history) cloud.State {
 		return cloud.Starting
 	}
 	return cloud.Stopped
-}
-
-// explainEnd says why a server is stopped. It reads the history again, since the task that has stopped it may be new.
-// A guest's own shutdown has no task, but neither has a crash of QEMU.
-func (p *platform) explainEnd(ctx context.Context, overview *overview, v *vm) error {
-	h, err := p.wholeHistory(ctx, overview, *v)
-	if err != nil {
-		return err
-	}
-	var node struct{ Uptime float64 } // that of an overview is missing after a boot, or from before it
-	err = p.api.get(ctx, "/nodes/"+v.Node+"/status", &node)
-	lacksAudit := says(err, "Sys.Audit") // which also hides the tasks of others
-	if err != nil && !lacksAudit {
-		return err
-	}
-	s := &v.server
-	start := s.CreateTime // by the clock of AS; that of the node may have been set since
-	if h.start.UPID != "" && !h.isStartedByAS {
-		// The earlier by both clocks, since only the node that responds may be behind.
-		start = time.Unix(h.start.StartTime, 0).Add(min(0, p.api.clock.lead()))
-	}
-	mayBeStoppedByAS := p.allKnown()[v.VMID].isEnding || p.leavingFor(v.mark.instance()) > 0
-	if !mayBeStoppedByAS { // others may use its token
-		h.interruption = cmp.Or(h.interruption, h.stop)
-	}
-	switch {
-	case h.awaitsStart():
-		s.State = cloud.Starting
-	case node.Uptime > 0 && time.Since(start).Seconds() > node.Uptime+statisticsAge.Seconds():
-		s.Interrupted = true
-		s.Message = "Proxmox node " + v.Node + " has restarted"
-	case h.interruption.UPID != "":
-		s.Interrupted = true
-		s.Message = "task " + h.interruption.Type + " of " + h.interruption.user() + " has stopped it"
-	case h.start.Type == "qmreboot":
-		s.Interrupted = true
-		s.Message = "it has not started again after a reboot"
-	case v.Lock == "suspended":
-		s.Interrupted = true
-		s.Message = "it is hibernated"
-	case h.isPartial:
-		s.Interrupted = true
-		s.Message = "it is off, and a Proxmox node that may know why does not respond"
-	case h.hasMoved(*v): // the node on which it ran may have failed
-		s.Interrupted = true
-		s.Message = "it is off, and has been moved to Proxmox node " + v.Node
-	case lacksAudit:
-		s.Interrupted = true
-		s.Message = "it is off, and the API token needs the right Sys.Audit to see why"
-	default:
-		s.PoweredOff = true
-		s.Message = "it was powered off"
-	}
-	return nil
 }

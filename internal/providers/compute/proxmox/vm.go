@@ -82,6 +82,8 @@ func (p *platform) overview(ctx context.Context) (*overview, error) {
 	defer p.mu.Unlock()
 	if !s.time.Before(p.latest.time) {
 		p.latest = s
+		p.noteSightings(s)
+		maps.DeleteFunc(p.sightings, func(vmid int, _ sighting) bool { return !s.shows(vmid) })
 	}
 	maps.DeleteFunc(p.known, func(vmid int, v vm) bool { return !s.shows(vmid) && !v.readTime.After(s.time) })
 	maps.DeleteFunc(p.shutdowns, func(vmid int, _ shutdown) bool { return !s.shows(vmid) })
