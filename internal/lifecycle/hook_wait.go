@@ -2,6 +2,7 @@ package lifecycle
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
@@ -25,13 +26,10 @@ func holdingHooks(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) []*
 	if i.Origin == autoscaling.OriginAttached && !i.RunHooks && (i.State.Launching() || !i.Entrusted) {
 		return nil // it is attached, or detached in the end
 	}
-	var hooks []*autoscaling.LifecycleHook
-	for h := range tx.HooksWithRetired(g.UID) {
-		if h.Transition == transitionOf(i) && hookHolds(tx.Reader, g, h, i, tx.Now()) {
-			hooks = append(hooks, h)
-		}
-	}
-	return hooks
+	hooks := slices.Collect(tx.HooksWithRetired(g.UID)) // a loop over the iterator would move each caller's i to the heap
+	return slices.DeleteFunc(hooks, func(h *autoscaling.LifecycleHook) bool {
+		return h.Transition != transitionOf(i) || !hookHolds(tx.Reader, g, h, i, tx.Now())
+	})
 }
 
 // isHeldByHooks reports whether hooks hold the instance in its current transition.
