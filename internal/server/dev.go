@@ -97,7 +97,7 @@ func (n *Node) removeTemporary() error {
 				for _, m := range listing.Machines {
 					errs = append(errs, n.forgetMachine(ctx, c, fence, h.ID, m.Instance))
 				}
-				errs = append(errs, removeNames(ctx, c, fence, h.ID))
+				errs = append(errs, leaveEngine(ctx, c, fence, h.ID))
 			}
 		}
 	}

@@ -60,15 +60,15 @@ func (n *Node) stopContainers(ctx context.Context, c providers.Compute, fence pr
 	stops.Wait()
 }
 
-// removeNames removes the relays and the networks that the cluster has on a host.
-func removeNames(ctx context.Context, c providers.Compute, fence providers.Fence, host string) error {
-	keeper, ok := c.(providers.NameKeeper)
-	if !ok {
+// leaveEngine removes the relays and the networks that the cluster has on a host, and leaves its volumes to the next node.
+func leaveEngine(ctx context.Context, c providers.Compute, fence providers.Fence, host string) error {
+	engines, isDocker := c.(*docker.Provider)
+	if !isDocker {
 		return nil
 	}
-	namespaces, err := keeper.NamespacesWithNames(ctx, host, fence.Cluster)
+	namespaces, err := engines.NamespacesWithNames(ctx, host, fence.Cluster)
 	for _, namespace := range namespaces {
-		err = errors.Join(err, keeper.SetNames(ctx, fence, host, namespace, nil))
+		err = errors.Join(err, engines.SetNames(ctx, fence, host, namespace, nil))
 	}
-	return err
+	return errors.Join(err, engines.EndCluster(ctx, host, fence.Cluster))
 }

@@ -18,6 +18,7 @@ func TestComposeWithoutHosts(t *testing.T) {
 	apply := pageCommand.FindStringSubmatch(section)[1]
 	s.match(s.page("README.md"), server, apply)
 	const notesURL = "http://notes.localhost:7500/notes"
+	const applyUnnamed = `echo '{name: unnamed, services: {redis: {image: "redis:7"}}}' | asctl apply -f - --wait`
 
 	s.withNode("asserver --dev", func() {
 		s.you("cd notes; ! "+apply, server)
@@ -28,6 +29,7 @@ func TestComposeWithoutHosts(t *testing.T) {
 		s.on(s.You, "curl -fsS "+notesURL+" -d 'written without hosts'")
 		s.await(s.You, "curl -fsS "+notesURL, `\(3 words\)$`)
 		s.you("asctl -n notes instance exec redis -- redis-cli set last saved-at-the-stop")
+		s.you(applyUnnamed + " && asctl -n unnamed instance exec redis -- redis-cli set last in-the-images-volume")
 	})
 	s.you("docker ps -a --format '{{.Names}}'; docker network ls -q --filter type=custom", "^$")
 
@@ -37,6 +39,7 @@ func TestComposeWithoutHosts(t *testing.T) {
 		s.you(onTerminal, `web +building`, `web +created, ready`, `migrate +created, completed`, "http://notes.localhost:7500")
 		s.you("curl -fsS "+notesURL, "written without hosts")
 		s.you("asctl -n notes instance exec redis -- redis-cli get last", "saved-at-the-stop")
+		s.you(applyUnnamed+" && asctl -n unnamed instance exec redis -- redis-cli get last", "in-the-images-volume")
 		s.on(s.You, "echo 'COPY missing /' >>notes/Dockerfile")
 		s.you(onTerminal, `web +not built`, `  \| .*missing`, "still hold")
 	})

@@ -26,7 +26,7 @@ const (
 	labelMountHostname  = "as.mount.hostname"
 )
 
-// labelMountEnded has the id of a cluster that has left the host. "asctl cluster down" writes it, with labelMountTime.
+// labelMountEnded has the id of a cluster that has left the host. EndCluster and "asctl cluster down" write it, with labelMountTime.
 const labelMountEnded = "as.mount.ended"
 
 var (

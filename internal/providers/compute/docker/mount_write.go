@@ -3,6 +3,8 @@ package docker
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"fmt"
 	"path"
 	"slices"
 	"time"
@@ -13,6 +15,14 @@ import (
 
 // labelExclusive is "true" or "false", as in the container's specification. Earlier releases did not set it.
 const labelExclusive = "as.exclusive"
+
+// EndCluster marks a cluster as gone from the host. The next cluster's groups get the volumes of those with their names.
+func (p *Provider) EndCluster(ctx context.Context, host, cluster string) error {
+	return p.change(host, func(e *engine) error {
+		name := fmt.Sprintf("as-mount-%.16x", sha256.Sum256([]byte(cluster)))
+		return e.createVolume(ctx, name, map[string]string{labelMountEnded: cluster, labelMountTime: ""})
+	})
+}
 
 // KeepVolumes implements providers.VolumeKeeper.
 func (p *Provider) KeepVolumes(ctx context.Context, host, instance, group string) error {

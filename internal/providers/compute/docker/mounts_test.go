@@ -269,10 +269,7 @@ func inheritsFromEndedCluster(r *volumeRig, pg string) {
 	orPanic(r.p.Start(r.Context(), old, testHost, m.Instance))
 	r.write(m, pgRows, "1")
 	succeed(r.T, r.p.Remove(r.Context(), old, testHost, m.Instance))
-	leave := func() {
-		labels := map[string]string{labelMountEnded: "old", labelMountTime: ""}
-		succeed(r.T, r.p.engines[testHost].createVolume(r.Context(), "as-mount-"+strings.Repeat("0", 32), labels))
-	}
+	leave := func() { succeed(r.T, r.p.EndCluster(r.Context(), testHost, "old")) }
 	r.wantLast("test")
 	leave()
 	r.wantLast("test", "web kept:/data/pg")
