@@ -66,6 +66,7 @@ func TestAWorkersCommandIsRead(t *testing.T) {
 		`rq worker -vs a`:                                         "ZDUE rq:scheduled:a",
 		`rq worker "a b"`:                                         `counts LLEN "rq:queue:a b"`,
 		`celery worker -Q a,b -X a`:                               "counts LLEN b",
+		`rq worker a,b`:                                           "put spaces between",
 		`rq worker --burst`:                                       "counts as a crash",
 		`watchmedo auto-restart -- celery worker -Qa`:             "watchmedo kills the worker",
 		`bundle exec sidekiq`:                                     "config/sidekiq.yml may name its queues: set x-as.queue.names",

@@ -117,6 +117,9 @@ func (w *worker) readRQ() {
 	w.args = w.args.splitSwitches("bdqsv")
 	w.url = w.args.value("-u", "--url")
 	w.names = w.args.operands(w.rqSwitches()...)
+	if strings.Contains(w.expand(strings.Join(w.names, " "), false), ",") {
+		w.refuse(at("command"), "RQ takes a list with commas for the name of one queue: put spaces between the queues")
+	}
 	hasSettings := cmp.Or(w.args.value("-c", "--config"), w.variable("RQ_CONFIG")) != ""
 	if !hasSettings {
 		w.defaultName = "default"
