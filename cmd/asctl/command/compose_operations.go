@@ -155,5 +155,10 @@ func (p *project) deleteOrphan(ctx context.Context, s *translate.Service) error 
 		deleting.Out = p.Err
 	}
 	p.noteContents(ctx, s)
-	return deleting.deleteService(ctx, s, resource.Deletion{Force: true})
+	mustBeEmpty := apply.IsUnchecked(p.cluster.Groups[s.ID]) // without Force, the server checks that as it deletes
+	err := deleting.deleteService(ctx, s, resource.Deletion{Force: !mustBeEmpty})
+	if mustBeEmpty && client.Reason(err) == "IN_USE" {
+		p.Note("service %s stays, since it may just have taken a task: repeat the command when it has no instances", s.Name)
+	}
+	return err
 }

@@ -203,6 +203,9 @@ func (q *sequence) findFinishing(ctx context.Context, o apply.Operation) (string
 		shrink := resource.CommandOn(g.Name, "group update", "--min", "0", "--max", "0")
 		return fmt.Sprintf("waiting for a task of service %s; to launch no further instance: %s", o.Service, shrink), nil
 	}
+	if g := groups[o.Service]; apply.IsUnchecked(g) && g.Counts.GetTerminating() > 0 {
+		return "waiting until the last instances of service " + o.Service + " have left", nil
+	}
 	if !o.IsLast || q.cluster.HasWorkers(o.Service) {
 		return "", nil
 	}

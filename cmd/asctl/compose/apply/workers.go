@@ -11,9 +11,12 @@ import (
 // IsWorker reports whether the instances of the group, which may be nil, can outlast a deploy for their tasks.
 func IsWorker(g *pb.Group) bool { return g.GetBusyCheck() != nil || g.GetSingleUse() }
 
+// IsUnchecked reports whether the group, which may be nil, is single-use without a busy check.
+func IsUnchecked(g *pb.Group) bool { return g.GetSingleUse() && g.BusyCheck == nil }
+
 // HidesTasks reports whether the deletion of the group, which may be nil, could cut tasks that no check shows.
 func HidesTasks(g *pb.Group) bool {
-	return g.GetSingleUse() && g.BusyCheck == nil && g.Counts.GetTotal() > 0 && g.State != pb.Group_DELETING
+	return IsUnchecked(g) && g.Counts.GetTotal() > 0 && g.State != pb.Group_DELETING
 }
 
 // HasWorkers reports whether the instances of any version of the group can stay for their tasks.
