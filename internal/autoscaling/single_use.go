@@ -14,34 +14,9 @@ type SingleUseStatus struct {
 	FutileTime  Time  `cbor:"5,keyasint,omitempty" time:"since"`
 	// IsIdle is set while the metric of each load rule has been 0 for its idle_after.
 	IsIdle bool `cbor:"6,keyasint,omitempty"`
-	// Metrics is a hash of what the load rules read. MetricsTime is when that last changed while the group was not idle:
-	// an earlier instance may have a task that they do not count.
+	// Metrics is a hash of what the load rules read. MetricsTime is when that last changed.
 	Metrics     uint64 `cbor:"7,keyasint,omitempty"`
 	MetricsTime Time   `cbor:"8,keyasint,omitempty" time:"since"`
-	// Former is zero unless the metrics have changed with a deploy, or so recently that one may follow.
-	Former FormerQueue `cbor:"9,keyasint,omitempty"`
-	// Earlier is what Former was before the metrics changed again. A rollback may still return to its version.
-	Earlier FormerQueue `cbor:"10,keyasint,omitempty"`
-}
-
-// FormerQueue has the version that ran until a group's metrics changed. It may still read the queue that they counted
-// before, and the group launches it beside a canary and after a rollback.
-type FormerQueue struct {
-	Version    VersionRef `cbor:"1,keyasint,omitempty"`
-	Metrics    uint64     `cbor:"2,keyasint,omitempty"` // the hash before the change
-	ChangeTime Time       `cbor:"3,keyasint,omitempty" time:"since"`
-}
-
-// MayMiss reports whether the metrics may not count the instance's task.
-func (u SingleUseStatus) MayMiss(i *Instance) bool {
-	return i.CreateTime < u.MetricsTime || u.Former.mayFeed(i) || u.Earlier.mayFeed(i)
-}
-
-// mayFeed also holds for an instance that was idle at the change, since the queue may get further tasks.
-func (q FormerQueue) mayFeed(i *Instance) bool {
-	v := q.Version
-	hasVersion := v.Version != 0 && i.Configuration == v.Configuration && i.Version == v.Version
-	return hasVersion || i.CreateTime < q.ChangeTime
 }
 
 // Uses returns the status of a single-use group. It is zero for any other.
@@ -61,19 +36,6 @@ func (g *Group) ChangeUses(change func(*SingleUseStatus)) bool {
 	}
 	g.SingleUseStatus = &own
 	return true
-}
-
-// MayHaveTask reports whether the instance is of a single-use group, and nothing can tell that it has no task. A program
-// may take one as soon as its machine exists.
-func (g *Group) MayHaveTask(i *Instance) bool {
-	if !g.SingleUse || g.BusyCheckOf(i) != nil {
-		return false
-	}
-	if u := g.Uses(); u.IsIdle && !u.MayMiss(i) {
-		return false
-	}
-	isBroken := i.Stopped || i.HostLost || i.Health == HealthUnhealthy
-	return i.State != Initial && !i.Warm && !isBroken
 }
 
 func checkSingleUse(g *GroupSpec) error {

@@ -34,7 +34,7 @@ func DrainBlockers(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) (blo
 		if (i.State == autoscaling.Standby || i.State == autoscaling.InService) && !leaving[i.ID] {
 			why = cmp.Or(instanceBlocker(h, i, now), groupBlocker(kept[i.ID]))
 		}
-		if why == "" && lifecycle.HidesTask(g, i) {
+		if why == "" && lifecycle.HidesTask(r, g, i) {
 			why = note.MayHaveTask().String()
 		}
 		if home := lifecycle.VolumeHolding(r, g, i); home != nil && i.Counted() {

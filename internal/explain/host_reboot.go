@@ -94,7 +94,7 @@ func (d *RebootDrain) addInstances(
 		if why := whyImmovable(r, h, i, kept[i.ID], now); why != "" {
 			reason = cmp.Or(reason, why)
 			staying[i.ID] = true
-			if end := taskWaitEnd(h, g, i, now, answers); now < end {
+			if end := taskWaitEnd(r, h, g, i, now, answers); now < end {
 				d.waits("Instance %s/%s cannot move, and may have a task. The drain waits for it until %s.", g.ID, i.ID, formatTime(end))
 			} else if lifecycle.NextJobWait(i) >= 0 {
 				d.waits("Instance %s/%s cannot move, and %s.", g.ID, i.ID, hookBlocker(g, i))
@@ -140,13 +140,13 @@ func (d *RebootDrain) addStopped(r fsm.Reader, h *autoscaling.Host, g *autoscali
 
 // taskWaitEnd returns until when a reboot waits for the task of an instance that stays; Never: it has none.
 func taskWaitEnd(
-	h *autoscaling.Host, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time, answers lifecycle.Answers,
+	r fsm.Reader, h *autoscaling.Host, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time, answers lifecycle.Answers,
 ) autoscaling.Time {
 	start := h.Drain.StartTime
 	switch {
 	case answers.IsBusy(g, i, now):
 		return start.Add(lifecycle.MaxBusyTime(g, i))
-	case g.MayHaveTask(i):
+	case lifecycle.MayHaveTask(r, g, i):
 		return start.Add(g.MaxInstanceLifetime)
 	case i.HasProtectedTask():
 		return start.Add(autoscaling.MaxProtection)

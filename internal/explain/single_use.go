@@ -50,8 +50,8 @@ func (f *finder) singleUse(g *autoscaling.Group) {
 func (f *finder) formerQueue(g *autoscaling.Group) {
 	const leastWait = 5 * time.Minute
 	u := g.Uses()
-	hasChanged := u.MetricsTime != autoscaling.Never || u.Former.ChangeTime != autoscaling.Never
-	isRecent := f.now.Sub(max(u.MetricsTime, u.Former.ChangeTime)) < leastWait
+	hasChanged := u.MetricsTime != autoscaling.Never
+	isRecent := f.now.Sub(u.MetricsTime) < leastWait
 	named, _ := lifecycle.NamedVersion(f.Reader, g)
 	if !hasChanged || isRecent || u.IsIdle || named == nil {
 		return
@@ -59,7 +59,8 @@ func (f *finder) formerQueue(g *autoscaling.Group) {
 	name := autoscaling.GroupResource(g.Namespace, g.ID)
 	for i := range f.Reader.Instances(g.UID) {
 		isOld := i.Configuration != named.Configuration || i.Version != named.Version
-		if isOld && i.State == autoscaling.InService && u.MayMiss(i) && g.MayHaveTask(i) {
+		isUncounted := lifecycle.MayReadFormerQueue(f.Reader, g, i) && lifecycle.MayHaveTask(f.Reader, g, i)
+		if isOld && i.State == autoscaling.InService && isUncounted {
 			f.add(Finding{
 				Kind: KindFormerQueue, Severity: Warning, Resource: name, Group: name,
 				Problem: fmt.Sprintf("tasks of group %s may wait for instance %s, which may read another queue", g.ID, i.ID),

@@ -90,7 +90,7 @@ func (a Answers) DescribeBusy(r fsm.Reader, instances iter.Seq[*autoscaling.Inst
 		switch g := r.Group(i.Group); {
 		case a.IsBusy(g, i, now):
 			why = cmp.Or(why, note.StaysForTask(i.ID))
-		case HidesTask(g, i):
+		case HidesTask(r, g, i):
 			why = cmp.Or(why, note.ReplacedMayWork(i.ID))
 		}
 	}

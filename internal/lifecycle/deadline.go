@@ -41,7 +41,7 @@ func ExpireDeadline(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID
 		AbandonBackupStop(tx, i, describeParkingTimeout(i))
 	case i.Step == autoscaling.StepBackup:
 		EndBackupStop(tx, i)
-	case outlastsLaunchTimeout(g, i, tx.Now()):
+	case outlastsLaunchTimeout(tx.Reader, g, i, tx.Now()):
 		c.LaunchDeadline = tx.Now().Add(LaunchTimeout(g.For(i)))
 		c.Deadline = c.LaunchDeadline
 		PutInstance(tx, &c)

@@ -105,7 +105,7 @@ func isMovable(r fsm.Reader, i *autoscaling.Instance) bool {
 		return false
 	}
 	g := r.Group(i.Group)
-	mayHaveTask := MayBeBusy(g, i) || g.MayHaveTask(i)
+	mayHaveTask := MayBeBusy(g, i) || MayHaveTask(r, g, i)
 	if mayHaveTask && runsProgram(i) {
 		return false // it waits for its host, like an instance in service
 	}

@@ -98,13 +98,13 @@ func canStepAside(g *autoscaling.Group, i *autoscaling.Instance) bool {
 }
 
 // WithdrawalDue reports whether RemoveForRefresh has more to do for an instance that it has withdrawn.
-func WithdrawalDue(g *autoscaling.Group, i *autoscaling.Instance) bool {
-	return !staysForTask(g, i) || canStepAside(g, i)
+func WithdrawalDue(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bool {
+	return !staysForTask(r, g, i) || canStepAside(g, i)
 }
 
 // staysForTask reports whether a refresh can only withdraw the instance.
-func staysForTask(g *autoscaling.Group, i *autoscaling.Instance) bool {
-	return i.HasProtectedTask() || g.MayHaveTask(i)
+func staysForTask(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bool {
+	return i.HasProtectedTask() || MayHaveTask(r, g, i)
 }
 
 // StayingCanaries returns the canaries that a scale-in does not take, each with the instance that it replaces. The two

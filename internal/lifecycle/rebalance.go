@@ -62,7 +62,7 @@ func ZoneBalanceOf(r fsm.Reader, g *autoscaling.Group) ZoneBalance {
 	for i := range r.Instances(g.UID) {
 		if i.Counted() && !replaced[i.ID] {
 			z.spread.Add(i)
-			if !g.MayHaveTask(i) {
+			if !MayHaveTask(r, g, i) {
 				z.movable = append(z.movable, i)
 			}
 		}

@@ -33,7 +33,7 @@ func RemoveForRefresh(tx *fsm.Tx, g *autoscaling.Group, out []*autoscaling.Insta
 func withdrawBusy(tx *fsm.Tx, g *autoscaling.Group, all []*autoscaling.Instance, why note.Note) (idle []*autoscaling.Instance) {
 	for _, i := range all {
 		switch {
-		case !staysForTask(g, i):
+		case !staysForTask(tx.Reader, g, i):
 			idle = append(idle, i)
 		case tx.HasLevel(6):
 			withdraw(tx, g, i, why)

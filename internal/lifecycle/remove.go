@@ -20,7 +20,7 @@ const maxSurvey = 2000
 //
 // Launches of other activities that have not begun are cancelled before all others. What
 // exceeds a Portion is left to RemoveNext, in a.ToRemove; in a large group that is
-// everything, and also if instances have to answer a busy check first. RemoveCapacity returns how much
+// everything, and also if only the leader's loop knows which instances are idle. RemoveCapacity returns how much
 // of n will leave, as far as that is known.
 //
 // a is the caller's own copy; it is put. Activities that lose instances may end, so
@@ -38,7 +38,8 @@ func RemoveCapacity(tx *fsm.Tx, platform Platform, g *autoscaling.Group, a *auto
 	removed := cancelLaunches(tx, g, a, n)
 	a.ToRemove = n - removed
 	a.ToLower = min(a.ToRemove, lowered)
-	if a.ToRemove > 0 && tx.Counts(g.UID).Live <= maxSurvey && g.AnyBusyCheck() == nil {
+	takesOnlyIdle := g.AnyBusyCheck() != nil || g.SingleUse
+	if a.ToRemove > 0 && tx.Counts(g.UID).Live <= maxSurvey && !takesOnlyIdle {
 		victims := PickVictims(tx.Reader, platform, g, a, tx.Now(), Occupancy{})
 		portion := victims[:min(len(victims), Portion)]
 		removed += removeVictims(tx, g, a, portion)
@@ -171,7 +172,7 @@ func SurplusCapacity(r fsm.Reader, g *autoscaling.Group, n int32, o Occupancy) i
 func removeVictims(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, victims []placement.Choice) (removed int32) {
 	for _, victim := range victims {
 		now := LiveInstance(tx, g.UID, victim.ID)
-		if now == nil || !placement.CanLeave(now) || g.MayHaveTask(now) || now.Capacity() > a.ToRemove {
+		if now == nil || !placement.CanLeave(now) || MayHaveTask(tx.Reader, g, now) || now.Capacity() > a.ToRemove {
 			continue // the state has changed since the victims were picked
 		}
 		c := *now

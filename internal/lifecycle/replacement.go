@@ -74,7 +74,7 @@ func removeReplaced(tx *fsm.Tx, i *autoscaling.Instance) {
 		AddNote(&a, note.ReplacedStays(replaced.ID))
 	case replaced.Protected && a.Kind == autoscaling.Rebalance:
 		AddNote(&a, note.ReplacedProtected(replaced.ID))
-	case g.MayHaveTask(replaced) && a.Trigger.Kind == autoscaling.TriggerSystem:
+	case MayHaveTask(tx.Reader, g, replaced) && a.Trigger.Kind == autoscaling.TriggerSystem:
 		AddNote(&a, note.ReplacedMayWork(replaced.ID))
 	default:
 		BeginRemoval(tx, g, replaced, &a, reasonForVictim(&a, replaced.ID))

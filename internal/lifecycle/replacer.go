@@ -155,7 +155,7 @@ func (p *Replacer) Decide(i *autoscaling.Instance) Verdict {
 		return waitFor(canaryIsWatched) // it or its instance leaves when the wait for the canary ends
 	case p.cause == ForAge && i.HasProtectedTask():
 		return waitFor(protectsItsTask)
-	case p.cause == ForDrain && p.g.MayHaveTask(i):
+	case p.cause == ForDrain && MayHaveTask(p.r, p.g, i):
 		return waitFor(mayHaveTask)
 	case p.prepare() != nil:
 		return waitFor(p.blocked)
@@ -222,7 +222,7 @@ func (p *Replacer) leaveFirst(rule *causeRule, i *autoscaling.Instance, why *Obs
 	if p.cause == ForRefresh && i.Protected {
 		return waitFor(protectsItsTask)
 	}
-	if p.cause == ForRefresh && p.g.MayHaveTask(i) {
+	if p.cause == ForRefresh && MayHaveTask(p.r, p.g, i) {
 		return waitFor(p.asWait(why))
 	}
 	if rule.keepsMinimum && least >= 100 {

@@ -83,9 +83,9 @@ func HasLoadRule(r fsm.Reader, group autoscaling.UID) bool {
 	return false
 }
 
-// HidesTask is Group.MayHaveTask for any record on a host: jobs and instances that are being stopped do not count.
-func HidesTask(g *autoscaling.Group, i *autoscaling.Instance) bool {
-	return g != nil && !i.ID.IsJob() && IsStaying(i) && g.MayHaveTask(i)
+// HidesTask is MayHaveTask for any record on a host: jobs and instances that are being stopped do not count.
+func HidesTask(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bool {
+	return g != nil && !i.ID.IsJob() && IsStaying(i) && MayHaveTask(r, g, i)
 }
 
 // OutlastsForce reports whether the instance is single-use, and its host waits for it although a host group has forced
@@ -102,7 +102,7 @@ func spareSingleUse(r fsm.Reader, g *autoscaling.Group, spared map[autoscaling.I
 		return
 	}
 	for i := range r.Instances(g.UID) {
-		if g.MayHaveTask(i) || HasDoneTask(g, i) {
+		if MayHaveTask(r, g, i) || HasDoneTask(g, i) {
 			spared[i.ID] = true
 		}
 	}

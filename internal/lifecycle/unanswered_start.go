@@ -30,6 +30,6 @@ func presumeStart(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 
 // outlastsLaunchTimeout reports whether such an instance is single-use without a busy check, so that it could not finish
 // after a failed launch. Its lifetime bounds the wait.
-func outlastsLaunchTimeout(g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
-	return awaitsStartReport(i) && g.MayHaveTask(i) && now < i.CreateTime.Add(g.MaxInstanceLifetime)
+func outlastsLaunchTimeout(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
+	return awaitsStartReport(i) && MayHaveTask(r, g, i) && now < i.CreateTime.Add(g.MaxInstanceLifetime)
 }

@@ -64,7 +64,7 @@ func (s *Rules) judgeBacklog(r fsm.Reader, g *autoscaling.Group, now autoscaling
 		return nil
 	}
 	u := g.Uses()
-	if hash := s.hashMetrics(r, g); hash != 0 && withMetrics(r, g, hash, now) != u {
+	if hash := s.hashMetrics(r, g); hash != 0 && hash != u.Metrics {
 		return recordMetrics(g.UID, hash)
 	}
 	value, at := s.backlog(r, g, now, in)

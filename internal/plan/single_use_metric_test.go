@@ -42,17 +42,6 @@ func TestSingleUseKeepsTheTasksOfAFormerQueue(t *testing.T) {
 	}
 }
 
-func TestSingleUseReplacesTheIdleInstancesOfAFormerQueue(t *testing.T) {
-	w := newRunners(t, func(g *autoscaling.GroupSpec) { g.Min = 2 })
-	w.pass(6 * time.Minute)
-	w.follow("redis://redis", "next")
-	w.ExecAll("update web min=0")
-	w.pass(7 * time.Minute)
-	w.want(0, 2, 2) // a deploy may still follow
-	w.pass(4 * time.Minute)
-	w.want(0, 2, 0)
-}
-
 // giveUncountedTasks lets the instances of the first version take a task that the metric does not count, and returns them.
 func (w *runners) giveUncountedTasks() (ids []autoscaling.InstanceID) {
 	w.t.Helper()
@@ -85,7 +74,9 @@ func TestSingleUseKeepsLaterInstancesOfTheFormerQueuesVersion(t *testing.T) {
 		'b': func(w *runners) { w.broken[2] = 0 },
 		'w': func(w *runners) { w.pass(15 * time.Minute) },
 	}
-	for name, order := range map[string]string{"rule first": "brdw", "deploy first": "bdrw", "beside a good canary": "rd"} {
+	for name, order := range map[string]string{
+		"rule first": "brdw", "deploy first": "bdrw", "beside a good canary": "rd", "rule long before": "brwdw", "deploy long before": "bdwrw",
+	} {
 		t.Run(name, func(t *testing.T) {
 			w := newRunners(t, nil)
 			w.follow("redis://redis", "mail")
@@ -119,7 +110,9 @@ func TestSingleUseTrustsAMetricThatIsPutBack(t *testing.T) {
 	w.wantInService(working)
 
 	w.follow("redis://redis", "mail")
-	w.pass(time.Minute)
+	w.pass(time.Second)
+	w.ExecAll("update-configuration web image=mended")
+	w.pass(10 * time.Minute)
 	w.enqueue(4, time.Hour)
 	w.pass(time.Minute)
 	clear(w.running)

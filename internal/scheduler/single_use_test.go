@@ -61,7 +61,7 @@ func TestSingleUseInstanceDelaysTheMoveOfItsVolume(t *testing.T) {
 }
 
 func TestSingleUseKeepsATaskThatBeganWithoutALeader(t *testing.T) {
-	for range 10 { // the schedule races with the rules' first evaluation
+	for round := range 10 { // the schedule races with the rules' first evaluation
 		withTaskGroupOn(t, taskHosts, 1, singleUseInZoneA, func(t *testing.T, w *taskGroup) {
 			w.edit(func(s *autoscaling.GroupSpec) { s.Min = 1 })
 			w.createRule("work", "tasks", autoscaling.Rule{Load: &autoscaling.LoadRule{
@@ -86,6 +86,10 @@ func TestSingleUseKeepsATaskThatBeganWithoutALeader(t *testing.T) {
 			})
 			w.give("task", w.first...)
 			time.Sleep(2 * time.Minute)
+			if round == 0 { // a request comes before the new leader's first write
+				w.edit(func(s *autoscaling.GroupSpec) { s.Min = 0 })
+				w.setDesired("work", 0)
+			}
 			w.lead()
 			w.after(time.Minute, 1, 0, 0)
 			w.wantDesired(w.uid, 0, "after the schedule")

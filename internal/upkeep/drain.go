@@ -62,7 +62,7 @@ func (d drains) forces(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instan
 		return true // its machine is gone, and there may be no host left for a replacement
 	}
 	if h != nil && h.Bought.Leaving {
-		keepsTask := g.MayHaveTask(i) && lifecycle.OutlastsForce(r, h, i, now)
+		keepsTask := lifecycle.MayHaveTask(r, g, i) && lifecycle.OutlastsForce(r, h, i, now)
 		isDue := h.Drain.Forces(now) && !keepsTask // even without capacity
 		return h.Fenced || isDue
 	}

@@ -206,7 +206,7 @@ func (c *census) addInstance(g *autoscaling.Group, i *autoscaling.Instance, w *h
 	}
 	if i.Protected {
 		immobile = note.IsProtected()
-	} else if g.MayHaveTask(i) {
+	} else if lifecycle.MayHaveTask(c.r, g, i) {
 		immobile = note.MayHaveTask()
 	} else if i.State == autoscaling.Standby {
 		immobile = note.IsOnStandby()

@@ -160,11 +160,11 @@ func (t *RefreshTally) isUnwanted(i *autoscaling.Instance) bool {
 	f := t.f
 	switch {
 	case i.WithdrawTime() != 0:
-		return lifecycle.WithdrawalDue(t.g, i)
+		return lifecycle.WithdrawalDue(t.r, t.g, i)
 	case i.Canary:
 		return lifecycle.IsLeftoverCanary(t.g, i) || !t.goal.Matches(i)
-	case t.g.MayHaveTask(i):
-		return isTakenBack(t.g, i) && !t.goal.Matches(i)
+	case lifecycle.MayHaveTask(t.r, t.g, i):
+		return isTakenBack(t.r, t.g, i) && !t.goal.Matches(i)
 	case f.Runs() && isSurplusSuccessor(t.r, t.g, i):
 		return !t.goal.Matches(i) && !t.source.Matches(i)
 	case !lifecycle.IsFirstLaunch(i):
@@ -247,7 +247,7 @@ func (t *RefreshTally) addOld(i *autoscaling.Instance) {
 		t.skipped++
 		return
 	}
-	if t.g.MayHaveTask(i) {
+	if lifecycle.MayHaveTask(t.r, t.g, i) {
 		t.addWorking(i)
 		return
 	}

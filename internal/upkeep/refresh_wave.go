@@ -67,7 +67,7 @@ func promoteCanaries(tx *fsm.Tx, g *autoscaling.Group, canaries []autoscaling.In
 	for _, id := range canaries {
 		tx.ChangeInstance(g.UID, id, func(i *autoscaling.Instance) bool {
 			victim := tx.Instance(g.UID, i.Replaces)
-			if i.Canary && victim != nil && victim.State.Counted() && !victim.Protected && !g.MayHaveTask(victim) {
+			if i.Canary && victim != nil && victim.State.Counted() && !victim.Protected && !lifecycle.MayHaveTask(tx.Reader, g, victim) {
 				replaced = append(replaced, victim.ID)
 			}
 			i.Canary = false
@@ -95,7 +95,7 @@ func removeUnwanted(tx *fsm.Tx, g *autoscaling.Group, ids []autoscaling.Instance
 	}
 	still := slices.DeleteFunc(slices.Collect(named(tx.Reader, g.UID, ids)), func(i *autoscaling.Instance) bool {
 		enteredService := i.Served && !i.Canary && i.WithdrawTime() == 0 && !isSurplusSuccessor(tx.Reader, g, i)
-		stays := enteredService && !isTakenBack(g, i)
+		stays := enteredService && !isTakenBack(tx.Reader, g, i)
 		return stays || !lifecycle.IsStaying(i)
 	})
 	why := note.RefreshTakesBack(g.Refresh.ID, string(g.Refresh.State))

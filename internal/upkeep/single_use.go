@@ -92,7 +92,7 @@ func removeDone(tx *fsm.Tx, g autoscaling.Group, done []*autoscaling.Instance) {
 // whySurplusStays returns the reason and the message of ABOVE_DESIRED for capacity that no scale-in can take.
 func whySurplusStays(g *autoscaling.Group, capacity int32) (string, note.Note) {
 	u := g.Uses()
-	mayHaveTasks := !u.IsIdle || u.MetricsTime != autoscaling.Never || u.Former.ChangeTime != autoscaling.Never
+	mayHaveTasks := !u.IsIdle || u.MetricsTime != autoscaling.Never
 	if g.SingleUse && g.BusyCheck == nil && mayHaveTasks {
 		return "SINGLE_USE", note.SurplusMayWork(capacity)
 	}

@@ -29,9 +29,9 @@ func awaitsSingleUseCanary(g *autoscaling.Group) bool {
 
 // isTakenBack reports whether a rollback withdraws the instance if it is not of the goal. One that hangs would otherwise
 // keep its place until its lifetime ends.
-func isTakenBack(g *autoscaling.Group, i *autoscaling.Instance) bool {
+func isTakenBack(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bool {
 	isOwn := i.State.Counted() && i.Origin != autoscaling.OriginAttached
-	return g.Refresh.Is(autoscaling.RefreshRollingBack) && isOwn && g.MayHaveTask(i)
+	return g.Refresh.Is(autoscaling.RefreshRollingBack) && isOwn && lifecycle.MayHaveTask(r, g, i)
 }
 
 // addWorking skips an old instance that may have a task. A canary may start beside it.

@@ -90,7 +90,8 @@ var hiddenTasks = &exception{
 	name: "single-use instances that may have tasks", words: "task", isOrdinary: true,
 	applies: func(d *days) bool {
 		seesNoWork := d.files.has(loadRule) && min(time.Since(d.workTime), time.Since(d.blindUntil), time.Since(d.downUntil)) > idleAfter
-		return d.files.hidesTasks() && (!seesNoWork || count(d.serving, d.readsFormerQueue) > 0)
+		precedesRule := func(w *worker) bool { return w.version <= d.files.queueVersion }
+		return d.files.hidesTasks() && (!seesNoWork || count(d.serving, precedesRule) > 0)
 	},
 }
 
