@@ -188,7 +188,7 @@ func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.
 	}
 	f := autoscaling.RefreshStatus{
 		ID: 1, State: autoscaling.RefreshCanary, All: all, Fast: fast, Promoted: fast, RedoesPreDeploy: redoes,
-		Source: lifecycle.RefOf(tx.Reader, cmp.Or(outdated, launch)), Target: lifecycle.RefOf(tx.Reader, target),
+		Source: lifecycle.RefOf(tx.Reader, refreshSource(g, outdated, launch)), Target: lifecycle.RefOf(tx.Reader, target),
 		Progress: note.RefreshStarts(), StartTime: tx.Now(), ProgressTime: tx.Now(),
 	}
 	inGap := isInGapOfRefresh(tx.Reader, g)
@@ -229,6 +229,16 @@ func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.
 	}
 	lifecycle.SetRefresh(tx, g, f)
 	return true
+}
+
+// refreshSource returns the version that a new refresh goes back to. outdated is that of most instances, or nil. In a
+// single-use group, those may only be left from before the last deploy.
+func refreshSource(g *autoscaling.Group, outdated, launch *autoscaling.ConfigurationVersion) *autoscaling.ConfigurationVersion {
+	isDeployed := g.Refresh.Is(autoscaling.RefreshSuccessful) && g.Refresh.Target.Digest == launch.Digest
+	if g.SingleUse && isDeployed {
+		return launch
+	}
+	return cmp.Or(outdated, launch)
 }
 
 // isInGapOfRefresh reports whether the running refresh may be why nothing serves: a group that scales to zero wakes for

@@ -298,3 +298,19 @@ func TestSingleUseWarnsOfItsCost(t *testing.T) {
 		t.Errorf("warnings %q, want %q", got, want)
 	}
 }
+
+func TestSingleUseRollsBackToTheLastDeployWhileOlderTasksRun(t *testing.T) {
+	w := newRunners(t, nil)
+	w.enqueue(3, time.Hour)
+	w.pass(time.Minute)
+	w.ExecAll("update-configuration web image=second")
+	w.pass(10 * time.Minute)
+	w.wantRefresh(autoscaling.RefreshSuccessful)
+	w.broken[3] = 0
+	w.ExecAll("update-configuration web image=third")
+	w.pass(10 * time.Minute)
+	w.wantRefresh(autoscaling.RefreshRolledBack)
+	if source := w.Group("web").Refresh.Source; source.Version != 2 {
+		t.Fatalf("the group is back at %s, want version 2", source)
+	}
+}
