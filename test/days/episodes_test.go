@@ -88,12 +88,10 @@ func (d *days) unpin() {
 }
 
 // refuseDuringLaunch lets the successor of a crashed worker take a long task within its minUptime. Then the provider fails.
-// It avoids terminating hooks, since checkHooksAtStop recognizes a failed launch only if its signal comes at once.
 func (d *days) refuseDuringLaunch(r dice) bool {
 	idle := slices.IndexFunc(d.serving, func(w *worker) bool { return !w.isBusy() })
 	f := &d.files
-	hasOtherHooks := f.jobPlaces != nil || slices.ContainsFunc(f.hooks, func(hook string) bool { return hook != launchHook })
-	if f.maxBusyTime == 0 || f.has(warmPool) || hasOtherHooks || idle < 0 {
+	if f.maxBusyTime == 0 || f.has(warmPool) || f.jobPlaces != nil || idle < 0 {
 		return false
 	}
 	d.logf("== a worker crashes, and long tasks arrive")

@@ -42,7 +42,9 @@ func (d *days) checkHooksAtStop(w *worker) {
 		return
 	}
 	if !w.wasHeldAtTermination() && !w.isHeldAtEnd {
-		d.checkTerminatingHooks(w)
+		if w.hasLaunched { // a failed launch needs none
+			d.checkTerminatingHooks(w)
+		}
 		return
 	}
 	for _, wait := range w.openWaits {
