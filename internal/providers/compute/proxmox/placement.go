@@ -108,18 +108,13 @@ func (s *overview) templateFor(node string, templates map[string][]vm, x extras)
 	if own := templates[node]; len(own) > 0 {
 		return own[0], true
 	}
-	isLocal := func(storage string) bool { return storage != "" && s.storage(node, storage).Shared != "1" }
 	for _, other := range slices.Sorted(maps.Keys(templates)) {
 		if len(templates[other]) != 1 {
 			continue
 		}
 		template := templates[other][0]
-		storages := []string{x.Storage}
-		for _, drive := range append(template.config.drives(), "efidisk0", "tpmstate0") {
-			storages = append(storages, template.config.storageOf(drive))
-		}
 		needsAnother := !isFound || best.Lock != ""
-		if needsAnother && !slices.ContainsFunc(storages, isLocal) {
+		if needsAnother && !s.isLocal(node, x.Storage) && len(s.localDrives(node, template)) == 0 {
 			best = template
 			isFound = true
 		}
@@ -127,12 +122,30 @@ func (s *overview) templateFor(node string, templates map[string][]vm, x extras)
 	return best, isFound
 }
 
-// explainNoTemplate returns why the node has no template to clone. Another node may share several of that name.
+// isLocal is also true for a storage that the token does not see.
+func (s *overview) isLocal(node, storage string) bool {
+	return storage != "" && s.storage(node, storage).Shared != "1"
+}
+
+// localDrives returns the keys of the drives that keep a template of another node from being cloned to this one.
+func (s *overview) localDrives(node string, template vm) []string {
+	return slices.DeleteFunc(append(template.config.drives(), "efidisk0", "tpmstate0"), func(drive string) bool {
+		return !s.isLocal(node, template.config.storageOf(drive))
+	})
+}
+
+// explainNoTemplate returns why the node has no template to clone. Another node may share several of that name, or
+// only a part of one.
 func (s *overview) explainNoTemplate(node, name string, templates map[string][]vm, x extras) error {
 	for _, other := range slices.Sorted(maps.Keys(templates)) {
 		for _, template := range templates[other] {
 			if _, servesAlone := s.templateFor(node, map[string][]vm{other: {template}}, x); servesAlone {
 				return providers.Errorf(providers.OutOfCapacity, phrase.TwoTemplates+" on node %s", name, other)
+			}
+			if local := s.localDrives(node, template); len(local) > 0 && !slices.Contains(local, template.config.bootDisk()) {
+				return providers.Errorf(providers.OutOfCapacity,
+					"template %s has %s in storage %s, which node %s does not share or the token does not see: remove or move that drive",
+					name, local[0], template.config.storageOf(local[0]), node)
 			}
 		}
 	}
