@@ -53,6 +53,7 @@ func (p *platform) List(ctx context.Context, cluster string) ([]cloud.Server, er
 	maps.Copy(errs, readErrs)
 	p.addUnread(s, cluster, servers, errs)
 	p.noteSilence(s, servers, errs)
+	p.recordMissedStarts(ctx, s, servers)
 	p.sweepIfDue(ctx, cluster)
 	return slices.Collect(maps.Values(servers)), ctx.Err()
 }
@@ -75,7 +76,7 @@ func (p *platform) readNew(ctx context.Context, s *overview) map[string]error {
 		v, isKnown := known[vmid]
 		isInRange := vmid >= first && vmid <= last
 		mayHaveMark := isKnown || isInRange || isRecorded[vmid] || strings.Contains(r.Name, cloud.Name("i-"))
-		isCurrent := isKnown && v.Lock == r.Lock
+		isCurrent := isKnown && v.changingLock() == r.changingLock()
 		switch {
 		case isCurrent, !s.shows(vmid), !s.isOnline(r.Node):
 		case mayHaveMark:

@@ -23,15 +23,42 @@ func (p *platform) Start(ctx context.Context, s cloud.Server) error {
 	if err := p.powerOn(ctx, v); err != nil {
 		return p.noteFailure(v.Node, v.mark, err)
 	}
-	v, err = p.locateIn(ctx, overview, v.VMID, v.mark.instance())
-	if err == nil {
-		v.mark.Stage = started
-		err = p.writeMark(ctx, v)
-	}
+	err = p.recordStart(ctx, overview, v.mark)
 	if hasClass(err, providers.Unauthorized, providers.Failed) { // which would fail the launch of a guest that runs
 		return tryLater(time.Second, "%s", err)
 	}
 	return err
+}
+
+func (p *platform) recordStart(ctx context.Context, s *overview, m mark) error {
+	v, err := p.locateIn(ctx, s, m.VMID, m.instance())
+	if err != nil || v.mark.Stage != configured {
+		return err
+	}
+	v.mark.Stage = started
+	if err := p.writeMark(ctx, v); err != nil {
+		return err
+	}
+	p.remember(v)
+	return nil
+}
+
+// recordPause is the time after a machine's last read in which a listing leaves its mark to Start.
+const recordPause = time.Minute
+
+// recordMissedStarts completes each Start that has ended before it wrote the mark. Nobody calls it again for a machine
+// that runs, which would count as never started once its task has left the history.
+func (p *platform) recordMissedStarts(ctx context.Context, s *overview, servers map[int]cloud.Server) {
+	ctx, cancel := context.WithTimeout(ctx, briefWait)
+	defer cancel()
+	for vmid, v := range p.allKnown() {
+		server, isListed := servers[vmid]
+		hasRun := server.State == cloud.Running || server.State == cloud.Stopped
+		isDue := v.mark.Stage == configured && s.vms[vmid].Lock == "" && time.Since(v.readTime) >= recordPause
+		if isListed && hasRun && isDue && p.isLive(v.mark.instance()) {
+			_ = p.recordStart(ctx, s, v.mark) // a later listing tries again
+		}
+	}
 }
 
 // powerOn succeeds if the machine runs afterwards. A start that has timed out may leave a guest that takes a task.

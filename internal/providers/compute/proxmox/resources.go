@@ -47,6 +47,14 @@ func (r resource) runs() bool { return r.Status == "running" }
 
 func (r resource) isAvailable() bool { return r.Status == "available" }
 
+// changingLock returns the lock, if its task may change the configuration.
+func (r resource) changingLock() string {
+	if r.Lock == backupLock {
+		return ""
+	}
+	return r.Lock
+}
+
 // isFrozen reports whether QEMU has halted the guest, and not for a task. In an overview, Status is that of QMP.
 func (r resource) isFrozen() bool {
 	halts := []string{"io-error", "internal-error", "guest-panicked", "paused", "suspended"}

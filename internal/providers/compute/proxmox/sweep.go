@@ -89,7 +89,7 @@ func (p *platform) sweep(ctx context.Context, cluster string, earlier map[int]st
 		if f.owner != p.ownerOf(cluster) || mayBeInUse {
 			continue
 		}
-		problem, isSettled := p.settle(ctx, s, f)
+		problem, isSettled := p.settle(ctx, s, f, earlier[f.vmid])
 		if !isSettled {
 			problem = earlier[f.vmid]
 			pause = minSweepPause
@@ -103,7 +103,7 @@ func (p *platform) sweep(ctx context.Context, cluster string, earlier map[int]st
 }
 
 // settle deletes a seed whose machine is not visible, or returns why that still exists.
-func (p *platform) settle(ctx context.Context, s *overview, f seedFile) (problem string, isSettled bool) {
+func (p *platform) settle(ctx context.Context, s *overview, f seedFile, earlier string) (problem string, isSettled bool) {
 	isTaken, err := p.api.isTaken(ctx, f.vmid)
 	vmid := strconv.Itoa(f.vmid)
 	switch {
@@ -117,6 +117,8 @@ func (p *platform) settle(ctx context.Context, s *overview, f seedFile) (problem
 	case slices.Contains(p.liveMachines(), vmid+"-"+f.instance):
 		now, err := p.overview(ctx) // its whole launch may be younger than the other one
 		return fmt.Sprintf(phrase.MachineIsAway, vmid), err == nil && !now.shows(f.vmid)
+	case earlier == fmt.Sprintf(phrase.CloneIsLocked, vmid): // a killed clone never goes on
+		return earlier, true
 	}
 	holder, err := p.judgeClone(ctx, s, f.vmid)
 	return fmt.Sprintf(phrase.CloneIsLocked, vmid), err == nil && holder == lockedClone
