@@ -134,3 +134,23 @@ func TestTheKeysOfAQueueSayWhatTheCommandDoesNot(t *testing.T) {
 		}
 	}
 }
+
+func TestAWorkerThatWouldMissItsTasksIsRefused(t *testing.T) {
+	const empties = "could delete the waiting tasks"
+	for _, c := range []struct{ command, want string }{
+		{"celery worker -Qa --purge", empties},
+		{"celery worker -Qa --discard", empties},
+		{"celery worker -Qa\n    environment: {CELERY_WORKER_PURGE: 1}", empties},
+		{"sh -c 'celery worker -Qa $$A'\n    environment: {A: -E --purge}", empties},
+		{"sh -c 'celery -A shop purge -f && celery worker -Qa'", empties},
+		{"sh -c '/venv/bin/rq empty a; rq worker a'", empties},
+		{"sh -c 'redis-cli -h redis FLUSHALL; sidekiq -qa'", empties},
+		{"sh -c 'echo no celery purge; celery worker -Q purge'", "counts LLEN purge"},
+		{"rq worker empty", "counts LLEN rq:queue:empty"},
+		{"celery worker -Q 'a, b'", "remove the spaces"},
+	} {
+		if got := translatedWorker(t, "command: "+c.command, "{}"); !strings.Contains(got, c.want) {
+			t.Errorf("%s:\n got %s\nwant %s", c.command, got, c.want)
+		}
+	}
+}

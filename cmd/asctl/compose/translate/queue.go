@@ -160,6 +160,7 @@ func (s *service) translateQueue() {
 		s.refuse(queueKey, "it runs once, so it cannot have x-as.queue")
 	case w.chooseLibrary():
 		w.library.read(w)
+		w.refusePurge()
 		w.addQueueRule(w.addQueueSource())
 		w.addBusyCheck()
 		w.protectStop()

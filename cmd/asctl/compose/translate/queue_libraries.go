@@ -157,11 +157,16 @@ func (w *worker) readRQ() {
 // trueWord matches the values with which an environment variable sets a switch of Celery.
 var trueWord = regexp.MustCompile(`(?i)^(1|t|true|y|yes|on)$`)
 
+var spacedComma = regexp.MustCompile(`\s,|,\s`)
+
 func (w *worker) readCelery() {
 	w.args = w.args.splitSwitches("BE")
 	w.url = cmp.Or(w.variable("CELERY_BROKER_READ_URL"), w.args.value("-b", "--broker"))
 	if queues := w.args.value("-Q", "--queues"); queues != "" {
 		w.names = []string{queues}
+		if spacedComma.MatchString(w.expand(queues, true)) {
+			w.refuse(at("command"), "Celery takes a space beside a comma for a part of a queue's name: remove the spaces from -Q")
+		}
 	}
 	if queues := w.expand(w.args.value("-X", "--exclude-queues"), false); !strings.ContainsAny(queues, "$`") {
 		w.excluded = strings.Split(queues, ",")
