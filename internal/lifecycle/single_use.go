@@ -30,6 +30,8 @@ func CountDoneTask(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 	proof := ShortService
 	if Bills(tx.Reader, i.Provider) {
 		proof = usefulService
+	} else { // its place is free for a launch that has found none
+		g.Backoffs = placement.ClearBackoff(g.Backoffs, i.Provider, i.Zone, i.InstanceType)
 	}
 	g.ChangeUses(func(u *autoscaling.SingleUseStatus) {
 		u.Finished += int64(i.Capacity())
