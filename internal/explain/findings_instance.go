@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -68,10 +69,12 @@ func (f *finder) instance(t *explainer, i *autoscaling.Instance, keptBy *lifecyc
 	g := t.group
 	name := func() string { return autoscaling.InstanceResource(g.Namespace, g.ID, i.ID) } // few instances need it
 	if late, since := t.overdue(i); late {
+		remedy, _ := platformCause(i.StatusReason.String())
 		add(Finding{
 			Kind: KindInstanceOverdue, Severity: Error, Resource: name(),
 			Problem: fmt.Sprintf("instance %s is past its deadline %s", i.ID, describePosition(i)),
-			Cause:   i.StatusReason.String(), Next: f.afterLate(g, i), Command: f.helpfulCommand(g, i), Since: i.StateTime, Deadline: since,
+			Cause:   i.StatusReason.String(), Next: f.afterLate(g, i), Since: i.StateTime, Deadline: since,
+			Advice: remedy.advice, Command: cmp.Or(remedy.command, f.helpfulCommand(g, i)),
 		})
 	} else if stepKeepsFailing(i) {
 		add(f.stepFailing(g, i))

@@ -33,3 +33,18 @@ func TestProxmoxFailuresAreExplainedWithoutLogs(t *testing.T) {
 		})
 	}
 }
+
+func TestProxmoxDeletionThatIsOverdueNamesItsRemedy(t *testing.T) {
+	onProxmox(t, func(t *testing.T, f *pveFixture) {
+		g := f.group("web", 2, nil)
+		f.serves(g, 2)
+		f.With(func(c *pveCluster) { c.Denied = "Datastore.Allocate" })
+		f.setDesired("web", 1)
+		time.Sleep(8 * time.Minute)
+		v := f.View()
+		found := fmt.Sprint(explain.GroupFindings(v.Reader, v.Group(g), f.Now()))
+		if !strings.Contains(found, explain.KindInstanceOverdue) || !strings.Contains(found, "pveum") {
+			t.Error(found)
+		}
+	})
+}
