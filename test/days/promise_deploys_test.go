@@ -45,7 +45,8 @@ func (d *days) checkDeploy() {
 	launched := count(d.launching, isGoal) + count(d.serving, isGoal)
 	g.progress = [...]int{p.version, int(refresh.GetState()), int(refresh.GetRemaining()), launched}
 	if isAtCanary { // a scale-in or the user may take the canary, whose time then starts again
-		g.progress = [...]int{p.version, d.desired, d.onStandby}
+		size := max(d.desired, len(d.serving)-count(d.serving, isNew)) // busy workers leave long after desired has fallen
+		g.progress = [...]int{p.version, d.desired, size, d.onStandby}
 	}
 	if isAtCanary && launched == 0 {
 		canary := g
