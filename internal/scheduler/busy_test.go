@@ -13,6 +13,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
@@ -337,5 +338,21 @@ func TestBusyInstanceOutlastsAScaleInIfOnlyItsVersionHasTheCheck(t *testing.T) {
 		w.setDesired("work", 0)
 		w.after(2*time.Minute, 1, 0, 0)
 		w.after(20*time.Minute, 0, 1, 0)
+	})
+}
+
+func TestBusyCheckStaysWhileAScaleInWaitsForIt(t *testing.T) {
+	withTaskGroup(t, 1, nil, func(t *testing.T, w *taskGroup) {
+		w.give("task", w.first...)
+		w.setDesired("work", 0)
+		w.after(2*time.Minute, 1, 0, 0)
+		w.must(func(tx *fsm.Tx) error {
+			removal := controltest.EditGroup(tx.Reader, taskGroupName, func(s *autoscaling.GroupSpec) { s.BusyCheck = nil })
+			if _, err := w.ops.UpdateGroup(tx, removal); !strings.Contains(fmt.Sprint(err), "needs its busy_check") {
+				t.Errorf("removing the check: %v", err)
+			}
+			return nil
+		})
+		w.after(2*time.Minute, 1, 0, 0)
 	})
 }
