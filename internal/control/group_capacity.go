@@ -100,7 +100,7 @@ func (o Operations) applyProposal(tx *fsm.Tx, g *autoscaling.Group, p scaling.Pr
 		r = refuse(p.Reason, describeUnchanged(g, p))
 	}
 	if r == nil {
-		p.To, r = limitRule(g, p.To, a)
+		p.To, r = limitRule(tx.Reader, g, p.To, a)
 	}
 	if r == nil {
 		p.To, r = o.keepFloor(tx, g, p.To, a)

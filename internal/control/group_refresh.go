@@ -133,6 +133,8 @@ func (o Operations) RollbackGroup(tx *fsm.Tx, req GroupRequest) (*autoscaling.Gr
 	})
 }
 
+var refreshNeedsWorker = note.Text("a refresh needs a worker to try its version")
+
 // WakeForRefresh gives a sleeping group the instance that its canary is compared with, and an empty group of workers its
 // canary.
 func (o Operations) WakeForRefresh(tx *fsm.Tx, group autoscaling.UID) {
@@ -146,7 +148,7 @@ func (o Operations) WakeForRefresh(tx *fsm.Tx, group autoscaling.UID) {
 		if !lifecycle.AwaitsTasks(tx.Reader, g) {
 			return
 		}
-		why = note.Text("a refresh needs a worker to try its version")
+		why = refreshNeedsWorker
 		g.Refresh = new(*g.Refresh)
 		g.Refresh.Owed = max(0, 1-lifecycle.StandingCapacity(tx.Reader, group))
 	}

@@ -90,15 +90,22 @@ func SleepHold(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) note.No
 }
 
 // limitRule returns how far a triggered rule may move desired on its way to the value. It neither wakes a group that
-// scales to zero nor takes its last instance. Callers and schedules that name a size may do both.
-func limitRule(g *autoscaling.Group, to int32, a *capacityRequest) (int32, *refusal) {
+// scales to zero nor takes its last instance. Callers and schedules that name a size may do both. Nor does it take
+// the worker that a refresh would launch again.
+func limitRule(r fsm.Reader, g *autoscaling.Group, to int32, a *capacityRequest) (int32, *refusal) {
+	floor := g.AutomaticMin()
+	if lifecycle.HasLoadRule(r, g.UID) {
+		floor = lifecycle.RuleMin(g)
+	}
 	switch {
 	case a.trigger.Rule == "":
 	case g.IsAsleep():
 		return g.Desired, refuse(autoscaling.WrongState, note.GroupAsleep(g.ID))
 	case to < g.AutomaticMin() && g.Desired == 1:
 		return g.Desired, refuse(autoscaling.NoChange, note.LastInstanceStays(g.ID, g.ScaleToZero.IdleTime))
-	case to < g.AutomaticMin():
+	case to < floor && g.Desired == 1:
+		return g.Desired, refuse(autoscaling.NoChange, refreshNeedsWorker)
+	case to < floor:
 		a.clamp = scaling.ClampNone
 		return 1, nil
 	}
