@@ -28,8 +28,10 @@ func presumeStart(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 	}
 }
 
-// outlastsLaunchTimeout reports whether such an instance is single-use without a busy check, so that it could not finish
-// after a failed launch. Its lifetime bounds the wait.
+// outlastsLaunchTimeout reports whether such an instance could not finish its task after a failed launch: it relies on its
+// protection, or is single-use without a busy check. The protection's expiry or the lifetime bounds the wait.
 func outlastsLaunchTimeout(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
-	return awaitsStartReport(i) && MayHaveTask(r, g, i) && now < i.CreateTime.Add(g.MaxInstanceLifetime)
+	hidesTask := MayHaveTask(r, g, i) && now < i.CreateTime.Add(g.MaxInstanceLifetime)
+	needsTime := hidesTask || i.HasProtectedTask()
+	return needsTime && awaitsStartReport(i)
 }
