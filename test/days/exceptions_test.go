@@ -59,6 +59,14 @@ var hungLaunch = &exception{
 	},
 }
 
+var hungOldLaunch = &exception{
+	name: "an earlier version's launch that hangs, and may have a task", words: "launch|starting|hook",
+	applies: func(d *days) bool {
+		isHung := func(w *worker) bool { return w.flaw == hangs && w.version < d.files.version }
+		return d.files.hidesTasks() && count(d.launching, isHung) > 0
+	},
+}
+
 var failingChecks = &exception{
 	name: "a failed dependency", words: "health|check",
 	applies: func(d *days) bool { return isAhead(d.trouble.end) },

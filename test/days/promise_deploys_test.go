@@ -40,7 +40,7 @@ func (d *days) checkDeploy() {
 	if refresh.GetState() == pb.Refresh_ROLLING_BACK {
 		isGoal = func(w *worker) bool { return w.version == int(refresh.GetSource().GetVersion()) }
 	} else {
-		g.exceptions = append(g.exceptions, manyFinish)
+		g.exceptions = append(g.exceptions, manyFinish, hungOldLaunch)
 	}
 	launched := count(d.launching, isGoal) + count(d.serving, isGoal)
 	g.progress = [...]int{p.version, int(refresh.GetState()), int(refresh.GetRemaining()), launched}

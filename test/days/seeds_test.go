@@ -26,6 +26,8 @@ var knownSeeds = []struct {
 
 	{5003, 15}, // G7: launches of single-use workers hide the protection that holds a deploy
 	{6001, 8},  // G9: launch jobs succeed while no node leads, and their timeout passes
+	{8217, 35}, // G3: a worker protects itself, and its launch times out while the provider refuses all calls
+	{8220, 4},  // G4: an alarm takes the only worker, which is the canary
 }
 
 func TestKnownSeedsKeepThePromises(t *testing.T) {

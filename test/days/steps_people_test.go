@@ -84,6 +84,7 @@ func (d *days) regretSoon(r dice) {
 			return
 		}
 		verb := pick(r, "cancel-refresh", "rollback")
+		d.earlyTime = time.Now() // its launches may begin before the command returns
 		if !d.asctl("group", verb, "worker") {
 			return
 		}
