@@ -197,7 +197,7 @@ func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.
 	awaitsSuccessor := g.Exclusive && tx.Counts(g.UID).ToLaunch > 0
 	onDemand := servesOnDemand(tx.Reader, g) || inGap || awaitsSuccessor || lifecycle.IsBetweenInstances(tx.Reader, g)
 	awaitsSample := tx.Now() < lifecycle.EmptyFrom(g)
-	isIdle := !onDemand && !awaitsSample
+	isIdle := !onDemand && !awaitsSample && !hidesTasks(tx.Reader, g)
 	needsNoCanary := fast || isIdle
 	replacesNothing := tx.Counts(g.UID).Serving == 0 && lifecycle.ReturningInstance(tx.Reader, g) == nil && needsNoCanary
 	if before := g.Refresh; before != nil {

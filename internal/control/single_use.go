@@ -56,3 +56,16 @@ func checkLaunchLimits(r fsm.Reader, c *autoscaling.Configuration) (err error) {
 func finishedSince(g, before *autoscaling.Group) int32 {
 	return int32(max(0, g.Uses().Finished-before.Uses().Finished))
 }
+
+// hidesTasks reports whether the group has an instance that a refresh would skip for its task, even before it serves.
+func hidesTasks(r fsm.Reader, g *autoscaling.Group) bool {
+	if !g.SingleUse {
+		return false
+	}
+	for i := range r.Instances(g.UID) {
+		if i.State.Counted() && lifecycle.MayHaveTask(r, g, i) {
+			return true
+		}
+	}
+	return false
+}
