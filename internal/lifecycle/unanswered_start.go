@@ -7,12 +7,13 @@ import (
 
 // A machine boots and takes a task also while its provider cannot say so. This file keeps that task whole.
 
-// awaitsStartReport reports whether the instance's machine may run, and its provider has yet to confirm that. A host that
-// does not answer is judged as a whole instead.
+// awaitsStartReport reports whether the instance's machine may run, and its provider has yet to confirm that. On a host,
+// it must have been seen to start: a host that does not answer is judged as a whole.
 func awaitsStartReport(i *autoscaling.Instance) bool {
 	isStarting := IsFirstLaunch(i) && i.Step == autoscaling.StepStart && !i.MachineRunning && !i.Stopped
-	mayRun := i.RunningSince != 0 || i.Attempts > 0
-	return isStarting && mayRun && i.Host == "" && !i.ID.IsJob()
+	isUnanswered := i.Attempts > 0 && i.Host == ""
+	mayRun := i.RunningSince != 0 || isUnanswered
+	return isStarting && mayRun && !i.ID.IsJob()
 }
 
 // presumeStart lets such an instance finish if it has a busy check. Its ordinary stop could reach the machine before a
