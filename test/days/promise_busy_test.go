@@ -136,7 +136,8 @@ func (d *days) checkBusySurplus(g goal) {
 	if isAhead(d.busyFailsUntil) {
 		g.what = "a scale-in waits for a check that fails"
 		g.takes = busyFailureTime
-		g.progress = [...]any{g.progress, d.term.Load()}
+		unasked := count(d.serving, (*worker).isProtected) // a check starts to fail when the protection ends
+		g.progress = [...]any{g.progress, d.term.Load(), unasked}
 		d.expect(g)
 	}
 }

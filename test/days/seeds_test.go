@@ -28,6 +28,7 @@ var knownSeeds = []struct {
 	{6001, 8},  // G9: launch jobs succeed while no node leads, and their timeout passes
 	{8217, 35}, // G3: a worker protects itself, and its launch times out while the provider refuses all calls
 	{8220, 4},  // G4: an alarm takes the only worker, which is the canary
+	{8239, 3},  // G4: a bad version is deployed while the only single-use worker launches
 }
 
 func TestKnownSeedsKeepThePromises(t *testing.T) {
