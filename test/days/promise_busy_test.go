@@ -50,7 +50,7 @@ func (d *days) checkVictim(w *worker) {
 	switch {
 	case !d.files.hasBusyCheck(), d.mayHaveToGo(w), w.wasUnhealthy, hasWaited:
 	case countsAsIdle:
-		if isAhead(d.busyFailsUntil) {
+		if time.Until(d.busyFailsUntil) > time.Minute {
 			d.after(time.Minute, func() { d.expectFinding("BUSY_CHECK_FAILING") })
 		}
 	case w.taskAge() > answerLifetime:
