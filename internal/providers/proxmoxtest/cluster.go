@@ -76,6 +76,7 @@ type VM struct {
 	Halt    string  // why QEMU does not run its guest, such as "io-error"
 
 	shutdown   time.Time // when the last request that it has ignored times out
+	heldUntil  time.Time // when a task frees its lock file
 	deleting   string    // the key of a disk whose deletion is pending
 	statistics object
 }
@@ -136,6 +137,13 @@ func (c *Cluster) Backup(v *VM, d time.Duration) {
 		delete(v.Config, "lock")
 		return "OK"
 	})
+}
+
+// CopyDisk runs a task qmmove or qmclone on the machine. As in move_vm_disk and clone_vm of the server's PVE/API2/Qemu.pm,
+// that holds the machine's lock file, and writes no lock into its configuration.
+func (c *Cluster) CopyDisk(kind string, v *VM, d time.Duration) {
+	v.heldUntil = time.Now().Add(d)
+	c.begin(v.Node, kind, v.ID, d-c.TaskTime, func() string { return "OK" })
 }
 
 // Seed returns the ISO image in the machine's drive, or nil.

@@ -90,7 +90,12 @@ func (c *Cluster) configure(r *http.Request, v *VM) any {
 
 // change begins a task that fails if the machine is locked or gone by its end.
 func (c *Cluster) change(v *VM, kind string, effect func() string) string {
-	return c.begin(v.Node, kind, v.ID, 0, func() string {
+	const lockTimeout = 10 * time.Second
+	wait := max(0, time.Until(v.heldUntil))
+	return c.begin(v.Node, kind, v.ID, min(wait, lockTimeout), func() string {
+		if wait > lockTimeout {
+			return fmt.Sprintf("can't lock file '/var/lock/qemu-server/lock-%d.conf' - got timeout", v.ID)
+		}
 		if c.VMs[v.ID] != v {
 			return fmt.Sprintf("Configuration file 'nodes/%s/qemu-server/%d.conf' does not exist", v.Node, v.ID)
 		}

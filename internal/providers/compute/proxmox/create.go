@@ -156,6 +156,9 @@ func (p *platform) clone(ctx context.Context, name string, m mark, at site, x ex
 		return nil
 	case ctx.Err() != nil:
 		return stillCloning(m.VMID)
+	case says(err, "pool '"+p.settings.Pool+"' does not exist"): // the server words it as a failed permission check
+		return providers.Errorf(providers.Unauthorized,
+			"resource pool %s does not exist: run `pveum pool add %[1]s`, or correct the provider's `pool`", p.settings.Pool)
 	case says(err, "Permission check failed"): // the server names no right if one of several would do
 		return lacksRight("VM.Allocate", "/pool/"+p.settings.Pool)
 	case says(err, "Linked clone feature"):

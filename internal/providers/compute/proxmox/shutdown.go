@@ -5,6 +5,7 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+	"strconv"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -72,7 +73,7 @@ func (p *platform) acceptRestore(ctx context.Context, v vm) error {
 	return p.writeMark(ctx, v)
 }
 
-// shutDown does not wait for the guest. It returns an error if a new lock has kept the request from reaching it.
+// shutDown does not wait for the guest. It returns an error if a lock has kept the request from reaching it.
 func (p *platform) shutDown(ctx context.Context, v vm) error {
 	p.changeShutdown(v.VMID, func(d *shutdown) { d.sent = time.Now() })
 	var id string // of a task that frees the machine's lock before the next request
@@ -85,10 +86,23 @@ func (p *platform) shutDown(ctx context.Context, v vm) error {
 	}
 	brief, cancel := context.WithTimeout(ctx, briefWait)
 	defer cancel()
-	if err := p.api.await(brief, id); says(err, "is locked") {
+	if err := p.api.await(brief, id); err == nil || says(err, "is locked") {
 		return err
 	}
-	return nil
+	return p.checkNotCopied(ctx, v)
+}
+
+// checkNotCopied returns an error while the machine is cloned, or its disk is moved. Those tasks hold its lock file, which
+// its configuration does not show. A shutdown that waits for the file looks like one that waits for the guest.
+func (p *platform) checkNotCopied(ctx context.Context, v vm) error {
+	tasks, err := p.api.tasks(ctx, v.Node, url.Values{"source": {"active"}, "vmid": {strconv.Itoa(v.VMID)}})
+	for _, t := range tasks {
+		copiesDisk := t.Type == "qmmove" || t.Type == "qmclone"
+		if copiesDisk && t.runs() {
+			return tryLater(outagePause, "VM %d gets no shutdown until task %s of %s has ended", v.VMID, t.Type, t.user())
+		}
+	}
+	return err
 }
 
 // awaitGuest gives a guest that runs at its deletion its time to stop, over several calls. It has had no stop if it was
