@@ -33,12 +33,25 @@ const checksAndStops = `
 	check "$PARENTS"`
 
 func TestChecksNeedAWorkerAndStopsLoseNoTask(t *testing.T) {
+	expectOutput(t, checksAndStops, "2 2 2 1 exit 0\nlost 0 twice 0\nlost 0 twice 0\nlost 0 twice 0\n1 1 2 ")
+}
+
+func TestRQKeepsItsTaskWhileRedisRestarts(t *testing.T) {
+	const script = `
+		busybox ip link set lo up
+		python3 outage.py busybox sh -c "$LAUNCHER" sh "$RQ_STOP" rq "$VERB" --with-scheduler --job-monitoring-interval 1`
+	expectOutput(t, script, "started 1 done 1\n")
+}
+
+// expectOutput runs a script with a network and processes of its own.
+func expectOutput(t *testing.T, script, want string) {
+	t.Helper()
 	tier.Soak(t, "projects")
 	packages := map[string]string{"rq": "python3-rq", "celery": "celery", "redis-server": "redis-server", "busybox": "busybox-static"}
 	for program, debian := range packages {
 		contracttest.NeedProgram(t, program, debian)
 	}
-	c := exec.Command("timeout", "-sKILL", "3m", "unshare", "--net", "--pid", "--kill-child", "--mount-proc", "sh", "-c", checksAndStops)
+	c := exec.Command("timeout", "-sKILL", "3m", "unshare", "--net", "--pid", "--kill-child", "--mount-proc", "sh", "-c", script)
 	c.Dir = "testdata"
 	c.Env = []string{
 		"PATH=/usr/bin:/bin", "PYTHONDONTWRITEBYTECODE=1", "AS_QUEUE_URL=redis://127.0.0.1", "VERB=worker",
@@ -49,7 +62,7 @@ func TestChecksNeedAWorkerAndStopsLoseNoTask(t *testing.T) {
 	var log strings.Builder
 	c.Stderr = &log
 	out, err := c.Output()
-	if want := "2 2 2 1 exit 0\nlost 0 twice 0\nlost 0 twice 0\nlost 0 twice 0\n1 1 2 "; err != nil || string(out) != want {
+	if err != nil || string(out) != want {
 		t.Errorf("got %q, %v; want %q\n%s", out, err, want, &log)
 	}
 }

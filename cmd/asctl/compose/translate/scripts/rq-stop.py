@@ -14,6 +14,13 @@ def pop_briefly(cls, queues, timeout, *args, **options):
     if stopping:
         stop(stopping.pop())
     return pop(cls, queues, timeout and min(timeout, 2), *args, **options)
+def despite_outage(report):
+    def attempt(worker, *args, **options):
+        try:
+            return report(worker, *args, **options)
+        except RedisError as error:  # RQ would exit, and the container would take the task along
+            print("AS keeps RQ running for its task:", error, file=sys.stderr)
+    return attempt
 def refuse(what):
     sys.exit("AS cannot stop %s without a loss: use RQ's own classes, or set x-as.queue.stop to own, and a busyCheck" % what)
 def register_if_known(worker):
@@ -23,7 +30,11 @@ def register_if_known(worker):
         refuse(type(worker).__name__)
     return register(worker)
 try:
+    from redis import RedisError
     from rq import Queue, Worker
+    for name in "set_shutdown_requested_date", "set_current_job_working_time", "maintain_heartbeats":
+        if hasattr(Worker, name):
+            setattr(Worker, name, despite_outage(getattr(Worker, name)))
     stop, pop, register = Worker._shutdown, Queue.dequeue_any.__func__, Worker.register_birth
     Worker._shutdown, Queue.dequeue_any = stop_later, classmethod(pop_briefly)
     next(base for base in Worker.__mro__ if "register_birth" in vars(base)).register_birth = register_if_known
