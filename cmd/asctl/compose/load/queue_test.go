@@ -154,3 +154,30 @@ func TestAWorkerThatWouldMissItsTasksIsRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestAWorkersOwnLimitsAreRespected(t *testing.T) {
+	for command, want := range map[string]string{
+		"sidekiq -qa -t 14400":                 "busyCheck: {maxBusyTime: 14400s}",
+		"rq worker\n    stop_grace_period: 4h": "busyCheck: {maxBusyTime: 14400s}",
+		"rq worker --max-jobs 1":               "with --max-jobs, a worker ends by itself",
+		"rq worker --max-idle-time=60":         "with --max-idle-time, a worker ends by itself",
+		"celery worker -Qa --detach":           "remove --detach",
+		"celery worker -Qa -D":                 "remove --detach",
+	} {
+		if got := translatedWorker(t, "command: "+command, "{}"); !strings.Contains(got, want) {
+			t.Errorf("%s:\n got %s\nwant %s", command, got, want)
+		}
+	}
+}
+
+func TestSidekiqGetsAllOfItsGracePeriod(t *testing.T) {
+	p, err := convert(t, files{"compose.yaml": web(`command: sidekiq -qa
+    stop_grace_period: 30m
+    x-as: {queue: {url: "redis://redis"}, group: {maxSize: 8, busyCheck: {maxBusyTime: 5m}}}`)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if args := p.Services[0].Configuration.Args; !slices.Contains(args, "1800") {
+		t.Errorf("got %q, want --timeout 1800", args)
+	}
+}

@@ -116,6 +116,9 @@ func (s *service) translateStop() {
 		timeout = time.Duration(*s.compose.StopGracePeriod)
 	}
 	switch {
+	case timeout > maxStopTimeout && s.x.queue != nil:
+		s.refuse(at("stop_grace_period"), "stop_grace_period %s is above 1h: remove it; %s", timeout, adviseBusyTime(int(timeout.Seconds())))
+		return
 	case timeout < 0 || timeout > maxStopTimeout:
 		s.refuse(at("stop_grace_period"), "stop_grace_period %s must be between 0s and 1h", timeout)
 		return

@@ -329,6 +329,10 @@ func (w *worker) maxBusyTime() time.Duration {
 	return cmp.Or(w.Group.BusyCheck.GetMaxBusyTime().AsDuration(), autoscaling.DefaultMaxBusyTime)
 }
 
+func adviseBusyTime(seconds int) string {
+	return fmt.Sprintf("to give its tasks that time, add busyCheck: {maxBusyTime: %ds} to x-as.group", seconds)
+}
+
 // addBusyCheck completes x-as.group.busyCheck.
 func (w *worker) addBusyCheck() {
 	check := cmp.Or(w.Group.BusyCheck, &pb.BusyCheck{})

@@ -135,6 +135,12 @@ func (w *worker) readRQ() {
 	if w.args.has("-b", "--burst") && !w.Group.GetSingleUse() {
 		w.warn(at("command"), "with --burst, a worker ends when its queue is empty, which counts as a crash: remove that option")
 	}
+	for _, limit := range []string{"--max-jobs", "--max-idle-time"} {
+		if w.args.value(limit) != "" && !w.Group.GetSingleUse() {
+			w.warn(at("command"), "with %s, a worker ends by itself, which counts as a crash and can roll a deploy back: "+
+				"remove that option, or set x-as.group.singleUse", limit)
+		}
+	}
 	schedules := w.args.has("-s", "--with-scheduler")
 	if !schedules && !isPool {
 		w.needs = "delayed tasks and timed retries need --with-scheduler"
@@ -170,6 +176,9 @@ func (w *worker) readCelery() {
 	}
 	if queues := w.expand(w.args.value("-X", "--exclude-queues"), false); !strings.ContainsAny(queues, "$`") {
 		w.excluded = strings.Split(queues, ",")
+	}
+	if w.args.has("-D", "--detach") && w.line.isLast {
+		w.refuse(at("command"), "its container would end as soon as the worker has left for the background: remove --detach or -D")
 	}
 	w.defaultName = "celery"
 	most, _, _ := strings.Cut(w.args.value("--autoscale"), ",")
@@ -223,7 +232,7 @@ func (w *worker) readSidekiq() {
 	}
 	w.workerTerms = []string{"SCARD processes"}
 	w.check = []string{"sh", "-c", parentsCheck + sidekiqCheck, "sh", "parents"}
-	limit := int(w.maxBusyTime().Seconds())
+	limit := int(max(w.maxBusyTime(), w.Configuration.StopTimeout.AsDuration()).Seconds())
 	switch given := w.args.value("-t", "--timeout"); {
 	case w.stopsItself():
 		w.check = []string{"sh", "-c", sidekiqCheck}
@@ -231,6 +240,9 @@ func (w *worker) readSidekiq() {
 	case given == "":
 		w.options = []string{"--timeout", fmt.Sprint(limit)}
 	case w.number(given) < limit:
-		w.unsafe("Sidekiq cuts its tasks after its --timeout, which is below maxBusyTime: remove that option")
+		w.unsafe("Sidekiq cuts its tasks after its --timeout, which is below maxBusyTime or stop_grace_period: remove that option")
+	case w.number(given) > limit:
+		w.warn(at("command"), "AS kills a busy worker %ds after its stop signal, before Sidekiq's --timeout: %s",
+			limit, adviseBusyTime(w.number(given)))
 	}
 }
