@@ -36,6 +36,9 @@ func (d *days) checkDeploy() {
 	if isAhead(d.busyFailsUntil.Add(busyFailureTime)) { // a canary gets that long to answer
 		g.takes += busyFailureTime
 	}
+	if d.files.isSingleUse && refresh.GetSource().GetVersion() > int32(p.version) {
+		g.takes += d.files.canaryTime // an instance from before the deploy is watched first, and its finish proves nothing
+	}
 	isGoal := isNew
 	if refresh.GetState() == pb.Refresh_ROLLING_BACK {
 		isGoal = func(w *worker) bool { return w.version == int(refresh.GetSource().GetVersion()) }

@@ -51,7 +51,8 @@ func (d *days) checkReturnByMetrics() {
 		g.takes = idleAfter
 	}
 	if f.has(trackingRule) {
-		if count(d.serving, (*worker).isBusy) > 0 {
+		isBlind := len(d.serving) == 0
+		if isBlind || count(d.serving, (*worker).isBusy) > 0 {
 			return
 		}
 		g.takes += time.Minute // its scaleInWindow
