@@ -28,3 +28,24 @@ func (o Operations) checkBusyCommand(tx *fsm.Tx, g *autoscaling.Group, old *auto
 	}
 	return nil
 }
+
+// checkKeepsBusyCheck refuses to take the check from instances while a scale-in waits, or with the change that starts one.
+// In a deploy, the old instances keep theirs.
+func checkKeepsBusyCheck(tx *fsm.Tx, was *autoscaling.Group, g autoscaling.Group) error {
+	if g.BusyCheck != nil || was.BusyCheck == nil {
+		return nil
+	}
+	capacity := lifecycle.StandingCapacity(tx.Reader, g.UID) + tx.Counts(g.UID).ToRemove
+	shrinks := capacity > min(g.Desired, g.Max) || lifecycle.HasCondition(was, autoscaling.ConditionAboveDesired)
+	if !shrinks {
+		return nil
+	}
+	keepProgramSettings(tx, was, &g)
+	for i := range tx.Instances(g.UID) {
+		if i.Counted() && lifecycle.MayBeBusy(was, i) && g.BusyCheckOf(i) == nil {
+			return autoscaling.Errorf(autoscaling.WrongState, "group %s needs its busy_check while it shrinks, or the scale-in "+
+				"would cut tasks: lower its size first, and remove the check when the surplus instances have left", g.ID)
+		}
+	}
+	return nil
+}

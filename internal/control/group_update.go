@@ -47,6 +47,9 @@ func (o Operations) UpdateGroup(tx *fsm.Tx, req UpdateGroupRequest) (*autoscalin
 	if err := o.checkSpec(tx, &g, was); err != nil {
 		return nil, err
 	}
+	if err := checkKeepsBusyCheck(tx, was, g); err != nil {
+		return nil, err
+	}
 	if err := checkGroupNames(tx, &g); err != nil {
 		return nil, err
 	}

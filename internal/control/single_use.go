@@ -20,10 +20,6 @@ func checkKeepsTasks(r fsm.Reader, g *autoscaling.Group, old *autoscaling.GroupS
 			return autoscaling.FieldErrorf("warm_pool.mode", "must be STOPPED with a busy_check: a queue still hands tasks to a frozen worker")
 		}
 	}
-	if g.BusyCheck == nil && old.BusyCheck != nil && lifecycle.HasCondition(g, autoscaling.ConditionAboveDesired) {
-		return autoscaling.Errorf(autoscaling.WrongState, "group %s needs its busy_check while it is above its desired capacity, "+
-			"or the scale-in would cut tasks: wait for it, or remove the surplus instances first", g.ID)
-	}
 	if g.SingleUse != old.SingleUse && g.BusyCheck == nil && r.Counts(g.UID).Live > 0 {
 		return autoscaling.Errorf(autoscaling.WrongState, "without a busy_check, single_use can change only while group %s has no instances, "+
 			"since it would hold for those too: scale it to 0 first, or create another group", g.ID)

@@ -139,7 +139,8 @@ func (a *applier) checkRest(ctx context.Context, s *step, spec proto.Message) (e
 	}
 	g.Configuration, g.DesiredCapacity, g.Hooks = nil, nil, a.checkableHooks(s, g)
 	paths := append(slices.DeleteFunc(slices.Clone(s.paths), func(path string) bool {
-		return path == "desired_capacity" || path == "configuration.name" || path == "configuration.version"
+		dropsCheck := g.BusyCheck == nil && strings.HasPrefix(path, "busy_check") // old instances keep it only in a deploy
+		return dropsCheck || path == "desired_capacity" || path == "configuration.name" || path == "configuration.version"
 	}), "configuration")
 	_, err = send(ctx, dryRun{a.conn}, s, g, paths)
 	return err
