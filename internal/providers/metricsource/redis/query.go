@@ -83,24 +83,47 @@ func newTerm(command, key, argument string) (t term, err error) {
 	return t, nil
 }
 
-// count returns the value of the term.
-func (t term) count(ctx context.Context, client *redis.Client) (int64, error) {
+// ask sends the first command of each term in one write. Redis runs these in a row, so a task that moves from one key to
+// another counts once. MULTI would need a further right of a restricted user.
+func ask(ctx context.Context, client *redis.Client, terms []term) (replies []*redis.Cmd) {
+	pipeline := client.Pipeline()
+	for _, t := range terms {
+		replies = append(replies, pipeline.Do(ctx, t.request()...))
+	}
+	_, err := pipeline.Exec(ctx)
+	for _, reply := range replies {
+		if reply.Err() == nil && reply.Val() == nil { // as after a refused password
+			reply.SetErr(err)
+		}
+	}
+	return replies
+}
+
+func (t term) request() []any {
 	switch t.command {
 	case "ZDUE":
 		now := float64(time.Now().UnixMilli()) / 1000
-		return client.Do(ctx, "ZCOUNT", t.key, "-inf", now*float64(t.perSecond)).Int64()
+		return []any{"ZCOUNT", t.key, "-inf", now * float64(t.perSecond)}
 	case "HSUM":
-		return t.sumOfHashes(ctx, client)
+		return []any{"SRANDMEMBER", t.key, maxHashes + 1}
 	}
-	return client.Do(ctx, t.command, t.key).Int64()
+	return []any{t.command, t.key}
+}
+
+// count returns the value of the term, given the reply to its request.
+func (t term) count(ctx context.Context, client *redis.Client, reply *redis.Cmd) (int64, error) {
+	if t.command == "HSUM" {
+		return t.sumOfHashes(ctx, client, reply)
+	}
+	return reply.Int64()
 }
 
 // countsAll reports whether a count of 0 means that the key is empty.
 func (t term) countsAll() bool { return t.command != "ZDUE" && t.command != "HSUM" }
 
 // sumOfHashes counts a missing hash as 0: that of a dead process expires, while the set keeps its name.
-func (t term) sumOfHashes(ctx context.Context, client *redis.Client) (sum int64, _ error) {
-	keys, err := client.SRandMemberN(ctx, t.key, maxHashes+1).Result()
+func (t term) sumOfHashes(ctx context.Context, client *redis.Client, members *redis.Cmd) (sum int64, _ error) {
+	keys, err := members.StringSlice()
 	if err != nil {
 		return 0, err
 	}

@@ -139,8 +139,9 @@ func (s *source) QueryKeys(ctx context.Context, query string) (sum float64, miss
 	defer cancel()
 	client := redis.NewClient(&options)
 	defer client.Close()
-	for _, t := range terms {
-		length, err := t.count(ctx, client)
+	replies := ask(ctx, client, terms)
+	for n, t := range terms {
+		length, err := t.count(ctx, client, replies[n])
 		if redis.HasErrorPrefix(err, "WRONGTYPE") {
 			return 0, nil, providers.Errorf(providers.InvalidConfiguration,
 				"key %q is not a %s, which %s needs", t.key, keyTypes[t.command], t.command)

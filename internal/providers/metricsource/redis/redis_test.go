@@ -229,3 +229,23 @@ func TestNodesMayDifferInTheURL(t *testing.T) {
 		t.Errorf("%s, %v", text, err)
 	}
 }
+
+func TestTaskThatMovesBetweenKeysCountsOnce(t *testing.T) {
+	tier.Real(t)
+	port := freePort(t)
+	serve(t, "--port", port)("RPUSH waiting task")
+	source := open(t, redis.Settings{URL: "redis://127.0.0.1:" + port, Password: password})
+	worker := goredis.NewClient(&goredis.Options{Addr: "127.0.0.1:" + port, Password: "se cret@"})
+	defer worker.Close()
+	go func() {
+		for t.Context().Err() == nil {
+			worker.RPopLPush(t.Context(), "waiting", "running")
+			worker.RPopLPush(t.Context(), "running", "waiting")
+		}
+	}()
+	for range 200 {
+		if tasks, err := source.Query(t.Context(), "LLEN waiting + LLEN running"); tasks != 1 || err != nil {
+			t.Fatalf("one task counts as %v: %v", tasks, err)
+		}
+	}
+}
