@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/resource"
@@ -31,14 +32,32 @@ func warnOfNewQueue(ctx context.Context, c *call, g *pb.Group) {
 	namespace, _ := resource.SplitName(g.Name)
 	sources, _ := listByID[*pb.MetricSource](ctx, conn, resource.MetricSources, namespace)
 	_, rules, _ := resource.Rules.List(ctx, conn, resource.Query{Parent: g.Name}, 0)
-	since := g.Refresh.GetStartTime().AsTime().Add(-applyLead)
+	start := g.Refresh.GetStartTime().AsTime()
 	for _, m := range rules {
 		rule := m.(*pb.Rule)
 		source := sources[sourceReadBy(rule)]
-		hasChanged := rule.GetUpdateTime().AsTime().After(since) || source.GetUpdateTime().AsTime().After(since)
-		if rule.GetLoad() != nil && hasChanged {
+		hasChanged := isEditedWithDeploy(rule, start) || isEditedWithDeploy(source, start)
+		isNew := rule.GetCreateTime().AsTime().After(firstOfDeploy(g, start))
+		if rule.GetLoad() != nil && (hasChanged || isNew) {
 			c.Note("warning: a rollback keeps the recent change of rule %s or its source: if the old version reads another queue, "+
 				"its tasks start no worker until you apply the old files", resource.ShortName(rule.Name))
 		}
 	}
+}
+
+type stamped interface {
+	GetCreateTime() *timestamppb.Timestamp
+	GetUpdateTime() *timestamppb.Timestamp
+}
+
+func isEditedWithDeploy(m stamped, start time.Time) bool {
+	written := m.GetUpdateTime().AsTime()
+	return written.After(m.GetCreateTime().AsTime()) && written.After(start.Add(-applyLead))
+}
+
+// firstOfDeploy returns from when a new rule belongs to the deploy. An apply sends its rules ahead, so in a young group a
+// rule belongs to what is nearer: the group's creation or the deploy.
+func firstOfDeploy(g *pb.Group, start time.Time) time.Time {
+	age := start.Sub(g.GetCreateTime().AsTime())
+	return start.Add(-min(applyLead, age/2))
 }
