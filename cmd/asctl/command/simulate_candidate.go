@@ -23,6 +23,9 @@ func (s *simulation) loadCandidate(c *call, file string) (simulate.Candidate, er
 	if err != nil {
 		return candidate, err
 	}
+	if s.taskFile != "" {
+		all = withoutOtherServices(all)
+	}
 	documents := slices.DeleteFunc(slices.Clone(all), isHostGroup)
 	hasHosts := len(documents) < len(all)
 	first := slices.IndexFunc(documents, func(d *manifest.Document) bool { return d.Kind.Name == resource.Groups.Manifest })
@@ -58,6 +61,29 @@ func (s *simulation) loadCandidate(c *call, file string) (simulate.Candidate, er
 	}
 	candidate.Template.StopTimeout = stopTimeoutIn(all, group.Namespace, candidate.Group.Configuration.ID)
 	return candidate, nil
+}
+
+// withoutOtherServices drops the groups beside those with a load rule, such as the Redis of a converted Compose file.
+func withoutOtherServices(all []*manifest.Document) []*manifest.Document {
+	workers := map[string]bool{}
+	others := map[string]bool{}
+	for _, d := range all {
+		if rule, _ := d.Spec.(*pb.Rule); rule.GetLoad() != nil {
+			workers[d.Group] = true
+		}
+	}
+	isGroup := func(d *manifest.Document) bool { return d.Kind.Name == resource.Groups.Manifest && !isHostGroup(d) }
+	hasWorker := false
+	for _, d := range all {
+		if isGroup(d) {
+			others[d.Name] = !workers[d.Name]
+			hasWorker = hasWorker || workers[d.Name]
+		}
+	}
+	if !hasWorker {
+		return all
+	}
+	return slices.DeleteFunc(all, func(d *manifest.Document) bool { return others[d.Group] || isGroup(d) && others[d.Name] })
 }
 
 // addToCandidate returns the first mistake in a document.
