@@ -327,7 +327,7 @@ func TestBusyVersionWithoutACanaryMustAnswer(t *testing.T) {
 		w.setDesired("work", 1)
 		w.deploy("v2")
 		w.lead()
-		time.Sleep(5 * time.Second)
+		time.Sleep(15 * time.Second) // the old version may launch first, and is then replaced after 10 s
 		w.give("load", w.instances(w.uid)...)
 		time.Sleep(9 * time.Minute)
 		w.wantRefresh(autoscaling.RefreshRolledBack)
