@@ -33,10 +33,12 @@ const checksAndStops = `
 	check "$PARENTS"`
 
 func TestChecksNeedAWorkerAndStopsLoseNoTask(t *testing.T) {
+	tier.Soak(t, "projects")
 	expectOutput(t, checksAndStops, "2 2 2 1 exit 0\nlost 0 twice 0\nlost 0 twice 0\nlost 0 twice 0\n1 1 2 ")
 }
 
 func TestRQKeepsItsTaskWhileRedisRestarts(t *testing.T) {
+	tier.Soak(t, "projects")
 	const script = `
 		busybox ip link set lo up
 		python3 outage.py busybox sh -c "$LAUNCHER" sh "$RQ_STOP" rq "$VERB" --with-scheduler --job-monitoring-interval 1`
@@ -46,7 +48,6 @@ func TestRQKeepsItsTaskWhileRedisRestarts(t *testing.T) {
 // expectOutput runs a script with a network and processes of its own.
 func expectOutput(t *testing.T, script, want string) {
 	t.Helper()
-	tier.Soak(t, "projects")
 	packages := map[string]string{"rq": "python3-rq", "celery": "celery", "redis-server": "redis-server", "busybox": "busybox-static"}
 	for program, debian := range packages {
 		contracttest.NeedProgram(t, program, debian)
