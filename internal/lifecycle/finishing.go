@@ -14,12 +14,27 @@ import (
 
 // beginStop decides whether the instance may finish, and sets the step's deadline. i is the caller's own copy.
 func beginStop(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
+	allowFinish(tx, g, i)
+	i.Deadline = tx.Now().Add(LongestStop(i))
+}
+
+func allowFinish(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 	if i.Finish() == nil && MayBeBusy(g, i) && !isForced(tx.Reader, g, i, tx.Now()) {
 		limit := max(MaxBusyTime(g, i), StopTimeout(i))
 		i.ChangeTrouble(func(t *autoscaling.Trouble) { t.Finish = &autoscaling.Finish{Limit: limit} })
 		i.MachineRunning = true // also within min_uptime, so that listings notice its end
 	}
-	i.Deadline = tx.Now().Add(LongestStop(i))
+}
+
+// reserveFinish makes that decision for a launch that skips the step with its lost host, so that MissedStop knows of its
+// task. i is the caller's own copy.
+func reserveFinish(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
+	if i.State != autoscaling.TerminatingProceed || !i.HostLost || i.Served {
+		return
+	}
+	i.HostLost = false // as when the host is back
+	allowFinish(tx, g, i)
+	i.HostLost = true
 }
 
 // MaxBusyTime returns the limit for an instance that has a busy check. A deploy can raise it for the old version's tasks,

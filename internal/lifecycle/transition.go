@@ -63,6 +63,7 @@ func passTo(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, s autosca
 			FitInstance(tx.Reader, tx.Now(), g, i)
 			i.ProbeChecked, i.ProbeHealthy = false, false
 		}
+		reserveFinish(tx, g, i)
 		beginStep(tx, g, i, nextStep(tx, g, i, autoscaling.StepNone))
 		if s == autoscaling.Initial {
 			i.Deadline = tx.Now().Add(LaunchTimeout(g.For(i))) // INITIAL has no step that sets one
