@@ -55,6 +55,9 @@ func (d *days) checkDeploy() {
 		canary := g
 		canary.what = "a version gets no canary"
 		canary.progress = p.version
+		if d.isAtQuota { // an old instance has to make room
+			canary.exceptions = append(canary.exceptions, protection)
+		}
 		d.expect(canary)
 	}
 	switch {

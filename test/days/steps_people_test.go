@@ -122,6 +122,7 @@ func (d *days) drain(r dice) {
 		return
 	}
 	host := "cloud/" + pick(r, hosts...).ID
+	d.moveTime = time.Now() // a worker may leave before the command returns
 	knowsTasks := d.files.hasBusyCheck() || d.files.isSingleUse
 	if knowsTasks && d.seed%2 == 0 { // a draw would change the known seeds
 		d.isDraining = d.asctl("host", "drain", host, "--for-reboot")
