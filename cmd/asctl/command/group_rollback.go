@@ -38,7 +38,8 @@ func warnOfNewQueue(ctx context.Context, c *call, g *pb.Group) {
 		source := sources[sourceReadBy(rule)]
 		hasChanged := isEditedWithDeploy(rule, start) || isEditedWithDeploy(source, start)
 		isNew := rule.GetCreateTime().AsTime().After(firstOfDeploy(g, start))
-		if rule.GetLoad() != nil && (hasChanged || isNew) {
+		isRecent := hasChanged || isNew
+		if rule.GetLoad() != nil && isRecent {
 			c.Note("warning: a rollback keeps the recent change of rule %s or its source: if the old version reads another queue, "+
 				"its tasks start no worker until you apply the old files", resource.ShortName(rule.Name))
 		}

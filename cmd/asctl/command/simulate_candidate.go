@@ -83,7 +83,10 @@ func withoutOtherServices(all []*manifest.Document) []*manifest.Document {
 	if !hasWorker {
 		return all
 	}
-	return slices.DeleteFunc(all, func(d *manifest.Document) bool { return others[d.Group] || isGroup(d) && others[d.Name] })
+	return slices.DeleteFunc(all, func(d *manifest.Document) bool {
+		isOtherGroup := isGroup(d) && others[d.Name]
+		return isOtherGroup || others[d.Group]
+	})
 }
 
 // addToCandidate returns the first mistake in a document.
