@@ -78,6 +78,12 @@ func (o Operations) removeStaying(tx *fsm.Tx, g *autoscaling.Group, instances []
 	if r := refuseRemove(tx, g, instances, to, a); r != nil {
 		return recordRefusal(tx, g, a, r)
 	}
+	launchesFirst := !req.Decrement && g.Maintenance.LaunchFirst()
+	if launchesFirst {
+		if why := lifecycle.ObstacleToReplace(tx.Reader, g, instances, tx.Now()); why != "" {
+			return recordRefusal(tx, g, a, refuse(autoscaling.WrongState, note.NeedsReplacement(why)))
+		}
+	}
 	for n, i := range instances {
 		if i.IsForcedOut() != req.Force {
 			c := *i
@@ -86,7 +92,7 @@ func (o Operations) removeStaying(tx *fsm.Tx, g *autoscaling.Group, instances []
 			instances[n] = tx.Instance(g.UID, i.ID)
 		}
 	}
-	if !req.Decrement && g.Maintenance.LaunchFirst() {
+	if launchesFirst {
 		return o.replaceInstances(tx, g, instances, a)
 	}
 	return o.removeInstances(tx, *g, instances, to, counted, a)
@@ -95,9 +101,6 @@ func (o Operations) removeStaying(tx *fsm.Tx, g *autoscaling.Group, instances []
 // replaceInstances removes instances of a group that launches first.
 func (o Operations) replaceInstances(tx *fsm.Tx, g *autoscaling.Group, instances []*autoscaling.Instance,
 	a *capacityRequest) *autoscaling.Activity {
-	if why := lifecycle.ObstacleToReplace(tx.Reader, g, instances, tx.Now()); why != "" {
-		return recordRefusal(tx, g, a, refuse(autoscaling.WrongState, note.NeedsReplacement(why)))
-	}
 	activity := openMove(tx, *g, g.Desired, a)
 	lifecycle.NoteMissingDependencies(tx.Reader, o.Platform, g, activity)
 	lifecycle.ReplaceNamed(tx, activity, instances, a.action)

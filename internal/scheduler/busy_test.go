@@ -356,3 +356,16 @@ func TestBusyCheckStaysWhileAScaleInWaitsForIt(t *testing.T) {
 		w.after(2*time.Minute, 1, 0, 0)
 	})
 }
+
+func TestBusyInstanceIsNotForcedOutByARefusedRequest(t *testing.T) {
+	withTaskGroup(t, 1, nil, func(_ *testing.T, w *taskGroup) {
+		w.edit(func(s *autoscaling.GroupSpec) {
+			s.Maintenance = autoscaling.Maintenance{MinHealthyPercent: 100, MaxHealthyPercent: 200}
+			s.MinUptime = new(time.Minute)
+		})
+		w.give("task", w.first...)
+		w.remove(w.first[0], false)
+		w.remove(w.first[0], true) // refused, since its successor is starting
+		w.after(5*time.Minute, 1, 1, 0)
+	})
+}
