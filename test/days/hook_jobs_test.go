@@ -159,8 +159,7 @@ func (d *days) removeDuringElection(r dice) {
 		return
 	}
 	w := pick(r, d.serving...)
-	w.isRemoved = true // its signal may come before asctl returns
-	w.isRemoved = d.asctl("instance", "remove", "worker/"+w.id, "--yes")
+	d.askRemoval(w)
 	d.acceptSize()
 	clear(d.delays)
 	d.after(d.program.startTime()+2*time.Minute, func() { clear(d.delays) }) // its replacement starts a cooldown

@@ -101,6 +101,14 @@ func (d *days) breakBusyCheck(r dice) {
 	d.busyFailsUntil = time.Now().Add(length)
 }
 
+func (d *days) askRemoval(w *worker) {
+	wasRemoved := w.isRemoved
+	w.isRemoved = true // its signal may come before asctl returns
+	if !d.asctl("instance", "remove", "worker/"+w.id, "--yes") {
+		w.isRemoved = wasRemoved
+	}
+}
+
 // removeWorker removes an instance. The leader may die during its signal, and the user may lose patience.
 func (d *days) removeWorker(r dice) {
 	if len(d.serving) == 0 {
@@ -108,8 +116,7 @@ func (d *days) removeWorker(r dice) {
 	}
 	w := pick(r, d.serving...)
 	name := "worker/" + w.id
-	w.isRemoved = true // its signal may come before asctl returns
-	w.isRemoved = d.asctl("instance", "remove", name, "--yes")
+	d.askRemoval(w)
 	d.acceptSize()
 	clear(d.delays)                                                        // it may have been the canary
 	d.after(d.program.startTime()+time.Minute, func() { clear(d.delays) }) // its replacement starts a cooldown
