@@ -15,7 +15,7 @@ import (
 // The server has no codes for its errors, and most have status 500.
 var (
 	missingRight = regexp.MustCompile(`Permission check failed \((\S+), ([^)]+)\)`)
-	noSpace      = regexp.MustCompile(`(?i)no space left|out of space|insufficient free|not enough free space|quota exceeded|reached threshold`)
+	noSpace      = regexp.MustCompile(`(?i)no space left|out of space|insufficient free|enough free space|quota exceeded|reached threshold`)
 	// busy also matches what is said of a machine that has just been migrated.
 	busy       = regexp.MustCompile(`can't lock file|lock request timeout|is locked|checksum mis|no quorum|\.conf' does not exist`)
 	nodeInPath = regexp.MustCompile(`^/nodes/([^/]+)`)

@@ -239,8 +239,8 @@ func TestTaskThatMovesBetweenKeysCountsOnce(t *testing.T) {
 	defer worker.Close()
 	go func() {
 		for t.Context().Err() == nil {
-			worker.RPopLPush(t.Context(), "waiting", "running")
-			worker.RPopLPush(t.Context(), "running", "waiting")
+			worker.LMove(t.Context(), "waiting", "running", "RIGHT", "LEFT")
+			worker.LMove(t.Context(), "running", "waiting", "RIGHT", "LEFT")
 		}
 	}()
 	for range 200 {
