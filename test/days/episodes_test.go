@@ -77,6 +77,7 @@ func (d *days) pinWithJob(r dice) bool {
 
 func (d *days) unpin() {
 	d.logf("== the pin is removed")
+	d.earlyTime = time.Now() // the canary may launch before the deploy is recorded
 	d.files.pin = 0
 	d.recordScript()
 	d.apply()

@@ -15,7 +15,7 @@ type useHistory struct {
 	sampled    int
 	workTime   time.Time // of the last query with a metric above 0
 	finishTime time.Time
-	earlyTime  time.Time // of the last failed launch, rollback or standby, which is replaced whatever the queue has
+	earlyTime  time.Time // of the last failed launch, rollback, unpin or standby, which is replaced whatever the queue has
 	finished   []*worker // in service, since the last tick
 }
 
