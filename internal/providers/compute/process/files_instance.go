@@ -2,6 +2,7 @@ package process
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"strings"
 	"time"
@@ -62,6 +63,14 @@ func (p *Provider) readExit(instance string) *exit {
 	return &e
 }
 
+// awaitExit is readExit for a process that may have ended so recently that this node has yet to record it.
+func (p *Provider) awaitExit(f files) *exit {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second) // another child may have its number by now
+	defer cancel()
+	p.children.awaitReaped(ctx, f.run.PID)
+	return p.readExit(f.record.home())
+}
+
 // machine returns the current state of the instance.
 func (p *Provider) machine(f files) providers.Machine {
 	return f.machine(p, f.run != nil && p.alive(f.run.identity))
@@ -102,6 +111,8 @@ func (f files) machine(p *Provider, alive bool) providers.Machine {
 		m.State, m.Message = providers.MachineStopped, "not running"
 		if f.record.Spec.Job != nil {
 			f.exit = cmp.Or(p.readExit(m.Instance), &exit{}) // it may have ended since its files were read
+		} else if f.exit == nil {
+			f.exit = p.awaitExit(f)
 		}
 		if f.exit != nil {
 			m.Exit = f.exit.Status

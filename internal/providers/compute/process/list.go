@@ -34,9 +34,6 @@ func (p *Provider) List(ctx context.Context, _, cluster string) (providers.Listi
 	}
 	alive := p.running(ids)
 	for _, f := range all {
-		if f.run != nil && f.exit == nil && f.record.home() != f.record.Spec.Instance && !alive[f.run.identity] {
-			f.exit = p.readExit(f.record.home()) // in the directory of another instance, whose time the cache does not check
-		}
 		listing.Machines = append(listing.Machines, f.machine(p, f.run != nil && alive[f.run.identity]))
 	}
 	p.sweepIfDue(ctx)
