@@ -27,8 +27,8 @@ var knownSeeds = []struct {
 	{5003, 15}, // G7: launches of single-use workers hide the protection that holds a deploy
 	{6001, 8},  // G9: launch jobs succeed while no node leads, and their timeout passes
 	{8217, 35}, // G3: a worker protects itself, and its launch times out while the provider refuses all calls
-	{8220, 4},  // G4: an alarm takes the only worker, which is the canary
-	{8239, 3},  // G4: a bad version is deployed while the only single-use worker launches
+	{8220, 10}, // G4: an alarm takes the only worker, which is the canary
+	{8239, 10}, // G4: a bad version is deployed while the only single-use worker launches
 	{8301, 20}, // G3: a hook holds a worker that has never served, and its host falls silent
 }
 
