@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -108,7 +109,12 @@ func TestAnswersAreChargedUntilTheyAreRead(t *testing.T) {
 		} else if err := s.RecvMsg(&pb.Configuration{}); err != nil {
 			t.Fatal(err)
 		}
-		rpctest.WaitFor(t, func() bool { return budget.Held() < 300<<10 })
+		rpctest.WaitFor(t, func() bool {
+			if cancelled { // grpc leaves a response to the collector if the cancellation overtakes it
+				runtime.GC()
+			}
+			return budget.Held() < 300<<10
+		})
 		cancel()
 	}
 }
