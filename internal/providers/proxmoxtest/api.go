@@ -43,7 +43,7 @@ type API struct {
 func New(nodes int, taskTime time.Duration) *API {
 	a := &API{mux: http.NewServeMux(), cluster: Cluster{
 		Token: Token, Authority: "5A:1F:07", TaskTime: taskTime,
-		Nodes: map[string]*Node{}, VMs: map[int]*VM{}, ISOs: map[string][]byte{}, journal: map[string][]object{},
+		Nodes: map[string]*Node{}, VMs: map[int]*VM{}, ISOs: map[string][]byte{},
 	}}
 	c := &a.cluster
 	for n := 1; n <= nodes; n++ {

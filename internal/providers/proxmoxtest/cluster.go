@@ -45,13 +45,15 @@ type Cluster struct {
 	LeftDisks int
 	// KillsClones ends each clone as a kill of its process does.
 	KillsClones bool
+	// JournalLag is how long a line takes to reach the journal.
+	JournalLag time.Duration
 	// OnBoot is called when a machine starts. It may be nil.
 	OnBoot func(*VM)
 
 	tasks    []*task
 	running  []*task
 	reported time.Time
-	journal  map[string][]object // by NODE/UNIT
+	journal  []entry
 }
 
 // Node is a member of the cluster.
@@ -79,13 +81,11 @@ type VM struct {
 	heldUntil  time.Time // when a task frees its lock file
 	deleting   string    // the key of a disk whose deletion is pending
 	statistics object
+	journal    *[]entry // nil until a task has started it
 }
 
 // Runs reports whether the machine has power.
 func (v *VM) Runs() bool { return !v.Started.IsZero() }
-
-// PowerOff ends the machine as its guest would.
-func (v *VM) PowerOff() { v.Started = time.Time{} }
 
 // Machines returns the VMs that are no templates, by id.
 func (c *Cluster) Machines() (machines []*VM) {
@@ -139,9 +139,9 @@ func (c *Cluster) Backup(v *VM, d time.Duration) {
 	})
 }
 
-// CopyDisk runs a task qmmove or qmclone on the machine. As in move_vm_disk and clone_vm of the server's PVE/API2/Qemu.pm,
-// that holds the machine's lock file, and writes no lock into its configuration.
-func (c *Cluster) CopyDisk(kind string, v *VM, d time.Duration) {
+// HoldLockFile runs a task that holds the machine's lock file, and writes no lock into its configuration, as move_vm_disk
+// and clone_vm of the server's PVE/API2/Qemu.pm do.
+func (c *Cluster) HoldLockFile(kind string, v *VM, d time.Duration) {
 	v.heldUntil = time.Now().Add(d)
 	c.begin(v.Node, kind, v.ID, d-c.TaskTime, func() string { return "OK" })
 }

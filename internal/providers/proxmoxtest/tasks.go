@@ -16,6 +16,7 @@ type task struct {
 	effect         func() (status string) // at the end
 	status         string                 // "": it runs
 	warning        string                 // in its log
+	lockTime       time.Time              // until which it waits for a lock file
 	isForgotten    bool
 }
 
@@ -53,6 +54,8 @@ func (c *Cluster) readTask(r *http.Request) any {
 	switch {
 	case n < 0:
 		return badParameter("upid", "no such task")
+	case r.PathValue("part") == "log" && time.Now().Before(c.tasks[n].lockTime):
+		return []object{{"n": 1, "t": "trying to acquire lock..."}}
 	case r.PathValue("part") == "log" && c.tasks[n].warning != "":
 		return []object{{"n": 1, "t": c.tasks[n].warning}}
 	case r.PathValue("part") == "log":

@@ -92,7 +92,7 @@ func (c *Cluster) configure(r *http.Request, v *VM) any {
 func (c *Cluster) change(v *VM, kind string, effect func() string) string {
 	const lockTimeout = 10 * time.Second
 	wait := max(0, time.Until(v.heldUntil))
-	return c.begin(v.Node, kind, v.ID, min(wait, lockTimeout), func() string {
+	id := c.begin(v.Node, kind, v.ID, min(wait, lockTimeout), func() string {
 		if wait > lockTimeout {
 			return fmt.Sprintf("can't lock file '/var/lock/qemu-server/lock-%d.conf' - got timeout", v.ID)
 		}
@@ -104,6 +104,8 @@ func (c *Cluster) change(v *VM, kind string, effect func() string) string {
 		}
 		return effect()
 	})
+	c.tasks[len(c.tasks)-1].lockTime = v.heldUntil
+	return id
 }
 
 func (c *Cluster) resize(r *http.Request, v *VM) any {
@@ -151,7 +153,7 @@ func (c *Cluster) boot(v *VM) (status string) {
 	}
 	v.Started = time.Now()
 	v.Boots++
-	c.log(v, "Started "+v.scope()+".")
+	c.logStart(v)
 	if c.OnBoot != nil {
 		c.OnBoot(v)
 	}

@@ -92,13 +92,13 @@ func (p *platform) readDestruction(ctx context.Context, node, id string, end tim
 	if isRead {
 		return nil
 	}
-	var lines []struct{ T string }
-	if err := p.api.get(ctx, taskPath(id)+"/log?limit=1000", &lines); err != nil {
+	lines, err := p.api.taskLog(ctx, id)
+	if err != nil {
 		return err
 	}
 	d := destruction{end: end}
 	for _, line := range lines {
-		if found := leftDisk.FindStringSubmatch(line.T); found != nil {
+		if found := leftDisk.FindStringSubmatch(line); found != nil {
 			d.problems = append(d.problems, fmt.Sprintf(phrase.DiskIsLeft, node, found[1]))
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -89,8 +90,22 @@ func TestEndWithoutASuccessfulStopTaskMayBeNoPowerOff(t *testing.T) {
 	}
 	eachOnFake(t, map[string]end{
 		"kill for memory": {"out of memory", false, func(f *fixture, v *proxmoxtest.VM) {
-			f.With(func(c *cluster) { c.KillForMemory(v) })
+			v.KillForMemory()
 			f.failOver()
+		}},
+		"kill":               {"signal", true, func(_ *fixture, v *proxmoxtest.VM) { v.Kill(syscall.SIGTERM) }},
+		"segmentation fault": {"crashed", false, func(_ *fixture, v *proxmoxtest.VM) { v.Kill(syscall.SIGSEGV) }},
+		"kill after a reboot, and a late journal": {"crashed", false, func(f *fixture, v *proxmoxtest.VM) {
+			f.With(func(c *cluster) { c.Reboot(v, 0) })
+			for range 3 {
+				time.Sleep(10 * time.Second)
+				f.With(func(c *cluster) { c.JournalLag = 2 * time.Second })
+			}
+			v.Kill(syscall.SIGKILL)
+		}},
+		"silent kernel": {"firewall=1", false, func(f *fixture, v *proxmoxtest.VM) {
+			v.Kill(syscall.SIGKILL)
+			f.With((*cluster).ForgetKernelLog)
 		}},
 		"forbidden journal": {"Sys.Syslog", false, func(f *fixture, _ *proxmoxtest.VM) {
 			f.With(func(c *cluster) { c.Denied = "Sys.Syslog" })
@@ -126,6 +141,7 @@ func TestEndWithoutASuccessfulStopTaskMayBeNoPowerOff(t *testing.T) {
 func TestPowerOffIsOrderlyAfterItsStartHasLeftTheHistory(t *testing.T) {
 	eachOnFake(t, map[string]func(*cluster){
 		"the clock is ahead":      func(c *cluster) { c.ClockLead = time.Hour },
+		"the journal is late":     func(c *cluster) { c.JournalLag = 2 * time.Second },
 		"another node is offline": func(c *cluster) { c.Nodes["pve3"].Offline = true },
 	}, func(f *fixture, change func(*cluster)) {
 		f.With(change)
@@ -145,7 +161,7 @@ func TestPowerOffIsOrderlyAfterItsStartHasLeftTheHistory(t *testing.T) {
 func TestKillOfAFormerMachineWithTheVMIDDoesNotCount(t *testing.T) {
 	onFake(t, func(f *fixture) {
 		v := f.launch(inZone(first, "pve1"))
-		f.With(func(c *cluster) { c.KillForMemory(v) })
+		v.KillForMemory()
 		check(f.T, f.remove(first))
 		f.launch(inZone(first, "pve1")).PowerOff()
 		if m := f.wantListed(providers.MachineStopped)[0]; !m.PoweredOff {

@@ -8,14 +8,14 @@ import (
 	"github.com/asctl/as/internal/providers"
 )
 
-func TestShutdownCountsOnlyAfterTheCopyOfADisk(t *testing.T) {
-	eachOnFake(t, map[string]string{"move": "qmmove", "clone": "qmclone"}, func(f *fixture, kind string) {
+func TestShutdownCountsOnlyWithTheLockFile(t *testing.T) {
+	eachOnFake(t, map[string]string{"move": "qmmove", "clone": "qmclone", "import": "qmconfig"}, func(f *fixture, kind string) {
 		v := f.launch(newSpec(first))
 		time.Sleep(bootTime)
-		f.With(func(c *cluster) { c.CopyDisk(kind, v, 40*time.Second) })
+		f.With(func(c *cluster) { c.HoldLockFile(kind, v, 40*time.Second) })
 		f.before("/status/stop", func() { f.Error("its power is cut") })
-		f.wantError(f.Stop(f.ctx(), fence, "", first, 30*time.Second), providers.Throttled, kind)
-		f.wantError(f.Compute.(providers.Signaller).Signal(f.ctx(), fence, "", first), providers.Throttled, kind)
+		f.wantError(f.Stop(f.ctx(), fence, "", first, 30*time.Second), providers.Throttled, "another task")
+		f.wantError(f.Compute.(providers.Signaller).Signal(f.ctx(), fence, "", first), providers.Throttled, "another task")
 		time.Sleep(time.Minute)
 		check(f.T, f.Stop(f.ctx(), fence, "", first, 30*time.Second))
 		f.wantListed(providers.MachineStopped)

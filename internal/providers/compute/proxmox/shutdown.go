@@ -5,7 +5,6 @@ import (
 	"context"
 	"net/http"
 	"net/url"
-	"strconv"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -89,18 +88,16 @@ func (p *platform) shutDown(ctx context.Context, v vm) error {
 	if err := p.api.await(brief, id); err == nil || says(err, "is locked") {
 		return err
 	}
-	return p.checkNotCopied(ctx, v)
+	return p.checkHasLock(ctx, v, id)
 }
 
-// checkNotCopied returns an error while the machine is cloned, or its disk is moved. Those tasks hold its lock file, which
-// its configuration does not show. A shutdown that waits for the file looks like one that waits for the guest.
-func (p *platform) checkNotCopied(ctx context.Context, v vm) error {
-	tasks, err := p.api.tasks(ctx, v.Node, url.Values{"source": {"active"}, "vmid": {strconv.Itoa(v.VMID)}})
-	for _, t := range tasks {
-		copiesDisk := t.Type == "qmmove" || t.Type == "qmclone"
-		if copiesDisk && t.runs() {
-			return tryLater(outagePause, "VM %d gets no shutdown until task %s of %s has ended", v.VMID, t.Type, t.user())
-		}
+// checkHasLock returns an error while a shutdown waits for the machine's lock file, as during the move of a disk. Only
+// its log tells that from a wait for the guest.
+func (p *platform) checkHasLock(ctx context.Context, v vm, id string) error {
+	lines, err := p.api.taskLog(ctx, id)
+	waitsForLock := lastLineWith(lines, "trying to acquire lock") > lastLineWith(lines, " OK")
+	if waitsForLock {
+		return tryLater(outagePause, "VM %d gets no shutdown while another task works on it; see its task history", v.VMID)
 	}
 	return err
 }

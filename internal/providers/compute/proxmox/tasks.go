@@ -70,24 +70,26 @@ func (c *client) await(ctx context.Context, id string) error {
 		case isSuccess(state.ExitStatus):
 			return nil
 		default:
-			return failure(state.ExitStatus + c.loggedCause(ctx, path, state.ExitStatus))
+			return failure(state.ExitStatus + c.loggedCause(ctx, id, state.ExitStatus))
 		}
 	}
 	return tryLater(time.Second, "task %s still runs", id)
 }
 
 // loggedCause returns the line of a task's log that tells of a full storage. Its status may have only an exit code.
-func (c *client) loggedCause(ctx context.Context, path, status string) string {
-	var lines []struct{ T string }
-	if noSpace.MatchString(status) || c.get(ctx, path+"/log?limit=1000", &lines) != nil {
+func (c *client) loggedCause(ctx context.Context, id, status string) string {
+	if noSpace.MatchString(status) {
 		return ""
 	}
-	for _, line := range lines {
-		if noSpace.MatchString(line.T) {
-			return " (" + line.T + ")"
-		}
+	lines, _ := c.taskLog(ctx, id) // the status is reported without it
+	if n := slices.IndexFunc(lines, noSpace.MatchString); n >= 0 {
+		return " (" + lines[n] + ")"
 	}
 	return ""
+}
+
+func (c *client) taskLog(ctx context.Context, id string) ([]string, error) {
+	return c.lines(ctx, taskPath(id)+"/log?limit=1000")
 }
 
 // maxDiskTasks bounds the clones that run at the same time, and the deletions. More would time out at a storage's lock.
