@@ -43,6 +43,7 @@ func Spec(r fsm.Reader, i *autoscaling.Instance) (providers.MachineSpec, error) 
 	if i.ID.IsJob() {
 		specifyJob(&s, i)
 	} else {
+		s.SingleUse = g.SingleUse
 		s.Hostname = lifecycle.Hostname(r, g, v)
 	}
 	if k := r.InstanceKey(i.TokenKey); k != nil {

@@ -117,8 +117,8 @@ func (f files) machine(p *Provider, alive bool) providers.Machine {
 		if f.exit != nil {
 			m.Exit = f.exit.Status
 			m.Message = cmp.Or(f.exit.Message, m.Message)
-			isFailedJob := f.record.Spec.Job != nil && m.Exit.Code != 0
-			if isFailedJob && !strings.Contains(m.Message, phrase.LastOutput) { // its supervisor has recorded only the status
+			hasFailed := isSupervised(f.record.Spec) && m.Exit.Code != 0
+			if hasFailed && !strings.Contains(m.Message, phrase.LastOutput) { // its supervisor has recorded only the status
 				m.Message += p.lastOutput(f.record.home())
 			}
 		} else if !f.record.Halted {

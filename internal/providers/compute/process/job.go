@@ -14,11 +14,16 @@ import (
 // RunsJobs implements providers.JobRunner.
 func (p *Provider) RunsJobs() {}
 
-// supervise runs the command of a job as a child and records its exit, which only a parent can learn. It returns only
+// isSupervised reports whether the machine's exit status must outlive the node that has started it.
+func isSupervised(spec providers.MachineSpec) bool { return spec.Job != nil || spec.SingleUse }
+
+// supervise runs the command as a child and records its exit, which only a parent can learn. It returns only
 // if the command does not start.
 func (s starter) supervise(user *account, lock *os.File, file string, args, env []string) error {
 	runtime.LockOSThread()                 // Pdeathsig and the prctl belong to the thread that forks
 	signal.Notify(make(chan os.Signal, 1)) // signals to the group are for the command
+	stops := make(chan os.Signal, 1)
+	signal.Notify(stops, unix.SIGTERM)
 	sys := &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if user != nil {
 		sys.Credential = &syscall.Credential{Uid: uint32(user.UID), Gid: uint32(user.GID), NoSetGroups: os.Geteuid() != 0}
@@ -31,6 +36,7 @@ func (s starter) supervise(user *account, lock *os.File, file string, args, env 
 		return err
 	}
 	_ = unix.Close(reportDescriptor)
+	go forwardStops(stops, pid)
 	var status syscall.WaitStatus
 	if _, err := ignoringEINTR(func() (int, error) { return syscall.Wait4(pid, &status, 0, nil) }); err != nil {
 		os.Exit(1)
@@ -39,6 +45,13 @@ func (s starter) supervise(user *account, lock *os.File, file string, args, env 
 	_ = writeOnce(s.paths.instance(s.instance, exitFile), ended) // else the node that reaps this process tries
 	os.Exit(int(ended.Status.Code))
 	return nil
+}
+
+// forwardStops passes SIGTERM on to a command that has made a process group of its own, as timeout does.
+func forwardStops(stops <-chan os.Signal, pid int) {
+	for range stops {
+		_ = unix.Kill(-pid, unix.SIGTERM) // other commands lead no group, and have got the signal already
+	}
 }
 
 // notRunnable gives the error about a command the class that its machine calls for.

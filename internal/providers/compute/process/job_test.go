@@ -1,6 +1,7 @@
 package process
 
 import (
+	"errors"
 	"io"
 	"os"
 	"testing"
@@ -61,6 +62,31 @@ func TestAFailedJobQuotesItsLastLine(t *testing.T) {
 			if got := mustList(t, node)[0].Message; got != want {
 				t.Errorf("message %q, want %q", got, want)
 			}
+		}
+	}
+}
+
+func TestExitOfASingleUseInstanceOutlivesItsNode(t *testing.T) {
+	for code, want := range map[string]string{"0": "exit status 0", "3": `exit status 3; last output: "ended"`} {
+		directory := newDirectory(t)
+		first := newNode(t, directory)
+		second := newNode(t, directory)
+		spec := specOf(testInstance, "sh", "-c", "trap 'echo ended; exit "+code+"' TERM; touch ready; while :; do sleep 0.01; done")
+		spec.SingleUse = true
+		if code == "0" { // timeout leaves the process group
+			spec.Command = append([]string{"timeout", "1h"}, spec.Command...)
+		}
+		mustRun(t, first, spec)
+		waitUntil(t, "its trap", func() bool {
+			_, err := os.Stat(first.paths.instance(testInstance, workFile, "ready"))
+			return err == nil
+		})
+		if err := errors.Join(first.Close(), second.Signal(t.Context(), fenceOf(1), "", testInstance)); err != nil {
+			t.Fatal(err)
+		}
+		waitUntil(t, "its end", func() bool { return mustList(t, second)[0].State == providers.MachineStopped })
+		if m := mustList(t, second)[0]; !m.Exit.Known || m.Message != want {
+			t.Errorf("ended as %+v with %q, want %q", m.Exit, m.Message, want)
 		}
 	}
 }

@@ -2,8 +2,8 @@
 // runs in a session of its own, with an address of its own from a pool of loopback addresses.
 //
 // The package owns one directory, which all nodes on the host share. The directory is the only source of truth: whatever
-// is kept in memory can be read from it again. The provider supervises only jobs: no process stands between the kernel and
-// an instance, none is restarted, and none ends with asserver. DESIGN.md explains how a start happens exactly once
+// is kept in memory can be read from it again. The provider supervises only jobs and single-use instances. No process
+// is restarted, and none ends with asserver. DESIGN.md explains how a start happens exactly once
 // although its starter may die at any point.
 package process
 

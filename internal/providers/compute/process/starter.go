@@ -125,7 +125,7 @@ func (s starter) become() error {
 func (s starter) execute(r *record, lock *os.File, file string) error {
 	spec := r.launchSpec()
 	args, env := arguments(spec), environment(spec, r.Address, s.paths.instance(s.instance, tokenFile))
-	if spec.Job != nil {
+	if isSupervised(spec) {
 		return s.supervise(r.RunAs, lock, file, args, env)
 	}
 	// From here on the command holds the lock's descriptor.
