@@ -45,6 +45,24 @@ func TestRQKeepsItsTaskWhileRedisRestarts(t *testing.T) {
 	expectOutput(t, script, "started 1 done 1\n")
 }
 
+func TestCeleryStopsAfterAFlushAndWithPickledTasks(t *testing.T) {
+	tier.Soak(t, "projects")
+	const script = `
+		busybox ip link set lo up
+		redis-server --save '' >/dev/null &
+		until redis-cli ping >&2; do sleep 0.1; done
+		timeout 100 python3 stops.py celery 1 busybox sh -c "$LAUNCHER" sh "$CELERY_STOP" celery -A stops "$VERB" -c 1 -P "$POOL"`
+	for name, variables := range map[string]string{
+		"flush":  "POOL=prefork FLUSH=1 TASK_SECONDS=0",
+		"pickle": "POOL=threads PICKLE=1 C_FORCE_ROOT=1 TASK_SECONDS=6 BACKLOG=4",
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			expectOutput(t, "export "+variables+script, "lost 0 twice 0\n")
+		})
+	}
+}
+
 // expectOutput runs a script with a network and processes of its own.
 func expectOutput(t *testing.T, script, want string) {
 	t.Helper()

@@ -23,9 +23,12 @@ def drain(mailbox):
     time.sleep(2)
     is_prefork = "writes" in ask(mailbox, "stats")["pool"]
     quiet = 0
+    started = None
     while not is_prefork and quiet < 2:  # the other pools acknowledge nothing during a shutdown
         time.sleep(3)
-        has_tasks = ask(mailbox, "reserved") or ask(mailbox, "active", safe=True)
+        before = started
+        started = ask(mailbox, "stats")["total"]  # "reserved" ends the remote control if JSON cannot hold a task's arguments
+        has_tasks = before not in (None, started) or ask(mailbox, "active", safe=True)
         quiet = 0 if has_tasks else quiet + 1
     mailbox.cast([node], "shutdown")
 def stop(pid):
@@ -35,12 +38,13 @@ def stop(pid):
         try:
             mailbox = connect()
             with mailbox.connection as broker:
-                if any(node + ".celery.pidbox" in row for row in broker.default_channel.get_table("celery.pidbox")):
+                is_listed = any(node + ".celery.pidbox" in row for row in broker.default_channel.get_table("celery.pidbox"))
+                if is_listed or mailbox.call([node], "ping", {}, timeout=2):  # a flush or an eviction empties the list
                     absences = 0
                     return drain(mailbox)
         except Exception as error:
             print("AS tries again to stop Celery:", error, file=sys.stderr)
-        time.sleep(2)
+            time.sleep(2)
     os.kill(pid, signal.SIGTERM)  # it is not connected to this Redis, so it has no pop open there
 def watch(pid):
     is_stopping = sys.argv[3] == "as-stop"

@@ -1,8 +1,11 @@
 """Usage: stops.py LIBRARY ROUNDS COMMAND...
 
 Signals a worker in a stream of tasks, and prints how many were lost or would run twice. It is also the worker's program.
+With FLUSH set, the database is emptied under the running worker. With PICKLE, Celery's tasks have an argument that JSON lacks.
+BACKLOG tasks are sent before the signal, and each task takes TASK_SECONDS.
 """
 
+import functools
 import os
 import random
 import signal
@@ -16,8 +19,8 @@ url = os.environ["AS_QUEUE_URL"]
 redis = Redis.from_url(url)
 
 
-def work():
-    time.sleep(0.3)  # so that one runs during the stop
+def work(*_):
+    time.sleep(float(os.getenv("TASK_SECONDS", "0.3")))  # so that one runs during the stop
     redis.incr("done")
 
 
@@ -27,6 +30,9 @@ if "celery" in sys.argv[0] + sys.argv[1]:
     app = Celery(broker=url)
     app.conf.update(task_acks_late=True)
     send = app.task(name="work")(work).delay
+    if os.getenv("PICKLE"):
+        app.conf.update(accept_content=["json", "pickle"])
+        send = functools.partial(app.send_task, "work", [{1}], serializer="pickle")
     key = "celery"
 else:
     from rq import Queue
@@ -47,6 +53,12 @@ def stop_once(command):
         assert worker.poll() is None, "the worker has ended by itself"
         time.sleep(0.1)
     time.sleep(0.5 + random.random() / 4)
+    if os.getenv("FLUSH"):
+        redis.flushdb()
+        sent = 0
+    for _ in range(int(os.getenv("BACKLOG", "0"))):
+        send()
+        sent += 1
     worker.send_signal(signal.SIGSTOP)  # so that a task and the signal arrive together
     send()
     sent += 1
