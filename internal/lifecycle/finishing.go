@@ -175,6 +175,30 @@ func RecordSignal(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID, 
 	PutInstance(tx, &c)
 }
 
+// GainsTime reports whether the instance has had its signal, and max_busy_time was raised above its limit.
+func GainsTime(g *autoscaling.Group, i *autoscaling.Instance) bool {
+	awaitsKill := i.IsFinishing() && i.Finish().SignalTime != 0 && !i.IsForcedOut()
+	return awaitsKill && g.BusyCheck != nil && g.BusyCheck.MaxBusyTime > i.Finish().Limit
+}
+
+// ExtendFinish records the later kill of an instance that gains time.
+func ExtendFinish(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID) {
+	g := tx.Group(group)
+	i := LiveInstance(tx, group, id)
+	if i == nil || !GainsTime(g, i) {
+		return
+	}
+	c := *i
+	f := autoscaling.Finish{SignalTime: i.Finish().SignalTime, Limit: g.BusyCheck.MaxBusyTime}
+	c.ChangeTrouble(func(t *autoscaling.Trouble) { t.Finish = &f })
+	c.StatusReason = note.Signalled(f.KillTime())
+	if i.StatusReason.SameCode(note.CannotSignal("", "")) {
+		c.StatusReason = note.CannotSignal(i.Provider, f.KillTime())
+	}
+	c.Deadline = f.SignalTime.Add(LongestStop(&c))
+	PutInstance(tx, &c)
+}
+
 // LeastSignalPause is the first pause between two shutdowns of a guest. It grows to a quarter of the time since the first.
 const LeastSignalPause = 15 * time.Second
 
@@ -197,6 +221,8 @@ func KillDue(r fsm.Reader, i *autoscaling.Instance, now autoscaling.Time, answer
 		return "", timeoutEnd
 	case isForced(r, g, i, now):
 		return note.KilledForced(), 0
+	case GainsTime(g, i): // ExtendFinish comes first
+		return "", 0
 	case now >= f.KillTime():
 		return note.KilledBusy(f.Limit), 0
 	}

@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"slices"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
@@ -22,6 +24,27 @@ func KillOf(r fsm.Reader, i *autoscaling.Instance, now autoscaling.Time, answers
 	}
 	why, wake := lifecycle.KillDue(r, i, now, answers)
 	return Machine{Action: Kill, Instance: i, why: why}, why != "", wake
+}
+
+// decideLongerFinishes passes a raised max_busy_time on to the instances that are finishing already.
+func (l *look) decideLongerFinishes() {
+	group := l.g.UID
+	if l.r.Counts(group).Usage.Finishing == 0 {
+		return
+	}
+	var due []autoscaling.InstanceID
+	for i := range l.r.Instances(group) {
+		if lifecycle.GainsTime(l.g, i) {
+			due = append(due, i.ID)
+		}
+	}
+	for some := range slices.Chunk(due, maxPerDecision) {
+		l.decide("longer finish", func(tx *fsm.Tx) {
+			for _, id := range some {
+				lifecycle.ExtendFinish(tx, group, id)
+			}
+		})
+	}
 }
 
 func signalled(i *autoscaling.Instance, isSent bool) Fact {

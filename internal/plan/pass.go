@@ -90,6 +90,7 @@ func Look(r fsm.Reader, group autoscaling.UID, now autoscaling.Time, outside Out
 	}
 	l.decideExclusive()
 	l.decideSingleUse()
+	l.decideLongerFinishes()
 	l.decideInstances(1)
 	l.decideUnnamed()
 	l.decideHookJobs()

@@ -224,6 +224,25 @@ func TestBusyInstancesOutlastAScaleInUntilMaxBusyTime(t *testing.T) {
 	})
 }
 
+func TestFinishingInstanceGainsTimeButLosesNone(t *testing.T) {
+	withTaskGroup(t, 1, nil, func(t *testing.T, w *taskGroup) {
+		w.give("task", w.first...)
+		w.deploy("v2")
+		w.after(15*time.Minute, 1, 1, 0)
+		for _, limit := range []time.Duration{3 * time.Hour, time.Minute} {
+			check := &autoscaling.BusyCheck{Command: []string{"busy"}, MaxBusyTime: limit}
+			w.edit(func(s *autoscaling.GroupSpec) { s.BusyCheck = check })
+			w.after(time.Second, 1, 1, 0)
+		}
+		w.otherNodeLeads()
+		w.after(160*time.Minute, 1, 1, 0)
+		if lifecycle.HasCondition(w.View().Group(w.uid), autoscaling.ConditionInstanceOverdue) {
+			t.Error("a finishing instance is overdue")
+		}
+		w.after(10*time.Minute, 1, 0, 1)
+	})
+}
+
 func TestBusyAfterTheCheckStillFinishes(t *testing.T) {
 	withTaskGroup(t, 1, nil, func(_ *testing.T, w *taskGroup) {
 		w.setDesired("work", 0)
