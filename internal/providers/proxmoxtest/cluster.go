@@ -80,6 +80,7 @@ type VM struct {
 	shutdown   time.Time // when the last request that it has ignored times out
 	heldUntil  time.Time // when a task frees its lock file
 	deleting   string    // the key of a disk whose deletion is pending
+	isOnBridge bool
 	statistics object
 	journal    *[]entry // nil until a task has started it
 }

@@ -44,11 +44,36 @@ func (v *VM) exit(tapState, result string) {
 		return
 	}
 	v.Started = time.Time{}
-	v.log("", fmt.Sprintf("kernel: tap%di0%s: left allmulticast mode", v.ID, tapState))
+	v.unplug(tapState)
 	v.log(v.scope(), "systemd[1]: "+v.scope()+": "+result)
 }
 
+// LoseBridge takes the running machine off its bridge, as a restart of the node's network does.
+func (v *VM) LoseBridge() { v.unplug("") }
+
+func (v *VM) unplug(tapState string) {
+	if v.isOnBridge {
+		v.log("", fmt.Sprintf("kernel: tap%di0%s: left allmulticast mode", v.ID, tapState))
+	}
+	v.isOnBridge = false
+}
+
+// BackUpStopped runs a QEMU without a guest for the backup of a machine that is off. Neither its start nor its end has a task.
+func (c *Cluster) BackUpStopped(v *VM, d time.Duration) {
+	v.Config["lock"] = "backup"
+	v.Started = time.Now()
+	v.Halt = "prelaunch"
+	c.logStart(v)
+	c.begin(v.Node, "vzdump", 0, d, func() string {
+		v.PowerOff()
+		v.Halt = ""
+		delete(v.Config, "lock")
+		return "OK"
+	})
+}
+
 func (c *Cluster) logStart(v *VM) {
+	v.isOnBridge = true
 	v.journal = &c.journal
 	v.log(v.scope(), "systemd[1]: Started "+v.scope()+".")
 	v.log("", fmt.Sprintf("kernel: tap%di0: entered allmulticast mode", v.ID))

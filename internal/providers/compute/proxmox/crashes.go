@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/asctl/as/internal/providers"
 )
@@ -14,13 +15,13 @@ func (r resource) hasCrashed() bool {
 }
 
 // explainOwnEnd tells a power-off from a crash, neither of which has a task. It is a power-off only if the journal shows that.
-func (p *platform) explainOwnEnd(ctx context.Context, v *vm) error {
+func (p *platform) explainOwnEnd(ctx context.Context, v *vm, start time.Time) error {
 	s := &v.server
 	if seen := p.lastSighting(v.VMID); seen.hasCrashed() {
 		s.Message = "it is off, and was last seen halted (" + seen.Status + ")"
 		return nil
 	}
-	logged, err := p.loggedExit(ctx, *v)
+	logged, err := p.loggedExit(ctx, *v, start)
 	isTemporary := hasClass(err, providers.Throttled, providers.Unauthorized) || ctx.Err() != nil
 	switch {
 	case says(err, "Sys.Syslog"):
@@ -39,7 +40,7 @@ func (p *platform) explainOwnEnd(ctx context.Context, v *vm) error {
 		s.Message = "its QEMU has crashed or was killed; see the journal of Proxmox node " + v.Node
 	case logged == unloggedExit:
 		s.Message = "it is off, and the journal of Proxmox node " + v.Node + " shows no power-off: " +
-			"it must keep the level info, and net0 on Open vSwitch needs firewall=1"
+			"it must keep the level info, net0 must stay on its bridge, and net0 on Open vSwitch needs firewall=1"
 	default:
 		s.PoweredOff = true
 		s.Message = "it was powered off"

@@ -103,7 +103,7 @@ func (p *platform) explainEnd(ctx context.Context, overview *overview, v *vm) er
 		s.Interrupted = true
 		s.Message = "it is off, and the task history of Proxmox node " + v.Node + " is too short to show why"
 	default:
-		return p.explainOwnEnd(ctx, v)
+		return p.explainOwnEnd(ctx, v, start)
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -103,6 +104,17 @@ func TestEndWithoutASuccessfulStopTaskMayBeNoPowerOff(t *testing.T) {
 			}
 			v.Kill(syscall.SIGKILL)
 		}},
+		"kill before a backup":            {"crashed", false, beforeBackup(func(v *proxmoxtest.VM) { v.Kill(syscall.SIGKILL) })},
+		"kill for memory before a backup": {"out of memory", false, beforeBackup((*proxmoxtest.VM).KillForMemory)},
+		"kill after a restart of the network": {"shows no power-off", false, func(_ *fixture, v *proxmoxtest.VM) {
+			v.LoseBridge()
+			time.Sleep(5 * time.Minute)
+			v.Kill(syscall.SIGKILL)
+		}},
+		"stalled journal": {"cannot be read", true, func(f *fixture, _ *proxmoxtest.VM) {
+			time.Sleep(time.Hour)
+			f.With(func(c *cluster) { c.JournalLag = 10 * time.Minute })
+		}},
 		"silent kernel": {"firewall=1", false, func(f *fixture, v *proxmoxtest.VM) {
 			v.Kill(syscall.SIGKILL)
 			f.With((*cluster).ForgetKernelLog)
@@ -135,6 +147,40 @@ func TestEndWithoutASuccessfulStopTaskMayBeNoPowerOff(t *testing.T) {
 			f.Errorf("listed as: %s; interrupted: %t", m.Message, m.Interrupted)
 		}
 		check(f.T, f.remove(first))
+	})
+}
+
+func beforeBackup(end func(*proxmoxtest.VM)) func(*fixture, *proxmoxtest.VM) {
+	return func(f *fixture, v *proxmoxtest.VM) {
+		end(v)
+		time.Sleep(5 * time.Second)
+		f.With(func(c *cluster) { c.BackUpStopped(v, 20*time.Second) })
+		time.Sleep(30 * time.Second)
+	}
+}
+
+func TestPowerOffBeforeABackupIsOrderly(t *testing.T) {
+	onFake(t, func(f *fixture) {
+		beforeBackup((*proxmoxtest.VM).PowerOff)(f, f.launch(newSpec(first)))
+		if m := f.wantListed(providers.MachineStopped)[0]; !m.PoweredOff {
+			f.Errorf("listed as: %s", m.Message)
+		}
+	})
+}
+
+func TestPowerOffIsOrderlyAfterOneBrokenReadOfTheJournal(t *testing.T) {
+	onFake(t, func(f *fixture) {
+		f.launch(newSpec(first)).PowerOff()
+		var hasBroken atomic.Bool
+		f.intercept = func(r *http.Request) (*http.Response, error) {
+			if strings.HasSuffix(r.URL.Path, "/syslog") && !hasBroken.Swap(true) {
+				return nil, syscall.ECONNRESET
+			}
+			return f.API.RoundTrip(r)
+		}
+		if m := f.wantListed(providers.MachineStopped)[0]; !m.PoweredOff || !hasBroken.Load() {
+			f.Errorf("listed as: %s", m.Message)
+		}
 	})
 }
 

@@ -2,6 +2,7 @@ package proxmox
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/url"
 	"slices"
@@ -25,22 +26,56 @@ const (
 
 const (
 	maxJournalLines = 20_000
+	maxJournalReads = 3
 	journalLag      = 500 * time.Millisecond
+	// exitTime is how long QEMU may outlive its tap device.
+	exitTime = time.Minute
 )
 
 // tapMargins are how far from the end of QEMU that of its tap device is sought. The wider one is for the hour that
 // repeats when summer time ends, since the API has only local times.
-var tapMargins = []time.Duration{time.Minute, time.Hour + time.Minute}
+var tapMargins = []time.Duration{exitTime, time.Hour + exitTime}
 
-// loggedExit reads how the machine's last QEMU has ended. Its scope has its own output, and the time of its end.
-func (p *platform) loggedExit(ctx context.Context, v vm) (exit, error) {
+// qemuRun has the lines of a machine's scope about one process of QEMU.
+type qemuRun struct {
+	lines     []string
+	end       string // "": it is not logged
+	nextStart string // "": it is the last
+}
+
+// loggedExit reads how the QEMU of the guest with that start has ended. Each backup since then may have run another one,
+// which looks the same in the journal. So all that may be the guest's must have an orderly exit.
+func (p *platform) loggedExit(ctx context.Context, v vm, start time.Time) (exit, error) {
 	ctx, cancel := context.WithTimeout(ctx, nodeTimeout/2)
 	defer cancel()
-	lines, err := p.lastRun(ctx, v)
-	if err != nil || len(lines) == 0 {
+	runs, err := p.endedRuns(ctx, v)
+	if err != nil || len(runs) == 0 {
 		return unloggedExit, err
 	}
-	for _, line := range lines {
+	if len(runs) > 1 {
+		backups, err := p.api.countBackups(ctx, v.Node, start)
+		if err != nil {
+			return unloggedExit, err
+		}
+		runs = runs[max(0, len(runs)-1-backups):]
+	}
+	for _, run := range slices.Backward(runs) {
+		if found, err := p.exitOf(ctx, v, run); found != orderlyExit {
+			return found, err
+		}
+	}
+	return orderlyExit, nil
+}
+
+// countBackups counts those of all machines, since the task of a job does not name them.
+func (c *client) countBackups(ctx context.Context, node string, since time.Time) (int, error) {
+	tasks, err := c.tasks(ctx, node, url.Values{"typefilter": {"vzdump"}, "source": {"all"}, "limit": {"5000"}})
+	isEarlier := func(t task) bool { return !t.isWithin(time.Since(since)) }
+	return len(slices.DeleteFunc(tasks, isEarlier)), err
+}
+
+func (p *platform) exitOf(ctx context.Context, v vm, run qemuRun) (exit, error) {
+	for _, line := range run.lines {
 		switch {
 		case strings.Contains(line, "result 'oom-kill'"), strings.Contains(line, "OOM killer"):
 			return killForMemory, nil
@@ -48,12 +83,11 @@ func (p *platform) loggedExit(ctx context.Context, v vm) (exit, error) {
 			return terminationBySignal, nil
 		}
 	}
-	end, err := localTimeOf(lines[len(lines)-1], time.Now().Add(p.api.clock.lead()))
-	if err != nil {
-		return unloggedExit, err
+	if run.end == "" {
+		return unloggedExit, nil
 	}
 	for _, margin := range tapMargins {
-		found, err := p.exitByTap(ctx, v, end.Add(-margin), end.Add(margin))
+		found, err := p.exitByTap(ctx, v, run, margin)
 		if err != nil || found != unloggedExit {
 			return found, err
 		}
@@ -61,38 +95,65 @@ func (p *platform) loggedExit(ctx context.Context, v vm) (exit, error) {
 	return unloggedExit, nil
 }
 
-// lastRun returns the lines of the machine's scope since its last start, once they show its end. It returns none if the
-// journal has neither.
-func (p *platform) lastRun(ctx context.Context, v vm) ([]string, error) {
+// endedRuns returns the runs that the journal has, once it shows the end of the last.
+func (p *platform) endedRuns(ctx context.Context, v vm) ([]qemuRun, error) {
 	scope := fmt.Sprint(v.VMID, ".scope")
 	since := v.mark.Created.Add(p.api.clock.lead()).AddDate(0, 0, -1) // the node reads it in its own time zone
 	for {
 		lines, err := p.api.journal(ctx, v.Node, url.Values{"service": {scope}, "since": {since.Format(time.DateOnly)}})
-		start := lastLineWith(lines, "systemd[1]: Started ")
-		end := lastLineWith(lines, "systemd[1]: "+scope+": ")
-		switch {
-		case end > start:
-			return lines[start+1:], nil
-		case start < 0:
-			return nil, err
-		case providers.Pause(ctx, journalLag) != nil:
-			return nil, nil
+		runs := runsIn(lines, scope)
+		if len(runs) == 0 || runs[len(runs)-1].end != "" {
+			return runs, err
+		}
+		if providers.Pause(ctx, journalLag) != nil {
+			return nil, errors.New("the end of QEMU has not reached it in time")
 		}
 	}
 }
 
+func runsIn(lines []string, scope string) []qemuRun {
+	runs := []qemuRun{{}} // one whose start has left the journal
+	for _, line := range lines {
+		run := &runs[len(runs)-1]
+		run.lines = append(run.lines, line)
+		switch {
+		case strings.Contains(line, "systemd[1]: Started "):
+			run.nextStart = line
+			runs = append(runs, qemuRun{})
+		case strings.Contains(line, "systemd[1]: "+scope+": "):
+			run.end = line
+		}
+	}
+	if runs[0].end == "" {
+		return runs[1:]
+	}
+	return runs
+}
+
 // exitByTap tells an orderly exit from a crash. QEMU takes its tap device off the bridge before it exits. If it dies,
 // the kernel does that while it unregisters the device, and says so.
-func (p *platform) exitByTap(ctx context.Context, v vm, since, until time.Time) (exit, error) {
-	lines, err := p.api.journal(ctx, v.Node, url.Values{"since": {since.Format(time.DateTime)}, "until": {until.Format(time.DateTime)}})
+func (p *platform) exitByTap(ctx context.Context, v vm, run qemuRun, margin time.Duration) (exit, error) {
+	end, err := localTimeOf(run.end, time.Now().Add(p.api.clock.lead()))
+	if err != nil {
+		return unloggedExit, err
+	}
+	period := url.Values{"since": {end.Add(-margin).Format(time.DateTime)}, "until": {end.Add(margin).Format(time.DateTime)}}
+	lines, err := p.api.journal(ctx, v.Node, period)
 	mayLackItsEnd := len(lines) == maxJournalLines
 	if err != nil || mayLackItsEnd {
 		return unloggedExit, err
+	}
+	if n := slices.Index(lines, run.nextStart); n >= 0 && run.nextStart != "" {
+		lines = lines[:n]
 	}
 	for _, line := range slices.Backward(lines) {
 		_, event, _ := strings.Cut(line, fmt.Sprintf(" kernel: tap%di0", v.VMID))
 		switch event {
 		case ": left allmulticast mode":
+			left, err := localTimeOf(line, end)
+			if err != nil || end.Sub(left) > exitTime { // a restart of the node's network has the same line
+				return unloggedExit, err
+			}
 			return orderlyExit, nil
 		case " (unregistering): left allmulticast mode":
 			return crash, nil
@@ -103,10 +164,16 @@ func (p *platform) exitByTap(ctx context.Context, v vm, since, until time.Time) 
 	return unloggedExit, nil
 }
 
-// journal returns the node's first lines that match the filter.
+// journal returns the node's first lines that match the filter. It repeats a broken read, since an end is judged only once.
 func (c *client) journal(ctx context.Context, node string, filter url.Values) (lines []string, err error) {
 	filter.Set("limit", strconv.Itoa(maxJournalLines))
-	return c.lines(ctx, "/nodes/"+node+"/syslog?"+filter.Encode())
+	for reads := 1; ; reads++ {
+		lines, err = c.lines(ctx, "/nodes/"+node+"/syslog?"+filter.Encode())
+		mayRepeat := reads < maxJournalReads && hasClass(err, providers.UnknownOutcome, providers.Unavailable)
+		if !mayRepeat || providers.Pause(ctx, journalLag) != nil {
+			return lines, err
+		}
+	}
 }
 
 // lines reads a journal, or the log of a task.
