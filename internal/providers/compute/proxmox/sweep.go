@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling/phrase"
@@ -84,7 +85,7 @@ func (p *platform) sweep(ctx context.Context, cluster string, earlier map[int]st
 	known := p.allKnown()
 	for _, f := range files {
 		v, isKnown := known[f.vmid]
-		isAnothers := isKnown && v.mark.VMID == f.vmid && v.mark.Seed != f.volume
+		isAnothers := isKnown && !v.mayNeedSeed(f.volume)
 		mayBeInUse := s.shows(f.vmid) && !isAnothers
 		if f.owner != p.ownerOf(cluster) || mayBeInUse {
 			continue
@@ -100,6 +101,19 @@ func (p *platform) sweep(ctx context.Context, cluster string, earlier map[int]st
 		}
 	}
 	return problems, pause
+}
+
+// mayNeedSeed goes by the drives of a machine without a mark of its own. Those of a locked one may be incomplete.
+func (v vm) mayNeedSeed(volume string) bool {
+	if v.mark.VMID == v.VMID {
+		return v.mark.Seed == volume
+	}
+	for _, value := range v.config {
+		if strings.Contains(string(value), volume) {
+			return true
+		}
+	}
+	return v.Lock != ""
 }
 
 // settle deletes a seed whose machine is not visible, or returns why that still exists.
