@@ -67,6 +67,8 @@
 //   - A deploy moves a single-use group without a busy check, and its load rule, to another queue. It may be rolled back.
 //   - A deploy meets a quota that leaves no room for the machine of a launch job.
 //
+// Between episodes, one update drops the busy check and lowers the size below the number of tasks. It has to be refused.
+//
 // To add a behavior of workers, extend program and work. A way of scaling is a feature, and a command or an accident
 // is one of steps. checkCutTask, checkVictim and checkKill judge G3. Any new draw changes the seeds of seeds_test.go, unless
 // it comes last from its dice.

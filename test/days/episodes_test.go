@@ -30,6 +30,7 @@ func (d *days) planEpisodes(r dice, pause time.Duration) {
 		if d.isCalm() && episode(d, own) {
 			d.planEpisodes(r, r.minutes(120, 300))
 		} else {
+			d.shrinkWithoutCheck(own)
 			d.planEpisodes(r, 2*time.Minute)
 		}
 	})

@@ -4,6 +4,11 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"google.golang.org/protobuf/types/known/fieldmaskpb"
+
+	"github.com/asctl/as/cmd/asctl/client"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
 // firstWorkSeed is the first seed that may have a busy check or single use. Each lower one keeps the days in which it
@@ -99,6 +104,26 @@ func (d *days) breakBusyCheck(r dice) {
 	d.logf("== the busy check fails for %s", length)
 	d.busyFailsFrom = time.Now()
 	d.busyFailsUntil = time.Now().Add(length)
+}
+
+// shrinkWithoutCheck tries an update that drops the busy check and leaves fewer places than tasks. Outside a deploy no
+// instance would keep its check, so AS has to refuse. A single-use group keeps its tasks without a check.
+func (d *days) shrinkWithoutCheck(r dice) {
+	busy := count(d.serving, (*worker).isBusy)
+	needsCheck := d.files.hasBusyCheck() && !d.files.isSingleUse && busy > 0
+	if !needsCheck || !d.isCalm() || !r.oneIn(10) {
+		return
+	}
+	size := int32(r.IntN(busy))
+	field := pick(r, "desired_capacity", "max_size")
+	_, err := callAs(d, d.token, pb.NewGroupServiceClient(d).UpdateGroup, &pb.UpdateGroupRequest{
+		Group:      &pb.Group{Name: groupName, MinSize: &size, MaxSize: &size, DesiredCapacity: &size},
+		UpdateMask: &fieldmaskpb.FieldMask{Paths: []string{"busy_check", "min_size", field}},
+	})
+	d.logf("== an update drops the busy check, with %s %d: %v", field, size, err)
+	if client.Reason(err) != "WRONG_STATE" {
+		d.breakf(tasks, "an update that drops the check of %d busy workers and shrinks their group gets no WRONG_STATE", busy)
+	}
 }
 
 func (d *days) askRemoval(w *worker) {
