@@ -86,6 +86,8 @@ func (d *days) unpin() {
 	isBack := int(group.GetLaunchConfiguration().GetVersion()) == d.files.version
 	if !isBack || group.GetRefresh().GetId() != d.group.GetRefresh().GetId() {
 		d.deploy = &deploy{version: d.files.version, wasEmpty: d.desired == 0}
+	} else if d.deploy != nil { // the pin's refresh has to end, and leave no instance
+		d.deploy.isRegretted = true
 	}
 }
 
