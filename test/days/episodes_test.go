@@ -68,6 +68,11 @@ func (d *days) pinWithJob(r dice) bool {
 	d.apply("--prune")
 	if !r.oneIn(3) {
 		d.after(r.minutes(4, 20), func() {
+			state := d.group.GetRefresh().GetState()
+			if state == pb.Refresh_ROLLING_BACK || state == pb.Refresh_ROLLED_BACK { // checkOutcome judges that
+				return
+			}
+			d.earlyTime = time.Now() // its launches may begin before the command returns
 			d.mustAsctl("group", "rollback", "worker")
 			d.deploy = &deploy{version: earlier, isRegretted: true}
 		})
