@@ -49,11 +49,19 @@ func (v *VM) exit(tapState, result string) {
 }
 
 // LoseBridge takes the running machine off its bridge, as a restart of the node's network does.
-func (v *VM) LoseBridge() { v.unplug("") }
+func (v *VM) LoseBridge() {
+	v.logPort("disabled")
+	v.unplug("")
+}
+
+func (v *VM) logPort(state string) {
+	v.log("", fmt.Sprintf("kernel: vmbr0: port 2(tap%di0) entered %s state", v.ID, state))
+}
 
 func (v *VM) unplug(tapState string) {
 	if v.isOnBridge {
 		v.log("", fmt.Sprintf("kernel: tap%di0%s: left allmulticast mode", v.ID, tapState))
+		v.logPort("disabled")
 	}
 	v.isOnBridge = false
 }
@@ -76,7 +84,9 @@ func (c *Cluster) logStart(v *VM) {
 	v.isOnBridge = true
 	v.journal = &c.journal
 	v.log(v.scope(), "systemd[1]: Started "+v.scope()+".")
+	v.logPort("disabled")
 	v.log("", fmt.Sprintf("kernel: tap%di0: entered allmulticast mode", v.ID))
+	v.logPort("forwarding")
 }
 
 func (v *VM) log(unit, text string) {

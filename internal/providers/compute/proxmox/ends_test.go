@@ -108,7 +108,6 @@ func TestEndWithoutASuccessfulStopTaskMayBeNoPowerOff(t *testing.T) {
 		"kill for memory before a backup": {"out of memory", false, beforeBackup((*proxmoxtest.VM).KillForMemory)},
 		"kill after a restart of the network": {"shows no power-off", false, func(_ *fixture, v *proxmoxtest.VM) {
 			v.LoseBridge()
-			time.Sleep(5 * time.Minute)
 			v.Kill(syscall.SIGKILL)
 		}},
 		"stalled journal": {"cannot be read", true, func(f *fixture, _ *proxmoxtest.VM) {

@@ -34,7 +34,7 @@ const (
 
 // tapMargins are how far from the end of QEMU that of its tap device is sought. The wider one is for the hour that
 // repeats when summer time ends, since the API has only local times.
-var tapMargins = []time.Duration{exitTime, time.Hour + exitTime}
+var tapMargins = []time.Duration{2 * exitTime, time.Hour + 2*exitTime}
 
 // qemuRun has the lines of a machine's scope about one process of QEMU.
 type qemuRun struct {
@@ -146,12 +146,13 @@ func (p *platform) exitByTap(ctx context.Context, v vm, run qemuRun, margin time
 	if n := slices.Index(lines, run.nextStart); n >= 0 && run.nextStart != "" {
 		lines = lines[:n]
 	}
-	for _, line := range slices.Backward(lines) {
+	for n, line := range slices.Backward(lines) {
 		_, event, _ := strings.Cut(line, fmt.Sprintf(" kernel: tap%di0", v.VMID))
 		switch event {
 		case ": left allmulticast mode":
 			left, err := localTimeOf(line, end)
-			if err != nil || end.Sub(left) > exitTime { // a restart of the node's network has the same line
+			isByOthers := end.Sub(left) > exitTime || isPortDown(lines[:n], v.VMID)
+			if err != nil || isByOthers {
 				return unloggedExit, err
 			}
 			return orderlyExit, nil
@@ -162,6 +163,13 @@ func (p *platform) exitByTap(ctx context.Context, v vm, run qemuRun, margin time
 		}
 	}
 	return unloggedExit, nil
+}
+
+// isPortDown reports whether the machine's port of the bridge is disabled after the lines. A restart of the node's network
+// disables the port before it takes the device off the bridge, and QEMU's exit does so afterwards.
+func isPortDown(lines []string, vmid int) bool {
+	n := lastLineWith(lines, fmt.Sprintf("(tap%di0) entered ", vmid))
+	return n >= 0 && strings.HasSuffix(lines[n], "disabled state")
 }
 
 // journal returns the node's first lines that match the filter. It repeats a broken read, since an end is judged only once.
