@@ -35,6 +35,18 @@ func hostnameHomes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configurat
 	return append(own, shared...)
 }
 
+// writtenHomes is hostnameHomes for one instance. A volume that has come with a later version is not among them, although
+// a rollback would inherit it.
+func writtenHomes(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) []*autoscaling.VolumeHome {
+	v := r.ConfigurationVersion(i.Configuration, i.Version)
+	return slices.DeleteFunc(hostnameHomes(r, g, v), func(home *autoscaling.VolumeHome) bool {
+		namesIt := func(version *autoscaling.ConfigurationVersion) bool {
+			return slices.Contains(g.FollowedVolumes(version), home.Name)
+		}
+		return i.Served && !namesIt(v) && slices.ContainsFunc(VersionsInUse(r, g), namesIt)
+	})
+}
+
 // HomesWithoutHostname returns the records that should have the host name of the version's machines, if none has one.
 func HomesWithoutHostname(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) []*autoscaling.VolumeHome {
 	homes := hostnameHomes(r, g, v)
@@ -90,7 +102,7 @@ func renamedHomes(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) (
 		return nil
 	}
 	v := r.ConfigurationVersion(i.Configuration, i.Version)
-	homes := hostnameHomes(r, g, v)
+	homes := writtenHomes(r, g, i)
 	if len(homes) == 0 || AwaitsMove(r, g) {
 		return nil
 	}
@@ -124,7 +136,7 @@ func lastConfiguredHostname(r fsm.Reader, g *autoscaling.Group) string {
 func generatedHostname(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, homes []*autoscaling.VolumeHome) string {
 	id := i.MachineID
 	if last := LastServed(r, g); id == "" && last != nil {
-		before := hostnameHomes(r, g, r.ConfigurationVersion(last.Configuration, last.Version))
+		before := writtenHomes(r, g, last)
 		if slices.ContainsFunc(homes, func(home *autoscaling.VolumeHome) bool { return slices.Contains(before, home) }) {
 			id = last.MachineID
 		}

@@ -44,3 +44,18 @@ func TestAGainedVolumeHasTheHostnameOfItsFirstWriter(t *testing.T) {
 		t.Errorf("the volume has the host name %q, want %q", got, want)
 	}
 }
+
+func TestAGainedNamedVolumeHasTheHostnameOfItsFirstWriter(t *testing.T) {
+	w := newVolumeWorld(t, 1, 6, map[string]int{})
+	w.play("label h0 h0; default/db exclusive on=h0; 1m")
+	volume := hostVolume{"h0", "data"}
+	w.check = func() {
+		if w.disks.creators[volume] != "" { // an engine reports the first mount at a path before its container starts
+			w.disks.kept.last[volume] = groupPath{"namespaces/default/groups/db", declaredPath}
+		}
+	}
+	w.play("default/db mount=data; 3m")
+	if got := w.view().VolumeHome("sim", "data").Hostnames.Of("db"); got != w.hostnameOf("db") {
+		t.Errorf("the volume has the host name %q, want %q", got, w.hostnameOf("db"))
+	}
+}
