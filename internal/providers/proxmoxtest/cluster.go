@@ -45,6 +45,8 @@ type Cluster struct {
 	LeftDisks int
 	// KillsClones ends each clone as a kill of its process does.
 	KillsClones bool
+	// StatisticsHang keeps the last report, as Proxmox does for five minutes while pvestatd waits for a storage.
+	StatisticsHang bool
 	// JournalLag is how long a line takes to reach the journal.
 	JournalLag time.Duration
 	// OnBoot is called when a machine starts. It may be nil.

@@ -73,7 +73,7 @@ func (c *Cluster) listVMs(r *http.Request) any {
 
 // report renews the statistics if they are due.
 func (c *Cluster) report() {
-	if time.Since(c.reported) < statisticsPause {
+	if c.StatisticsHang || time.Since(c.reported) < statisticsPause {
 		return
 	}
 	c.reported = time.Now()

@@ -18,12 +18,18 @@ type sighting struct {
 }
 
 // noteSightings records the machines whose QEMU runs. The caller holds the mutex.
+// While a node sends no statistics, Proxmox repeats its last ones for five minutes. Only the uptime shows that.
 func (p *platform) noteSightings(s *overview) {
 	for vmid, r := range s.vms {
 		hasQEMU := r.runs() || r.hasCrashed()
-		if hasQEMU && s.isOnline(r.Node) {
-			p.sightings[vmid] = sighting{r, s.time.Add(-statisticsAge)}
+		if !hasQEMU || !s.isOnline(r.Node) {
+			continue
 		}
+		seen := sighting{r, s.time.Add(-statisticsAge)}
+		if last := p.sightings[vmid]; last.Node == r.Node && last.Uptime == r.Uptime {
+			seen.time = last.time
+		}
+		p.sightings[vmid] = seen
 	}
 }
 

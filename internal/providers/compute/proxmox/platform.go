@@ -30,8 +30,8 @@ type platform struct {
 	mu      sync.Mutex
 	known   map[int]vm    // by VMID
 	planned map[string]vm // by instance, until its clone has ended
-	silent  []string      // the problems with nodes and frozen guests, by the last listing
-	cutOff  map[int]bool  // the VMIDs that those concern
+	silent  []string      // the problems with nodes, frozen guests and lost marks, by the last listing
+	cutOff  map[int]bool  // the VMIDs that the first two concern
 	swept   sweepResult
 	latest  *overview
 	failed  map[groupOnNode]time.Time // when a launch has last failed there
@@ -114,9 +114,12 @@ func (p *platform) IsUnreachable(machineID string) bool {
 // statisticsAge bounds the start of the averages in an overview. Each covers ten seconds, and is kept for as long.
 const statisticsAge = 20 * time.Second
 
+// maxAverageAge is the age of its start from which an average no longer stands for the present.
+const maxAverageAge = time.Minute
+
 // CPU implements cloud.Meter. One request has all machines.
 func (p *platform) CPU(ctx context.Context, _ cloud.Server) (map[string]providers.CPUUsage, error) {
-	s, err := p.api.overview(ctx)
+	s, err := p.overview(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -124,10 +127,11 @@ func (p *platform) CPU(ctx context.Context, _ cloud.Server) (map[string]provider
 	for vmid, v := range p.allKnown() {
 		r := s.vms[vmid]
 		hasAverage := r.runs() && r.Uptime >= statisticsAge.Seconds() && s.isOnline(r.Node) // the first one is always 0
+		since := p.lastSighting(vmid).time
 		var usage providers.CPUUsage
-		if hasAverage {
+		if hasAverage && s.time.Sub(since) < maxAverageAge {
 			allotted := cmp.Or(min(v.config["cpulimit"].number(), r.MaxCPU), r.MaxCPU, 1)
-			usage = providers.CPUUsage{Percent: 100 * r.CPU * r.MaxCPU / allotted, Since: s.time.Add(-statisticsAge)}
+			usage = providers.CPUUsage{Percent: 100 * r.CPU * r.MaxCPU / allotted, Since: since}
 		}
 		if v.server.ID != "" {
 			usages[v.server.ID] = usage
