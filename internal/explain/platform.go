@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"maps"
 	"regexp"
 	"slices"
@@ -82,6 +83,10 @@ var platformRemedies = []struct {
 		advice:  "put VM $1 back into the provider's `pool`, and check that the token has the right VM.Audit there",
 	},
 	{
+		pattern: phrasePattern(phrase.MarkIsLost, 1),
+		advice:  "put that line back, or shut VM $1 down and delete it when its work is done",
+	},
+	{
 		pattern: phrasePattern(phrase.MachineIDTaken, 0),
 		advice:  "the next instance gets another id; if this happens often, give the provider a wider range in `vmids`",
 	},
@@ -103,6 +108,16 @@ func platformCause(message string) (cause, bool) {
 		}
 	}
 	return cause{}, false
+}
+
+// adviseOnPlatform gives the finding the remedy for an error of a platform, and reports whether there is one.
+func (f *Finding) adviseOnPlatform(message string) bool {
+	known, ok := platformCause(message)
+	if ok {
+		f.Advice = known.advice
+		f.Command = cmp.Or(known.command, f.Command)
+	}
+	return ok
 }
 
 // PlatformFindings returns a finding for each of the problems that providers report, by provider.

@@ -60,3 +60,28 @@ func TestProxmoxStuckDeletionCostsFewRequests(t *testing.T) {
 		f.eventually(90*time.Second, "nothing is left", f.isEmpty)
 	})
 }
+
+func TestProxmoxBusyMachineMayFinishOnceItsNotesAreBack(t *testing.T) {
+	onProxmox(t, func(t *testing.T, f *pveFixture) {
+		g := f.group("web", 1, func(s *autoscaling.GroupSpec) {
+			s.BusyCheck = &autoscaling.BusyCheck{Metric: "busy", MaxBusyTime: time.Hour}
+		})
+		f.serves(g, 1)
+		var notes string
+		f.With(func(c *pveCluster) {
+			v := c.Machines()[0]
+			v.IsDeaf = true
+			notes = v.Config["description"]
+			v.Config["description"] = "a worker"
+		})
+		f.deleteWeb()
+		time.Sleep(5 * time.Minute)
+		f.With(func(c *pveCluster) { c.Machines()[0].Config["description"] = notes })
+		time.Sleep(8 * time.Minute)
+		if f.isEmpty() {
+			t.Fatalf("its task is cut\n%s", f.dump())
+		}
+		f.With(func(c *pveCluster) { c.Machines()[0].PowerOff() })
+		f.eventually(3*time.Minute, "nothing is left", f.isEmpty)
+	})
+}

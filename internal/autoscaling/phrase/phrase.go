@@ -50,6 +50,7 @@ const (
 	NodeIsSilent   = "Proxmox node %s does not respond"
 	CloneIsLocked  = "an interrupted clone has left VM %s locked"
 	MachineIsAway  = "VM %s exists, but the API token does not see it"
+	MarkIsLost     = "VM %s has lost the line `as-machine:` of its notes, and is left alone"
 	MachineIDTaken = "VMID %s belongs to another machine"
 	GuestIsFrozen  = "the guest of VM %s is frozen"
 	DiskIsLeft     = "a deletion on node %s has left disk %s behind"

@@ -214,7 +214,7 @@ func TestPastedNotesDoNotHideAMachine(t *testing.T) {
 		v := f.launch(newSpec(first))
 		own := v.Config["description"]
 		v.Config["description"] = f.launch(newSpec(second)).Config["description"]
-		f.wantError(f.remove(first), providers.Conflict, "left alone")
+		f.wantError(f.remove(first), providers.Throttled, "left alone")
 		time.Sleep(idleSweepPause)
 		f.wantListed(providers.MachineRunning)
 		f.wantLeft(2, 2)

@@ -156,7 +156,7 @@ func (p *platform) addUnread(s *overview, cluster string, servers map[int]cloud.
 	}
 }
 
-// noteSilence records the nodes that have machines of the cluster and do not respond, and the guests that are frozen.
+// noteSilence records the nodes that have machines of the cluster and do not respond, frozen guests, and lost marks.
 func (p *platform) noteSilence(s *overview, servers map[int]cloud.Server, errs map[string]error) {
 	counts := map[string]int{}
 	cutOff := map[int]bool{}
@@ -172,13 +172,26 @@ func (p *platform) noteSilence(s *overview, servers map[int]cloud.Server, errs m
 			cutOff[vmid] = true
 		}
 	}
+	unmarked := p.lostMarks()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.cutOff = cutOff
-	p.silent = frozen
+	p.silent = slices.Concat(frozen, unmarked)
 	for _, node := range slices.Sorted(maps.Keys(counts)) {
 		p.silent = append(p.silent, fmt.Sprintf(phrase.NodeIsSilent+", and has %d of the cluster's machines", node, counts[node]))
 	}
+}
+
+// lostMarks returns a problem for each machine of a live instance that had no mark when it was last read.
+func (p *platform) lostMarks() (problems []string) {
+	known := p.allKnown()
+	for _, id := range p.liveMachines() {
+		vmid, instance := splitID(id)
+		if v := known[vmid]; v.changingLock() == "" && v.hasLostMark(instance) {
+			problems = append(problems, fmt.Sprintf(phrase.MarkIsLost, strconv.Itoa(vmid)))
+		}
+	}
+	return problems
 }
 
 // isSilent reports whether the node is offline, or a request has not reached it.

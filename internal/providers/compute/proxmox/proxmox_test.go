@@ -294,7 +294,10 @@ func TestSecondProviderOnlyAvoidsTheAddressesOfTheFirst(t *testing.T) {
 
 func TestMachineWithoutItsMarkIsLeftAlone(t *testing.T) {
 	onFake(t, func(f *fixture) {
-		f.launch(newSpec(first)).Config["description"] = "mine"
+		v := f.launch(newSpec(first))
+		v.Config["description"] = "mine"
+		f.wantError(f.remove(first), providers.Throttled, "left alone")
+		v.PowerOff()
 		f.wantError(f.remove(first), providers.Conflict, "left alone")
 		f.wantListed()
 		f.wantLeft(1, 1)

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling/phrase"
@@ -121,11 +122,32 @@ func (p *platform) locateIn(ctx context.Context, s *overview, vmid int, instance
 		return v, nil
 	case hasNoMark && v.Lock != "": // it is being deleted or restored
 		return vm{}, v.checkUnlocked()
-	case v.mark.VMID != vmid && v.Name == cloud.Name(instance) && v.config["template"] != "1":
-		return vm{}, providers.Errorf(providers.Conflict,
-			"VM %d has lost the line \"as-machine\" of its notes, and is left alone: put it back, or delete the VM", vmid)
+	case v.hasLostMark(instance):
+		return vm{}, p.explainLostMark(ctx, v)
 	}
 	return vm{}, providers.Errorf(providers.NotFound, phrase.MachineIDTaken, strconv.Itoa(vmid))
+}
+
+// hasLostMark reports whether only the machine's name or seed still shows that it is the instance's.
+func (v vm) hasLostMark(instance string) bool {
+	if v.mark.VMID == v.VMID || v.config["template"] == "1" {
+		return false
+	}
+	hasSeed := strings.Contains(string(v.config[v.config.seedDrive()]), cloud.Name(instance)+"-")
+	return hasSeed || v.Name == cloud.Name(instance)
+}
+
+// explainLostMark returns a Conflict only once the machine is off. Until then it may have a task or containers, so it
+// must count neither as missing nor as stopped.
+func (p *platform) explainLostMark(ctx context.Context, v vm) error {
+	now, err := p.status(ctx, v)
+	switch {
+	case err != nil:
+		return err
+	case now.runs():
+		return tryLater(time.Second, phrase.MarkIsLost, strconv.Itoa(v.VMID))
+	}
+	return providers.Errorf(providers.Conflict, phrase.MarkIsLost, strconv.Itoa(v.VMID))
 }
 
 // explainAbsence returns the error for a machine that the token does not see.
