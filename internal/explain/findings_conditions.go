@@ -150,6 +150,10 @@ func (f *finder) adviseOnObstacle(found *Finding, g *autoscaling.Group, why note
 		found.Advice = "add or repair a host, or ask for less in configuration " + g.Configuration.ID +
 			": see `memoryMib`, `cpuMillis` and `hostSelector`"
 		found.Command = asctl("default", "host", "list")
+		found.adviseOnPlatform(found.Cause) // which may keep a host group from renting
+		if hosts := f.HostGroup(provider); hosts != nil && mentions(why, note.ProviderDown()) {
+			found.Advice = "see `" + asctl(hosts.Namespace, "explain", "group", hosts.ID) + "` for why the provider cannot be reached"
+		}
 	} else if mentions(why, note.QuotaReached("", "", "", "")) {
 		found.Command = quotaCommand(g)
 	} else if values, _ := why.Find(note.TypesTooHeavy("", "")); len(values) > 0 {
@@ -247,9 +251,7 @@ func adviseOnProvider(found *Finding, c autoscaling.Condition) {
 		found.Command = forget
 		return
 	}
-	if known, ok := platformCause(found.Problem); ok {
-		found.Advice = known.advice
-		found.Command = cmp.Or(known.command, found.Command)
+	if found.adviseOnPlatform(found.Problem) {
 		return
 	}
 	found.Advice = fmt.Sprintf("check that provider %s runs and that the nodes reach it; "+

@@ -81,12 +81,16 @@ func (f *finder) hostGroup(g *autoscaling.Group) {
 		}
 	}
 	if failure != "" {
-		f.add(Finding{
+		found := Finding{
 			Kind: KindHostsNotJoining, Severity: Warning, Resource: name, Group: name,
 			Problem: "new machines of group " + g.ID + " do not become hosts", Cause: failure.String(),
 			Next:    "each is deleted by its launch timeout; the image needs cloud-init, and the nodes must reach its SSH port",
 			Command: asctl(g.Namespace, "activity list", g.ID),
-		})
+		}
+		if found.adviseOnPlatform(found.Cause) {
+			found.Next = "the group tries again while hosts are needed"
+		}
+		f.add(found)
 	}
 	if lifecycle.StandingCapacity(f.Reader, g.UID) >= g.Max && f.lacksHosts(g.HostGroup.Provider) {
 		f.add(Finding{

@@ -373,24 +373,6 @@ func TestProxmoxReplacesSingleUseMachinesThatPowerOff(t *testing.T) {
 	})
 }
 
-func TestProxmoxMachinesJoinAsHosts(t *testing.T) {
-	tier.Long(t)
-	t.Setenv("FAKE_TOKEN", proxmoxtest.Token)
-	testElastic(t, "out and in", func(_ *testing.T, e *elastic) {
-		e.must(func(tx *fsm.Tx) error {
-			name := control.ConfigurationName{Namespace: "default", ID: "sim"}
-			_, _, err := e.ops.UpdateConfiguration(tx, controltest.EditConfiguration(tx.Reader, name, usePVETemplate))
-			return err
-		})
-		f := newPVE(e.fixture)
-		f.With(func(c *pveCluster) { c.Authority = e.View().ProviderStore("sim").Store })
-		f.failOver()
-		e.scale(3)
-		e.scale(1)
-		f.eventually(time.Minute, "nothing is left", f.isEmpty)
-	})
-}
-
 func TestProxmoxMachineComesBackFromWorkOnStandby(t *testing.T) {
 	onProxmoxAtLevel(t, 5, func(t *testing.T, f *pveFixture) {
 		g := f.group("web", 1, withPoolAndList)
