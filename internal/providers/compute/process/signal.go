@@ -27,7 +27,8 @@ func (p *Provider) Signal(ctx context.Context, fence providers.Fence, _, instanc
 	return asUnavailable(p.signalOnce(ctx, instance), "signal %s", instance)
 }
 
-// signalOnce records the signal and then sends it, both under the gate.
+// signalOnce records the signal and then sends it, both under the gate. Only the command gets it, as in a container:
+// its children do the task, or get the signal from their parent.
 func (p *Provider) signalOnce(ctx context.Context, instance string) error {
 	release, err := p.pass(ctx, instance)
 	if err != nil {
@@ -45,7 +46,11 @@ func (p *Provider) signalOnce(ctx context.Context, instance string) error {
 	if err := writeJSON(p.paths.instance(instance, recordFile), next); err != nil && !isFull(err) {
 		return err
 	}
-	p.signalGroup(f.run.identity, unix.SIGTERM)
+	if f.hasSupervisor() {
+		p.signalProcess(f.run.identity, finishSignal)
+	} else {
+		p.signalProcess(f.run.identity, unix.SIGTERM)
+	}
 	p.unpark(&f)
 	p.signalGroup(f.run.identity, unix.SIGCONT) // so that a suspended process receives the signal
 	return nil

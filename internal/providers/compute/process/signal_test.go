@@ -24,3 +24,38 @@ func TestSignalComesOnce(t *testing.T) {
 		return strings.Count(string(output), "got") - 1
 	})
 }
+
+func TestSignalSparesTheChildOfATask(t *testing.T) {
+	const script = `trap 'echo signalled; touch over' TERM
+		(touch ready; until [ -e over ]; do sleep 0.01; done; echo done) &
+		wait
+		wait`
+	for _, kind := range []string{"plain", "single-use", "adopted"} {
+		p := newNode(t, newDirectory(t))
+		spec := specOf(testInstance, "sh", "-c", script)
+		spec.SingleUse = kind != "plain"
+		mustRun(t, p, spec)
+		waitUntil(t, "its task", func() bool {
+			_, err := os.Stat(p.paths.instance(testInstance, workFile, "ready"))
+			return err == nil
+		})
+		instance := testInstance
+		if kind == "adopted" {
+			instance = "i-0000000000000000a"
+			adoption := providers.AdoptSpec{Instance: instance, MachineID: mustList(t, p)[0].ID}
+			if err := p.Release(t.Context(), fenceOf(1), "", testInstance); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := p.Adopt(t.Context(), fenceOf(1), adoption); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := p.Signal(t.Context(), fenceOf(1), "", instance); err != nil {
+			t.Fatal(err)
+		}
+		waitUntil(t, "its end", func() bool { return mustList(t, p)[0].State == providers.MachineStopped })
+		if output, _ := os.ReadFile(p.paths.instance(testInstance, logFile)); string(output) != "signalled\ndone\n" {
+			t.Errorf("%s: the output is %q", kind, output)
+		}
+	}
+}
