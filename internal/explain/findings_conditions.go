@@ -292,6 +292,8 @@ func (f *finder) replaceCommand(g *autoscaling.Group, i *autoscaling.Instance, k
 		return resume(autoscaling.ProcessLaunch)
 	case keptBy.Is(lifecycle.ByFullHosts):
 		return asctl("default", "host", "list")
+	case keptBy.Is(lifecycle.ByLaunchLimit) && g.LaunchFailures == 0:
+		return launchLimitCommand(g)
 	case keptBy.Is(lifecycle.ByStorm):
 		return f.groupLogsCommand(g, "--tail", "20")
 	case keptBy.Is(lifecycle.ByProvider):

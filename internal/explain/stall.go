@@ -97,6 +97,8 @@ func remedyForOrder(g *autoscaling.Group, why note.Note) remedy {
 			"end the cooldown; to avoid the wait, give the rule that has started it a shorter `cooldown`, or use a step rule",
 			asctl(g.Namespace, "group resume", g.ID),
 		}
+	case mentions(why, note.LaunchLimitReached("")):
+		return remedy{"wait, or raise the limit", launchLimitCommand(g)}
 	case mentions(why, note.QuotaReached("", "", "", "")):
 		return remedy{"raise the quota, or make another group of the namespace smaller", quotaCommand(g)}
 	}

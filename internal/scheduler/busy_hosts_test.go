@@ -320,3 +320,20 @@ func TestBusyInstanceWithAVolumeEndsBeforeAReboot(t *testing.T) {
 		}
 	})
 }
+
+func TestLaunchLimitIsTheRemedyForWhatItHolds(t *testing.T) {
+	limited := func(s *autoscaling.GroupSpec) {
+		inZones("a b")(s)
+		s.MaxLaunchesPerHour = 2
+	}
+	for kind, start := range map[string]func(*taskGroup){
+		explain.KindRefreshHeld:   func(w *taskGroup) { w.deploy("v2") },
+		explain.KindUnhealthyKept: func(w *taskGroup) { w.SwitchOff("h1", true) },
+	} {
+		withTaskGroupOn(t, taskHosts, 2, limited, func(_ *testing.T, w *taskGroup) {
+			start(w)
+			w.after(15*time.Minute, 2, 0, 0)
+			w.wantFinding(kind, "--max-launches-per-hour")
+		})
+	}
+}
