@@ -29,7 +29,7 @@ func withFinishing() *fake {
 	}
 	old := &pb.Instance{Name: deletion.Group + "/instances/i-2", Finishing: true}
 	return newFake(g, removal, i, deletion, old).answer("RefreshGroup", g, nil).answer("RemoveInstances", removal, nil).
-		answer("DeleteGroup", deletion, nil).answer("CheckBusy", &pb.CheckBusyResponse{Instances: []*pb.Instance{i}}, nil)
+		answer("DeleteGroup", deletion, nil).answer("CheckBusy", &pb.CheckBusyResponse{Instances: []*pb.Instance{i, old}}, nil)
 }
 
 func TestCommandsTellOfFinishingInstances(t *testing.T) {
@@ -49,6 +49,7 @@ func TestCommandsTellOfFinishingInstances(t *testing.T) {
 		{"group delete web-old --force --yes --wait --timeout 3s", app.ExitTimedOut, "waiting for the task of instance i-2; to cut it"},
 		{"instance list web", 0, "BUSY ASKED KILL-IN web/i-1 TERMINATING_PROCEED,FINISHING - - web@3 - UNKNOWN 4s 54m"},
 		{"instance list web --check-busy", 0, "the busy check of web/i-1 has failed: exit status 2"},
+		{"instance list web --check-busy", 0, "the busy check of web-old/i-2 has not answered yet"},
 		{"instance describe web/i-1", 0, "UNKNOWN (asked 4s ago) Failure: exit status 2 May finish until: 2026-01-31T19:00"},
 	} {
 		t.Run(c.line, func(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 )
 
 // checkBusy has the leader ask the instances of a group, so that the list has fresh answers. It warns once of each way in
-// which the check fails.
+// which the check fails, and of checks that outlast the request.
 func (c *call) checkBusy(ctx context.Context, list resource.Query) error {
 	switch {
 	case list.Parent == "":
@@ -25,7 +25,12 @@ func (c *call) checkBusy(ctx context.Context, list resource.Query) error {
 		return err
 	}
 	told := map[string]bool{}
+	hasToldOfWait := false
 	for _, i := range response.(*pb.CheckBusyResponse).Instances {
+		if i.Busy == nil && !hasToldOfWait {
+			hasToldOfWait = true
+			c.Note("warning: the busy check of %s has not answered yet: it may take 30s, so repeat the command then", resource.ShortName(i.Name))
+		}
 		if failure := i.Busy.GetMessage(); failure != "" && !told[failure] {
 			told[failure] = true
 			c.Note("warning: the busy check of %s has failed: %s", resource.ShortName(i.Name), output.Line(failure))
