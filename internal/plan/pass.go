@@ -319,6 +319,9 @@ func (l *look) decideGroup(outside Outside) {
 	l.wakeAt(wake)
 	l.decideWarm(outside)
 	found, wake := l.upkeep.Due(l.r, outside.Load)
+	if found.YieldsTo(step) {
+		found = nil
+	}
 	image := outside.Images.Awaited(l.r, l.g, l.now, found)
 	if upkeep.ImageWaitDue(l.r, l.g, image) {
 		l.decide("image", func(tx *fsm.Tx) { upkeep.RecordImageWait(tx, group, image) })

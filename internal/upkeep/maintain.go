@@ -25,6 +25,7 @@ type Maintenance struct {
 	crowd       placement.Crowd     // in which the moves make the zones more even
 	moves       []lifecycle.Replacement
 	forced      []autoscaling.InstanceID // have to leave their hosts, whatever the group does
+	isForAge    bool                     // whether the replacements are of expired instances
 	endsRequest bool                     // whether a request to rebalance has been carried out
 	atRest      bool                     // whether the condition ZONE_IMBALANCE may be changed
 	imbalance   *autoscaling.Condition
@@ -135,6 +136,15 @@ func (t *Tally) Due(r fsm.Reader, load func(autoscaling.InstanceID) (float64, bo
 	return p, wake
 }
 
+// YieldsTo reports whether the step of a refresh goes first; either may be nil. Replacements for age would take the surge
+// of its next wave, for as long as instances keep expiring.
+func (p *Maintenance) YieldsTo(step *RefreshStep) bool {
+	if p == nil || step == nil {
+		return false
+	}
+	return p.isForAge && step.kind == stepWave
+}
+
 func (p *Maintenance) isDue(g *autoscaling.Group) bool {
 	return p.count()+len(p.moves) > 0 || p.endsRequest || p.atRest &&
 		!sameCondition(g, autoscaling.ConditionZoneImbalance, p.imbalance)
@@ -176,7 +186,8 @@ func findMaintenance(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 		return p
 	}
 	p.atRest = true
-	if _, found := p.planReplacements(r, g, now, r.Instances(g.UID)); found {
+	if w, found := p.planReplacements(r, g, now, r.Instances(g.UID)); found {
+		p.isForAge = w.kind == lifecycle.ForAge
 		return p // zones come later: both need the same room
 	}
 	if g.Refresh.Runs() { // its waves even out the zones
