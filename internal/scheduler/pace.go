@@ -26,18 +26,29 @@ func (o *observer) listPause() time.Duration {
 	return 0
 }
 
-// isIdle reports whether the provider has a budget, and none of its machines is starting, leaving or missing. Removals
-// that are stuck do not count.
+// isIdle reports whether the provider has a budget, and none of its machines is starting, leaving, missing or about
+// to be judged by a refresh. Removals that are stuck do not count.
 func (o *observer) isIdle(v fsm.View) bool {
 	if o.listPause() == 0 || len(o.inventory.Missing) > 0 {
 		return false
 	}
 	for g := range v.LiveGroups() {
-		if !allRest(v.Counts(g.UID)) && lifecycle.ProviderOf(v.Reader, g) == o.provider && !onlyStuckRemovals(v, g.UID, o.t.Now()) {
+		changes := !allRest(v.Counts(g.UID)) && !onlyStuckRemovals(v, g.UID, o.t.Now())
+		needsListings := changes || isAboutToBeJudged(g, o.t.Now())
+		if needsListings && lifecycle.ProviderOf(v.Reader, g) == o.provider {
 			return false
 		}
 	}
 	return true
+}
+
+// isAboutToBeJudged reports whether a wait of the group's refresh may end before the next idle listing.
+func isAboutToBeJudged(g *autoscaling.Group, now autoscaling.Time) bool {
+	if !g.Refresh.Advances() || g.Refresh.FrozenTime != 0 {
+		return false
+	}
+	end := g.RefreshWaitEnd()
+	return end != 0 && end <= now.Add(idleListPause)
 }
 
 // onlyStuckRemovals reports whether each instance that does not rest waits for another attempt at a stuck removal.

@@ -240,6 +240,8 @@ func (d *refreshDecision) wait() *RefreshStep {
 	switch over := end != 0 && d.now >= end; {
 	case over && !d.f.Approved && d.mayExitAtOnce():
 		return nil
+	case over && !d.f.Approved && d.lacksContact():
+		return d.awaitContact(end)
 	case over && !d.f.Approved && len(d.silentWorkers()) > 0:
 		return d.awaitFirstAnswer(end)
 	case d.f.Approved, over && !d.g.NeedsApproval():

@@ -19,6 +19,8 @@ type RefreshTally struct {
 	Images    Images
 	Responses Responses
 	Answers   lifecycle.Answers
+	// IsUnreachable may be nil. It is set before the first Add.
+	IsUnreachable func(*autoscaling.Instance) bool
 
 	r            fsm.Reader
 	g            *autoscaling.Group
@@ -41,6 +43,7 @@ type RefreshTally struct {
 	// sound and failing count the refresh's instances by their checks, except those that are in its Failures.
 	sound, failing int32
 	lastFailing    *autoscaling.Instance
+	unreachable    []autoscaling.InstanceID // of the new instances in service
 
 	oldSound, oldFailing         int32 // of the remaining instances that are in service
 	replaced, remaining, skipped int32
@@ -215,6 +218,7 @@ func (t *RefreshTally) addNew(i *autoscaling.Instance) {
 		}
 	}
 	if i.State == autoscaling.InService {
+		t.addContact(i)
 		t.firstEntry = autoscaling.Earliest(t.firstEntry, i.StateTime)
 	}
 	t.lastEntry = max(t.lastEntry, i.StateTime)

@@ -17,6 +17,9 @@ import (
 // rereadPause is for how long a listing trusts what was read of a machine that is about to change.
 const rereadPause = 5 * time.Second
 
+// maxReportPause is how long a node's statistics may stay the same before they count as stuck.
+const maxReportPause = 12 * time.Second
+
 // List costs one request while all machines run. Those of a node that does not respond are Unreachable.
 func (p *platform) List(ctx context.Context, cluster string) ([]cloud.Server, error) {
 	s, err := p.overview(ctx)
@@ -35,9 +38,10 @@ func (p *platform) List(ctx context.Context, cluster string) ([]cloud.Server, er
 		}
 		servers[vmid] = v.mark.server(cloud.Unreachable)
 		needsPresentPower := v.isEnding || p.isPending(v.mark.instance()) // it must not enter service after its end
+		isReportedToRun := r.runs() && s.time.Sub(p.lastSighting(vmid).time) <= statisticsAge+maxReportPause
 		switch {
 		case !s.isOnline(r.Node):
-		case r.runs() && v.server.State == cloud.Running && !needsPresentPower:
+		case isReportedToRun && v.server.State == cloud.Running && !needsPresentPower:
 			servers[vmid] = v.server
 		default:
 			doubtful[r.Node] = append(doubtful[r.Node], v)
@@ -163,6 +167,7 @@ func (p *platform) noteSilence(s *overview, servers map[int]cloud.Server, errs m
 	var frozen []string
 	for _, vmid := range slices.Sorted(maps.Keys(servers)) {
 		r := s.vms[vmid]
+		cutOff[vmid] = servers[vmid].State == cloud.Stopped // the state learns that only after this listing
 		outlivesGuest := r.Status == "shutdown" && r.Lock == "" && servers[vmid].State == cloud.Starting
 		if s.isSilent(r.Node, errs) {
 			counts[r.Node]++

@@ -1,0 +1,54 @@
+package scheduler
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/providers/proxmoxtest"
+)
+
+func TestProxmoxCanaryPassesOnlyWhileItIsSeenToRun(t *testing.T) {
+	for name, test := range map[string]struct {
+		mishap func(*pveCluster, *proxmoxtest.VM)
+		want   autoscaling.RefreshState
+	}{
+		"it panics": {func(_ *pveCluster, v *proxmoxtest.VM) { v.Halt = "guest-panicked" }, autoscaling.RefreshRolledBack},
+		"it ends while the statistics hang": {func(c *pveCluster, v *proxmoxtest.VM) {
+			c.StatisticsHang = true
+			v.PowerOff()
+		}, autoscaling.RefreshRolledBack},
+		"its node is offline": {func(c *pveCluster, v *proxmoxtest.VM) { c.Nodes[v.Node].Offline = true }, autoscaling.RefreshSuccessful},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onProxmox(t, func(t *testing.T, f *pveFixture) {
+				g := f.group("web", 1, nil)
+				f.serves(g, 1)
+				f.editApp(func(t *autoscaling.Template) { t.UserData = "#cloud-config" })
+				f.must(func(tx *fsm.Tx) error {
+					_, err := f.ops.RefreshGroup(tx, control.RefreshGroupRequest{Name: webGroup})
+					return err
+				})
+				f.eventually(5*time.Minute, "the canary is watched", func() bool { return f.View().Group(g).RefreshWaitEnd() != 0 })
+				time.Sleep(12 * time.Second) // the statistics now show that it runs
+				var canary *proxmoxtest.VM
+				f.With(func(c *pveCluster) {
+					canary = slices.MaxFunc(c.Machines(), func(a, b *proxmoxtest.VM) int { return a.Started.Compare(b.Started) })
+					test.mishap(c, canary)
+				})
+				time.Sleep(5 * time.Minute)
+				if f.View().Group(g).Refresh.Promoted {
+					t.Fatalf("the canary has passed\n%s", f.dump())
+				}
+				f.With(func(c *pveCluster) {
+					c.StatisticsHang = false
+					c.Nodes[canary.Node].Offline = false
+				})
+				f.eventually(30*time.Minute, string(test.want), func() bool { return f.View().Group(g).Refresh.State == test.want })
+			})
+		})
+	}
+}
