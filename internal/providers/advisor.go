@@ -32,6 +32,12 @@ type ProblemReporter interface {
 	IsUnreachable(machineID string) bool
 }
 
+// Sighter is implemented by compute providers whose machines stay in service while nothing shows that they run.
+type Sighter interface {
+	// IsUnseen is true unless a listing has just shown that the machine's guest runs. It makes no request.
+	IsUnseen(machineID string) bool
+}
+
 // Reviver is implemented by compute providers on whose platform people may start a machine again after its end.
 type Reviver interface {
 	// Revives reports whether a machine that is listed as RUNNING after its end is certain to run.

@@ -217,8 +217,7 @@ func (t *term) look(g *groupState, now autoscaling.Time) (p *plan.Pass, err erro
 		Forecast:  t.rules.forecast,
 		Images:    t.images.status,
 		Answers:   t.answers.read,
-
-		IsUnreachable: t.Operations.Platform.IsUnreachable,
+		IsUnseen:  t.isUnseen,
 	})
 	if p.Held {
 		p.Wake = autoscaling.Earliest(p.Wake, now.Add(t.Limits.TakeoverGrace-time.Since(t.began)))

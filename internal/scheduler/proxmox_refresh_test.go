@@ -52,3 +52,43 @@ func TestProxmoxCanaryPassesOnlyWhileItIsSeenToRun(t *testing.T) {
 		})
 	}
 }
+
+func TestProxmoxBakeTimeEndsOnlyWhileItsMachineIsSeenToRun(t *testing.T) {
+	haltInBackup := func(halt string) func(*pveCluster, *proxmoxtest.VM) {
+		return func(c *pveCluster, v *proxmoxtest.VM) {
+			c.Backup(v, time.Hour)
+			v.Halt = halt
+		}
+	}
+	for name, hide := range map[string]func(*pveCluster, *proxmoxtest.VM){
+		"the token is refused":      refuseToken,
+		"the token does not see it": func(c *pveCluster, _ *proxmoxtest.VM) { c.Denied = "VM.Audit" },
+		"it ends during a backup":   haltInBackup("shutdown"),
+		"it panics during a backup": haltInBackup("guest-panicked"),
+	} {
+		t.Run(name, func(t *testing.T) {
+			onProxmox(t, func(t *testing.T, f *pveFixture) {
+				g := f.group("web", 1, nil)
+				f.serves(g, 1)
+				f.editApp(func(t *autoscaling.Template) { t.UserData = "#cloud-config" })
+				f.must(func(tx *fsm.Tx) error {
+					_, err := f.ops.RefreshGroup(tx, control.RefreshGroupRequest{Name: webGroup})
+					return err
+				})
+				bakes := func() bool { return f.View().Group(g).Refresh.Is(autoscaling.RefreshBaking) }
+				f.eventually(5*time.Minute, "only the new machine is left", func() bool { return bakes() && len(f.instances(g)) == 1 })
+				f.With(func(c *pveCluster) { hide(c, c.Machines()[0]) })
+				time.Sleep(8 * time.Minute)
+				if !bakes() {
+					t.Fatalf("the refresh is %s", f.View().Group(g).Refresh.State)
+				}
+				f.With(func(c *pveCluster) {
+					c.Token = proxmoxtest.Token
+					c.Denied = ""
+					c.Machines()[0].Halt = ""
+				})
+				f.eventually(2*time.Minute, "it succeeds", func() bool { return f.View().Group(g).Refresh.Is(autoscaling.RefreshSuccessful) })
+			})
+		})
+	}
+}

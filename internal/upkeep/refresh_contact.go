@@ -12,7 +12,7 @@ import (
 
 // addContact counts a new instance in service.
 func (t *RefreshTally) addContact(i *autoscaling.Instance) {
-	if t.IsUnreachable != nil && t.IsUnreachable(i) {
+	if t.IsUnseen != nil && t.IsUnseen(i) {
 		t.unreachable = append(t.unreachable, i.ID)
 	}
 }

@@ -19,8 +19,8 @@ type RefreshTally struct {
 	Images    Images
 	Responses Responses
 	Answers   lifecycle.Answers
-	// IsUnreachable may be nil. It is set before the first Add.
-	IsUnreachable func(*autoscaling.Instance) bool
+	// IsUnseen may be nil. It is set before the first Add.
+	IsUnseen func(*autoscaling.Instance) bool
 
 	r            fsm.Reader
 	g            *autoscaling.Group

@@ -15,6 +15,8 @@ const (
 	refusalPause = time.Minute
 	// minPollPause is the least time between the listings that waiting calls cause.
 	minPollPause = 200 * time.Millisecond
+	// sightingTime is for how long a listing stands for the present once the budget allows the next one.
+	sightingTime = 10 * time.Second
 )
 
 // listings is what the provider remembers of its listings. All waiting calls share them: polling each server would use
@@ -27,6 +29,7 @@ type listings struct {
 
 	// Of the newest listing that has succeeded:
 	began    time.Time
+	ended    time.Time
 	requests int64
 	servers  map[string]Server // by id
 }
@@ -50,6 +53,18 @@ func (p *Provider) List(ctx context.Context, _, cluster string) (providers.Listi
 	}
 	listing.Store, err = p.platform.Store(ctx)
 	return listing, err
+}
+
+// IsUnseen implements providers.Sighter, for the platforms that tell whether they have contact with a machine.
+func (p *Provider) IsUnseen(machineID string) bool {
+	if _, tellsContact := p.platform.(providers.ProblemReporter); !tellsContact {
+		return false
+	}
+	maxAge := p.ListPause() + sightingTime
+	p.last.mu.Lock()
+	defer p.last.mu.Unlock()
+	s, isListed := p.last.servers[machineID]
+	return !isListed || s.State != Running || time.Since(p.last.ended) > maxAge
 }
 
 // FindMachine implements providers.Finder.
@@ -83,6 +98,7 @@ func (p *Provider) list(ctx context.Context, cluster string) (map[string]Server,
 	}
 	if err == nil && !began.Before(l.began) {
 		l.began, l.servers, l.requests = began, servers, accountOf(ctx).requests.Load()
+		l.ended = l.tried
 	}
 	return servers, err
 }

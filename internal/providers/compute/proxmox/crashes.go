@@ -9,9 +9,12 @@ import (
 	"github.com/asctl/as/internal/providers"
 )
 
+// errorHalts are the statuses of a guest that an error has halted.
+var errorHalts = []string{"io-error", "internal-error", "guest-panicked"}
+
 // hasCrashed reports whether an overview shows the guest as halted by an error. Proxmox ends its QEMU after a backup.
 func (r resource) hasCrashed() bool {
-	return slices.Contains([]string{"io-error", "internal-error", "guest-panicked"}, r.Status)
+	return slices.Contains(errorHalts, r.Status)
 }
 
 // explainOwnEnd tells a power-off from a crash, neither of which has a task. It is a power-off only if the journal shows that.

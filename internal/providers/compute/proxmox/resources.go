@@ -57,8 +57,11 @@ func (r resource) changingLock() string {
 
 // isFrozen reports whether QEMU has halted the guest, and not for a task. In an overview, Status is that of QMP.
 func (r resource) isFrozen() bool {
-	halts := []string{"io-error", "internal-error", "guest-panicked", "paused", "suspended"}
-	return r.Lock == "" && slices.Contains(halts, cmp.Or(r.QMPStatus, r.Status))
+	status := cmp.Or(r.QMPStatus, r.Status)
+	if status == "paused" || status == "suspended" {
+		return r.Lock == ""
+	}
+	return slices.Contains(errorHalts, status)
 }
 
 // bootEnd returns when a running guest is taken to have booted.
