@@ -1,11 +1,9 @@
 package process
 
 import (
-	"fmt"
 	"os"
 	"os/signal"
 	"runtime"
-	"strings"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -13,23 +11,11 @@ import (
 	"github.com/asctl/as/internal/providers"
 )
 
-// finishSignal asks a supervisor to send SIGTERM to its command alone. A SIGTERM could not be told from one to the group.
-const finishSignal = unix.SIGPWR
-
 // RunsJobs implements providers.JobRunner.
 func (p *Provider) RunsJobs() {}
 
 // isSupervised reports whether the machine's exit status must outlive the node that has started it.
 func isSupervised(spec providers.MachineSpec) bool { return spec.Job != nil || spec.SingleUse }
-
-// hasSupervisor reports whether the recorded process is a supervisor. An adopted machine has lost its spec.
-func (f files) hasSupervisor() bool {
-	if f.record.Adopted == nil {
-		return isSupervised(f.record.Spec)
-	}
-	line, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", f.run.PID)) // it may have ended
-	return IsStarter(strings.Split(string(line), "\x00"))
-}
 
 // supervise runs the command as a child and records its exit, which only a parent can learn. It returns only
 // if the command does not start.
@@ -37,7 +23,7 @@ func (s starter) supervise(user *account, lock *os.File, file string, args, env 
 	runtime.LockOSThread()                 // Pdeathsig and the prctl belong to the thread that forks
 	signal.Notify(make(chan os.Signal, 1)) // signals to the group are for the command
 	stops := make(chan os.Signal, 1)
-	signal.Notify(stops, unix.SIGTERM, finishSignal)
+	signal.Notify(stops, unix.SIGTERM)
 	sys := &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if user != nil {
 		sys.Credential = &syscall.Credential{Uid: uint32(user.UID), Gid: uint32(user.GID), NoSetGroups: os.Geteuid() != 0}
@@ -61,13 +47,9 @@ func (s starter) supervise(user *account, lock *os.File, file string, args, env 
 	return nil
 }
 
-// forwardStops serves finishSignal, and passes SIGTERM on to a command that has made its own process group, as timeout does.
+// forwardStops passes SIGTERM on to a command that has made a process group of its own, as timeout does.
 func forwardStops(stops <-chan os.Signal, pid int) {
-	for stop := range stops {
-		if stop == finishSignal {
-			_ = unix.Kill(pid, unix.SIGTERM) // it may have ended
-			continue
-		}
+	for range stops {
 		_ = unix.Kill(-pid, unix.SIGTERM) // other commands lead no group, and have got the signal already
 	}
 }

@@ -167,7 +167,6 @@ func (p *platform) noteSilence(s *overview, servers map[int]cloud.Server, errs m
 	var frozen []string
 	for _, vmid := range slices.Sorted(maps.Keys(servers)) {
 		r := s.vms[vmid]
-		cutOff[vmid] = servers[vmid].State == cloud.Stopped // the state learns that only after this listing
 		outlivesGuest := r.Status == "shutdown" && r.Lock == "" && servers[vmid].State == cloud.Starting
 		if s.isSilent(r.Node, errs) {
 			counts[r.Node]++
