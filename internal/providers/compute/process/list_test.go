@@ -75,16 +75,16 @@ func TestOneBadRecordHidesNoOther(t *testing.T) {
 }
 
 func TestParseStat(t *testing.T) {
-	line := "42 (a) b) R 1 42 43 0 -1 4194304 1 2 3 4 10 20 30 40 20 0 5 0 777 8 9 18446744073709551615 0"
+	line := "42 (a) b) R 1 42 43 0 -1 4194304 1 2 3 4 10 20 30 40 20 0 5 0 777 8 9 18446744073709551615 0 0 0 0 0 0 0 0 16384"
 	s, err := parseStat(42, []byte(line))
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := procStat{pid: 42, state: 'R', group: 42, session: 43, cpu: 100, threads: 5, start: 777, rss: 9}
+	want := procStat{pid: 42, parent: 1, handlesTerm: true, state: 'R', group: 42, session: 43, cpu: 100, threads: 5, start: 777, rss: 9}
 	if s != want {
 		t.Errorf("parsed %+v, want %+v", s, want)
 	}
-	if s, _ := parseStat(2, []byte("2 (kthreadd) S 0 0 0 0 -1 2129984 0 0 0 0 0 3 0 0 20 0 1 0 5 0 0 0")); !s.kernel {
+	if s, _ := parseStat(2, []byte("2 (kthreadd) S 0 0 0 0 -1 2129984 0 0 0 0 0 3 0 0 20 0 1 0 5 0 0 0 0 0 0 0 0 0 0 0 0")); !s.kernel {
 		t.Errorf("parsed a thread of the kernel as %+v", s)
 	}
 	for _, bad := range []string{"", "42 (a", "42 (a) R 1 2"} {

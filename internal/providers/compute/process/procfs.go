@@ -14,6 +14,7 @@ import (
 type procStat struct {
 	pid     int
 	state   byte
+	parent  int
 	group   int
 	session int
 	cpu     uint64 // user and system time with that of reaped children, clock ticks
@@ -21,6 +22,8 @@ type procStat struct {
 	start   uint64 // clock ticks since boot
 	rss     int64  // pages
 	kernel  bool   // it is a thread of the kernel
+
+	handlesTerm bool
 }
 
 // kernelThreadFlag is PF_KTHREAD in the flags of a process.
@@ -58,7 +61,7 @@ func parseStat(pid int, line []byte) (procStat, error) {
 		return procStat{}, fmt.Errorf("/proc/%d/stat has no program name", pid)
 	}
 	fields := bytes.Fields(line[end+1:])
-	if len(fields) < 22 {
+	if len(fields) < 32 {
 		return procStat{}, fmt.Errorf("/proc/%d/stat: %d fields", pid, len(fields))
 	}
 	number := func(field int) int64 { // counted from 1 as in the manual
@@ -68,6 +71,7 @@ func parseStat(pid int, line []byte) (procStat, error) {
 	return procStat{
 		pid:     pid,
 		state:   fields[0][0],
+		parent:  int(number(4)),
 		group:   int(number(5)),
 		session: int(number(6)),
 		cpu:     uint64(number(14) + number(15) + number(16) + number(17)),
@@ -75,6 +79,8 @@ func parseStat(pid int, line []byte) (procStat, error) {
 		kernel:  number(9)&kernelThreadFlag != 0,
 		start:   uint64(number(22)),
 		rss:     number(24),
+
+		handlesTerm: number(34)&(1<<(unix.SIGTERM-1)) != 0,
 	}, nil
 }
 

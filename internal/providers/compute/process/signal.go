@@ -27,8 +27,7 @@ func (p *Provider) Signal(ctx context.Context, fence providers.Fence, _, instanc
 	return asUnavailable(p.signalOnce(ctx, instance), "signal %s", instance)
 }
 
-// signalOnce records the signal and then sends it, both under the gate. Only the command gets it, as in a container:
-// its children do the task, or get the signal from their parent.
+// signalOnce records the signal and then sends it, both under the gate.
 func (p *Provider) signalOnce(ctx context.Context, instance string) error {
 	release, err := p.pass(ctx, instance)
 	if err != nil {
@@ -40,16 +39,18 @@ func (p *Provider) signalOnce(ctx context.Context, instance string) error {
 	if err != nil || !isDue {
 		return err
 	}
+	workers, err := p.workersOf(f.run.identity)
+	if err != nil {
+		return err
+	}
 	next := f.record
 	next.Signalled = true
 	next.Parked = nil
 	if err := writeJSON(p.paths.instance(instance, recordFile), next); err != nil && !isFull(err) {
 		return err
 	}
-	if f.hasSupervisor() {
-		p.signalProcess(f.run.identity, finishSignal)
-	} else {
-		p.signalProcess(f.run.identity, unix.SIGTERM)
+	for _, worker := range workers {
+		p.signalProcess(worker, unix.SIGTERM)
 	}
 	p.unpark(&f)
 	p.signalGroup(f.run.identity, unix.SIGCONT) // so that a suspended process receives the signal

@@ -59,3 +59,29 @@ func TestSignalSparesTheChildOfATask(t *testing.T) {
 		}
 	}
 }
+
+func TestSignalReachesAWorkerBehindItsLaunchers(t *testing.T) {
+	const worker = `trap 'echo signalled; touch over' TERM
+		(touch ready; until [ -e over ]; do sleep 0.01; done; echo done) &
+		wait
+		wait`
+	for _, script := range []string{`sh -c "$0"; true`, `sh -c "$0" | cat`, `exec timeout 1h sh -c "$0"`} {
+		for _, isSingleUse := range []bool{false, true} {
+			p := newNode(t, newDirectory(t))
+			spec := specOf(testInstance, "sh", "-c", script, worker)
+			spec.SingleUse = isSingleUse
+			mustRun(t, p, spec)
+			waitUntil(t, "its task", func() bool {
+				_, err := os.Stat(p.paths.instance(testInstance, workFile, "ready"))
+				return err == nil
+			})
+			if err := p.Signal(t.Context(), fenceOf(1), "", testInstance); err != nil {
+				t.Fatal(err)
+			}
+			waitUntil(t, "its end", func() bool { return mustList(t, p)[0].State == providers.MachineStopped })
+			if output, _ := os.ReadFile(p.paths.instance(testInstance, logFile)); string(output) != "signalled\ndone\n" {
+				t.Errorf("%s, single use %t: the output is %q", script, isSingleUse, output)
+			}
+		}
+	}
+}
