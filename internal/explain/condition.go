@@ -2,6 +2,7 @@ package explain
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/upkeep"
 )
@@ -82,6 +83,9 @@ func wordsOfCondition(r fsm.Reader, g *autoscaling.Group, c autoscaling.Conditio
 	case autoscaling.ConditionWarmPoolShort:
 		return wordsWarmPoolShort(c.Reason)
 	case autoscaling.ConditionZoneImbalance:
+		if _, hasTasks := c.Message.Find(note.ReplacedMayWork("")); hasTasks {
+			return conditionWords{Warning, "the zones even out as instances finish their tasks", "instance list GROUP"}
+		}
 		return conditionWords{
 			Warning, "instances are moved when a zone with too few can launch again", "group rebalance GROUP",
 		}

@@ -87,14 +87,21 @@ func (f *finder) outdated(g *autoscaling.Group) {
 	if !f.HasLevel2() {
 		command = asctl(g.Namespace, "instance", "remove", g.ID+"/"+string(lifecycle.FirstOutdated(f.Reader, g)), "--wait")
 	}
-	f.add(Finding{
+	found := Finding{
 		Kind: KindOutdated, Severity: Notice, Resource: name, Group: name,
 		Problem: describeOutdated(f.Reader, g, n),
 		Cause:   "a changed configuration applies only to new instances",
 		Next:    "they stay until they are removed; each is then replaced by a new one",
 		Advice:  "to replace them after each change, set `rollout.onChange` to REFRESH",
 		Command: command,
-	})
+	}
+	if i := f.Instance(g.UID, lifecycle.FirstOutdated(f.Reader, g)); i != nil && lifecycle.MayHaveTask(f.Reader, g, i) {
+		found.Cause = "a deploy replaces no single-use instance that may have a task"
+		found.Next = "each can still take its one task, and leaves after that or at maxInstanceLifetime"
+		found.Advice = "remove those that have no task, if they must not take one"
+		found.Command = asctl(g.Namespace, "instance", "list", g.ID)
+	}
+	f.add(found)
 }
 
 // blindAlarms adds the alarms that have had no data for too long.

@@ -62,9 +62,7 @@ func ZoneBalanceOf(r fsm.Reader, g *autoscaling.Group) ZoneBalance {
 	for i := range r.Instances(g.UID) {
 		if i.Counted() && !replaced[i.ID] {
 			z.spread.Add(i)
-			if !MayHaveTask(r, g, i) {
-				z.movable = append(z.movable, i)
-			}
+			z.movable = append(z.movable, i)
 		}
 	}
 	return z
@@ -89,7 +87,8 @@ func (z *ZoneBalance) Moves(r fsm.Reader, g *autoscaling.Group, now autoscaling.
 		p.placements.hosts = hostsFor(r, g, ConfigurationOf(r, g), now, needless)
 	}
 	z.spread.Hosts = p.placements.hosts
-	idle := slices.DeleteFunc(slices.Clone(z.movable), func(i *autoscaling.Instance) bool { return answers.IsBusy(g, i, now) })
+	mayWork := func(i *autoscaling.Instance) bool { return MayHaveTask(r, g, i) || answers.IsBusy(g, i, now) }
+	idle := slices.DeleteFunc(slices.Clone(z.movable), mayWork)
 	for _, m := range z.spread.Moves(rules, idle, p.placements.zones, MaxReplacementsPerActivity, p.room) {
 		if move, ok := p.Plan(m.Instance, m.To, m.Why); ok {
 			moves = append(moves, move)

@@ -1,11 +1,14 @@
 package scheduler
 
 import (
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -16,6 +19,28 @@ func singleUseInZoneA(s *autoscaling.GroupSpec) {
 	s.MaxInstanceLifetime = time.Hour
 }
 
+// wantTasksBlamed expects a finding that names tasks as the cause, and advises no command that they would hold too.
+func (w *taskGroup) wantTasksBlamed(kind string) {
+	w.t.Helper()
+	r := w.View().Reader
+	all := explain.GroupFindings(r, r.Group(w.uid), w.Now())
+	matches := func(f explain.Finding) bool {
+		return f.Kind == kind && strings.Contains(f.Problem+f.Cause, "may have a task") && f.Command == "asctl instance list work"
+	}
+	if !slices.ContainsFunc(all, matches) {
+		w.t.Fatalf("no %s that blames tasks in %+v", kind, all)
+	}
+}
+
+func TestSingleUseInstanceIsOutdatedForItsTask(t *testing.T) {
+	withTaskGroupOn(t, taskHosts, 1, singleUseInZoneA, func(_ *testing.T, w *taskGroup) {
+		w.give("task", w.first...)
+		w.deploy("v2")
+		time.Sleep(20 * time.Minute)
+		w.wantTasksBlamed(explain.KindOutdated)
+	})
+}
+
 func TestSingleUseInstancesStayUntilADrainIsForced(t *testing.T) {
 	withTaskGroupOn(t, taskHosts, 2, singleUseInZoneA, func(_ *testing.T, w *taskGroup) {
 		w.give("task", w.first...)
@@ -24,6 +49,7 @@ func TestSingleUseInstancesStayUntilADrainIsForced(t *testing.T) {
 			s.ZoneRebalance = true
 		})
 		w.after(5*time.Minute, 2, 0, 0)
+		w.wantTasksBlamed("ZONE_IMBALANCE")
 		w.drain("h1", nil)
 		w.after(5*time.Minute, 2, 0, 0)
 		w.drain("h1", func(r *control.DrainHostRequest) {
