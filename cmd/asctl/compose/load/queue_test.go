@@ -170,6 +170,23 @@ func TestAWorkersOwnLimitsAreRespected(t *testing.T) {
 	}
 }
 
+func TestAWorkersPasswordIsKeptOrRefused(t *testing.T) {
+	for url, want := range map[string]string{
+		"redis://redis?password=hunter22": "at web-as-queue-url",
+		"redis://:hunter22^@redis":        "percent-encode",
+		"redis://:hunter22/a@redis":       "percent-encode",
+		"redis://:12?hunter22@redis":      "percent-encode",
+		"redis://u:12#hunter22@redis":     "percent-encode",
+		"redis://redis:1?client_name=a@b": "at redis://redis:1/0",
+	} {
+		got := translatedWorker(t, "command: rq worker -u "+url, "{}")
+		isLeaked := want == "percent-encode" && strings.Contains(got, "hunter22")
+		if !strings.Contains(got, want) || isLeaked {
+			t.Errorf("%s:\n got %s\nwant %s", url, got, want)
+		}
+	}
+}
+
 func TestSidekiqGetsAllOfItsGracePeriod(t *testing.T) {
 	p, err := convert(t, files{"compose.yaml": web(`command: sidekiq -qa
     stop_grace_period: 30m

@@ -18,7 +18,10 @@ const queueVariable = "AS_QUEUE_URL"
 
 var (
 	redisDatabase = regexp.MustCompile(`^\d+$`)
+	redisPassword = regexp.MustCompile(`^rediss?://[^:/?@]*:([^@]*)@[^@]*$`)
 	ownHost       = regexp.MustCompile(`^(|localhost|127\.[\d.]+|::1|0\.0\.0\.0|host\.docker\.internal)$`)
+	// parameterWithAt matches a URL whose @ belongs to no login.
+	parameterWithAt = regexp.MustCompile(`:\d+(/\d*)?\?\w+=.*@`)
 )
 
 // findURL returns the URL of the worker's Redis and where it is from, or nothing.
@@ -47,7 +50,20 @@ func parseRedisURL(text string) *url.URL {
 	if !redisDatabase.MatchString(database) {
 		return nil
 	}
+	if _, hasPassword := u.User.Password(); !hasPassword && u.Query().Get("password") != "" { // as redis-py reads it
+		u.User = url.UserPassword(cmp.Or(u.User.Username(), u.Query().Get("username")), u.Query().Get("password"))
+	}
 	return &url.URL{Scheme: u.Scheme, User: u.User, Host: u.Host, Path: "/" + database}
+}
+
+// hasUnescapedPassword reports whether the password of a Redis URL has a character that is invalid there, or that ends it early.
+func hasUnescapedPassword(text string) bool {
+	match := redisPassword.FindStringSubmatch(text)
+	if match == nil || parameterWithAt.MatchString(text) {
+		return false
+	}
+	u, err := url.Parse("redis://:" + match[1] + "@host")
+	return err != nil || u.Host != "host"
 }
 
 // addQueueSource returns the id of the source. No message quotes the URL.
@@ -59,6 +75,8 @@ func (w *worker) addQueueSource() string {
 	case origin == "":
 		w.refuse(key, "neither its command nor %s names its Redis: set x-as.queue.url, such as redis://redis:6379/0",
 			strings.Join(w.library.urlVariables, " or "))
+	case hasUnescapedPassword(text):
+		w.refuse(key, "%s has special characters in its password: percent-encode them, such as / as %%2F", origin)
 	case u == nil:
 		w.refuse(key, "%s is not redis[s]://[USER:PASSWORD@]HOST[:PORT][/DATABASE]: set x-as.queue.url; "+
 			"for another broker, use x-as.metricSources and x-as.rules", origin)
