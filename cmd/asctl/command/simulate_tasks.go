@@ -69,6 +69,8 @@ func (s *simulation) runTasks(ctx context.Context, c *call, candidates []simulat
 		if r.Unfinished > 0 {
 			c.Note("warning: %s never finishes %d tasks: check its rules and maxSize", r.Name, r.Unfinished)
 		}
+		warnOfConcurrency(c, candidate)
+		warnOfLifetime(c, candidate, work)
 		results = append(results, r)
 	}
 	if c.AsDocument() {
@@ -82,6 +84,43 @@ func (s *simulation) runTasks(ctx context.Context, c *call, candidates []simulat
 	style := c.Style()
 	style.Width = 0 // a number that is cut is wrong
 	return output.WriteTable(c.Out, workRows(results), style)
+}
+
+// warnOfConcurrency warns if a rule suggests that the default of --workers is too low.
+func warnOfConcurrency(c *call, candidate simulate.Candidate) {
+	if c.command.Flags().Changed("workers") || candidate.Group.SingleUse {
+		return
+	}
+	for _, r := range candidate.Rules {
+		if r.Load != nil && r.Load.PerInstance > 1 {
+			c.Note("warning: %s has perInstance %g, but a simulated instance works on one task at a time: set --workers to its concurrency",
+				candidate.Name, r.Load.PerInstance)
+			return
+		}
+	}
+}
+
+// warnOfLifetime counts the tasks that can outlast even a new instance. The model ends none at its lifetime.
+func warnOfLifetime(c *call, candidate simulate.Candidate, w simulate.Work) {
+	lifetime := candidate.Group.MaxInstanceLifetime
+	if lifetime == 0 {
+		return
+	}
+	grace := candidate.Template.StopTimeout
+	if check := candidate.Group.BusyCheck; check != nil {
+		grace = max(grace, check.MaxBusyTime)
+	}
+	earliestKill := lifetime - lifetime/10 + grace
+	tooLong := 0
+	for _, task := range w.Arrivals {
+		if task.Duration > earliestKill {
+			tooLong++
+		}
+	}
+	if tooLong > 0 {
+		c.Note("warning: %s can cut %d tasks at its maxInstanceLifetime of %s, and the result does not count them",
+			candidate.Name, tooLong, spanText(lifetime))
+	}
 }
 
 // describeTasks says what was simulated, so that a wrong column, zone or unit shows.
