@@ -22,6 +22,7 @@ type observation struct {
 	// isScalingOut is set from a rise of the desired capacity until nothing launches.
 	isScalingOut bool
 	resizeTime   time.Time // of the last change of the desired capacity
+	resizedFrom  int       // the desired capacity before that
 }
 
 // history is what the promises remember of an instance.
@@ -59,7 +60,9 @@ func (d *days) observe() {
 		}
 	}
 	d.resizeTime = before.resizeTime
+	d.resizedFrom = before.resizedFrom
 	if d.desired != before.desired {
+		d.resizedFrom = before.desired
 		d.resizeTime = time.Now()
 	}
 	hasRisen := before.isScalingOut || d.desired > before.desired

@@ -59,7 +59,8 @@ func (d *days) checkSchedule() {
 		d.checkLostRun(run, last.GetOutcome().String())
 	default:
 		hadSize := strings.HasSuffix(last.GetReason(), fmt.Sprint("stays ", run.size)) // a rule may have lowered it within the tick
-		if d.desired < run.size && !hadSize && !d.isUndoneByFinish(last, run.size) {
+		isLoweredSince := last.GetActivity() == "" && d.resizeTime.After(run.time) && d.resizedFrom >= run.size
+		if d.desired < run.size && !hadSize && !isLoweredSince && !d.isUndoneByFinish(last, run.size) {
 			d.breakf(growth, "the task %s has not raised the desired capacity", run.task)
 		}
 		if !d.files.has(minSchedule) {
