@@ -89,14 +89,19 @@ func SleepHold(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) note.No
 	return ""
 }
 
+// TriggeredRuleMin returns the capacity below which no rule of an alarm or a task takes the group.
+func TriggeredRuleMin(r fsm.Reader, g *autoscaling.Group) int32 {
+	if lifecycle.HasLoadRule(r, g.UID) {
+		return lifecycle.RuleMin(g)
+	}
+	return g.AutomaticMin()
+}
+
 // limitRule returns how far a triggered rule may move desired on its way to the value. It neither wakes a group that
 // scales to zero nor takes its last instance. Callers and schedules that name a size may do both. Nor does it take
 // the worker that a refresh would launch again.
 func limitRule(r fsm.Reader, g *autoscaling.Group, to int32, a *capacityRequest) (int32, *refusal) {
-	floor := g.AutomaticMin()
-	if lifecycle.HasLoadRule(r, g.UID) {
-		floor = lifecycle.RuleMin(g)
-	}
+	floor := TriggeredRuleMin(r, g)
 	switch {
 	case a.trigger.Rule == "":
 	case g.IsAsleep():

@@ -38,13 +38,13 @@ func (f *finder) lastMove(g *autoscaling.Group) *autoscaling.Activity {
 
 // heldRequests adds the rules, alarms and scheduled tasks that ask for another desired capacity in vain.
 func (f *finder) heldRequests(g *autoscaling.Group, statuses []autoscaling.RuleStatus) {
-	floor := lifecycle.RuleMin(g)
+	floor := control.TriggeredRuleMin(f.Reader, g)
 	for _, s := range statuses {
 		if s.Wins {
 			floor = max(floor, s.Capacity)
 		}
 	}
-	f.heldRules(g, statuses, min(floor, g.Max))
+	f.heldRules(g, statuses, min(max(floor, lifecycle.RuleMin(g)), g.Max))
 	for a := range f.AlarmTasks(g.UID) {
 		if a.Disabled || a.State != autoscaling.AlarmAlarm || !f.couldMove(g, a) {
 			continue

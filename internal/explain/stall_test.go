@@ -161,3 +161,15 @@ func TestARefreshNamesTheQuotaThatAStandbyFills(t *testing.T) {
 	s.ExecAll("drive; advance 6m; drive")
 	wantFinding(t, s, nil, "WARNING REFRESH_HELD", "--quota instances=N")
 }
+
+func TestAHeldAlarmIsToldDuringADeployOfWorkers(t *testing.T) {
+	s := script.After(twoWorkers + twoAlarms + "update web min=0 cooldown=1h; report web/low 1; drive; advance 6m; report web/low 1")
+	wantFinding(t, s, nil, "WARNING SCALE_IN_HELD", "cools down")
+	s.Write(func(tx *fsm.Tx) {
+		g := *s.Group("web")
+		g.BusyCheck = &autoscaling.BusyCheck{Metric: "busy"}
+		tx.PutGroup(&g)
+	})
+	deployImage(s, "next")
+	wantFinding(t, s, nil, "WARNING SCALE_IN_HELD", "cools down")
+}

@@ -43,7 +43,7 @@ func (d *days) checkReturnByMetrics() {
 		awaitsCooldown: f.hasAlarms(), exceptions: []*exception{blindness, scaleOut, badVersion, failingChecks},
 	}
 	asked := f.windowSize()
-	if d.isRefreshing() && f.runsTasks() { // a deploy keeps its last worker, also against an alarm
+	if d.isRefreshing() && f.triesAtZero() {
 		asked = max(asked, 1)
 	}
 	if f.has(loadRule) {

@@ -24,10 +24,8 @@ type workFields struct {
 
 func (f *workFields) hasBusyCheck() bool { return f.maxBusyTime > 0 }
 
-func (f *workFields) runsTasks() bool { return f.hasBusyCheck() || f.isSingleUse }
-
-// triesAtZero reports whether a deploy launches one worker, even if no task waits.
-func (f *files) triesAtZero() bool { return f.has(loadRule) && f.runsTasks() }
+// triesAtZero reports whether a deploy keeps one worker, even if no task waits.
+func (f *files) triesAtZero() bool { return f.has(loadRule) && (f.hasBusyCheck() || f.isSingleUse) }
 
 // hidesTasks reports whether AS has to assume a task in each instance.
 func (f *workFields) hidesTasks() bool { return f.isSingleUse && !f.hasBusyCheck() }
