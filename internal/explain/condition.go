@@ -83,14 +83,16 @@ func wordsOfCondition(r fsm.Reader, g *autoscaling.Group, c autoscaling.Conditio
 	case autoscaling.ConditionWarmPoolShort:
 		return wordsWarmPoolShort(c.Reason)
 	case autoscaling.ConditionZoneImbalance:
-		if _, hasTasks := c.Message.Find(note.ReplacedMayWork("")); hasTasks {
-			return conditionWords{Warning, "the zones even out as instances finish their tasks", "instance list GROUP"}
-		}
-		return conditionWords{
-			Warning, "instances are moved when a zone with too few can launch again", "group rebalance GROUP",
-		}
+		return wordsZoneImbalance(c.Message)
 	}
 	return conditionWords{severity: Warning}
+}
+
+func wordsZoneImbalance(message note.Note) conditionWords {
+	if _, hasTasks := message.Find(note.ReplacedMayWork("")); hasTasks {
+		return conditionWords{Warning, "the zones even out as instances finish their tasks", "instance list GROUP"}
+	}
+	return conditionWords{Warning, "instances are moved when a zone with too few can launch again", "group rebalance GROUP"}
 }
 
 func wordsOfGrowth(g *autoscaling.Group) conditionWords {
