@@ -182,7 +182,7 @@ func TestOutputIsReadAcrossRotations(t *testing.T) {
 	wantEnd("all", read(providers.LogOptions{Tail: -1}), 35_000, 60_000)
 	wantEnd("tail", read(providers.LogOptions{Tail: 30_000}), 30_000, 30_000)
 	orPanic(0, p.Remove(t.Context(), fence(1), testHost, "j-1"))
-	wantEnd("kept", read(providers.LogOptions{Tail: -1}), 64, 64)
+	wantEnd("kept", read(providers.LogOptions{Tail: 4000}), 4000, 4000) // nearly all of outputFileLimit
 }
 
 func TestAReopenedLogContinuesWhereTheFollowedOneEnded(t *testing.T) {

@@ -109,6 +109,7 @@ func (s session) readCheck(ctx context.Context, o providers.ExecOptions) (int32,
 
 // abandonCheck kills the command, and stays attached without reading for as long as it runs. Otherwise the engine
 // would take it for ended at its next output, and awaitEarlierCheck would not find it; see abandonedCode.
+// While output is unread, Docker 28 reports neither its end nor that of the container. The next look then times out, and lets go.
 func (s session) abandonCheck(ctx context.Context, instance, variable string) {
 	defer s.conn.Close()
 	runs := func() bool {

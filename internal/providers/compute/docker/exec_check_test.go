@@ -71,6 +71,7 @@ func TestChecksDoNotPileUpWithoutAShell(t *testing.T) {
 	})
 	p := newProvider(t, d)
 	orPanic(0, p.Signal(t.Context(), fence(1), testHost, "i-1"))
+	time.Sleep(holdInterval + outputTimeout) // see abandonCheck
 	if m := waitStopped(t, p); m.Exit != (providers.Exit{Known: true}) || m.Interrupted {
 		t.Errorf("after the signal: %+v", m)
 	}
