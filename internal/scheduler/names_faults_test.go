@@ -189,3 +189,24 @@ func TestLaunchMovesFromAHostThatTakesNoNames(t *testing.T) {
 		}
 	})
 }
+
+func TestInstanceWaitsForAHostThatIsSlowToCreateItsRelay(t *testing.T) {
+	tier.Long(t)
+	testNames(t, func(t *testing.T, f namesFixture) {
+		f.withClients(0, nil)
+		f.cordon("h2", true)
+		f.relays.with(func() {
+			f.relays.fault = func(ctx context.Context, host string) error {
+				if host == "h2" && !strings.Contains(f.relays.on(host), "cache") {
+					return providers.Pause(ctx, 3*slowSite)
+				}
+				return nil
+			}
+		})
+		cache := f.group("cache", 1, func(s *autoscaling.GroupSpec) { s.ServiceNames = []string{"cache"} })
+		i := f.serving(time.Minute, cache, 1)[0]
+		if got := f.relays.on("h2"); !strings.Contains(got, leadsTo("cache", i)) {
+			t.Errorf("it is in service while h2 has %q", got)
+		}
+	})
+}

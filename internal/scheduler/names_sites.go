@@ -18,6 +18,8 @@ import (
 const (
 	// slowSite is how long a host may take for a change of targets before instances no longer wait for it.
 	slowSite = 5 * time.Second
+	// slowRelays is the same for a write that creates or removes relays, which takes longer on any host.
+	slowRelays = 30 * time.Second
 	// freshNames is for how long after a write a launch relies on it.
 	freshNames = 5 * time.Second
 	// relayLinger is how long relays stay on a host without containers of their namespace. The successor of an
@@ -37,6 +39,7 @@ type nameSite struct {
 	written time.Time               // when that write ended
 
 	began    time.Time // of the write that is under way; zero: none
+	overdue  time.Time // when instances stop waiting for that write
 	isSlow   bool      // the last change of targets took longer than slowSite
 	failures int       // in a row
 	problem  note.Note // of the last one
@@ -142,6 +145,10 @@ func (k *nameKeeper) write(ctx context.Context, ns *namespaceNames, s *nameSite,
 	launches := s.launches
 	s.launches = nil
 	s.began = time.Now()
+	s.overdue = s.began.Add(slowSite)
+	if changesRelays := len(s.names) > 0 && !s.hasRelaysFor(names); changesRelays {
+		s.overdue = s.began.Add(slowRelays)
+	}
 	k.t.calls.Go(func() {
 		calling, cancel := context.WithTimeout(ctx, k.t.Limits.LaunchTimeout)
 		defer cancel()
@@ -170,9 +177,12 @@ func (k *nameKeeper) write(ctx context.Context, ns *namespaceNames, s *nameSite,
 	})
 }
 
+func (s *nameSite) hasRelaysFor(names []providers.ServiceName) bool {
+	return slices.EqualFunc(names, s.names, func(a, b providers.ServiceName) bool { return a.Name == b.Name })
+}
+
 func (s *nameSite) wrote(names []providers.ServiceName, version int, took time.Duration) {
-	hadRelays := slices.EqualFunc(names, s.names, func(a, b providers.ServiceName) bool { return a.Name == b.Name })
-	s.isSlow = hadRelays && took > slowSite // new relays take longer on any host
+	s.isSlow = s.hasRelaysFor(names) && took > slowSite
 	s.names = names
 	s.version = version
 	s.written = time.Now()
@@ -215,7 +225,7 @@ func (k *nameKeeper) awaited(ns *namespaceNames) (sites []*nameSite) {
 		if isSilent || s.isSlow || s.isFailing() || !s.emptySince.IsZero() {
 			continue
 		}
-		if s.began.IsZero() || !ns.isDue(s.began.Add(slowSite)) {
+		if s.began.IsZero() || !ns.isDue(s.overdue) {
 			sites = append(sites, s)
 		}
 	}
