@@ -67,6 +67,10 @@ func (p *platform) Create(ctx context.Context, name string, spec providers.Machi
 	m.MemoryMiB = at.memoryMiB
 	m.Node = at.node
 	err = p.uploadSeed(ctx, at.node, m.Seed, p.seedContent(m, spec))
+	hasStalled := hasClass(err, providers.UnknownOutcome) || ctx.Err() != nil
+	if hasStalled { // the launch goes on, and would choose the same node
+		p.avoid(at.node, m)
+	}
 	if err == nil {
 		err = p.clone(ctx, name, m, at, x)
 	}

@@ -2,6 +2,7 @@ package proxmox
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -93,8 +94,11 @@ func (p *platform) readNew(ctx context.Context, s *overview) map[string]error {
 		unread[r.Node] = append(unread[r.Node], r)
 	}
 	_, errs := askNodes(ctx, slices.Collect(maps.Keys(unread)), func(ctx context.Context, node string) (v vm, err error) {
-		for _, r := range unread[node] {
+		for n, r := range unread[node] {
 			v, err = p.read(ctx, r)
+			if n > 0 && ctx.Err() != nil { // the node responds, and has more machines than one call can read
+				return v, nil
+			}
 			if hasClass(err, providers.Throttled) || ctx.Err() != nil {
 				break
 			}
@@ -198,7 +202,8 @@ func (p *platform) lostMarks() (problems []string) {
 	return problems
 }
 
-// isSilent reports whether the node is offline, or a request has not reached it.
+// isSilent reports whether the node is offline, or a request has not reached it or has got no response.
 func (s *overview) isSilent(node string, errs map[string]error) bool {
-	return !s.isOnline(node) || says(errs[node], nodeIsSilent(node).Error())
+	hangs := errors.Is(errs[node], context.DeadlineExceeded)
+	return !s.isOnline(node) || hangs || says(errs[node], nodeIsSilent(node).Error())
 }

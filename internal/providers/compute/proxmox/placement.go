@@ -184,6 +184,13 @@ func (m mark) groupOn(node string) groupOnNode {
 	return groupOnNode{m.Labels[cloud.NamespaceLabel], m.Labels[cloud.GroupLabel], node}
 }
 
+// avoid makes the node the last choice of the mark's group.
+func (p *platform) avoid(node string, m mark) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.failed[m.groupOn(node)] = time.Now()
+}
+
 // noteFailure has the mark's group avoid the node, if the error of a launch may be due to that.
 // It returns the error, as incidental until a launch fails that could avoid the first such node, or on a second one.
 func (p *platform) noteFailure(node string, m mark, err error) error {
