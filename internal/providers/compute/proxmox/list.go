@@ -66,7 +66,8 @@ func (p *platform) List(ctx context.Context, cluster string) ([]cloud.Server, er
 // maxOtherReads is how many machines that are unlikely to have a mark a call reads. A copy may be among them.
 const maxOtherReads = 20
 
-// readNew reads each machine once. A later call tries again for those that cannot be read. It returns the errors by node.
+// readNew reads each machine once, and again after a lock or a start. A later call tries again for those that cannot be
+// read. It returns the errors by node.
 func (p *platform) readNew(ctx context.Context, s *overview) map[string]error {
 	first, last := p.settings.vmidRange()
 	known := p.allKnown()
@@ -81,7 +82,8 @@ func (p *platform) readNew(ctx context.Context, s *overview) map[string]error {
 		v, isKnown := known[vmid]
 		isInRange := vmid >= first && vmid <= last
 		mayHaveMark := isKnown || isInRange || isRecorded[vmid] || strings.Contains(r.Name, cloud.Name("i-"))
-		isCurrent := isKnown && v.changingLock() == r.changingLock()
+		hasRestarted := r.runs() && r.startTime().Sub(v.readTime) > statisticsAge // it may be another machine with that VMID
+		isCurrent := isKnown && v.changingLock() == r.changingLock() && !hasRestarted
 		switch {
 		case isCurrent, !s.shows(vmid), !s.isOnline(r.Node):
 		case mayHaveMark:

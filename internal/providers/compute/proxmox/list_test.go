@@ -93,3 +93,17 @@ func TestAnotherLockedCloneCostsOneRequestAMinute(t *testing.T) {
 		}
 	})
 }
+
+func TestRunningMachineOfOthersDoesNotStandInForADeletedOne(t *testing.T) {
+	onFake(t, func(f *fixture) {
+		v := f.launch(newSpec(first))
+		f.idle(2)
+		f.With(func(*cluster) {
+			v.Config = map[string]string{"name": "theirs"}
+			v.Started = time.Now()
+		})
+		time.Sleep(10 * time.Second)
+		f.idle(1)
+		f.wantListed()
+	})
+}
