@@ -72,6 +72,7 @@ func (p *platform) destroy(ctx context.Context, v vm) error {
 	if err := p.api.call(ctx, request{method: http.MethodDelete, path: v.path() + "?purge=1"}, &id); err != nil {
 		return err
 	}
+	defer p.sweepSoon()
 	if err := p.api.await(ctx, id); err != nil {
 		return err
 	}

@@ -60,6 +60,7 @@ func (p *platform) List(ctx context.Context, cluster string) ([]cloud.Server, er
 	p.noteSilence(s, servers, errs)
 	p.recordMissedStarts(ctx, s, servers)
 	p.sweepIfDue(ctx, cluster)
+	p.addHidden(s, cluster, servers)
 	return slices.Collect(maps.Values(servers)), ctx.Err()
 }
 
@@ -157,13 +158,29 @@ func (p *platform) getIn(ctx context.Context, s *overview, vmid int, instance st
 func (p *platform) addUnread(s *overview, cluster string, servers map[int]cloud.Server, errs map[string]error) {
 	known := p.allKnown()
 	for _, id := range p.liveMachines() {
-		vmid, instance := splitID(id)
+		vmid, _ := splitID(id)
 		_, isKnown := known[vmid]
 		if !isKnown && s.shows(vmid) && s.isSilent(s.vms[vmid].Node, errs) {
-			labels := map[string]string{cloud.ClusterLabel: cluster, cloud.InstanceLabel: instance}
-			servers[vmid] = cloud.Server{ID: id, Labels: labels, State: cloud.Unreachable}
+			servers[vmid] = unreadServer(cluster, id)
 		}
 	}
+}
+
+// addHidden adds the machines of instances that the last sweep has found to exist where the token does not see them.
+func (p *platform) addHidden(s *overview, cluster string, servers map[int]cloud.Server) {
+	for _, id := range p.liveMachines() {
+		vmid, _ := splitID(id)
+		if !s.shows(vmid) && p.isReported(vmid) {
+			servers[vmid] = unreadServer(cluster, id)
+		}
+	}
+}
+
+// unreadServer returns a server of which only the id is known.
+func unreadServer(cluster, id string) cloud.Server {
+	_, instance := splitID(id)
+	labels := map[string]string{cloud.ClusterLabel: cluster, cloud.InstanceLabel: instance}
+	return cloud.Server{ID: id, Labels: labels, State: cloud.Unreachable}
 }
 
 // noteSilence records the nodes that have machines of the cluster and do not respond, frozen guests, and lost marks.

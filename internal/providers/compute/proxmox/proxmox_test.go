@@ -270,7 +270,7 @@ func TestMachineStaysOursThroughWhatPeopleDo(t *testing.T) {
 
 		v.Pool = "other"
 		f.wantError(f.remove(first), providers.Throttled, "does not see it")
-		f.wantListed()
+		f.wantListed(providers.MachineBuilding)
 		f.wantProblem("does not see it")
 		v.Pool = proxmoxtest.Pool
 		check(f.T, f.remove(first))

@@ -23,13 +23,16 @@ type sweepResult struct {
 	time     time.Time
 	pause    time.Duration  // until the next one
 	problems map[int]string // by VMID; never modified
+	// knowsLeftDisks is set unless a deletion may have ended whose log no sweep has read.
+	knowsLeftDisks bool
 }
 
-// sweepSoon has one of the next listings look for seeds that are left over.
+// sweepSoon has one of the next listings look for seeds and disks that are left over.
 func (p *platform) sweepSoon() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.swept.pause = minSweepPause
+	p.swept.knowsLeftDisks = false
 }
 
 func (p *platform) isReported(vmid int) bool {
@@ -48,12 +51,13 @@ func (p *platform) sweepIfDue(ctx context.Context, cluster string) {
 	ctx, cancel := context.WithTimeout(ctx, nodeTimeout/2)
 	defer cancel()
 	problems, pause := p.sweep(ctx, cluster, last.problems)
-	isRoutine := last.pause == idleSweepPause // it is not the first, and follows no deletion
-	if !isRoutine && !p.findLeftDisks(ctx) {
-		pause = min(pause, problemSweepPause)
-	}
+	knowsLeftDisks := last.knowsLeftDisks || p.findLeftDisks(ctx)
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if !knowsLeftDisks {
+		p.swept.knowsLeftDisks = false
+		pause = min(pause, problemSweepPause)
+	}
 	p.swept.problems = problems
 	p.swept.pause = min(p.swept.pause, pause)
 }
@@ -67,6 +71,7 @@ func (p *platform) beginSweep() (last sweepResult, isDue bool) {
 	}
 	p.swept.time = time.Now()
 	p.swept.pause = idleSweepPause
+	p.swept.knowsLeftDisks = true
 	return last, true
 }
 
@@ -90,14 +95,10 @@ func (p *platform) sweep(ctx context.Context, cluster string, earlier map[int]st
 		if f.owner != p.ownerOf(cluster) || mayBeInUse {
 			continue
 		}
-		problem, isSettled := p.settle(ctx, s, f, earlier[f.vmid])
-		if !isSettled {
-			problem = earlier[f.vmid]
-			pause = minSweepPause
-		}
+		problem, next := p.settle(ctx, s, f, earlier[f.vmid])
+		pause = min(pause, next)
 		if problem != "" {
 			problems[f.vmid] = problem
-			pause = min(pause, problemSweepPause)
 		}
 	}
 	return problems, pause
@@ -116,24 +117,42 @@ func (v vm) mayNeedSeed(volume string) bool {
 	return v.Lock != ""
 }
 
-// settle deletes a seed whose machine is not visible, or returns why that still exists.
-func (p *platform) settle(ctx context.Context, s *overview, f seedFile, earlier string) (problem string, isSettled bool) {
+// settle deletes a seed whose machine is not visible, or returns why that still exists. It also returns when to check again.
+func (p *platform) settle(ctx context.Context, s *overview, f seedFile, earlier string) (problem string, pause time.Duration) {
 	isTaken, err := p.api.isTaken(ctx, f.vmid)
 	vmid := strconv.Itoa(f.vmid)
+	isRecorded := slices.Contains(p.liveMachines(), vmid+"-"+f.instance)
+	hasNoMachine := !isTaken || s.shows(f.vmid)
+	isSettled := false
 	switch {
 	case err != nil:
-		return "", false
-	case !isTaken, s.shows(f.vmid):
-		if p.isLive(f.instance) { // its clone may be about to start
-			return "", false
+	case hasNoMachine && isRecorded: // a backup may be restored while the instance lives
+		return "", problemSweepPause
+	case hasNoMachine && p.isLive(f.instance): // its clone may be about to start
+	case hasNoMachine:
+		if p.api.call(ctx, seedDeletion(f.node, f.volume), nil) == nil {
+			return "", idleSweepPause
 		}
-		return "", p.api.call(ctx, seedDeletion(f.node, f.volume), nil) == nil
-	case slices.Contains(p.liveMachines(), vmid+"-"+f.instance):
-		now, err := p.overview(ctx) // its whole launch may be younger than the other one
-		return fmt.Sprintf(phrase.MachineIsAway, vmid), err == nil && !now.shows(f.vmid)
-	case earlier == fmt.Sprintf(phrase.CloneIsLocked, vmid): // a killed clone never goes on
-		return earlier, true
+	case isRecorded:
+		problem = fmt.Sprintf(phrase.MachineIsAway, vmid)
+		isSettled = problem == earlier || p.isHidden(ctx, f.vmid) // its whole launch may be younger than s
+	default:
+		problem = fmt.Sprintf(phrase.CloneIsLocked, vmid)
+		isSettled = problem == earlier || p.isLockedClone(ctx, s, f.vmid) // a killed clone never goes on
 	}
-	holder, err := p.judgeClone(ctx, s, f.vmid)
-	return fmt.Sprintf(phrase.CloneIsLocked, vmid), err == nil && holder == lockedClone
+	if !isSettled {
+		return earlier, minSweepPause
+	}
+	return problem, problemSweepPause
+}
+
+// isHidden reports whether a new overview lacks the machine.
+func (p *platform) isHidden(ctx context.Context, vmid int) bool {
+	s, err := p.overview(ctx)
+	return err == nil && !s.shows(vmid)
+}
+
+func (p *platform) isLockedClone(ctx context.Context, s *overview, vmid int) bool {
+	holder, err := p.judgeClone(ctx, s, vmid)
+	return err == nil && holder == lockedClone
 }
