@@ -122,6 +122,12 @@ func (f *finder) remedyForWait(g *autoscaling.Group, why note.Note) remedy {
 		addHost := remedy{"add or repair a host, or make another group smaller", asctl("default", "host list")}
 		return cmp.Or(f.remedyForFinishing(g), addHost)
 	}
+	hosts := f.HostGroup(lifecycle.ProviderOf(f.Reader, g))
+	awaitsHost := hosts != nil && mentions(why, note.HostIsComing(""))
+	if awaitsHost && lifecycle.HasCondition(hosts, autoscaling.ConditionProviderDown) {
+		command := asctl(hosts.Namespace, "explain", "group", hosts.ID)
+		return remedy{"see `" + command + "` for why the provider cannot be reached", command}
+	}
 	if mentions(why, note.WaitsForRemovals(), note.WaitsForHook("", ""), note.RefreshLacksSurge("", "")) {
 		return f.remedyForBound(g)
 	}
