@@ -15,6 +15,8 @@ var pointers = map[string]string{
 	"logs":             "use asctl instance logs GROUP",
 	"ps":               "use asctl instance list",
 	"scale":            "use asctl group set-desired GROUP NUMBER",
+	"ls":               "use asctl group list",
+	"stop":             "use asctl group set-desired GROUP 0 if the group's minimum is 0, or replicas: 0 in a Compose file",
 	"restart":          "use asctl group refresh GROUP --all",
 	"deploy":           "use asctl apply -f FILE --wait",
 	"up":               "use asctl apply -f compose.yaml --wait for a project, or asctl cluster up USER@HOST... for a cluster",
@@ -24,6 +26,7 @@ var pointers = map[string]string{
 	"project":          "a project is a namespace: use asctl namespace list, or asctl group list -n PROJECT",
 	"policy":           "a scaling policy is a rule: use asctl rule",
 	"launch-template":  "a launch template is a configuration: use asctl configuration",
+	"lifecycle-hook":   "use asctl hook",
 	"rollback":         "use asctl group rollback GROUP",
 	"backup":           "use asctl volume backup VOLUME for data, or asctl snapshot save FILE for the cluster's state",
 	"backups":          "use asctl volume backups",
@@ -38,6 +41,10 @@ var pointers = map[string]string{
 	"group restart":    "use asctl group refresh GROUP --all",
 	"instance restart": "asctl instance remove GROUP/INSTANCE has it replaced",
 	"provider list":    "providers are in the nodes' configuration file; asctl host list shows the hosts of compute providers",
+
+	// These are the names of EC2's calls.
+	"group set-desired-capacity": "use asctl group set-desired GROUP NUMBER",
+	"instance terminate":         "use asctl instance remove GROUP/INSTANCE; with --decrement, it is not replaced",
 }
 
 // pointer returns what to do instead of an unknown command, or "". It also knows a verb before its noun: get groups.
