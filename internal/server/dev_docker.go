@@ -60,6 +60,33 @@ func (n *Node) stopContainers(ctx context.Context, c providers.Compute, fence pr
 	stops.Wait()
 }
 
+// markTimeout bounds the marking of the engines, which the first launch waits for.
+const markTimeout = 30 * time.Second
+
+// markEngines leaves the volumes of a node in memory to the next node. It runs before the first launch, since a node
+// that is killed does nothing at its end.
+func (n *Node) markEngines(ctx context.Context) {
+	if n.config.temporary == "" {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, markTimeout)
+	defer cancel()
+	cluster := string(n.cluster.View().Cluster().ID)
+	for _, c := range n.outside.compute {
+		engines, isDocker := c.(*docker.Provider)
+		if !isDocker {
+			continue
+		}
+		hosts, err := providers.HostsOf(ctx, c)
+		for _, h := range hosts {
+			err = errors.Join(err, engines.MarkTemporary(ctx, h.ID, cluster))
+		}
+		if err != nil {
+			n.log.Warn("volumes cannot be left to the next node: will retry when this one stops", "error", err)
+		}
+	}
+}
+
 // leaveEngine removes the relays and the networks that the cluster has on a host, and leaves its volumes to the next node.
 func leaveEngine(ctx context.Context, c providers.Compute, fence providers.Fence, host string) error {
 	engines, isDocker := c.(*docker.Provider)
@@ -70,5 +97,5 @@ func leaveEngine(ctx context.Context, c providers.Compute, fence providers.Fence
 	for _, namespace := range namespaces {
 		err = errors.Join(err, engines.SetNames(ctx, fence, host, namespace, nil))
 	}
-	return errors.Join(err, engines.EndCluster(ctx, host, fence.Cluster))
+	return errors.Join(err, engines.MarkTemporary(ctx, host, fence.Cluster))
 }

@@ -292,6 +292,7 @@ func (n *Node) lead(ctx context.Context, leadership cluster.Leadership) error {
 	for _, e := range n.outside.edges {
 		wait.Go(func() { _ = e.Checker.Run(ctx) }) // ends with ctx and returns nil
 	}
+	n.markEngines(ctx)
 	return n.scheduler.Run(ctx, leadership.Term)
 }
 

@@ -25,11 +25,22 @@ func inheritedAmong(mounts, named []mount.Mount) string {
 	return strings.Join(names, " ")
 }
 
-// checkInheritsAlone refuses to start a second writer of an inherited volume. No configuration names it, so the leader
-// may not know that the container has it.
+// keptAmong returns the kept volumes that the mounts write.
+func keptAmong(mounts []mount.Mount) (names []string) {
+	for _, m := range mounts {
+		if isUnnamed(m.Source) && !m.ReadOnly {
+			names = append(names, m.Source)
+		}
+	}
+	return names
+}
+
+// checkInheritsAlone refuses to start a second writer of an inherited volume, or of a kept one that another cluster still
+// writes. No configuration names it, so the leader may not know that the container has it.
 func (e *engine) checkInheritsAlone(ctx context.Context, c *container.InspectResponse) error {
 	labels := c.Config.Labels
-	if labels[labelInherited] == "" {
+	names := slices.Concat(strings.Fields(labels[labelInherited]), keptAmong(c.HostConfig.Mounts))
+	if len(names) == 0 {
 		return nil
 	}
 	containers, err := e.allContainers(ctx)
@@ -40,13 +51,20 @@ func (e *engine) checkInheritsAlone(ctx context.Context, c *container.InspectRes
 	if err != nil {
 		return err
 	}
-	for name := range strings.FieldsSeq(labels[labelInherited]) {
+	for _, name := range names {
 		for _, u := range users[name] {
+			writes := u.Running && u.Writable
 			isOfGroup := u.Cluster == labels[labelCluster] && u.Group == labels[labelGroup]
-			if u.Running && u.Writable && !isOfGroup {
+			isOfOtherCluster := u.Cluster != "" && u.Cluster != labels[labelCluster]
+			switch {
+			case !writes || isOfGroup:
+			case !isUnnamed(name):
 				return providers.Errorf(providers.Failed, "host %s: container %s writes volume %s, which this group "+
 					"keeps from an earlier version: stop that container, or name a volume at that path",
 					e.host, u.Name, name)
+			case isOfOtherCluster:
+				return providers.Errorf(providers.Failed, "host %s: container %s of another cluster still writes "+
+					"volume %s: stop that container", e.host, u.Name, name)
 			}
 		}
 	}

@@ -47,13 +47,15 @@ func (e *engine) listMountRecords(ctx context.Context, cluster string) (records 
 	}
 	hasEnded := map[string]bool{}
 	for _, v := range volumes.Items {
-		switch ended := v.Labels[labelMountEnded]; ended {
-		case "":
+		ended := v.Labels[labelMountEnded]
+		isTemporary := v.Labels[labelMountTemporary] == "true"
+		switch {
+		case ended == "":
 			records = append(records, mountRecordOf(v.Labels))
-		case cluster: // it has returned
-			_, _ = e.client().VolumeRemove(ctx, v.Name, client.VolumeRemoveOptions{}) // else the next call does
-		default:
+		case ended != cluster:
 			hasEnded[ended] = true
+		case !isTemporary: // it has returned
+			_, _ = e.client().VolumeRemove(ctx, v.Name, client.VolumeRemoveOptions{}) // else the next call does
 		}
 	}
 	for n := range records {

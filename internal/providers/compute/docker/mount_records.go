@@ -26,8 +26,13 @@ const (
 	labelMountHostname  = "as.mount.hostname"
 )
 
-// labelMountEnded has the id of a cluster that has left the host. EndCluster and "asctl cluster down" write it, with labelMountTime.
-const labelMountEnded = "as.mount.ended"
+const (
+	// labelMountEnded has the id of a cluster that has left the host. MarkTemporary and "asctl cluster down" write it,
+	// with labelMountTime.
+	labelMountEnded = "as.mount.ended"
+	// labelMountTemporary is "true" if that mark was written in advance, so that its cluster does not remove it.
+	labelMountTemporary = "as.mount.temporary"
+)
 
 var (
 	mountRecordName = regexp.MustCompile(`^as-mount-[0-9a-f]{32}$`)

@@ -16,11 +16,13 @@ import (
 // labelExclusive is "true" or "false", as in the container's specification. Earlier releases did not set it.
 const labelExclusive = "as.exclusive"
 
-// EndCluster marks a cluster as gone from the host. The next cluster's groups get the volumes of those with their names.
-func (p *Provider) EndCluster(ctx context.Context, host, cluster string) error {
+// MarkTemporary makes a cluster count as gone from the host for all other clusters, even while it runs. Their groups get
+// the volumes of those with their names, and start once its containers no longer write them.
+func (p *Provider) MarkTemporary(ctx context.Context, host, cluster string) error {
 	return p.change(host, func(e *engine) error {
 		name := fmt.Sprintf("as-mount-%.16x", sha256.Sum256([]byte(cluster)))
-		return e.createVolume(ctx, name, map[string]string{labelMountEnded: cluster, labelMountTime: ""})
+		labels := map[string]string{labelMountEnded: cluster, labelMountTemporary: "true", labelMountTime: ""}
+		return e.createVolume(ctx, name, labels)
 	})
 }
 

@@ -40,6 +40,7 @@ func testPaths(t *testing.T, d *daemon) {
 		"a container tells what its records lack":        catchesUpWithContainers,
 		"a clock that was set back changes nothing":      ignoresClock,
 		"only a cluster that has left passes volumes on": inheritsFromEndedCluster,
+		"a killed cluster's volume passes to one writer": inheritsFromKilledCluster,
 		"a disposable volume goes with its container":    disposesOfVolumes,
 		"a disposable path spares what was kept there":   sparesVolumesKeptEarlier,
 		"sharers that start together keep one volume":    keepsOneForSharers,
@@ -269,7 +270,10 @@ func inheritsFromEndedCluster(r *volumeRig, pg string) {
 	orPanic(r.p.Start(r.Context(), old, testHost, m.Instance))
 	r.write(m, pgRows, "1")
 	succeed(r.T, r.p.Remove(r.Context(), old, testHost, m.Instance))
-	leave := func() { succeed(r.T, r.p.EndCluster(r.Context(), testHost, "old")) }
+	leave := func() {
+		labels := map[string]string{labelMountEnded: "old", labelMountTime: ""}
+		succeed(r.T, r.p.engines[testHost].createVolume(r.Context(), "as-mount-"+strings.Repeat("0", 32), labels))
+	}
 	r.wantLast("test")
 	leave()
 	r.wantLast("test", "web kept:/data/pg")
@@ -279,4 +283,18 @@ func inheritsFromEndedCluster(r *volumeRig, pg string) {
 	r.ran(r.spec(pg), "/data/pg/more", "2")
 	r.finds(r.spec(pg), pgRows, "1")
 	r.wantLast("third")
+}
+
+func inheritsFromKilledCluster(r *volumeRig, pg string) {
+	old := providers.Fence{Cluster: "old", Incarnation: "first", Epoch: 1}
+	succeed(r.T, r.p.MarkTemporary(r.Context(), testHost, "old"))
+	left := orPanic(r.p.Ensure(r.Context(), old, r.spec(pg)))
+	orPanic(r.p.Start(r.Context(), old, testHost, left.Instance))
+	r.write(left, pgRows, "1")
+	m := r.create(r.spec(pg))
+	_, err := r.p.Start(r.Context(), fence(1), testHost, m.Instance)
+	contracttest.WantError(r.T, err, providers.Failed, left.Instance, "another cluster")
+	r.remove(m)
+	succeed(r.T, r.p.Remove(r.Context(), old, testHost, left.Instance))
+	r.finds(r.spec(pg), pgRows, "1")
 }
