@@ -35,8 +35,8 @@ func keptAmong(mounts []mount.Mount) (names []string) {
 	return names
 }
 
-// checkInheritsAlone refuses to start a second writer of an inherited volume, or of a kept one that another cluster still
-// writes. No configuration names it, so the leader may not know that the container has it.
+// checkInheritsAlone refuses to start a second writer of an inherited volume, or of a kept one that another cluster
+// still writes. No configuration names it, so the leader may not know that the container has it.
 func (e *engine) checkInheritsAlone(ctx context.Context, c *container.InspectResponse) error {
 	labels := c.Config.Labels
 	names := slices.Concat(strings.Fields(labels[labelInherited]), keptAmong(c.HostConfig.Mounts))
