@@ -16,8 +16,8 @@ import (
 // labelExclusive is "true" or "false", as in the container's specification. Earlier releases did not set it.
 const labelExclusive = "as.exclusive"
 
-// MarkTemporary makes a cluster count as gone from the host for all other clusters, even while it runs. Their groups get
-// the volumes of those with their names, and start once its containers no longer write them.
+// MarkTemporary makes a cluster count as gone from the host for all other clusters, even while it runs. Their groups
+// get the volumes of those with their names, and start once its containers no longer write them.
 func (p *Provider) MarkTemporary(ctx context.Context, host, cluster string) error {
 	return p.change(host, func(e *engine) error {
 		name := fmt.Sprintf("as-mount-%.16x", sha256.Sum256([]byte(cluster)))
