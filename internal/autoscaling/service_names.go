@@ -18,6 +18,12 @@ const (
 // ConditionRelayFailing says that a host does not take the service names of the group's namespace. State level 4.
 const ConditionRelayFailing ConditionType = "RELAY_FAILING"
 
+// The reasons of ConditionRelayFailing.
+const (
+	ReasonNamesNotSet = "NAMES_NOT_SET" // the host's writes fail
+	ReasonNamesLate   = "NAMES_LATE"    // a write is under way, and instances no longer wait for it
+)
+
 // Naming is how an instance stands behind the service names of its group. It is never changed.
 type Naming struct {
 	// State is AttachmentAdding while the launch waits for the names, AttachmentActive, or AttachmentDraining.

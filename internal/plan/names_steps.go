@@ -98,7 +98,7 @@ func readyInstance(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, 
 func (l *look) decideUnnamed() {
 	group := l.g.UID
 	if len(l.g.ServiceNames) == 0 && lifecycle.HasCondition(l.g, autoscaling.ConditionRelayFailing) {
-		l.decide("names", func(tx *fsm.Tx) { reports.RecordRelayProblem(tx, group, "") })
+		l.decide("names", func(tx *fsm.Tx) { reports.RecordRelayProblem(tx, group, autoscaling.Condition{}) })
 	}
 	hasVerdict := !ConnectionVerdict{}.IsRecordedIn(l.g)
 	if hasVerdict && !l.r.HasServiceNames(l.g.Namespace) {

@@ -78,13 +78,13 @@ func RecordNamesDrained(tx *fsm.Tx, group autoscaling.UID, id autoscaling.Instan
 	lifecycle.LeaveNames(tx, &c)
 }
 
-// RecordRelayProblem sets the group's condition RELAY_FAILING, or clears it if there is no problem.
-func RecordRelayProblem(tx *fsm.Tx, group autoscaling.UID, problem note.Note) {
+// RecordRelayProblem sets the group's condition RELAY_FAILING, or clears it if the problem has no message.
+func RecordRelayProblem(tx *fsm.Tx, group autoscaling.UID, problem autoscaling.Condition) {
 	tx.ChangeGroup(group, func(g *autoscaling.Group) bool {
-		if problem == "" || len(g.ServiceNames) == 0 {
+		if problem.Message == "" || len(g.ServiceNames) == 0 {
 			return lifecycle.ClearCondition(tx, g, autoscaling.ConditionRelayFailing)
 		}
-		return lifecycle.RaiseCondition(tx, g, autoscaling.ConditionRelayFailing, "NAMES_NOT_SET", problem)
+		return lifecycle.RaiseCondition(tx, g, autoscaling.ConditionRelayFailing, problem.Reason, problem.Message)
 	})
 }
 

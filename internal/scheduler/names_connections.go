@@ -63,7 +63,7 @@ func (k *nameKeeper) watchConnections(ctx context.Context, view fsm.View, ns *na
 	case len(services) > 0 && ns.isDue(w.counted.Add(pause)):
 		w.isBusy = true
 		last := w.meters
-		sites := k.awaited(ns)
+		sites := ns.awaited()
 		k.t.calls.Go(func() {
 			next := k.measureConnections(ctx, sites, services, last)
 			k.after(ns, func() { *w = next })

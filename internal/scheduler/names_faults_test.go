@@ -210,3 +210,29 @@ func TestInstanceWaitsForAHostThatIsSlowToCreateItsRelay(t *testing.T) {
 		}
 	})
 }
+
+func TestInstancePassesASlowHostOnlyOnceItsGroupSaysSo(t *testing.T) {
+	tier.Long(t)
+	testNames(t, func(t *testing.T, f namesFixture) {
+		f.withClients(0, nil)
+		f.cordon("h2", true)
+		f.relays.with(func() {
+			f.relays.fault = func(ctx context.Context, host string) error {
+				if host != "h2" {
+					return nil
+				}
+				return providers.Pause(ctx, slowRelays+slowSite)
+			}
+		})
+		cache := f.group("cache", 1, withNames("cache"))
+		i := f.serving(time.Minute, cache, 1)[0]
+		isTold := func() bool { return strings.Contains(f.condition(cache, autoscaling.ConditionRelayFailing), "host h2") }
+		f.eventually(2*time.Minute, "h2 leads to it, and the condition ends", func() bool {
+			leads := strings.Contains(f.relays.on("h2"), leadsTo("cache", i))
+			if !leads && !isTold() {
+				t.Fatalf("it is in service without a condition, while h2 has %q", f.relays.on("h2"))
+			}
+			return !isTold()
+		})
+	})
+}

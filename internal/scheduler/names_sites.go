@@ -1,9 +1,7 @@
 package scheduler
 
 import (
-	"cmp"
 	"context"
-	"maps"
 	"slices"
 	"time"
 
@@ -12,7 +10,6 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/reports"
 )
 
 const (
@@ -45,6 +42,9 @@ type nameSite struct {
 	problem  note.Note // of the last one
 	retry    time.Time
 
+	isAwaited bool // by instances that enter or leave service
+	isLate    bool // instances have not waited for it, and it lacks the latest names
+
 	launches []chan<- error // wait for the next write
 }
 
@@ -73,6 +73,7 @@ func (k *nameKeeper) keepSites(ctx context.Context, view fsm.View, ns *namespace
 		if s.began.IsZero() {
 			k.keepSite(ctx, view, ns, s)
 		}
+		s.judge(view, ns)
 	}
 }
 
@@ -216,60 +217,28 @@ func (k *nameKeeper) hasRelays(provider, host string) (has bool) {
 	return has
 }
 
-// awaited returns the sites that instances wait for: those with containers, on hosts that respond in time.
-func (k *nameKeeper) awaited(ns *namespaceNames) (sites []*nameSite) {
-	view := k.t.State.View()
-	for at, s := range ns.sites {
-		h := view.Host(at.Provider, at.Host)
-		isSilent := h == nil || h.IsSilent()
-		if isSilent || s.isSlow || s.isFailing() || !s.emptySince.IsZero() {
-			continue
-		}
-		if s.began.IsZero() || !ns.isDue(s.overdue) {
+// awaited returns the sites that instances wait for.
+func (ns *namespaceNames) awaited() (sites []*nameSite) {
+	for _, s := range ns.sites {
+		if s.isAwaited {
 			sites = append(sites, s)
 		}
 	}
 	return sites
 }
 
-// tellProblem keeps the condition RELAY_FAILING of the namespace's groups with names.
-func (k *nameKeeper) tellProblem(view fsm.View, ns *namespaceNames) {
-	problem, isKnown := ns.problem()
-	if ns.telling || !isKnown {
-		return
+// judge decides whether instances wait for the site. They do if it has containers, on a host that responds in time.
+// One that they pass is late until it has the latest names.
+func (s *nameSite) judge(view fsm.View, ns *namespaceNames) {
+	h := view.Host(s.at.Provider, s.at.Host)
+	hasClients := h != nil && !h.IsSilent() && s.emptySince.IsZero()
+	isOverdue := !s.began.IsZero() && ns.isDue(s.overdue)
+	isPassed := isOverdue || s.isSlow || s.isFailing()
+	s.isAwaited = hasClients && !isPassed
+	switch {
+	case !hasClients, s.version == ns.version:
+		s.isLate = false
+	case isPassed:
+		s.isLate = true
 	}
-	var groups []autoscaling.UID
-	for g := range view.NamedGroups(ns.id) {
-		if g.ConditionOf(autoscaling.ConditionRelayFailing).Message != problem {
-			groups = append(groups, g.UID)
-		}
-	}
-	if len(groups) == 0 {
-		return
-	}
-	ns.telling = true
-	tell := func(tx *fsm.Tx) {
-		for _, group := range groups {
-			reports.RecordRelayProblem(tx, group, problem)
-		}
-	}
-	k.report(ns, tell, func() { ns.telling = false })
-}
-
-// problem returns that of the first host that fails. That none does is unknown while a first write may still fail.
-func (ns *namespaceNames) problem() (problem note.Note, isKnown bool) {
-	isKnown = true
-	byHost := func(a, b *nameSite) int {
-		return cmp.Or(cmp.Compare(a.at.Provider, b.at.Provider), cmp.Compare(a.at.Host, b.at.Host))
-	}
-	for _, s := range slices.SortedFunc(maps.Values(ns.sites), byHost) {
-		if s.isFailing() {
-			return s.problem, true
-		}
-		isTrying := s.failures > 0 || !s.began.IsZero()
-		if s.version == 0 && isTrying {
-			isKnown = false
-		}
-	}
-	return "", isKnown
 }

@@ -35,7 +35,7 @@ type nameStep struct {
 func (k *nameKeeper) finishSteps(ctx context.Context, ns *namespaceNames, work plan.NameWork) {
 	before := ns.steps
 	ns.steps = map[autoscaling.InstanceID]*nameStep{}
-	awaited := sync.OnceValue(func() []*nameSite { return k.awaited(ns) })
+	awaited := ns.awaited()
 	// isWritten reports whether the instance's step has not ended, and need not wait for writes any more.
 	isWritten := func(i *autoscaling.Instance) bool {
 		step := before[i.ID]
@@ -44,11 +44,11 @@ func (k *nameKeeper) finishSteps(ctx context.Context, ns *namespaceNames, work p
 		}
 		ns.steps[i.ID] = step
 		isBehind := func(s *nameSite) bool { return s.version < step.version }
-		return !step.ending && !slices.ContainsFunc(awaited(), isBehind)
+		return !step.ending && !slices.ContainsFunc(awaited, isBehind)
 	}
 	for _, i := range work.Ready {
 		if i.State != autoscaling.InService && ns.hasSettled(i) && isWritten(i.Instance) {
-			k.endStep(ns, i.ID, func(tx *fsm.Tx) { reports.RecordNamesJoined(tx, i.Group, i.ID) })
+			k.join(ns, i.Instance)
 		}
 	}
 	var inUse []plan.DrainingInstance
@@ -65,8 +65,20 @@ func (k *nameKeeper) finishSteps(ctx context.Context, ns *namespaceNames, work p
 		k.endStep(ns, i.ID, func(tx *fsm.Tx) { reports.RecordNamesDrained(tx, i.Group, i.ID, isInUse) })
 	}
 	if len(inUse) > 0 && !ns.counting && ns.isDue(ns.counted.Add(countPause)) {
-		k.countConnections(ctx, ns, awaited(), inUse)
+		k.countConnections(ctx, ns, awaited, inUse)
 	}
+}
+
+// join lets the instance enter service. If its names do not lead to it on some host, the same entry says so, and
+// nobody takes its group for ready.
+func (k *nameKeeper) join(ns *namespaceNames, i *autoscaling.Instance) {
+	problem, _ := ns.problem()
+	k.endStep(ns, i.ID, func(tx *fsm.Tx) {
+		if problem.Message != "" {
+			reports.RecordRelayProblem(tx, i.Group, problem)
+		}
+		reports.RecordNamesJoined(tx, i.Group, i.ID)
+	})
 }
 
 func (k *nameKeeper) endStep(ns *namespaceNames, id autoscaling.InstanceID, end plan.Fact) {

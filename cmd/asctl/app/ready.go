@@ -53,6 +53,7 @@ var doubtRules = map[string]doubtRule{
 	"EXIT_LOOP":     {holdsFrom: demandNever, warnsFrom: demandNames, hint: "; if it is a task, add x-as: {once: true}"},
 	"OUTDATED":      {holdsFrom: demandVersion, timeout: idleTimeout},
 	"RELAY_FAILING": {holdsFrom: demandVersion, timeout: retryTimeout},
+	"NAMES_LATE":    {holdsFrom: demandVersion},
 	"PORT_CLOSED":   {holdsFrom: demandNever, warnsFrom: demandNames},
 	// A launch takes a moment to notice a restore or a release.
 	"VOLUME_HAS_BACKUP":  {holdsFrom: demandVolumes, timeout: 2 * idleTimeout},
@@ -193,9 +194,17 @@ func (a *App) readDoubts(ctx context.Context, g *pb.Group) ([]*pb.Readiness_Doub
 	}
 	for _, c := range g.Conditions {
 		if c.Type == "RELAY_FAILING" && c.Status == pb.Condition_TRUE {
-			command := resource.CommandOn(g.Name, "explain group")
-			doubts = append(doubts, &pb.Readiness_Doubt{Code: c.Type, Reason: c.Message, Command: command})
+			doubts = append(doubts, relayDoubt(g, c))
 		}
 	}
 	return doubts, e.Time.AsTime(), err
+}
+
+// relayDoubt turns the condition RELAY_FAILING into a doubt. A host that is only late gets as long as the wait.
+func relayDoubt(g *pb.Group, c *pb.Condition) *pb.Readiness_Doubt {
+	doubt := &pb.Readiness_Doubt{Code: c.Type, Reason: c.Message, Command: resource.CommandOn(g.Name, "explain group")}
+	if c.Reason == "NAMES_LATE" {
+		doubt.Code = c.Reason
+	}
+	return doubt
 }

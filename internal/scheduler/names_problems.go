@@ -1,0 +1,60 @@
+package scheduler
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/reports"
+)
+
+// tellProblem keeps the condition RELAY_FAILING of the namespace's groups with names.
+func (k *nameKeeper) tellProblem(view fsm.View, ns *namespaceNames) {
+	problem, isKnown := ns.problem()
+	if ns.telling || !isKnown {
+		return
+	}
+	var groups []autoscaling.UID
+	for g := range view.NamedGroups(ns.id) {
+		if g.ConditionOf(autoscaling.ConditionRelayFailing).Message != problem.Message {
+			groups = append(groups, g.UID)
+		}
+	}
+	if len(groups) == 0 {
+		return
+	}
+	ns.telling = true
+	tell := func(tx *fsm.Tx) {
+		for _, group := range groups {
+			reports.RecordRelayProblem(tx, group, problem)
+		}
+	}
+	k.report(ns, tell, func() { ns.telling = false })
+}
+
+// problem returns that of the first host that fails, or else of the first that is late. It has no message if there is
+// none. That is unknown while a first write may still fail.
+func (ns *namespaceNames) problem() (problem autoscaling.Condition, isKnown bool) {
+	byHost := func(a, b *nameSite) int {
+		return cmp.Or(cmp.Compare(a.at.Provider, b.at.Provider), cmp.Compare(a.at.Host, b.at.Host))
+	}
+	sites := slices.SortedFunc(maps.Values(ns.sites), byHost)
+	if n := slices.IndexFunc(sites, (*nameSite).isFailing); n >= 0 {
+		return autoscaling.Condition{Reason: autoscaling.ReasonNamesNotSet, Message: sites[n].problem}, true
+	}
+	isKnown = true
+	for _, s := range sites {
+		if s.isLate {
+			message := note.RelayFailed(ns.id, s.at.Host, "the host is slow, and has not taken the latest change yet")
+			return autoscaling.Condition{Reason: autoscaling.ReasonNamesLate, Message: message}, true
+		}
+		isTrying := s.failures > 0 || !s.began.IsZero()
+		if s.version == 0 && isTrying {
+			isKnown = false
+		}
+	}
+	return problem, isKnown
+}
