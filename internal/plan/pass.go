@@ -31,7 +31,7 @@ type Outside struct {
 	Images upkeep.Images
 	// Answers tells which instances are idle. It may be nil. The writer calls it, too.
 	Answers lifecycle.Answers
-	// IsUnseen reports whether no recent listing shows that the machine runs. It may be nil.
+	// IsUnseen reports whether no recent listing or health check shows that the machine runs. It may be nil.
 	IsUnseen func(*autoscaling.Instance) bool
 }
 

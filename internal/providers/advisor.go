@@ -32,7 +32,8 @@ type ProblemReporter interface {
 	IsUnreachable(machineID string) bool
 }
 
-// Sighter is implemented by compute providers whose machines stay in service while nothing shows that they run.
+// Sighter is implemented by compute providers whose listings may be old, or may succeed without showing that a
+// machine runs. Of other providers, the last listing stands for the present unless it has failed.
 type Sighter interface {
 	// IsUnseen is true unless a listing has just shown that the machine's guest runs. It makes no request.
 	IsUnseen(machineID string) bool

@@ -51,12 +51,6 @@ func isAboutToBeJudged(g *autoscaling.Group, now autoscaling.Time) bool {
 	return end != 0 && end <= now.Add(idleListPause)
 }
 
-// isUnseen reports whether the instance's provider lacks a recent sign that its machine runs.
-func (t *term) isUnseen(i *autoscaling.Instance) bool {
-	sighter, ok := t.Compute[i.Provider].(providers.Sighter)
-	return ok && sighter.IsUnseen(i.MachineID)
-}
-
 // onlyStuckRemovals reports whether each instance that does not rest waits for another attempt at a stuck removal.
 func onlyStuckRemovals(v fsm.View, group autoscaling.UID, now autoscaling.Time) bool {
 	c := v.Counts(group)

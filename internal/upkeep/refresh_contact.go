@@ -5,10 +5,23 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 )
 
 // A machine that is frozen, or whose platform has lost contact with it, stays in service. It proves nothing about its
 // version, so a refresh does not end a wait that rests on it.
+
+// PassesCheck reports whether a pool or the probe finds the instance healthy. That shows its machine running, whatever
+// its provider can see.
+func PassesCheck(r fsm.Reader, platform lifecycle.Platform, i *autoscaling.Instance) bool {
+	g := r.Group(i.Group)
+	if g == nil {
+		return false
+	}
+	isHealthy, _ := checkedHealth(platform, g, i)
+	return isHealthy
+}
 
 // addContact counts a new instance in service.
 func (t *RefreshTally) addContact(i *autoscaling.Instance) {

@@ -12,6 +12,8 @@ import (
 const (
 	// firstEpisodeSeed is the first seed that has episodes.
 	firstEpisodeSeed = 8000
+	// firstOutageSeed is the first seed that also has refuseDuringBakeTime.
+	firstOutageSeed = 9000
 	// episodeTime is the gap between other steps that an episode needs.
 	episodeTime = 45 * time.Minute
 )
@@ -24,8 +26,12 @@ func (d *days) planEpisodes(r dice, pause time.Duration) {
 	if d.seed < firstEpisodeSeed {
 		return
 	}
+	choices := episodes
+	if d.seed >= firstOutageSeed {
+		choices = append(slices.Clone(episodes), (*days).refuseDuringBakeTime)
+	}
 	d.after(pause, func() {
-		episode := pick(r, episodes...)
+		episode := pick(r, choices...)
 		own := newDice(d.seed, r.Uint64())
 		if d.isCalm() && episode(d, own) {
 			d.planEpisodes(r, r.minutes(120, 300))
@@ -122,6 +128,42 @@ func (d *days) refuseDuringLaunch(r dice) bool {
 		})
 	})
 	return true
+}
+
+// refuseDuringBakeTime deploys a version, and lets the provider fail from the start of its bake time until after its end.
+// The group must be one whose workers stay.
+func (d *days) refuseDuringBakeTime(r dice) bool {
+	if d.minSize == 0 || d.files.isSingleUse || d.program.maxTasks > 0 {
+		return false
+	}
+	d.deployGood(r)
+	d.awaitBakeTime(time.Now().Add(episodeTime/2), func() {
+		const length = 4 * time.Minute
+		d.logf("== the provider refuses all calls for %s, while a version bakes", length)
+		d.refusal = providers.Errorf(providers.Unavailable, "the cloud refuses the call")
+		d.busyFailsFrom = time.Now()
+		d.busyFailsUntil = time.Now().Add(length)
+		d.after(length, func() {
+			if d.group.GetRefresh().GetState() == pb.Refresh_SUCCESSFUL {
+				d.breakf(deploys, "a refresh succeeds while nothing shows that its machines run")
+			}
+			d.refusal = nil
+		})
+	})
+	return true
+}
+
+// awaitBakeTime calls then in the first tick in which new workers bake, unless the deadline passes before.
+func (d *days) awaitBakeTime(deadline time.Time, then func()) {
+	d.after(tick, func() {
+		refresh := d.group.GetRefresh()
+		switch {
+		case refresh.GetState() == pb.Refresh_BAKING && refresh.GetReplaced() > 0:
+			then()
+		case isAhead(deadline):
+			d.awaitBakeTime(deadline, then)
+		}
+	})
 }
 
 func (d *days) addLongTasks(n int) {

@@ -55,11 +55,8 @@ func (p *Provider) List(ctx context.Context, _, cluster string) (providers.Listi
 	return listing, err
 }
 
-// IsUnseen implements providers.Sighter, for the platforms that tell whether they have contact with a machine.
+// IsUnseen implements providers.Sighter.
 func (p *Provider) IsUnseen(machineID string) bool {
-	if _, tellsContact := p.platform.(providers.ProblemReporter); !tellsContact {
-		return false
-	}
 	maxAge := p.ListPause() + sightingTime
 	p.last.mu.Lock()
 	defer p.last.mu.Unlock()
