@@ -98,7 +98,8 @@ type Config struct {
 	// Text has the settings as YAML, without secrets, for diagnostics.
 	Text string
 
-	temporary string // made by PrepareDev and removed when the node ends
+	temporary    string // made by PrepareDev and removed when the node ends
+	hasOwnEngine bool   // set by AddOwnEngine
 }
 
 // DefaultConfig returns the configuration that flags, environment and file change.

@@ -39,6 +39,7 @@ func (c *Config) AddOwnEngine(endpoint string) error {
 		c.Providers.Compute = Named[providers.Compute]{}
 	}
 	c.Providers.Compute[devContainers] = settings
+	c.hasOwnEngine = true
 	return conn.Close()
 }
 
@@ -63,10 +64,10 @@ func (n *Node) stopContainers(ctx context.Context, c providers.Compute, fence pr
 // markTimeout bounds the marking of the engines, which the first launch waits for.
 const markTimeout = 30 * time.Second
 
-// markEngines leaves the volumes of a node in memory to the next node. It runs before the first launch, since a node
-// that is killed does nothing at its end.
+// markEngines leaves the volumes of a node in memory, or of one with --docker, to the next node, which may have another
+// data directory or none. It runs before the first launch, since a node that is killed does nothing at its end.
 func (n *Node) markEngines(ctx context.Context) {
-	if n.config.temporary == "" {
+	if n.config.temporary == "" && !n.config.hasOwnEngine {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, markTimeout)

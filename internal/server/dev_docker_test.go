@@ -40,10 +40,15 @@ func serveEmptyEngine(t *testing.T) (endpoint string, created <-chan map[string]
 }
 
 // A node that is killed does nothing at its end.
-func TestNodeInMemoryMarksItsEngineAtItsStart(t *testing.T) {
+func TestNodeMarksItsOwnEngineAtItsStart(t *testing.T) {
+	t.Run("in memory", func(t *testing.T) { testMarksItsOwnEngine(t, "") })
+	t.Run("with a data directory, which the next start may forget", func(t *testing.T) { testMarksItsOwnEngine(t, t.TempDir()) })
+}
+
+func testMarksItsOwnEngine(t *testing.T, dataDir string) {
 	endpoint, created := serveEmptyEngine(t)
 	c := dev(t)
-	c.DataDir = ""
+	c.DataDir = dataDir
 	c.Providers = Providers{}
 	if err := c.PrepareDev(); err != nil {
 		t.Fatal(err)
