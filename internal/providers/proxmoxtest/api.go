@@ -61,6 +61,7 @@ func New(nodes int, taskTime time.Duration) *API {
 	a.route("GET", "/cluster/nextid", c.nextID)
 	a.route("GET", "/nodes/localhost/certificates/info", c.certificates)
 	a.route("GET", "/nodes/{node}/status", c.nodeStatus)
+	a.route("GET", "/nodes/{node}/version", c.nodeVersion)
 	a.route("GET", "/nodes/{node}/syslog", c.readJournal)
 	a.route("GET", "/nodes/{node}/qemu", c.listVMs)
 	a.route("GET", "/nodes/{node}/tasks", c.listTasks)

@@ -65,6 +65,7 @@ type Node struct {
 	Booted          time.Time
 	HasNoStatistics bool   // as just after its boot
 	StartError      string // why no machine starts there
+	IsOld           bool   // it has release 8.3, which sends the shutdown of a machine with the option agent only to that
 }
 
 // VM is a virtual machine or a template.

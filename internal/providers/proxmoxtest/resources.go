@@ -34,6 +34,13 @@ func (c *Cluster) nodeStatus(r *http.Request) any {
 	return object{"uptime": int(time.Since(c.Nodes[node].Booted).Seconds())}
 }
 
+func (c *Cluster) nodeVersion(r *http.Request) any {
+	if c.Nodes[r.PathValue("node")].IsOld {
+		return object{"release": "8.3", "version": "8.3.0"}
+	}
+	return object{"release": "8.4", "version": "8.4.1"}
+}
+
 func (c *Cluster) nextID(r *http.Request) any {
 	id := r.FormValue("vmid")
 	if c.VMs[number(id)] != nil {

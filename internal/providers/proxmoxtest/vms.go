@@ -129,11 +129,13 @@ func (c *Cluster) power(r *http.Request, v *VM) any {
 	if verb == "shutdown" && v.Halt == "paused" {
 		return fail("VM is paused - cannot shutdown")
 	}
+	asksOnlyAgent := c.Nodes[v.Node].IsOld && strings.HasPrefix(v.Config["agent"], "1") // no guest here has one
+	missesShutdown := v.IsDeaf || asksOnlyAgent
 	return c.change(v, "qm"+verb, func() string {
 		switch {
 		case verb == "start":
 			return c.boot(v)
-		case verb == "shutdown" && v.IsDeaf:
+		case verb == "shutdown" && missesShutdown:
 			v.shutdown = time.Now().Add(timeout)
 			return "VM quit/powerdown failed - got timeout"
 		case time.Now().Before(v.shutdown) && !overrules:

@@ -97,7 +97,7 @@ func (s *session) addUserData(
 ) error {
 	content := []byte(spec.UserData)
 	if s.settings.UserData == userDataNoCloud {
-		content = seed.Disk(spec.Instance, spec.UserData, s.Addresses.networkConfig(spec.Instance, address))
+		content = seed.Disk(spec.Instance, spec.UserData, s.Addresses.networkConfig(spec.Instance, address), "")
 	}
 	volume, err := s.ensureVolume(pool, "raw", d.Name+userDataSuffix, uint64(len(content)))
 	if err != nil {

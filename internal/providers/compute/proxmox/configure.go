@@ -50,6 +50,13 @@ func (p *platform) equip(ctx context.Context, s *overview, v vm, spec providers.
 	if err != nil {
 		return err
 	}
+	mayMissShutdown, err := p.mayMissShutdown(ctx, v)
+	if err != nil {
+		return err
+	}
+	if mayMissShutdown {
+		values.Set("agent", "0")
+	}
 	if err := p.update(ctx, v, values); err != nil {
 		return err
 	}

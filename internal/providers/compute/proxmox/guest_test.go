@@ -15,7 +15,7 @@ func TestGuestTakesItsAddressAndRunsItsUserData(t *testing.T) {
 	tier.Real(t)
 	libvirttest.NeedGuests(t)
 	spec := newSpec(first)
-	spec.UserData = "#!/bin/sh\nip addr; ip route; cat /seed/network-config; poweroff -f\n"
+	spec.UserData = "#!/bin/sh\nip addr; ip route; cat /seed/network-config /seed/vendor-data; poweroff -f\n"
 	iso := filepath.Join(t.TempDir(), "seed.iso")
 	var mac string
 	onFake(t, func(f *fixture) {
@@ -26,7 +26,9 @@ func TestGuestTakesItsAddressAndRunsItsUserData(t *testing.T) {
 	console := libvirttest.RunGuest(t,
 		"-drive", "if=none,id=seed,media=cdrom,file="+iso, "-device", "virtio-scsi-pci", "-device", "scsi-cd,drive=seed,lun=30",
 		"-nic", "user,restrict=on,model=virtio-net-pci,mac="+mac)
-	for _, want := range []string{"inet " + spec.Address + "/24", "default via 10.0.5.1", `mac_address: "` + strings.ToLower(mac)} {
+	for _, want := range []string{
+		"inet " + spec.Address + "/24", "default via 10.0.5.1", `mac_address: "` + strings.ToLower(mac), "JobTimeoutSec",
+	} {
 		if !strings.Contains(console, want) {
 			t.Errorf("no %q in\n%s", want, console)
 		}

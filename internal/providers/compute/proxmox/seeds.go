@@ -46,7 +46,7 @@ func (p *platform) seedOf(m mark) string {
 
 func (p *platform) seedContent(m mark, spec providers.MachineSpec) []byte {
 	network := seed.NetworkConfig(spec.Instance, m.Address, p.settings.Gateway, p.settings.DNS)
-	return seed.Disk(spec.Instance, spec.UserData, network)
+	return seed.Disk(spec.Instance, spec.UserData, network, vendorData)
 }
 
 func splitVolume(volume string) (storage, file string) {

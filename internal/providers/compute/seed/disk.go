@@ -16,7 +16,7 @@ const (
 
 // Disk returns an ISO 9660 image with the files that cloud-init reads from a disk named cidata. Its data source is
 // NoCloud. Without a network configuration, cloud-init uses DHCP.
-func Disk(instance, userData, networkConfig string) []byte {
+func Disk(instance, userData, networkConfig, vendorData string) []byte {
 	type file struct{ name, content string }
 	files := []file{ // in the order of their names
 		{"META-DATA.;1", "instance-id: " + instance + "\nlocal-hostname: " + instance + "\n"},
@@ -24,6 +24,9 @@ func Disk(instance, userData, networkConfig string) []byte {
 	}
 	if networkConfig != "" {
 		files = slices.Insert(files, 1, file{"NETWORK-CONFIG.;1", networkConfig})
+	}
+	if vendorData != "" {
+		files = append(files, file{"VENDOR-DATA.;1", vendorData})
 	}
 	image := make([]byte, firstFile*sectorSize)
 	directory := slices.Concat(directoryRecord("\x00", rootDirectory, sectorSize, true), // itself and its parent
