@@ -31,8 +31,8 @@ type Outside struct {
 	Images upkeep.Images
 	// Answers tells which instances are idle. It may be nil. The writer calls it, too.
 	Answers lifecycle.Answers
-	// IsUnseen reports whether no recent listing or health check shows that the machine runs. It may be nil.
-	IsUnseen func(*autoscaling.Instance) bool
+	// Contact tells a refresh which machines are seen to run. It may be zero.
+	Contact upkeep.Contact
 }
 
 // Pass is the result of one look at a group.
@@ -83,7 +83,7 @@ func Look(r fsm.Reader, group autoscaling.UID, now autoscaling.Time, outside Out
 	l.upkeep.Answers = l.answers
 	l.survey = upkeep.SurveyWithAnswers(r, g, now, l.answers)
 	l.refresh = upkeep.NewRefreshTally(r, g, now)
-	l.refresh.IsUnseen = outside.IsUnseen
+	l.refresh.Contact = outside.Contact
 	if r.Counts(group).Live > 0 { // skips the work for groups without instances
 		l.admission = upkeep.AdmissionOf(r, g, now, l.survey)
 		l.hosts = upkeep.SilentHostsOf(r, group)

@@ -217,7 +217,7 @@ func (t *term) look(g *groupState, now autoscaling.Time) (p *plan.Pass, err erro
 		Forecast:  t.rules.forecast,
 		Images:    t.images.status,
 		Answers:   t.answers.read,
-		IsUnseen:  t.isUnseen,
+		Contact:   t.contact(now),
 	})
 	if p.Held {
 		p.Wake = autoscaling.Earliest(p.Wake, now.Add(t.Limits.TakeoverGrace-time.Since(t.began)))

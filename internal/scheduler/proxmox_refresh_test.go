@@ -92,3 +92,17 @@ func TestProxmoxBakeTimeEndsOnlyWhileItsMachineIsSeenToRun(t *testing.T) {
 		})
 	}
 }
+
+func TestProxmoxBakeTimeOutlastsALongTimeWithoutALeader(t *testing.T) {
+	onProxmox(t, func(_ *testing.T, f *pveFixture) {
+		g := f.group("web", 1, nil)
+		f.bakeNewVersion(g)
+		f.resign()
+		time.Sleep(15 * time.Minute)
+		f.With(func(c *pveCluster) { c.Token = "another" }) // the first pass precedes the first listing
+		f.failOver()
+		time.Sleep(time.Second)
+		f.With(func(c *pveCluster) { c.Token = proxmoxtest.Token })
+		f.wantRefreshAfter(3*time.Minute, g, autoscaling.RefreshSuccessful)
+	})
+}

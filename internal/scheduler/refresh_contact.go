@@ -1,17 +1,20 @@
 package scheduler
 
 import (
+	"time"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/upkeep"
 )
 
-// isUnseen reports whether neither a listing nor a health check shows that the instance's machine runs.
-func (t *term) isUnseen(i *autoscaling.Instance) bool {
-	if t.isListedAsRunning(i) {
-		return false
-	}
-	return !upkeep.PassesCheck(t.State.View().Reader, t.Operations.Platform, i)
+// contact returns what this leader sees of machines.
+func (t *term) contact(now autoscaling.Time) upkeep.Contact {
+	return upkeep.Contact{Since: now.Add(-time.Since(t.began)), IsListed: t.isListedAsRunning, PassesCheck: t.passesCheck}
+}
+
+func (t *term) passesCheck(i *autoscaling.Instance) bool {
+	return upkeep.PassesCheck(t.State.View().Reader, t.Operations.Platform, i)
 }
 
 func (t *term) isListedAsRunning(i *autoscaling.Instance) bool {

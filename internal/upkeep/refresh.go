@@ -241,7 +241,7 @@ func (d *refreshDecision) wait() *RefreshStep {
 	case over && !d.f.Approved && d.mayExitAtOnce():
 		return nil
 	case over && !d.f.Approved && d.lacksContact():
-		return d.awaitContact(end)
+		return d.awaitContact()
 	case over && !d.f.Approved && len(d.silentWorkers()) > 0:
 		return d.awaitFirstAnswer(end)
 	case d.f.Approved, over && !d.g.NeedsApproval():

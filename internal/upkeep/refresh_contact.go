@@ -12,6 +12,16 @@ import (
 // A machine that is frozen, or whose platform has lost contact with it, stays in service. It proves nothing about its
 // version, so a refresh does not end a wait that rests on it.
 
+// Contact is what the present leader sees of machines. With its zero value, all count as seen.
+type Contact struct {
+	// Since is the start of its term.
+	Since autoscaling.Time
+	// IsListed reports whether a recent listing shows that the machine runs.
+	IsListed func(*autoscaling.Instance) bool
+	// PassesCheck reports whether a pool or the probe finds the instance healthy.
+	PassesCheck func(*autoscaling.Instance) bool
+}
+
 // PassesCheck reports whether a pool or the probe finds the instance healthy. That shows its machine running, whatever
 // its provider can see.
 func PassesCheck(r fsm.Reader, platform lifecycle.Platform, i *autoscaling.Instance) bool {
@@ -25,9 +35,19 @@ func PassesCheck(r fsm.Reader, platform lifecycle.Platform, i *autoscaling.Insta
 
 // addContact counts a new instance in service.
 func (t *RefreshTally) addContact(i *autoscaling.Instance) {
-	if t.IsUnseen != nil && t.IsUnseen(i) {
-		t.unreachable = append(t.unreachable, i.ID)
+	if t.Contact.IsListed == nil || t.Contact.IsListed(i) {
+		return
 	}
+	if t.Contact.PassesCheck(i) {
+		return
+	}
+	t.unreachable = append(t.unreachable, i.ID)
+}
+
+// contactWaitStart returns from when the refresh waits only to see its machines. Nobody has looked for them while there
+// was no leader.
+func (t *RefreshTally) contactWaitStart() autoscaling.Time {
+	return max(t.g.RefreshWaitEnd(), t.Contact.Since)
 }
 
 // lacksContact reports whether at least half of the new instances in service are unreachable.
@@ -37,9 +57,9 @@ func (t *RefreshTally) lacksContact() bool {
 }
 
 // awaitContact continues a wait beyond its end, and fails the refresh if the machines stay unreachable.
-func (d *refreshDecision) awaitContact(end autoscaling.Time) *RefreshStep {
+func (d *refreshDecision) awaitContact() *RefreshStep {
 	problem := fmt.Sprintf("the machine of %s is frozen or unreachable", d.unreachable[0])
-	if d.now >= end.Add(outageTimeout) {
+	if d.now >= d.contactWaitStart().Add(outageTimeout) {
 		return d.fail(note.Text(problem))
 	}
 	d.wakeAt(d.now.Add(autoscaling.RefreshInterval))

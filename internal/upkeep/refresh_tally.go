@@ -19,8 +19,8 @@ type RefreshTally struct {
 	Images    Images
 	Responses Responses
 	Answers   lifecycle.Answers
-	// IsUnseen may be nil. It is set before the first Add.
-	IsUnseen func(*autoscaling.Instance) bool
+	// Contact is set before the first Add.
+	Contact Contact
 
 	r            fsm.Reader
 	g            *autoscaling.Group
