@@ -17,6 +17,8 @@ type fakeBalancer struct {
 	history [][]string // the targets of each write
 	err     error
 	sets    int
+	// statusErr fails Status, and err fails SetTargets.
+	statusErr error
 }
 
 func newFakeBalancer() *fakeBalancer {
@@ -55,6 +57,9 @@ func targetNames(targets []providers.Target) (names []string) {
 func (b *fakeBalancer) Status(_ context.Context, pool string) ([]providers.TargetStatus, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	if b.statusErr != nil {
+		return nil, b.statusErr
+	}
 	var all []providers.TargetStatus
 	for _, t := range b.targets[pool] {
 		health := providers.TargetHealthy
@@ -84,6 +89,8 @@ type fakeLists struct {
 	entries map[string][]providers.Entry
 	err     error
 	sets    int
+	// statusErr fails Status, and err fails SetTargets.
+	statusErr error
 }
 
 func newFakeLists() *fakeLists { return &fakeLists{entries: map[string][]providers.Entry{}} }

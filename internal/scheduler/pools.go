@@ -58,6 +58,7 @@ func (t *term) readPool(ctx context.Context, s *set) {
 		t.post(func(ctx context.Context) {
 			t.reportDrift(s, found.found)
 			s.polling = false
+			s.hasStatus = err == nil
 			if err == nil && ctx.Err() == nil {
 				t.heardOf(s, began, statuses)
 			}

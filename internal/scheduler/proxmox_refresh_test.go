@@ -2,12 +2,14 @@ package scheduler
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/proxmoxtest"
 )
 
@@ -91,6 +93,39 @@ func TestProxmoxBakeTimeEndsOnlyWhileItsMachineIsSeenToRun(t *testing.T) {
 			})
 		})
 	}
+}
+
+// bakeBehindPool returns the group and its only machine, early in a bake time.
+func (f *pveFixture) bakeBehindPool() (g autoscaling.UID, newest *proxmoxtest.VM) {
+	g = f.group("web", 1, withPoolAndList)
+	f.bakeNewVersion(g)
+	f.With(func(c *pveCluster) {
+		newest = slices.MaxFunc(c.Machines(), func(a, b *proxmoxtest.VM) int { return a.Started.Compare(b.Started) })
+	})
+	return g, newest
+}
+
+func TestProxmoxBakeTimeOutlastsACheckThatNoticesAPanicLate(t *testing.T) {
+	onProxmox(t, func(_ *testing.T, f *pveFixture) {
+		g, v := f.bakeBehindPool()
+		time.Sleep(12 * time.Second)
+		f.With(func(*pveCluster) { v.Halt = "guest-panicked" })
+		time.Sleep(30 * time.Second)
+		instance := strings.TrimPrefix(v.Config["name"], "as-")
+		f.balancer.set(func() { f.balancer.health[instance] = providers.TargetUnhealthy })
+		f.wantRefreshAfter(15*time.Minute, g, autoscaling.RefreshRolledBack)
+	})
+}
+
+func TestProxmoxBakeTimeDoesNotEndOnTheLastCheckOfALostBalancer(t *testing.T) {
+	onProxmox(t, func(_ *testing.T, f *pveFixture) {
+		g, v := f.bakeBehindPool()
+		f.With(func(c *pveCluster) { cutOffNode(c, v) })
+		f.balancer.set(func() { f.balancer.statusErr = providers.Errorf(providers.Unavailable, "no route to host") })
+		f.wantRefreshAfter(5*time.Minute, g, autoscaling.RefreshBaking)
+		f.balancer.set(func() { f.balancer.statusErr = nil })
+		f.wantRefreshAfter(2*time.Minute, g, autoscaling.RefreshSuccessful)
+	})
 }
 
 func TestProxmoxBakeTimeOutlastsALongTimeWithoutALeader(t *testing.T) {

@@ -1,9 +1,11 @@
 package scheduler
 
 import (
+	"slices"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/upkeep"
 )
@@ -13,8 +15,15 @@ func (t *term) contact(now autoscaling.Time) upkeep.Contact {
 	return upkeep.Contact{Since: now.Add(-time.Since(t.began)), IsListed: t.isListedAsRunning, PassesCheck: t.passesCheck}
 }
 
+// passesCheck leaves out the pools whose status cannot be read. The state keeps their last results.
 func (t *term) passesCheck(i *autoscaling.Instance) bool {
-	return upkeep.PassesCheck(t.State.View().Reader, t.Operations.Platform, i)
+	isUnread := func(b autoscaling.BalancerAttachment) bool {
+		s := t.sets[plan.SetKey{Kind: plan.Pool, Provider: b.Provider, Name: b.Pool}]
+		return s == nil || !s.hasStatus
+	}
+	checked := *i
+	checked.Balancers = slices.DeleteFunc(slices.Clone(i.Balancers), isUnread)
+	return upkeep.PassesCheck(t.State.View().Reader, t.Operations.Platform, &checked)
 }
 
 func (t *term) isListedAsRunning(i *autoscaling.Instance) bool {

@@ -34,6 +34,8 @@ type set struct {
 	polling bool
 	again   bool // another reading was requested during this one
 	poll    *time.Timer
+	// hasStatus is set if the last reading has succeeded.
+	hasStatus bool
 }
 
 // gather stores a group's parts of its lists and pools. It returns the sets that must

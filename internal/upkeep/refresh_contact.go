@@ -2,6 +2,7 @@ package upkeep
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
@@ -12,13 +13,16 @@ import (
 // A machine that is frozen, or whose platform has lost contact with it, stays in service. It proves nothing about its
 // version, so a refresh does not end a wait that rests on it.
 
+// poolCheckLag is how long a pool is given to notice that an instance no longer responds.
+const poolCheckLag = time.Minute
+
 // Contact is what the present leader sees of machines. With its zero value, all count as seen.
 type Contact struct {
 	// Since is the start of its term.
 	Since autoscaling.Time
 	// IsListed reports whether a recent listing shows that the machine runs.
 	IsListed func(*autoscaling.Instance) bool
-	// PassesCheck reports whether a pool or the probe finds the instance healthy.
+	// PassesCheck reports whether the probe, or a pool whose status can be read, finds the instance healthy.
 	PassesCheck func(*autoscaling.Instance) bool
 }
 
@@ -33,15 +37,28 @@ func PassesCheck(r fsm.Reader, platform lifecycle.Platform, i *autoscaling.Insta
 	return isHealthy
 }
 
-// addContact counts a new instance in service.
+// addContact counts a new instance in service. A check still passes for a while after a machine's end, so it shows only
+// later that the machine has outlasted the wait.
 func (t *RefreshTally) addContact(i *autoscaling.Instance) {
 	if t.Contact.IsListed == nil || t.Contact.IsListed(i) {
 		return
 	}
-	if t.Contact.PassesCheck(i) {
+	checksHaveCaughtUp := t.now >= t.contactWaitStart().Add(checkLag(t.g.For(i)))
+	if checksHaveCaughtUp && t.Contact.PassesCheck(i) {
 		return
 	}
 	t.unreachable = append(t.unreachable, i.ID)
+}
+
+// checkLag returns how long the group's checks may take to notice that an instance no longer responds. The bound
+// lets them count before the refresh fails.
+func checkLag(g *autoscaling.Group) time.Duration {
+	if !lifecycle.Probes(g) {
+		return poolCheckLag
+	}
+	probe := g.HealthCheck.Probe
+	probeLag := time.Duration(probe.UnhealthyThreshold) * (probe.Interval + probe.Timeout)
+	return min(max(poolCheckLag, probeLag), outageTimeout)
 }
 
 // contactWaitStart returns from when the refresh waits only to see its machines. Nobody has looked for them while there
