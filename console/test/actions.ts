@@ -161,3 +161,34 @@ describe("each action works, and asctl accepts its command", () => {
     await expect.poll(state).toBe("CANCELLED");
   });
 });
+
+describe("a dialog stays with the refresh for which it was opened", () => {
+  async function openFor(id: string, label: string, preview: string, page: Page) {
+    const deploy = (version: string) =>
+      cluster.apply(manifest("Configuration", id, { provider: "sim", env: { V: version } }));
+    await deploy("1");
+    await newGroup(id, 1, { configuration: id, rollout: { onChange: "REFRESH", requireApproval: true } });
+    await deploy("2");
+    await page.goto(new URL(`default/groups/${id}`, page.url()).href);
+    await button(page, label).click();
+    await shows(page.getByRole("dialog"), preview);
+    await deploy("3");
+    await until("refresh 2 runs", async () => (await cluster.group(id)).refresh?.id === 2);
+    return page.getByRole("dialog");
+  }
+
+  test("a rollback says that a newer deploy has begun", async () => {
+    const dialog = await openFor("overtaken", "Roll back", "Takes refresh 1 back", await operate(""));
+    await shows(dialog, "Refresh 2 to overtaken@3 has begun");
+    expect(await button(dialog, "Roll back").isDisabled()).toBe(true);
+  });
+
+  test("a click cancels no refresh that the page has not heard of", async () => {
+    const page = await operate("");
+    await page.route(/events:watch/, () => {});
+    const dialog = await openFor("unheard", "Cancel refresh", "canaries leave", page);
+    await button(dialog, "Cancel refresh").dispatchEvent("click");
+    await shows(dialog, "Refresh 2 to unheard@3 has begun");
+    expect((await cluster.group("unheard")).refresh?.state).toBe("CANARY");
+  });
+});

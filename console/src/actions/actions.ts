@@ -1,8 +1,8 @@
 import { repositoryTimeout } from "../api/request";
 import type { Group, Host, Instance, Permission, Rule } from "../api/types";
-import { last, list } from "../format";
+import { last, list, version } from "../format";
 import { scopeOf } from "../routes";
-import { backupWork, restoreWork, rollbackWork, type Work } from "./work";
+import { backupWork, type Get, restoreWork, rollbackWork, type Work } from "./work";
 
 /** Input is what the dialog asks for: a number, or a flag. */
 export interface Input {
@@ -28,6 +28,8 @@ export interface Action {
   command: string;
   /** What happens, for a change whose response does not tell. */
   effect?: string;
+  /** check throws if the request would no longer act on what the person has chosen. */
+  check?(get: Get): Promise<void>;
   /** Set if the dialog follows the change to its end. */
   work?: Work;
   /** For the response, in milliseconds. */
@@ -82,18 +84,31 @@ export function groupActions(g: Group): Action[] {
   ].filter((action) => !g.hostGroup || !action.inputs?.includes(desired));
 }
 
+/** ofRefresh is an action on the group's present refresh. The API applies it to whichever is the newest. */
+function ofRefresh(g: Group, label: string, verb: string, command: string, rest: Rest): Action {
+  const check = async (get: Get) => {
+    const { refresh } = await get<Group>(g.name ?? "");
+    if (!refresh || refresh.id === g.refresh?.id) return;
+    const newer = `Refresh ${refresh.id} to ${version(refresh.target)}`;
+    throw new Error(
+      `${newer} has begun since you chose refresh ${g.refresh?.id}. Close this dialog, and choose again.`,
+    );
+  };
+  return ofGroup(g, label, verb, command, { check, ...rest });
+}
+
 export function refreshActions(g: Group): Action[] {
   const { endTime, waitEndTime } = g.refresh ?? {};
   const of = `the refresh of ${last(g.name)}`;
   const all = [
     !endTime &&
       waitEndTime &&
-      ofGroup(g, "Continue", "continueRefresh", "continue-refresh", {
+      ofRefresh(g, "Continue", "continueRefresh", "continue-refresh", {
         title: `Continue ${of}`,
         effect: "The present wait ends.",
       }),
     !endTime &&
-      ofGroup(g, "Cancel refresh", "cancelRefresh", "cancel-refresh", {
+      ofRefresh(g, "Cancel refresh", "cancelRefresh", "cancel-refresh", {
         title: `Cancel ${of}`,
         effect: "Its canaries leave, and all other instances stay.",
       }),
@@ -107,7 +122,7 @@ export function rollbackActions(g: Group): Action[] {
   const isTakenBack = g.refresh?.state === "ROLLING_BACK" || g.refresh?.state === "ROLLED_BACK";
   if (!g.refresh || isTakenBack) return [];
   const command = `group rollback ${last(g.name)} --wait`;
-  return [ofGroup(g, "Roll back", "rollback", "rollback", { command, work: rollbackWork })];
+  return [ofRefresh(g, "Roll back", "rollback", "rollback", { command, work: rollbackWork })];
 }
 
 export function backUpAction(namespace: string, volume: string, method?: string): Action {

@@ -78,9 +78,12 @@ function Dialog({ action }: { action: Action }) {
     ({ field, initial }) => typeof initial !== "number" || !(Number.isNaN(values[field]) || values[field] === initial),
   );
   const { work, timeout } = action;
+  const request = async (fields: object, signal?: AbortSignal) => {
+    await action.check?.(async (path) => (await send(path, { signal })).json());
+    return (await send(action.path, { body: { ...body, ...fields }, signal, timeout })).json();
+  };
   const change = useMutation({
-    mutationFn: async (pinned?: object): Promise<object> =>
-      (await send(action.path, { body: { ...body, ...pinned, requestId }, timeout })).json(),
+    mutationFn: (pinned?: object): Promise<object> => request({ ...pinned, requestId }),
     onSuccess: () => {
       if (work) return;
       dialog.current?.close();
@@ -90,8 +93,7 @@ function Dialog({ action }: { action: Action }) {
   const started = work && change.data;
   const preview = useQuery({
     queryKey: [`${action.path}:preview`, body],
-    queryFn: async ({ signal }): Promise<Outcome> =>
-      (await send(action.path, { body: { ...body, validateOnly: true }, signal, timeout })).json(),
+    queryFn: ({ signal }): Promise<Outcome> => request({ validateOnly: true }, signal),
     enabled: ({ state }) => {
       const isPinned = work?.pin !== undefined && state.status !== "pending";
       return complete && !isPinned && !change.isPending && !started;
