@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net"
 	"os"
+	"path/filepath"
 	"time"
 
 	"go.yaml.in/yaml/v3"
@@ -14,6 +15,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/console"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/compute/sim"
 )
 
 // devProviders are the providers of a --dev node.
@@ -51,6 +53,9 @@ func (c *Config) PrepareDev() error {
 	var ready Providers
 	if err := ready.Read(node.Content[0], dir); err != nil {
 		return err
+	}
+	if c.DataDir != "" { // the state outlasts the node, and expects its machines
+		ready.Compute["sim"].(*sim.Settings).Directory = filepath.Join(dir, "sim")
 	}
 	// Providers of the configuration file replace those of the same name.
 	maps.Copy(ready.Compute, c.Providers.Compute)

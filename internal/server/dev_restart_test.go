@@ -1,0 +1,47 @@
+package server
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// serveGroup creates a group of one simulated instance, and returns its name once the instance is in service.
+func serveGroup(t *testing.T, c Config, id string) string {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	defer cancel()
+	const parent = "namespaces/default"
+	conn := connect(t, c)
+	_, err := pb.NewConfigurationServiceClient(conn).CreateConfiguration(ctx, &pb.CreateConfigurationRequest{
+		Parent: parent, ConfigurationId: id, Configuration: &pb.Configuration{Provider: "sim"},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	groups := pb.NewGroupServiceClient(conn)
+	created, err := groups.CreateGroup(ctx, &pb.CreateGroupRequest{Parent: parent, GroupId: id, Group: &pb.Group{
+		MinSize: proto.Int32(1), MaxSize: proto.Int32(1), Configuration: &pb.Group_ConfigurationReference{Name: id},
+	}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	await(t, ctx, "group "+id+" serves", func() bool {
+		g, _ := groups.GetGroup(ctx, &pb.GetGroupRequest{Name: created.Name})
+		return g.GetCounts().GetInService() == 1
+	})
+	return created.Name
+}
+
+func TestDevNodeLaunchesSimulatedMachinesAfterARestart(t *testing.T) {
+	c := dev(t)
+	stop := run(t, c)
+	serveGroup(t, c, "before")
+	stop()
+	run(t, c)
+	serveGroup(t, c, "after")
+}
