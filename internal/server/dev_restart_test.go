@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"strings"
 	"testing"
 	"time"
 
@@ -44,4 +45,22 @@ func TestDevNodeLaunchesSimulatedMachinesAfterARestart(t *testing.T) {
 	stop()
 	run(t, c)
 	serveGroup(t, c, "after")
+}
+
+// A start with --data-dir that forgets --docker is such a case.
+func TestGroupIsNotReadyWithoutItsProvider(t *testing.T) {
+	c := dev(t)
+	stop := run(t, c)
+	name := serveGroup(t, c, "web")
+	stop()
+	delete(c.Providers.Compute, "sim")
+	run(t, c)
+	e, err := pb.NewDecisionServiceClient(connect(t, c)).ExplainGroup(t.Context(), &pb.ExplainGroupRequest{Name: name})
+	if err != nil {
+		t.Fatal(err)
+	}
+	doubts := e.Readiness.GetDoubts()
+	if len(doubts) == 0 || !strings.Contains(doubts[0].Reason, "provider sim") {
+		t.Errorf("the doubts are %v, want one that names the provider", doubts)
+	}
 }
