@@ -95,6 +95,34 @@ func TestProxmoxBakeTimeEndsOnlyWhileItsMachineIsSeenToRun(t *testing.T) {
 	}
 }
 
+func TestProxmoxBakeTimeDoesNotEndOnAGuestThatFreezesWhileTheStatisticsHang(t *testing.T) {
+	for _, changesLeader := range []bool{false, true} {
+		onProxmox(t, func(_ *testing.T, f *pveFixture) {
+			g := f.group("web", 1, nil)
+			f.bakeNewVersion(g)
+			time.Sleep(12 * time.Second) // the statistics now show that it runs
+			f.With(func(c *pveCluster) {
+				c.StatisticsHang = true
+				for _, v := range c.Machines() {
+					v.Halt = "io-error"
+				}
+			})
+			if changesLeader {
+				f.resign()
+				time.Sleep(2 * time.Minute)
+				f.failOver()
+			}
+			f.wantRefreshAfter(2*time.Minute, g, autoscaling.RefreshBaking)
+			f.With(func(c *pveCluster) {
+				for _, v := range c.Machines() {
+					v.Halt = ""
+				}
+			})
+			f.wantRefreshAfter(time.Minute, g, autoscaling.RefreshSuccessful)
+		})
+	}
+}
+
 // bakeBehindPool returns the group and its only machine, early in a bake time.
 func (f *pveFixture) bakeBehindPool() (g autoscaling.UID, newest *proxmoxtest.VM) {
 	g = f.group("web", 1, withPoolAndList)

@@ -72,7 +72,11 @@ func (c *Cluster) listVMs(r *http.Request) any {
 	all := []object{}
 	for _, v := range c.VMs {
 		if c.sees(v) && v.Node == r.PathValue("node") {
-			all = append(all, v.status())
+			status := v.status()
+			if r.FormValue("full") != "1" { // only that asks QEMU
+				delete(status, "qmpstatus")
+			}
+			all = append(all, status)
 		}
 	}
 	return all

@@ -1,6 +1,7 @@
 package proxmox
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,10 +40,9 @@ func (p *platform) List(ctx context.Context, cluster string) ([]cloud.Server, er
 		}
 		servers[vmid] = v.mark.server(cloud.Unreachable)
 		needsPresentPower := v.isEnding || p.isPending(v.mark.instance()) // it must not enter service after its end
-		isReportedToRun := r.runs() && s.time.Sub(p.lastSighting(vmid).time) <= statisticsAge+maxReportPause
 		switch {
 		case !s.isOnline(r.Node):
-		case isReportedToRun && v.server.State == cloud.Running && !needsPresentPower:
+		case p.stillRuns(s, v) && !needsPresentPower:
 			servers[vmid] = v.server
 		default:
 			doubtful[r.Node] = append(doubtful[r.Node], v)
@@ -62,6 +62,12 @@ func (p *platform) List(ctx context.Context, cluster string) ([]cloud.Server, er
 	p.sweepIfDue(ctx, cluster)
 	p.addHidden(s, cluster, servers)
 	return slices.Collect(maps.Values(servers)), ctx.Err()
+}
+
+// stillRuns reports whether current statistics show that a machine goes on running.
+func (p *platform) stillRuns(s *overview, v vm) bool {
+	isCurrent := s.time.Sub(p.lastSighting(v.VMID).time) <= statisticsAge+maxReportPause
+	return v.server.State == cloud.Running && s.vms[v.VMID].runs() && isCurrent
 }
 
 // maxOtherReads is how many machines that are unlikely to have a mark a call reads. A copy may be among them.
@@ -114,21 +120,22 @@ func (p *platform) readNew(ctx context.Context, s *overview) map[string]error {
 // check asks a node about its machines, since an overview may show a running one as stopped. It omits those about
 // which it learns nothing.
 func (p *platform) check(ctx context.Context, s *overview, node string, vms []vm) (map[int]cloud.Server, error) {
-	present, err := p.api.vmsOf(ctx, node)
+	present, err := p.presentStatus(ctx, s, node, vms)
 	if err != nil {
 		return nil, err
 	}
 	servers := map[int]cloud.Server{}
 	for _, v := range vms {
 		now, isThere := present[v.VMID]
-		mayBeForBackup := now.Lock == backupLock || s.vms[v.VMID].Status == "prelaunch" || s.vms[v.VMID].Status == "shutdown"
+		guest := resource{Status: cmp.Or(now.QMPStatus, s.vms[v.VMID].Status), Lock: s.vms[v.VMID].Lock}
+		mayBeForBackup := now.Lock == backupLock || guest.Status == "prelaunch" || guest.Status == "shutdown"
 		hasBooted := v.mark.Stage != cloned && !mayBeForBackup
 		isRecent := time.Since(v.readTime) < rereadPause
 		switch {
 		case !isThere:
 		case v.mark.Stage == cloned && isRecent && !now.runs():
 			servers[v.VMID] = v.mark.server(cloud.Unconfigured)
-		case now.runs() && s.vms[v.VMID].isFrozen():
+		case now.runs() && guest.isFrozen():
 			servers[v.VMID] = v.mark.server(cloud.Unreachable)
 		case hasBooted && now.runs():
 			v.server = v.mark.server(cloud.Running)
@@ -143,6 +150,20 @@ func (p *platform) check(ctx context.Context, s *overview, node string, vms []vm
 		}
 	}
 	return servers, nil
+}
+
+// presentStatus returns the machines of a node. The process of a frozen guest runs too, so QEMU is asked where the
+// statistics do not vouch for a guest that they could know by now.
+func (p *platform) presentStatus(ctx context.Context, s *overview, node string, vms []vm) (map[int]resource, error) {
+	present, err := p.api.vmsOf(ctx, node, byProcess)
+	mayBeFrozen := func(v vm) bool {
+		now := present[v.VMID]
+		return now.runs() && now.Uptime >= statisticsAge.Seconds() && !p.stillRuns(s, v)
+	}
+	if err != nil || !slices.ContainsFunc(vms, mayBeFrozen) {
+		return present, err
+	}
+	return p.api.vmsOf(ctx, node, byQEMU)
 }
 
 func (p *platform) getIn(ctx context.Context, s *overview, vmid int, instance string) (cloud.Server, error) {

@@ -88,7 +88,7 @@ func (s *overview) nodesOf(zone string) ([]string, error) {
 
 // templatesOf returns the node's templates that have the name now.
 func (p *platform) templatesOf(ctx context.Context, node, name string) (templates []vm, err error) {
-	all, err := p.api.vmsOf(ctx, node)
+	all, err := p.api.vmsOf(ctx, node, byProcess)
 	for _, r := range all {
 		if r.Name != name || r.Template != "1" {
 			continue

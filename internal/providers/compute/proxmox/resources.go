@@ -28,7 +28,7 @@ type resource struct {
 	Tags    scalar
 	HAState string
 	Shared  scalar
-	// QMPStatus is only in the status of one machine. It is "prelaunch" while QEMU runs a guest that has not booted.
+	// QMPStatus is only in the status of one machine, or with byQEMU. It is "prelaunch" while QEMU runs a guest that has not booted.
 	QMPStatus string
 
 	// In an overview, these are up to ten seconds old, or missing.
@@ -174,10 +174,19 @@ func (c *client) isTaken(ctx context.Context, vmid int) (bool, error) {
 	return false, err
 }
 
+// statusQuery is how a node finds out the status of its machines.
+type statusQuery string
+
+const (
+	byProcess statusQuery = ""
+	// byQEMU adds QMPStatus, for which the node asks each of its machines.
+	byQEMU statusQuery = "?full=1"
+)
+
 // vmsOf returns the machines of a node as they are now.
-func (c *client) vmsOf(ctx context.Context, node string) (map[int]resource, error) {
+func (c *client) vmsOf(ctx context.Context, node string, query statusQuery) (map[int]resource, error) {
 	var all []resource
-	err := c.get(ctx, "/nodes/"+node+"/qemu", &all)
+	err := c.get(ctx, "/nodes/"+node+"/qemu"+string(query), &all)
 	vms := map[int]resource{}
 	for _, r := range all {
 		r.Node = node
