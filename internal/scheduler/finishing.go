@@ -47,7 +47,7 @@ func (b *busyChecks) repeatSignal(ctx context.Context, group autoscaling.UID, id
 	}
 	asked.repeatTime = now
 	b.t.calls.Go(func() {
-		ctx, cancel := context.WithTimeout(ctx, b.t.Limits.CallTimeout)
+		ctx, cancel := context.WithTimeout(ctx, b.t.callTimeout(b.t.Compute[i.Provider]))
 		defer cancel()
 		_ = guests.Signal(ctx, b.t.fence, i.Host, string(id)) // another one follows
 	})

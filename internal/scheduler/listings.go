@@ -169,7 +169,7 @@ func (o *observer) begin(ctx context.Context) (n int) {
 		delete(o.waiting, id)
 		n++
 		o.t.calls.Go(func() {
-			calling, cancel := context.WithTimeout(ctx, o.t.Limits.CallTimeout)
+			calling, cancel := context.WithTimeout(ctx, o.t.callTimeout(o.compute))
 			a.listing, a.err = o.compute.List(calling, id, o.t.fence.Cluster)
 			cancel()
 			a.listing.Machines = o.t.masker().Machines(a.listing.Machines)

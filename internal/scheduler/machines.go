@@ -124,6 +124,19 @@ func (l *lane) conclude(ctx context.Context, effects []plan.Machine, results []p
 	}
 }
 
+// lagger is a provider whose calls need more time while its platform responds slowly.
+type lagger interface {
+	ExtraTime() time.Duration
+}
+
+// callTimeout returns the time limit of a call that lists, stops or removes machines.
+func (t *term) callTimeout(compute providers.Compute) time.Duration {
+	if slow, ok := compute.(lagger); ok {
+		return t.Limits.CallTimeout + slow.ExtraTime()
+	}
+	return t.Limits.CallTimeout
+}
+
 // call calls the provider about one machine that exists, with a time-out for the action.
 func (l *lane) call(ctx context.Context, v fsm.View, m plan.Machine) (providers.Machine, error) {
 	i, limits := m.Instance, &l.t.Limits
@@ -132,7 +145,7 @@ func (l *lane) call(ctx context.Context, v fsm.View, m plan.Machine) (providers.
 			return providers.Machine{}, err
 		}
 	}
-	timeout := limits.CallTimeout
+	timeout := l.t.callTimeout(l.compute)
 	switch m.Action {
 	case plan.Adopt, plan.Resume:
 		timeout = limits.LaunchTimeout

@@ -85,7 +85,7 @@ func (o *observer) remove(m providers.Machine) {
 		}
 		o.t.busy[id] = struct{}{}
 		o.t.calls.Go(func() {
-			calling, cancel := context.WithTimeout(ctx, o.t.Limits.CallTimeout)
+			calling, cancel := context.WithTimeout(ctx, o.t.callTimeout(o.compute))
 			defer cancel()
 			err := o.removeNow(calling, m)
 			if err == nil {

@@ -57,6 +57,20 @@ func (p *Provider) awaitShutdown(ctx context.Context, s Server) (Server, error) 
 	return p.await(ctx, s, isDown)
 }
 
+// Lagger is implemented by platforms on which a call takes many requests in a row.
+type Lagger interface {
+	// ExtraTime returns how much the platform's present latency adds to a call.
+	ExtraTime() time.Duration
+}
+
+// ExtraTime returns what the scheduler adds to the time limit of a listing, a stop or a removal.
+func (p *Provider) ExtraTime() time.Duration {
+	if lagger, ok := p.platform.(Lagger); ok {
+		return lagger.ExtraTime()
+	}
+	return 0
+}
+
 // OfferAddresses implements providers.AddressOfferer.
 func (p *Provider) OfferAddresses() providers.AddressOffer {
 	if offerer, ok := p.platform.(providers.AddressOfferer); ok {

@@ -49,7 +49,8 @@ func (p *platform) List(ctx context.Context, cluster string) ([]cloud.Server, er
 		}
 	}
 	nodes := slices.Collect(maps.Keys(doubtful))
-	checked, errs := askNodes(ctx, nodes, func(ctx context.Context, node string) (map[int]cloud.Server, error) {
+	timeout := nodeTimeout + p.ExtraTime()/2 // the other half is for the rest of the listing
+	checked, errs := askNodesWithin(ctx, timeout, nodes, func(ctx context.Context, node string) (map[int]cloud.Server, error) {
 		return p.check(ctx, s, node, doubtful[node])
 	})
 	for _, some := range checked {

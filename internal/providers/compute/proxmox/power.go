@@ -119,7 +119,7 @@ func (p *platform) Delete(ctx context.Context, s cloud.Server) error {
 		return err
 	}
 	// A storage that fails or hangs does not keep the machine. The sweep deletes the seed later.
-	brief, cancel := context.WithTimeout(ctx, briefWait)
+	brief, cancel := context.WithTimeout(ctx, briefWait+p.latency())
 	defer cancel()
 	err = p.api.run(brief, seedDeletion(v.Node, v.mark.Seed))
 	storage, _ := splitVolume(v.mark.Seed)

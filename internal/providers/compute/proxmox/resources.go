@@ -74,6 +74,7 @@ func (r resource) startTime() time.Time {
 // overview is all that the token sees of the cluster. Which machines exist, and where, is current.
 type overview struct {
 	time     time.Time // of the request
+	latency  time.Duration
 	nodes    map[string]resource
 	vms      map[int]resource
 	storages []resource
@@ -119,6 +120,7 @@ func (c *client) resources(ctx context.Context) (*overview, error) {
 	s := &overview{time: time.Now(), nodes: map[string]resource{}, vms: map[int]resource{}}
 	var all []resource
 	err := c.get(ctx, "/cluster/resources", &all)
+	s.latency = time.Since(s.time)
 	for _, r := range all {
 		switch r.Type {
 		case "node":
@@ -199,7 +201,13 @@ func (c *client) vmsOf(ctx context.Context, node string, query statusQuery) (map
 func askNodes[T any](
 	ctx context.Context, nodes []string, ask func(ctx context.Context, node string) (T, error),
 ) (map[string]T, map[string]error) {
-	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
+	return askNodesWithin(ctx, nodeTimeout, nodes, ask)
+}
+
+func askNodesWithin[T any](
+	ctx context.Context, timeout time.Duration, nodes []string, ask func(ctx context.Context, node string) (T, error),
+) (map[string]T, map[string]error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	results := map[string]T{}
 	errs := map[string]error{}
