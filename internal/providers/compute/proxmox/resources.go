@@ -28,7 +28,8 @@ type resource struct {
 	Tags    scalar
 	HAState string
 	Shared  scalar
-	// QMPStatus is only in the status of one machine, or with byQEMU. It is "prelaunch" while QEMU runs a guest that has not booted.
+	// QMPStatus is only in the status of one machine, or with byQEMU. It is "prelaunch" while QEMU runs a guest
+	// that has not booted.
 	QMPStatus string
 
 	// In an overview, these are up to ten seconds old, or missing.
