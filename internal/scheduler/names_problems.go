@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -48,8 +49,8 @@ func (ns *namespaceNames) problem() (problem autoscaling.Condition, isKnown bool
 	isKnown = true
 	for _, s := range sites {
 		if s.isLate {
-			message := note.RelayFailed(ns.id, s.at.Host, "the host is slow, and has not taken the latest change yet")
-			return autoscaling.Condition{Reason: autoscaling.ReasonNamesLate, Message: message}, true
+			message := fmt.Sprintf("waiting for host %s to take the service names of namespace %s", s.at.Host, ns.id)
+			return autoscaling.Condition{Reason: autoscaling.ReasonNamesLate, Message: note.Text(message)}, true
 		}
 		isTrying := s.failures > 0 || !s.began.IsZero()
 		if s.version == 0 && isTrying {
