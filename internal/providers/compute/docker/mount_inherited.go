@@ -39,7 +39,7 @@ func keptAmong(mounts []mount.Mount) (names []string) {
 // still writes. No configuration names it, so the leader may not know that the container has it.
 func (e *engine) checkInheritsAlone(ctx context.Context, c *container.InspectResponse) error {
 	labels := c.Config.Labels
-	names := slices.Concat(strings.Fields(labels[labelInherited]), keptAmong(c.HostConfig.Mounts))
+	names := slices.Concat(strings.Fields(labels[labelInherited]), keptAmong(volumeMounts(c.Mounts)))
 	if len(names) == 0 {
 		return nil
 	}
