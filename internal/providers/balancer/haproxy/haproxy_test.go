@@ -20,6 +20,9 @@ import (
 	"github.com/asctl/as/internal/providers/contracttest"
 )
 
+// quickChecks notices changes soon. "inter" is also the time limit of a check, so a short one fails on a busy computer.
+const quickChecks = "inter 1s fastinter 100ms downinter 100ms"
+
 // patience bounds the waits of tests on a busy machine.
 const patience = time.Minute
 
@@ -181,7 +184,7 @@ func balancerOf(t testing.TB, processes ...*proxy) *Balancer {
 		settings.Sockets = append(settings.Sockets, p.socket())
 	}
 	for _, name := range []string{"http", "http-other", "tcp", "tcp-other", "static"} {
-		settings.Pools[name] = Pool{Backend: name, ServerOptions: "inter 100ms rise 1 fall 1"}
+		settings.Pools[name] = Pool{Backend: name, ServerOptions: quickChecks + " rise 1 fall 1"}
 	}
 	settings.Pools["missing"] = Pool{Backend: "nowhere"}
 	b, err := settings.Open(providers.Dependencies{Logger: hclog.NewNullLogger()})

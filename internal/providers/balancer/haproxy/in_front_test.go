@@ -19,8 +19,10 @@ import (
 // "bind". HAProxy connects from proxyAddress, and checks the ready-path.
 func startHAProxy(t *testing.T, bodies ...string) (addresses []string) {
 	t.Helper()
-	config := "global\nmaxconn 100\ndefaults\ntimeout connect 20s\ntimeout client 20s\ntimeout server 20s\ntimeout check 20s\n" +
-		"retries 0\nsource " + proxyAddress + "\noption httpchk GET " + readyPath + "\ndefault-server check inter 100ms\n"
+	config := "global\nmaxconn 100\nmax-spread-checks 50ms\n" +
+		"defaults\ntimeout connect 20s\ntimeout client 20s\ntimeout server 20s\ntimeout check 20s\n" +
+		"retries 0\nsource " + proxyAddress + "\noption httpchk GET " + readyPath + "\ndefault-server check " +
+		"inter 1s fastinter 100ms downinter 100ms\n" // "inter" is also the time limit of a check's handshake
 	for n, body := range bodies {
 		addresses = append(addresses, freshHost()+":7400")
 		config += fmt.Sprintf("listen l%d\nbind %s %s\n", n, addresses[n], body)

@@ -38,7 +38,7 @@ func startMaster(t *testing.T, lines ...string) (*proxy, *Balancer) {
 	})
 	settings := Settings{
 		Sockets: []string{p.socket()}, MasterSockets: []string{"unix:" + p.directory + "/master.sock"},
-		Pools: map[string]Pool{"http": {Backend: "http", ServerOptions: "inter 100ms rise 1 fall 1 maxqueue 77"}},
+		Pools: map[string]Pool{"http": {Backend: "http", ServerOptions: quickChecks + " rise 1 fall 1 maxqueue 77"}},
 	}
 	b, _ := settings.Open(providers.Dependencies{Logger: hclog.NewNullLogger()})
 	eventually(t, "the pool passes its check", func() bool { _, err := b.CheckPool(t.Context(), "http"); return err == nil })
