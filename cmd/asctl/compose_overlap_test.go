@@ -194,3 +194,16 @@ func TestAnApplyIsNotReadyAfterAnotherCommand(t *testing.T) {
 		})
 	}
 }
+
+func TestAnInterruptedTakeoverSaysThatTheHostNameStaysShared(t *testing.T) {
+	t.Parallel()
+	const site = "{image: 'app:${TAG}', expose: [80], x-as: {hostnames: [shop.example.com]}}"
+	p := pipelineOf(t, "{name: shop, services: {old: "+site+", web: {image: 'app:${TAG}'}}}")
+	p.file = "{name: shop, services: {web: " + site + "}}"
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	_, output := p.interrupted(ctx, "group/web", interrupt)
+	if !strings.Contains(output, "until an apply succeeds") || strings.Contains(output, "context canceled") {
+		t.Errorf("the output does not say what is left:\n%s", output)
+	}
+}

@@ -92,6 +92,10 @@ func (q *sequence) retreat(ctx context.Context) {
 		if !t.isWritten || !t.MayRetreat() || t.progress.Ready {
 			continue
 		}
+		if ctx.Err() != nil { // asctl is interrupted, and the deploy goes on
+			q.Note("warning: service %s may share its new host names with the services that had them, until an apply succeeds", t.Name)
+			continue
+		}
 		groups, err := listByID[*pb.Group](ctx, q.conn, resource.Groups, q.namespace)
 		if o := t.Retreat(groups); o != nil && app.IsHeldBack(groups[t.ID]) {
 			err = q.perform(ctx, *o)
