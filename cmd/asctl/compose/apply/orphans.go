@@ -111,12 +111,15 @@ func (p *planner) checkDeletion(g *pb.Group) {
 
 // planVolumeHandover looks for a service that cannot start while the orphan writes its volume.
 func (p *planner) planVolumeHandover(o *Orphan, g *pb.Group) {
+	written := data.Facts{GroupName: g.Name, Configuration: p.Configurations[o.ID], Volumes: p.Volumes}.Written()
 	for _, t := range p.Turns {
-		for _, volume := range common(data.Written(t.Configuration), data.Written(p.Configurations[o.ID])) {
+		regained := p.factsOf(t).Regained(t.Configuration)
+		gained := Union(t.gainedVolumes(), regained)
+		for _, volume := range common(Union(data.Written(t.Configuration), regained), written) {
 			orphanShares := slices.Contains(g.SharedVolumes, volume)
 			heirShares := slices.Contains(t.Group.SharedVolumes, volume)
 			areRivals := g.Exclusive && t.Group.Exclusive && !orphanShares && !heirShares
-			mayBeRenamed := g.Exclusive && t.Group.Exclusive && slices.Contains(t.gainedVolumes(), volume)
+			mayBeRenamed := g.Exclusive && t.Group.Exclusive && slices.Contains(gained, volume)
 			switch {
 			case orphanShares && heirShares && !mayBeRenamed:
 			case orphanShares && heirShares && !p.RemoveOrphans:
@@ -128,7 +131,7 @@ func (p *planner) planVolumeHandover(o *Orphan, g *pb.Group) {
 				if _, hasQuota := p.Namespace.GetQuotas()["groups"]; !hasQuota && len(g.Balancers) > 0 {
 					o.heirs = append(o.heirs, t.ID)
 				}
-			case areRivals && slices.Contains(t.gainedVolumes(), volume):
+			case areRivals && slices.Contains(gained, volume):
 				p.refuse("service %s needs volume %s of service %s, which is not in the files: add --remove-orphans, "+
 					"which stops %[3]s first and keeps the volume", t.Name, volume, o.ID)
 			}

@@ -76,6 +76,28 @@ func (f Facts) unnamed() (volumes []volume) {
 	return slices.DeleteFunc(volumes, func(v volume) bool { return names(f.Configuration, v.Volume) })
 }
 
+// Written returns the volumes that the service writes: those that its configuration names, and its kept ones.
+func (f Facts) Written() []string {
+	volumes := Written(f.Configuration)
+	for _, v := range f.unnamed() {
+		if !v.ephemeral && !v.left {
+			volumes = append(volumes, v.Volume)
+		}
+	}
+	return volumes
+}
+
+// Regained returns the kept volumes of an earlier group of that name, which a new one gets with the next configuration.
+func (f Facts) Regained(next *pb.Configuration) (volumes []string) {
+	for _, v := range f.Volumes.GetVolumes() {
+		wasKeptForName := v.KeptPath != "" && v.KeptBelow == "" && slices.Contains(v.Groups, f.GroupName)
+		if f.Group == nil && wasKeptForName && LeavesOpen(next, v.KeptPath) && !isOutdated(v) {
+			volumes = append(volumes, v.Id)
+		}
+	}
+	return volumes
+}
+
 // isOutdated reports whether the volume is a copy that a move has replaced, or has not completed.
 func isOutdated(v *pb.Volume) bool { return v.Mark != pb.Volume_MARK_UNSPECIFIED }
 
