@@ -2,6 +2,7 @@ package docker
 
 import (
 	"context"
+	"path"
 	"slices"
 	"strings"
 
@@ -11,14 +12,17 @@ import (
 	"github.com/asctl/as/internal/providers"
 )
 
-// labelInherited has the named volumes that a container gets without naming them, separated by spaces.
+// labelInherited has the volumes that a container writes without naming them, separated by spaces. It omits the kept
+// volumes that lie in another volume, since the groups that share that volume share them too.
 const labelInherited = "as.inherited"
 
 func inheritedAmong(mounts, named []mount.Mount) string {
 	var names []string
 	for _, m := range mounts {
 		isNamed := slices.ContainsFunc(named, func(n mount.Mount) bool { return n.Source == m.Source && !n.ReadOnly })
-		if !isNamed && !m.ReadOnly && !isUnnamed(m.Source) {
+		below, _ := placeOf(m.Target, mounts)
+		comesWithAnother := isUnnamed(m.Source) && below != ""
+		if !isNamed && !m.ReadOnly && !comesWithAnother {
 			names = append(names, m.Source)
 		}
 	}
@@ -39,7 +43,8 @@ func keptAmong(mounts []mount.Mount) (names []string) {
 // still writes. No configuration names it, so the leader may not know that the container has it.
 func (e *engine) checkInheritsAlone(ctx context.Context, c *container.InspectResponse) error {
 	labels := c.Config.Labels
-	names := slices.Concat(strings.Fields(labels[labelInherited]), keptAmong(volumeMounts(c.Mounts)))
+	inherited := strings.Fields(labels[labelInherited])
+	names := slices.Concat(inherited, keptAmong(volumeMounts(c.Mounts)))
 	if len(names) == 0 {
 		return nil
 	}
@@ -65,6 +70,9 @@ func (e *engine) checkInheritsAlone(ctx context.Context, c *container.InspectRes
 			case isOfOtherCluster:
 				return providers.Errorf(providers.Failed, "host %s: container %s of another cluster still writes "+
 					"volume %s: stop that container", e.host, u.Name, name)
+			case u.Group != "" && slices.Contains(inherited, name):
+				return providers.Errorf(providers.Failed, "host %s: container %s of group %s writes volume %s, which was "+
+					"kept for this group: stop that group, or give this one another name", e.host, u.Name, path.Base(u.Group), name)
 			}
 		}
 	}

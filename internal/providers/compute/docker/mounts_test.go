@@ -36,6 +36,7 @@ func testPaths(t *testing.T, d *daemon) {
 		"a removed volume's namesake is not inherited":   forgetsRemovedVolume,
 		"a volume that another group took is not either": yieldsTakenVolume,
 		"an inherited volume gets no second writer":      refusesSecondWriter,
+		"nor does a kept one that another group names":   refusesSecondWriterOfKept,
 		"a kept volume follows the volume above it":      followsOuterVolume,
 		"a container tells what its records lack":        catchesUpWithContainers,
 		"a clock that was set back changes nothing":      ignoresClock,
@@ -222,6 +223,19 @@ func refusesSecondWriter(r *volumeRig, pg string) {
 	_, err := r.p.Start(r.Context(), fence(1), testHost, m.Instance)
 	contracttest.WantError(r.T, err, providers.Failed, other.Instance, "volume aa")
 	r.remove(other)
+	_, err = r.p.Start(r.Context(), fence(1), testHost, m.Instance)
+	succeed(r.T, err)
+}
+
+// A service is renamed and mounts its kept volume by name. Then a service of the old name returns.
+func refusesSecondWriterOfKept(r *volumeRig, pg string) {
+	r.ran(r.spec(pg), pgRows, "1")
+	kept := r.volumesLike(isUnnamed)[0]
+	renamed := launch(r.T, r.p, inGroup("renamed", r.spec(pg, kept+":/data/pg")))
+	m := r.create(r.spec(pg))
+	_, err := r.p.Start(r.Context(), fence(1), testHost, m.Instance)
+	contracttest.WantError(r.T, err, providers.Failed, renamed.Instance, kept)
+	r.remove(renamed)
 	_, err = r.p.Start(r.Context(), fence(1), testHost, m.Instance)
 	succeed(r.T, err)
 }
