@@ -99,3 +99,12 @@ export function exactTime(time = ""): string {
 }
 
 export const backupMethod = (method = "") => (method === "files" ? "files (live copy)" : method);
+
+// biome-ignore lint/suspicious/noControlCharactersInRegex: the codes of terminals, for colours and the cursor
+const terminalCodes = /\x1b\[[0-?]*[ -/]*[@-~]/g;
+
+/** plainOutput drops the codes of terminals from a program's output, and keeps the last state of a line that it redraws. */
+export function plainOutput(output: string): string {
+  const lastState = (line: string) => line.split("\r").findLast(Boolean) ?? "";
+  return output.replace(terminalCodes, "").split("\n").map(lastState).join("\n");
+}

@@ -29,6 +29,24 @@ describe("workers", () => {
     await shows(page.getByRole("complementary"), /enrolls i-\w+/);
   });
 
+  test("the output of a job reads as on a terminal", async () => {
+    await cluster.apply(manifest("Configuration", "fetcher", { provider: "local", command: ["true"] }));
+    await newGroup("fetcher", 0, { configuration: "fetcher" });
+    const output = String.raw`\033[?25l10%%\r50%%\r\033[2K\033[32m100%%\033[0m\r\ndone\r\n`;
+    await cluster.asctl("job", "run", "fetcher", "--", "printf", output);
+    const page = await open("default/groups/fetcher/jobs");
+    await table(page, "Jobs").getByRole("link").click();
+    await expect.poll(() => page.locator(".log").textContent()).toBe("100%\ndone\n");
+  });
+
+  test("a rule that only observes says so beside its backlog", async () => {
+    await newGroup("observed", 0);
+    const load = { metric: { name: "jobs" }, perInstance: 1 };
+    await cluster.apply(manifest("Rule", "observed/queue", { mode: "OBSERVE", load }));
+    const page = await open("default/groups/observed/work");
+    await shows(page.getByRole("main"), "Rule queue only observes, and changes no size:");
+  });
+
   test("an editor asks who is busy, and a removed worker is finishing", async () => {
     // Processes outlive the nodes, so this one ends with the cluster's directory.
     const worker = `

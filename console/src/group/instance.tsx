@@ -5,7 +5,7 @@ import { Buttons } from "../actions/dialog";
 import { useResource } from "../api/queries";
 import { ApiError, lines, send } from "../api/request";
 import type { Explanation, Instance } from "../api/types";
-import { capital, last, list, span, version, words } from "../format";
+import { capital, last, list, plainOutput, span, version, words } from "../format";
 import { Data, Facts, Name, Section, State, Time } from "../parts/basics";
 import { Statements } from "../parts/explanation";
 import { Panel } from "../parts/panel";
@@ -157,8 +157,7 @@ export function Log({ name }: { name: string }) {
         await send(`${name}:logs`, { params: { tailLines: 500 }, signal }),
       ))
         text += part.text ?? "";
-      // biome-ignore lint/suspicious/noControlCharactersInRegex: the colour codes of terminals
-      return text.replace(/\x1b\[[\d;]*m/g, "");
+      return plainOutput(text);
     },
     refetchInterval: 2_000,
   });

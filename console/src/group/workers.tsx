@@ -64,7 +64,9 @@ export function Workers({ group }: { group: Group }) {
       <Headline title={`Work of ${last(name)}`}>{sentence(group, rules)}</Headline>
       {rules.map((rule) => (
         <p key={rule.name} className="prose">
-          Rule <Name of={rule.name} />: <Text>{rule.status?.reason || "not evaluated yet"}</Text>
+          Rule <Name of={rule.name} />
+          {rule.mode === "OBSERVE" && " only observes, and changes no size"}:{" "}
+          <Text>{rule.status?.reason || "not evaluated yet"}</Text>
         </p>
       ))}
       {rules.length > 0 && <Backlog group={group} rules={rules} />}
