@@ -24,6 +24,9 @@ const (
 	poolClients = 32
 	targetPort  = "8080"
 	answerBytes = 1024
+
+	// targetsTimeout lets hundreds of processes start on a busy computer.
+	targetsTimeout = 5 * time.Minute
 )
 
 // The configurations take the host and port to listen on and the address of the target. All proxies keep connections,
@@ -203,14 +206,9 @@ func launchTargets(ctx context.Context, node *nodes.Node, count int32) (address 
 	if err := createGroups(ctx, conns[0], 1, group); err != nil {
 		return "", remove, err
 	}
-	err = retryFor(ctx, func() error {
-		group, err := groups.GetGroup(ctx, &pb.GetGroupRequest{Name: name})
-		if err == nil && group.GetCounts().GetInService() < count {
-			return fmt.Errorf("not all of %d targets are in service: %v", count, group.GetCounts())
-		}
-		return err
-	})
-	if err != nil {
+	launching, cancel := context.WithTimeout(ctx, targetsTimeout)
+	defer cancel()
+	if err := untilInService(launching, groups, "g0", count); err != nil {
 		return "", remove, err
 	}
 	list, err := pb.NewInstanceServiceClient(conns[0]).ListInstances(ctx, &pb.ListInstancesRequest{Parent: name})
