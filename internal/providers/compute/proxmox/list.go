@@ -107,7 +107,7 @@ func (p *platform) readNew(ctx context.Context, s *overview) map[string]error {
 		for n, r := range unread[node] {
 			v, err = p.read(ctx, r)
 			if n > 0 && ctx.Err() != nil { // the node responds, and has more machines than one call can read
-				return v, nil
+				return v, nil //nolint:nilerr // the next call reads the rest
 			}
 			if hasClass(err, providers.Throttled) || ctx.Err() != nil {
 				break
