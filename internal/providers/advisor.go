@@ -1,5 +1,7 @@
 package providers
 
+import "time"
+
 // Advisor is implemented by compute providers that notice setups which work, but hardly as their user expects. Neither
 // method calls the platform.
 type Advisor interface {
@@ -35,8 +37,9 @@ type ProblemReporter interface {
 // Sighter is implemented by compute providers whose listings may be old, or may succeed without showing that a
 // machine runs. Of other providers, the last listing stands for the present unless it has failed.
 type Sighter interface {
-	// IsUnseen is true unless a listing has just shown that the machine's guest runs. It makes no request.
-	IsUnseen(machineID string) bool
+	// LastSeen returns until when the last listing shows that the machine's guest has run, or the zero time if it
+	// does not show it running. It makes no request.
+	LastSeen(machineID string) time.Time
 }
 
 // Reviver is implemented by compute providers on whose platform people may start a machine again after its end.

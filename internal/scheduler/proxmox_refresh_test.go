@@ -138,7 +138,7 @@ func TestProxmoxBakeTimeOutlastsACheckThatNoticesAPanicLate(t *testing.T) {
 		g, v := f.bakeBehindPool()
 		time.Sleep(12 * time.Second)
 		f.With(func(*pveCluster) { v.Halt = "guest-panicked" })
-		time.Sleep(30 * time.Second)
+		time.Sleep(5 * time.Minute)
 		instance := strings.TrimPrefix(v.Config["name"], "as-")
 		f.balancer.set(func() { f.balancer.health[instance] = providers.TargetUnhealthy })
 		f.wantRefreshAfter(15*time.Minute, g, autoscaling.RefreshRolledBack)
@@ -152,7 +152,7 @@ func TestProxmoxBakeTimeDoesNotEndOnTheLastCheckOfALostBalancer(t *testing.T) {
 		f.balancer.set(func() { f.balancer.statusErr = providers.Errorf(providers.Unavailable, "no route to host") })
 		f.wantRefreshAfter(5*time.Minute, g, autoscaling.RefreshBaking)
 		f.balancer.set(func() { f.balancer.statusErr = nil })
-		f.wantRefreshAfter(2*time.Minute, g, autoscaling.RefreshSuccessful)
+		f.wantRefreshAfter(7*time.Minute, g, autoscaling.RefreshSuccessful)
 	})
 }
 
@@ -168,4 +168,23 @@ func TestProxmoxBakeTimeOutlastsALongTimeWithoutALeader(t *testing.T) {
 		f.With(func(c *pveCluster) { c.Token = proxmoxtest.Token })
 		f.wantRefreshAfter(3*time.Minute, g, autoscaling.RefreshSuccessful)
 	})
+}
+
+func TestProxmoxBakeTimeCoversItsLastSecond(t *testing.T) {
+	for name, mishap := range map[string]func(*proxmoxtest.VM){
+		"it powers off": (*proxmoxtest.VM).PowerOff,
+		"it panics":     func(v *proxmoxtest.VM) { v.Halt = "guest-panicked" },
+	} {
+		t.Run(name, func(t *testing.T) {
+			onProxmox(t, func(t *testing.T, f *pveFixture) {
+				g, v := f.bakeBehindPool()
+				time.Sleep(f.View().Group(g).RefreshWaitEnd().Sub(f.Now()) - time.Second)
+				f.With(func(*pveCluster) { mishap(v) })
+				time.Sleep(40 * time.Second)
+				if f.View().Group(g).Refresh.Is(autoscaling.RefreshSuccessful) {
+					t.Fatalf("the refresh has succeeded\n%s", f.dump())
+				}
+			})
+		})
+	}
 }

@@ -12,7 +12,11 @@ import (
 
 // contact returns what this leader sees of machines.
 func (t *term) contact(now autoscaling.Time) upkeep.Contact {
-	return upkeep.Contact{Since: now.Add(-time.Since(t.began)), IsListed: t.isListedAsRunning, PassesCheck: t.passesCheck}
+	return upkeep.Contact{
+		Since:       now.Add(-time.Since(t.began)),
+		LastSeen:    func(i *autoscaling.Instance) autoscaling.Time { return t.lastSeen(i, now) },
+		PassesCheck: t.passesCheck,
+	}
 }
 
 // passesCheck leaves out the pools whose status cannot be read. The state keeps their last results.
@@ -26,14 +30,19 @@ func (t *term) passesCheck(i *autoscaling.Instance) bool {
 	return upkeep.PassesCheck(t.State.View().Reader, t.Operations.Platform, &checked)
 }
 
-func (t *term) isListedAsRunning(i *autoscaling.Instance) bool {
+func (t *term) lastSeen(i *autoscaling.Instance, now autoscaling.Time) autoscaling.Time {
 	o := t.observed[i.Provider]
 	if o == nil {
-		return false
+		return autoscaling.Never
 	}
 	if sighter, ok := o.compute.(providers.Sighter); ok {
-		return !sighter.IsUnseen(i.MachineID)
+		if seen := sighter.LastSeen(i.MachineID); !seen.IsZero() {
+			return now.Add(-time.Since(seen))
+		}
+		return autoscaling.Never
 	}
-	h := o.host(i.Host)
-	return h.responds()
+	if h := o.host(i.Host); h.responds() {
+		return now
+	}
+	return autoscaling.Never
 }

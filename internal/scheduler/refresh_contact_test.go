@@ -58,10 +58,12 @@ func TestBakeTimeEndsOnASilentHostOnlyIfItsInstancePassesACheck(t *testing.T) {
 	tier.Long(t)
 	for name, test := range map[string]struct {
 		change func(*autoscaling.GroupSpec)
+		after  time.Duration
 		want   autoscaling.RefreshState
 	}{
-		"without a check": {nil, autoscaling.RefreshBaking},
-		"with a check":    {withPoolAndList, autoscaling.RefreshSuccessful},
+		"without a check":      {nil, 2 * time.Minute, autoscaling.RefreshBaking},
+		"with a check, early":  {withPoolAndList, 9 * time.Minute, autoscaling.RefreshBaking},
+		"with a check, at end": {withPoolAndList, 12 * time.Minute, autoscaling.RefreshSuccessful},
 	} {
 		t.Run(name, func(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) {
@@ -73,7 +75,7 @@ func TestBakeTimeEndsOnASilentHostOnlyIfItsInstancePassesACheck(t *testing.T) {
 				web := f.group("web", 1, test.change)
 				f.bakeNewVersion(web)
 				cloud.SwitchOff("h1", true)
-				f.wantRefreshAfter(2*time.Minute, web, test.want)
+				f.wantRefreshAfter(test.after, web, test.want)
 				cloud.SwitchOff("h1", false)
 				f.wantRefreshAfter(time.Minute, web, autoscaling.RefreshSuccessful)
 			})

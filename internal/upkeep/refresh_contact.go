@@ -11,17 +11,17 @@ import (
 )
 
 // A machine that is frozen, or whose platform has lost contact with it, stays in service. It proves nothing about its
-// version, so a refresh does not end a wait that rests on it.
+// version, so a refresh ends a wait only when its machines have been seen to outlast it.
 
-// poolCheckLag is how long a pool is given to notice that an instance no longer responds.
-const poolCheckLag = time.Minute
+// sightingDelay is how far behind the present a platform's listings may be without a fault.
+const sightingDelay = time.Minute
 
 // Contact is what the present leader sees of machines. With its zero value, all count as seen.
 type Contact struct {
 	// Since is the start of its term.
 	Since autoscaling.Time
-	// IsListed reports whether a recent listing shows that the machine runs.
-	IsListed func(*autoscaling.Instance) bool
+	// LastSeen returns until when the last listing shows that the machine has run, or Never.
+	LastSeen func(*autoscaling.Instance) autoscaling.Time
 	// PassesCheck reports whether the probe, or a pool whose status can be read, finds the instance healthy.
 	PassesCheck func(*autoscaling.Instance) bool
 }
@@ -37,28 +37,20 @@ func PassesCheck(r fsm.Reader, platform lifecycle.Platform, i *autoscaling.Insta
 	return isHealthy
 }
 
-// addContact counts a new instance in service. A check still passes for a while after a machine's end, so it shows only
-// later that the machine has outlasted the wait.
+// addContact counts a new instance in service. A check still passes for a while after a machine's end, and nothing
+// tells for how long. So it stands in for a listing only when the refresh can wait no longer.
 func (t *RefreshTally) addContact(i *autoscaling.Instance) {
-	if t.Contact.IsListed == nil || t.Contact.IsListed(i) {
+	if t.Contact.LastSeen == nil || t.Contact.LastSeen(i) >= t.contactWaitStart() {
 		return
 	}
-	checksHaveCaughtUp := t.now >= t.contactWaitStart().Add(checkLag(t.g.For(i)))
-	if checksHaveCaughtUp && t.Contact.PassesCheck(i) {
+	if t.contactIsOverdue() && t.Contact.PassesCheck(i) {
 		return
 	}
 	t.unreachable = append(t.unreachable, i.ID)
 }
 
-// checkLag returns how long the group's checks may take to notice that an instance no longer responds. The bound
-// lets them count before the refresh fails.
-func checkLag(g *autoscaling.Group) time.Duration {
-	if !lifecycle.Probes(g) {
-		return poolCheckLag
-	}
-	probe := g.HealthCheck.Probe
-	probeLag := time.Duration(probe.UnhealthyThreshold) * (probe.Interval + probe.Timeout)
-	return min(max(poolCheckLag, probeLag), outageTimeout)
+func (t *RefreshTally) contactIsOverdue() bool {
+	return t.now >= t.contactWaitStart().Add(outageTimeout)
 }
 
 // contactWaitStart returns from when the refresh waits only to see its machines. Nobody has looked for them while there
@@ -76,9 +68,13 @@ func (t *RefreshTally) lacksContact() bool {
 // awaitContact continues a wait beyond its end, and fails the refresh if the machines stay unreachable.
 func (d *refreshDecision) awaitContact() *RefreshStep {
 	problem := fmt.Sprintf("the machine of %s is frozen or unreachable", d.unreachable[0])
-	if d.now >= d.contactWaitStart().Add(outageTimeout) {
+	if d.contactIsOverdue() {
 		return d.fail(note.Text(problem))
 	}
+	message := d.describeWait(d.f.State, d.f.Checkpoint)
+	if d.now >= d.contactWaitStart().Add(sightingDelay) {
+		message = note.Text("waiting, because " + problem)
+	}
 	d.wakeAt(d.now.Add(autoscaling.RefreshInterval))
-	return d.update(&RefreshStep{kind: stepWait, message: note.Text("waiting, because " + problem)})
+	return d.update(&RefreshStep{kind: stepWait, message: message})
 }

@@ -15,8 +15,6 @@ const (
 	refusalPause = time.Minute
 	// minPollPause is the least time between the listings that waiting calls cause.
 	minPollPause = 200 * time.Millisecond
-	// sightingTime is for how long a listing stands for the present once the budget allows the next one.
-	sightingTime = 10 * time.Second
 )
 
 // listings is what the provider remembers of its listings. All waiting calls share them: polling each server would use
@@ -29,7 +27,6 @@ type listings struct {
 
 	// Of the newest listing that has succeeded:
 	began    time.Time
-	ended    time.Time
 	requests int64
 	servers  map[string]Server // by id
 }
@@ -55,13 +52,15 @@ func (p *Provider) List(ctx context.Context, _, cluster string) (providers.Listi
 	return listing, err
 }
 
-// IsUnseen implements providers.Sighter.
-func (p *Provider) IsUnseen(machineID string) bool {
-	maxAge := p.ListPause() + sightingTime
+// LastSeen implements providers.Sighter.
+func (p *Provider) LastSeen(machineID string) time.Time {
 	p.last.mu.Lock()
 	defer p.last.mu.Unlock()
 	s, isListed := p.last.servers[machineID]
-	return !isListed || s.State != Running || time.Since(p.last.ended) > maxAge
+	if !isListed || s.State != Running {
+		return time.Time{}
+	}
+	return p.last.began.Add(-s.Age)
 }
 
 // FindMachine implements providers.Finder.
@@ -95,7 +94,6 @@ func (p *Provider) list(ctx context.Context, cluster string) (map[string]Server,
 	}
 	if err == nil && !began.Before(l.began) {
 		l.began, l.servers, l.requests = began, servers, accountOf(ctx).requests.Load()
-		l.ended = l.tried
 	}
 	return servers, err
 }

@@ -75,4 +75,6 @@ type Server struct {
 	Interrupted bool
 	// BootEnd is until when it may miss a shutdown. Only Get sets it, on a platform that repeats the request.
 	BootEnd time.Time
+	// Age is set by List if State comes from statistics that may be older than the listing by so much.
+	Age time.Duration
 }

@@ -43,6 +43,7 @@ func (p *platform) List(ctx context.Context, cluster string) ([]cloud.Server, er
 		switch {
 		case !s.isOnline(r.Node):
 		case p.stillRuns(s, v) && !needsPresentPower:
+			v.server.Age = s.time.Sub(p.lastSighting(vmid).time)
 			servers[vmid] = v.server
 		default:
 			doubtful[r.Node] = append(doubtful[r.Node], v)
