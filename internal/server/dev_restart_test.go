@@ -63,4 +63,7 @@ func TestGroupIsNotReadyWithoutItsProvider(t *testing.T) {
 	if len(doubts) == 0 || !strings.Contains(doubts[0].Reason, "provider sim") {
 		t.Errorf("the doubts are %v, want one that names the provider", doubts)
 	}
+	if overview := strings.Join(e.Overview, " "); !strings.Contains(overview, "sim is not in the node's settings") {
+		t.Errorf("the overview does not name the provider: %s", overview)
+	}
 }

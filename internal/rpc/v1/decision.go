@@ -43,6 +43,7 @@ func (s decisionService) ExplainGroup(ctx context.Context, req *pb.ExplainGroupR
 		findings[n].HideGroups(rpc.CallOf(ctx).Sees)
 	}
 	e.AddFindings(g, findings)
+	e.AddMissingProvider(v.Reader, g, s.operations.Platform.HasCompute)
 	if g.AnyBusyCheck() != nil || v.Counts(g.UID).Usage.Finishing > 0 {
 		e.AddBusy(v.Instances(g.UID), s.lastAnswer, now)
 	}
@@ -62,27 +63,12 @@ func (s decisionService) ExplainGroup(ctx context.Context, req *pb.ExplainGroupR
 func (s decisionService) readinessDoubts(
 	ctx context.Context, r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 ) []explain.Doubt {
-	doubts := slices.Concat(s.providerDoubts(r, g), explain.Doubts(r, g, now))
+	doubts := slices.Concat(explain.ProviderDoubts(r, g, s.operations.Platform.HasCompute), explain.Doubts(r, g, now))
 	if len(doubts) > 0 || s.mayHaveEnded == nil {
 		return doubts
 	}
 	if i := explain.Unconfirmed(r, g, now); i != nil && s.mayHaveEnded(ctx, i) {
 		return []explain.Doubt{{Code: "UNPROVEN"}}
-	}
-	return nil
-}
-
-// providerDoubts names a provider that has an instance in service, and is not in the node's settings. Its hosts are
-// never asked, so the state says nothing about them.
-func (s decisionService) providerDoubts(r fsm.Reader, g *autoscaling.Group) []explain.Doubt {
-	for i := range r.Instances(g.UID) {
-		if i.State == autoscaling.InService && !s.operations.Platform.HasCompute(i.Provider) {
-			return []explain.Doubt{{
-				Code:   "HOST_NEEDED",
-				Reason: fmt.Sprintf("provider %s is not in the node's settings, so instance %s may have ended", i.Provider, i.ID),
-				Advice: "put the provider back under that name; a --dev node gets the provider containers from --docker",
-			}}
-		}
 	}
 	return nil
 }

@@ -792,7 +792,7 @@ func (x *ListFindingsResponse) GetTotalSize() int32 {
 type Readiness_Doubt struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// - `HOST_SILENT`: capacity is missing because a host does not respond.
-	// - `HOST_NEEDED`: the same, and nothing is replaced without a person.
+	// - `HOST_NEEDED`: the same, and nothing is replaced without a person; or the provider is not configured.
 	// - `SHORT`: capacity is missing for another reason.
 	// - `CRASH_LOOP`: instances fail one after another, soon after they enter service.
 	// - `EXIT_LOOP`: the same for workers that exit with status 0.
