@@ -11,10 +11,14 @@ import (
 )
 
 // A machine that is frozen, or whose platform has lost contact with it, stays in service. It proves nothing about its
-// version, so a refresh ends a wait only when its machines have been seen to outlast it.
+// version, so a refresh ends a wait only when its machines have been seen to outlast it. One that has entered service
+// during the wait, or after it, is watched for as long.
 
 // sightingDelay is how far behind the present a platform's listings may be without a fault.
 const sightingDelay = time.Minute
+
+// maxLateWatch bounds the watch of a machine that has entered service late, since a long wait may outlast every machine.
+const maxLateWatch = 10 * time.Minute
 
 // Contact is what the present leader sees of machines. With its zero value, all count as seen.
 type Contact struct {
@@ -40,17 +44,13 @@ func PassesCheck(r fsm.Reader, platform lifecycle.Platform, i *autoscaling.Insta
 // addContact counts a new instance in service. A check still passes for a while after a machine's end, and nothing
 // tells for how long. So it stands in for a listing only when the refresh can wait no longer.
 func (t *RefreshTally) addContact(i *autoscaling.Instance) {
-	if t.Contact.LastSeen == nil || t.Contact.LastSeen(i) >= t.contactWaitStart() {
+	if t.Contact.LastSeen == nil || t.Contact.LastSeen(i) >= t.sightingTime(i) {
 		return
 	}
-	if t.contactIsOverdue() && t.Contact.PassesCheck(i) {
+	if t.isUnseenFor(i, outageTimeout) && t.Contact.PassesCheck(i) {
 		return
 	}
 	t.unreachable = append(t.unreachable, i.ID)
-}
-
-func (t *RefreshTally) contactIsOverdue() bool {
-	return t.now >= t.contactWaitStart().Add(outageTimeout)
 }
 
 // contactWaitStart returns from when the refresh waits only to see its machines. Nobody has looked for them while there
@@ -59,22 +59,67 @@ func (t *RefreshTally) contactWaitStart() autoscaling.Time {
 	return max(t.g.RefreshWaitEnd(), t.Contact.Since)
 }
 
-// lacksContact reports whether at least half of the new instances in service are unreachable.
-func (t *RefreshTally) lacksContact() bool {
-	inService := len(t.canaries) + int(t.replaced)
-	return len(t.unreachable) > 0 && 2*len(t.unreachable) >= inService
+// sightingTime returns until when a listing has to show that the instance's machine has run.
+func (t *RefreshTally) sightingTime(i *autoscaling.Instance) autoscaling.Time {
+	if t.f.Finished > 0 { // the version has done its work, and no worker may last a whole wait
+		return t.contactWaitStart()
+	}
+	watch := min(t.g.RefreshWaitEnd().Sub(t.f.WaitTime), maxLateWatch)
+	return max(t.contactWaitStart(), i.StateTime.Add(watch))
 }
 
-// awaitContact continues a wait beyond its end, and fails the refresh if the machines stay unreachable.
+// isUnseenFor reports whether the sighting of the instance has been due for that long.
+func (t *RefreshTally) isUnseenFor(i *autoscaling.Instance, d time.Duration) bool {
+	return t.now >= t.sightingTime(i).Add(d)
+}
+
+// lacksContact reports whether at least half of the new instances in service are unseen, or all have left.
+func (t *RefreshTally) lacksContact() bool {
+	return t.isHalfOfNew(t.unreachable) || t.awaitsSuccessor()
+}
+
+func (t *RefreshTally) isHalfOfNew(ids []autoscaling.InstanceID) bool {
+	inService := len(t.canaries) + int(t.replaced)
+	return len(ids) > 0 && 2*len(ids) >= inService
+}
+
+// awaitsSuccessor reports whether no new instance is left to be seen, and the group is about to get one.
+func (t *RefreshTally) awaitsSuccessor() bool {
+	needsSighting := t.Contact.LastSeen != nil && t.f.Finished == 0
+	hasGap := t.firstEntry == 0 && t.r.Counts(t.g.UID).Serving < t.g.Desired
+	fillsGap := t.launching != nil || !t.steady
+	return needsSighting && hasGap && fillsGap
+}
+
+// unseenFor returns the new instances whose sightings have been due for that long.
+func (t *RefreshTally) unseenFor(d time.Duration) (ids []autoscaling.InstanceID) {
+	for i := range named(t.r, t.g.UID, t.unreachable) {
+		if t.isUnseenFor(i, d) {
+			ids = append(ids, i.ID)
+		}
+	}
+	return ids
+}
+
+// awaitContact continues a wait beyond its end. It fails the refresh if the machines stay unreachable, or none lasts.
 func (d *refreshDecision) awaitContact() *RefreshStep {
-	problem := fmt.Sprintf("the machine of %s is frozen or unreachable", d.unreachable[0])
-	if d.contactIsOverdue() {
-		return d.fail(note.Text(problem))
+	if overdue := d.unseenFor(outageTimeout); d.isHalfOfNew(overdue) {
+		return d.fail(note.Text(describeUnseen(overdue[0])))
+	}
+	if d.now >= d.contactWaitStart().Add(stallTimeout) {
+		return d.fail(note.Text("too few new instances have stayed in service until the end of their watch"))
 	}
 	message := d.describeWait(d.f.State, d.f.Checkpoint)
-	if d.now >= d.contactWaitStart().Add(sightingDelay) {
-		message = note.Text("waiting, because " + problem)
+	switch late := d.unseenFor(sightingDelay); {
+	case len(late) > 0:
+		message = note.Text("waiting, because " + describeUnseen(late[0]))
+	case d.awaitsSuccessor():
+		message = d.describeBlock()
 	}
 	d.wakeAt(d.now.Add(autoscaling.RefreshInterval))
 	return d.update(&RefreshStep{kind: stepWait, message: message})
+}
+
+func describeUnseen(id autoscaling.InstanceID) string {
+	return fmt.Sprintf("the machine of %s is frozen or unreachable", id)
 }
