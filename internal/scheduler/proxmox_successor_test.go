@@ -103,3 +103,22 @@ func TestProxmoxBakeTimeFailsIfNoSuccessorLasts(t *testing.T) {
 		time.Sleep(7 * time.Minute) // for the last timer
 	})
 }
+
+func TestProxmoxRefreshWithoutWaitsDoesNotPassAGuestThatPanicsAtItsBoot(t *testing.T) {
+	onProxmox(t, func(_ *testing.T, f *pveFixture) {
+		g := f.group("web", 1, func(s *autoscaling.GroupSpec) {
+			s.Rollout = new(autoscaling.DefaultRollout())
+			s.Rollout.CheckpointDelay = 0
+			s.Rollout.BakeTime = 0
+		})
+		f.serves(g, 1)
+		time.Sleep(time.Minute)
+		f.afterEachBoot(0, panicGuest)
+		f.editApp(func(t *autoscaling.Template) { t.UserData = "#cloud-config" })
+		f.must(func(tx *fsm.Tx) error {
+			_, err := f.ops.RefreshGroup(tx, control.RefreshGroupRequest{Name: webGroup})
+			return err
+		})
+		f.wantRefreshToEnd(g, autoscaling.RefreshRolledBack)
+	})
+}

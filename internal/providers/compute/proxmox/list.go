@@ -142,6 +142,9 @@ func (p *platform) check(ctx context.Context, s *overview, node string, vms []vm
 		case hasBooted && now.runs():
 			v.server = v.mark.server(cloud.Running)
 			p.remember(v)
+			if now.Uptime < statisticsAge.Seconds() { // nothing has shown yet that its guest has outlasted the boot
+				v.server.Age = statisticsAge
+			}
 			servers[v.VMID] = v.server
 		case v.server.State == cloud.Stopped && !now.runs(), v.server.State == cloud.Off && isRecent:
 			servers[v.VMID] = v.server
