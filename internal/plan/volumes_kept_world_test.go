@@ -1,6 +1,7 @@
 package plan_test
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"regexp"
@@ -35,6 +36,7 @@ type groupPath struct{ group, path string }
 type keptDisks struct {
 	inherited map[string]string        // the volume at declaredPath that each instance has without naming it
 	last      map[hostVolume]groupPath // who gets each volume there
+	keptFor   map[hostVolume]groupPath // who also gets a kept volume that another group has mounted by its name
 	marks     map[hostVolume]providers.VolumeMark
 	created   int
 
@@ -46,7 +48,7 @@ type keptDisks struct {
 func newKeptDisks() *keptDisks {
 	return &keptDisks{
 		inherited: map[string]string{}, last: map[hostVolume]groupPath{}, marks: map[hostVolume]providers.VolumeMark{},
-		owed: map[groupPath]hostVolume{}, givenUp: map[hostVolume]bool{},
+		owed: map[groupPath]hostVolume{}, givenUp: map[hostVolume]bool{}, keptFor: map[hostVolume]groupPath{},
 	}
 }
 
@@ -63,9 +65,11 @@ func (k *keptDisks) atPath(spec providers.MachineSpec) string {
 }
 
 func (k *keptDisks) lastAt(host string, p groupPath) string {
-	for v, heir := range k.last {
-		if v.host == host && heir == p {
-			return v.name
+	for _, heirs := range []map[hostVolume]groupPath{k.last, k.keptFor} {
+		for v, heir := range heirs {
+			if v.host == host && heir == p {
+				return v.name
+			}
 		}
 	}
 	return ""
@@ -120,7 +124,7 @@ func (k *keptDisks) describe(v hostVolume, users []providers.VolumeUser) provide
 		described.LastMount = &providers.VolumeMount{Group: p.group, Path: p.path}
 	}
 	if isKept(v.name) {
-		described.Kept = &providers.KeptVolume{Name: v.name, Group: k.last[v].group, Path: declaredPath}
+		described.Kept = &providers.KeptVolume{Name: v.name, Group: cmp.Or(k.keptFor[v], k.last[v]).group, Path: declaredPath}
 	}
 	return described
 }

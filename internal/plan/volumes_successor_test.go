@@ -58,3 +58,23 @@ func TestARemovedVolumeIsMissedBeforeItsLastInstanceHasEnded(t *testing.T) {
 		"a deploy": "rm h1; DB image=v2; 1m; ? was removed from host h1",
 	})
 }
+
+func TestAnUndoneRenameReturnsToTheKeptVolume(t *testing.T) {
+	for name, undo := range map[string]string{
+		"on its host":              "default/db image=pg1 exclusive on=h0",
+		"another host is favoured": "cordon h0; default/db image=pg1 exclusive anywhere",
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newVolumeWorld(t, 1, 6, map[string]int{})
+			w.play("label h0 h0; default/db image=pg1 exclusive on=h0; 1m; ? db has kept-1")
+			want := w.hostnameOf("db")
+			volume := hostVolume{"h0", "kept-1"}
+			w.disks.kept.keptFor[volume] = w.disks.kept.last[volume]
+			w.play("default/db delete; 1m; default/cache image=pg1 exclusive at=kept-1; 2m; ? cache has kept-1")
+			w.play("default/cache delete; 1m; " + undo + "; 2m; ? db has kept-1")
+			if got := w.hostnameOf("db"); got != want {
+				t.Errorf("db has the host name %q, but its data was written under %q", got, want)
+			}
+		})
+	}
+}

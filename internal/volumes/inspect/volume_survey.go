@@ -99,6 +99,7 @@ func (s *survey) list(host string) error {
 	s.listings[host] = map[string]*providers.Volume{}
 	for n := range listed {
 		v := &listed[n]
+		v.LastMount = cmp.Or(s.regainedMount(v, listed), v.LastMount)
 		s.listings[host][v.Name] = v
 		home := s.VolumeHome(s.provider, v.Name)
 		mayLackMount := home != nil && home.Host == host && s.concerns(mountOf(v))
@@ -107,6 +108,29 @@ func (s *survey) list(host string) error {
 		}
 	}
 	return nil
+}
+
+// regainedMount returns where a kept volume returns to the group for which it was kept, or nil. That is so once the group
+// that wrote it last is deleted, as when a rename is undone, unless the first group has another volume at the path.
+func (s *survey) regainedMount(v *providers.Volume, listed []providers.Volume) *providers.VolumeMount {
+	if v.Kept == nil || v.Kept.Below != "" || v.LastMount == nil {
+		return nil
+	}
+	origin := &providers.VolumeMount{Group: v.Kept.Group, Path: v.Kept.Path}
+	first := recordedMount(origin)
+	last := mountOf(v)
+	hasReturned := s.GroupByID(first.Namespace, first.Group) != nil && s.GroupByID(last.Namespace, last.Group) == nil
+	isAtPath := func(other providers.Volume) bool { return mountOf(&other) == first }
+	if !hasReturned || slices.ContainsFunc(listed, isAtPath) {
+		return nil
+	}
+	for home := range s.VolumesMountedBy(first.Namespace, first.Group) {
+		hasTakenItsPlace := home.Name != v.Name && home.Mount == first && !home.Left
+		if hasTakenItsPlace {
+			return nil
+		}
+	}
+	return origin
 }
 
 func (s *survey) concerns(m autoscaling.VolumeMount) bool {
@@ -191,8 +215,12 @@ func mountOf(v *providers.Volume) autoscaling.VolumeMount {
 	if v.LastMount == nil {
 		return autoscaling.VolumeMount{}
 	}
-	namespace, id, _ := strings.Cut(strings.TrimPrefix(text.Line(v.LastMount.Group), "namespaces/"), "/groups/")
-	return autoscaling.VolumeMount{Namespace: namespace, Group: id, Path: text.Line(v.LastMount.Path)}
+	return recordedMount(v.LastMount)
+}
+
+func recordedMount(m *providers.VolumeMount) autoscaling.VolumeMount {
+	namespace, id, _ := strings.Cut(strings.TrimPrefix(text.Line(m.Group), "namespaces/"), "/groups/")
+	return autoscaling.VolumeMount{Namespace: namespace, Group: id, Path: text.Line(m.Path)}
 }
 
 func (s *survey) describeMount(home *autoscaling.VolumeHome, v *providers.Volume) {
