@@ -82,3 +82,23 @@ func TestBakeTimeEndsOnASilentHostOnlyIfItsInstancePassesACheck(t *testing.T) {
 		})
 	}
 }
+
+func TestBakeTimeEndsAlthoughNoInstanceLivesAsLong(t *testing.T) {
+	tier.Long(t)
+	bubble.Test(t, func(t *testing.T) {
+		f := hostedBy(t, cloudWithHosts(t, simHosts{"h1": {Zone: "default", Instances: 9}}))
+		f.lead()
+		defer f.resign()
+		f.must(func(tx *fsm.Tx) error {
+			tx.RaiseStateLevel(fsm.StateLevel, "test")
+			return nil
+		})
+		web := f.group("web", 1, func(s *autoscaling.GroupSpec) {
+			s.MaxInstanceLifetime = 3 * time.Minute
+			s.Rollout = new(autoscaling.DefaultRollout())
+			s.Rollout.BakeTime = 5 * time.Minute
+		})
+		f.bakeNewVersion(web)
+		f.wantRefreshAfter(10*time.Minute, web, autoscaling.RefreshSuccessful)
+	})
+}

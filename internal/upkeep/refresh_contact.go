@@ -65,6 +65,9 @@ func (t *RefreshTally) sightingTime(i *autoscaling.Instance) autoscaling.Time {
 		return t.contactWaitStart()
 	}
 	watch := min(t.g.RefreshWaitEnd().Sub(t.f.WaitTime), maxLateWatch)
+	if t.g.MaxInstanceLifetime > 0 {
+		watch = min(watch, t.g.MaxInstanceLifetime/2)
+	}
 	return max(t.contactWaitStart(), i.StateTime.Add(watch))
 }
 
