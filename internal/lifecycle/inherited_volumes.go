@@ -1,9 +1,11 @@
 package lifecycle
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/volumes"
 )
@@ -46,12 +48,31 @@ func rivalHeir(r fsm.Reader, g *autoscaling.Group, home *autoscaling.VolumeHome)
 	if heir == nil || heir.UID == g.UID {
 		return nil
 	}
-	runs := heir.Desired > 0 || r.Counts(heir.UID).InstancesAndJobs() > 0
-	competes := runs && !g.Shares(home.Name)
+	competes := Runs(r, heir) && !g.Shares(home.Name)
 	if competes || heir.Namespace != g.Namespace {
 		return heir
 	}
 	return nil
+}
+
+// describeNamer returns why the heir of a kept volume has to wait, or "": another group has taken the volume over by
+// its name, and may write it again. That is so when a rename is undone, and the renamed group stays.
+func describeNamer(r fsm.Reader, heir *autoscaling.Group, home *autoscaling.VolumeHome) note.Note {
+	namer := recordedUser(r, home)
+	if !home.Kept || namer == nil || namer.UID == heir.UID {
+		return ""
+	}
+	isOnlyWriter := namer.Namespace == heir.Namespace && !namer.Shares(home.Name) && mayWrite(r, namer, home.Name)
+	if !isOnlyWriter {
+		return ""
+	}
+	return note.Text(fmt.Sprintf("group %s has taken over volume %s, which was kept for this group: delete that group, "+
+		"or give this one another name", namer.ID, home.Name))
+}
+
+// Runs reports whether the group has an instance or a job, or is to get an instance.
+func Runs(r fsm.Reader, g *autoscaling.Group) bool {
+	return g.Desired > 0 || r.Counts(g.UID).InstancesAndJobs() > 0
 }
 
 // releaseForcedOut makes the release by a forced drain last, before the host and its drain are deleted.

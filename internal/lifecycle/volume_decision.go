@@ -39,6 +39,7 @@ func FollowedVolumes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configur
 	for _, home := range inheritedHomes(r, g, v) {
 		volume := recordedVolume(r, home, except)
 		volume.Inherited = true
+		volume.Rival = describeNamer(r, g, home)
 		followed = append(followed, volume)
 	}
 	return followed

@@ -61,8 +61,10 @@ func TestARemovedVolumeIsMissedBeforeItsLastInstanceHasEnded(t *testing.T) {
 
 func TestAnUndoneRenameReturnsToTheKeptVolume(t *testing.T) {
 	for name, undo := range map[string]string{
-		"on its host":              "default/db image=pg1 exclusive on=h0",
-		"another host is favoured": "cordon h0; default/db image=pg1 exclusive anywhere",
+		"on its host":              "default/cache delete; 1m; default/db image=pg1 exclusive on=h0",
+		"another host is favoured": "default/cache delete; 1m; cordon h0; default/db image=pg1 exclusive anywhere",
+		"the other group is empty": "default/cache n=0; 1m; cordon h0; default/db image=pg1 exclusive anywhere; 2m; " +
+			"? starts [db@h0 cache@h0], group cache has taken over volume kept-1; default/cache delete",
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newVolumeWorld(t, 1, 6, map[string]int{})
@@ -71,7 +73,7 @@ func TestAnUndoneRenameReturnsToTheKeptVolume(t *testing.T) {
 			volume := hostVolume{"h0", "kept-1"}
 			w.disks.kept.keptFor[volume] = w.disks.kept.last[volume]
 			w.play("default/db delete; 1m; default/cache image=pg1 exclusive at=kept-1; 2m; ? cache has kept-1")
-			w.play("default/cache delete; 1m; " + undo + "; 2m; ? db has kept-1")
+			w.play(undo + "; 2m; ? db has kept-1")
 			if got := w.hostnameOf("db"); got != want {
 				t.Errorf("db has the host name %q, but its data was written under %q", got, want)
 			}

@@ -111,17 +111,15 @@ func (s *survey) list(host string) error {
 }
 
 // regainedMount returns where a kept volume returns to the group for which it was kept, or nil. That is so once the group
-// that wrote it last is deleted, as when a rename is undone, unless the first group has another volume at the path.
+// that wrote it last has given way, as when a rename is undone, unless the first group has another volume at the path.
 func (s *survey) regainedMount(v *providers.Volume, listed []providers.Volume) *providers.VolumeMount {
 	if v.Kept == nil || v.Kept.Below != "" || v.LastMount == nil {
 		return nil
 	}
 	origin := &providers.VolumeMount{Group: v.Kept.Group, Path: v.Kept.Path}
 	first := recordedMount(origin)
-	last := mountOf(v)
-	hasReturned := s.GroupByID(first.Namespace, first.Group) != nil && s.GroupByID(last.Namespace, last.Group) == nil
 	isAtPath := func(other providers.Volume) bool { return mountOf(&other) == first }
-	if !hasReturned || slices.ContainsFunc(listed, isAtPath) {
+	if !s.hasGivenWay(mountOf(v), first) || slices.ContainsFunc(listed, isAtPath) {
 		return nil
 	}
 	for home := range s.VolumesMountedBy(first.Namespace, first.Group) {
@@ -131,6 +129,16 @@ func (s *survey) regainedMount(v *providers.Volume, listed []providers.Volume) *
 		}
 	}
 	return origin
+}
+
+// hasGivenWay reports whether the group of the last mount is deleted, or is empty while that of the first is to run.
+func (s *survey) hasGivenWay(last, first autoscaling.VolumeMount) bool {
+	heir := s.GroupByID(first.Namespace, first.Group)
+	writer := s.GroupByID(last.Namespace, last.Group)
+	if heir == nil || writer == nil {
+		return heir != nil
+	}
+	return lifecycle.Runs(s.Reader, heir) && !lifecycle.Runs(s.Reader, writer)
 }
 
 func (s *survey) concerns(m autoscaling.VolumeMount) bool {
