@@ -194,6 +194,9 @@ func (p project) files() map[string]string {
 		if s.volume != "" {
 			volumes[s.volume] = "{}"
 		}
+		if strings.HasPrefix(s.volume, "kept-") {
+			volumes[s.volume] = "{external: true}"
+		}
 	}
 	files := map[string]string{firstFile: first + fmt.Sprintln("volumes:", volumes)}
 	if p.hasSecondFile() {

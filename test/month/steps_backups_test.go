@@ -40,6 +40,7 @@ func backupSteps() []step {
 		{"a new cluster without the volumes", 1, aside(drawVolume, loseEverything)},
 		{"services that start together, and a new cluster", 1, aside(nested, loseEverything, "cron")},
 		{"a renamed sharer", 1, aside(nested, renameSharer, "cron")},
+		{"an undone rename with a kept volume", 1, aside(onlyKept, undoRename)},
 		{"a short keep after a deletion", 1, aside(drawVolume, shortenKeep)},
 		{"a copy onto a deleted volume", 1, aside(plain, copyOntoDeleted)},
 		{"a backup while a task writes", 1, aside(plain, backUpBesideTask)},

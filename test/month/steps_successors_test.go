@@ -1,5 +1,7 @@
 package month
 
+import "slices"
+
 // renameSharer renames one of two writers of a volume, and renames it back. Both must keep their host names.
 func renameSharer(m *month, _ []*volume) {
 	nodenames := func() (names [2]string) {
@@ -16,6 +18,29 @@ func renameSharer(m *month, _ []*volume) {
 		m.mustStart()
 		if after := nodenames(); after != before || after[0] == after[1] {
 			m.broken(backsUp, "the sharers had the host names %q, and have %q after the rename of step %d", before, after, m.step)
+		}
+	}
+}
+
+func onlyKept(_ *month, s *service) {
+	s.volume = ""
+	s.image.volume = dataPath
+}
+
+// undoRename hands a kept volume to a renamed service by its name, and undoes that. The volume and the host name stay.
+func undoRename(m *month, volumes []*volume) {
+	db := m.project.db()
+	nodename := func() string { return m.data.writers[m.project.group(*db)].nodename }
+	before := nodename()
+	renamed := *db
+	renamed.name = "store"
+	renamed.volume = volumes[0].name
+	m.project.removesOrphans = true
+	for _, next := range []service{renamed, *db} {
+		*db = next
+		hasItsVolume := slices.Equal(m.mustStart(), volumes)
+		if !hasItsVolume || nodename() != before {
+			m.broken(keepsData, "%s lacks volume %s or the host name %q in step %d", db.name, volumes[0].name, before, m.step)
 		}
 	}
 }
