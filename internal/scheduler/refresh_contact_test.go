@@ -102,3 +102,10 @@ func TestBakeTimeEndsAlthoughNoInstanceLivesAsLong(t *testing.T) {
 		f.wantRefreshAfter(10*time.Minute, web, autoscaling.RefreshSuccessful)
 	})
 }
+
+func withBakeTime(d time.Duration) func(*autoscaling.GroupSpec) {
+	return func(s *autoscaling.GroupSpec) {
+		s.Rollout = new(autoscaling.DefaultRollout())
+		s.Rollout.BakeTime = d
+	}
+}

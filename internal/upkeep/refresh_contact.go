@@ -12,7 +12,7 @@ import (
 
 // A machine that is frozen, or whose platform has lost contact with it, stays in service. It proves nothing about its
 // version, so a refresh ends a wait only when its machines have been seen to outlast it. One that has entered service
-// during the wait, or after it, is watched for as long.
+// or was restarted during the wait, or after it, is watched for as long.
 
 // sightingDelay is how far behind the present a platform's listings may be without a fault.
 const sightingDelay = time.Minute
@@ -26,6 +26,8 @@ type Contact struct {
 	Since autoscaling.Time
 	// LastSeen returns until when the last listing shows that the machine has run, or Never.
 	LastSeen func(*autoscaling.Instance) autoscaling.Time
+	// RunningSince returns since when it has run without a break, or Never if that is unknown.
+	RunningSince func(*autoscaling.Instance) autoscaling.Time
 	// PassesCheck reports whether the probe, or a pool whose status can be read, finds the instance healthy.
 	PassesCheck func(*autoscaling.Instance) bool
 }
@@ -68,7 +70,8 @@ func (t *RefreshTally) sightingTime(i *autoscaling.Instance) autoscaling.Time {
 	if t.g.MaxInstanceLifetime > 0 {
 		watch = min(watch, t.g.MaxInstanceLifetime/2)
 	}
-	return max(t.contactWaitStart(), i.StateTime.Add(watch))
+	start := max(i.StateTime, t.Contact.RunningSince(i))
+	return max(t.contactWaitStart(), start.Add(watch))
 }
 
 // isUnseenFor reports whether the sighting of the instance has been due for that long.

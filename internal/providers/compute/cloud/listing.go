@@ -63,6 +63,18 @@ func (p *Provider) LastSeen(machineID string) time.Time {
 	return p.last.began.Add(-s.Age)
 }
 
+// RunningSince returns since when the last listing shows that the machine's guest has run without a break, or the zero
+// time if it does not tell. It makes no request.
+func (p *Provider) RunningSince(machineID string) time.Time {
+	p.last.mu.Lock()
+	defer p.last.mu.Unlock()
+	s := p.last.servers[machineID]
+	if s.State != Running || s.Uptime == 0 {
+		return time.Time{}
+	}
+	return p.last.began.Add(-s.Age - s.Uptime)
+}
+
 // FindMachine implements providers.Finder.
 func (p *Provider) FindMachine(ctx context.Context, _, machineID string) (providers.Machine, error) {
 	s, err := p.platform.Get(ctx, machineID)

@@ -77,4 +77,6 @@ type Server struct {
 	BootEnd time.Time
 	// Age is set by List if State comes from statistics that may be older than the listing by so much.
 	Age time.Duration
+	// Uptime is for how long a Running guest had run without a break by then; 0: unknown.
+	Uptime time.Duration
 }

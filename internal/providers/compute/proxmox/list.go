@@ -43,7 +43,9 @@ func (p *platform) List(ctx context.Context, cluster string) ([]cloud.Server, er
 		switch {
 		case !s.isOnline(r.Node):
 		case p.stillRuns(s, v) && !needsPresentPower:
-			v.server.Age = s.time.Sub(p.lastSighting(vmid).time)
+			seen := p.lastSighting(vmid).time
+			v.server.Age = s.time.Sub(seen)
+			v.server.Uptime = v.uptime(r, seen)
 			servers[vmid] = v.server
 		default:
 			doubtful[r.Node] = append(doubtful[r.Node], v)
@@ -138,10 +140,13 @@ func (p *platform) check(ctx context.Context, s *overview, node string, vms []vm
 		case v.mark.Stage == cloned && isRecent && !now.runs():
 			servers[v.VMID] = v.mark.server(cloud.Unconfigured)
 		case now.runs() && guest.isFrozen():
+			v.frozenTime = s.time
+			p.remember(v)
 			servers[v.VMID] = v.mark.server(cloud.Unreachable)
 		case hasBooted && now.runs():
 			v.server = v.mark.server(cloud.Running)
 			p.remember(v)
+			v.server.Uptime = v.uptime(now, s.time)
 			if now.Uptime < statisticsAge.Seconds() { // nothing has shown yet that its guest has outlasted the boot
 				v.server.Age = statisticsAge
 			}
@@ -150,6 +155,7 @@ func (p *platform) check(ctx context.Context, s *overview, node string, vms []vm
 			servers[v.VMID] = v.server
 		default:
 			if server, err := p.getIn(ctx, s, v.VMID, v.mark.instance()); err == nil {
+				server.Uptime = v.uptime(now, s.time)
 				servers[v.VMID] = server
 			}
 		}

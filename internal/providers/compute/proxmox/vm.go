@@ -24,6 +24,15 @@ type vm struct {
 	server cloud.Server
 	// isEnding is set if this node has asked it to stop.
 	isEnding bool
+	// frozenTime is when this node last saw its guest frozen.
+	frozenTime time.Time
+}
+
+// uptime returns for how long the guest had run when the status was taken. A reset does not restart QEMU, so it counts
+// from the last freeze too. It is never 0.
+func (v vm) uptime(status resource, taken time.Time) time.Duration {
+	ofQEMU := time.Duration(status.Uptime) * time.Second
+	return max(min(ofQEMU, taken.Sub(v.frozenTime)), time.Second)
 }
 
 // instanceOf returns the instance, of any cluster, for which the machine was created. It is "" for what people have
@@ -59,6 +68,10 @@ func (p *platform) remember(v vm) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	last := p.known[v.VMID]
+	if last.frozenTime.After(v.frozenTime) {
+		v.frozenTime = last.frozenTime
+	}
+	last.frozenTime = v.frozenTime
 	if last.readTime.After(v.readTime) {
 		last.isEnding = last.isEnding || v.isEnding
 		v = last

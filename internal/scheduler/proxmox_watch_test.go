@@ -1,0 +1,59 @@
+package scheduler
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/providers/proxmoxtest"
+)
+
+func (f *pveFixture) changeNewMachines(change func(*pveCluster, *proxmoxtest.VM)) {
+	f.With(func(c *pveCluster) {
+		for _, v := range c.Machines() {
+			if strings.Contains(string(c.Seed(v)), "#cloud-config") {
+				change(c, v)
+			}
+		}
+	})
+}
+
+func TestProxmoxBakeTimeWatchesAFrozenMachineAgainAfterItsRestart(t *testing.T) {
+	reboot := func(c *pveCluster, v *proxmoxtest.VM) {
+		v.Halt = ""
+		c.Reboot(v, 3*time.Second)
+	}
+	reset := func(_ *pveCluster, v *proxmoxtest.VM) { v.Halt = "" } // QEMU and its uptime stay
+	for name, test := range map[string]struct {
+		restart       func(*pveCluster, *proxmoxtest.VM)
+		changesLeader bool
+		panicsAgain   bool
+		want          autoscaling.RefreshState
+	}{
+		"a reboot":                 {reboot, false, true, autoscaling.RefreshRolledBack},
+		"a reboot between leaders": {reboot, true, true, autoscaling.RefreshRolledBack},
+		"a reset":                  {reset, false, true, autoscaling.RefreshRolledBack},
+		"a reboot that helps":      {reboot, false, false, autoscaling.RefreshSuccessful},
+		"a reset that helps":       {reset, false, false, autoscaling.RefreshSuccessful},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onProxmox(t, func(_ *testing.T, f *pveFixture) {
+				g := f.group("web", 1, withBakeTime(5*time.Minute))
+				f.bakeNewVersion(g)
+				time.Sleep(time.Minute)
+				f.changeNewMachines(panicGuest)
+				f.wantRefreshAfter(6*time.Minute, g, autoscaling.RefreshBaking)
+				f.changeNewMachines(test.restart)
+				if test.changesLeader {
+					f.failOver()
+				}
+				f.wantRefreshAfter(2*time.Minute, g, autoscaling.RefreshBaking)
+				if test.panicsAgain {
+					f.changeNewMachines(panicGuest)
+				}
+				f.wantRefreshToEnd(g, test.want)
+			})
+		})
+	}
+}
