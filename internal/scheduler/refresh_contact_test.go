@@ -109,3 +109,32 @@ func withBakeTime(d time.Duration) func(*autoscaling.GroupSpec) {
 		s.Rollout.BakeTime = d
 	}
 }
+
+func TestBakeTimeEndsInAGroupThatKeepsScaling(t *testing.T) {
+	tier.Long(t)
+	for name, test := range map[string]struct{ pause, within time.Duration }{
+		"a few instances last the watch": {4 * time.Minute, 15 * time.Minute},
+		"none does":                      {3 * time.Minute, 75 * time.Minute},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
+				f := hostedBy(t, cloudWithHosts(t, simHosts{"h1": {Zone: "default", Instances: 9}}))
+				f.lead()
+				defer f.resign()
+				f.must(func(tx *fsm.Tx) error {
+					tx.RaiseStateLevel(fsm.StateLevel, "test")
+					return nil
+				})
+				web := f.group("web", 1, withBakeTime(10*time.Minute))
+				f.bakeNewVersion(web)
+				for end := time.Now().Add(test.within); time.Now().Before(end); {
+					f.setDesired("web", 3)
+					time.Sleep(test.pause)
+					f.setDesired("web", 1)
+					time.Sleep(test.pause)
+				}
+				f.wantRefreshAfter(0, web, autoscaling.RefreshSuccessful)
+			})
+		})
+	}
+}

@@ -49,6 +49,10 @@ func (t *RefreshTally) addContact(i *autoscaling.Instance) {
 	if t.Contact.LastSeen == nil || t.Contact.LastSeen(i) >= t.sightingTime(i) {
 		return
 	}
+	if t.now < t.sightingTime(i) && t.Contact.LastSeen(i) >= t.contactWaitStart() {
+		t.underWatch++
+		return
+	}
 	if t.isUnseenFor(i, outageTimeout) && t.Contact.PassesCheck(i) {
 		return
 	}
@@ -79,14 +83,39 @@ func (t *RefreshTally) isUnseenFor(i *autoscaling.Instance, d time.Duration) boo
 	return t.now >= t.sightingTime(i).Add(d)
 }
 
-// lacksContact reports whether at least half of the new instances in service are unseen, or all have left.
+// lacksContact reports whether no more of the new instances have outlasted their watch than are unseen, or all have left.
+// Those that are still under watch count for neither side.
 func (t *RefreshTally) lacksContact() bool {
-	return t.isHalfOfNew(t.unreachable) || t.awaitsSuccessor()
+	switch unseen := len(t.unreachable); {
+	case unseen > 0:
+		return 2*unseen >= t.newInService()-t.underWatch
+	case t.underWatch > 0 && t.underWatch == t.newInService():
+		return !t.isOutOfTime() || !t.hasOnlyScaledIn()
+	}
+	return t.awaitsSuccessor()
 }
 
+func (t *RefreshTally) newInService() int { return len(t.canaries) + int(t.replaced) }
+
 func (t *RefreshTally) isHalfOfNew(ids []autoscaling.InstanceID) bool {
-	inService := len(t.canaries) + int(t.replaced)
-	return len(ids) > 0 && 2*len(ids) >= inService
+	return len(ids) > 0 && 2*len(ids) >= t.newInService()
+}
+
+func (t *RefreshTally) isOutOfTime() bool { return t.now >= t.contactWaitStart().Add(stallTimeout) }
+
+// hasOnlyScaledIn reports whether instances have ended since the end of the wait, and all by a scale-in. That none has
+// lasted then says nothing against their version.
+func (t *RefreshTally) hasOnlyScaledIn() (has bool) {
+	for i := range t.r.FinalInstances(t.g.UID) {
+		if i.EndTime < t.contactWaitStart() {
+			break
+		}
+		if a := t.r.Activity(i.Leaving); a == nil || a.Kind != autoscaling.ScaleIn {
+			return false
+		}
+		has = true
+	}
+	return has
 }
 
 // awaitsSuccessor reports whether no new instance is left to be seen, and the group is about to get one.
@@ -112,7 +141,7 @@ func (d *refreshDecision) awaitContact() *RefreshStep {
 	if overdue := d.unseenFor(outageTimeout); d.isHalfOfNew(overdue) {
 		return d.fail(note.Text(describeUnseen(overdue[0])))
 	}
-	if d.now >= d.contactWaitStart().Add(stallTimeout) {
+	if d.isOutOfTime() {
 		return d.fail(note.Text("too few new instances have stayed in service until the end of their watch"))
 	}
 	message := d.describeWait(d.f.State, d.f.Checkpoint)

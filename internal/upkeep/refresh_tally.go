@@ -44,6 +44,7 @@ type RefreshTally struct {
 	sound, failing int32
 	lastFailing    *autoscaling.Instance
 	unreachable    []autoscaling.InstanceID // of the new instances in service
+	underWatch     int                      // of those, how many run, and have yet to outlast a late watch
 
 	oldSound, oldFailing         int32 // of the remaining instances that are in service
 	replaced, remaining, skipped int32
