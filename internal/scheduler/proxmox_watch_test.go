@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers/proxmoxtest"
 )
 
@@ -53,6 +55,36 @@ func TestProxmoxBakeTimeWatchesAFrozenMachineAgainAfterItsRestart(t *testing.T) 
 					f.changeNewMachines(panicGuest)
 				}
 				f.wantRefreshToEnd(g, test.want)
+			})
+		})
+	}
+}
+
+func TestProxmoxCheckpointWatchesAnotherMachineIfItsOnlyOneIsStopped(t *testing.T) {
+	for want, successor := range map[autoscaling.RefreshState]func(*pveCluster, *proxmoxtest.VM){
+		autoscaling.RefreshRolledBack: panicGuest,
+		autoscaling.RefreshSuccessful: func(*pveCluster, *proxmoxtest.VM) {},
+	} {
+		t.Run(string(want), func(t *testing.T) {
+			onProxmox(t, func(_ *testing.T, f *pveFixture) {
+				g := f.group("web", 2, func(s *autoscaling.GroupSpec) {
+					s.Rollout = new(autoscaling.DefaultRollout())
+					s.Rollout.Checkpoints = []int32{50}
+					s.Rollout.CheckpointDelay = 5 * time.Minute
+				})
+				f.serves(g, 2)
+				f.editApp(func(t *autoscaling.Template) { t.UserData = "#cloud-config" })
+				f.must(func(tx *fsm.Tx) error {
+					_, err := f.ops.RefreshGroup(tx, control.RefreshGroupRequest{Name: webGroup})
+					return err
+				})
+				f.wantRefreshAfter(7*time.Minute, g, autoscaling.RefreshCheckpoint)
+				f.changeNewMachines(panicGuest)
+				f.wantRefreshAfter(6*time.Minute, g, autoscaling.RefreshCheckpoint)
+				f.afterEachBoot(3*time.Minute, successor)
+				f.changeNewMachines(stopAsRoot)
+				f.wantRefreshToEnd(g, want)
+				time.Sleep(3 * time.Minute) // for the last timer
 			})
 		})
 	}

@@ -121,9 +121,27 @@ func (t *RefreshTally) hasOnlyScaledIn() (has bool) {
 // awaitsSuccessor reports whether no new instance is left to be seen, and the group is about to get one.
 func (t *RefreshTally) awaitsSuccessor() bool {
 	needsSighting := t.Contact.LastSeen != nil && t.f.Finished == 0
-	hasGap := t.firstEntry == 0 && t.r.Counts(t.g.UID).Serving < t.g.Desired
+	if !needsSighting || t.firstEntry != 0 {
+		return false
+	}
 	fillsGap := t.launching != nil || !t.steady
-	return needsSighting && hasGap && fillsGap
+	if t.isAtTimedCheckpoint() && t.remaining > 0 {
+		return fillsGap || len(t.victims) > 0
+	}
+	return fillsGap && t.r.Counts(t.g.UID).Serving < t.g.Desired
+}
+
+func (t *RefreshTally) isAtTimedCheckpoint() bool {
+	return t.f.Is(autoscaling.RefreshCheckpoint) && !t.g.NeedsApproval()
+}
+
+// launchSuccessor returns the wave that gives a checkpoint a new instance again, or nil. The group itself replaces a lost
+// one by the source there.
+func (d *refreshDecision) launchSuccessor() *RefreshStep {
+	if !d.isAtTimedCheckpoint() || d.launching != nil || !d.awaitsSuccessor() {
+		return nil
+	}
+	return d.wave(d.victims, 1)
 }
 
 // unseenFor returns the new instances whose sightings have been due for that long.
@@ -143,6 +161,9 @@ func (d *refreshDecision) awaitContact() *RefreshStep {
 	}
 	if d.isOutOfTime() {
 		return d.fail(note.Text("too few new instances have stayed in service until the end of their watch"))
+	}
+	if step := d.launchSuccessor(); step != nil {
+		return step
 	}
 	message := d.describeWait(d.f.State, d.f.Checkpoint)
 	switch late := d.unseenFor(sightingDelay); {

@@ -84,8 +84,9 @@ func (s *RefreshStep) change(f *autoscaling.RefreshStatus, rollout autoscaling.R
 	}
 	switch s.kind {
 	case stepWave:
-		if f.Finished > 0 && f.WaitTime != 0 {
-			return // it only replaces a canary that has finished
+		replacesFinishedCanary := f.Finished > 0 && f.WaitTime != 0
+		if replacesFinishedCanary || f.Is(autoscaling.RefreshCheckpoint) {
+			return // the wait goes on
 		}
 		stopWaiting(f, now)
 	case stepBlock, stepEnter:
