@@ -89,3 +89,24 @@ func TestProxmoxCheckpointWatchesAnotherMachineIfItsOnlyOneIsStopped(t *testing.
 		})
 	}
 }
+
+func TestProxmoxBakeTimeDoesNotEndOnTheMinorityThatNeededNoRestart(t *testing.T) {
+	onProxmox(t, func(_ *testing.T, f *pveFixture) {
+		g := f.group("web", 1, withBakeTime(5*time.Minute))
+		f.bakeNewVersion(g)
+		f.setDesired("web", 3)
+		time.Sleep(3 * time.Minute)
+		halt := func(why string) {
+			f.With(func(c *pveCluster) {
+				for _, v := range c.Machines()[:2] {
+					v.Halt = why
+				}
+			})
+		}
+		halt("guest-panicked")
+		f.wantRefreshAfter(4*time.Minute, g, autoscaling.RefreshBaking)
+		halt("")
+		f.wantRefreshAfter(2*time.Minute, g, autoscaling.RefreshBaking)
+		f.wantRefreshAfter(5*time.Minute, g, autoscaling.RefreshSuccessful)
+	})
+}

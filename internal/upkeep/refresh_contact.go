@@ -49,7 +49,8 @@ func (t *RefreshTally) addContact(i *autoscaling.Instance) {
 	if t.Contact.LastSeen == nil || t.Contact.LastSeen(i) >= t.sightingTime(i) {
 		return
 	}
-	if t.now < t.sightingTime(i) && t.Contact.LastSeen(i) >= t.contactWaitStart() {
+	runsUnbroken := t.Contact.LastSeen(i) >= t.contactWaitStart() && t.Contact.RunningSince(i) <= i.StateTime
+	if runsUnbroken && t.now < t.sightingTime(i) {
 		t.underWatch++
 		return
 	}
@@ -84,7 +85,7 @@ func (t *RefreshTally) isUnseenFor(i *autoscaling.Instance, d time.Duration) boo
 }
 
 // lacksContact reports whether no more of the new instances have outlasted their watch than are unseen, or all have left.
-// Those that are still under watch count for neither side.
+// Those that have entered service late count for neither side until then.
 func (t *RefreshTally) lacksContact() bool {
 	switch unseen := len(t.unreachable); {
 	case unseen > 0:
