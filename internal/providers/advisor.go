@@ -37,9 +37,18 @@ type ProblemReporter interface {
 // Sighter is implemented by compute providers whose listings may be old, or may succeed without showing that a
 // machine runs. Of other providers, the last listing stands for the present unless it has failed.
 type Sighter interface {
-	// LastSeen returns until when the last listing shows that the machine's guest has run, or the zero time if it
-	// does not show it running. It makes no request.
-	LastSeen(machineID string) time.Time
+	// LastSighting returns what the last listing shows of the machine. It makes no request.
+	LastSighting(machineID string) Sighting
+}
+
+// Sighting is what a listing shows of a machine's guest.
+type Sighting struct {
+	// Until is the last time at which it is known to have run. It is zero if the listing does not show it running.
+	Until time.Time
+	// Since is the time from which it has run without a break. It is zero if the listing does not tell.
+	Since time.Time
+	// Crash says why the guest has halted by its own fault, although its machine still runs.
+	Crash string
 }
 
 // Reviver is implemented by compute providers on whose platform people may start a machine again after its end.

@@ -63,10 +63,10 @@ func TestProxmoxBakeTimeEndsOnlyWhileItsMachineIsSeenToRun(t *testing.T) {
 		}
 	}
 	for name, hide := range map[string]func(*pveCluster, *proxmoxtest.VM){
-		"the token is refused":      refuseToken,
-		"the token does not see it": func(c *pveCluster, _ *proxmoxtest.VM) { c.Denied = "VM.Audit" },
-		"it ends during a backup":   haltInBackup("shutdown"),
-		"it panics during a backup": haltInBackup("guest-panicked"),
+		"the token is refused":       refuseToken,
+		"the token does not see it":  func(c *pveCluster, _ *proxmoxtest.VM) { c.Denied = "VM.Audit" },
+		"it ends during a backup":    haltInBackup("shutdown"),
+		"it freezes during a backup": haltInBackup("io-error"),
 	} {
 		t.Run(name, func(t *testing.T) {
 			onProxmox(t, func(t *testing.T, f *pveFixture) {
@@ -133,11 +133,11 @@ func (f *pveFixture) bakeBehindPool() (g autoscaling.UID, newest *proxmoxtest.VM
 	return g, newest
 }
 
-func TestProxmoxBakeTimeOutlastsACheckThatNoticesAPanicLate(t *testing.T) {
+func TestProxmoxBakeTimeOutlastsACheckThatNoticesAFreezeLate(t *testing.T) {
 	onProxmox(t, func(_ *testing.T, f *pveFixture) {
 		g, v := f.bakeBehindPool()
 		time.Sleep(12 * time.Second)
-		f.With(func(*pveCluster) { v.Halt = "guest-panicked" })
+		f.With(func(*pveCluster) { v.Halt = "io-error" })
 		time.Sleep(5 * time.Minute)
 		instance := strings.TrimPrefix(v.Config["name"], "as-")
 		f.balancer.set(func() { f.balancer.health[instance] = providers.TargetUnhealthy })
@@ -187,4 +187,22 @@ func TestProxmoxBakeTimeCoversItsLastSecond(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestProxmoxRefreshFailsIfOneOfThreeNewGuestsPanics(t *testing.T) {
+	onProxmox(t, func(t *testing.T, f *pveFixture) {
+		g := f.group("web", 1, nil)
+		f.bakeNewVersion(g)
+		f.eventually(time.Minute, "only the new machine is left", func() bool { return len(f.instances(g)) == 1 })
+		f.setDesired("web", 3)
+		f.serves(g, 3)
+		f.With(func(c *pveCluster) {
+			newest := slices.MaxFunc(c.Machines(), func(a, b *proxmoxtest.VM) int { return a.Started.Compare(b.Started) })
+			newest.Halt = "guest-panicked"
+		})
+		f.wantRefreshToEnd(g, autoscaling.RefreshRolledBack)
+		if cause := f.View().Group(g).Refresh.Message().String(); !strings.Contains(cause, "guest-panicked") {
+			t.Errorf("the refresh says %q", cause)
+		}
+	})
 }

@@ -23,7 +23,8 @@ func (f *pveFixture) afterEachBoot(uptime time.Duration, change func(*pveCluster
 	})
 }
 
-func panicGuest(_ *pveCluster, v *proxmoxtest.VM) { v.Halt = "guest-panicked" }
+// freezeGuest halts it for a reason that need not be the fault of its version.
+func freezeGuest(_ *pveCluster, v *proxmoxtest.VM) { v.Halt = "io-error" }
 
 func stopAsRoot(c *pveCluster, v *proxmoxtest.VM) { c.AsRoot("qmstop", v) }
 
@@ -32,7 +33,7 @@ func (f *pveFixture) bakeFrozenMachine() autoscaling.UID {
 	g := f.group("web", 1, nil)
 	f.bakeNewVersion(g)
 	f.eventually(time.Minute, "only the new machine is left", func() bool { return len(f.instances(g)) == 1 })
-	f.With(func(c *pveCluster) { panicGuest(c, c.Machines()[0]) })
+	f.With(func(c *pveCluster) { freezeGuest(c, c.Machines()[0]) })
 	f.wantRefreshAfter(3*time.Minute, g, autoscaling.RefreshBaking)
 	return g
 }
@@ -63,7 +64,7 @@ func TestProxmoxBakeTimeDoesNotEndOnMachinesThatItHasNotWatched(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			onProxmox(t, func(_ *testing.T, f *pveFixture) {
 				g := f.bakeFrozenMachine()
-				f.afterEachBoot(25*time.Second, panicGuest)
+				f.afterEachBoot(25*time.Second, freezeGuest)
 				react(f, g)
 				f.wantRefreshToEnd(g, autoscaling.RefreshRolledBack)
 			})
@@ -104,7 +105,7 @@ func TestProxmoxBakeTimeFailsIfNoSuccessorLasts(t *testing.T) {
 	})
 }
 
-func TestProxmoxRefreshWithoutWaitsDoesNotPassAGuestThatPanicsAtItsBoot(t *testing.T) {
+func TestProxmoxRefreshWithoutWaitsDoesNotPassAGuestThatFreezesAtItsBoot(t *testing.T) {
 	onProxmox(t, func(_ *testing.T, f *pveFixture) {
 		g := f.group("web", 1, func(s *autoscaling.GroupSpec) {
 			s.Rollout = new(autoscaling.DefaultRollout())
@@ -113,7 +114,7 @@ func TestProxmoxRefreshWithoutWaitsDoesNotPassAGuestThatPanicsAtItsBoot(t *testi
 		})
 		f.serves(g, 1)
 		time.Sleep(time.Minute)
-		f.afterEachBoot(0, panicGuest)
+		f.afterEachBoot(0, freezeGuest)
 		f.editApp(func(t *autoscaling.Template) { t.UserData = "#cloud-config" })
 		f.must(func(tx *fsm.Tx) error {
 			_, err := f.ops.RefreshGroup(tx, control.RefreshGroupRequest{Name: webGroup})

@@ -44,7 +44,7 @@ func TestProxmoxBakeTimeWatchesAFrozenMachineAgainAfterItsRestart(t *testing.T) 
 				g := f.group("web", 1, withBakeTime(5*time.Minute))
 				f.bakeNewVersion(g)
 				time.Sleep(time.Minute)
-				f.changeNewMachines(panicGuest)
+				f.changeNewMachines(freezeGuest)
 				f.wantRefreshAfter(6*time.Minute, g, autoscaling.RefreshBaking)
 				f.changeNewMachines(test.restart)
 				if test.changesLeader {
@@ -52,7 +52,7 @@ func TestProxmoxBakeTimeWatchesAFrozenMachineAgainAfterItsRestart(t *testing.T) 
 				}
 				f.wantRefreshAfter(2*time.Minute, g, autoscaling.RefreshBaking)
 				if test.panicsAgain {
-					f.changeNewMachines(panicGuest)
+					f.changeNewMachines(freezeGuest)
 				}
 				f.wantRefreshToEnd(g, test.want)
 			})
@@ -62,7 +62,7 @@ func TestProxmoxBakeTimeWatchesAFrozenMachineAgainAfterItsRestart(t *testing.T) 
 
 func TestProxmoxCheckpointWatchesAnotherMachineIfItsOnlyOneIsStopped(t *testing.T) {
 	for want, successor := range map[autoscaling.RefreshState]func(*pveCluster, *proxmoxtest.VM){
-		autoscaling.RefreshRolledBack: panicGuest,
+		autoscaling.RefreshRolledBack: freezeGuest,
 		autoscaling.RefreshSuccessful: func(*pveCluster, *proxmoxtest.VM) {},
 	} {
 		t.Run(string(want), func(t *testing.T) {
@@ -79,7 +79,7 @@ func TestProxmoxCheckpointWatchesAnotherMachineIfItsOnlyOneIsStopped(t *testing.
 					return err
 				})
 				f.wantRefreshAfter(7*time.Minute, g, autoscaling.RefreshCheckpoint)
-				f.changeNewMachines(panicGuest)
+				f.changeNewMachines(freezeGuest)
 				f.wantRefreshAfter(6*time.Minute, g, autoscaling.RefreshCheckpoint)
 				f.afterEachBoot(3*time.Minute, successor)
 				f.changeNewMachines(stopAsRoot)
@@ -103,7 +103,7 @@ func TestProxmoxBakeTimeDoesNotEndOnTheMinorityThatNeededNoRestart(t *testing.T)
 				}
 			})
 		}
-		halt("guest-panicked")
+		halt("io-error")
 		f.wantRefreshAfter(4*time.Minute, g, autoscaling.RefreshBaking)
 		halt("")
 		f.wantRefreshAfter(2*time.Minute, g, autoscaling.RefreshBaking)

@@ -13,10 +13,9 @@ import (
 // contact returns what this leader sees of machines.
 func (t *term) contact(now autoscaling.Time) upkeep.Contact {
 	return upkeep.Contact{
-		Since:        now.Add(-time.Since(t.began)),
-		RunningSince: func(i *autoscaling.Instance) autoscaling.Time { return t.runningSince(i, now) },
-		LastSeen:     func(i *autoscaling.Instance) autoscaling.Time { return t.lastSeen(i, now) },
-		PassesCheck:  t.passesCheck,
+		Since:       now.Add(-time.Since(t.began)),
+		Sighting:    func(i *autoscaling.Instance) upkeep.Sighting { return t.sighting(i, now) },
+		PassesCheck: t.passesCheck,
 	}
 }
 
@@ -31,37 +30,25 @@ func (t *term) passesCheck(i *autoscaling.Instance) bool {
 	return upkeep.PassesCheck(t.State.View().Reader, t.Operations.Platform, &checked)
 }
 
-// uptimeReporter is a compute provider that can tell when a machine was restarted in place.
-type uptimeReporter interface {
-	RunningSince(machineID string) time.Time
-}
-
-func (t *term) runningSince(i *autoscaling.Instance, now autoscaling.Time) autoscaling.Time {
+func (t *term) sighting(i *autoscaling.Instance, now autoscaling.Time) upkeep.Sighting {
 	o := t.observed[i.Provider]
 	if o == nil {
-		return autoscaling.Never
-	}
-	if reporter, ok := o.compute.(uptimeReporter); ok {
-		if since := reporter.RunningSince(i.MachineID); !since.IsZero() {
-			return now.Add(-time.Since(since))
-		}
-	}
-	return autoscaling.Never
-}
-
-func (t *term) lastSeen(i *autoscaling.Instance, now autoscaling.Time) autoscaling.Time {
-	o := t.observed[i.Provider]
-	if o == nil {
-		return autoscaling.Never
+		return upkeep.Sighting{}
 	}
 	if sighter, ok := o.compute.(providers.Sighter); ok {
-		if seen := sighter.LastSeen(i.MachineID); !seen.IsZero() {
-			return now.Add(-time.Since(seen))
-		}
-		return autoscaling.Never
+		seen := sighter.LastSighting(i.MachineID)
+		return upkeep.Sighting{Until: clusterTime(seen.Until, now), Since: clusterTime(seen.Since, now), Crash: seen.Crash}
 	}
 	if h := o.host(i.Host); h.responds() {
-		return now
+		return upkeep.Sighting{Until: now}
 	}
-	return autoscaling.Never
+	return upkeep.Sighting{}
+}
+
+// clusterTime converts a time of this node's clock. The zero time becomes Never.
+func clusterTime(local time.Time, now autoscaling.Time) autoscaling.Time {
+	if local.IsZero() {
+		return autoscaling.Never
+	}
+	return now.Add(-time.Since(local))
 }

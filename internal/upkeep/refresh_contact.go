@@ -24,12 +24,25 @@ const maxLateWatch = 10 * time.Minute
 type Contact struct {
 	// Since is the start of its term.
 	Since autoscaling.Time
-	// LastSeen returns until when the last listing shows that the machine has run, or Never.
-	LastSeen func(*autoscaling.Instance) autoscaling.Time
-	// RunningSince returns since when it has run without a break, or Never if that is unknown.
-	RunningSince func(*autoscaling.Instance) autoscaling.Time
+	// Sighting returns what the last listing shows of the instance's machine.
+	Sighting func(*autoscaling.Instance) Sighting
 	// PassesCheck reports whether the probe, or a pool whose status can be read, finds the instance healthy.
 	PassesCheck func(*autoscaling.Instance) bool
+}
+
+// Sighting is what a listing shows of a machine.
+type Sighting struct {
+	Until autoscaling.Time // the last time at which it is known to have run, or Never
+	Since autoscaling.Time // from when it has run without a break; Never: unknown
+	Crash string           // why its guest has halted by its own fault
+}
+
+// crashOf returns why the guest of a machine that still runs has crashed, or "". That counts like a failed check.
+func (t *RefreshTally) crashOf(i *autoscaling.Instance) string {
+	if t.Contact.Sighting == nil || i.State != autoscaling.InService {
+		return ""
+	}
+	return t.Contact.Sighting(i).Crash
 }
 
 // PassesCheck reports whether a pool or the probe finds the instance healthy. That shows its machine running, whatever
@@ -46,10 +59,14 @@ func PassesCheck(r fsm.Reader, platform lifecycle.Platform, i *autoscaling.Insta
 // addContact counts a new instance in service. A check still passes for a while after a machine's end, and nothing
 // tells for how long. So it stands in for a listing only when the refresh can wait no longer.
 func (t *RefreshTally) addContact(i *autoscaling.Instance) {
-	if t.Contact.LastSeen == nil || t.Contact.LastSeen(i) >= t.sightingTime(i) {
+	if t.Contact.Sighting == nil {
 		return
 	}
-	runsUnbroken := t.Contact.LastSeen(i) >= t.contactWaitStart() && t.Contact.RunningSince(i) <= i.StateTime
+	seen := t.Contact.Sighting(i)
+	if seen.Until >= t.sightingTime(i) {
+		return
+	}
+	runsUnbroken := seen.Until >= t.contactWaitStart() && seen.Since <= i.StateTime
 	if runsUnbroken && t.now < t.sightingTime(i) {
 		t.underWatch++
 		return
@@ -75,7 +92,7 @@ func (t *RefreshTally) sightingTime(i *autoscaling.Instance) autoscaling.Time {
 	if t.g.MaxInstanceLifetime > 0 {
 		watch = min(watch, t.g.MaxInstanceLifetime/2)
 	}
-	start := max(i.StateTime, t.Contact.RunningSince(i))
+	start := max(i.StateTime, t.Contact.Sighting(i).Since)
 	return max(t.contactWaitStart(), start.Add(watch))
 }
 
@@ -121,7 +138,7 @@ func (t *RefreshTally) hasOnlyScaledIn() (has bool) {
 
 // awaitsSuccessor reports whether no new instance is left to be seen, and the group is about to get one.
 func (t *RefreshTally) awaitsSuccessor() bool {
-	needsSighting := t.Contact.LastSeen != nil && t.f.Finished == 0
+	needsSighting := t.Contact.Sighting != nil && t.f.Finished == 0
 	if !needsSighting || t.firstEntry != 0 {
 		return false
 	}

@@ -228,7 +228,7 @@ func (t *RefreshTally) addNew(i *autoscaling.Instance) {
 	switch {
 	case i.HostLost, marked && !isFallible(i.UnhealthySource()):
 	case marked && lifecycle.BeingReplaced(t.r, t.g.UID)[i.ID]:
-	case marked, failsPool && !t.isHostSilent(i):
+	case marked, failsPool && !t.isHostSilent(i), t.crashOf(i) != "":
 		t.failing++
 		t.lastFailing = i
 	default:

@@ -52,27 +52,19 @@ func (p *Provider) List(ctx context.Context, _, cluster string) (providers.Listi
 	return listing, err
 }
 
-// LastSeen implements providers.Sighter.
-func (p *Provider) LastSeen(machineID string) time.Time {
+// LastSighting implements providers.Sighter.
+func (p *Provider) LastSighting(machineID string) providers.Sighting {
 	p.last.mu.Lock()
 	defer p.last.mu.Unlock()
 	s, isListed := p.last.servers[machineID]
 	if !isListed || s.State != Running {
-		return time.Time{}
+		return providers.Sighting{Crash: s.Crash}
 	}
-	return p.last.began.Add(-s.Age)
-}
-
-// RunningSince returns since when the last listing shows that the machine's guest has run without a break, or the zero
-// time if it does not tell. It makes no request.
-func (p *Provider) RunningSince(machineID string) time.Time {
-	p.last.mu.Lock()
-	defer p.last.mu.Unlock()
-	s := p.last.servers[machineID]
-	if s.State != Running || s.Uptime == 0 {
-		return time.Time{}
+	seen := providers.Sighting{Until: p.last.began.Add(-s.Age)}
+	if s.Uptime > 0 {
+		seen.Since = seen.Until.Add(-s.Uptime)
 	}
-	return p.last.began.Add(-s.Age - s.Uptime)
+	return seen
 }
 
 // FindMachine implements providers.Finder.

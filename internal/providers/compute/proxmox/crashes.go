@@ -17,6 +17,14 @@ func (r resource) hasCrashed() bool {
 	return slices.Contains(errorHalts, r.Status)
 }
 
+// ownCrash returns why the guest has crashed, or "". An io-error is the fault of its storage.
+func (r resource) ownCrash() string {
+	if !r.hasCrashed() || r.Status == "io-error" {
+		return ""
+	}
+	return "its guest has crashed (" + r.Status + ")"
+}
+
 // explainOwnEnd tells a power-off from a crash, neither of which has a task. It is a power-off only if the journal shows that.
 func (p *platform) explainOwnEnd(ctx context.Context, v *vm, start time.Time) error {
 	s := &v.server

@@ -142,7 +142,9 @@ func (p *platform) check(ctx context.Context, s *overview, node string, vms []vm
 		case now.runs() && guest.isFrozen():
 			v.frozenTime = s.time
 			p.remember(v)
-			servers[v.VMID] = v.mark.server(cloud.Unreachable)
+			frozen := v.mark.server(cloud.Unreachable)
+			frozen.Crash = guest.ownCrash()
+			servers[v.VMID] = frozen
 		case hasBooted && now.runs():
 			v.server = v.mark.server(cloud.Running)
 			p.remember(v)
