@@ -177,3 +177,16 @@ func TestAServiceStartsUntilItsOldVersionHasLeftTheNames(t *testing.T) {
 	})
 	s.wantDoubts("STARTING")
 }
+
+func TestAnUnreachableMachineIsADoubt(t *testing.T) {
+	s := newServingStory(t)
+	platform := controltest.NewPlatform()
+	if doubts := ProviderDoubts(s.View().Reader, s.Group("web"), platform); doubts != nil {
+		t.Fatalf("a machine that runs has the doubts %v", doubts)
+	}
+	platform.Unreachable = func(string) bool { return true }
+	doubts := ProviderDoubts(s.View().Reader, s.Group("web"), platform)
+	if len(doubts) != 1 || doubts[0].Code != "HOST_SILENT" {
+		t.Errorf("the doubts are %v, want HOST_SILENT", doubts)
+	}
+}

@@ -43,7 +43,7 @@ func (s decisionService) ExplainGroup(ctx context.Context, req *pb.ExplainGroupR
 		findings[n].HideGroups(rpc.CallOf(ctx).Sees)
 	}
 	e.AddFindings(g, findings)
-	e.AddMissingProvider(v.Reader, g, s.operations.Platform.HasCompute)
+	e.AddDoubts(explain.ProviderDoubts(v.Reader, g, s.operations.Platform))
 	if g.AnyBusyCheck() != nil || v.Counts(g.UID).Usage.Finishing > 0 {
 		e.AddBusy(v.Instances(g.UID), s.lastAnswer, now)
 	}
@@ -63,7 +63,7 @@ func (s decisionService) ExplainGroup(ctx context.Context, req *pb.ExplainGroupR
 func (s decisionService) readinessDoubts(
 	ctx context.Context, r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 ) []explain.Doubt {
-	doubts := slices.Concat(explain.ProviderDoubts(r, g, s.operations.Platform.HasCompute), explain.Doubts(r, g, now))
+	doubts := slices.Concat(explain.ProviderDoubts(r, g, s.operations.Platform), explain.Doubts(r, g, now))
 	if len(doubts) > 0 || s.mayHaveEnded == nil {
 		return doubts
 	}
