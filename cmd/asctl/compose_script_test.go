@@ -51,7 +51,7 @@ import (
 //	break|mend SOURCE       its polls fail, or work again
 //	hold SOURCE             no worker has registered in it
 //	break|mend checks       all busy checks fail, or work again
-//	die GROUP               its next machine ends, which no listing shows until the host is asked; then as break
+//	die GROUP               its machine, or its next one, ends, which no listing shows until the host is asked; then as break
 //	linger GROUP            its jobs run until it is mended
 //	busy GROUP              its instances that may finish do so only when it is mended
 //	slow GROUP OTHER        for ten minutes, the machines of the first wait and those of the other fail
@@ -121,7 +121,7 @@ func newComposeWorld(t testing.TB, hasRepository bool) *composeWorld {
 	w.Cluster = rpctest.Start(t, 1, func(cfg *rpctest.Config) {
 		cfg.V1.Keys = w.keys
 		cfg.V1.InspectImage = factsByName
-		cfg.V1.MayHaveEnded = w.mayHaveEnded
+		cfg.V1.HasEnded = w.hasEnded
 		cfg.V1.PollSource = func(_ context.Context, _ fsm.Reader, s *autoscaling.MetricSource, query string) (float64, []string, error) {
 			if w.faults[s.ID] == "break" {
 				return 0, nil, errors.New("nothing listens")
@@ -183,8 +183,8 @@ func (w *composeWorld) useToken(setenv func(name, value string), role, namespace
 	return err
 }
 
-// mayHaveEnded also lets the next listing show an end that it reports.
-func (w *composeWorld) mayHaveEnded(_ context.Context, i *autoscaling.Instance) (hasEnded bool) {
+// hasEnded also lets the next listing show an end that it reports.
+func (w *composeWorld) hasEnded(_ context.Context, i *autoscaling.Instance) (hasEnded bool, _ error) {
 	w.Do(func(tx *fsm.Tx) error {
 		group := tx.Group(i.Group).ID
 		hasEnded = w.faults[group] == "die"
@@ -194,7 +194,7 @@ func (w *composeWorld) mayHaveEnded(_ context.Context, i *autoscaling.Instance) 
 		}
 		return nil
 	})
-	return hasEnded
+	return hasEnded, nil
 }
 
 func (w *composeWorld) slow(group, other string) {

@@ -172,6 +172,27 @@ func Unconfirmed(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *auto
 	return first
 }
 
+// maxRechecked bounds the requests to hosts that one explanation causes.
+const maxRechecked = 10
+
+// ToRecheck returns serving instances of a group with service names. Their hosts are asked about them, since a listing
+// takes some seconds to show that a person has stopped a container. Single-use instances end all the time.
+func ToRecheck(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (serving []*autoscaling.Instance) {
+	if len(g.ServiceNames) == 0 || g.SingleUse || isGoing(g) {
+		return nil
+	}
+	t := newExplainer(r, g, now)
+	for i := range t.Instances(g.UID) {
+		if len(serving) == maxRechecked {
+			break
+		}
+		if t.serves(i) {
+			serving = append(serving, i)
+		}
+	}
+	return serving
+}
+
 func (t *explainer) firstServing() (first *autoscaling.Instance) {
 	for i := range t.Instances(t.group.UID) {
 		isEarlier := first == nil || i.StateTime < first.StateTime

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash/fnv"
 	"slices"
+	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
@@ -19,10 +20,10 @@ import (
 type decisionService struct {
 	pb.UnimplementedDecisionServiceServer
 	*api
-	shortages    explain.Shortages
-	missingKeys  func(namespace string, m autoscaling.Metric) []string
-	objection    func(fsm.Reader, *autoscaling.Group) note.Note
-	mayHaveEnded func(context.Context, *autoscaling.Instance) bool
+	shortages   explain.Shortages
+	missingKeys func(namespace string, m autoscaling.Metric) []string
+	objection   func(fsm.Reader, *autoscaling.Group) note.Note
+	hasEnded    func(context.Context, *autoscaling.Instance) (bool, error)
 	// isImageMissing may be nil.
 	isImageMissing func(*autoscaling.PushedImage) bool
 }
@@ -59,16 +60,32 @@ func (s decisionService) ExplainGroup(ctx context.Context, req *pb.ExplainGroupR
 	return s.redactExplanation(v.Reader, g.Namespace, m), nil
 }
 
-// readinessDoubts asks the host of a new instance once the state has nothing against the group.
+// confirmTimeout bounds the wait for the engines. Docker delays an inspection while it cleans up after the container's exit.
+const confirmTimeout = 2 * time.Second
+
+// readinessDoubts asks the instances' hosts once the state has nothing against the group. Only a new instance needs an answer.
 func (s decisionService) readinessDoubts(
 	ctx context.Context, r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 ) []explain.Doubt {
 	doubts := slices.Concat(explain.ProviderDoubts(r, g, s.operations.Platform), explain.Doubts(r, g, now))
-	if len(doubts) > 0 || s.mayHaveEnded == nil {
+	if len(doubts) > 0 || s.hasEnded == nil {
 		return doubts
 	}
-	if i := explain.Unconfirmed(r, g, now); i != nil && s.mayHaveEnded(ctx, i) {
-		return []explain.Doubt{{Code: "UNPROVEN"}}
+	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
+	defer cancel()
+	if i := explain.Unconfirmed(r, g, now); i != nil {
+		if hasEnded, err := s.hasEnded(ctx, i); hasEnded || err != nil {
+			return []explain.Doubt{{Code: "UNPROVEN"}}
+		}
+	}
+	for _, i := range explain.ToRecheck(r, g, now) {
+		hasEnded, err := s.hasEnded(ctx, i)
+		if err != nil {
+			return nil
+		}
+		if hasEnded {
+			return []explain.Doubt{{Code: "STARTING", Reason: "instance " + string(i.ID) + " no longer runs"}}
+		}
 	}
 	return nil
 }

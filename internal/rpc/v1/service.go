@@ -74,8 +74,8 @@ type Config struct {
 	TagHasMoved TagLookup
 	// InspectImage may be nil: the facts of all images are unknown.
 	InspectImage InspectImage
-	// MayHaveEnded reports whether the instance's host fails to confirm that it runs. Nil: the state decides.
-	MayHaveEnded func(context.Context, *autoscaling.Instance) bool
+	// HasEnded asks the instance's host whether its machine has stopped or is gone. Nil: the state decides.
+	HasEnded func(context.Context, *autoscaling.Instance) (bool, error)
 	// ContainerProviders are the names of the providers that run containers, in order.
 	ContainerProviders []string
 	// Diagnose collects the diagnostics of this node. Nil: there are none.
@@ -145,7 +145,7 @@ func Register(server *rpc.Server, cfg Config) alerting.Source {
 	events := newEventService(a, cfg.Registerer)
 	server.Background("feed", events.feed.run)
 	decisions := decisionService{
-		api: a, shortages: cfg.Shortages, objection: cfg.Objection, missingKeys: cfg.MissingKeys, mayHaveEnded: cfg.MayHaveEnded,
+		api: a, shortages: cfg.Shortages, objection: cfg.Objection, missingKeys: cfg.MissingKeys, hasEnded: cfg.HasEnded,
 	}
 	if cfg.Layers != nil {
 		decisions.isImageMissing = cfg.Layers.IsMissing
