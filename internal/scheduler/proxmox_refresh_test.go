@@ -206,3 +206,23 @@ func TestProxmoxRefreshFailsIfOneOfThreeNewGuestsPanics(t *testing.T) {
 		}
 	})
 }
+
+func TestProxmoxMachineIsUnreachableWhileItsGuestIsNotSeenToRun(t *testing.T) {
+	for name, hide := range map[string]func(*pveCluster, *proxmoxtest.VM){
+		"its node is offline": cutOffNode,
+		"it has ended during a backup": func(c *pveCluster, v *proxmoxtest.VM) {
+			c.Backup(v, time.Hour)
+			v.Halt = "shutdown"
+		},
+		"it has left the pool": func(_ *pveCluster, v *proxmoxtest.VM) { v.Pool = "" },
+	} {
+		t.Run(name, func(t *testing.T) {
+			onProxmox(t, func(_ *testing.T, f *pveFixture) {
+				g := f.group("web", 1, nil)
+				f.serves(g, 1)
+				f.With(func(c *pveCluster) { hide(c, c.Machines()[0]) })
+				f.eventually(3*time.Minute, "it is unreachable", func() bool { return f.ops.Platform.IsUnreachable(f.instances(g)[0]) })
+			})
+		})
+	}
+}

@@ -65,6 +65,7 @@ func (p *platform) List(ctx context.Context, cluster string) ([]cloud.Server, er
 	p.recordMissedStarts(ctx, s, servers)
 	p.sweepIfDue(ctx, cluster)
 	p.addHidden(s, cluster, servers)
+	p.noteCutOff(servers)
 	return slices.Collect(maps.Values(servers)), ctx.Err()
 }
 
@@ -220,27 +221,34 @@ func unreadServer(cluster, id string) cloud.Server {
 // noteSilence records the nodes that have machines of the cluster and do not respond, frozen guests, and lost marks.
 func (p *platform) noteSilence(s *overview, servers map[int]cloud.Server, errs map[string]error) {
 	counts := map[string]int{}
-	cutOff := map[int]bool{}
 	var frozen []string
 	for _, vmid := range slices.Sorted(maps.Keys(servers)) {
 		r := s.vms[vmid]
 		outlivesGuest := r.Status == "shutdown" && r.Lock == "" && servers[vmid].State == cloud.Starting
 		if s.isSilent(r.Node, errs) {
 			counts[r.Node]++
-			cutOff[vmid] = true
 		} else if r.isFrozen() || outlivesGuest {
 			frozen = append(frozen, fmt.Sprintf(phrase.GuestIsFrozen+" (%s)", strconv.Itoa(vmid), r.Status))
-			cutOff[vmid] = true
 		}
 	}
 	unmarked := p.lostMarks()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.cutOff = cutOff
 	p.silent = slices.Concat(frozen, unmarked)
 	for _, node := range slices.Sorted(maps.Keys(counts)) {
 		p.silent = append(p.silent, fmt.Sprintf(phrase.NodeIsSilent+", and has %d of the cluster's machines", node, counts[node]))
 	}
+}
+
+// noteCutOff records the machines that have not ended, and whose guests are not seen to run.
+func (p *platform) noteCutOff(servers map[int]cloud.Server) {
+	cutOff := map[int]bool{}
+	for vmid, s := range servers {
+		cutOff[vmid] = s.State == cloud.Unreachable || s.State == cloud.Starting
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.cutOff = cutOff
 }
 
 // lostMarks returns a problem for each machine of a live instance that had no mark when it was last read.

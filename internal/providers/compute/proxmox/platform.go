@@ -31,7 +31,7 @@ type platform struct {
 	known   map[int]vm    // by VMID
 	planned map[string]vm // by instance, until its clone has ended
 	silent  []string      // the problems with nodes, frozen guests and lost marks, by the last listing
-	cutOff  map[int]bool  // the VMIDs that the first two concern
+	cutOff  map[int]bool  // by VMID; see noteCutOff
 	swept   sweepResult
 	latest  *overview
 	failed  map[groupOnNode]time.Time // when a launch has last failed there
