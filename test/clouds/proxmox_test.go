@@ -116,9 +116,11 @@ func TestProxmoxExampleRunsAndALockedCloneIsFound(t *testing.T) {
 	r := start(t, f)
 	example, err := os.ReadFile("../../examples/proxmox.yaml")
 	check(t, err)
-	_, err = r.try(strings.Replace(string(example), "provider: pve", "provider: cloud", 1), "apply", "-f", "-")
+	manifest := strings.Replace(string(example), "provider: pve", "provider: cloud", 1)
+	_, err = r.try(manifest, "apply", "-f", "-")
 	check(t, err)
 	r.awaitMachines(r.inService("web", 2))
+	r.checkUnreadyWhileOffline(api, manifest)
 	r.deleteUnderFaults("web")
 	api.With(func(c *proxmoxtest.Cluster) { c.KillsClones = true })
 	r.apply("locked", 1, "")
@@ -126,4 +128,23 @@ func TestProxmoxExampleRunsAndALockedCloneIsFound(t *testing.T) {
 		out, _ := r.try("", "doctor")
 		return out, strings.Contains(out, "LOCKED_CLONE") && strings.Contains(out, "qm unlock")
 	})
+}
+
+// checkUnreadyWhileOffline cuts off the node of a machine of the group web, and brings it back.
+func (r *rig) checkUnreadyWhileOffline(api *proxmoxtest.API, manifest string) {
+	setOffline := func(isOffline bool) {
+		api.With(func(c *proxmoxtest.Cluster) { c.Nodes[c.Machines()[1].Node].Offline = isOffline })
+	}
+	setOffline(true)
+	r.eventually("doctor has the node", func() (any, bool) {
+		out, _ := r.try("", "doctor")
+		return out, strings.Contains(out, "MACHINE_UNREACHABLE")
+	})
+	out, err := r.try(manifest, "apply", "-f", "-", "--wait", "--timeout", "3s")
+	if err == nil || !strings.Contains(fmt.Sprint(out, err), "frozen or unreachable") {
+		r.Fatalf("apply --wait returns %v:\n%s", err, out)
+	}
+	setOffline(false)
+	_, err = r.try(manifest, "apply", "-f", "-", "--wait")
+	check(r.T, err)
 }
