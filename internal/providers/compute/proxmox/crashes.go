@@ -10,7 +10,7 @@ import (
 )
 
 // errorHalts are the statuses of a guest that an error has halted.
-var errorHalts = []string{"io-error", "internal-error", "guest-panicked"}
+var errorHalts = []string{"io-error", "internal-error", "guest-panicked", "watchdog"}
 
 // hasCrashed reports whether an overview shows the guest as halted by an error. Proxmox ends its QEMU after a backup.
 func (r resource) hasCrashed() bool {

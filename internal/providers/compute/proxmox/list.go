@@ -26,6 +26,7 @@ const maxReportPause = 12 * time.Second
 func (p *platform) List(ctx context.Context, cluster string) ([]cloud.Server, error) {
 	s, err := p.overview(ctx)
 	if err != nil {
+		p.noteFailedListing()
 		return nil, err
 	}
 	readErrs := p.readNew(ctx, s)
@@ -133,8 +134,8 @@ func (p *platform) check(ctx context.Context, s *overview, node string, vms []vm
 	for _, v := range vms {
 		now, isThere := present[v.VMID]
 		guest := resource{Status: cmp.Or(now.QMPStatus, s.vms[v.VMID].Status), Lock: s.vms[v.VMID].Lock}
-		mayBeForBackup := now.Lock == backupLock || guest.Status == "prelaunch" || guest.Status == "shutdown"
-		hasBooted := v.mark.Stage != cloned && !mayBeForBackup
+		mayBeHalted := now.Lock == backupLock || guest.isHalted()
+		hasBooted := v.mark.Stage != cloned && !mayBeHalted
 		isRecent := time.Since(v.readTime) < rereadPause
 		switch {
 		case !isThere:
@@ -249,6 +250,16 @@ func (p *platform) noteCutOff(servers map[int]cloud.Server) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.cutOff = cutOff
+	p.isBlind = false
+}
+
+// maxOverviewAge is for how long the last overview stands in for those that fail.
+const maxOverviewAge = time.Minute
+
+func (p *platform) noteFailedListing() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.isBlind = time.Since(p.latest.time) > maxOverviewAge
 }
 
 // lostMarks returns a problem for each machine of a live instance that had no mark when it was last read.

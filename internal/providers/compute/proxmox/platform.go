@@ -32,6 +32,7 @@ type platform struct {
 	planned map[string]vm // by instance, until its clone has ended
 	silent  []string      // the problems with nodes, frozen guests and lost marks, by the last listing
 	cutOff  map[int]bool  // by VMID; see noteCutOff
+	isBlind bool          // listings fail, so no machine is seen to run
 	swept   sweepResult
 	latest  *overview
 	failed  map[groupOnNode]time.Time // when a launch has last failed there
@@ -108,7 +109,7 @@ func (p *platform) IsUnreachable(machineID string) bool {
 	vmid, _ := splitID(machineID)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.cutOff[vmid]
+	return p.isBlind || p.cutOff[vmid]
 }
 
 // statisticsAge bounds the start of the averages in an overview. Each covers ten seconds, and is kept for as long.

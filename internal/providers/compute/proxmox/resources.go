@@ -56,13 +56,19 @@ func (r resource) changingLock() string {
 	return r.Lock
 }
 
-// isFrozen reports whether QEMU has halted the guest, and not for a task. In an overview, Status is that of QMP.
+// guestStatus returns the status of QMP, which an overview has in Status.
+func (r resource) guestStatus() string { return cmp.Or(r.QMPStatus, r.Status) }
+
+// isHalted reports whether there is a QEMU that does not run its guest, for any reason.
+func (r resource) isHalted() bool {
+	return !slices.Contains([]string{"running", "stopped", "unknown", ""}, r.guestStatus())
+}
+
+// isFrozen reports whether QEMU has halted the guest between its boot and its end, and not for a task.
 func (r resource) isFrozen() bool {
-	status := cmp.Or(r.QMPStatus, r.Status)
-	if status == "paused" || status == "suspended" {
-		return r.Lock == ""
-	}
-	return slices.Contains(errorHalts, status)
+	status := r.guestStatus()
+	mayBeForTask := r.Lock != "" || status == "prelaunch" || status == "shutdown" || status == "inmigrate"
+	return slices.Contains(errorHalts, status) || r.isHalted() && !mayBeForTask
 }
 
 // bootEnd returns when a running guest is taken to have booted.

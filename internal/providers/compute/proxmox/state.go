@@ -89,9 +89,7 @@ func stateOf(m mark, now resource, h history) cloud.State {
 	switch {
 	case now.QMPStatus == "prelaunch" && hasNeverRun:
 		return cloud.Off
-	case now.QMPStatus == "prelaunch", now.isFrozen():
-		return cloud.Starting
-	case now.QMPStatus == "shutdown": // the guest has ended, and QEMU stays until a backup has
+	case now.isHalted(): // also if the guest has ended, and QEMU stays until a backup has
 		return cloud.Starting
 	case now.runs():
 		return cloud.Running
