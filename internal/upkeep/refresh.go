@@ -29,7 +29,8 @@ func (t *RefreshTally) Due(traffic Traffic) (*RefreshStep, autoscaling.Time) {
 	}
 	d := refreshDecision{RefreshTally: new(*t), traffic: traffic}
 	hasOwnTraffic := t.f.Advances() && len(t.g.Balancers) > 0
-	if hasOwnTraffic || t.watches() {
+	looksForCrashes := t.f.Advances() && t.pollsSightings
+	if hasOwnTraffic || looksForCrashes || t.watches() {
 		d.wakeAt(t.now.Add(autoscaling.RefreshInterval))
 	}
 	step := d.requireTrial(d.next())
@@ -65,7 +66,7 @@ func (d *refreshDecision) next() *RefreshStep {
 			return step
 		}
 	}
-	if step := d.judgeWatched(); step != nil {
+	if step := cmp.Or(d.writeOffStep(), d.judgeWatched()); step != nil {
 		return step
 	}
 	frozen := describeFreeze(d.g)

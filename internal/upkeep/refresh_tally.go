@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -43,6 +44,9 @@ type RefreshTally struct {
 	// sound and failing count the refresh's instances by their checks, except those that are in its Failures.
 	sound, failing int32
 	lastFailing    *autoscaling.Instance
+	crashed        *autoscaling.Instance    // a failing one that is not protected
+	crash          note.Note                // of its guest
+	pollsSightings bool                     // nothing else would start a pass after a crash
 	unreachable    []autoscaling.InstanceID // of the new instances in service
 	underWatch     int                      // of those, how many run, and have yet to outlast a late watch
 
@@ -107,7 +111,7 @@ func (t *RefreshTally) Add(i *autoscaling.Instance) {
 		t.lingering = i
 	case i.WithdrawTime() != 0:
 		t.addOld(i)
-	case t.goal.Matches(i) && !lifecycle.StopsToRedoPreDeploy(t.r, t.g):
+	case t.goal.Matches(i) && !lifecycle.StopsToRedoPreDeploy(t.r, t.g) && !t.isInheritedCrash(i):
 		t.addNew(i)
 		t.addWarmup(i)
 	default:
@@ -231,6 +235,7 @@ func (t *RefreshTally) addNew(i *autoscaling.Instance) {
 	case marked, failsPool && !t.isHostSilent(i), t.crashOf(i) != "":
 		t.failing++
 		t.lastFailing = i
+		t.addCrash(i)
 	default:
 		t.sound++
 	}

@@ -1,0 +1,131 @@
+package scheduler
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/providers/proxmoxtest"
+	"github.com/asctl/as/test/tier"
+)
+
+func crashGuest(_ *pveCluster, v *proxmoxtest.VM) { v.Halt = "guest-panicked" }
+
+func TestProxmoxRepeatedRefreshTriesAVersionAgainWhoseGuestsHaveCrashed(t *testing.T) {
+	for want, successor := range map[autoscaling.RefreshState]func(*pveCluster, *proxmoxtest.VM){
+		autoscaling.RefreshFailed:     crashGuest,
+		autoscaling.RefreshSuccessful: func(*pveCluster, *proxmoxtest.VM) {},
+	} {
+		t.Run(string(want), func(t *testing.T) {
+			onProxmox(t, func(t *testing.T, f *pveFixture) {
+				g := f.group("web", 1, func(s *autoscaling.GroupSpec) {
+					s.Rollout = new(autoscaling.DefaultRollout())
+					s.Rollout.AutoRollback = false
+				})
+				f.bakeNewVersion(g)
+				f.changeNewMachines(crashGuest)
+				f.wantRefreshToEnd(g, autoscaling.RefreshFailed)
+				f.afterEachBoot(15*time.Second, successor)
+				f.must(func(tx *fsm.Tx) error {
+					_, err := f.ops.RefreshGroup(tx, control.RefreshGroupRequest{Name: webGroup})
+					return err
+				})
+				f.wantRefreshToEnd(g, want)
+				if f.launched(g) != 3 {
+					t.Errorf("want one more launch\n%s", f.dump())
+				}
+			})
+		})
+	}
+}
+
+func TestProxmoxRefreshNoticesACrashBeforeItsBakeTimeEnds(t *testing.T) {
+	onProxmox(t, func(_ *testing.T, f *pveFixture) {
+		g := f.group("web", 1, withBakeTime(10*time.Minute))
+		f.bakeNewVersion(g)
+		f.setDesired("web", 3)
+		time.Sleep(2 * time.Minute)
+		f.With(func(c *pveCluster) { crashGuest(c, c.Machines()[0]) })
+		time.Sleep(time.Minute)
+		f.setDesired("web", 2)
+		f.wantRefreshToEnd(g, autoscaling.RefreshRolledBack)
+	})
+}
+
+func TestProxmoxRefreshRemembersCrashedGuestsThatHaveLeft(t *testing.T) {
+	tier.Long(t)
+	for crashes, want := range map[int32]autoscaling.RefreshState{1: autoscaling.RefreshSuccessful, 2: autoscaling.RefreshRolledBack} {
+		onProxmox(t, func(_ *testing.T, f *pveFixture) {
+			g := f.group("web", 12, withBakeTime(6*time.Minute))
+			f.serves(g, 12)
+			f.editApp(func(t *autoscaling.Template) { t.UserData = "#cloud-config" })
+			f.must(func(tx *fsm.Tx) error {
+				_, err := f.ops.RefreshGroup(tx, control.RefreshGroupRequest{Name: webGroup})
+				return err
+			})
+			f.wantRefreshAfter(5*time.Minute, g, autoscaling.RefreshBaking)
+			for n := range crashes {
+				f.With(func(c *pveCluster) { crashGuest(c, c.Machines()[0]) })
+				time.Sleep(time.Minute)
+				f.setDesired("web", 11-n)
+				time.Sleep(30 * time.Second)
+			}
+			f.wantRefreshToEnd(g, want)
+		})
+	}
+}
+
+func TestProxmoxBakeTimeDoesNotEndOnAnyHaltedGuest(t *testing.T) {
+	for halt, lock := range map[string]string{"watchdog": "", "postmigrate": "", "paused": "snapshot"} {
+		t.Run(halt, func(t *testing.T) {
+			onProxmox(t, func(_ *testing.T, f *pveFixture) {
+				g := f.group("web", 1, nil)
+				f.bakeNewVersion(g)
+				f.changeNewMachines(func(_ *pveCluster, v *proxmoxtest.VM) {
+					v.Halt = halt
+					v.Config["lock"] = lock
+				})
+				f.wantRefreshToEnd(g, autoscaling.RefreshRolledBack)
+			})
+		})
+	}
+}
+
+func TestProxmoxWorkerThatItsWatchdogHasHaltedHasNotFinished(t *testing.T) {
+	onProxmox(t, func(t *testing.T, f *pveFixture) {
+		g := f.group("web", 1, func(s *autoscaling.GroupSpec) {
+			s.SingleUse = true
+			s.MaxInstanceLifetime = time.Hour
+		})
+		f.serves(g, 1)
+		f.With(func(c *pveCluster) { c.Machines()[0].Halt = "watchdog" })
+		time.Sleep(time.Minute)
+		f.With(func(c *pveCluster) { c.Machines()[0].PowerOff() })
+		time.Sleep(time.Minute)
+		if !strings.Contains(f.story(0), "last seen halted (watchdog)") {
+			t.Errorf("its end does not name the halt\n%s", f.dump())
+		}
+	})
+}
+
+func TestProxmoxMachineIsUnreachableWhileNoListingSucceeds(t *testing.T) {
+	onProxmox(t, func(_ *testing.T, f *pveFixture) {
+		g := f.group("web", 1, nil)
+		f.serves(g, 1)
+		isUnreachable := func() bool { return f.ops.Platform.IsUnreachable(f.instances(g)[0]) }
+		setOffline := func(isOffline bool) {
+			f.With(func(c *pveCluster) {
+				for _, node := range c.Nodes {
+					node.Offline = isOffline
+				}
+			})
+		}
+		setOffline(true)
+		f.eventually(2*time.Minute, "it is unreachable", isUnreachable)
+		setOffline(false)
+		f.eventually(2*time.Minute, "it is reachable", func() bool { return !isUnreachable() })
+	})
+}
