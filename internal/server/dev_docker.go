@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/docker"
 )
@@ -51,14 +52,37 @@ func (n *Node) stopContainers(ctx context.Context, c providers.Compute, fence pr
 	if _, isDocker := c.(*docker.Provider); !isDocker {
 		return
 	}
-	var stops sync.WaitGroup
+	for _, instances := range stopOrder(n.cluster.View().Reader, all) {
+		var stops sync.WaitGroup
+		for _, instance := range instances {
+			stops.Go(func() { _ = c.Stop(ctx, fence, host, instance, devStopTimeout) }) // the removal reports what fails
+		}
+		stops.Wait()
+	}
+}
+
+// stopOrder returns the instances that stop together. Workers come first, since their last tasks need the other services.
+func stopOrder(r fsm.Reader, all []providers.Machine) [][]string {
+	var workers, others []string
 	for _, m := range all {
-		i := n.cluster.View().FindInstance(autoscaling.InstanceID(m.Instance))
-		if i != nil && !i.OnlyReleased() {
-			stops.Go(func() { _ = c.Stop(ctx, fence, host, m.Instance, devStopTimeout) }) // the removal reports what fails
+		i := r.FindInstance(autoscaling.InstanceID(m.Instance))
+		if i == nil || i.OnlyReleased() {
+			continue
+		}
+		if mayBeWorker(r, i) {
+			workers = append(workers, m.Instance)
+		} else {
+			others = append(others, m.Instance)
 		}
 	}
-	stops.Wait()
+	return [][]string{workers, others}
+}
+
+// mayBeWorker includes each instance without a port, which no other service can need.
+func mayBeWorker(r fsm.Reader, i *autoscaling.Instance) bool {
+	version := r.ConfigurationVersion(i.Configuration, i.Version)
+	hasNoPort := version != nil && len(version.Template.Ports) == 0
+	return hasNoPort || r.Group(i.Group).BusyCheckOf(i) != nil
 }
 
 // markTimeout bounds the marking of the engines, which the first launch waits for.

@@ -5,11 +5,14 @@ import (
 	"net"
 	"net/http"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/balancer/builtin"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
 // serveEmptyEngine serves a Docker Engine that has nothing. The channel gets the labels of the first volume created.
@@ -65,5 +68,34 @@ func testMarksItsOwnEngine(t *testing.T, dataDir string) {
 		}
 	case <-time.After(30 * time.Second):
 		t.Error("the running node has not marked its engine")
+	}
+}
+
+func TestWorkersStopBeforeTheServicesThatTheyUse(t *testing.T) {
+	c := dev(t)
+	node, _ := runNode(t, c)
+	serveGroupWith(t, c, "db", []int32{5432}, nil)
+	serveGroupWith(t, c, "checked", []int32{8080}, &pb.BusyCheck{Metric: "busy"})
+	serveGroupWith(t, c, "portless", nil, nil)
+	view := node.cluster.View()
+	var machines []providers.Machine
+	groupOf := map[string]string{}
+	for g := range view.Groups("default") {
+		for i := range view.Instances(g.UID) {
+			machines = append(machines, providers.Machine{Instance: string(i.ID)})
+			groupOf[string(i.ID)] = g.ID
+		}
+	}
+	var got []string
+	for _, instances := range stopOrder(view.Reader, machines) {
+		var groups []string
+		for _, instance := range instances {
+			groups = append(groups, groupOf[instance])
+		}
+		slices.Sort(groups)
+		got = append(got, strings.Join(groups, " and "))
+	}
+	if want := []string{"checked and portless", "db"}; !slices.Equal(got, want) {
+		t.Errorf("the groups stop in the order %q, want %q", got, want)
 	}
 }

@@ -14,12 +14,17 @@ import (
 // serveGroup creates a group of one simulated instance, and returns its name once the instance is in service.
 func serveGroup(t *testing.T, c Config, id string) string {
 	t.Helper()
+	return serveGroupWith(t, c, id, nil, nil)
+}
+
+func serveGroupWith(t *testing.T, c Config, id string, ports []int32, check *pb.BusyCheck) string {
+	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
 	const parent = "namespaces/default"
 	conn := connect(t, c)
 	_, err := pb.NewConfigurationServiceClient(conn).CreateConfiguration(ctx, &pb.CreateConfigurationRequest{
-		Parent: parent, ConfigurationId: id, Configuration: &pb.Configuration{Provider: "sim"},
+		Parent: parent, ConfigurationId: id, Configuration: &pb.Configuration{Provider: "sim", Ports: ports},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -27,6 +32,7 @@ func serveGroup(t *testing.T, c Config, id string) string {
 	groups := pb.NewGroupServiceClient(conn)
 	created, err := groups.CreateGroup(ctx, &pb.CreateGroupRequest{Parent: parent, GroupId: id, Group: &pb.Group{
 		MinSize: proto.Int32(1), MaxSize: proto.Int32(1), Configuration: &pb.Group_ConfigurationReference{Name: id},
+		BusyCheck: check,
 	}})
 	if err != nil {
 		t.Fatal(err)
