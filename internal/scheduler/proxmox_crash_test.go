@@ -129,3 +129,22 @@ func TestProxmoxMachineIsUnreachableWhileNoListingSucceeds(t *testing.T) {
 		f.eventually(2*time.Minute, "it is reachable", func() bool { return !isUnreachable() })
 	})
 }
+
+func TestProxmoxRepeatedRefreshWaitsForTheMachinesThatItsPredecessorDidNotSee(t *testing.T) {
+	onProxmox(t, func(_ *testing.T, f *pveFixture) {
+		g := f.group("web", 1, func(s *autoscaling.GroupSpec) {
+			s.Rollout = new(autoscaling.DefaultRollout())
+			s.Rollout.AutoRollback = false
+		})
+		f.bakeNewVersion(g)
+		f.changeNewMachines(freezeGuest)
+		f.wantRefreshToEnd(g, autoscaling.RefreshFailed)
+		f.must(func(tx *fsm.Tx) error {
+			_, err := f.ops.RefreshGroup(tx, control.RefreshGroupRequest{Name: webGroup})
+			return err
+		})
+		f.wantRefreshAfter(5*time.Minute, g, autoscaling.RefreshCanary)
+		f.changeNewMachines(func(_ *pveCluster, v *proxmoxtest.VM) { v.Halt = "" })
+		f.wantRefreshAfter(2*time.Minute, g, autoscaling.RefreshSuccessful)
+	})
+}

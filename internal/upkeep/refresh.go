@@ -144,7 +144,7 @@ func (d *refreshDecision) canary() *RefreshStep {
 		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshReplacing}
 	case isSettled && d.remaining == 0 && d.capacity == 0 && d.g.Desired == 0: // a scale-in has taken the canary
 		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshSuccessful, message: note.RefreshNothingServes()}
-	case isSettled && d.remaining == 0 && hasRoom:
+	case isSettled && d.remaining == 0 && hasRoom && !d.restsOnUnseen():
 		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshSuccessful}
 	case d.lacksSource(), d.capacity == 0 && d.canTakeRestart(): // the canary fills a gap
 		return &RefreshStep{kind: stepOwe, owed: 1, message: describeWave(d.f)}

@@ -50,6 +50,10 @@ type RefreshTally struct {
 	unreachable    []autoscaling.InstanceID // of the new instances in service
 	underWatch     int                      // of those, how many run, and have yet to outlast a late watch
 
+	// Of the instances in service that had the goal before the refresh began:
+	inheritedSeen   int
+	inheritedUnseen []autoscaling.InstanceID
+
 	oldSound, oldFailing         int32 // of the remaining instances that are in service
 	replaced, remaining, skipped int32
 	victims                      []*autoscaling.Instance // can be replaced now
@@ -207,6 +211,7 @@ func (t *RefreshTally) addNew(i *autoscaling.Instance) {
 	}
 	t.capacity += i.Capacity()
 	if i.CreateTime < max(t.f.StartTime, t.f.RollbackTime) {
+		t.addInherited(i)
 		return
 	}
 	switch {

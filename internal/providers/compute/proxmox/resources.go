@@ -68,7 +68,8 @@ func (r resource) isHalted() bool {
 func (r resource) isFrozen() bool {
 	status := r.guestStatus()
 	mayBeForTask := r.Lock != "" || status == "prelaunch" || status == "shutdown" || status == "inmigrate"
-	return slices.Contains(errorHalts, status) || r.isHalted() && !mayBeForTask
+	hasOtherCause := r.isHalted() && !mayBeForTask
+	return slices.Contains(errorHalts, status) || hasOtherCause
 }
 
 // bootEnd returns when a running guest is taken to have booted.
