@@ -47,14 +47,14 @@ func (o *observer) unwatched(host string) {
 	}
 }
 
-// rests reports whether listings can show only what watched hosts tell: no machine is being made or removed, and none is
-// missing.
+// rests reports whether listings can show only what watched hosts tell: no machine is being made or removed, none is
+// missing, and no refresh is about to rely on their responses.
 func (o *observer) rests(v fsm.View) bool {
 	if len(o.watched) == 0 || len(o.inventory.Missing) > 0 {
 		return false
 	}
 	for g := range v.LiveGroups() {
-		if !allRest(v.Counts(g.UID)) {
+		if !allRest(v.Counts(g.UID)) || isAboutToBeJudged(g, o.t.Now()) {
 			return false
 		}
 	}
