@@ -103,8 +103,8 @@ func (f *finder) heldRules(g *autoscaling.Group, statuses []autoscaling.RuleStat
 }
 
 // refusedRequest completes and adds the stall of an alarm or task, if its newest request was refused for a reason that
-// still holds. The time counts from the last change of desired, and from its completion if it went the same way: a group
-// that follows an alarm with the default cooldown between its steps is not stalled.
+// still holds. The time counts from the last change of desired, or from where the cooldown between two scale-outs
+// begins, which is the completion of the first: a group that follows an alarm with the default cooldown is not stalled.
 func (f *finder) refusedRequest(g *autoscaling.Group, s stall, source string, floor int32) {
 	refused := f.standingRefusal(g, source)
 	if refused == nil || refused.LastTime < s.since {
@@ -113,7 +113,7 @@ func (f *finder) refusedRequest(g *autoscaling.Group, s stall, source string, fl
 	moved := f.lastMove(g)
 	s.why = refused.Message
 	s.since = max(s.since, moved.StartTime)
-	if moved.Kind == refused.Kind {
+	if moved.Kind == autoscaling.ScaleOut && refused.Kind == autoscaling.ScaleOut {
 		s.since = max(s.since, moved.LastServed, moved.EndTime)
 	}
 	switch {
