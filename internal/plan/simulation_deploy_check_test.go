@@ -213,7 +213,8 @@ func (d *deploys) checkTransition(was fsm.View, old, g *autoscaling.Group) {
 func (d *deploys) isComparable(v fsm.View, g *autoscaling.Group) bool {
 	found := false
 	for i := range v.Instances(g.UID) {
-		if i.State == autoscaling.InService && !i.Canary {
+		getsRequests := i.State == autoscaling.InService && i.Health != autoscaling.HealthUnhealthy
+		if getsRequests && !i.Canary {
 			if found = true; d.behaviorOf(i.Configuration, i.Version) != good {
 				return false
 			}

@@ -27,7 +27,7 @@ var deploySeedsFlag = flag.Int("sim.deploys", defaultDeploySeeds, "how many seed
 func TestDeploySimulation(t *testing.T) {
 	tier.Long(t, "simulations", "reasons")
 	seen, ran := map[string]int{}, 0
-	for seed := range seedsOf(seedCounts{fixed: uint64(*deploySeedsFlag), new: 200}, 300049) {
+	for seed := range seedsOf(seedCounts{fixed: uint64(*deploySeedsFlag), new: 200}, 300049, 600171) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			d := newDeploys(t, seed, seen)
 			d.populate()

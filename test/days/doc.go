@@ -30,6 +30,7 @@
 // G1, G2 and G4 may wait for these, and G7 covers each:
 //
 //   - One cooldown. It begins when a scale-out is complete, so alarms and scheduled rules also wait for its launches.
+//     So does a canary.
 //   - A protection, which keeps an instance through a scale-in or a wave. It does not delay a canary.
 //   - Busy instances, which hold a scale-in for maxBusyTime, and single-use ones that may have a task. Here explain is enough.
 //   - As many finishing instances as maxSize, which hold a canary or a wave, but no rollback.

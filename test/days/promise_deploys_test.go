@@ -1,6 +1,8 @@
 package days
 
 import (
+	"slices"
+
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -55,6 +57,7 @@ func (d *days) checkDeploy() {
 		canary := g
 		canary.what = "a version gets no canary"
 		canary.progress = p.version
+		canary.exceptions = append(slices.Clone(g.exceptions), scaleOut)
 		if d.isAtQuota { // an old instance has to make room
 			canary.exceptions = append(canary.exceptions, protection)
 		}

@@ -30,6 +30,9 @@ var knownSeeds = []struct {
 	{8220, 10}, // G4: an alarm takes the only worker, which is the canary
 	{8239, 10}, // G4: a bad version is deployed while the only single-use worker launches
 	{8301, 20}, // G3: a hook holds a worker that has never served, and its host falls silent
+
+	{300000, 9}, // G7: a hook prolongs a scale-in, whose cooldown holds the next
+	{300008, 2}, // G4: the provider refuses all calls between two listings, just before a bake time ends
 }
 
 func TestKnownSeedsKeepThePromises(t *testing.T) {
