@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"go.yaml.in/yaml/v3"
@@ -77,7 +78,7 @@ func (n *Node) consoleURL(listening net.Addr) string {
 	return scheme + cmp.Or(n.config.AdvertiseHTTPAddr, net.JoinHostPort(cmp.Or(host, "localhost"), port)) + console.Path
 }
 
-// devCleanUpTimeout bounds the removal of the machines of a --dev node.
+// devCleanUpTimeout bounds the listing and the removal of the machines of a --dev node on a host.
 const devCleanUpTimeout = time.Minute
 
 // removeTemporary ends the machines of a node whose state was in memory, because nothing else knows them. It releases
@@ -86,27 +87,50 @@ func (n *Node) removeTemporary() error {
 	if n.config.temporary == "" {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), devCleanUpTimeout)
-	defer cancel()
+	waiting, stopWaiting := context.WithCancel(context.Background())
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	defer stopWaiting()
+	watching.Go(func() {
+		select {
+		case <-n.config.StopNow:
+			stopWaiting()
+		case <-waiting.Done():
+		}
+	})
 	var errs []error
 	if record := n.cluster.View().Cluster(); record != nil {
 		// No later leader exists, so the highest epoch is safe.
 		fence := providers.Fence{Cluster: string(record.ID), Incarnation: string(record.Incarnation), Epoch: 1 << 62}
 		for _, c := range n.outside.compute {
+			ctx, cancel := cleanUpContext()
 			hosts, err := providers.HostsOf(ctx, c)
+			cancel()
 			errs = append(errs, err)
 			for _, h := range hosts {
-				listing, err := c.List(ctx, h.ID, fence.Cluster)
-				errs = append(errs, err)
-				n.stopContainers(ctx, c, fence, h.ID, listing.Machines)
-				for _, m := range listing.Machines {
-					errs = append(errs, n.forgetMachine(ctx, c, fence, h.ID, m.Instance))
-				}
-				errs = append(errs, leaveEngine(ctx, c, fence, h.ID))
+				errs = append(errs, n.clearHost(waiting, c, fence, h.ID))
 			}
 		}
 	}
 	return errors.Join(append(errs, os.RemoveAll(n.config.temporary))...)
+}
+
+func cleanUpContext() (context.Context, context.CancelFunc) {
+	return context.WithTimeout(context.Background(), devCleanUpTimeout)
+}
+
+// clearHost removes the cluster's machines from a host. The end of waiting only ends the wait for them to stop.
+func (n *Node) clearHost(waiting context.Context, c providers.Compute, fence providers.Fence, host string) error {
+	ctx, cancel := cleanUpContext()
+	listing, err := c.List(ctx, host, fence.Cluster)
+	cancel()
+	n.stopContainers(waiting, c, fence, host, listing.Machines)
+	ctx, cancel = cleanUpContext()
+	defer cancel()
+	for _, m := range listing.Machines {
+		err = errors.Join(err, n.forgetMachine(ctx, c, fence, host, m.Instance))
+	}
+	return errors.Join(err, leaveEngine(ctx, c, fence, host))
 }
 
 func (n *Node) forgetMachine(ctx context.Context, c providers.Compute, fence providers.Fence, host, instance string) error {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/docker"
 )
@@ -44,38 +45,48 @@ func (c *Config) AddOwnEngine(endpoint string) error {
 	return conn.Close()
 }
 
-// devStopTimeout is that of docker compose down.
-const devStopTimeout = 10 * time.Second
-
-// stopContainers lets programs save their data before they are removed, since volumes outlast the node.
+// stopContainers lets programs finish their tasks and save their data before they are removed, since volumes outlast the
+// node. Each has its own stop timeout, unless ctx ends first.
 func (n *Node) stopContainers(ctx context.Context, c providers.Compute, fence providers.Fence, host string, all []providers.Machine) {
 	if _, isDocker := c.(*docker.Provider); !isDocker {
 		return
 	}
-	for _, instances := range stopOrder(n.cluster.View().Reader, all) {
+	r := n.cluster.View().Reader
+	for _, instances := range stopOrder(r, all) {
+		if ctx.Err() != nil {
+			return
+		}
 		var stops sync.WaitGroup
-		for _, instance := range instances {
-			stops.Go(func() { _ = c.Stop(ctx, fence, host, instance, devStopTimeout) }) // the removal reports what fails
+		for _, i := range instances {
+			g := r.Group(i.Group)
+			timeout := lifecycle.StopTimeout(i)
+			n.log.Info("waiting for a container to stop; press Ctrl-C again to kill all containers",
+				"instance", i.ID, "group", g.Namespace+"/"+g.ID, "timeout", timeout)
+			stops.Go(func() {
+				ctx, cancel := context.WithTimeout(ctx, timeout+devCleanUpTimeout)
+				defer cancel()
+				_ = c.Stop(ctx, fence, host, string(i.ID), timeout) // the removal reports what fails
+			})
 		}
 		stops.Wait()
 	}
 }
 
 // stopOrder returns the instances that stop together. Workers come first, since their last tasks need the other services.
-func stopOrder(r fsm.Reader, all []providers.Machine) [][]string {
-	var workers, others []string
+func stopOrder(r fsm.Reader, all []providers.Machine) [][]*autoscaling.Instance {
+	var workers, others []*autoscaling.Instance
 	for _, m := range all {
 		i := r.FindInstance(autoscaling.InstanceID(m.Instance))
 		if i == nil || i.OnlyReleased() {
 			continue
 		}
 		if mayBeWorker(r, i) {
-			workers = append(workers, m.Instance)
+			workers = append(workers, i)
 		} else {
-			others = append(others, m.Instance)
+			others = append(others, i)
 		}
 	}
-	return [][]string{workers, others}
+	return [][]*autoscaling.Instance{workers, others}
 }
 
 // mayBeWorker includes each instance without a port, which no other service can need.
@@ -112,7 +123,8 @@ func (n *Node) markEngines(ctx context.Context) {
 	}
 }
 
-// leaveEngine removes the relays and the networks that the cluster has on a host, and leaves its volumes to the next node.
+// leaveEngine removes the relays, networks and readers that the cluster has on a host, and leaves its volumes to the
+// next node.
 func leaveEngine(ctx context.Context, c providers.Compute, fence providers.Fence, host string) error {
 	engines, isDocker := c.(*docker.Provider)
 	if !isDocker {
@@ -122,5 +134,5 @@ func leaveEngine(ctx context.Context, c providers.Compute, fence providers.Fence
 	for _, namespace := range namespaces {
 		err = errors.Join(err, engines.SetNames(ctx, fence, host, namespace, nil))
 	}
-	return errors.Join(err, engines.MarkTemporary(ctx, host, fence.Cluster))
+	return errors.Join(err, engines.RemoveReaders(ctx, host, fence.Cluster), engines.MarkTemporary(ctx, host, fence.Cluster))
 }

@@ -74,23 +74,21 @@ func testMarksItsOwnEngine(t *testing.T, dataDir string) {
 func TestWorkersStopBeforeTheServicesThatTheyUse(t *testing.T) {
 	c := dev(t)
 	node, _ := runNode(t, c)
-	serveGroupWith(t, c, "db", []int32{5432}, nil)
-	serveGroupWith(t, c, "checked", []int32{8080}, &pb.BusyCheck{Metric: "busy"})
-	serveGroupWith(t, c, "portless", nil, nil)
+	serveGroupWith(t, c, "db", &pb.Configuration{Provider: "sim", Ports: []int32{5432}}, nil)
+	serveGroupWith(t, c, "checked", &pb.Configuration{Provider: "sim", Ports: []int32{8080}}, &pb.BusyCheck{Metric: "busy"})
+	serveGroupWith(t, c, "portless", &pb.Configuration{Provider: "sim"}, nil)
 	view := node.cluster.View()
 	var machines []providers.Machine
-	groupOf := map[string]string{}
 	for g := range view.Groups("default") {
 		for i := range view.Instances(g.UID) {
 			machines = append(machines, providers.Machine{Instance: string(i.ID)})
-			groupOf[string(i.ID)] = g.ID
 		}
 	}
 	var got []string
 	for _, instances := range stopOrder(view.Reader, machines) {
 		var groups []string
-		for _, instance := range instances {
-			groups = append(groups, groupOf[instance])
+		for _, i := range instances {
+			groups = append(groups, view.Group(i.Group).ID)
 		}
 		slices.Sort(groups)
 		got = append(got, strings.Join(groups, " and "))

@@ -14,17 +14,17 @@ import (
 // serveGroup creates a group of one simulated instance, and returns its name once the instance is in service.
 func serveGroup(t *testing.T, c Config, id string) string {
 	t.Helper()
-	return serveGroupWith(t, c, id, nil, nil)
+	return serveGroupWith(t, c, id, &pb.Configuration{Provider: "sim"}, nil)
 }
 
-func serveGroupWith(t *testing.T, c Config, id string, ports []int32, check *pb.BusyCheck) string {
+func serveGroupWith(t *testing.T, c Config, id string, template *pb.Configuration, check *pb.BusyCheck) string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
 	const parent = "namespaces/default"
 	conn := connect(t, c)
 	_, err := pb.NewConfigurationServiceClient(conn).CreateConfiguration(ctx, &pb.CreateConfigurationRequest{
-		Parent: parent, ConfigurationId: id, Configuration: &pb.Configuration{Provider: "sim", Ports: ports},
+		Parent: parent, ConfigurationId: id, Configuration: template,
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -2,6 +2,7 @@ package docker
 
 import (
 	"context"
+	"errors"
 	"regexp"
 	"slices"
 	"strings"
@@ -44,8 +45,7 @@ func (e *engine) sweepLeftovers(ctx context.Context) {
 		isUnused := isIdleRestic || isLoneLoader
 		isAbandoned := isUnused && age > probeLife
 		if isOldProbe || isOldReader || isOldCopier || isAbandoned || isOfEndedTrial(c, containers.Items) {
-			options := client.ContainerRemoveOptions{Force: true, RemoveVolumes: e.ownsUnnamedVolumes(nameOf(c)) || readsNamedVolume(c)}
-			_, _ = e.client().ContainerRemove(ctx, c.ID, options)
+			_, _ = e.client().ContainerRemove(ctx, c.ID, e.leftoverRemoval(c))
 		}
 	}
 	e.sweepMarks(ctx, hostTime)
@@ -59,6 +59,29 @@ func (e *engine) sweepLeftovers(ctx context.Context) {
 			_, _ = e.client().ImageRemove(ctx, name, client.ImageRemoveOptions{})
 		}
 	}
+}
+
+// RemoveReaders removes the readers of a cluster that leaves the host, and so sweeps it no more. A reader that is never
+// started names no cluster, so all of those go, except for copiers, whose calls take long.
+func (p *Provider) RemoveReaders(ctx context.Context, host, cluster string) error {
+	return p.change(host, func(e *engine) error {
+		filters := client.Filters{}.Add("name", readerPrefix)
+		containers, err := e.client().ContainerList(ctx, client.ContainerListOptions{All: true, Filters: filters})
+		if err != nil {
+			return e.failed(err, "list containers")
+		}
+		for _, c := range containers.Items {
+			isOwnCopier := strings.HasPrefix(nameOf(c), copierPrefix) && c.Labels[labelCluster] == cluster
+			if isOwnCopier || slices.ContainsFunc(c.Names, readerContainer.MatchString) {
+				err = errors.Join(err, e.removeContainer(ctx, c.ID, e.leftoverRemoval(c)))
+			}
+		}
+		return err
+	})
+}
+
+func (e *engine) leftoverRemoval(c container.Summary) client.ContainerRemoveOptions {
+	return client.ContainerRemoveOptions{Force: true, RemoveVolumes: e.ownsUnnamedVolumes(nameOf(c)) || readsNamedVolume(c)}
 }
 
 // isRunningRestic reports whether the container shows that a call is under way. Each loader has such a one beside it.

@@ -1,0 +1,113 @@
+package server
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/client"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/internal/providers/dockertest"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+	"github.com/asctl/as/test/tier"
+)
+
+const sleepImage = "sleep:1"
+
+// devWithEngine returns the settings of a node in memory, and its real engine, which has sleepImage.
+func devWithEngine(t *testing.T) (Config, *client.Client) {
+	t.Helper()
+	tier.Real(t)
+	contracttest.NeedProgram(t, "dockerd", "docker.io")
+	contracttest.NeedProgram(t, "iptables", "iptables")
+	engine, err := dockertest.New()
+	if errors.Is(err, dockertest.ErrNotRoot) {
+		t.Skip("NOT TESTED: ", err)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(engine.Close)
+	c := dev(t)
+	c.DataDir = ""
+	imported := dockertest.ImportInstalled(t.Context(), engine.Client, sleepImage, "/bin/sleep")
+	if err := errors.Join(imported, c.PrepareDev(), c.AddOwnEngine(engine.Endpoint())); err != nil {
+		t.Fatal(err)
+	}
+	return c, engine.Client
+}
+
+// sleeper is a container that ignores its stop signal, as process 1 does without a handler.
+func sleeper(stopTimeout time.Duration) *pb.Configuration {
+	return &pb.Configuration{
+		Provider: devContainers, Image: sleepImage, Command: []string{"sleep", "3600"}, StopTimeout: durationpb.New(stopTimeout),
+	}
+}
+
+func listContainers(t *testing.T, engine *client.Client, all bool) []container.Summary {
+	t.Helper()
+	found, err := engine.ContainerList(t.Context(), client.ContainerListOptions{All: all})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return found.Items
+}
+
+func TestContainersGetTheirStopTimeoutsUntilASecondSignal(t *testing.T) {
+	c, engine := devWithEngine(t)
+	signals := make(chan os.Signal, 1)
+	defer close(signals) // a test that fails does not wait for an hour
+	c.StopNow = signals
+	logFile, err := os.Create(filepath.Join(t.TempDir(), "log"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = logFile.Close() })
+	_, stop := runWithLogger(t, c, hclog.New(&hclog.LoggerOptions{Output: logFile}))
+	serveGroupWith(t, c, "short", sleeper(time.Second), nil)
+	serveGroupWith(t, c, "long", sleeper(time.Hour), nil)
+	for _, name := range []string{"as-reader-" + rand.Text(), "as-reader-of-mine"} {
+		config := &container.Config{Image: sleepImage, Cmd: []string{"none"}}
+		if _, err := engine.ContainerCreate(t.Context(), client.ContainerCreateOptions{Name: name, Config: config}); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	stopped := make(chan struct{})
+	go func() {
+		defer close(stopped)
+		stop()
+	}()
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	defer cancel()
+	await(t, ctx, "only one container runs", func() bool { return len(listContainers(t, engine, false)) == 1 })
+	log, _ := os.ReadFile(logFile.Name())
+	if !strings.Contains(string(log), "group=default/long timeout=1h0m0s") {
+		t.Errorf("the log does not say what the node waits for:\n%s", log)
+	}
+	select {
+	case <-stopped:
+		t.Error("the node has not waited for the container with the long timeout")
+	case <-time.After(2 * time.Second):
+	}
+
+	signals <- os.Interrupt
+	select {
+	case <-stopped:
+	case <-ctx.Done():
+		t.Fatal("the second signal does not end the wait")
+	}
+	left := listContainers(t, engine, true)
+	if len(left) != 1 || left[0].Names[0] != "/as-reader-of-mine" {
+		t.Errorf("%d containers are left, want only the user's own", len(left))
+	}
+}
