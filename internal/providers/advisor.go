@@ -47,8 +47,6 @@ type Sighting struct {
 	Until time.Time
 	// Since is the time from which it has run without a break. It is zero if the listing does not tell.
 	Since time.Time
-	// Crash says why the guest has halted by its own fault, although its machine still runs.
-	Crash string
 }
 
 // Reviver is implemented by compute providers on whose platform people may start a machine again after its end.

@@ -20,7 +20,7 @@ func TestProxmoxRepeatedRefreshTriesAVersionAgainWhoseGuestsHaveCrashed(t *testi
 		autoscaling.RefreshSuccessful: func(*pveCluster, *proxmoxtest.VM) {},
 	} {
 		t.Run(string(want), func(t *testing.T) {
-			onProxmox(t, func(t *testing.T, f *pveFixture) {
+			onProxmox(t, func(_ *testing.T, f *pveFixture) {
 				g := f.group("web", 1, func(s *autoscaling.GroupSpec) {
 					s.Rollout = new(autoscaling.DefaultRollout())
 					s.Rollout.AutoRollback = false
@@ -34,9 +34,6 @@ func TestProxmoxRepeatedRefreshTriesAVersionAgainWhoseGuestsHaveCrashed(t *testi
 					return err
 				})
 				f.wantRefreshToEnd(g, want)
-				if f.launched(g) != 3 {
-					t.Errorf("want one more launch\n%s", f.dump())
-				}
 			})
 		})
 	}
@@ -103,9 +100,7 @@ func TestProxmoxWorkerThatItsWatchdogHasHaltedHasNotFinished(t *testing.T) {
 		f.serves(g, 1)
 		f.With(func(c *pveCluster) { c.Machines()[0].Halt = "watchdog" })
 		time.Sleep(time.Minute)
-		f.With(func(c *pveCluster) { c.Machines()[0].PowerOff() })
-		time.Sleep(time.Minute)
-		if !strings.Contains(f.story(0), "last seen halted (watchdog)") {
+		if !strings.Contains(f.story(0), "the machine ended: its guest has crashed (watchdog)") {
 			t.Errorf("its end does not name the halt\n%s", f.dump())
 		}
 	})
@@ -146,5 +141,45 @@ func TestProxmoxRepeatedRefreshWaitsForTheMachinesThatItsPredecessorDidNotSee(t 
 		f.wantRefreshAfter(5*time.Minute, g, autoscaling.RefreshCanary)
 		f.changeNewMachines(func(_ *pveCluster, v *proxmoxtest.VM) { v.Halt = "" })
 		f.wantRefreshAfter(2*time.Minute, g, autoscaling.RefreshSuccessful)
+	})
+}
+
+func TestProxmoxReplacesAGuestThatHasCrashed(t *testing.T) {
+	for _, halt := range []string{"guest-panicked", "internal-error", "watchdog"} {
+		onProxmox(t, func(t *testing.T, f *pveFixture) {
+			g := f.group("web", 1, nil)
+			f.serves(g, 1)
+			var crashed *proxmoxtest.VM
+			f.With(func(c *pveCluster) {
+				crashed = c.Machines()[0]
+				crashed.Halt = halt
+			})
+			f.eventually(2*time.Minute, "only its successor is left", func() (is bool) {
+				f.With(func(c *pveCluster) { is = len(c.Machines()) == 1 && c.Machines()[0] != crashed })
+				return is
+			})
+			f.serves(g, 1)
+			if !strings.Contains(f.story(0), halt) {
+				t.Errorf("its end does not name the halt\n%s", f.dump())
+			}
+		})
+	}
+}
+
+func TestProxmoxRefreshCountsDeadMachinesWhileHealthChecksAreSuspended(t *testing.T) {
+	onProxmox(t, func(_ *testing.T, f *pveFixture) {
+		g := f.group("web", 1, withBakeTime(10*time.Minute))
+		f.bakeNewVersion(g)
+		f.setDesired("web", 3)
+		time.Sleep(2 * time.Minute)
+		f.must(func(tx *fsm.Tx) error {
+			tx.ChangeGroup(g, func(g *autoscaling.Group) bool {
+				g.Suspended = []autoscaling.Process{autoscaling.ProcessHealthCheck}
+				return true
+			})
+			return nil
+		})
+		f.With(func(c *pveCluster) { crashGuest(c, c.Machines()[0]) })
+		f.wantRefreshToEnd(g, autoscaling.RefreshRolledBack)
 	})
 }

@@ -37,9 +37,7 @@ func (t *term) sighting(i *autoscaling.Instance, now autoscaling.Time) upkeep.Si
 	}
 	if sighter, ok := o.compute.(providers.Sighter); ok {
 		seen := sighter.LastSighting(i.MachineID)
-		return upkeep.Sighting{
-			Until: clusterTime(seen.Until, now), Since: clusterTime(seen.Since, now), Crash: seen.Crash, ChangesQuietly: true,
-		}
+		return upkeep.Sighting{Until: clusterTime(seen.Until, now), Since: clusterTime(seen.Since, now)}
 	}
 	if h := o.host(i.Host); h.responds() {
 		return upkeep.Sighting{Until: now}

@@ -29,8 +29,7 @@ func (t *RefreshTally) Due(traffic Traffic) (*RefreshStep, autoscaling.Time) {
 	}
 	d := refreshDecision{RefreshTally: new(*t), traffic: traffic}
 	hasOwnTraffic := t.f.Advances() && len(t.g.Balancers) > 0
-	looksForCrashes := t.f.Advances() && t.pollsSightings
-	if hasOwnTraffic || looksForCrashes || t.watches() {
+	if hasOwnTraffic || t.restsOnUnseen() || t.watches() {
 		d.wakeAt(t.now.Add(autoscaling.RefreshInterval))
 	}
 	step := d.requireTrial(d.next())
@@ -66,7 +65,7 @@ func (d *refreshDecision) next() *RefreshStep {
 			return step
 		}
 	}
-	if step := cmp.Or(d.writeOffStep(), d.judgeWatched()); step != nil {
+	if step := d.judgeWatched(); step != nil {
 		return step
 	}
 	frozen := describeFreeze(d.g)

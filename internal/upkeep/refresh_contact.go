@@ -34,50 +34,6 @@ type Contact struct {
 type Sighting struct {
 	Until autoscaling.Time // the last time at which it is known to have run, or Never
 	Since autoscaling.Time // from when it has run without a break; Never: unknown
-	Crash string           // why its guest has halted by its own fault
-	// ChangesQuietly is set if the sighting can change without a change of the state, and so without a pass.
-	ChangesQuietly bool
-}
-
-// crashOf returns why the guest of a machine that still runs has crashed, or "". That counts like a failed check.
-func (t *RefreshTally) crashOf(i *autoscaling.Instance) string {
-	if t.Contact.Sighting == nil || i.State != autoscaling.InService {
-		return ""
-	}
-	return t.Contact.Sighting(i).Crash
-}
-
-func (t *RefreshTally) addCrash(i *autoscaling.Instance) {
-	if crash := t.crashOf(i); crash != "" && !i.Protected {
-		t.crashed = i
-		t.crash = note.Text(crash)
-	}
-}
-
-// isInheritedCrash reports whether the instance is older than the refresh, and has crashed. It is replaced like an old one,
-// or the repetition of a failed refresh would succeed with nothing to do.
-func (t *RefreshTally) isInheritedCrash(i *autoscaling.Instance) bool {
-	return t.f.Advances() && i.CreateTime < t.f.StartTime && t.crashOf(i) != ""
-}
-
-// writeOffStep returns the removal of a crashed new instance that has not failed the refresh, or nil. Only a listing shows
-// a crash, so it would be forgotten if its instance left in another way.
-func (t *RefreshTally) writeOffStep() *RefreshStep {
-	mayReplace := describeFreeze(t.g) == "" && !lifecycle.Suspends(t.g, autoscaling.ProcessReplaceUnhealthy)
-	if t.crashed == nil || !t.f.Advances() || !mayReplace {
-		return nil
-	}
-	return &RefreshStep{kind: stepWriteOff, instances: []autoscaling.InstanceID{t.crashed.ID}, failure: t.crash}
-}
-
-// writeOff removes a crashed instance, and counts it among the refresh's failures.
-func writeOff(tx *fsm.Tx, g *autoscaling.Group, s *RefreshStep) {
-	i := tx.Instance(g.UID, s.instances[0])
-	if i == nil || i.State != autoscaling.InService || i.Protected {
-		return
-	}
-	lifecycle.CountRefreshFailure(tx, i, s.failure)
-	lifecycle.RemoveForRefresh(tx, tx.Group(g.UID), []*autoscaling.Instance{i}, s.failure, s.failure)
 }
 
 // PassesCheck reports whether a pool or the probe finds the instance healthy. That shows its machine running, whatever
@@ -98,7 +54,6 @@ func (t *RefreshTally) addContact(i *autoscaling.Instance) {
 		return
 	}
 	seen := t.Contact.Sighting(i)
-	t.pollsSightings = t.pollsSightings || seen.ChangesQuietly
 	if seen.Until >= t.sightingTime(i) {
 		return
 	}
@@ -118,13 +73,10 @@ func (t *RefreshTally) addInherited(i *autoscaling.Instance) {
 	if t.Contact.Sighting == nil || i.State != autoscaling.InService {
 		return
 	}
-	seen := t.Contact.Sighting(i)
-	isUnseen := seen.ChangesQuietly && seen.Until == autoscaling.Never && !t.Contact.PassesCheck(i)
-	if !isUnseen {
+	if t.Contact.Sighting(i).Until != autoscaling.Never || t.Contact.PassesCheck(i) {
 		t.inheritedSeen++
 		return
 	}
-	t.pollsSightings = true
 	t.inheritedUnseen = append(t.inheritedUnseen, i.ID)
 }
 

@@ -14,7 +14,7 @@ type RefreshStep struct {
 	kind             stepKind
 	state            autoscaling.RefreshState // that the refresh enters; "": it stays
 	message          note.Note                // its progress from then on, or the cause of its failure
-	failure          note.Note                // of the instance that a hold or a write-off is about
+	failure          note.Note                // of the instance that a hold is about
 	instances        []autoscaling.InstanceID
 	checkpoint, owed int32
 	traffic          autoscaling.RefreshTraffic
@@ -39,8 +39,6 @@ const (
 	stepResume  stepKind = "resume"
 	stepFail    stepKind = "fail"
 	stepRemove  stepKind = "remove" // removes the instances without a replacement
-
-	stepWriteOff stepKind = "write off" // removes the instance, and counts it as failed
 )
 
 // Urgent reports whether the step precedes all other decisions, and does not wait for a new leader to learn the health
@@ -62,10 +60,6 @@ func StepRefresh(tx *fsm.Tx, s *RefreshStep) {
 	}
 	if s.kind == stepRemove {
 		removeUnwanted(tx, g, s.instances)
-		return
-	}
-	if s.kind == stepWriteOff {
-		writeOff(tx, g, s)
 		return
 	}
 	g = tx.ChangeGroup(g.UID, func(g *autoscaling.Group) bool {

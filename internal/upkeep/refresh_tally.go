@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -44,9 +43,6 @@ type RefreshTally struct {
 	// sound and failing count the refresh's instances by their checks, except those that are in its Failures.
 	sound, failing int32
 	lastFailing    *autoscaling.Instance
-	crashed        *autoscaling.Instance    // a failing one that is not protected
-	crash          note.Note                // of its guest
-	pollsSightings bool                     // nothing else would start a pass after a crash
 	unreachable    []autoscaling.InstanceID // of the new instances in service
 	underWatch     int                      // of those, how many run, and have yet to outlast a late watch
 
@@ -115,7 +111,7 @@ func (t *RefreshTally) Add(i *autoscaling.Instance) {
 		t.lingering = i
 	case i.WithdrawTime() != 0:
 		t.addOld(i)
-	case t.goal.Matches(i) && !lifecycle.StopsToRedoPreDeploy(t.r, t.g) && !t.isInheritedCrash(i):
+	case t.goal.Matches(i) && !lifecycle.StopsToRedoPreDeploy(t.r, t.g):
 		t.addNew(i)
 		t.addWarmup(i)
 	default:
@@ -237,13 +233,17 @@ func (t *RefreshTally) addNew(i *autoscaling.Instance) {
 	switch {
 	case i.HostLost, marked && !isFallible(i.UnhealthySource()):
 	case marked && lifecycle.BeingReplaced(t.r, t.g.UID)[i.ID]:
-	case marked, failsPool && !t.isHostSilent(i), t.crashOf(i) != "":
+	case marked, failsPool && !t.isHostSilent(i), t.hasEndedUnjudged(i):
 		t.failing++
 		t.lastFailing = i
-		t.addCrash(i)
 	default:
 		t.sound++
 	}
+}
+
+// hasEndedUnjudged reports whether the instance's machine has failed, and only a suspension keeps it from being unhealthy.
+func (t *RefreshTally) hasEndedUnjudged(i *autoscaling.Instance) bool {
+	return lifecycle.Suspends(t.g, autoscaling.ProcessHealthCheck) && lifecycle.HasFailedMachine(t.g, i, t.now)
 }
 
 func (t *RefreshTally) isHostSilent(i *autoscaling.Instance) bool {

@@ -58,7 +58,7 @@ func (p *Provider) LastSighting(machineID string) providers.Sighting {
 	defer p.last.mu.Unlock()
 	s, isListed := p.last.servers[machineID]
 	if !isListed || s.State != Running {
-		return providers.Sighting{Crash: s.Crash}
+		return providers.Sighting{}
 	}
 	seen := providers.Sighting{Until: p.last.began.Add(-s.Age)}
 	if s.Uptime > 0 {

@@ -79,6 +79,4 @@ type Server struct {
 	Age time.Duration
 	// Uptime is for how long a Running guest had run without a break by then; 0: unknown.
 	Uptime time.Duration
-	// Crash is set by List if it is Unreachable because its guest has halted by its own fault.
-	Crash string
 }

@@ -12,23 +12,20 @@ import (
 // errorHalts are the statuses of a guest that an error has halted.
 var errorHalts = []string{"io-error", "internal-error", "guest-panicked", "watchdog"}
 
-// hasCrashed reports whether an overview shows the guest as halted by an error. Proxmox ends its QEMU after a backup.
-func (r resource) hasCrashed() bool {
-	return slices.Contains(errorHalts, r.Status)
+// isHaltedByError reports whether an error has halted the guest. Proxmox ends its QEMU after a backup.
+func (r resource) isHaltedByError() bool {
+	return slices.Contains(errorHalts, r.guestStatus())
 }
 
-// ownCrash returns why the guest has crashed, or "". An io-error is the fault of its storage.
-func (r resource) ownCrash() string {
-	if !r.hasCrashed() || r.Status == "io-error" {
-		return ""
-	}
-	return "its guest has crashed (" + r.Status + ")"
+// hasCrashed reports whether the guest has ended, although its QEMU stays. After an io-error it goes on once its storage works.
+func (r resource) hasCrashed() bool {
+	return r.isHaltedByError() && r.guestStatus() != "io-error"
 }
 
 // explainOwnEnd tells a power-off from a crash, neither of which has a task. It is a power-off only if the journal shows that.
 func (p *platform) explainOwnEnd(ctx context.Context, v *vm, start time.Time) error {
 	s := &v.server
-	if seen := p.lastSighting(v.VMID); seen.hasCrashed() {
+	if seen := p.lastSighting(v.VMID); seen.isHaltedByError() {
 		s.Message = "it is off, and was last seen halted (" + seen.Status + ")"
 		return nil
 	}

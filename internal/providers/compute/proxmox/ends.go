@@ -21,7 +21,7 @@ type sighting struct {
 // While a node sends no statistics, Proxmox repeats its last ones for five minutes. Only the uptime shows that.
 func (p *platform) noteSightings(s *overview) {
 	for vmid, r := range s.vms {
-		hasQEMU := r.runs() || r.hasCrashed()
+		hasQEMU := r.runs() || r.isHaltedByError()
 		if !hasQEMU || !s.isOnline(r.Node) {
 			continue
 		}

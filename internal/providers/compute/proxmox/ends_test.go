@@ -124,8 +124,8 @@ func TestEndWithoutASuccessfulStopTaskMayBeNoPowerOff(t *testing.T) {
 		"broken journal": {"journal", true, func(f *fixture, _ *proxmoxtest.VM) {
 			f.respond(http.StatusInternalServerError, "", "/syslog")
 		}},
-		"halted guest": {"internal-error", false, func(f *fixture, v *proxmoxtest.VM) {
-			v.Halt = "internal-error"
+		"halted guest": {"io-error", false, func(f *fixture, v *proxmoxtest.VM) {
+			v.Halt = "io-error"
 			f.wantListed(providers.MachineBuilding)
 		}},
 		"aborted stop": {"qmstop", true, func(f *fixture, v *proxmoxtest.VM) {

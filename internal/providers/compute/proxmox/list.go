@@ -141,12 +141,10 @@ func (p *platform) check(ctx context.Context, s *overview, node string, vms []vm
 		case !isThere:
 		case v.mark.Stage == cloned && isRecent && !now.runs():
 			servers[v.VMID] = v.mark.server(cloud.Unconfigured)
-		case now.runs() && guest.isFrozen():
+		case now.runs() && guest.isFrozen() && !guest.hasCrashed():
 			v.frozenTime = s.time
 			p.remember(v)
-			frozen := v.mark.server(cloud.Unreachable)
-			frozen.Crash = guest.ownCrash()
-			servers[v.VMID] = frozen
+			servers[v.VMID] = v.mark.server(cloud.Unreachable)
 		case hasBooted && now.runs():
 			v.server = v.mark.server(cloud.Running)
 			p.remember(v)
@@ -155,7 +153,7 @@ func (p *platform) check(ctx context.Context, s *overview, node string, vms []vm
 				v.server.Age = statisticsAge
 			}
 			servers[v.VMID] = v.server
-		case v.server.State == cloud.Stopped && !now.runs(), v.server.State == cloud.Off && isRecent:
+		case v.server.State == cloud.Stopped && now.hasEnded(), v.server.State == cloud.Off && isRecent:
 			servers[v.VMID] = v.server
 		default:
 			if server, err := p.getIn(ctx, s, v.VMID, v.mark.instance()); err == nil {
@@ -226,9 +224,10 @@ func (p *platform) noteSilence(s *overview, servers map[int]cloud.Server, errs m
 	for _, vmid := range slices.Sorted(maps.Keys(servers)) {
 		r := s.vms[vmid]
 		outlivesGuest := r.Status == "shutdown" && r.Lock == "" && servers[vmid].State == cloud.Starting
+		isFrozen := r.isFrozen() && servers[vmid].State != cloud.Stopped
 		if s.isSilent(r.Node, errs) {
 			counts[r.Node]++
-		} else if r.isFrozen() || outlivesGuest {
+		} else if isFrozen || outlivesGuest {
 			frozen = append(frozen, fmt.Sprintf(phrase.GuestIsFrozen+" (%s)", strconv.Itoa(vmid), r.Status))
 		}
 	}

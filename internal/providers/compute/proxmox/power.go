@@ -107,7 +107,8 @@ func (p *platform) Delete(ctx context.Context, s cloud.Server) error {
 	}
 	now, err := p.status(ctx, v)
 	if err == nil && now.runs() {
-		if !isOverdue && v.mark.Stage != cloned {
+		mayHaveTask := v.mark.Stage != cloned && !now.hasCrashed()
+		if mayHaveTask && !isOverdue {
 			return tryLater(time.Second, "VM %d has been started again", v.VMID)
 		}
 		err = p.powerOff(ctx, v)

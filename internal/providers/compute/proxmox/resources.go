@@ -69,8 +69,11 @@ func (r resource) isFrozen() bool {
 	status := r.guestStatus()
 	mayBeForTask := r.Lock != "" || status == "prelaunch" || status == "shutdown" || status == "inmigrate"
 	hasOtherCause := r.isHalted() && !mayBeForTask
-	return slices.Contains(errorHalts, status) || hasOtherCause
+	return r.isHaltedByError() || hasOtherCause
 }
+
+// hasEnded reports whether a present status shows the machine off, or its guest crashed.
+func (r resource) hasEnded() bool { return !r.runs() || r.hasCrashed() }
 
 // bootEnd returns when a running guest is taken to have booted.
 func (r resource) bootEnd() time.Time { return r.startTime().Add(bootTime) }

@@ -105,7 +105,7 @@ func (p *platform) checkHasLock(ctx context.Context, v vm, id string) error {
 // awaitGuest gives a guest that runs at its deletion its time to stop, over several calls. It has had no stop if it was
 // started again after its end, or has no instance. No busy check guards it, so the time has a limit only if AS has started it.
 func (p *platform) awaitGuest(ctx context.Context, s cloud.Server) (isOverdue bool, err error) {
-	if s.BootEnd.IsZero() { // it is off
+	if s.BootEnd.IsZero() { // it has ended
 		return false, nil
 	}
 	v, _, err := p.locate(ctx, s.ID)
@@ -119,7 +119,7 @@ func (p *platform) awaitGuest(ctx context.Context, s cloud.Server) (isOverdue bo
 	timeout := cmp.Or(v.mark.StopTimeout, autoscaling.DefaultStopTimeout)
 	for {
 		now, err := p.status(ctx, v)
-		if err != nil || !now.runs() {
+		if err != nil || now.hasEnded() {
 			return false, err
 		}
 		d := p.changeShutdown(v.VMID, func(*shutdown) {})

@@ -51,10 +51,13 @@ func (p *platform) observe(ctx context.Context, s *overview, v vm) (cloud.Server
 			now.Lock = ""
 		}
 		v.server = v.mark.server(stateOf(v.mark, now, history))
-		if now.runs() {
+		switch {
+		case now.hasCrashed():
+			v.server.Message = "its guest has crashed (" + now.guestStatus() + ")"
+			v.frozenTime = s.time
+		case now.runs():
 			v.server.BootEnd = now.bootEnd()
-		}
-		if v.server.State == cloud.Stopped {
+		case v.server.State == cloud.Stopped:
 			if err := p.explainEnd(ctx, s, &v); err != nil {
 				return cloud.Server{}, err
 			}
@@ -89,6 +92,8 @@ func stateOf(m mark, now resource, h history) cloud.State {
 	switch {
 	case now.QMPStatus == "prelaunch" && hasNeverRun:
 		return cloud.Off
+	case now.hasCrashed():
+		return cloud.Stopped
 	case now.isHalted(): // also if the guest has ended, and QEMU stays until a backup has
 		return cloud.Starting
 	case now.runs():
