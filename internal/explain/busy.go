@@ -49,8 +49,12 @@ func describeBusy(i *autoscaling.Instance, answer autoscaling.BusyAnswer, now au
 			i.ID, now.Sub(i.Finish().SignalTime).Round(time.Second), formatTime(i.Finish().KillTime()))
 	case now.Sub(answer.Time) > 2*time.Minute: // nothing waits for it
 		return ""
+	case answer.State == autoscaling.Busy && duration == 0:
+		return fmt.Sprintf("instance %s is busy", i.ID)
 	case answer.State == autoscaling.Busy:
 		return fmt.Sprintf("instance %s has been busy for at least %s", i.ID, duration)
+	case answer.State == autoscaling.BusyUnknown && duration == 0:
+		return fmt.Sprintf("instance %s counts as busy, because its check has failed: %s", i.ID, answer.Message)
 	case answer.State == autoscaling.BusyUnknown:
 		return fmt.Sprintf("instance %s counts as busy, because its check has failed for %s: %s", i.ID, duration, answer.Message)
 	}

@@ -39,7 +39,11 @@ func (t *explainer) loopDoubts() []Doubt {
 	last := ended[len(ended)-1]
 	c := crashOf(t.Reader, g, last).cause()
 	if len(ended) == 1 || last.CreateTime < firstEnd {
-		return []Doubt{{Code: "STARTING", Reason: "has ended, and starts again: " + c.sentence}}
+		what := "is unhealthy"
+		if last.UnhealthySource() == autoscaling.SourceProvider {
+			what = "has ended"
+		}
+		return []Doubt{{Code: "STARTING", Reason: what + ", and starts again: " + c.sentence}}
 	}
 	d := Doubt{Code: "CRASH_LOOP", Advice: c.advice, Command: c.command, Instance: last.ID}
 	d.Reason = "its instances end soon after they start: " + c.sentence

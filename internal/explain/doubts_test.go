@@ -190,3 +190,16 @@ func TestAnUnreachableMachineIsADoubt(t *testing.T) {
 		t.Errorf("the doubts are %v, want HOST_SILENT", doubts)
 	}
 }
+
+func TestAnInstanceThatFailsItsCheckHasNotEnded(t *testing.T) {
+	s := newServingStory(t)
+	s.alter(func(_ *autoscaling.Group, i *autoscaling.Instance) {
+		i.Health = autoscaling.HealthUnhealthy
+		i.ChangeTrouble(func(t *autoscaling.Trouble) {
+			t.UnhealthySince = s.Now
+			t.UnhealthySource = autoscaling.SourceMachineCheck
+			t.UnhealthyReason = note.MachineCheckFails("another program has paused the container")
+		})
+	})
+	s.wantDoubts("STARTING SHORT", "is unhealthy, and starts again: the health check fails: another program has paused")
+}

@@ -85,7 +85,12 @@ func (t *explainer) serviceNames() {
 		return
 	}
 	if len(g.ServiceNames) > 0 {
-		t.add(Present, nameStatusOf(t.Reader, g).describe(g), 0)
+		s := nameStatusOf(t.Reader, g)
+		isPortless := s.serving > 0 && len(s.open)+len(s.closed) == 0
+		needsNoPort := isPortless && !s.isOlder && !isAddressed(t.Reader, g)
+		if !needsNoPort {
+			t.add(Present, s.describe(g), 0)
+		}
 	}
 	if n := countUnresolving(t.Reader, g, providersWithNames(t.Reader, g.Namespace)); n > 0 {
 		t.add(Present, describeUnresolving(g, n)+"; to replace them, run `"+refreshAll(g)+"`", 0)

@@ -4,6 +4,9 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/control/controltest"
+	"github.com/asctl/as/internal/fsm"
 )
 
 func TestConfigurationAddressesANameOnlyAsAHost(t *testing.T) {
@@ -19,5 +22,26 @@ func TestConfigurationAddressesANameOnlyAsAHost(t *testing.T) {
 	}
 	if v := (&autoscaling.ConfigurationVersion{Template: autoscaling.Template{Args: []string{"celery", "worker"}}}); addresses(v, pattern) {
 		t.Error("an argument counts as a host")
+	}
+}
+
+func TestAWorkerThatNobodyConnectsToNeedsNoPort(t *testing.T) {
+	s := newStory(t)
+	s.run(func(tx *fsm.Tx) error {
+		name := control.ConfigurationName{Namespace: "default", ID: "app"}
+		edit := func(t *autoscaling.Template) { t.Ports = nil }
+		_, _, err := s.Ops.UpdateConfiguration(tx, controltest.EditConfiguration(tx.Reader, name, edit))
+		return err
+	})
+	s.want(1)
+	s.Drive()
+	s.alter(func(g *autoscaling.Group, i *autoscaling.Instance) {
+		g.ServiceNames = []string{"worker"}
+		i.NameUse = autoscaling.NamesServed
+	})
+	e := newExplainer(s.View().Reader, s.Group("web"), s.Now)
+	e.serviceNames()
+	if len(e.statements) > 0 {
+		t.Errorf("the explanation says %+v", e.statements)
 	}
 }

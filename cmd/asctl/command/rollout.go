@@ -132,7 +132,7 @@ func (r *rollout) awaitGroups(ctx context.Context, updated map[string]*pb.Group)
 			break
 		}
 		if n := g.GetCounts().GetOutdated(); err == nil && n > 0 && !resource.RefreshRuns(g.Refresh) {
-			r.Note("warning: group %s has %d outdated instances; to replace them: %s",
+			r.Note("warning: group %s has outdated instances (%d); to replace them: %s",
 				resource.ShortName(g.Name), n, resource.CommandOn(g.Name, "group refresh"))
 		}
 	}
