@@ -48,6 +48,8 @@ func TestWaitBelievesTheExplanationMoreThanTheCounts(t *testing.T) {
 		{"a host returns", doubting("HOST_SILENT", "HOST_SILENT", ""), nil, 0, "the reason"},
 		{"a host stays silent", doubting("HOST_SILENT"), nil, 124, "is not ready (the reason)"},
 		{"a host is needed", doubting("HOST_NEEDED", "HOST_NEEDED"), nil, 1, failure},
+		{"a host is late", doubting("HOST_LATE", ""), nil, 0, "group web: the reason"},
+		{"a host stays late", doubting("HOST_LATE", "HOST_LATE"), nil, 0, "the reason; going on without its answer"},
 		{"a loop goes on", doubting("CRASH_LOOP/a", "CRASH_LOOP/b"), nil, 1, failure},
 		{"a loop has ended", doubting("CRASH_LOOP/a", "CRASH_LOOP/a", ""), nil, 0, "the reason"},
 		{"workers may exit", doubting("EXIT_LOOP/a", "EXIT_LOOP/b"), nil, 0, ""},

@@ -38,7 +38,7 @@ func Doubts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) []Doubt {
 		return nil
 	}
 	t := newExplainer(r, g, now)
-	return slices.Concat(t.backupDoubts(), t.loopDoubts(), t.capacityDoubts(), t.versionDoubts(), t.startDoubts())
+	return slices.Concat(t.backupDoubts(), t.loopDoubts(), t.capacityDoubts(nil), t.versionDoubts(), t.startDoubts())
 }
 
 // serves reports whether the instance is in service and works, as far as anybody can tell.
@@ -50,11 +50,12 @@ func (t *explainer) serves(i *autoscaling.Instance) bool {
 	return h == nil || !h.IsSilent()
 }
 
-func (t *explainer) capacityDoubts() (doubts []Doubt) {
+// capacityDoubts does not count the machines whose ids are in ended.
+func (t *explainer) capacityDoubts(ended map[string]bool) (doubts []Doubt) {
 	g := t.group
 	var serving int32
 	for i := range t.Instances(g.UID) {
-		if t.serves(i) {
+		if t.serves(i) && !ended[i.MachineID] {
 			serving += max(i.Weight, 1)
 		}
 	}
@@ -170,27 +171,6 @@ func Unconfirmed(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *auto
 		return nil
 	}
 	return first
-}
-
-// maxRechecked bounds the requests to hosts that one explanation causes.
-const maxRechecked = 10
-
-// ToRecheck returns serving instances of a group with service names. Their hosts are asked about them, since a listing
-// takes some seconds to show that a person has stopped a container. Single-use instances end all the time.
-func ToRecheck(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (serving []*autoscaling.Instance) {
-	if len(g.ServiceNames) == 0 || g.SingleUse || isGoing(g) {
-		return nil
-	}
-	t := newExplainer(r, g, now)
-	for i := range t.Instances(g.UID) {
-		if len(serving) == maxRechecked {
-			break
-		}
-		if t.serves(i) {
-			serving = append(serving, i)
-		}
-	}
-	return serving
 }
 
 func (t *explainer) firstServing() (first *autoscaling.Instance) {

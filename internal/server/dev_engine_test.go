@@ -111,3 +111,27 @@ func TestContainersGetTheirStopTimeoutsUntilASecondSignal(t *testing.T) {
 		t.Errorf("%d containers are left, want only the user's own", len(left))
 	}
 }
+
+func TestAGroupIsNotReadyRightAfterItsContainerWasStopped(t *testing.T) {
+	c, engine := devWithEngine(t)
+	runNode(t, c)
+	serveGroupWith(t, c, "worker", sleeper(time.Second), nil)
+	decisions := pb.NewDecisionServiceClient(connect(t, c))
+	doubts := func() []*pb.Readiness_Doubt {
+		e, err := decisions.ExplainGroup(t.Context(), &pb.ExplainGroupRequest{Name: "namespaces/default/groups/worker"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return e.GetReadiness().GetDoubts()
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	defer cancel()
+	await(t, ctx, "the group is ready", func() bool { return len(doubts()) == 0 })
+	id := listContainers(t, engine, false)[0].ID
+	if _, err := engine.ContainerStop(ctx, id, client.ContainerStopOptions{Timeout: new(0)}); err != nil {
+		t.Fatal(err)
+	}
+	if len(doubts()) == 0 {
+		t.Error("the group is ready without a container")
+	}
+}

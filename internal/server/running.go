@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/compute/docker"
 )
 
 // hasEnded implements v1.Config.HasEnded.
@@ -21,4 +22,13 @@ func (o *outside) hasEnded(ctx context.Context, i *autoscaling.Instance) (bool, 
 		return true, nil
 	}
 	return false, err
+}
+
+// endedAmong implements v1.Config.EndedAmong. It asks only engines, since a cloud's API has a budget of requests.
+func (o *outside) endedAmong(ctx context.Context, provider, host string, machines []string) ([]string, error) {
+	engines, isDocker := o.compute[provider].(*docker.Provider)
+	if !isDocker {
+		return nil, nil
+	}
+	return engines.EndedAmong(ctx, host, machines)
 }

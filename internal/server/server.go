@@ -228,7 +228,8 @@ func (n *Node) buildAPI(node rpc.Node, operations control.Operations) (err error
 		TagHasMoved: n.newTagLookup(), MissingKeys: n.scheduler.MissingKeys, GroupWarnings: n.config.Providers.groupWarnings,
 		Uncovered: n.uncovered(false), Awaited: n.uncovered(true), Repository: n.scheduler.Repository(), Busy: n.scheduler,
 		PollSource:   n.pollSource,
-		InspectImage: images.inspect, ContainerProviders: images.providerNames(), HasEnded: n.outside.hasEnded,
+		InspectImage: images.inspect, ContainerProviders: images.providerNames(),
+		HasEnded: n.outside.hasEnded, EndedAmong: n.outside.endedAmong,
 		CloudsWithCPU: n.cloudsWithCPU(), NodeID: n.config.NodeID, Requests: n.outside.requests, Layers: n.layers,
 	})
 	n.http, err = rest.New(n.api, rest.Config{

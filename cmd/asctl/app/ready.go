@@ -36,6 +36,8 @@ type doubtRule struct {
 	holdsFrom, warnsFrom demand
 	// timeout is how long the doubt may last before the wait fails; 0: as long as the wait.
 	timeout time.Duration
+	// lapsesAfter is how long the doubt holds the wait before it is only a warning; 0: as long as it lasts.
+	lapsesAfter time.Duration
 	// isLoop makes the failure also wait for one more instance to end, since the cause may be gone.
 	isLoop bool
 	// hint ends the warning.
@@ -55,6 +57,8 @@ var doubtRules = map[string]doubtRule{
 	"RELAY_FAILING": {holdsFrom: demandVersion, timeout: retryTimeout},
 	"NAMES_LATE":    {holdsFrom: demandVersion},
 	"PORT_CLOSED":   {holdsFrom: demandNever, warnsFrom: demandNames},
+	// A host that stays late answers the leader's listings, which the state follows, or it becomes silent.
+	"HOST_LATE": {holdsFrom: demandCapacity, lapsesAfter: retryTimeout, hint: "; going on without its answer"},
 	// A launch takes a moment to notice a restore or a release.
 	"VOLUME_HAS_BACKUP":  {holdsFrom: demandVolumes, timeout: 2 * idleTimeout},
 	"BACKUPS_NOT_LISTED": {holdsFrom: demandVolumes, timeout: 2 * idleTimeout},
@@ -72,7 +76,7 @@ const (
 type readyCheck struct {
 	app    *App
 	demand demand
-	// seen has the doubts that hold the wait, by code, as they were first seen.
+	// seen has the doubts that hold the wait or have lapsed, by code, as they were first seen.
 	seen map[string]sighting
 	// last is the newest verdict, which stands until next unless the group has got its capacity meanwhile.
 	last verdict
@@ -125,6 +129,7 @@ func (c *readyCheck) weigh(doubts []*pb.Readiness_Doubt, now time.Time) (v verdi
 	before := c.seen
 	c.seen = map[string]sighting{}
 	exits := slices.ContainsFunc(doubts, func(d *pb.Readiness_Doubt) bool { return d.Code == "EXIT_LOOP" })
+	var holding []string
 	for _, d := range doubts {
 		isYoung := d.Code == "STARTING" || d.Code == "UNPROVEN"
 		if exits && isYoung {
@@ -142,6 +147,12 @@ func (c *readyCheck) weigh(doubts []*pb.Readiness_Doubt, now time.Time) (v verdi
 			first = sighting{time: now, instance: d.Instance}
 		}
 		c.seen[d.Code] = first
+		hasLapsed := rule.lapsesAfter > 0 && now.Sub(first.time) > rule.lapsesAfter
+		if hasLapsed {
+			v.warnings = append(v.warnings, d.Reason+rule.hint)
+			continue
+		}
+		holding = append(holding, d.Code)
 		isOverdue := rule.timeout > 0 && now.Sub(first.time) > rule.timeout
 		mayBeMended := rule.isLoop && d.Instance == first.instance
 		if isOverdue && !mayBeMended {
@@ -156,9 +167,8 @@ func (c *readyCheck) weigh(doubts []*pb.Readiness_Doubt, now time.Time) (v verdi
 	}
 	// The relays get a port just after it has opened, so a start ends one check later.
 	_, wasStarting := before["STARTING"]
-	v.ready = len(c.seen) == 0 && !wasStarting
-	_, isUnproven := c.seen["UNPROVEN"]
-	onlyLacksProof := isUnproven && len(c.seen) == 1 && !wasStarting
+	v.ready = len(holding) == 0 && !wasStarting
+	onlyLacksProof := slices.Equal(holding, []string{"UNPROVEN"}) && !wasStarting
 	v.isUsable = v.ready || onlyLacksProof
 	return v, nil
 }

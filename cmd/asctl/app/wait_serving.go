@@ -47,6 +47,9 @@ func (a *App) WaitUntilServing(ctx context.Context, g *pb.Group) (*pb.Group, err
 			return nil, fmt.Errorf("group %s: %w", resource.ShortName(g.Name), err)
 		}
 		if v.ready {
+			for _, warning := range v.warnings {
+				a.Note("warning: group %s: %s", resource.ShortName(g.Name), warning)
+			}
 			break
 		}
 		if err := w.follow(ctx, g, v); err != nil {

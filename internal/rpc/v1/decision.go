@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash/fnv"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -24,6 +25,7 @@ type decisionService struct {
 	missingKeys func(namespace string, m autoscaling.Metric) []string
 	objection   func(fsm.Reader, *autoscaling.Group) note.Note
 	hasEnded    func(context.Context, *autoscaling.Instance) (bool, error)
+	endedAmong  func(ctx context.Context, provider, host string, machines []string) ([]string, error)
 	// isImageMissing may be nil.
 	isImageMissing func(*autoscaling.PushedImage) bool
 }
@@ -63,7 +65,7 @@ func (s decisionService) ExplainGroup(ctx context.Context, req *pb.ExplainGroupR
 // confirmTimeout bounds the wait for the engines. Docker delays an inspection while it cleans up after the container's exit.
 const confirmTimeout = 2 * time.Second
 
-// readinessDoubts asks the instances' hosts once the state has nothing against the group. Only a new instance needs an answer.
+// readinessDoubts asks the instances' hosts once the state has nothing against the group.
 func (s decisionService) readinessDoubts(
 	ctx context.Context, r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 ) []explain.Doubt {
@@ -78,16 +80,20 @@ func (s decisionService) readinessDoubts(
 			return []explain.Doubt{{Code: "UNPROVEN"}}
 		}
 	}
-	for _, i := range explain.ToRecheck(r, g, now) {
-		hasEnded, err := s.hasEnded(ctx, i)
-		if err != nil {
-			return nil
-		}
-		if hasEnded {
-			return []explain.Doubt{{Code: "STARTING", Reason: "instance " + string(i.ID) + " no longer runs"}}
-		}
+	if s.endedAmong == nil {
+		return nil
 	}
-	return nil
+	rechecks := explain.Rechecks(r, g, now)
+	var calls sync.WaitGroup
+	for _, recheck := range rechecks {
+		calls.Go(func() {
+			ended, err := s.endedAmong(ctx, recheck.Provider, recheck.Host, recheck.Machines)
+			recheck.Ended = ended
+			recheck.IsAnswered = err == nil
+		})
+	}
+	calls.Wait()
+	return explain.RecheckDoubts(r, g, now, rechecks)
 }
 
 func (s decisionService) ExplainInstance(ctx context.Context, req *pb.ExplainInstanceRequest) (*pb.Explanation, error) {
