@@ -132,17 +132,21 @@ func (p *Provider) StopOrKill(ctx context.Context, fence providers.Fence, _, ins
 	boot := max(0, time.Until(s.BootEnd))
 	graceful, cancel := context.WithTimeout(ctx, boot+timeout)
 	defer cancel()
-	if s, err = p.awaitShutdown(graceful, s); err == nil || graceful.Err() == nil {
+	if _, err = p.awaitShutdown(graceful, s); err == nil || graceful.Err() == nil {
 		return false, unlessGone(err)
 	}
 	if boot > 0 && ctx.Err() != nil { // the caller has allowed only for the timeout, and calls again
 		return false, err
 	}
-	return p.powerOff(ctx, s)
+	return p.kill(ctx, fence, instance)
 }
 
-// powerOff returns when the server is down.
-func (p *Provider) powerOff(ctx context.Context, s Server) (killed bool, err error) {
+// kill cuts the server's power, and returns when it is down. It looks first: the server may have ended since the last listing.
+func (p *Provider) kill(ctx context.Context, fence providers.Fence, instance string) (killed bool, err error) {
+	s, err := p.find(ctx, fence, instance)
+	if err != nil || isDown(s) {
+		return false, unlessGone(err)
+	}
 	if err = p.platform.Stop(ctx, s, true); err == nil {
 		_, err = p.await(ctx, s, isDown)
 	}

@@ -36,10 +36,5 @@ func (e failedShutdown) Unwrap() []error { return []error{e.error, providers.Err
 func (signaller) SignalsGuests() {}
 
 func (g signaller) Kill(ctx context.Context, fence providers.Fence, _, instance string) (bool, error) {
-	ctx = withPriority(ctx, providers.PriorityDelete)
-	s, err := g.provider.find(ctx, fence, instance)
-	if err != nil || isDown(s) {
-		return false, unlessGone(err)
-	}
-	return g.provider.powerOff(ctx, s)
+	return g.provider.kill(withPriority(ctx, providers.PriorityDelete), fence, instance)
 }

@@ -175,6 +175,19 @@ func TestMissedSignalCanBeRepeatedByTheNextLeader(t *testing.T) {
 	})
 }
 
+func TestStopReportsNoKillOfAGuestThatHasEndedSinceTheLastListing(t *testing.T) {
+	onFake(t, func(f *fixture) {
+		v := f.launch(newSpec(first))
+		v.IsDeaf = true
+		time.Sleep(bootTime)
+		f.after(31300*time.Millisecond, v.PowerOff) // just before the timeout, which follows the first shutdown
+		killed, err := f.Compute.(providers.KillReporter).StopOrKill(f.ctx(), fence, "", first, 30*time.Second)
+		if killed || err != nil {
+			f.Errorf("killed: %v, error %v", killed, err)
+		}
+	})
+}
+
 func TestStopWaitsForABootingGuest(t *testing.T) {
 	onFake(t, func(f *fixture) {
 		v := f.launch(newSpec(first))
