@@ -77,6 +77,9 @@ func inWords(t *rapid.T, value any) string {
 	case json.Number:
 		return v.String()
 	case []any:
+		if v[0] == "TEXT" { // quotes a text that begins like a note
+			v = v[1:]
+		}
 		all := make([]string, len(v))
 		for i := range v {
 			all[i] = inWords(t, v[i])
