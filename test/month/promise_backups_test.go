@@ -41,8 +41,12 @@ func (m *month) checkUndisturbed(before []container, saved []*volume) {
 	}
 }
 
-// checkNodename checks that an exclusive group has the same host name while it has the same volumes.
-func (m *month) checkNodename(c container, g group) {
+// checkNodename checks that an exclusive group has the same host name while it has the same volumes. After a restore of
+// the state, it may have further containers that belong to no instance.
+func (m *month) checkNodename(c container, g group, running []container) {
+	if g.Exclusive && len(containersOf(c.groupID, running)) > 1 {
+		return
+	}
 	last, isKnown := m.data.writers[c.groupID]
 	delete(m.data.writers, c.groupID)
 	if !g.Exclusive {

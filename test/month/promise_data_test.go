@@ -20,7 +20,7 @@ func (m *month) checkData(running []container, groups map[groupID]group) {
 	var seen []string
 	for _, c := range running {
 		seen = append(seen, fmt.Sprintf("%s on %s", c.groupID, c.host.name))
-		m.checkNodename(c, groups[c.groupID])
+		m.checkNodename(c, groups[c.groupID], running)
 		for _, at := range allPaths {
 			m.checkPath(c, at, groups[c.groupID])
 		}
