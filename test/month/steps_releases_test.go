@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+
+	"github.com/moby/moby/client"
 )
 
 // releaseSteps are the applies on which a team's CI depends.
@@ -26,6 +28,7 @@ func releaseSteps() []step {
 		{"post_start and pre_stop", 1, aside(plain, useHookKeys)},
 		{"several services of one build", 1, repeatBuild},
 		{"a tag gains a VOLUME, and refresh --all", 1, moveTag},
+		{"an apply right after docker stop", 1, applyAfterStop},
 	}
 }
 
@@ -37,6 +40,26 @@ func plainService(name string) service {
 func (m *month) newProject(services ...service) project {
 	name := m.fresh("team")
 	return project{name: name, dir: name, backupCron: m.project.backupCron, services: services}
+}
+
+// applyAfterStop stops a container by hand. An apply that follows at once may only succeed when its successor runs.
+func applyAfterStop(m *month) bool {
+	s := pick(m, m.project.servers()...)
+	g := m.project.group(s)
+	own := containersOf(g, m.containers())
+	if len(own) == 0 {
+		return false
+	}
+	m.prepare(m.project)
+	m.remark("a container of %s is stopped by hand", g)
+	_, err := own[0].host.Client.ContainerStop(m.Context(), own[0].id, client.ContainerStopOptions{})
+	m.must(err)
+	applied := m.applyFor(uninterrupted, m.project)
+	if !applied.failed() && len(containersOf(g, m.containers())) < s.replicas {
+		m.broken(isReady, "apply has succeeded in step %d, but a container of %s is stopped", m.step, g)
+	}
+	m.apply(m.project)
+	return true
 }
 
 // failRelease returns a step whose release gives served paths to a new service, and has a fault.
