@@ -18,6 +18,7 @@ type history struct {
 	interruption  task
 	isStartedByAS bool
 	hasMigrated   bool // since then
+	wasRevived    bool // since then, by a reset or a resumption
 	// isPartial is set if the start is unknown, and a node that may know it does not respond.
 	isPartial bool
 }
@@ -77,6 +78,8 @@ func (p *platform) historyIn(tasks []task, v vm) (h history, err error) {
 			return h, err
 		case t.Type == "qmigrate" && !t.hasFailed():
 			h.hasMigrated = true
+		case t.Type == "qmreset", t.Type == "qmresume":
+			h.wasRevived = true
 		case t.stops():
 			h.stop = cmp.Or(h.stop, t)
 			if !isOwn {

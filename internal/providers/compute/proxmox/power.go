@@ -1,7 +1,6 @@
 package proxmox
 
 import (
-	"cmp"
 	"context"
 	"net/http"
 	"net/url"
@@ -99,7 +98,13 @@ func (p *platform) Delete(ctx context.Context, s cloud.Server) error {
 	}
 	defer p.deletions.release()
 	v, overview, err := p.locate(ctx, s.ID)
-	if err = cmp.Or(err, v.checkDeletable()); err != nil {
+	if err != nil {
+		return err
+	}
+	if err := p.endCrashedQEMU(ctx, v); err != nil {
+		return err
+	}
+	if err := v.checkDeletable(); err != nil {
 		return err
 	}
 	if err := p.unprotect(ctx, v); err != nil {
@@ -107,8 +112,7 @@ func (p *platform) Delete(ctx context.Context, s cloud.Server) error {
 	}
 	now, err := p.status(ctx, v)
 	if err == nil && now.runs() {
-		mayHaveTask := v.mark.Stage != cloned && !now.hasCrashed()
-		if mayHaveTask && !isOverdue {
+		if !isOverdue && v.mark.Stage != cloned {
 			return tryLater(time.Second, "VM %d has been started again", v.VMID)
 		}
 		err = p.powerOff(ctx, v)
@@ -128,6 +132,18 @@ func (p *platform) Delete(ctx context.Context, s cloud.Server) error {
 		return err
 	}
 	return p.destroy(ctx, v)
+}
+
+// endCrashedQEMU frees the memory of a crashed guest, which gets no stop, also if its deletion has to wait.
+func (p *platform) endCrashedQEMU(ctx context.Context, v vm) error {
+	if err := v.checkUnlocked(); err != nil {
+		return err
+	}
+	now, err := p.status(ctx, v)
+	if err != nil || !now.hasCrashed() {
+		return err
+	}
+	return p.powerOff(ctx, v)
 }
 
 // checkDeletable returns an error while people keep the machine, or may want to. One that they have restored may be

@@ -126,7 +126,7 @@ func (p *platform) awaitGuest(ctx context.Context, s cloud.Server) (isOverdue bo
 		wasAsked := d.asked.After(now.startTime())
 		hadItsTime := wasAsked && min(time.Since(d.asked), time.Since(now.bootEnd())) > timeout
 		switch {
-		case hadItsTime && h.isStartedByAS:
+		case hadItsTime && h.isStartedByAS && !h.wasRevived:
 			return true, nil
 		case !wasAsked, time.Since(d.sent) >= p.ShutdownPause(d.asked):
 			if err := p.shutDown(ctx, v); err != nil {

@@ -150,14 +150,14 @@ func (v vm) hasLostMark(instance string) bool {
 	return hasSeed || v.Name == cloud.Name(instance)
 }
 
-// explainLostMark returns a Conflict only once the machine is off. Until then it may have a task or containers, so it
+// explainLostMark returns a Conflict only once the machine has ended. Until then it may have a task or containers, so it
 // must count neither as missing nor as stopped.
 func (p *platform) explainLostMark(ctx context.Context, v vm) error {
 	now, err := p.status(ctx, v)
 	switch {
 	case err != nil:
 		return err
-	case now.runs():
+	case !now.hasEnded():
 		return tryLater(time.Second, phrase.MarkIsLost, strconv.Itoa(v.VMID))
 	}
 	return providers.Errorf(providers.Conflict, phrase.MarkIsLost, strconv.Itoa(v.VMID))
