@@ -160,6 +160,11 @@ const (
 	SourceMachineCheck HealthSource = "MACHINE_CHECK"
 )
 
+// IsFallible reports whether the source can be wrong about many instances at once.
+func (s HealthSource) IsFallible() bool {
+	return s == SourceBalancer || s == SourceProbe || s == SourceMachineCheck
+}
+
 // AttachmentState is the progress of an instance into or out of a balancer's pool
 // or an access list.
 type AttachmentState uint8

@@ -52,13 +52,6 @@ func isFinishedWorker(g *autoscaling.Group, i *autoscaling.Instance, reason note
 	return hasLasted || IsWorker(g, i)
 }
 
-// HasFailedMachine reports whether the instance's machine has ended in a way that counts against its version.
-func HasFailedMachine(g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
-	reason := i.HealthMessage()
-	isSuccess := HasDoneTask(g, i) || isFinishedWorker(g, i, reason, now)
-	return i.Stopped && !isSuccess && !IsInterruption(reason)
-}
-
 // countFinish counts a new worker that has exited with status 0 in f, the caller's own copy of the group's refresh.
 func countFinish(tx *fsm.Tx, f *autoscaling.RefreshStatus, i *autoscaling.Instance, reason note.Note) {
 	warmsUpAlone := f.State != autoscaling.RefreshCanary && !BeingReplaced(tx.Reader, i.Group)[i.Replaces]

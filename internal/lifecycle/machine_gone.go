@@ -69,6 +69,18 @@ func EndMachineFor(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID,
 			c.Deadline = tx.Now().Add(beginDrain(&c))
 		}
 		PutInstance(tx, &c)
+		if !HasCountedFailure(i) {
+			countEnd(tx, &c, reason)
+		}
+	}
+}
+
+// countEnd tells a refresh of an end at once, since a suspension or a removal may keep the instance from becoming unhealthy.
+func countEnd(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) {
+	g := tx.Group(i.Group)
+	stays := i.State == autoscaling.InService || i.State == autoscaling.Standby
+	if g != nil && stays && !HasDoneTask(g, i) {
+		CountRefreshFailure(tx, i, reason)
 	}
 }
 

@@ -163,6 +163,12 @@ func CountRefreshFailure(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) 
 	tx.PutGroup(&c)
 }
 
+// HasCountedFailure reports whether CountRefreshFailure has had the instance: at its machine's end, or when it became
+// unhealthy for certain.
+func HasCountedFailure(i *autoscaling.Instance) bool {
+	return i.Stopped || (i.Health == autoscaling.HealthUnhealthy && !i.UnhealthySource().IsFallible())
+}
+
 // launchesCanaries reports whether the instances that the activity launches now are canaries.
 func launchesCanaries(g *autoscaling.Group, a *autoscaling.Activity) bool {
 	if !g.Refresh.HasCanaries() {

@@ -29,10 +29,7 @@ func TestProxmoxRepeatedRefreshTriesAVersionAgainWhoseGuestsHaveCrashed(t *testi
 				f.changeNewMachines(crashGuest)
 				f.wantRefreshToEnd(g, autoscaling.RefreshFailed)
 				f.afterEachBoot(15*time.Second, successor)
-				f.must(func(tx *fsm.Tx) error {
-					_, err := f.ops.RefreshGroup(tx, control.RefreshGroupRequest{Name: webGroup})
-					return err
-				})
+				f.refreshWeb()
 				f.wantRefreshToEnd(g, want)
 			})
 		})
@@ -50,29 +47,6 @@ func TestProxmoxRefreshNoticesACrashBeforeItsBakeTimeEnds(t *testing.T) {
 		f.setDesired("web", 2)
 		f.wantRefreshToEnd(g, autoscaling.RefreshRolledBack)
 	})
-}
-
-func TestProxmoxRefreshRemembersCrashedGuestsThatHaveLeft(t *testing.T) {
-	tier.Long(t)
-	for crashes, want := range map[int32]autoscaling.RefreshState{1: autoscaling.RefreshSuccessful, 2: autoscaling.RefreshRolledBack} {
-		onProxmox(t, func(_ *testing.T, f *pveFixture) {
-			g := f.group("web", 12, withBakeTime(6*time.Minute))
-			f.serves(g, 12)
-			f.editApp(func(t *autoscaling.Template) { t.UserData = "#cloud-config" })
-			f.must(func(tx *fsm.Tx) error {
-				_, err := f.ops.RefreshGroup(tx, control.RefreshGroupRequest{Name: webGroup})
-				return err
-			})
-			f.wantRefreshAfter(5*time.Minute, g, autoscaling.RefreshBaking)
-			for n := range crashes {
-				f.With(func(c *pveCluster) { crashGuest(c, c.Machines()[0]) })
-				time.Sleep(time.Minute)
-				f.setDesired("web", 11-n)
-				time.Sleep(30 * time.Second)
-			}
-			f.wantRefreshToEnd(g, want)
-		})
-	}
 }
 
 func TestProxmoxBakeTimeDoesNotEndOnAnyHaltedGuest(t *testing.T) {
@@ -134,10 +108,7 @@ func TestProxmoxRepeatedRefreshWaitsForTheMachinesThatItsPredecessorDidNotSee(t 
 		f.bakeNewVersion(g)
 		f.changeNewMachines(freezeGuest)
 		f.wantRefreshToEnd(g, autoscaling.RefreshFailed)
-		f.must(func(tx *fsm.Tx) error {
-			_, err := f.ops.RefreshGroup(tx, control.RefreshGroupRequest{Name: webGroup})
-			return err
-		})
+		f.refreshWeb()
 		f.wantRefreshAfter(5*time.Minute, g, autoscaling.RefreshCanary)
 		f.changeNewMachines(func(_ *pveCluster, v *proxmoxtest.VM) { v.Halt = "" })
 		f.wantRefreshAfter(2*time.Minute, g, autoscaling.RefreshSuccessful)
@@ -166,20 +137,119 @@ func TestProxmoxReplacesAGuestThatHasCrashed(t *testing.T) {
 	}
 }
 
-func TestProxmoxRefreshCountsDeadMachinesWhileHealthChecksAreSuspended(t *testing.T) {
-	onProxmox(t, func(_ *testing.T, f *pveFixture) {
-		g := f.group("web", 1, withBakeTime(10*time.Minute))
-		f.bakeNewVersion(g)
-		f.setDesired("web", 3)
-		time.Sleep(2 * time.Minute)
-		f.must(func(tx *fsm.Tx) error {
-			tx.ChangeGroup(g, func(g *autoscaling.Group) bool {
-				g.Suspended = []autoscaling.Process{autoscaling.ProcessHealthCheck}
-				return true
-			})
-			return nil
+func (f *pveFixture) suspend(g autoscaling.UID, p autoscaling.Process) {
+	f.must(func(tx *fsm.Tx) error {
+		tx.ChangeGroup(g, func(g *autoscaling.Group) bool {
+			g.Suspended = []autoscaling.Process{p}
+			return true
 		})
-		f.With(func(c *pveCluster) { crashGuest(c, c.Machines()[0]) })
-		f.wantRefreshToEnd(g, autoscaling.RefreshRolledBack)
+		return nil
+	})
+}
+
+func (f *pveFixture) refreshWeb() {
+	f.must(func(tx *fsm.Tx) error {
+		_, err := f.ops.RefreshGroup(tx, control.RefreshGroupRequest{Name: webGroup})
+		return err
+	})
+}
+
+// bakeAll returns a group whose machines all have the new version, early in a long bake time.
+func (f *pveFixture) bakeAll(size int, rollsBack bool) autoscaling.UID {
+	g := f.group("web", int32(size), func(s *autoscaling.GroupSpec) {
+		withBakeTime(6 * time.Minute)(s)
+		s.Rollout.AutoRollback = rollsBack
+	})
+	f.serves(g, size)
+	f.editApp(func(t *autoscaling.Template) { t.UserData = "#cloud-config" })
+	f.refreshWeb()
+	f.eventually(10*time.Minute, "it bakes", func() bool {
+		return f.View().Group(g).Refresh.Is(autoscaling.RefreshBaking) && len(f.instances(g)) == size
+	})
+	return g
+}
+
+// crashOne returns the machine whose guest has crashed.
+func (f *pveFixture) crashOne() (v *proxmoxtest.VM) {
+	f.With(func(c *pveCluster) {
+		v = c.Machines()[0]
+		crashGuest(c, v)
+	})
+	return v
+}
+
+func (f *pveFixture) runs(v *proxmoxtest.VM) (does bool) {
+	f.With(func(*pveCluster) { does = v.Runs() })
+	return does
+}
+
+func TestProxmoxRefreshRemembersCrashedGuestsThatHaveLeft(t *testing.T) {
+	tier.Long(t)
+	for crashes, want := range map[int32]autoscaling.RefreshState{1: autoscaling.RefreshSuccessful, 2: autoscaling.RefreshRolledBack} {
+		onProxmox(t, func(_ *testing.T, f *pveFixture) {
+			g := f.bakeAll(12, true)
+			f.suspend(g, autoscaling.ProcessHealthCheck)
+			for n := range crashes {
+				v := f.crashOne()
+				time.Sleep(time.Minute)
+				f.setDesired("web", 11-n)
+				f.eventually(10*time.Minute, "the crashed machine has left", func() bool { return !f.runs(v) })
+				time.Sleep(30 * time.Second)
+			}
+			f.wantRefreshToEnd(g, want)
+		})
+	}
+}
+
+func TestProxmoxRepeatedRefreshTriesAVersionAgainWhoseCrashedGuestIsKept(t *testing.T) {
+	for _, process := range []autoscaling.Process{autoscaling.ProcessHealthCheck, autoscaling.ProcessReplaceUnhealthy} {
+		onProxmox(t, func(_ *testing.T, f *pveFixture) {
+			g := f.bakeAll(3, false)
+			f.suspend(g, process)
+			f.afterEachBoot(40*time.Second, crashGuest)
+			f.crashOne()
+			f.wantRefreshToEnd(g, autoscaling.RefreshFailed)
+			f.refreshWeb()
+			f.wantRefreshToEnd(g, autoscaling.RefreshFailed)
+		})
+	}
+}
+
+func TestProxmoxGuestMayFinishThatIsResetWhileItsDeletionWaits(t *testing.T) {
+	onProxmox(t, func(t *testing.T, f *pveFixture) {
+		f.serves(f.group("web", 1, nil), 1)
+		time.Sleep(2 * time.Minute)
+		v := f.crashOne()
+		f.With(func(*pveCluster) { v.Config["lock"] = "snapshot" })
+		time.Sleep(3 * time.Minute)
+		f.With(func(c *pveCluster) {
+			delete(v.Config, "lock")
+			v.Halt = ""
+			v.IsDeaf = true
+			c.RootTask("qmreset", v, "OK")
+		})
+		time.Sleep(15 * time.Minute)
+		if !f.runs(v) {
+			t.Errorf("its task is cut\n%s", f.dump())
+		}
+	})
+}
+
+func TestProxmoxFreesTheMemoryOfACrashedGuestThatItMayNotDelete(t *testing.T) {
+	onProxmox(t, func(_ *testing.T, f *pveFixture) {
+		f.serves(f.group("web", 1, nil), 1)
+		v := f.crashOne()
+		f.With(func(*pveCluster) { v.Config["protection"] = "1" })
+		f.eventually(2*time.Minute, "its QEMU has ended", func() bool { return !f.runs(v) })
+	})
+}
+
+func TestProxmoxReplacesACrashedGuestWithOverwrittenNotes(t *testing.T) {
+	onProxmox(t, func(_ *testing.T, f *pveFixture) {
+		g := f.group("web", 1, nil)
+		f.serves(g, 1)
+		v := f.crashOne()
+		f.With(func(*pveCluster) { v.Config["description"] = "mine" })
+		f.eventually(20*time.Minute, "it is replaced", func() bool { return f.launched(g) == 2 })
 	})
 }

@@ -169,7 +169,7 @@ func failedEarly(g *autoscaling.Group, version *autoscaling.ConfigurationVersion
 // finds them only after several attempts.
 func provingTime(g *autoscaling.Group, source autoscaling.HealthSource) time.Duration {
 	proof := lifecycle.ShortService
-	if isFallible(source) {
+	if source.IsFallible() {
 		proof += g.HealthCheck.GracePeriod
 	}
 	if p := g.HealthCheck.Probe; p != nil && source == autoscaling.SourceProbe {

@@ -87,8 +87,7 @@ func MarkHealth(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID) {
 		message = note.Unhealthy(v.Source, v.Reason)
 	}
 	// A failed check may be an outage, so it counts for a refresh only when the instance is replaced.
-	counted := i.Health == autoscaling.HealthUnhealthy && !isFallible(i.UnhealthySource())
-	if v.Health == autoscaling.HealthUnhealthy && !isFallible(v.Source) && !counted {
+	if v.Health == autoscaling.HealthUnhealthy && !v.Source.IsFallible() && !lifecycle.HasCountedFailure(i) {
 		lifecycle.CountRefreshFailure(tx, i, v.Reason)
 	}
 	i = tx.ChangeInstance(group, id, func(i *autoscaling.Instance) bool {

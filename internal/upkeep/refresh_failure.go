@@ -51,8 +51,6 @@ func (t *RefreshTally) lastFailure() note.Note {
 	switch i := t.lastFailing; {
 	case i == nil:
 		return t.f.LastFailure
-	case t.hasEndedUnjudged(i):
-		return note.RefreshInstanceFailed(i.ID, i.HealthMessage())
 	case i.FailingPool() == nil:
 		return note.RefreshInstanceFailed(i.ID, i.UnhealthyReason())
 	default:

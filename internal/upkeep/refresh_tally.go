@@ -111,13 +111,21 @@ func (t *RefreshTally) Add(i *autoscaling.Instance) {
 		t.lingering = i
 	case i.WithdrawTime() != 0:
 		t.addOld(i)
-	case t.goal.Matches(i) && !lifecycle.StopsToRedoPreDeploy(t.r, t.g):
+	case t.goal.Matches(i) && !lifecycle.StopsToRedoPreDeploy(t.r, t.g) && !t.isInheritedFailure(i):
 		t.addNew(i)
 		t.addWarmup(i)
 	default:
 		t.addOld(i)
 		t.addWarmup(i)
 	}
+}
+
+// isInheritedFailure reports whether a broken instance is older than a refresh that has yet to try its version. It counts
+// as an old one, or the repetition of a failed refresh would succeed with nothing to do.
+func (t *RefreshTally) isInheritedFailure(i *autoscaling.Instance) bool {
+	isInherited := i.State == autoscaling.InService && i.CreateTime < t.f.StartTime
+	isBroken := i.Stopped || i.Health == autoscaling.HealthUnhealthy || i.FailsCheck()
+	return t.f.Is(autoscaling.RefreshCanary) && isInherited && isBroken
 }
 
 // addUnwanted has the instance removed or withdrawn. Below state level 6 none can be withdrawn, so the refresh waits.
@@ -231,19 +239,14 @@ func (t *RefreshTally) addNew(i *autoscaling.Instance) {
 	marked := i.Health == autoscaling.HealthUnhealthy
 	failsPool := i.State == autoscaling.InService && t.now >= i.GraceUntil && i.FailingPool() != nil
 	switch {
-	case i.HostLost, marked && !isFallible(i.UnhealthySource()):
+	case i.HostLost, i.Stopped, marked && !i.UnhealthySource().IsFallible():
 	case marked && lifecycle.BeingReplaced(t.r, t.g.UID)[i.ID]:
-	case marked, failsPool && !t.isHostSilent(i), t.hasEndedUnjudged(i):
+	case marked, failsPool && !t.isHostSilent(i):
 		t.failing++
 		t.lastFailing = i
 	default:
 		t.sound++
 	}
-}
-
-// hasEndedUnjudged reports whether the instance's machine has failed, and only a suspension keeps it from being unhealthy.
-func (t *RefreshTally) hasEndedUnjudged(i *autoscaling.Instance) bool {
-	return lifecycle.Suspends(t.g, autoscaling.ProcessHealthCheck) && lifecycle.HasFailedMachine(t.g, i, t.now)
 }
 
 func (t *RefreshTally) isHostSilent(i *autoscaling.Instance) bool {

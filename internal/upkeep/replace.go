@@ -60,7 +60,7 @@ func ReplaceUnhealthy(tx *fsm.Tx, group autoscaling.UID, victims []autoscaling.I
 	g = guardStorm(tx, g)
 	due := findReplaceable(tx.Reader, g, tx.Now(), named(tx.Reader, group, victims), nil)
 	for _, i := range due.victims() {
-		if isFallible(i.UnhealthySource()) {
+		if i.UnhealthySource().IsFallible() {
 			lifecycle.CountRefreshFailure(tx, i, i.UnhealthyReason())
 			g = tx.Group(group)
 		}
@@ -194,7 +194,7 @@ func findReplaceable(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 		if i.Health != autoscaling.HealthUnhealthy || !stays {
 			continue
 		}
-		isChecked := isFallible(i.UnhealthySource())
+		isChecked := i.UnhealthySource().IsFallible()
 		isFull := found.count() == lifecycle.MaxReplacements
 		var v lifecycle.Verdict
 		switch own := obstacleOfInstance(g, i); {

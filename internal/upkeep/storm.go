@@ -32,11 +32,6 @@ var (
 	awaitsOtherChecks = &lifecycle.Obstacle{Kind: lifecycle.ByTurn, Why: note.AwaitsOtherChecks()}
 )
 
-// isFallible reports whether the source can be wrong about many instances at once.
-func isFallible(s autoscaling.HealthSource) bool {
-	return s == autoscaling.SourceBalancer || s == autoscaling.SourceProbe || s == autoscaling.SourceMachineCheck
-}
-
 // isStorm reports whether so many of the group's instances are unhealthy by balancer,
 // probe or a caller's report that the check is more likely broken than the instances.
 func isStorm(r fsm.Reader, g *autoscaling.Group) bool {
@@ -154,7 +149,7 @@ func nextDoubtEnd(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (nex
 		return end
 	}
 	for i := range r.Instances(g.UID) {
-		if i.State != autoscaling.InService || !isFallible(i.UnhealthySource()) {
+		if i.State != autoscaling.InService || !i.UnhealthySource().IsFallible() {
 			continue
 		}
 		if end := roundEnd(r, g, i); now < end {

@@ -143,7 +143,8 @@ func (r VictimRules) stage(i *autoscaling.Instance) int {
 		s = 1
 	}
 	s <<= 1
-	if i.Health != autoscaling.HealthUnhealthy && !r.isUnreachable(i) {
+	isBroken := i.Health == autoscaling.HealthUnhealthy || i.Stopped || r.isUnreachable(i)
+	if !isBroken {
 		s |= 1
 	}
 	s <<= 1
