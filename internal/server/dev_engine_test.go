@@ -26,7 +26,6 @@ const sleepImage = "sleep:1"
 // devWithEngine returns the settings of a node in memory, and its real engine, which has sleepImage.
 func devWithEngine(t *testing.T) (Config, *client.Client) {
 	t.Helper()
-	tier.Real(t)
 	contracttest.NeedProgram(t, "dockerd", "docker.io")
 	contracttest.NeedProgram(t, "iptables", "iptables")
 	engine, err := dockertest.New()
@@ -63,6 +62,7 @@ func listContainers(t *testing.T, engine *client.Client, all bool) []container.S
 }
 
 func TestContainersGetTheirStopTimeoutsUntilASecondSignal(t *testing.T) {
+	tier.Real(t)
 	c, engine := devWithEngine(t)
 	signals := make(chan os.Signal, 1)
 	defer close(signals) // a test that fails does not wait for an hour
@@ -113,6 +113,7 @@ func TestContainersGetTheirStopTimeoutsUntilASecondSignal(t *testing.T) {
 }
 
 func TestAGroupIsNotReadyRightAfterItsContainerWasStopped(t *testing.T) {
+	tier.Real(t)
 	c, engine := devWithEngine(t)
 	runNode(t, c)
 	serveGroupWith(t, c, "worker", sleeper(time.Second), nil)
