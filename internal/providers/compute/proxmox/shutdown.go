@@ -116,6 +116,7 @@ func (p *platform) awaitGuest(ctx context.Context, s cloud.Server) (isOverdue bo
 	if err != nil {
 		return false, err
 	}
+	isRevived := h.revival.UPID != "" && h.revival.isWithin(p.leavingFor(v.mark.instance()))
 	timeout := cmp.Or(v.mark.StopTimeout, autoscaling.DefaultStopTimeout)
 	for {
 		now, err := p.status(ctx, v)
@@ -126,7 +127,7 @@ func (p *platform) awaitGuest(ctx context.Context, s cloud.Server) (isOverdue bo
 		wasAsked := d.asked.After(now.startTime())
 		hadItsTime := wasAsked && min(time.Since(d.asked), time.Since(now.bootEnd())) > timeout
 		switch {
-		case hadItsTime && h.isStartedByAS && !h.wasRevived:
+		case hadItsTime && h.isStartedByAS && !isRevived:
 			return true, nil
 		case !wasAsked, time.Since(d.sent) >= p.ShutdownPause(d.asked):
 			if err := p.shutDown(ctx, v); err != nil {
