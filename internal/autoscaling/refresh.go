@@ -37,6 +37,8 @@ type RefreshStatus struct {
 	Target VersionRef   `cbor:"4,keyasint,omitempty"`
 	All    bool         `cbor:"5,keyasint,omitempty"` // instances of Target that are older than the refresh are replaced, too
 	Fast   bool         `cbor:"6,keyasint,omitempty"` // without canaries and waits
+	// Retries is set if it repeats a refresh that has replaced all instances, and has not succeeded. It replaces them again.
+	Retries bool `cbor:"44,keyasint,omitempty" level:"6"`
 	// Warmup is how long a new instance is in service before it takes the place of an old one. Until then it is a canary.
 	Warmup time.Duration `cbor:"26,keyasint,omitempty" level:"3"`
 	// PreDeployJob runs or ran with Target. With CancelAsked, the refresh is cancelled when the group's job ends.
@@ -145,6 +147,9 @@ func (f *RefreshStatus) Is(s RefreshState) bool { return f != nil && f.State == 
 
 // Governs reports whether the refresh, and not the group's configuration, determines what the group launches.
 func (f *RefreshStatus) Governs() bool { return f.Runs() || f != nil && f.HoldsBack }
+
+// ReplacesAll reports whether the instances of Target that are older than the refresh count as old ones.
+func (f *RefreshStatus) ReplacesAll() bool { return f.All || f.Retries }
 
 // Goal returns the version that the refresh's waves launch.
 func (f *RefreshStatus) Goal() VersionRef {

@@ -209,6 +209,7 @@ func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.
 			f.EarlierImage = before.EarlierImage
 			f.RenewalTime = before.RenewalTime
 		}
+		f.Retries = tx.HasLevel(6) && outdated == nil && !fast && leavesUnproven(before, target)
 		if needsJob {
 			f.EarlierSource = lifecycle.EarlierSource(tx.Reader, before, &f)
 		}
@@ -225,12 +226,19 @@ func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.
 		f.State = autoscaling.RefreshReplacing
 	}
 	if f.Runs() {
-		if f.Remaining = lifecycle.CountOtherDigests(tx.Reader, g, target); all {
+		if f.Remaining = lifecycle.CountOtherDigests(tx.Reader, g, target); f.ReplacesAll() {
 			f.Remaining = tx.Counts(g.UID).Counted
 		}
 	}
 	lifecycle.SetRefresh(tx, g, f)
 	return true
+}
+
+// leavesUnproven reports whether the refresh has begun to deploy the version, and will not succeed. Its instances then
+// prove nothing, and a refresh that only found them there would succeed without a trial.
+func leavesUnproven(f *autoscaling.RefreshStatus, v *autoscaling.ConfigurationVersion) bool {
+	deploys := f.Governs() && f.Target.Digest == v.Digest && f.Source.Digest != v.Digest
+	return deploys && (f.Retries || !f.Advances())
 }
 
 // refreshSource returns the version that a new refresh goes back to. outdated is that of most instances, or nil. In a

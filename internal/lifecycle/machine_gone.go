@@ -79,7 +79,8 @@ func EndMachineFor(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID,
 func countEnd(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) {
 	g := tx.Group(i.Group)
 	stays := i.State == autoscaling.InService || i.State == autoscaling.Standby
-	if g != nil && stays && !HasDoneTask(g, i) {
+	mayPredateRestore := tx.Hold() != nil // the service may have removed the machine itself
+	if g != nil && stays && !mayPredateRestore && !HasDoneTask(g, i) {
 		CountRefreshFailure(tx, i, reason)
 	}
 }

@@ -115,7 +115,7 @@ func MatchVersion(r fsm.Reader, digest string) VersionMatcher {
 // MatchRefreshGoal returns a matcher for the instances that the refresh does not replace.
 func MatchRefreshGoal(r fsm.Reader, f *autoscaling.RefreshStatus) VersionMatcher {
 	m := MatchVersion(r, f.Goal().Digest)
-	if f.All && f.Advances() {
+	if f.ReplacesAll() && f.Advances() {
 		m.since = f.StartTime
 	}
 	if f.GoesBack() {

@@ -48,7 +48,7 @@ func (d *deploy) versionOf(i *autoscaling.Instance) providers.TargetVersion {
 		version.Name = v.Digest
 	}
 	isOfTarget := version.IsGoal != version.RollsBack
-	if d.refresh.All && isOfTarget { // the source may be the same version, with an older image
+	if d.refresh.ReplacesAll() && isOfTarget { // the source may be the same version, with an older image
 		version.Name += "/again"
 	}
 	return version

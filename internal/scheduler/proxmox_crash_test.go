@@ -9,32 +9,11 @@ import (
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers/proxmoxtest"
+	"github.com/asctl/as/internal/upkeep"
 	"github.com/asctl/as/test/tier"
 )
 
 func crashGuest(_ *pveCluster, v *proxmoxtest.VM) { v.Halt = "guest-panicked" }
-
-func TestProxmoxRepeatedRefreshTriesAVersionAgainWhoseGuestsHaveCrashed(t *testing.T) {
-	for want, successor := range map[autoscaling.RefreshState]func(*pveCluster, *proxmoxtest.VM){
-		autoscaling.RefreshFailed:     crashGuest,
-		autoscaling.RefreshSuccessful: func(*pveCluster, *proxmoxtest.VM) {},
-	} {
-		t.Run(string(want), func(t *testing.T) {
-			onProxmox(t, func(_ *testing.T, f *pveFixture) {
-				g := f.group("web", 1, func(s *autoscaling.GroupSpec) {
-					s.Rollout = new(autoscaling.DefaultRollout())
-					s.Rollout.AutoRollback = false
-				})
-				f.bakeNewVersion(g)
-				f.changeNewMachines(crashGuest)
-				f.wantRefreshToEnd(g, autoscaling.RefreshFailed)
-				f.afterEachBoot(15*time.Second, successor)
-				f.refreshWeb()
-				f.wantRefreshToEnd(g, want)
-			})
-		})
-	}
-}
 
 func TestProxmoxRefreshNoticesACrashBeforeItsBakeTimeEnds(t *testing.T) {
 	onProxmox(t, func(_ *testing.T, f *pveFixture) {
@@ -96,22 +75,6 @@ func TestProxmoxMachineIsUnreachableWhileNoListingSucceeds(t *testing.T) {
 		f.eventually(2*time.Minute, "it is unreachable", isUnreachable)
 		setOffline(false)
 		f.eventually(2*time.Minute, "it is reachable", func() bool { return !isUnreachable() })
-	})
-}
-
-func TestProxmoxRepeatedRefreshWaitsForTheMachinesThatItsPredecessorDidNotSee(t *testing.T) {
-	onProxmox(t, func(_ *testing.T, f *pveFixture) {
-		g := f.group("web", 1, func(s *autoscaling.GroupSpec) {
-			s.Rollout = new(autoscaling.DefaultRollout())
-			s.Rollout.AutoRollback = false
-		})
-		f.bakeNewVersion(g)
-		f.changeNewMachines(freezeGuest)
-		f.wantRefreshToEnd(g, autoscaling.RefreshFailed)
-		f.refreshWeb()
-		f.wantRefreshAfter(5*time.Minute, g, autoscaling.RefreshCanary)
-		f.changeNewMachines(func(_ *pveCluster, v *proxmoxtest.VM) { v.Halt = "" })
-		f.wantRefreshAfter(2*time.Minute, g, autoscaling.RefreshSuccessful)
 	})
 }
 
@@ -201,20 +164,6 @@ func TestProxmoxRefreshRemembersCrashedGuestsThatHaveLeft(t *testing.T) {
 	}
 }
 
-func TestProxmoxRepeatedRefreshTriesAVersionAgainWhoseCrashedGuestIsKept(t *testing.T) {
-	for _, process := range []autoscaling.Process{autoscaling.ProcessHealthCheck, autoscaling.ProcessReplaceUnhealthy} {
-		onProxmox(t, func(_ *testing.T, f *pveFixture) {
-			g := f.bakeAll(3, false)
-			f.suspend(g, process)
-			f.afterEachBoot(40*time.Second, crashGuest)
-			f.crashOne()
-			f.wantRefreshToEnd(g, autoscaling.RefreshFailed)
-			f.refreshWeb()
-			f.wantRefreshToEnd(g, autoscaling.RefreshFailed)
-		})
-	}
-}
-
 func TestProxmoxGuestMayFinishThatIsResetWhileItsDeletionWaits(t *testing.T) {
 	onProxmox(t, func(t *testing.T, f *pveFixture) {
 		f.serves(f.group("web", 1, nil), 1)
@@ -251,5 +200,19 @@ func TestProxmoxReplacesACrashedGuestWithOverwrittenNotes(t *testing.T) {
 		v := f.crashOne()
 		f.With(func(*pveCluster) { v.Config["description"] = "mine" })
 		f.eventually(20*time.Minute, "it is replaced", func() bool { return f.launched(g) == 2 })
+	})
+}
+
+func TestProxmoxRestoredRefreshDoesNotCountAMachineThatHasLeftSinceTheSnapshot(t *testing.T) {
+	onProxmox(t, func(t *testing.T, f *pveFixture) {
+		g := f.bakeAll(3, true)
+		saved := f.View()
+		f.wantRefreshToEnd(g, autoscaling.RefreshSuccessful)
+		f.setDesired("web", 2)
+		time.Sleep(2 * time.Minute)
+		f.replace(upkeep.Restore(saved))
+		f.replace(upkeep.ConfirmRestore(true, f.scheduler.ListHeld(t.Context(), f.View())))
+		f.failOver()
+		f.wantRefreshToEnd(g, autoscaling.RefreshSuccessful)
 	})
 }

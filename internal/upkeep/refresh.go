@@ -29,7 +29,7 @@ func (t *RefreshTally) Due(traffic Traffic) (*RefreshStep, autoscaling.Time) {
 	}
 	d := refreshDecision{RefreshTally: new(*t), traffic: traffic}
 	hasOwnTraffic := t.f.Advances() && len(t.g.Balancers) > 0
-	if hasOwnTraffic || t.restsOnUnseen() || t.watches() {
+	if hasOwnTraffic || t.watches() {
 		d.wakeAt(t.now.Add(autoscaling.RefreshInterval))
 	}
 	step := d.requireTrial(d.next())
@@ -143,7 +143,7 @@ func (d *refreshDecision) canary() *RefreshStep {
 		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshReplacing}
 	case isSettled && d.remaining == 0 && d.capacity == 0 && d.g.Desired == 0: // a scale-in has taken the canary
 		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshSuccessful, message: note.RefreshNothingServes()}
-	case isSettled && d.remaining == 0 && hasRoom && !d.restsOnUnseen():
+	case isSettled && d.remaining == 0 && hasRoom:
 		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshSuccessful}
 	case d.lacksSource(), d.capacity == 0 && d.canTakeRestart(): // the canary fills a gap
 		return &RefreshStep{kind: stepOwe, owed: 1, message: describeWave(d.f)}
@@ -290,7 +290,8 @@ func (d *refreshDecision) describeWait(state autoscaling.RefreshState, checkpoin
 
 func (d *refreshDecision) endWait() *RefreshStep {
 	if d.onlyTries() { // the canary has no place to take, and leaves
-		return &RefreshStep{kind: stepEndWait, state: autoscaling.RefreshSuccessful}
+		onlyTried := note.Text("all instances are protected and were skipped, so only a canary has tried the version")
+		return &RefreshStep{kind: stepEndWait, state: autoscaling.RefreshSuccessful, message: onlyTried}
 	}
 	if d.f.State != autoscaling.RefreshBaking {
 		return &RefreshStep{kind: stepEndWait, state: autoscaling.RefreshReplacing, instances: d.canaries}

@@ -38,6 +38,7 @@ func TestRollbackToAVersionThatNoLongerStartsHasAWayOut(t *testing.T) {
 		}
 		d.wantAdvice("BELOW_DESIRED", "asctl group refresh web --wait")
 		d.wantReason(d.refresh(false, false), "")
+		d.run("advance 31s; drive; advance 31s; drive; advance 31s; drive; advance 31s; drive")
 		d.want("2 SUCCESSFUL: 3×v2, launches v2")
 	}
 }

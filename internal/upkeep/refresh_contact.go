@@ -68,25 +68,6 @@ func (t *RefreshTally) addContact(i *autoscaling.Instance) {
 	t.unreachable = append(t.unreachable, i.ID)
 }
 
-// addInherited counts an instance that had the goal before the refresh began.
-func (t *RefreshTally) addInherited(i *autoscaling.Instance) {
-	if t.Contact.Sighting == nil || i.State != autoscaling.InService {
-		return
-	}
-	if t.Contact.Sighting(i).Until != autoscaling.Never || t.Contact.PassesCheck(i) {
-		t.inheritedSeen++
-		return
-	}
-	t.inheritedUnseen = append(t.inheritedUnseen, i.ID)
-}
-
-// restsOnUnseen reports whether the refresh has nothing to replace, and half of the machines are not seen to run. That is
-// so when one is repeated that has failed for them.
-func (t *RefreshTally) restsOnUnseen() bool {
-	hasNoWork := t.remaining == 0 && t.newInService() == 0 && t.f.Is(autoscaling.RefreshCanary)
-	return hasNoWork && len(t.inheritedUnseen) >= max(t.inheritedSeen, 1)
-}
-
 // contactWaitStart returns from when the refresh waits only to see its machines. Nobody has looked for them while there
 // was no leader.
 func (t *RefreshTally) contactWaitStart() autoscaling.Time {

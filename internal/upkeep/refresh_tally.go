@@ -46,10 +46,6 @@ type RefreshTally struct {
 	unreachable    []autoscaling.InstanceID // of the new instances in service
 	underWatch     int                      // of those, how many run, and have yet to outlast a late watch
 
-	// Of the instances in service that had the goal before the refresh began:
-	inheritedSeen   int
-	inheritedUnseen []autoscaling.InstanceID
-
 	oldSound, oldFailing         int32 // of the remaining instances that are in service
 	replaced, remaining, skipped int32
 	victims                      []*autoscaling.Instance // can be replaced now
@@ -111,21 +107,13 @@ func (t *RefreshTally) Add(i *autoscaling.Instance) {
 		t.lingering = i
 	case i.WithdrawTime() != 0:
 		t.addOld(i)
-	case t.goal.Matches(i) && !lifecycle.StopsToRedoPreDeploy(t.r, t.g) && !t.isInheritedFailure(i):
+	case t.goal.Matches(i) && !lifecycle.StopsToRedoPreDeploy(t.r, t.g):
 		t.addNew(i)
 		t.addWarmup(i)
 	default:
 		t.addOld(i)
 		t.addWarmup(i)
 	}
-}
-
-// isInheritedFailure reports whether a broken instance is older than a refresh that has yet to try its version. It counts
-// as an old one, or the repetition of a failed refresh would succeed with nothing to do.
-func (t *RefreshTally) isInheritedFailure(i *autoscaling.Instance) bool {
-	isInherited := i.State == autoscaling.InService && i.CreateTime < t.f.StartTime
-	isBroken := i.Stopped || i.Health == autoscaling.HealthUnhealthy || i.FailsCheck()
-	return t.f.Is(autoscaling.RefreshCanary) && isInherited && isBroken
 }
 
 // addUnwanted has the instance removed or withdrawn. Below state level 6 none can be withdrawn, so the refresh waits.
@@ -215,7 +203,6 @@ func (t *RefreshTally) addNew(i *autoscaling.Instance) {
 	}
 	t.capacity += i.Capacity()
 	if i.CreateTime < max(t.f.StartTime, t.f.RollbackTime) {
-		t.addInherited(i)
 		return
 	}
 	switch {

@@ -134,8 +134,6 @@ func (d *refreshDecision) describeBlock() note.Note {
 		return note.RefreshWaitsForLaunch(i.ID, i.State, i.Step, i.HealthMessage())
 	case d.obstacle.Is(lifecycle.ByImage):
 		return d.obstacle.Why
-	case d.restsOnUnseen():
-		return note.Text("waiting, because " + describeUnseen(d.inheritedUnseen[0]))
 	case d.now < d.warmTime:
 		return note.RefreshWarmsUp(f.Warmup)
 	case d.awaitsPreDeploy():
