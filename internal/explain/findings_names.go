@@ -84,13 +84,8 @@ func (t *explainer) serviceNames() {
 	if isGoing(g) {
 		return
 	}
-	if len(g.ServiceNames) > 0 {
-		s := nameStatusOf(t.Reader, g)
-		isPortless := s.serving > 0 && len(s.open)+len(s.closed) == 0
-		needsNoPort := isPortless && !s.isOlder && !isAddressed(t.Reader, g)
-		if !needsNoPort {
-			t.add(Present, s.describe(g), 0)
-		}
+	if names := t.describeNames(); names != "" {
+		t.add(Present, names, 0)
 	}
 	if n := countUnresolving(t.Reader, g, providersWithNames(t.Reader, g.Namespace)); n > 0 {
 		t.add(Present, describeUnresolving(g, n)+"; to replace them, run `"+refreshAll(g)+"`", 0)
@@ -278,4 +273,18 @@ func addresses(v *autoscaling.ConfigurationVersion, pattern *regexp.Regexp) bool
 		texts = append(texts, key+"="+value)
 	}
 	return slices.ContainsFunc(texts, pattern.MatchString)
+}
+
+// describeNames returns where the group's service names lead. It is "" without names, and for a worker that needs no port.
+func (t *explainer) describeNames() string {
+	g := t.group
+	if len(g.ServiceNames) == 0 {
+		return ""
+	}
+	s := nameStatusOf(t.Reader, g)
+	isPortless := s.serving > 0 && len(s.open)+len(s.closed) == 0
+	if isPortless && !s.isOlder && !isAddressed(t.Reader, g) {
+		return ""
+	}
+	return s.describe(g)
 }

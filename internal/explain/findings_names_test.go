@@ -1,6 +1,8 @@
 package explain
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -39,9 +41,7 @@ func TestAWorkerThatNobodyConnectsToNeedsNoPort(t *testing.T) {
 		g.ServiceNames = []string{"worker"}
 		i.NameUse = autoscaling.NamesServed
 	})
-	e := newExplainer(s.View().Reader, s.Group("web"), s.Now)
-	e.serviceNames()
-	if len(e.statements) > 0 {
-		t.Errorf("the explanation says %+v", e.statements)
+	if said := fmt.Sprintf("%+v", Group(s.View().Reader, s.Group("web"), s.Now)); strings.Contains(said, "refused") {
+		t.Errorf("the explanation says %s", said)
 	}
 }

@@ -132,8 +132,8 @@ func (t *explainer) overviewParts(statuses []autoscaling.RuleStatus) overviewPar
 		return overviewParts{serving: "group " + t.groupSummary()}
 	}
 	p := overviewParts{serving: t.describeServing(), size: []string{t.describeLoad(statuses), t.describeSize(statuses)}}
-	if len(t.group.ServiceNames) > 0 {
-		p.size = slices.Insert(p.size, 0, nameStatusOf(t.Reader, t.group).describe(t.group))
+	if names := t.describeNames(); names != "" {
+		p.size = slices.Insert(p.size, 0, names)
 	}
 	p.problems = slices.Concat(t.silentHosts(), t.failingInstances(), t.shortage(), t.blindRules(statuses))
 	own := newExplainer(t.Reader, t.group, t.now)
