@@ -72,6 +72,8 @@ func command() *cobra.Command {
 			// SIGHUP never ends a node. It is caught rather than ignored, which child processes would inherit.
 			reload := make(chan os.Signal, 1)
 			signal.Notify(reload, syscall.SIGHUP)
+			// Ctrl-C also ends a program such as tee that reads the log. The node must still stop in order.
+			signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 			if err := c.Load(cmd.Flags()); err != nil {
 				return usageError{err}
 			}

@@ -72,7 +72,7 @@ type Config struct {
 	TLS TLS
 	// Reload makes the node read the files of TLS again at once; nil: when they change.
 	Reload <-chan os.Signal
-	// StopNow ends the stop delay of the pools early, or the wait for the containers of a --dev node; nil: nothing does.
+	// StopNow ends the stop delay of the pools early, or the wait for the instances of a --dev node; nil: nothing does.
 	StopNow <-chan os.Signal
 
 	// AuthEnabled lets callers do only what their tokens and certificates permit. MetricsOpen shows metrics to everyone all the same.

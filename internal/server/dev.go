@@ -124,7 +124,7 @@ func (n *Node) clearHost(waiting context.Context, c providers.Compute, fence pro
 	ctx, cancel := cleanUpContext()
 	listing, err := c.List(ctx, host, fence.Cluster)
 	cancel()
-	n.stopContainers(waiting, c, fence, host, listing.Machines)
+	n.stopPrograms(waiting, c, fence, listing.Machines)
 	ctx, cancel = cleanUpContext()
 	defer cancel()
 	for _, m := range listing.Machines {

@@ -6,12 +6,9 @@ import (
 	"fmt"
 	"net"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/docker"
 )
@@ -43,57 +40,6 @@ func (c *Config) AddOwnEngine(endpoint string) error {
 	c.Providers.Compute[devContainers] = settings
 	c.hasOwnEngine = true
 	return conn.Close()
-}
-
-// stopContainers lets programs finish their tasks and save their data before they are removed, since volumes outlast the
-// node. Each has its own stop timeout, unless ctx ends first.
-func (n *Node) stopContainers(ctx context.Context, c providers.Compute, fence providers.Fence, host string, all []providers.Machine) {
-	if _, isDocker := c.(*docker.Provider); !isDocker {
-		return
-	}
-	r := n.cluster.View().Reader
-	for _, instances := range stopOrder(r, all) {
-		if ctx.Err() != nil {
-			return
-		}
-		var stops sync.WaitGroup
-		for _, i := range instances {
-			g := r.Group(i.Group)
-			timeout := lifecycle.StopTimeout(i)
-			n.log.Info("waiting for a container to stop; press Ctrl-C again to kill all containers",
-				"instance", i.ID, "group", g.Namespace+"/"+g.ID, "timeout", timeout)
-			stops.Go(func() {
-				ctx, cancel := context.WithTimeout(ctx, timeout+devCleanUpTimeout)
-				defer cancel()
-				_ = c.Stop(ctx, fence, host, string(i.ID), timeout) // the removal reports what fails
-			})
-		}
-		stops.Wait()
-	}
-}
-
-// stopOrder returns the instances that stop together. Workers come first, since their last tasks need the other services.
-func stopOrder(r fsm.Reader, all []providers.Machine) [][]*autoscaling.Instance {
-	var workers, others []*autoscaling.Instance
-	for _, m := range all {
-		i := r.FindInstance(autoscaling.InstanceID(m.Instance))
-		if i == nil || i.OnlyReleased() {
-			continue
-		}
-		if mayBeWorker(r, i) {
-			workers = append(workers, i)
-		} else {
-			others = append(others, i)
-		}
-	}
-	return [][]*autoscaling.Instance{workers, others}
-}
-
-// mayBeWorker includes each instance without a port, which no other service can need.
-func mayBeWorker(r fsm.Reader, i *autoscaling.Instance) bool {
-	version := r.ConfigurationVersion(i.Configuration, i.Version)
-	hasNoPort := version != nil && len(version.Template.Ports) == 0
-	return hasNoPort || r.Group(i.Group).BusyCheckOf(i) != nil
 }
 
 // markTimeout bounds the marking of the engines, which the first launch waits for.

@@ -1,0 +1,55 @@
+package server
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// slowWorker notes each stop signal in the file $1, and ends its task about two seconds after the first.
+const slowWorker = `trap 'echo signal >>"$1"' TERM
+echo start >>"$1"
+until grep -q signal "$1"; do sleep 0.1; done
+for n in 1 2 3 4 5 6 7 8 9 10; do sleep 0.2; done
+echo done >>"$1"`
+
+func TestProcessesFinishAfterOneSignalWhenTheNodeEnds(t *testing.T) {
+	c := dev(t)
+	c.DataDir = ""
+	if err := c.PrepareDev(); err != nil {
+		t.Fatal(err)
+	}
+	_, stop := runNode(t, c)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	directory := t.TempDir()
+	notes := func(group string) string {
+		text, _ := os.ReadFile(filepath.Join(directory, group)) // it is missing before the start
+		return strings.Join(strings.Fields(string(text)), " ")
+	}
+	checks := map[string]*pb.BusyCheck{"plain": nil, "checked": {Metric: "busy"}, "leaving": nil, "finishing": {Metric: "busy"}}
+	for group, check := range checks {
+		command := []string{"sh", "-c", slowWorker, "worker", filepath.Join(directory, group)}
+		serveGroupWith(t, c, group, &pb.Configuration{Provider: "local", Command: command, StopTimeout: durationpb.New(time.Minute)}, check)
+	}
+	groups := pb.NewGroupServiceClient(connect(t, c))
+	for _, group := range []string{"leaving", "finishing"} {
+		if _, err := groups.DeleteGroup(ctx, &pb.DeleteGroupRequest{Name: "namespaces/default/groups/" + group, Force: true}); err != nil {
+			t.Fatal(err)
+		}
+		await(t, ctx, group+" has its signal", func() bool { return strings.Contains(notes(group), "signal") })
+	}
+	stop()
+	for group := range checks {
+		if got := notes(group); got != "start signal done" {
+			t.Errorf("%s has noted %q", group, got)
+		}
+	}
+}
