@@ -1,6 +1,7 @@
 package main
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -49,7 +50,9 @@ func TestWaitBelievesTheExplanationMoreThanTheCounts(t *testing.T) {
 		{"a host stays silent", doubting("HOST_SILENT"), nil, 124, "is not ready (the reason)"},
 		{"a host is needed", doubting("HOST_NEEDED", "HOST_NEEDED"), nil, 1, failure},
 		{"a host is late", doubting("HOST_LATE", ""), nil, 0, "group web: the reason"},
-		{"a host stays late", doubting("HOST_LATE", "HOST_LATE"), nil, 0, "the reason; going on without its answer"},
+		{"a host stays late", doubting(slices.Repeat([]string{"HOST_LATE"}, 4)...), nil, 0, "the reason; going on without its answer"},
+		{"a late host has died", doubting("HOST_LATE", "HOST_LATE", "HOST_NEEDED", "HOST_NEEDED"), nil, 1, failure},
+		{"a container is stopped", doubting("MACHINE_DOWN", ""), nil, 0, "group web: the reason"},
 		{"a loop goes on", doubting("CRASH_LOOP/a", "CRASH_LOOP/b"), nil, 1, failure},
 		{"a loop has ended", doubting("CRASH_LOOP/a", "CRASH_LOOP/a", ""), nil, 0, "the reason"},
 		{"workers may exit", doubting("EXIT_LOOP/a", "EXIT_LOOP/b"), nil, 0, ""},

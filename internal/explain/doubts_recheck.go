@@ -1,14 +1,15 @@
 package explain
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
 )
 
-// Recheck asks one host which of a group's serving machines have ended. The state takes some seconds to show that a
-// person has stopped a container.
+// Recheck asks one host how a group's serving machines are. The state takes some seconds to show that a person has
+// stopped, paused or restarted a container.
 type Recheck struct {
 	Provider string
 	Host     string
@@ -16,15 +17,16 @@ type Recheck struct {
 
 	// The caller fills in the answer.
 	IsAnswered bool
-	Ended      []string
+	Glances    map[string]autoscaling.Glance
 }
 
-// Rechecks returns a Recheck for each host on which the group serves. No host that is recorded as silent is among them.
+// Rechecks returns a Recheck for each host on which the group serves, unless the state already shows that it is short.
+// No host that is recorded as silent is among them.
 func Rechecks(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (rechecks []*Recheck) {
-	if isGoing(g) {
+	t := newExplainer(r, g, now)
+	if isGoing(g) || len(t.capacityDoubts(nil)) > 0 {
 		return nil
 	}
-	t := newExplainer(r, g, now)
 	byHost := map[[2]string]*Recheck{}
 	for i := range t.Instances(g.UID) {
 		if !t.serves(i) {
@@ -42,18 +44,40 @@ func Rechecks(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (recheck
 
 // RecheckDoubts returns what the answers have against the group. It judges the capacity as if the state knew them.
 func RecheckDoubts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, rechecks []*Recheck) (doubts []Doubt) {
-	ended := map[string]bool{}
+	glances := map[string]autoscaling.Glance{}
 	for _, recheck := range rechecks {
-		for _, machine := range recheck.Ended {
-			ended[machine] = true
+		maps.Copy(glances, recheck.Glances)
+	}
+	t := newExplainer(r, g, now)
+	down := map[string]bool{}
+	var reason string
+	for i := range t.Instances(g.UID) {
+		if what := t.describeGlance(i, glances[i.MachineID]); what != "" {
+			down[i.MachineID] = true
+			reason = "instance " + string(i.ID) + " " + what
 		}
 	}
-	if len(ended) > 0 {
-		doubts = newExplainer(r, g, now).capacityDoubts(ended)
+	if len(down) > 0 && len(t.capacityDoubts(down)) > 0 {
+		doubts = append(doubts, Doubt{Code: "MACHINE_DOWN", Reason: reason})
 	}
 	if n := slices.IndexFunc(rechecks, func(c *Recheck) bool { return !c.IsAnswered }); n >= 0 {
 		reason := "host " + rechecks[n].Host + " has not confirmed that the instances still run"
 		doubts = append(doubts, Doubt{Code: "HOST_LATE", Reason: reason})
 	}
 	return doubts
+}
+
+// describeGlance returns why the instance does not serve although its record says so, or "".
+func (t *explainer) describeGlance(i *autoscaling.Instance, glance autoscaling.Glance) string {
+	heedsCheck := i.HeedsCheck && i.Check != autoscaling.CheckNone
+	hasRunLonger := t.now.Sub(i.StateTime) > settleTime
+	switch {
+	case glance.IsDown:
+		return "no longer runs"
+	case glance.AwaitsCheck && heedsCheck:
+		return "does not pass its health check"
+	case glance.HasJustStarted && hasRunLonger:
+		return "has just been restarted"
+	}
+	return ""
 }

@@ -3,6 +3,9 @@ package explain
 import (
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
 )
 
 func TestTheAnswersOfHostsCountBeforeTheStateKnowsThem(t *testing.T) {
@@ -10,35 +13,44 @@ func TestTheAnswersOfHostsCountBeforeTheStateKnowsThem(t *testing.T) {
 	s := newStory(t)
 	s.want(size)
 	s.Drive()
+	down := autoscaling.Glance{IsDown: true}
+	young := autoscaling.Glance{HasJustStarted: true}
 	for _, test := range []struct {
 		name       string
 		singleUse  bool
 		isAnswered bool
-		ended      int
+		glance     autoscaling.Glance
+		count      int
+		age        time.Duration
 		want       string
 	}{
-		{"all run", false, true, 0, ""},
-		{"one has ended", false, true, 1, "SHORT"},
-		{"no answer", false, false, 0, "HOST_LATE"},
-		{"single-use instances end all the time", true, true, 1, ""},
-		{"no single-use instance is left", true, true, size, "SHORT"},
+		{"all run", false, true, down, 0, 0, ""},
+		{"one has ended", false, true, down, 1, 0, "MACHINE_DOWN"},
+		{"one is new", false, true, young, 1, 0, ""},
+		{"one was restarted", false, true, young, 1, time.Minute, "MACHINE_DOWN"},
+		{"a check that does not count", false, true, autoscaling.Glance{AwaitsCheck: true}, 1, 0, ""},
+		{"no answer", false, false, down, 0, 0, "HOST_LATE"},
+		{"single-use instances end all the time", true, true, down, 1, 0, ""},
+		{"no single-use instance is left", true, true, down, size, 0, "MACHINE_DOWN"},
 	} {
 		r := s.View().Reader
 		g := *s.Group("web")
 		g.SingleUse = test.singleUse
-		rechecks := Rechecks(r, &g, s.Now)
+		now := s.Now.Add(test.age)
+		rechecks := Rechecks(r, &g, now)
 		asked := 0
 		for _, recheck := range rechecks {
 			recheck.IsAnswered = test.isAnswered
+			recheck.Glances = map[string]autoscaling.Glance{}
 			for _, machine := range recheck.Machines {
 				asked++
-				if asked > size-test.ended {
-					recheck.Ended = append(recheck.Ended, machine)
+				if asked > size-test.count {
+					recheck.Glances[machine] = test.glance
 				}
 			}
 		}
 		var codes []string
-		for _, d := range RecheckDoubts(r, &g, s.Now, rechecks) {
+		for _, d := range RecheckDoubts(r, &g, now, rechecks) {
 			codes = append(codes, d.Code)
 		}
 		if got := strings.Join(codes, " "); got != test.want || asked != size {

@@ -129,6 +129,12 @@ func TestAGroupIsNotReadyRightAfterItsContainerWasStopped(t *testing.T) {
 	defer cancel()
 	await(t, ctx, "the group is ready", func() bool { return len(doubts()) == 0 })
 	id := listContainers(t, engine, false)[0].ID
+	if _, err := engine.ContainerPause(ctx, id, client.ContainerPauseOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	if len(doubts()) == 0 {
+		t.Error("the group is ready with a paused container")
+	}
 	if _, err := engine.ContainerStop(ctx, id, client.ContainerStopOptions{Timeout: new(0)}); err != nil {
 		t.Fatal(err)
 	}

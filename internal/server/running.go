@@ -24,11 +24,11 @@ func (o *outside) hasEnded(ctx context.Context, i *autoscaling.Instance) (bool, 
 	return false, err
 }
 
-// endedAmong implements v1.Config.EndedAmong. It asks only engines, since a cloud's API has a budget of requests.
-func (o *outside) endedAmong(ctx context.Context, provider, host string, machines []string) ([]string, error) {
+// glance implements v1.Config.Glance. It asks only engines, since a cloud's API has a budget of requests.
+func (o *outside) glance(ctx context.Context, provider, host string, machines []string) (map[string]autoscaling.Glance, error) {
 	engines, isDocker := o.compute[provider].(*docker.Provider)
 	if !isDocker {
 		return nil, nil
 	}
-	return engines.EndedAmong(ctx, host, machines)
+	return engines.Glance(ctx, host, machines)
 }

@@ -44,6 +44,10 @@ type doubtRule struct {
 	hint string
 }
 
+// lateHostTimeout is twice the time in which a host that hangs is recorded as silent. One that stays late for longer
+// answers the leader's listings, which the state follows.
+const lateHostTimeout = 2 * time.Minute
+
 // doubtRules has the rules by code. Other codes are ignored.
 var doubtRules = map[string]doubtRule{
 	"SHORT":         {holdsFrom: demandCapacity},
@@ -57,8 +61,8 @@ var doubtRules = map[string]doubtRule{
 	"RELAY_FAILING": {holdsFrom: demandVersion, timeout: retryTimeout},
 	"NAMES_LATE":    {holdsFrom: demandVersion},
 	"PORT_CLOSED":   {holdsFrom: demandNever, warnsFrom: demandNames},
-	// A host that stays late answers the leader's listings, which the state follows, or it becomes silent.
-	"HOST_LATE": {holdsFrom: demandCapacity, lapsesAfter: retryTimeout, hint: "; going on without its answer"},
+	"MACHINE_DOWN":  {holdsFrom: demandCapacity},
+	"HOST_LATE":     {holdsFrom: demandCapacity, lapsesAfter: lateHostTimeout, hint: "; going on without its answer"},
 	// A launch takes a moment to notice a restore or a release.
 	"VOLUME_HAS_BACKUP":  {holdsFrom: demandVolumes, timeout: 2 * idleTimeout},
 	"BACKUPS_NOT_LISTED": {holdsFrom: demandVolumes, timeout: 2 * idleTimeout},

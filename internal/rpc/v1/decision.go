@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"hash/fnv"
 	"slices"
-	"sync"
-	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
@@ -25,7 +23,7 @@ type decisionService struct {
 	missingKeys func(namespace string, m autoscaling.Metric) []string
 	objection   func(fsm.Reader, *autoscaling.Group) note.Note
 	hasEnded    func(context.Context, *autoscaling.Instance) (bool, error)
-	endedAmong  func(ctx context.Context, provider, host string, machines []string) ([]string, error)
+	glance      Glance
 	// isImageMissing may be nil.
 	isImageMissing func(*autoscaling.PushedImage) bool
 }
@@ -60,40 +58,6 @@ func (s decisionService) ExplainGroup(ctx context.Context, req *pb.ExplainGroupR
 	m := explanationMessage(e, now)
 	m.Readiness = &pb.Readiness{Doubts: convertAll(s.readinessDoubts(ctx, v.Reader, g, now), doubtMessage)}
 	return s.redactExplanation(v.Reader, g.Namespace, m), nil
-}
-
-// confirmTimeout bounds the wait for the engines. Docker delays an inspection while it cleans up after the container's exit.
-const confirmTimeout = 2 * time.Second
-
-// readinessDoubts asks the instances' hosts once the state has nothing against the group.
-func (s decisionService) readinessDoubts(
-	ctx context.Context, r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
-) []explain.Doubt {
-	doubts := slices.Concat(explain.ProviderDoubts(r, g, s.operations.Platform), explain.Doubts(r, g, now))
-	if len(doubts) > 0 || s.hasEnded == nil {
-		return doubts
-	}
-	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
-	defer cancel()
-	if i := explain.Unconfirmed(r, g, now); i != nil {
-		if hasEnded, err := s.hasEnded(ctx, i); hasEnded || err != nil {
-			return []explain.Doubt{{Code: "UNPROVEN"}}
-		}
-	}
-	if s.endedAmong == nil {
-		return nil
-	}
-	rechecks := explain.Rechecks(r, g, now)
-	var calls sync.WaitGroup
-	for _, recheck := range rechecks {
-		calls.Go(func() {
-			ended, err := s.endedAmong(ctx, recheck.Provider, recheck.Host, recheck.Machines)
-			recheck.Ended = ended
-			recheck.IsAnswered = err == nil
-		})
-	}
-	calls.Wait()
-	return explain.RecheckDoubts(r, g, now, rechecks)
 }
 
 func (s decisionService) ExplainInstance(ctx context.Context, req *pb.ExplainInstanceRequest) (*pb.Explanation, error) {

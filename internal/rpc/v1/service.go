@@ -76,8 +76,8 @@ type Config struct {
 	InspectImage InspectImage
 	// HasEnded asks the instance's host whether its machine has stopped or is gone. Nil: the state decides.
 	HasEnded func(context.Context, *autoscaling.Instance) (bool, error)
-	// EndedAmong asks a host, in one request, which of the machines have stopped or are gone. Nil: the state decides.
-	EndedAmong func(ctx context.Context, provider, host string, machines []string) ([]string, error)
+	// Glance asks a host, in one request, how the machines are. Nil: the state decides.
+	Glance Glance
 	// ContainerProviders are the names of the providers that run containers, in order.
 	ContainerProviders []string
 	// Diagnose collects the diagnostics of this node. Nil: there are none.
@@ -148,7 +148,7 @@ func Register(server *rpc.Server, cfg Config) alerting.Source {
 	server.Background("feed", events.feed.run)
 	decisions := decisionService{
 		api: a, shortages: cfg.Shortages, objection: cfg.Objection, missingKeys: cfg.MissingKeys,
-		hasEnded: cfg.HasEnded, endedAmong: cfg.EndedAmong,
+		hasEnded: cfg.HasEnded, glance: cfg.Glance,
 	}
 	if cfg.Layers != nil {
 		decisions.isImageMissing = cfg.Layers.IsMissing

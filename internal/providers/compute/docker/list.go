@@ -61,21 +61,6 @@ func (e *engine) list(ctx context.Context, cluster string) (providers.Listing, e
 	return l, nil
 }
 
-// EndedAmong returns those of the containers that do not run. Unlike List, it makes one request, and changes nothing.
-func (p *Provider) EndedAmong(ctx context.Context, host string, ids []string) ([]string, error) {
-	return call(p, host, func(e *engine) ([]string, error) {
-		running, err := e.client().ContainerList(ctx, client.ContainerListOptions{Filters: client.Filters{}.Add("id", ids...)})
-		if err != nil {
-			return nil, e.failed(err, "list containers")
-		}
-		runs := map[string]bool{}
-		for _, c := range running.Items {
-			runs[c.ID] = true
-		}
-		return slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return runs[id] }), nil
-	})
-}
-
 // lastListing is what the engine had for a cluster at a time.
 type lastListing struct {
 	cluster string

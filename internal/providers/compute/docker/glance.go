@@ -1,0 +1,42 @@
+package docker
+
+import (
+	"context"
+	"regexp"
+
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/client"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/providers"
+)
+
+// youngStatus matches the status of a container in its first 10 s. A listing has no other time of the last start.
+var youngStatus = regexp.MustCompile(`^Up (Less than a second|\d seconds?)`)
+
+// Glance returns how the containers are, by id. Unlike List, it makes one request, and changes nothing.
+func (p *Provider) Glance(ctx context.Context, host string, ids []string) (map[string]autoscaling.Glance, error) {
+	return call(p, host, func(e *engine) (map[string]autoscaling.Glance, error) {
+		listed, err := e.client().ContainerList(ctx, client.ContainerListOptions{Filters: client.Filters{}.Add("id", ids...)})
+		if err != nil {
+			return nil, e.failed(err, "list containers")
+		}
+		glances := map[string]autoscaling.Glance{}
+		for _, id := range ids {
+			glances[id] = autoscaling.Glance{IsDown: true}
+		}
+		for _, c := range listed.Items {
+			glances[c.ID] = glanceAt(c)
+		}
+		return glances, nil
+	})
+}
+
+func glanceAt(c container.Summary) autoscaling.Glance {
+	check := listedCheck(c)
+	return autoscaling.Glance{
+		IsDown:         c.State != container.StateRunning,
+		AwaitsCheck:    check == providers.CheckStarting || check == providers.CheckFailing,
+		HasJustStarted: check != providers.CheckPassing && youngStatus.MatchString(c.Status),
+	}
+}
