@@ -37,7 +37,7 @@ type RefreshStatus struct {
 	Target VersionRef   `cbor:"4,keyasint,omitempty"`
 	All    bool         `cbor:"5,keyasint,omitempty"` // instances of Target that are older than the refresh are replaced, too
 	Fast   bool         `cbor:"6,keyasint,omitempty"` // without canaries and waits
-	// Retries is set if it repeats a refresh that has replaced all instances, and has not succeeded. It replaces them again.
+	// Retries is set if it repeats a refresh that has not succeeded, and finds no old instance. It then replaces the new ones.
 	Retries bool `cbor:"44,keyasint,omitempty" level:"6"`
 	// Warmup is how long a new instance is in service before it takes the place of an old one. Until then it is a canary.
 	Warmup time.Duration `cbor:"26,keyasint,omitempty" level:"3"`

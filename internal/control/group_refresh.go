@@ -209,7 +209,8 @@ func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.
 			f.EarlierImage = before.EarlierImage
 			f.RenewalTime = before.RenewalTime
 		}
-		f.Retries = tx.HasLevel(6) && outdated == nil && !fast && leavesUnproven(before, target)
+		hasNoWork := !lifecycle.HasInstanceToReplace(tx.Reader, g, target)
+		f.Retries = tx.HasLevel(6) && hasNoWork && !fast && leavesUnproven(before, target)
 		if needsJob {
 			f.EarlierSource = lifecycle.EarlierSource(tx.Reader, before, &f)
 		}

@@ -29,7 +29,7 @@ func (f *pveFixture) protectAll(g autoscaling.UID, wanted func(*autoscaling.Inst
 	}
 }
 
-// unprovenEnds end the bake time of three machines without a success, and leave no machine of the old version.
+// unprovenEnds end the bake time of three machines without a success, and leave no machine of the old version to replace.
 var unprovenEnds = map[string]func(*pveFixture, autoscaling.UID){
 	"health checks are suspended": func(f *pveFixture, g autoscaling.UID) {
 		f.suspend(g, autoscaling.ProcessHealthCheck)
@@ -45,6 +45,12 @@ var unprovenEnds = map[string]func(*pveFixture, autoscaling.UID){
 	"the guests are frozen": func(f *pveFixture, g autoscaling.UID) {
 		f.changeNewMachines(freezeGuest)
 		f.wantRefreshToEnd(g, autoscaling.RefreshFailed)
+	},
+	"the crashed machine's successor has the old version, and is protected": func(f *pveFixture, g autoscaling.UID) {
+		f.crashOne()
+		f.wantRefreshToEnd(g, autoscaling.RefreshFailed)
+		f.serves(g, 3)
+		f.protectAll(g, func(i *autoscaling.Instance) bool { return i.CreateTime >= f.View().Group(g).Refresh.EndTime })
 	},
 	"it is cancelled": func(f *pveFixture, _ autoscaling.UID) { f.cancelRefresh() },
 }
