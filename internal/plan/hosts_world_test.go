@@ -264,7 +264,8 @@ func (w *hostWorld) answerForHost(tx *fsm.Tx, i *autoscaling.Instance) {
 	controltest.Answer(tx, w.ops, i)
 }
 
-// checkNothingRunsOn holds for a forced drain, too, because containers stop at once here.
+// checkNothingRunsOn holds for a forced drain, too, because containers stop at once here. Only a silent host stops none,
+// and a forced drain does not wait for it.
 func (w *hostWorld) checkNothingRunsOn(host *autoscaling.Instance) {
 	if w.cloud.off[string(host.ID)] {
 		return
@@ -272,7 +273,9 @@ func (w *hostWorld) checkNothingRunsOn(host *autoscaling.Instance) {
 	for _, g := range w.groups() {
 		for i := range w.view().InstancesAndJobs(g.UID) {
 			hasFinished := i.Finish() != nil && i.Stopped
-			if i.Host == string(host.ID) && !hasFinished {
+			h := w.view().Host(i.Provider, i.Host)
+			isGivenUp := h != nil && h.IsSilent() && h.Drain != nil && h.Drain.Force && i.Finish() == nil
+			if i.Host == string(host.ID) && !hasFinished && !isGivenUp {
 				w.fail("host %s is deleted under %s, which is %s", host.ID, i.ID, i.State)
 			}
 		}

@@ -45,7 +45,7 @@
 // dependency may fail a good version. A bad one may be deployed to a group of size 0, or to one that scales
 // to 0 before its refresh has ended. A refresh skips instances on standby. Of two instances that fail their checks for
 // over a minute, one may be replaced. As the lifecycle says, a launch that ends before it is through its launch hooks
-// passes no terminating hook of a worker.
+// passes no terminating hook of a worker. A cleanup job may miss its hook's heartbeatTimeout while the provider refuses all calls.
 // A lost run of a schedule needs a warning only while the group lacks its change, and
 // nothing else has set the size since.
 //

@@ -45,10 +45,19 @@ func (d *days) checkHealth() {
 	if size < stormSize && t.length > time.Minute {
 		allowed = 1
 	}
-	if len(staying) < len(t.sharers) && t.replaced > allowed {
+	if len(staying) < len(t.sharers) && t.replaced > allowed && !d.hasShrunkToOne(t) {
 		d.breakf(health, "%d of %d instances are replaced for a shared trouble of %s", t.replaced, size, t.length)
 	}
 	t.sharers = staying
+}
+
+// hasShrunkToOne reports whether the group has done that during the trouble, even if only between two looks of the test.
+func (d *days) hasShrunkToOne(t *trouble) bool {
+	listed := call(d, pb.NewActivityServiceClient(d).ListActivities, &pb.ListActivitiesRequest{Parent: groupName, PageSize: 20})
+	return slices.ContainsFunc(listed.GetActivities(), func(a *pb.Activity) bool {
+		isDuring := a.GetStartTime().AsTime().After(t.end.Add(-t.length))
+		return isDuring && a.GetKind() == pb.Activity_SCALE_IN && a.GetFromCapacity() > 1 && a.GetToCapacity() <= 1
+	})
 }
 
 func (d *days) isReplacedForChecks(w *worker) bool {

@@ -29,6 +29,8 @@ type jobHistory struct {
 type autoWaits struct {
 	openAutoHooks []string
 	isHeldAtEnd   bool
+	// metRefusal is set if the provider has refused all calls while a terminating hook held the instance.
+	metRefusal bool
 }
 
 // checkJobStart judges G9 when the command of a job starts.
@@ -88,6 +90,9 @@ func (d *days) checkHookJobs() {
 		if awaitsVeto := w.state == pb.Instance_TERMINATING_WAIT && len(w.openWaits) > 0; !awaitsVeto {
 			d.expect(goal{promise: hookJobs, what: w.id + " waits for " + strings.Join(w.openAutoHooks, ", "), takes: keepTime})
 		}
+		if w.state == pb.Instance_TERMINATING_WAIT && d.refusal != nil {
+			w.metRefusal = true
+		}
 		if w.state != pb.Instance_TERMINATING_WAIT || w.isHeldAtEnd {
 			continue
 		}
@@ -104,7 +109,9 @@ func (d *days) checkHookJobs() {
 
 // checkCleanup judges G9 when a machine that has run goes.
 func (d *days) checkCleanup(instance string) {
-	if d.files.hasJob(cleanHook) && d.jobRuns[jobKey{instance, cleanHook}] == nil {
+	w := d.workers[instance]
+	mayHaveTimedOut := w != nil && w.metRefusal
+	if d.files.hasJob(cleanHook) && d.jobRuns[jobKey{instance, cleanHook}] == nil && !mayHaveTimedOut {
 		d.breakf(hookJobs, "%s goes without its cleanup job", instance)
 	}
 }
