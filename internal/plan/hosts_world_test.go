@@ -274,7 +274,8 @@ func (w *hostWorld) checkNothingRunsOn(host *autoscaling.Instance) {
 		for i := range w.view().InstancesAndJobs(g.UID) {
 			hasFinished := i.Finish() != nil && i.Stopped
 			h := w.view().Host(i.Provider, i.Host)
-			isGivenUp := h != nil && h.IsSilent() && h.Drain != nil && h.Drain.Force && i.Finish() == nil
+			isSilent := h != nil && h.IsSilent() && h.Drain != nil
+			isGivenUp := isSilent && (h.Drain.Force || h.Fenced) && i.Finish() == nil
 			if i.Host == string(host.ID) && !hasFinished && !isGivenUp {
 				w.fail("host %s is deleted under %s, which is %s", host.ID, i.ID, i.State)
 			}
