@@ -18,7 +18,7 @@ type history struct {
 	interruption  task
 	isStartedByAS bool
 	hasMigrated   bool // since then
-	revival       task // the last reset or resumption since then
+	wasReset      bool // or resumed, since then
 	// isPartial is set if the start is unknown, and a node that may know it does not respond.
 	isPartial bool
 }
@@ -79,7 +79,7 @@ func (p *platform) historyIn(tasks []task, v vm) (h history, err error) {
 		case t.Type == "qmigrate" && !t.hasFailed():
 			h.hasMigrated = true
 		case t.Type == "qmreset", t.Type == "qmresume":
-			h.revival = cmp.Or(h.revival, t)
+			h.wasReset = true
 		case t.stops():
 			h.stop = cmp.Or(h.stop, t)
 			if !isOwn {

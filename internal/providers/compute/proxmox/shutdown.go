@@ -116,7 +116,7 @@ func (p *platform) awaitGuest(ctx context.Context, s cloud.Server) (isOverdue bo
 	if err != nil {
 		return false, err
 	}
-	isRevived := h.revival.UPID != "" && h.revival.isWithin(p.leavingFor(v.mark.instance()))
+	isRevived := h.wasReset && p.isLive(v.mark.instance()) // whose machine runs here only if it had ended
 	timeout := cmp.Or(v.mark.StopTimeout, autoscaling.DefaultStopTimeout)
 	for {
 		now, err := p.status(ctx, v)
