@@ -37,8 +37,10 @@ type RefreshStatus struct {
 	Target VersionRef   `cbor:"4,keyasint,omitempty"`
 	All    bool         `cbor:"5,keyasint,omitempty"` // instances of Target that are older than the refresh are replaced, too
 	Fast   bool         `cbor:"6,keyasint,omitempty"` // without canaries and waits
-	// Retries is set if it repeats a refresh that has not succeeded, and finds no old instance. It then replaces the new ones.
-	Retries bool `cbor:"44,keyasint,omitempty" level:"6"`
+	// UnprovenTime is the start of the first refresh before this one since which none has succeeded or was rolled back.
+	// Retries is set if instances of Target are left from that time. They prove nothing, so they are replaced, too.
+	UnprovenTime Time `cbor:"45,keyasint,omitempty" time:"since" level:"6"`
+	Retries      bool `cbor:"44,keyasint,omitempty" level:"6"`
 	// Warmup is how long a new instance is in service before it takes the place of an old one. Until then it is a canary.
 	Warmup time.Duration `cbor:"26,keyasint,omitempty" level:"3"`
 	// PreDeployJob runs or ran with Target. With CancelAsked, the refresh is cancelled when the group's job ends.

@@ -209,8 +209,7 @@ func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.
 			f.EarlierImage = before.EarlierImage
 			f.RenewalTime = before.RenewalTime
 		}
-		hasNoWork := !lifecycle.HasInstanceToReplace(tx.Reader, g, target)
-		f.Retries = tx.HasLevel(6) && hasNoWork && !fast && leavesUnproven(before, target)
+		lifecycle.ContinueTrial(tx.Reader, g, &f)
 		if needsJob {
 			f.EarlierSource = lifecycle.EarlierSource(tx.Reader, before, &f)
 		}
@@ -233,13 +232,6 @@ func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.
 	}
 	lifecycle.SetRefresh(tx, g, f)
 	return true
-}
-
-// leavesUnproven reports whether the refresh has begun to deploy the version, and will not succeed. Its instances then
-// prove nothing, and a refresh that only found them there would succeed without a trial.
-func leavesUnproven(f *autoscaling.RefreshStatus, v *autoscaling.ConfigurationVersion) bool {
-	deploys := f.Governs() && f.Target.Digest == v.Digest && f.Source.Digest != v.Digest
-	return deploys && (f.Retries || !f.Advances())
 }
 
 // refreshSource returns the version that a new refresh goes back to. outdated is that of most instances, or nil. In a

@@ -42,19 +42,6 @@ func MostOutdated(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configurati
 	return found
 }
 
-// HasInstanceToReplace reports whether an instance in service has other content than v, and a refresh would not skip it.
-func HasInstanceToReplace(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) bool {
-	same := MatchVersion(r, v.Digest)
-	for i := range r.Instances(g.UID) {
-		staysProtected := i.Protected && i.ProtectionEnd() == autoscaling.Never
-		isSkipped := staysProtected || i.HostLost || i.Origin == autoscaling.OriginAttached
-		if i.State == autoscaling.InService && !isSkipped && !same.Matches(i) {
-			return true
-		}
-	}
-	return false
-}
-
 // FirstOutdated returns the first instance that OutdatedCount counts, or "".
 func FirstOutdated(r fsm.Reader, g *autoscaling.Group) autoscaling.InstanceID {
 	v, _ := NamedVersion(r, g)

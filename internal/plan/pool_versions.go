@@ -32,6 +32,9 @@ func (d *deploy) cohortOf(i *autoscaling.Instance) string {
 	if d.newer != "" && d.goal.Matches(i) {
 		return d.newer
 	}
+	if d.newer != "" && d.refresh.Retries && lifecycle.IsUnproven(d.r, d.refresh, i) {
+		return ""
+	}
 	return d.older
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/test/tier"
 )
 
@@ -29,7 +30,7 @@ func (f *pveFixture) protectAll(g autoscaling.UID, wanted func(*autoscaling.Inst
 	}
 }
 
-// unprovenEnds end the bake time of three machines without a success, and leave no machine of the old version to replace.
+// unprovenEnds end the bake time of three machines without a success.
 var unprovenEnds = map[string]func(*pveFixture, autoscaling.UID){
 	"health checks are suspended": func(f *pveFixture, g autoscaling.UID) {
 		f.suspend(g, autoscaling.ProcessHealthCheck)
@@ -51,6 +52,18 @@ var unprovenEnds = map[string]func(*pveFixture, autoscaling.UID){
 		f.wantRefreshToEnd(g, autoscaling.RefreshFailed)
 		f.serves(g, 3)
 		f.protectAll(g, func(i *autoscaling.Instance) bool { return i.CreateTime >= f.View().Group(g).Refresh.EndTime })
+	},
+	"the frozen group has grown by an old machine": func(f *pveFixture, g autoscaling.UID) {
+		f.changeNewMachines(freezeGuest)
+		f.wantRefreshToEnd(g, autoscaling.RefreshFailed)
+		f.setDesired("web", 4)
+		f.serves(g, 4)
+	},
+	"another version has superseded it": func(f *pveFixture, _ autoscaling.UID) {
+		f.editApp(func(t *autoscaling.Template) { t.UserData = "#!/bin/sh" })
+		f.refreshWeb()
+		time.Sleep(20 * time.Second)
+		f.editApp(func(t *autoscaling.Template) { t.UserData = "#cloud-config" })
 	},
 	"it is cancelled": func(f *pveFixture, _ autoscaling.UID) { f.cancelRefresh() },
 }
@@ -101,6 +114,45 @@ func TestProxmoxFastRefreshAcceptsWhatItsPredecessorHasLeft(t *testing.T) {
 		f.wantRefreshAfter(time.Minute, g, autoscaling.RefreshSuccessful)
 		if f.launched(g) != 2 {
 			t.Errorf("it has launched a machine\n%s", f.dump())
+		}
+	})
+}
+
+func TestProxmoxRepeatedRefreshHeedsTheAlarmThatFailedItsPredecessor(t *testing.T) {
+	onProxmox(t, func(_ *testing.T, f *pveFixture) {
+		g := f.bakeAll(1, false)
+		f.alarm("web", "errors", 1, func(a *autoscaling.AlarmTask) {
+			a.Rules = nil
+			a.FailsRefresh = true
+			a.Threshold = 5
+			a.Comparison = "GREATER_THAN"
+		})
+		for range 2 {
+			f.push(g, 100, 10*time.Second, 4*time.Minute)
+			f.wantRefreshAfter(0, g, autoscaling.RefreshFailed)
+			f.refreshWeb()
+		}
+	})
+}
+
+func TestProxmoxRepeatedRefreshDoesNotCompareAVersionWithItself(t *testing.T) {
+	onProxmox(t, func(t *testing.T, f *pveFixture) {
+		g, _ := f.bakeBehindPool()
+		f.eventually(10*time.Minute, "only the new machine is left", func() bool { return len(f.instances(g)) == 1 })
+		f.cancelRefresh()
+		baseline := autoscaling.CohortTraffic{Requests: 900}
+		f.must(func(tx *fsm.Tx) error {
+			tx.ChangeGroup(g, func(g *autoscaling.Group) bool {
+				g.Refresh = new(*g.Refresh)
+				g.Refresh.Traffic.Old = baseline
+				return true
+			})
+			return nil
+		})
+		f.refreshWeb()
+		targets := plan.PoolShares(f.View().Reader, g)[0].Targets
+		if got := f.View().Group(g).Refresh.Traffic.Old; got != baseline || targets[0].Cohort != "" {
+			t.Errorf("it compares with %+v and the cohort %q", got, targets[0].Cohort)
 		}
 	})
 }

@@ -27,8 +27,12 @@ func (t *RefreshTally) failure() note.Note {
 			return note.HostDegraded(h.ID, h.LaunchFailures, h.LaunchError)
 		}
 	}
+	trialStart := t.f.StartTime
+	if t.f.Retries {
+		trialStart = t.f.UnprovenTime
+	}
 	for a := range t.r.AlarmTasks(t.g.UID) {
-		if a.FailsRefresh && a.State == autoscaling.AlarmAlarm && a.StateTime > t.f.StartTime {
+		if a.FailsRefresh && a.State == autoscaling.AlarmAlarm && a.StateTime > trialStart {
 			return note.RefreshAlarmed(a.ID, a.StateReason)
 		}
 	}
