@@ -8,7 +8,6 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"sync"
 	"time"
 
 	"go.yaml.in/yaml/v3"
@@ -87,47 +86,49 @@ func (n *Node) removeTemporary() error {
 	if n.config.temporary == "" {
 		return nil
 	}
-	waiting, stopWaiting := context.WithCancel(context.Background())
-	var watching sync.WaitGroup
-	defer watching.Wait()
-	defer stopWaiting()
-	watching.Go(func() {
-		select {
-		case <-n.config.StopNow:
-			stopWaiting()
-		case <-waiting.Done():
-		}
-	})
-	var errs []error
+	var err error
 	if record := n.cluster.View().Cluster(); record != nil {
 		// No later leader exists, so the highest epoch is safe.
-		fence := providers.Fence{Cluster: string(record.ID), Incarnation: string(record.Incarnation), Epoch: 1 << 62}
-		for _, c := range n.outside.compute {
-			ctx, cancel := cleanUpContext()
-			hosts, err := providers.HostsOf(ctx, c)
-			cancel()
-			errs = append(errs, err)
-			for _, h := range hosts {
-				errs = append(errs, n.clearHost(waiting, c, fence, h.ID))
-			}
-		}
+		err = n.removeMachines(providers.Fence{Cluster: string(record.ID), Incarnation: string(record.Incarnation), Epoch: 1 << 62})
 	}
-	return errors.Join(append(errs, os.RemoveAll(n.config.temporary))...)
+	return errors.Join(err, os.RemoveAll(n.config.temporary))
+}
+
+// removeMachines stops the programs of all hosts before it removes any, since each may need the others to the end.
+func (n *Node) removeMachines(fence providers.Fence) error {
+	var errs []error
+	var all []providers.Machine
+	var removals []func() error
+	for _, c := range n.outside.compute {
+		ctx, cancel := cleanUpContext()
+		hosts, err := providers.HostsOf(ctx, c)
+		errs = append(errs, err)
+		for _, h := range hosts {
+			listing, err := c.List(ctx, h.ID, fence.Cluster)
+			errs = append(errs, err)
+			if runsPrograms(c) {
+				all = append(all, listing.Machines...)
+			}
+			removals = append(removals, func() error { return n.clearHost(c, fence, h.ID, listing.Machines) })
+		}
+		cancel()
+	}
+	n.stopPrograms(fence, all)
+	for _, remove := range removals {
+		errs = append(errs, remove())
+	}
+	return errors.Join(errs...)
 }
 
 func cleanUpContext() (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.Background(), devCleanUpTimeout)
 }
 
-// clearHost removes the cluster's machines from a host. The end of waiting only ends the wait for them to stop.
-func (n *Node) clearHost(waiting context.Context, c providers.Compute, fence providers.Fence, host string) error {
+// clearHost removes the cluster's machines from a host.
+func (n *Node) clearHost(c providers.Compute, fence providers.Fence, host string, machines []providers.Machine) (err error) {
 	ctx, cancel := cleanUpContext()
-	listing, err := c.List(ctx, host, fence.Cluster)
-	cancel()
-	n.stopPrograms(waiting, c, fence, listing.Machines)
-	ctx, cancel = cleanUpContext()
 	defer cancel()
-	for _, m := range listing.Machines {
+	for _, m := range machines {
 		err = errors.Join(err, n.forgetMachine(ctx, c, fence, host, m.Instance))
 	}
 	return errors.Join(err, leaveEngine(ctx, c, fence, host))

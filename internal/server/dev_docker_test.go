@@ -75,6 +75,7 @@ func TestWorkersStopBeforeTheServicesThatTheyUse(t *testing.T) {
 	c := dev(t)
 	node, _ := runNode(t, c)
 	serveGroupWith(t, c, "db", &pb.Configuration{Provider: "sim", Ports: []int32{5432}}, nil)
+	serveGroupWith(t, c, "metrics", &pb.Configuration{Provider: "sim", Ports: []int32{9100}}, nil)
 	serveGroupWith(t, c, "checked", &pb.Configuration{Provider: "sim", Ports: []int32{8080}}, &pb.BusyCheck{Metric: "busy"})
 	serveGroupWith(t, c, "portless", &pb.Configuration{Provider: "sim"}, nil)
 	view := node.cluster.View()
@@ -93,7 +94,7 @@ func TestWorkersStopBeforeTheServicesThatTheyUse(t *testing.T) {
 		slices.Sort(groups)
 		got = append(got, strings.Join(groups, " and "))
 	}
-	if want := []string{"checked and portless", "db"}; !slices.Equal(got, want) {
+	if want := []string{"checked and portless", "metrics", "db"}; !slices.Equal(got, want) {
 		t.Errorf("the groups stop in the order %q, want %q", got, want)
 	}
 }

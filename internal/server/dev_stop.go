@@ -1,7 +1,10 @@
 package server
 
 import (
+	"cmp"
 	"context"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -16,24 +19,35 @@ import (
 // exitPollPause is the time between two looks at a program that has had its stop signal.
 const exitPollPause = 200 * time.Millisecond
 
-// stopPrograms lets the containers or processes of an ending --dev node finish their tasks and save their data, before
-// they are removed. Each gets the signal and the time of a scale-in, unless ctx ends first.
-func (n *Node) stopPrograms(ctx context.Context, c providers.Compute, fence providers.Fence, all []providers.Machine) {
+// runsPrograms reports whether the provider's machines are containers or processes.
+func runsPrograms(c providers.Compute) bool {
 	_, isDocker := c.(*docker.Provider)
 	_, isProcess := c.(*process.Provider)
-	if !isDocker && !isProcess {
-		return
-	}
+	return isDocker || isProcess
+}
+
+// stopPrograms lets the programs of an ending --dev node finish their tasks and save their data, before they are removed.
+// Each gets the signal and the time of a scale-in. A further Ctrl-C ends only the present wait, so that a worker that hangs
+// costs no database its orderly stop.
+func (n *Node) stopPrograms(fence providers.Fence, all []providers.Machine) {
 	r := n.cluster.View().Reader
 	for _, instances := range stopOrder(r, all) {
-		if ctx.Err() != nil {
-			return
-		}
+		ctx, cancel := context.WithCancel(context.Background())
 		var stops sync.WaitGroup
 		for _, i := range instances {
-			stops.Go(func() { n.stopProgram(ctx, c, fence, r.Group(i.Group), i) })
+			stops.Go(func() { n.stopProgram(ctx, n.outside.compute[i.Provider], fence, r.Group(i.Group), i) })
 		}
-		stops.Wait()
+		stopped := make(chan struct{})
+		go func() {
+			stops.Wait()
+			close(stopped)
+		}()
+		select {
+		case <-stopped:
+		case <-n.config.StopNow:
+		}
+		cancel()
+		<-stopped
 	}
 }
 
@@ -45,13 +59,15 @@ func (n *Node) stopProgram(ctx context.Context, c providers.Compute, fence provi
 	if mayBeBusy {
 		timeout = max(timeout, lifecycle.MaxBusyTime(g, i))
 	}
-	n.log.Info("waiting for an instance to stop; press Ctrl-C again to kill all instances",
+	n.log.Info("waiting for an instance to stop; press Ctrl-C again to go on without it",
 		"instance", i.ID, "group", g.Namespace+"/"+g.ID, "timeout", timeout)
 	switch isStopping := i.Step == autoscaling.StepStop; {
 	case isStopping && !lifecycle.NeedsSignal(i):
 		n.awaitExit(ctx, i, timeout, func(context.Context) error { return nil })
 	case isStopping, mayBeBusy:
-		signal := func(ctx context.Context) error { return c.(providers.Signaller).Signal(ctx, fence, i.Host, string(i.ID)) }
+		signal := func(ctx context.Context) error {
+			return c.(providers.Signaller).Signal(ctx, fence, i.Host, string(i.ID))
+		}
 		n.awaitExit(ctx, i, timeout, signal)
 	default:
 		ctx, cancel := context.WithTimeout(ctx, timeout+devCleanUpTimeout)
@@ -74,24 +90,38 @@ func (n *Node) awaitExit(ctx context.Context, i *autoscaling.Instance, timeout t
 	}
 }
 
-// stopOrder returns the instances that stop together. Workers come first, since their last tasks need the other services.
+// stopOrder returns the instances that stop together, each before those that it may need. The state does not have
+// depends_on, but an apply creates the groups in its order. So the workers come first, and then one group at a time, the newest
+// first. Those that keep data come last, also if they were added later.
 func stopOrder(r fsm.Reader, all []providers.Machine) [][]*autoscaling.Instance {
-	var workers, others []*autoscaling.Instance
+	var workers []*autoscaling.Instance
+	servers := map[autoscaling.UID][]*autoscaling.Instance{}
 	for _, m := range all {
-		i := r.FindInstance(autoscaling.InstanceID(m.Instance))
-		if i == nil || i.OnlyReleased() {
-			continue
-		}
-		if mayBeWorker(r, i) {
+		switch i := r.FindInstance(autoscaling.InstanceID(m.Instance)); {
+		case i == nil || i.OnlyReleased():
+		case isWorker(r, i):
 			workers = append(workers, i)
-		} else {
-			others = append(others, i)
+		default:
+			servers[i.Group] = append(servers[i.Group], i)
 		}
 	}
-	return [][]*autoscaling.Instance{workers, others}
+	var stateless, stateful [][]*autoscaling.Instance
+	newestFirst := func(a, b autoscaling.UID) int { return cmp.Compare(r.Group(b).CreateTime, r.Group(a).CreateTime) }
+	for _, group := range slices.SortedFunc(maps.Keys(servers), newestFirst) {
+		if r.Group(group).Exclusive {
+			stateful = append(stateful, servers[group])
+		} else {
+			stateless = append(stateless, servers[group])
+		}
+	}
+	return slices.Concat([][]*autoscaling.Instance{workers}, stateless, stateful)
 }
 
-// mayBeWorker includes each instance without a port, which no other service can need.
-func mayBeWorker(r fsm.Reader, i *autoscaling.Instance) bool {
-	return len(lifecycle.NamedPorts(r, i)) == 0 || r.Group(i.Group).BusyCheckOf(i) != nil
+// isWorker includes each instance that accepts no connections, which no other can need.
+func isWorker(r fsm.Reader, i *autoscaling.Instance) bool {
+	ports := i.OpenPorts()
+	if i.Naming == nil { // nothing has tried them
+		ports = lifecycle.NamedPorts(r, i)
+	}
+	return len(ports) == 0 || r.Group(i.Group).BusyCheckOf(i) != nil
 }
