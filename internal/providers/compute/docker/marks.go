@@ -188,7 +188,7 @@ func (e *engine) checkUnmarked(ctx context.Context, mounts []mount.Mount) error 
 func (e *engine) refuseMarked(name string, mark providers.VolumeMark) error {
 	const remove = "`asctl volume delete %[2]s --host %[1]s` removes it"
 	if mark == providers.VolumeIncomplete {
-		return invalid("host %[1]s: volume %[2]s is marked as incomplete by a move: "+remove, e.host, name)
+		return invalid("host %[1]s: volume %[2]s is marked as incomplete by a move or a restore: "+remove, e.host, name)
 	}
 	return invalid("host %[1]s: volume %[2]s is marked as replaced, and has the data as of its move: to use it, run "+
 		"`docker volume rm $(docker volume ls -q -f label="+labelMarkVolume+"=%[2]s)` there; "+remove, e.host, name)
