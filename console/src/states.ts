@@ -91,7 +91,16 @@ export function hasCapacity({ counts: c = {}, desiredCapacity = 0 }: Group): boo
 }
 
 /** The doubts for which asctl's --wait goes on after a restore or a rollback. */
-const obstacles = ["SHORT", "HOST_SILENT", "HOST_NEEDED", "CRASH_LOOP", "VOLUME_HAS_BACKUP", "BACKUPS_NOT_LISTED"];
+const obstacles = [
+  "SHORT",
+  "MACHINE_DOWN",
+  "HOST_LATE",
+  "HOST_SILENT",
+  "HOST_NEEDED",
+  "CRASH_LOOP",
+  "VOLUME_HAS_BACKUP",
+  "BACKUPS_NOT_LISTED",
+];
 
 /** obstacleOf returns why a group is not ready, if it is not. */
 export function obstacleOf(g: Group, { readiness }: Explanation): string | undefined {

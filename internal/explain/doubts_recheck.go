@@ -9,15 +9,20 @@ import (
 )
 
 // Recheck asks one host how a group's serving machines are. The state takes some seconds to show that a person has
-// stopped, paused or restarted a container.
+// stopped, paused or restarted a container or a relay.
 type Recheck struct {
-	Provider string
-	Host     string
-	Machines []string
+	Cluster   string
+	Namespace string
+	Provider  string
+	Host      string
+	Machines  []string
+	// Names are the service names that those machines resolve. Each needs a relay on the host.
+	Names []string
 
 	// The caller fills in the answer.
 	IsAnswered bool
 	Glances    map[string]autoscaling.Glance
+	DownNames  []string
 }
 
 // Rechecks returns a Recheck for each host on which the group serves, unless the state already shows that it is short.
@@ -27,6 +32,10 @@ func Rechecks(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (recheck
 	if isGoing(g) || len(t.capacityDoubts(nil)) > 0 {
 		return nil
 	}
+	var names []string
+	for named := range r.NamedGroups(g.Namespace) {
+		names = append(names, named.ServiceNames...)
+	}
 	byHost := map[[2]string]*Recheck{}
 	for i := range t.Instances(g.UID) {
 		if !t.serves(i) {
@@ -34,10 +43,13 @@ func Rechecks(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (recheck
 		}
 		key := [2]string{i.Provider, i.Host}
 		if byHost[key] == nil {
-			byHost[key] = &Recheck{Provider: i.Provider, Host: i.Host}
+			byHost[key] = &Recheck{Cluster: string(r.Cluster().ID), Namespace: g.Namespace, Provider: i.Provider, Host: i.Host}
 			rechecks = append(rechecks, byHost[key])
 		}
 		byHost[key].Machines = append(byHost[key].Machines, i.MachineID)
+		if i.NameUse != autoscaling.NamesUnknown {
+			byHost[key].Names = names
+		}
 	}
 	return rechecks
 }
@@ -52,13 +64,17 @@ func RecheckDoubts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, rec
 	down := map[string]bool{}
 	var reason string
 	for i := range t.Instances(g.UID) {
-		if what := t.describeGlance(i, glances[i.MachineID]); what != "" {
+		if what := t.describeGlance(i, glances[i.MachineID]); what != "" && t.serves(i) {
 			down[i.MachineID] = true
 			reason = "instance " + string(i.ID) + " " + what
 		}
 	}
 	if len(down) > 0 && len(t.capacityDoubts(down)) > 0 {
 		doubts = append(doubts, Doubt{Code: "MACHINE_DOWN", Reason: reason})
+	}
+	if n := slices.IndexFunc(rechecks, func(c *Recheck) bool { return c.IsAnswered && len(c.DownNames) > 0 }); n >= 0 {
+		reason := "the relay of the name " + rechecks[n].DownNames[0] + " does not run on host " + rechecks[n].Host
+		doubts = append(doubts, Doubt{Code: autoscaling.ReasonNamesLate, Reason: reason})
 	}
 	if n := slices.IndexFunc(rechecks, func(c *Recheck) bool { return !c.IsAnswered }); n >= 0 {
 		reason := "host " + rechecks[n].Host + " has not confirmed that the instances still run"

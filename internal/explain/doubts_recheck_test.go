@@ -58,3 +58,21 @@ func TestTheAnswersOfHostsCountBeforeTheStateKnowsThem(t *testing.T) {
 		}
 	}
 }
+
+func TestANameWithoutItsRelayIsADoubt(t *testing.T) {
+	s := newStory(t)
+	s.want(1)
+	s.Drive()
+	s.alter(func(g *autoscaling.Group, i *autoscaling.Instance) {
+		g.ServiceNames = []string{"web"}
+		i.NameUse = autoscaling.NamesServed
+	})
+	r := s.View().Reader
+	rechecks := Rechecks(r, s.Group("web"), s.Now)
+	rechecks[0].IsAnswered = true
+	rechecks[0].DownNames = rechecks[0].Names
+	doubts := RecheckDoubts(r, s.Group("web"), s.Now, rechecks)
+	if len(doubts) != 1 || doubts[0].Code != "NAMES_LATE" {
+		t.Errorf("the doubts are %+v", doubts)
+	}
+}

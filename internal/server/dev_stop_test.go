@@ -4,7 +4,9 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -51,5 +53,28 @@ func TestProcessesFinishAfterOneSignalWhenTheNodeEnds(t *testing.T) {
 		if got := notes(group); got != "start signal done" {
 			t.Errorf("%s has noted %q", group, got)
 		}
+	}
+}
+
+func TestAGroupIsNotReadyRightAfterItsProcessHasEnded(t *testing.T) {
+	c := dev(t)
+	runNode(t, c)
+	pidFile := filepath.Join(t.TempDir(), "pid")
+	command := []string{"sh", "-c", `test -e "$0" && exit; echo $$ >"$0"; exec sleep 60`, pidFile}
+	group := serveGroupWith(t, c, "worker", &pb.Configuration{Provider: "local", Command: command}, nil)
+	decisions := pb.NewDecisionServiceClient(connect(t, c))
+	var pid int
+	await(t, t.Context(), "the process has written its id", func() bool {
+		text, _ := os.ReadFile(pidFile)
+		pid, _ = strconv.Atoi(strings.TrimSpace(string(text)))
+		return pid > 0
+	})
+	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
+		t.Fatal(err)
+	}
+	await(t, t.Context(), "the process is gone", func() bool { return syscall.Kill(pid, 0) != nil })
+	e, err := decisions.ExplainGroup(t.Context(), &pb.ExplainGroupRequest{Name: group})
+	if err != nil || len(e.GetReadiness().GetDoubts()) == 0 {
+		t.Errorf("the group is ready without a process; error: %v", err)
 	}
 }

@@ -4,8 +4,10 @@ import (
 	"context"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/docker"
+	"github.com/asctl/as/internal/providers/compute/process"
 )
 
 // hasEnded implements v1.Config.HasEnded.
@@ -24,11 +26,20 @@ func (o *outside) hasEnded(ctx context.Context, i *autoscaling.Instance) (bool, 
 	return false, err
 }
 
-// glance implements v1.Config.Glance. It asks only engines, since a cloud's API has a budget of requests.
-func (o *outside) glance(ctx context.Context, provider, host string, machines []string) (map[string]autoscaling.Glance, error) {
-	engines, isDocker := o.compute[provider].(*docker.Provider)
-	if !isDocker {
-		return nil, nil
+// recheck implements v1.Config.Recheck. It asks no cloud, whose API has a budget of requests.
+func (o *outside) recheck(ctx context.Context, c *explain.Recheck) (err error) {
+	switch p := o.compute[c.Provider].(type) {
+	case *docker.Provider:
+		if c.Glances, err = p.Glance(ctx, c.Host, c.Machines); err != nil || len(c.Names) == 0 {
+			return err
+		}
+		c.DownNames, err = p.NamesWithoutRelay(ctx, c.Host, c.Cluster, c.Namespace, c.Names)
+	case *process.Provider:
+		listing, _ := p.List(ctx, c.Host, c.Cluster) // the processes may be those of another computer
+		c.Glances = map[string]autoscaling.Glance{}
+		for _, m := range listing.Machines {
+			c.Glances[m.ID] = autoscaling.Glance{IsDown: m.State == providers.MachineStopped}
+		}
 	}
-	return engines.Glance(ctx, host, machines)
+	return err
 }

@@ -23,7 +23,7 @@ type decisionService struct {
 	missingKeys func(namespace string, m autoscaling.Metric) []string
 	objection   func(fsm.Reader, *autoscaling.Group) note.Note
 	hasEnded    func(context.Context, *autoscaling.Instance) (bool, error)
-	glance      Glance
+	recheck     func(context.Context, *explain.Recheck) error
 	// isImageMissing may be nil.
 	isImageMissing func(*autoscaling.PushedImage) bool
 }

@@ -11,9 +11,6 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// Glance returns how machines of one host are, by id.
-type Glance func(ctx context.Context, provider, host string, machines []string) (map[string]autoscaling.Glance, error)
-
 // confirmTimeout bounds the wait for the engines. Docker delays an inspection while it cleans up after the container's exit.
 const confirmTimeout = 2 * time.Second
 
@@ -29,17 +26,13 @@ func (s decisionService) readinessDoubts(
 			return []explain.Doubt{{Code: "UNPROVEN"}}
 		}
 	}
-	if s.glance == nil {
+	if s.recheck == nil {
 		return doubts
 	}
 	rechecks := explain.Rechecks(r, g, now)
 	var calls sync.WaitGroup
 	for _, recheck := range rechecks {
-		calls.Go(func() {
-			glances, err := s.glance(ctx, recheck.Provider, recheck.Host, recheck.Machines)
-			recheck.Glances = glances
-			recheck.IsAnswered = err == nil
-		})
+		calls.Go(func() { recheck.IsAnswered = s.recheck(ctx, recheck) == nil })
 	}
 	calls.Wait()
 	return append(doubts, explain.RecheckDoubts(r, g, now, rechecks)...)

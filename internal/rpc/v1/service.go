@@ -76,8 +76,8 @@ type Config struct {
 	InspectImage InspectImage
 	// HasEnded asks the instance's host whether its machine has stopped or is gone. Nil: the state decides.
 	HasEnded func(context.Context, *autoscaling.Instance) (bool, error)
-	// Glance asks a host, in one request, how the machines are. Nil: the state decides.
-	Glance Glance
+	// Recheck asks a host, and fills in its answer. Nil: the state decides.
+	Recheck func(context.Context, *explain.Recheck) error
 	// ContainerProviders are the names of the providers that run containers, in order.
 	ContainerProviders []string
 	// Diagnose collects the diagnostics of this node. Nil: there are none.
@@ -148,7 +148,7 @@ func Register(server *rpc.Server, cfg Config) alerting.Source {
 	server.Background("feed", events.feed.run)
 	decisions := decisionService{
 		api: a, shortages: cfg.Shortages, objection: cfg.Objection, missingKeys: cfg.MissingKeys,
-		hasEnded: cfg.HasEnded, glance: cfg.Glance,
+		hasEnded: cfg.HasEnded, recheck: cfg.Recheck,
 	}
 	if cfg.Layers != nil {
 		decisions.isImageMissing = cfg.Layers.IsMissing

@@ -3,6 +3,7 @@ package docker
 import (
 	"context"
 	"regexp"
+	"slices"
 
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
@@ -39,4 +40,13 @@ func glanceAt(c container.Summary) autoscaling.Glance {
 		AwaitsCheck:    check == providers.CheckStarting || check == providers.CheckFailing,
 		HasJustStarted: check != providers.CheckPassing && youngStatus.MatchString(c.Status),
 	}
+}
+
+// NamesWithoutRelay returns those of the namespace's service names whose relays do not run on the host.
+func (p *Provider) NamesWithoutRelay(ctx context.Context, host, cluster, namespace string, names []string) ([]string, error) {
+	return call(p, host, func(e *engine) ([]string, error) {
+		v, err := e.viewNames(ctx, scope{cluster, namespace})
+		hasRelay := func(name string) bool { return relay{scope: v.scope, name: name, container: v.relay(name)}.runs() }
+		return slices.DeleteFunc(slices.Clone(names), hasRelay), err
+	})
 }
