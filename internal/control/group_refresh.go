@@ -226,7 +226,8 @@ func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.
 		f.State = autoscaling.RefreshReplacing
 	}
 	if f.Runs() {
-		if f.Remaining = lifecycle.CountOtherDigests(tx.Reader, g, target); f.ReplacesAll() {
+		f.Remaining = lifecycle.CountOtherDigests(tx.Reader, g, target)
+		if f.ReplacesAll() {
 			f.Remaining = tx.Counts(g.UID).Counted
 		}
 	}

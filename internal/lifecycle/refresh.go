@@ -166,7 +166,8 @@ func CountRefreshFailure(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) 
 // HasCountedFailure reports whether CountRefreshFailure has had the instance: at its machine's end, or when it became
 // unhealthy for certain.
 func HasCountedFailure(i *autoscaling.Instance) bool {
-	return i.Stopped || (i.Health == autoscaling.HealthUnhealthy && !i.UnhealthySource().IsFallible())
+	isCertainlyUnhealthy := i.Health == autoscaling.HealthUnhealthy && !i.UnhealthySource().IsFallible()
+	return i.Stopped || isCertainlyUnhealthy
 }
 
 // launchesCanaries reports whether the instances that the activity launches now are canaries.

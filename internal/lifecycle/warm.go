@@ -80,7 +80,7 @@ func (f WarmFitness) isOutdated(i *autoscaling.Instance) bool {
 		return true
 	}
 	promoted := refresh.Is(autoscaling.RefreshSuccessful) || refresh.Advances() && refresh.Promoted
-	return promoted && refresh.All && i.CreateTime < refresh.StartTime
+	return promoted && refresh.ReplacesAll() && i.CreateTime < refresh.StartTime
 }
 
 // CompletesWave reports whether the group's next launch belongs to a wave of its refresh. It neither takes from the warm

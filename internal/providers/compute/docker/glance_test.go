@@ -10,10 +10,10 @@ import (
 
 func TestAGlanceReadsTheListedStatus(t *testing.T) {
 	for status, want := range map[string]autoscaling.Glance{
-		"Up 10 seconds":                            {},
-		"Up 2 hours":                               {},
-		"Up 3 seconds (healthy)":                   {},
-		"Up 1 second":                              {HasJustStarted: true},
+		"Up 10 seconds":          {},
+		"Up 2 hours":             {},
+		"Up 3 seconds (healthy)": {},
+		"Up 1 second":            {HasJustStarted: true},
 		"Up Less than a second (health: starting)": {HasJustStarted: true, AwaitsCheck: true},
 		"Up 5 minutes (unhealthy)":                 {AwaitsCheck: true},
 	} {
