@@ -15,6 +15,10 @@ const (
 	MaxNamespaceNames = 100
 )
 
+// DependsOnLabel is the label in which a Compose apply lists the groups that a group needs, with commas. A long list
+// continues in the labels with the suffixes ".2", ".3" and so on.
+const DependsOnLabel = "compose-depends-on"
+
 // ConditionRelayFailing says that a host does not take the service names of the group's namespace. State level 4.
 const ConditionRelayFailing ConditionType = "RELAY_FAILING"
 

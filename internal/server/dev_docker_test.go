@@ -10,6 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/types/known/fieldmaskpb"
+
+	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/balancer/builtin"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -75,7 +78,15 @@ func TestWorkersStopBeforeTheServicesThatTheyUse(t *testing.T) {
 	c := dev(t)
 	node, _ := runNode(t, c)
 	serveGroupWith(t, c, "db", &pb.Configuration{Provider: "sim", Ports: []int32{5432}}, nil)
-	serveGroupWith(t, c, "metrics", &pb.Configuration{Provider: "sim", Ports: []int32{9100}}, nil)
+	metrics := serveGroupWith(t, c, "metrics", &pb.Configuration{Provider: "sim", Ports: []int32{9100}}, nil)
+	serveGroupWith(t, c, "api", &pb.Configuration{Provider: "sim", Ports: []int32{8000}}, nil)
+	_, err := pb.NewGroupServiceClient(connect(t, c)).UpdateGroup(t.Context(), &pb.UpdateGroupRequest{
+		Group:      &pb.Group{Name: metrics, Labels: map[string]string{autoscaling.DependsOnLabel: "api,gone"}},
+		UpdateMask: &fieldmaskpb.FieldMask{Paths: []string{"labels"}},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
 	serveGroupWith(t, c, "checked", &pb.Configuration{Provider: "sim", Ports: []int32{8080}}, &pb.BusyCheck{Metric: "busy"})
 	serveGroupWith(t, c, "portless", &pb.Configuration{Provider: "sim"}, nil)
 	view := node.cluster.View()
@@ -94,7 +105,7 @@ func TestWorkersStopBeforeTheServicesThatTheyUse(t *testing.T) {
 		slices.Sort(groups)
 		got = append(got, strings.Join(groups, " and "))
 	}
-	if want := []string{"checked and portless", "metrics", "db"}; !slices.Equal(got, want) {
+	if want := []string{"checked and portless", "metrics", "api", "db"}; !slices.Equal(got, want) {
 		t.Errorf("the groups stop in the order %q, want %q", got, want)
 	}
 }

@@ -1,15 +1,11 @@
 package server
 
 import (
-	"cmp"
 	"context"
-	"maps"
-	"slices"
 	"sync"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/docker"
@@ -88,40 +84,4 @@ func (n *Node) awaitExit(ctx context.Context, i *autoscaling.Instance, timeout t
 			return
 		}
 	}
-}
-
-// stopOrder returns the instances that stop together, each before those that it may need. The state does not have
-// depends_on, but an apply creates the groups in its order. So the workers come first, and then one group at a time, the newest
-// first. Those that keep data come last, also if they were added later.
-func stopOrder(r fsm.Reader, all []providers.Machine) [][]*autoscaling.Instance {
-	var workers []*autoscaling.Instance
-	servers := map[autoscaling.UID][]*autoscaling.Instance{}
-	for _, m := range all {
-		switch i := r.FindInstance(autoscaling.InstanceID(m.Instance)); {
-		case i == nil || i.OnlyReleased():
-		case isWorker(r, i):
-			workers = append(workers, i)
-		default:
-			servers[i.Group] = append(servers[i.Group], i)
-		}
-	}
-	var stateless, stateful [][]*autoscaling.Instance
-	newestFirst := func(a, b autoscaling.UID) int { return cmp.Compare(r.Group(b).CreateTime, r.Group(a).CreateTime) }
-	for _, group := range slices.SortedFunc(maps.Keys(servers), newestFirst) {
-		if r.Group(group).Exclusive {
-			stateful = append(stateful, servers[group])
-		} else {
-			stateless = append(stateless, servers[group])
-		}
-	}
-	return slices.Concat([][]*autoscaling.Instance{workers}, stateless, stateful)
-}
-
-// isWorker includes each instance that accepts no connections, which no other can need.
-func isWorker(r fsm.Reader, i *autoscaling.Instance) bool {
-	ports := i.OpenPorts()
-	if i.Naming == nil { // nothing has tried them
-		ports = lifecycle.NamedPorts(r, i)
-	}
-	return len(ports) == 0 || r.Group(i.Group).BusyCheckOf(i) != nil
 }

@@ -220,3 +220,10 @@ func TestARenamedSharerStartsAfterItsPredecessor(t *testing.T) {
 	w.request.RemoveOrphans = true
 	w.want(w.plan("app: {image: a, volumes: [rows:/data]}"+web).Deleted(apply.First), "[db]")
 }
+
+func TestAGroupRecordsItsDependencies(t *testing.T) {
+	p := newWorld(t).plan("app: {image: app, depends_on: [db, web]}, db: {image: db}, web: {image: web}")
+	if got := p.Turn("app").Group.Labels["compose-depends-on"]; got != "db,web" {
+		t.Errorf("the label is %q", got)
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/cmd/asctl/compose/translate"
+	"github.com/asctl/as/internal/autoscaling"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -20,6 +21,8 @@ type record struct {
 	hostnames, ports, volumes []string
 	// protections are those that the files set.
 	protections []string
+	// dependsOn has the groups of depends_on.
+	dependsOn []string
 	// isCopy reports that the service gets no host name from the files.
 	isCopy bool
 	// tried is the value of TriedLabel.
@@ -46,6 +49,10 @@ const (
 
 func (p *planner) recordOf(t *Turn) record {
 	given := p.Additions()
+	var dependsOn []string
+	for _, d := range t.DependsOn {
+		dependsOn = append(dependsOn, d.ID)
+	}
 	return record{
 		name:        p.project.WrittenName,
 		files:       p.Files,
@@ -54,6 +61,7 @@ func (p *planner) recordOf(t *Turn) record {
 		ports:       append(valuesFor(t.Service, "=", given.Ports), p.keptPorts(t.Service, t.last)...),
 		volumes:     valuesFor(t.Service, ":", given.Volumes),
 		protections: common(protections, t.GroupPaths),
+		dependsOn:   dependsOn,
 		isCopy:      t.last.isCopy,
 		tried:       t.last.tried,
 	}
@@ -87,6 +95,7 @@ func (r record) labels() labels {
 	l.set(hostnameLabel, strings.Join(r.hostnames, ","))
 	l.set(portLabel, strings.Join(r.ports, ","))
 	l.set(protectionLabel, strings.Join(r.protections, ","))
+	l.set(autoscaling.DependsOnLabel, strings.Join(r.dependsOn, ","))
 	for n, mount := range r.volumes {
 		l.set(volumeLabel+strconv.Itoa(n+1), mount)
 	}
@@ -104,6 +113,7 @@ func readRecord(l labels) record {
 		hostnames:   l.list(hostnameLabel, ","),
 		ports:       l.list(portLabel, ","),
 		protections: l.list(protectionLabel, ","),
+		dependsOn:   l.list(autoscaling.DependsOnLabel, ","),
 		isCopy:      l.get(copyLabel) == "true",
 		tried:       l.get(TriedLabel),
 	}
