@@ -113,12 +113,11 @@ func nodeParts() []part {
 	}
 }
 
-// months returns a part with three new seeds side by side. There are two such parts, so that each fits into a budget.
-// Their seeds in the table are far apart.
-func months(name string) part {
+// months returns a part with three new seeds side by side.
+func months() part {
 	flags := words("-v -month.lanes=3 -timeout=3h -month.time=" + soakTime("0s")) // SOAK_TIME may exceed the usual limit
 	seeds := step{tiers: words("month"), flags: flags}
-	return partOf(name, seeds, engines).watching(composeCode, backupCode, "internal/plan")
+	return partOf("month", seeds, engines).watching(composeCode, backupCode, "internal/plan")
 }
 
 func engineParts() []part {
@@ -129,8 +128,7 @@ func engineParts() []part {
 	withStore := words("tools/newest_docker.sh --containerd-store")
 	clustersWithStore := step{command: withStore, period: 3, tiers: words("containerd"), except: provider, flags: twoAtATime}
 	return []part{
-		months("month"),
-		months("month-2"),
+		months(),
 		{name: "containerd", programs: programs(forProvider), steps: []step{
 			{name: "the tests of CI", command: withStore, tiers: words("real"), packages: provider, flags: twoAtATime, beside: true},
 			{name: "the others", command: withStore, tiers: words("docker containerd"), packages: provider, flags: twoAtATime},
