@@ -25,6 +25,7 @@ import (
 	"github.com/asctl/as/cmd/asctl/command"
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control/controltest"
+	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/ownership"
@@ -122,6 +123,7 @@ func newComposeWorld(t testing.TB, hasRepository bool) *composeWorld {
 		cfg.V1.Keys = w.keys
 		cfg.V1.InspectImage = factsByName
 		cfg.V1.HasEnded = w.hasEnded
+		cfg.V1.Recheck = w.recheck
 		cfg.V1.PollSource = func(_ context.Context, _ fsm.Reader, s *autoscaling.MetricSource, query string) (float64, []string, error) {
 			if w.faults[s.ID] == "break" {
 				return 0, nil, errors.New("nothing listens")
@@ -195,6 +197,18 @@ func (w *composeWorld) hasEnded(_ context.Context, i *autoscaling.Instance) (has
 		return nil
 	})
 	return hasEnded, nil
+}
+
+func (w *composeWorld) recheck(ctx context.Context, c *explain.Recheck) error {
+	r := w.Nodes[0].Server.LastKnownView()
+	c.Glances = map[string]autoscaling.Glance{}
+	for i := range r.InstancesOnHost(c.Provider, c.Host) {
+		if slices.Contains(c.Machines, i.MachineID) {
+			hasEnded, _ := w.hasEnded(ctx, i)
+			c.Glances[i.MachineID] = autoscaling.Glance{IsDown: hasEnded}
+		}
+	}
+	return nil
 }
 
 func (w *composeWorld) slow(group, other string) {
