@@ -169,7 +169,6 @@ var Lifecycle = [...]Row{
 		Deadline: "the longest drain_timeout plus 30 s for the load balancer; then the instance goes on regardless",
 		Exits: []Exit{
 			{To: Standby, Auto: true, When: "deregistered, or the deadline passes"},
-			{To: Terminating, Auto: true, When: "the machine ends"},
 			{To: Terminating, When: "removed, or the group deleted"},
 		},
 		AWS: "EnteringStandby", Huawei: "ENTERING_STANDBY", Alibaba: "Standby",

@@ -47,11 +47,6 @@ func EndMachineFor(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID,
 			return
 		}
 		FailWarm(tx, &c, reason)
-	case autoscaling.EnteringStandby:
-		by := awaitingActivity(i)
-		c.Moving = 0
-		EnterState(tx, &c, autoscaling.Terminating, reason)
-		cancelMove(tx, i, by)
 	case autoscaling.TerminatingWait:
 		EnterState(tx, &c, autoscaling.TerminatingProceed, reason)
 	case autoscaling.Detaching:
@@ -78,9 +73,8 @@ func EndMachineFor(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID,
 // countEnd tells a refresh of an end at once, since a suspension or a removal may keep the instance from becoming unhealthy.
 func countEnd(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) {
 	g := tx.Group(i.Group)
-	stays := i.State == autoscaling.InService || i.State == autoscaling.Standby
 	mayPredateRestore := tx.Hold() != nil // the service may have removed the machine itself
-	if g != nil && stays && !mayPredateRestore && !HasDoneTask(g, i) {
+	if g != nil && IsStaying(i) && !mayPredateRestore && !HasDoneTask(g, i) {
 		CountRefreshFailure(tx, i, reason)
 	}
 }

@@ -87,7 +87,7 @@ var ways = []transitionCase{
 
 	{autoscaling.EnteringStandby, autoscaling.Standby, "deregistered, or the deadline passes", standing},
 	{autoscaling.EnteringStandby, autoscaling.Standby, "deregistered, or the deadline passes", serving + "; enter-standby web instances=i1 decrement; advance 30s; expire; advance 30s; expire"},
-	{autoscaling.EnteringStandby, autoscaling.Terminating, "the machine ends", serving + "; enter-standby web instances=i1; gone i1"},
+	{autoscaling.EnteringStandby, autoscaling.Standby, "deregistered, or the deadline passes", serving + "; enter-standby web instances=i1; gone i1; drive"},
 	{autoscaling.EnteringStandby, autoscaling.Terminating, "removed, or the group deleted", serving + "; enter-standby web instances=i1; remove web instances=i1"},
 	{autoscaling.EnteringStandby, autoscaling.Terminating, "removed, or the group deleted", serving + "; enter-standby web instances=i1; delete web force"},
 
