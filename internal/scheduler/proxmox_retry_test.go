@@ -59,6 +59,23 @@ var unprovenEnds = map[string]func(*pveFixture, autoscaling.UID){
 		f.setDesired("web", 4)
 		f.serves(g, 4)
 	},
+	"the version was edited and restored": func(f *pveFixture, g autoscaling.UID) {
+		f.changeNewMachines(freezeGuest)
+		f.wantRefreshToEnd(g, autoscaling.RefreshFailed)
+		f.setDesired("web", 4)
+		f.serves(g, 4)
+		f.editApp(func(t *autoscaling.Template) { t.UserData = "" })
+		f.editApp(func(t *autoscaling.Template) { t.UserData = "#cloud-config" })
+	},
+	"its rollback has skipped protected machines": func(f *pveFixture, g autoscaling.UID) {
+		f.protectAll(g, func(*autoscaling.Instance) bool { return true })
+		f.must(func(tx *fsm.Tx) error {
+			_, err := f.ops.RollbackGroup(tx, control.GroupRequest{Name: webGroup})
+			return err
+		})
+		f.wantRefreshToEnd(g, autoscaling.RefreshRolledBack)
+		f.protectAll(g, func(*autoscaling.Instance) bool { return false })
+	},
 	"another version has superseded it": func(f *pveFixture, _ autoscaling.UID) {
 		f.editApp(func(t *autoscaling.Template) { t.UserData = "#!/bin/sh" })
 		f.refreshWeb()
@@ -154,5 +171,24 @@ func TestProxmoxRepeatedRefreshDoesNotCompareAVersionWithItself(t *testing.T) {
 		if got := f.View().Group(g).Refresh.Traffic.Old; got != baseline || targets[0].Cohort != "" {
 			t.Errorf("it compares with %+v and the cohort %q", got, targets[0].Cohort)
 		}
+	})
+}
+
+func TestProxmoxRefreshOfAllWatchesTheReplacementsOfItsCanary(t *testing.T) {
+	onProxmox(t, func(_ *testing.T, f *pveFixture) {
+		f.editApp(func(t *autoscaling.Template) { t.UserData = "#cloud-config" })
+		g := f.group("web", 2, withBakeTime(6*time.Minute))
+		f.serves(g, 2)
+		time.Sleep(3 * time.Minute)
+		f.afterEachBoot(2*time.Minute, crashGuest)
+		f.must(func(tx *fsm.Tx) error {
+			_, err := f.ops.RefreshGroup(tx, control.RefreshGroupRequest{Name: webGroup, All: true})
+			return err
+		})
+		time.Sleep(25 * time.Second)
+		f.changeNewMachines(stopAsRoot)
+		f.wantRefreshToEnd(g, autoscaling.RefreshRolledBack)
+		f.With(func(c *pveCluster) { c.OnBoot = nil })
+		time.Sleep(3 * time.Minute) // for the last timer
 	})
 }

@@ -143,6 +143,9 @@ func (d *refreshDecision) canary() *RefreshStep {
 		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshReplacing}
 	case isSettled && d.remaining == 0 && d.capacity == 0 && d.g.Desired == 0: // a scale-in has taken the canary
 		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshSuccessful, message: note.RefreshNothingServes()}
+	case d.remaining == 0 && d.launching != nil:
+	case isSettled && d.remaining == 0 && d.replaced > 0: // other launches have left no place for a canary, and stand in for it
+		return d.wait()
 	case isSettled && d.remaining == 0 && hasRoom:
 		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshSuccessful}
 	case d.lacksSource(), d.capacity == 0 && d.canTakeRestart(): // the canary fills a gap
@@ -197,7 +200,7 @@ func (d *refreshDecision) replace() *RefreshStep {
 	case awaitsSuccessor && d.firstEntry == 0: // the old workers have finished, and no successor serves yet
 		return d.blocked()
 	case d.f.State == autoscaling.RefreshRollingBack:
-		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshRolledBack}
+		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshRolledBack, message: describeKeptRenewals(d.f)}
 	case d.f.Fast:
 		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshSuccessful}
 	case d.keepsClients: // the bake time would end before they have met the new version
@@ -296,10 +299,14 @@ func (d *refreshDecision) endWait() *RefreshStep {
 	if d.f.State != autoscaling.RefreshBaking {
 		return &RefreshStep{kind: stepEndWait, state: autoscaling.RefreshReplacing, instances: d.canaries}
 	}
+	if step, waits := d.awaitAlarms(); waits && !d.f.Approved {
+		return step
+	}
 	step := &RefreshStep{kind: stepEndWait, state: autoscaling.RefreshSuccessful}
 	if is, was := d.traffic.New.Requests, d.traffic.Old.Requests; len(d.g.Balancers) > 0 && min(is, was) < minCompared {
 		step.message = note.RefreshTooLittleTraffic(is, was, minCompared)
 	}
+	step.message = cmp.Or(d.describeStandingAlarm(), step.message)
 	return step
 }
 

@@ -27,16 +27,7 @@ func (t *RefreshTally) failure() note.Note {
 			return note.HostDegraded(h.ID, h.LaunchFailures, h.LaunchError)
 		}
 	}
-	trialStart := t.f.StartTime
-	if t.f.Retries {
-		trialStart = t.f.UnprovenTime
-	}
-	for a := range t.r.AlarmTasks(t.g.UID) {
-		if a.FailsRefresh && a.State == autoscaling.AlarmAlarm && a.StateTime > trialStart {
-			return note.RefreshAlarmed(a.ID, a.StateReason)
-		}
-	}
-	return ""
+	return t.alarmFailure()
 }
 
 // describeFailed returns "" unless that many are more than a tenth of the new instances.

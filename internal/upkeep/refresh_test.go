@@ -301,15 +301,7 @@ func TestRefreshOfAllReplacesTheSameVersionAndPullsItAgain(t *testing.T) {
 }
 
 func TestAlarmThatEntersAlarmFailsTheRefresh(t *testing.T) {
-	d := newDeployment(t, "desired=2", nil)
-	d.MustDo(func(tx *fsm.Tx) error {
-		a := autoscaling.DefaultAlarmTask()
-		a.Metric.Name, a.Comparison, a.Threshold, a.FailsRefresh = "faults", autoscaling.GreaterThan, 1, true
-		_, err := d.Ops.CreateAlarmTask(tx, control.CreateChildRequest[autoscaling.AlarmTask]{
-			Parent: webGroup, NewMeta: control.NewMeta{ID: "faults"}, Record: a,
-		})
-		return err
-	})
+	d := deploymentWithAlarm(t)
 	d.run("report web/faults 5; advance 1s")
 	d.apply("v2") // may be the fix
 	d.want("1 CANARY: 2×v1 1×v2, launches v1")

@@ -34,3 +34,12 @@ func (d *refreshDecision) onlyTries() bool {
 	isNewVersion := d.f.Source.Digest != d.f.Target.Digest
 	return d.f.Is(autoscaling.RefreshCanary) && isNewVersion && isFilled && d.remaining == 0
 }
+
+// describeKeptRenewals returns the warning of a rollback that has no other version or image to return to, or "".
+func describeKeptRenewals(f *autoscaling.RefreshStatus) note.Note {
+	isSame := f.Source.Digest == f.Target.Digest && f.EarlierImage.ImageDigest == ""
+	if !f.All || !f.Promoted || !isSame {
+		return ""
+	}
+	return note.Text("the new instances stay, since there is no earlier version or image to return to")
+}

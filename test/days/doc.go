@@ -68,6 +68,7 @@
 //   - A deploy moves a single-use group without a busy check, and its load rule, to another queue. It may be rolled back.
 //   - A deploy meets a quota that leaves no room for the machine of a launch job.
 //   - From seed 9000 on, the provider refuses calls during the bake time of a deploy.
+//   - From seed 500000 on, an alarm rolls a deploy back, and the user repeats the refresh while the alarm stands.
 //
 // Between episodes, one update drops the busy check and lowers the size below the number of tasks. It has to be refused.
 //

@@ -14,6 +14,8 @@ const (
 	firstEpisodeSeed = 8000
 	// firstOutageSeed is the first seed that also has refuseDuringBakeTime.
 	firstOutageSeed = 9000
+	// firstAlarmSeed is the first seed that also has repeatUnderAlarm.
+	firstAlarmSeed = 500000
 	// episodeTime is the gap between other steps that an episode needs.
 	episodeTime = 45 * time.Minute
 )
@@ -29,6 +31,9 @@ func (d *days) planEpisodes(r dice, pause time.Duration) {
 	choices := episodes
 	if d.seed >= firstOutageSeed {
 		choices = append(slices.Clone(episodes), (*days).refuseDuringBakeTime)
+	}
+	if d.seed >= firstAlarmSeed {
+		choices = append(choices, (*days).repeatUnderAlarm)
 	}
 	d.after(pause, func() {
 		episode := pick(r, choices...)
