@@ -39,8 +39,8 @@ func keptAmong(mounts []mount.Mount) (names []string) {
 	return names
 }
 
-// checkInheritsAlone refuses to start a second writer of an inherited volume, or of a kept one that another cluster
-// still writes. No configuration names it, so the leader may not know that the container has it.
+// checkInheritsAlone refuses to start a second writer of an inherited volume, or of a kept one that its group or another
+// cluster writes. No configuration of that group names it, so the leader may not know that the container has it.
 func (e *engine) checkInheritsAlone(ctx context.Context, c *container.InspectResponse) error {
 	labels := c.Config.Labels
 	inherited := strings.Fields(labels[labelInherited])
@@ -55,6 +55,10 @@ func (e *engine) checkInheritsAlone(ctx context.Context, c *container.InspectRes
 	users, err := e.volumeUsers(ctx, containers)
 	if err != nil {
 		return err
+	}
+	inheritedBy := map[string][]string{}
+	for _, other := range containers {
+		inheritedBy[other.ID] = strings.Fields(other.Labels[labelInherited])
 	}
 	for _, name := range names {
 		for _, u := range users[name] {
@@ -73,6 +77,9 @@ func (e *engine) checkInheritsAlone(ctx context.Context, c *container.InspectRes
 			case u.Group != "" && slices.Contains(inherited, name):
 				return providers.Errorf(providers.Failed, "host %s: container %s of group %s writes volume %s, which was "+
 					"kept for this group: stop that group, or give this one another name", e.host, u.Name, path.Base(u.Group), name)
+			case !isJob(labels) && slices.Contains(inheritedBy[u.MachineID], name):
+				return providers.Errorf(providers.Failed, "host %s: container %s of the exclusive group %s writes its kept "+
+					"volume %s: stop that group, or mount the volume read-only", e.host, u.Name, path.Base(u.Group), name)
 			}
 		}
 	}

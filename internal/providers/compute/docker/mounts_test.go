@@ -238,6 +238,11 @@ func refusesSecondWriterOfKept(r *volumeRig, pg string) {
 	r.remove(renamed)
 	_, err = r.p.Start(r.Context(), fence(1), testHost, m.Instance)
 	succeed(r.T, err)
+
+	launch(r.T, r.p, inGroup("reader", r.ordinary(testImage, kept+":/x:ro")))
+	raised := r.create(inGroup("renamed", r.ordinary(pg, kept+":/data/pg")))
+	_, err = r.p.Start(r.Context(), fence(1), testHost, raised.Instance)
+	contracttest.WantError(r.T, err, providers.Failed, m.Instance, kept)
 }
 
 func followsOuterVolume(r *volumeRig, pg string) {
