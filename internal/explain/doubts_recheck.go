@@ -1,8 +1,11 @@
 package explain
 
 import (
+	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
+	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
@@ -18,11 +21,40 @@ type Recheck struct {
 	Machines  []string
 	// Names are the service names that those machines resolve. Each needs a relay on the host.
 	Names []string
+	Ports []ServedPort
 
 	// The caller fills in the answer.
 	IsAnswered bool
 	Glances    map[string]autoscaling.Glance
 	DownNames  []string
+	// ClosedPorts are those that have not opened again since a restart.
+	ClosedPorts []ServedPort
+}
+
+// ServedPort is a port of a machine that a service name or a pool leads to.
+type ServedPort struct {
+	Machine string
+	Port    int32
+	Address string
+	// ServedFor is how long the instance has been in service.
+	ServedFor time.Duration
+}
+
+func servedPorts(i *autoscaling.Instance, now autoscaling.Time) (served []ServedPort) {
+	ports := slices.Clone(i.OpenPorts())
+	for _, b := range i.Balancers {
+		if b.Checked && !slices.Contains(ports, b.Port) {
+			ports = append(ports, b.Port)
+		}
+	}
+	for _, port := range ports {
+		text, at, _ := i.Reach(port)
+		if ip, err := netip.ParseAddr(text); err == nil {
+			address := netip.AddrPortFrom(ip, uint16(at)).String()
+			served = append(served, ServedPort{Machine: i.MachineID, Port: port, Address: address, ServedFor: now.Sub(i.StateTime)})
+		}
+	}
+	return served
 }
 
 // Rechecks returns a Recheck for each host on which the group serves, unless the state already shows that it is short.
@@ -47,6 +79,7 @@ func Rechecks(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (recheck
 			rechecks = append(rechecks, byHost[key])
 		}
 		byHost[key].Machines = append(byHost[key].Machines, i.MachineID)
+		byHost[key].Ports = append(byHost[key].Ports, servedPorts(i, now)...)
 		if i.NameUse != autoscaling.NamesUnknown {
 			byHost[key].Names = names
 		}
@@ -57,14 +90,18 @@ func Rechecks(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (recheck
 // RecheckDoubts returns what the answers have against the group. It judges the capacity as if the state knew them.
 func RecheckDoubts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, rechecks []*Recheck) (doubts []Doubt) {
 	glances := map[string]autoscaling.Glance{}
+	closedPorts := map[string]int32{}
 	for _, recheck := range rechecks {
 		maps.Copy(glances, recheck.Glances)
+		for _, port := range recheck.ClosedPorts {
+			closedPorts[port.Machine] = port.Port
+		}
 	}
 	t := newExplainer(r, g, now)
 	down := map[string]bool{}
 	var reason string
 	for i := range t.Instances(g.UID) {
-		if what := t.describeGlance(i, glances[i.MachineID]); what != "" && t.serves(i) {
+		if what := t.describeGlance(i, glances[i.MachineID], closedPorts[i.MachineID]); what != "" && t.serves(i) {
 			down[i.MachineID] = true
 			reason = "instance " + string(i.ID) + " " + what
 		}
@@ -84,7 +121,7 @@ func RecheckDoubts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, rec
 }
 
 // describeGlance returns why the instance does not serve although its record says so, or "".
-func (t *explainer) describeGlance(i *autoscaling.Instance, glance autoscaling.Glance) string {
+func (t *explainer) describeGlance(i *autoscaling.Instance, glance autoscaling.Glance, closedPort int32) string {
 	heedsCheck := i.HeedsCheck && i.Check != autoscaling.CheckNone
 	hasRunLonger := t.now.Sub(i.StateTime) > settleTime
 	switch {
@@ -92,7 +129,9 @@ func (t *explainer) describeGlance(i *autoscaling.Instance, glance autoscaling.G
 		return "no longer runs"
 	case glance.AwaitsCheck && heedsCheck:
 		return "does not pass its health check"
-	case glance.HasJustStarted && hasRunLonger:
+	case closedPort != 0:
+		return fmt.Sprintf("does not listen on port %d", closedPort)
+	case glance.MayHaveStartedWithin(settleTime) && hasRunLonger && !glance.PassesCheck:
 		return "has just been restarted"
 	}
 	return ""

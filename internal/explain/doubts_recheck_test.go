@@ -14,7 +14,7 @@ func TestTheAnswersOfHostsCountBeforeTheStateKnowsThem(t *testing.T) {
 	s.want(size)
 	s.Drive()
 	down := autoscaling.Glance{IsDown: true}
-	young := autoscaling.Glance{HasJustStarted: true}
+	young := autoscaling.Glance{Uptime: time.Second}
 	for _, test := range []struct {
 		name       string
 		singleUse  bool
@@ -73,6 +73,24 @@ func TestANameWithoutItsRelayIsADoubt(t *testing.T) {
 	rechecks[0].DownNames = rechecks[0].Names
 	doubts := RecheckDoubts(r, s.Group("web"), s.Now, rechecks)
 	if len(doubts) != 1 || doubts[0].Code != "NAMES_LATE" {
+		t.Errorf("the doubts are %+v", doubts)
+	}
+}
+
+func TestAPortThatStaysClosedAfterARestartIsADoubt(t *testing.T) {
+	s := newStory(t)
+	s.want(1)
+	s.Drive()
+	s.alter(func(g *autoscaling.Group, i *autoscaling.Instance) {
+		g.ServiceNames = []string{"web"}
+		i.SetNaming(&autoscaling.Naming{State: autoscaling.AttachmentActive, OpenPorts: []int32{8080}})
+	})
+	r := s.View().Reader
+	rechecks := Rechecks(r, s.Group("web"), s.Now)
+	rechecks[0].IsAnswered = true
+	rechecks[0].ClosedPorts = rechecks[0].Ports
+	doubts := RecheckDoubts(r, s.Group("web"), s.Now, rechecks)
+	if len(doubts) != 1 || !strings.HasSuffix(doubts[0].Reason, "does not listen on port 8080") {
 		t.Errorf("the doubts are %+v", doubts)
 	}
 }

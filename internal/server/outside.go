@@ -26,6 +26,7 @@ type outside struct {
 	edges         map[string]*builtin.Edge // the built-in ones of the balancers
 	reports       *peerReports             // what the nodes report of those
 	requests      *requestlog.Log          // the recent ones of this node; set by shareNode
+	ports         portChecker
 	closers       []io.Closer
 }
 

@@ -30,10 +30,11 @@ func (o *outside) hasEnded(ctx context.Context, i *autoscaling.Instance) (bool, 
 func (o *outside) recheck(ctx context.Context, c *explain.Recheck) (err error) {
 	switch p := o.compute[c.Provider].(type) {
 	case *docker.Provider:
-		if c.Glances, err = p.Glance(ctx, c.Host, c.Machines); err != nil || len(c.Names) == 0 {
-			return err
+		c.Glances, err = p.Glance(ctx, c.Host, c.Machines)
+		if err == nil && len(c.Names) > 0 {
+			c.DownNames, err = p.NamesWithoutRelay(ctx, c.Host, c.Cluster, c.Namespace, c.Names)
 		}
-		c.DownNames, err = p.NamesWithoutRelay(ctx, c.Host, c.Cluster, c.Namespace, c.Names)
+		c.ClosedPorts = o.ports.closedPorts(ctx, c)
 	case *process.Provider:
 		listing, _ := p.List(ctx, c.Host, c.Cluster) // the processes may be those of another computer
 		c.Glances = map[string]autoscaling.Glance{}

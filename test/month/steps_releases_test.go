@@ -28,7 +28,7 @@ func releaseSteps() []step {
 		{"post_start and pre_stop", 1, aside(plain, useHookKeys)},
 		{"several services of one build", 1, repeatBuild},
 		{"a tag gains a VOLUME, and refresh --all", 1, moveTag},
-		{"an apply right after docker stop", 1, applyAfterStop},
+		{"an apply right after docker stop or restart", 1, applyAfterStop},
 	}
 }
 
@@ -51,6 +51,10 @@ func applyAfterStop(m *month) bool {
 		return false
 	}
 	m.prepare(m.project)
+	m.applyAfterRestart(own[0])
+	if own = containersOf(g, m.containers()); len(own) == 0 {
+		return true
+	}
 	m.remark("a container of %s is stopped by hand", g)
 	_, err := own[0].host.Client.ContainerStop(m.Context(), own[0].id, client.ContainerStopOptions{})
 	m.must(err)
@@ -60,6 +64,17 @@ func applyAfterStop(m *month) bool {
 	}
 	m.apply(m.project)
 	return true
+}
+
+// applyAfterRestart restarts a container by hand, which then takes 20 s to open its port.
+func (m *month) applyAfterRestart(c container) {
+	m.remark("a container of %s is restarted by hand, and starts slowly", c.groupID)
+	m.must(c.host.Command("nsenter", "-t", fmt.Sprint(c.pid), "-m", "/sh", "-c", ": >/slow").Run())
+	_, err := c.host.Client.ContainerRestart(m.Context(), c.id, client.ContainerRestartOptions{})
+	m.must(err)
+	if applied := m.applyFor(uninterrupted, m.project); !applied.failed() {
+		m.checkReady(m.project)
+	}
 }
 
 // failRelease returns a step whose release gives served paths to a new service, and has a fault.

@@ -13,7 +13,10 @@ serve)
 		echo "$identity" >"/www$path/index.html"
 	done
 	wget -q -O - --post-data "$identity" "$RECEIVER/starts" &
-	httpd -f -p 8080 -h /www &
+	(
+		[ ! -e /slow ] || sleep 20
+		httpd -f -p 8080 -h /www
+	) &
 	wait
 	;;
 migrate) wget -q -O - --post-data "$identity" "$RECEIVER/tasks" ;;

@@ -4,6 +4,7 @@ import (
 	"context"
 	"regexp"
 	"slices"
+	"time"
 
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
@@ -12,8 +13,8 @@ import (
 	"github.com/asctl/as/internal/providers"
 )
 
-// youngStatus matches the status of a container in its first 10 s. A listing has no other time of the last start.
-var youngStatus = regexp.MustCompile(`^Up (Less than a second|\d seconds?)`)
+// youngStatus matches the status of a container in its first hour. A listing has no other time of the last start.
+var youngStatus = regexp.MustCompile(`^Up (Less than a|About a|\d+) (second|minute)`)
 
 // Glance returns how the containers are, by id. Unlike List, it makes one request, and changes nothing.
 func (p *Provider) Glance(ctx context.Context, host string, ids []string) (map[string]autoscaling.Glance, error) {
@@ -36,10 +37,26 @@ func (p *Provider) Glance(ctx context.Context, host string, ids []string) (map[s
 func glanceAt(c container.Summary) autoscaling.Glance {
 	check := listedCheck(c)
 	return autoscaling.Glance{
-		IsDown:         c.State != container.StateRunning,
-		AwaitsCheck:    check == providers.CheckStarting || check == providers.CheckFailing,
-		HasJustStarted: check != providers.CheckPassing && youngStatus.MatchString(c.Status),
+		IsDown:      c.State != container.StateRunning,
+		AwaitsCheck: check == providers.CheckStarting || check == providers.CheckFailing,
+		PassesCheck: check == providers.CheckPassing,
+		Uptime:      listedUptime(c.Status),
 	}
+}
+
+// listedUptime returns the least uptime that has this status, or 0 after the first hour.
+func listedUptime(status string) time.Duration {
+	match := youngStatus.FindStringSubmatch(status)
+	switch {
+	case match == nil:
+		return 0
+	case match[1] == "Less than a":
+		return time.Nanosecond
+	case match[1] == "About a":
+		return time.Minute
+	}
+	uptime, _ := time.ParseDuration(match[1] + match[2][:1]) // such as 5s or 5m
+	return uptime
 }
 
 // NamesWithoutRelay returns those of the namespace's service names whose relays do not run on the host.
