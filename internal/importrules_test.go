@@ -51,6 +51,7 @@ var rules = []rule{
 	{"internal/simulate", []string{"internal/autoscaling"}, "it runs the leader's decisions in a model, without a server"},
 	{"internal/control/controltest", with(decisions, "internal/plan"), "it drives all decisions in tests, by the leader's path"},
 	{"internal/explain", decisions, "explanations follow from the state, by the functions that decide"},
+	{"internal/winddown", decisions, "it orders the deletions of an ending cluster; the scheduler carries them out"},
 	{"internal/alerting", with(state, "internal/explain"), "it decides which findings are told; it neither finds nor sends them"},
 	{"internal/alerting/lookout", with(state, "internal/alerting"), "the leader's loop around those decisions"},
 	{"internal/diskwatch", []string{"internal/autoscaling", "internal/explain", "internal/providers"}, "it measures hosts for a finding"},
@@ -165,7 +166,7 @@ var pure = []string{
 	"internal/autoscaling/hostplan", "internal/autoscaling/overload", "internal/autoscaling/phrase", "internal/volumes",
 	"internal/fsm", "internal/lifecycle", "internal/volumes/moves", "internal/volumes/backups", "internal/upkeep", "internal/reports", "internal/ownership",
 	"internal/control", "internal/explain", "internal/plan",
-	"internal/redact", "internal/access", "internal/simulate", "internal/acme/renewal",
+	"internal/redact", "internal/access", "internal/simulate", "internal/acme/renewal", "internal/winddown",
 	"internal/volumes/inspect", "internal/volumes/dumps", "internal/alerting", "cmd/asctl/compose/translate", "cmd/asctl/compose/data", "cmd/asctl/compose/apply",
 }
 

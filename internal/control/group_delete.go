@@ -49,6 +49,13 @@ func (o Operations) DeleteGroup(tx *fsm.Tx, req DeleteGroupRequest) (*autoscalin
 	return o.deleteGroup(tx, *g, req, &a), nil
 }
 
+// DeleteGroupRegardless deletes a group with force, whatever protects or needs it. It is for a cluster that ends.
+func (o Operations) DeleteGroupRegardless(tx *fsm.Tx, g *autoscaling.Group, caller Caller) {
+	a := newManualRequest(caller, note.GroupDeleted(caller.name(), g.ID))
+	a.kind = autoscaling.DeleteGroup
+	o.deleteGroup(tx, *g, DeleteGroupRequest{Caller: caller, Force: true}, &a)
+}
+
 // skipHooks ends the waits of a running deletion in terminate hooks.
 func skipHooks(tx *fsm.Tx, g *autoscaling.Group, caller string) *autoscaling.Activity {
 	tx.ChangeGroup(g.UID, func(g *autoscaling.Group) bool {

@@ -94,28 +94,17 @@ func (n *Node) removeTemporary() error {
 	return errors.Join(err, os.RemoveAll(n.config.temporary))
 }
 
-// removeMachines stops the programs of all hosts before it removes any, since each may need the others to the end.
+// removeMachines removes what windDown has left on all hosts.
 func (n *Node) removeMachines(fence providers.Fence) error {
 	var errs []error
-	var all []providers.Machine
-	var removals []func() error
 	for _, c := range n.outside.compute {
 		ctx, cancel := cleanUpContext()
 		hosts, err := providers.HostsOf(ctx, c)
+		cancel()
 		errs = append(errs, err)
 		for _, h := range hosts {
-			listing, err := c.List(ctx, h.ID, fence.Cluster)
-			errs = append(errs, err)
-			if runsPrograms(c) {
-				all = append(all, listing.Machines...)
-			}
-			removals = append(removals, func() error { return n.clearHost(c, fence, h.ID, listing.Machines) })
+			errs = append(errs, n.clearHost(c, fence, h.ID))
 		}
-		cancel()
-	}
-	n.stopPrograms(fence, all)
-	for _, remove := range removals {
-		errs = append(errs, remove())
 	}
 	return errors.Join(errs...)
 }
@@ -125,10 +114,11 @@ func cleanUpContext() (context.Context, context.CancelFunc) {
 }
 
 // clearHost removes the cluster's machines from a host.
-func (n *Node) clearHost(c providers.Compute, fence providers.Fence, host string, machines []providers.Machine) (err error) {
+func (n *Node) clearHost(c providers.Compute, fence providers.Fence, host string) error {
 	ctx, cancel := cleanUpContext()
 	defer cancel()
-	for _, m := range machines {
+	listing, err := c.List(ctx, host, fence.Cluster)
+	for _, m := range listing.Machines {
 		err = errors.Join(err, n.forgetMachine(ctx, c, fence, host, m.Instance))
 	}
 	return errors.Join(err, leaveEngine(ctx, c, fence, host))

@@ -5,17 +5,11 @@ import (
 	"net"
 	"net/http"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"google.golang.org/protobuf/types/known/fieldmaskpb"
-
-	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/balancer/builtin"
-	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
 // serveEmptyEngine serves a Docker Engine that has nothing. The channel gets the labels of the first volume created.
@@ -71,41 +65,5 @@ func testMarksItsOwnEngine(t *testing.T, dataDir string) {
 		}
 	case <-time.After(30 * time.Second):
 		t.Error("the running node has not marked its engine")
-	}
-}
-
-func TestWorkersStopBeforeTheServicesThatTheyUse(t *testing.T) {
-	c := dev(t)
-	node, _ := runNode(t, c)
-	serveGroupWith(t, c, "db", &pb.Configuration{Provider: "sim", Ports: []int32{5432}}, nil)
-	metrics := serveGroupWith(t, c, "metrics", &pb.Configuration{Provider: "sim", Ports: []int32{9100}}, nil)
-	serveGroupWith(t, c, "api", &pb.Configuration{Provider: "sim", Ports: []int32{8000}}, nil)
-	_, err := pb.NewGroupServiceClient(connect(t, c)).UpdateGroup(t.Context(), &pb.UpdateGroupRequest{
-		Group:      &pb.Group{Name: metrics, Labels: map[string]string{autoscaling.DependsOnLabel: "api,gone"}},
-		UpdateMask: &fieldmaskpb.FieldMask{Paths: []string{"labels"}},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	serveGroupWith(t, c, "checked", &pb.Configuration{Provider: "sim", Ports: []int32{8080}}, &pb.BusyCheck{Metric: "busy"})
-	serveGroupWith(t, c, "portless", &pb.Configuration{Provider: "sim"}, nil)
-	view := node.cluster.View()
-	var machines []providers.Machine
-	for g := range view.Groups("default") {
-		for i := range view.Instances(g.UID) {
-			machines = append(machines, providers.Machine{Instance: string(i.ID)})
-		}
-	}
-	var got []string
-	for _, instances := range stopOrder(view.Reader, machines) {
-		var groups []string
-		for _, i := range instances {
-			groups = append(groups, view.Group(i.Group).ID)
-		}
-		slices.Sort(groups)
-		got = append(got, strings.Join(groups, " and "))
-	}
-	if want := []string{"checked and portless", "metrics", "api", "db"}; !slices.Equal(got, want) {
-		t.Errorf("the groups stop in the order %q, want %q", got, want)
 	}
 }

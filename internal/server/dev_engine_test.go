@@ -90,10 +90,10 @@ func TestContainersGetTheirStopTimeoutsUntilASecondSignal(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
 	await(t, ctx, "only one container runs", func() bool { return len(listContainers(t, engine, false)) == 1 })
-	log, _ := os.ReadFile(logFile.Name())
-	if !strings.Contains(string(log), "group=default/long timeout=1h0m0s") {
-		t.Errorf("the log does not say what the node waits for:\n%s", log)
-	}
+	await(t, ctx, "the log says what the node waits for", func() bool {
+		log, _ := os.ReadFile(logFile.Name())
+		return strings.Contains(string(log), "has 1h0m0s to stop")
+	})
 	select {
 	case <-stopped:
 		t.Error("the node has not waited for the container with the long timeout")

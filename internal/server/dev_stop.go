@@ -1,87 +1,89 @@
 package server
 
 import (
-	"context"
-	"sync"
+	"slices"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
-	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/providers/compute/docker"
-	"github.com/asctl/as/internal/providers/compute/process"
+	"github.com/asctl/as/internal/providers/compute/sim"
+	"github.com/asctl/as/internal/winddown"
 )
 
-// exitPollPause is the time between two looks at a program that has had its stop signal.
-const exitPollPause = 200 * time.Millisecond
+const (
+	// windDownPause is the time between two checks of the groups that end.
+	windDownPause = 50 * time.Millisecond
+	// quietWait is how long the node waits for a group before its log says why.
+	quietWait = time.Second
+)
 
-// runsPrograms reports whether the provider's machines are containers or processes.
-func runsPrograms(c providers.Compute) bool {
-	_, isDocker := c.(*docker.Provider)
-	_, isProcess := c.(*process.Provider)
-	return isDocker || isProcess
-}
-
-// stopPrograms lets the programs of an ending --dev node finish their tasks and save their data, before they are removed.
-// Each gets the signal and the time of a scale-in. A further Ctrl-C ends only the present wait, so that a worker that hangs
-// costs no database its orderly stop.
-func (n *Node) stopPrograms(fence providers.Fence, all []providers.Machine) {
-	r := n.cluster.View().Reader
-	for _, instances := range stopOrder(r, all) {
-		ctx, cancel := context.WithCancel(context.Background())
-		var stops sync.WaitGroup
-		for _, i := range instances {
-			stops.Go(func() { n.stopProgram(ctx, n.outside.compute[i.Provider], fence, r.Group(i.Group), i) })
-		}
-		stopped := make(chan struct{})
-		go func() {
-			stops.Wait()
-			close(stopped)
-		}()
-		select {
-		case <-stopped:
-		case <-n.config.StopNow:
-		}
-		cancel()
-		<-stopped
+// windDown ends the groups of a node whose state is in memory, while its API, pools and scheduler still run.
+func (n *Node) windDown() {
+	if n.config.temporary == "" {
+		return
 	}
-}
-
-// stopProgram returns when the program has ended or had its time. It sends no second signal, at which many workers abandon
-// their task. The removal that follows reports what fails.
-func (n *Node) stopProgram(ctx context.Context, c providers.Compute, fence providers.Fence, g *autoscaling.Group, i *autoscaling.Instance) {
-	timeout := lifecycle.StopTimeout(i)
-	mayBeBusy := lifecycle.MayBeBusy(g, i)
-	if mayBeBusy {
-		timeout = max(timeout, lifecycle.MaxBusyTime(g, i))
-	}
-	n.log.Info("waiting for an instance to stop; press Ctrl-C again to go on without it",
-		"instance", i.ID, "group", g.Namespace+"/"+g.ID, "timeout", timeout)
-	switch isStopping := i.Step == autoscaling.StepStop; {
-	case isStopping && !lifecycle.NeedsSignal(i):
-		n.awaitExit(ctx, i, timeout, func(context.Context) error { return nil })
-	case isStopping, mayBeBusy:
-		signal := func(ctx context.Context) error {
-			return c.(providers.Signaller).Signal(ctx, fence, i.Host, string(i.ID))
-		}
-		n.awaitExit(ctx, i, timeout, signal)
-	default:
-		ctx, cancel := context.WithTimeout(ctx, timeout+devCleanUpTimeout)
-		defer cancel()
-		_ = c.Stop(ctx, fence, i.Host, string(i.ID), timeout)
-	}
-}
-
-// awaitExit calls signal until that succeeds, and returns when the program has ended or the timeout has passed.
-func (n *Node) awaitExit(ctx context.Context, i *autoscaling.Instance, timeout time.Duration, signal func(context.Context) error) {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	isSent := false
-	for {
-		isSent = isSent || signal(ctx) == nil
-		hasEnded, _ := n.outside.hasEnded(ctx, i) // the next look may succeed
-		if hasEnded || providers.Pause(ctx, exitPollPause) != nil {
+	n.windsDown.Store(true)
+	hadTurn := map[autoscaling.UID]bool{}
+	for { // each group has one turn
+		r := n.cluster.View().Reader
+		left := slices.DeleteFunc(slices.Collect(r.Groups("")), func(g *autoscaling.Group) bool {
+			_, isSimulated := n.config.Providers.Compute[lifecycle.ProviderOf(r, g)].(*sim.Settings)
+			return isSimulated || hadTurn[g.UID]
+		})
+		if len(left) == 0 {
 			return
 		}
+		next := winddown.Next(r, left)
+		n.endGroups(next)
+		for _, g := range next {
+			hadTurn[g.UID] = true
+		}
 	}
+}
+
+// endGroups returns when the groups have ended. A further Ctrl-C ends only this wait, so that a worker that hangs costs
+// no database its orderly stop.
+func (n *Node) endGroups(groups []*autoscaling.Group) {
+	start := time.Now()
+	logged := map[autoscaling.UID]string{}
+	for { // Advance gives up on what is stuck
+		waits := false
+		for _, g := range groups {
+			awaited := n.advanceEnd(g)
+			if awaited == "" {
+				continue
+			}
+			waits = true
+			if awaited != logged[g.UID] && time.Since(start) > quietWait {
+				logged[g.UID] = awaited
+				n.log.Info("waiting for a group to end; press Ctrl-C again to go on without it",
+					"group", g.Namespace+"/"+g.ID, "reason", awaited)
+			}
+		}
+		if !waits {
+			return
+		}
+		select {
+		case <-n.config.StopNow:
+			return
+		case <-time.After(windDownPause):
+		}
+	}
+}
+
+// advanceEnd returns what the group's end waits for, or "".
+func (n *Node) advanceEnd(g *autoscaling.Group) string {
+	ctx, cancel := cleanUpContext()
+	defer cancel()
+	var awaited string
+	err := n.cluster.Do(ctx, func(tx *fsm.Tx) (err error) {
+		awaited, err = winddown.Advance(tx, n.scheduler.Operations, g.UID)
+		return err
+	})
+	if err != nil {
+		n.log.Warn("a group cannot end in order", "group", g.Namespace+"/"+g.ID, "error", err)
+		return ""
+	}
+	return awaited
 }

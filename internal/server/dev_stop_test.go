@@ -4,14 +4,17 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/asctl/as/internal/autoscaling"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -54,6 +57,48 @@ func TestProcessesFinishAfterOneSignalWhenTheNodeEnds(t *testing.T) {
 			t.Errorf("%s has noted %q", group, got)
 		}
 	}
+}
+
+func TestAProtectedWorkerEndsItsTaskWhenTheNodeEnds(t *testing.T) {
+	c := dev(t)
+	c.DataDir = ""
+	if err := c.PrepareDev(); err != nil {
+		t.Fatal(err)
+	}
+	node, stop := runNode(t, c)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	sleeps := &pb.Configuration{Provider: "local", Command: []string{"sleep", "600"}}
+	worker := serveGroupWith(t, c, "worker", sleeps, nil)
+	serveGroupWith(t, c, "idle", sleeps, nil)
+	view := node.cluster.View()
+	i := slices.Collect(view.Instances(view.GroupByID("default", "worker").UID))[0]
+	instances := pb.NewInstanceServiceClient(connect(t, c))
+	protect := func(duration *durationpb.Duration) {
+		t.Helper()
+		_, err := instances.SetInstanceProtection(ctx, &pb.SetInstanceProtectionRequest{
+			Parent: worker, Instances: []string{string(i.ID)}, Protected: duration != nil, ExpireAfter: duration,
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	protect(durationpb.New(time.Minute))
+
+	var stopping sync.WaitGroup
+	stopping.Go(stop)
+	defer stopping.Wait()
+	hasEnded := func(i *autoscaling.Instance) bool {
+		has, _ := node.outside.hasEnded(ctx, i)
+		return has
+	}
+	idle := slices.Collect(view.Instances(view.GroupByID("default", "idle").UID))[0]
+	await(t, ctx, "the idle worker has ended", func() bool { return hasEnded(idle) })
+	protect(durationpb.New(time.Minute))
+	if hasEnded(i) {
+		t.Error("the protected worker has been stopped")
+	}
+	protect(nil)
 }
 
 func TestAGroupIsNotReadyRightAfterItsProcessHasEnded(t *testing.T) {

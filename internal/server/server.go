@@ -81,6 +81,7 @@ type Node struct {
 	lacking          atomic.Value // []string; see watchLacks
 	expiring         atomic.Value // []autoscaling.Condition; see watchExpiry
 	bootstrapPending atomic.Bool  // BootstrapFile has not been checked against a current state yet
+	windsDown        atomic.Bool
 }
 
 // New builds a node. It opens directories and starts nothing.
@@ -172,6 +173,7 @@ func (n *Node) build() error {
 	operations.Ownership.AccessControl = c.AuthEnabled
 	operations.TakesHosts = c.Providers.takesBoughtHosts
 	operations.Revives = n.platform.revives
+	operations.WindsDown = n.windsDown.Load
 	operations.CheckRedisQuery = redis.CheckQuery
 	operations.CheckJQ = httpjson.CheckJQ
 	if err := cmp.Or(n.openACMEPools(), n.openTraces()); err != nil {
@@ -355,12 +357,13 @@ func (n *Node) Run(ctx context.Context) (err error) {
 	}
 
 	failure := r.wait(ctx)
-	n.draining.begin()
 	r.stop("systemd")
-	n.api.SetServing(false)
 	if failure == nil {
 		n.log.Info("stopping", "node", n.config.NodeID)
+		n.windDown()
 	}
+	n.draining.begin()
+	n.api.SetServing(false)
 	n.delayStop(ctx)
 	// The order matters: first the next leader takes over, then calls and watches end, then traffic, which needs the
 	// applied state, and Raft last.

@@ -1,0 +1,88 @@
+package winddown
+
+import (
+	"fmt"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/upkeep"
+)
+
+// Advance takes the next step toward the group's end. It returns what that end waits for, or "" if nothing is worth
+// waiting for any more.
+func Advance(tx *fsm.Tx, ops control.Operations, group autoscaling.UID) (awaited string, err error) {
+	g := tx.Group(group)
+	if g == nil || g.State == autoscaling.GroupDeleted || tx.Hold() != nil {
+		return "", nil
+	}
+	if g.State == autoscaling.GroupDeleting {
+		return describeRemoval(tx.Reader, g, tx.Now()), nil
+	}
+	caller := control.Caller{Principal: "the ending node"}
+	task := describeTask(tx.Reader, g, tx.Now())
+	if task == "" {
+		ops.DeleteGroupRegardless(tx, g, caller)
+		return describeRemoval(tx.Reader, tx.Group(group), tx.Now()), nil
+	}
+	if g.SingleUse { // each further instance would take another task
+		name := control.GroupName{Namespace: g.Namespace, ID: g.ID}
+		_, err = ops.PauseGroup(tx, control.GroupRequest{Caller: caller, Name: name})
+	}
+	return task, err
+}
+
+// describeTask returns the work that the group's deletion would cut, or "". A deletion itself spares busy instances.
+func describeTask(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) string {
+	if lifecycle.AwaitsMove(r, g) {
+		return "its volumes are being moved or restored"
+	}
+	for j := range r.Jobs(g.UID) {
+		if j.State == autoscaling.InService && !isStuck(r, g, j, now) {
+			return fmt.Sprintf("job %s runs, for at most %s", j.ID, j.Job.Spec.TimeoutOrDefault())
+		}
+	}
+	for i := range r.Instances(g.UID) {
+		switch {
+		case !lifecycle.IsStaying(i), i.OnlyReleased(), isStuck(r, g, i, now):
+		case i.HasProtectedTask():
+			return fmt.Sprintf("instance %s is protected until %s", i.ID, i.NextProtectionExpiry())
+		case lifecycle.MayHaveTask(r, g, i):
+			return fmt.Sprintf("the single-use instance %s may have a task", i.ID)
+		}
+	}
+	return ""
+}
+
+// describeRemoval returns what the first machine that still leaves waits for, or "".
+func describeRemoval(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) string {
+	for a := range lifecycle.PendingActions(r, g.UID) {
+		if !isStuck(r, g, r.Instance(g.UID, a.Instance), now) {
+			return fmt.Sprintf("instance %s waits for hook %s", a.Instance, a.Hook)
+		}
+	}
+	for i := range r.InstancesAndJobs(g.UID) {
+		switch {
+		case isStuck(r, g, i, now):
+		case i.IsFinishing():
+			return fmt.Sprintf("instance %s has %s to end its task", i.ID, i.Finish().Limit)
+		case i.Step == autoscaling.StepStop:
+			return fmt.Sprintf("instance %s has %s to stop", i.ID, lifecycle.StopTimeout(i))
+		case i.Step == autoscaling.StepDrain:
+			return fmt.Sprintf("instance %s ends its requests", i.ID)
+		default:
+			return fmt.Sprintf("instance %s is being removed", i.ID)
+		}
+	}
+	return ""
+}
+
+// isStuck reports whether the instance may never get any further. The node has to end even if a provider is down.
+func isStuck(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
+	h := r.Host(i.Provider, i.Host)
+	isOnSilentHost := h != nil && h.IsSilent()
+	failsAfterStop := i.State == autoscaling.TerminatingProceed && i.Step != autoscaling.StepStop && i.Attempts > 0
+	isOverdue, _ := upkeep.OverdueSince(g, i, now)
+	return i.HostLost || isOnSilentHost || failsAfterStop || isOverdue
+}
