@@ -56,6 +56,7 @@ func (v *VM) status() object {
 		s["uptime"] = int(time.Since(v.Started).Seconds())
 		s["cpu"] = v.CPU
 	}
+	s["qmpstatus"] = s["status"]
 	if v.Runs() && v.Boots == 0 { // for a backup
 		s["qmpstatus"] = "prelaunch"
 	}
@@ -92,9 +93,8 @@ func (c *Cluster) report() {
 		v.statistics = v.status()
 		v.statistics["maxcpu"] = max(1, number(v.Config["cores"]))
 		delete(v.statistics, "lock")
-		if halt, ok := v.statistics["qmpstatus"]; ok {
-			v.statistics["status"] = halt
-		}
+		v.statistics["status"] = v.statistics["qmpstatus"]
+		delete(v.statistics, "qmpstatus")
 	}
 }
 

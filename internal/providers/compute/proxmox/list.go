@@ -137,6 +137,7 @@ func (p *platform) check(ctx context.Context, s *overview, node string, vms []vm
 		mayBeHalted := now.Lock == backupLock || guest.isHalted()
 		hasBooted := v.mark.Stage != cloned && !mayBeHalted
 		isRecent := time.Since(v.readTime) < rereadPause
+		isUnconfirmed := now.QMPStatus == "" && p.mayBeFrozen(s, v, now)
 		switch {
 		case !isThere:
 		case v.mark.Stage == cloned && isRecent && !now.runs():
@@ -145,6 +146,8 @@ func (p *platform) check(ctx context.Context, s *overview, node string, vms []vm
 			v.frozenTime = s.time
 			p.remember(v)
 			servers[v.VMID] = v.mark.server(cloud.Unreachable)
+		case hasBooted && isUnconfirmed:
+			servers[v.VMID] = p.lastSeenServer(s, v, now)
 		case hasBooted && now.runs():
 			v.server = v.mark.server(cloud.Running)
 			p.remember(v)
@@ -163,20 +166,6 @@ func (p *platform) check(ctx context.Context, s *overview, node string, vms []vm
 		}
 	}
 	return servers, nil
-}
-
-// presentStatus returns the machines of a node. The process of a frozen guest runs too, so QEMU is asked where the
-// statistics do not vouch for a guest that they could know by now.
-func (p *platform) presentStatus(ctx context.Context, s *overview, node string, vms []vm) (map[int]resource, error) {
-	present, err := p.api.vmsOf(ctx, node, byProcess)
-	mayBeFrozen := func(v vm) bool {
-		now := present[v.VMID]
-		return now.runs() && now.Uptime >= statisticsAge.Seconds() && !p.stillRuns(s, v)
-	}
-	if err != nil || !slices.ContainsFunc(vms, mayBeFrozen) {
-		return present, err
-	}
-	return p.api.vmsOf(ctx, node, byQEMU)
 }
 
 func (p *platform) getIn(ctx context.Context, s *overview, vmid int, instance string) (cloud.Server, error) {
@@ -224,7 +213,8 @@ func (p *platform) noteSilence(s *overview, servers map[int]cloud.Server, errs m
 	for _, vmid := range slices.Sorted(maps.Keys(servers)) {
 		r := s.vms[vmid]
 		outlivesGuest := r.Status == "shutdown" && r.Lock == "" && servers[vmid].State == cloud.Starting
-		isFrozen := r.isFrozen() && servers[vmid].State != cloud.Stopped
+		isOutdated := servers[vmid].State == cloud.Stopped || servers[vmid].State == cloud.Running
+		isFrozen := r.isFrozen() && !isOutdated
 		if s.isSilent(r.Node, errs) {
 			counts[r.Node]++
 		} else if isFrozen || outlivesGuest {

@@ -41,6 +41,7 @@ type platform struct {
 	shutdowns  map[int]shutdown       // by VMID
 	sightings  map[int]sighting       // by VMID
 	destroyed  map[string]destruction // by task
+	qemuHangs  map[string]time.Time   // by node: when its QEMUs have last failed to respond in time
 }
 
 func newPlatform(s *Settings, d providers.Dependencies, api *client) *platform {
@@ -60,6 +61,7 @@ func newPlatform(s *Settings, d providers.Dependencies, api *client) *platform {
 		shutdowns:    map[int]shutdown{},
 		sightings:    map[int]sighting{},
 		destroyed:    map[string]destruction{},
+		qemuHangs:    map[string]time.Time{},
 	}
 	if d.IsLive != nil {
 		p.isLive = d.IsLive
