@@ -8,7 +8,7 @@ import (
 // A shutdown is the only signal that a guest gets. It has to arrive, and the guest must be able to take its time.
 
 // vendorData lifts the limit of 30 minutes that systemd has on a shutdown, after which it cuts every task. The limits of
-// the units and of AS remain. cloud-init runs it before the user data, whatever format that has.
+// the units and of AS remain. cloud-init runs it before the user data's script or runcmd, but after its bootcmd.
 const vendorData = `#!/bin/sh
 [ -d /run/systemd/system ] || exit 0
 mkdir -p /etc/systemd/system/poweroff.target.d
