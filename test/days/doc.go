@@ -46,6 +46,7 @@
 // to 0 before its refresh has ended. A refresh skips instances on standby. Of two instances that fail their checks for
 // over a minute, one may be replaced. As the lifecycle says, a launch that ends before it is through its launch hooks
 // passes no terminating hook of a worker. A cleanup job may miss its hook's heartbeatTimeout while the provider refuses all calls.
+// The task of a single-use worker on standby still counts for one scale-in window after its end.
 // A lost run of a schedule needs a warning only while the group lacks its change, and
 // nothing else has set the size since.
 //

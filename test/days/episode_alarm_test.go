@@ -16,7 +16,7 @@ func (d *days) repeatUnderAlarm(r dice) bool {
 	d.mustAsctl("alarm-task", "create", "worker/faults", "--metric", "faults", "--period", "30s",
 		"--comparison", "GREATER_THAN", "--threshold", "0", "--fails-refresh")
 	d.deployGood(r)
-	d.deploy = nil // the alarm decides
+	d.deploy.metAccident = true
 	end := time.Now().Add(episodeTime / 2)
 	isRepeated := false
 	var reportFaults func()
@@ -35,7 +35,7 @@ func (d *days) repeatUnderAlarm(r dice) bool {
 		if isRepeated && state == pb.Refresh_SUCCESSFUL {
 			d.breakf(deploys, "a repeated refresh succeeds under the alarm that has rolled its version back")
 		}
-		d.mustAsctl("alarm-task", "delete", "worker/faults")
+		d.mustAsctl("alarm-task", "delete", "worker/faults", "--yes")
 		d.deployGood(r)
 	}
 	d.after(tick, reportFaults)

@@ -84,7 +84,7 @@ var badDeploy = &exception{
 var allBusy = &exception{
 	name: "busy instances", words: "busy", isOrdinary: true,
 	applies: func(d *days) bool {
-		paired := 2 * d.canaries // a canary stays with the instance that it replaces
+		paired := 2*d.canaries + d.launchingCanaries // a canary stays with the instance that it replaces
 		return count(d.serving, d.seemsBusy) >= max(1, len(d.serving)-paired)
 	},
 }

@@ -17,8 +17,9 @@ type observation struct {
 	launching, serving, leaving []*worker // the warm pool is in none of them
 	stoppingWarm                []*worker // of the warm pool
 	canaries                    int       // in service, of a refresh that runs
-	finishing                   int       // among those that leave
-	onStandby, withdrawn        int       // by the user, and by a refresh
+	launchingCanaries           int
+	finishing                   int // among those that leave
+	onStandby, withdrawn        int // by the user, and by a refresh
 	// isScalingOut is set from a rise of the desired capacity until nothing launches.
 	isScalingOut bool
 	resizeTime   time.Time // of the last change of the desired capacity
@@ -98,6 +99,9 @@ func (d *days) observeInstance(w *worker, instance *pb.Instance) {
 	switch w.state {
 	case pb.Instance_INITIAL, pb.Instance_PENDING, pb.Instance_PENDING_WAIT, pb.Instance_PENDING_PROCEED:
 		d.launching = append(d.launching, w)
+		if instance.GetCanary() {
+			d.launchingCanaries++
+		}
 	case pb.Instance_IN_SERVICE:
 		d.serving = append(d.serving, w)
 		if instance.GetCanary() && d.isRefreshing() {

@@ -50,6 +50,9 @@ func (d *days) noteFinish(w *worker) {
 	if w.state < pb.Instance_IN_SERVICE {
 		d.earlyTime = time.Now()
 	}
+	if w.state == pb.Instance_STANDBY { // it is no capacity, so its task leaves the desired capacity only after a scale-in window
+		d.earlyTime = time.Now().Add(time.Minute)
+	}
 	if d.files.isSingleUse && w.state == pb.Instance_IN_SERVICE {
 		d.finished = append(d.finished, w)
 		d.finishTime = time.Now()
