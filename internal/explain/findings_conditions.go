@@ -130,6 +130,10 @@ func (f *finder) adviseOnObstacle(found *Finding, g *autoscaling.Group, why note
 	} else if values, _ := why.Find(note.VolumeStays("", "")); len(values) > 1 {
 		host := values[1].String()
 		found.Command = asctl("default", "host", "describe", provider+"/"+host)
+		if mentions(why, note.HostMemoryFree("", 0), note.HostCPUFree("", 0)) {
+			found.Advice = "to keep the data, lower `memoryMib` or `cpuMillis` (in a Compose file, `mem_limit` or `cpus`), " +
+				"free capacity on that host, or use `asctl volume move`"
+		}
 		if where, move := splitVolumes(f.Reader, g, lifecycle.ConfigurationOf(f.Reader, g)); move != "" {
 			found.Advice = where + ": bring them together"
 			found.Command = move

@@ -34,3 +34,14 @@ func TestAGroupWithVolumesOnTwoHostsIsAdvisedToMoveOne(t *testing.T) {
 		t.Errorf("advice %q, command %q", found.Advice, found.Command)
 	}
 }
+
+func TestAdviceForTheFullHostOfAVolumeKeepsTheData(t *testing.T) {
+	s := newStory(t)
+	s.Write(func(tx *fsm.Tx) { tx.PutHost(&autoscaling.Host{Provider: "sim", ID: "h1", Zone: "a"}) })
+	var found Finding
+	f := finder{Reader: s.View().Reader}
+	f.adviseOnObstacle(&found, s.Group("web"), note.VolumeStays("db", "h1", note.HostMemoryFree("h1", 100)))
+	if !strings.Contains(found.Advice, "mem_limit") {
+		t.Errorf("the advice is %q", found.Advice)
+	}
+}
