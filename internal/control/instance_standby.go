@@ -2,6 +2,7 @@ package control
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
@@ -61,6 +62,8 @@ type ExitStandbyRequest struct {
 	Caller
 	Group     GroupName
 	Instances []string // ids or uids, 1 to MaxBatch
+	// Unconfirmed are those of RevivableInstances whose platform has just failed to show them running.
+	Unconfirmed []autoscaling.InstanceID
 }
 
 // ExitStandby opens an EXIT_STANDBY activity and raises desired by the capacity of the
@@ -79,7 +82,7 @@ func (o Operations) ExitStandby(tx *fsm.Tx, req ExitStandbyRequest) (*autoscalin
 		func() *refusal { return refuseRequest(tx, g, &a) },
 		func() *refusal { return refuseIfSuspended(g, autoscaling.ProcessLaunch) },
 		func() *refusal { return checkStates(instances, autoscaling.Standby) },
-		func() *refusal { return o.refuseWhileOff(tx, instances) },
+		func() *refusal { return o.refuseWhileOff(g, instances, req.Unconfirmed) },
 		func() *refusal { return refuseReturn(g, to) },
 		func() *refusal { return o.refuseUnusable(tx, g) },
 		func() *refusal { return refuseBeyondBound(tx, g, to) },
@@ -96,13 +99,33 @@ func (o Operations) ExitStandby(tx *fsm.Tx, req ExitStandbyRequest) (*autoscalin
 	return tx.Activity(activity.ID), nil
 }
 
+// RevivableInstances returns the request's instances whose machines people may stop and start on standby. The state
+// learns of that late, or not at all while their platform is cut off, so the caller has to ask about them.
+func (o Operations) RevivableInstances(r fsm.Reader, req ExitStandbyRequest) (found []*autoscaling.Instance) {
+	g, err := FindGroup(r, req.Group)
+	if err != nil { // ExitStandby returns it
+		return nil
+	}
+	for _, id := range req.Instances {
+		i := r.Instance(g.UID, instanceID(id))
+		if i != nil && i.State == autoscaling.Standby && o.isRevivable(g, i) {
+			found = append(found, i)
+		}
+	}
+	return found
+}
+
+func (o Operations) isRevivable(g *autoscaling.Group, i *autoscaling.Instance) bool {
+	return o.Revives != nil && o.Revives(i.Provider) && !g.SingleUse
+}
+
 // refuseWhileOff keeps instances on standby whose machines are off and can be started. Their return would delete them.
-func (o Operations) refuseWhileOff(tx *fsm.Tx, instances []*autoscaling.Instance) *refusal {
+func (o Operations) refuseWhileOff(g *autoscaling.Group, instances []*autoscaling.Instance, unconfirmed []autoscaling.InstanceID) *refusal {
 	const remedy = "its machine is not known to run: start it and try again in a minute, or remove the instance"
 	b := batch{field: "instances"}
 	for n, i := range instances {
-		mayBeStarted := o.Revives != nil && o.Revives(i.Provider) && !tx.Group(i.Group).SingleUse
-		if i.Stopped && mayBeStarted {
+		mayBeOff := i.Stopped || slices.Contains(unconfirmed, i.ID)
+		if mayBeOff && o.isRevivable(g, i) {
 			b.refuse(n, autoscaling.WrongState, note.Because(describeWrongState(i), note.Text(remedy)))
 		}
 	}

@@ -1,6 +1,9 @@
 package providers
 
-import "time"
+import (
+	"context"
+	"time"
+)
 
 // Advisor is implemented by compute providers that notice setups which work, but hardly as their user expects. Neither
 // method calls the platform.
@@ -53,6 +56,12 @@ type Sighting struct {
 type Reviver interface {
 	// Revives reports whether a machine that is listed as RUNNING after its end is certain to run.
 	Revives() bool
+}
+
+// RunChecker is implemented by compute providers that can ask about one of their machines without a listing.
+type RunChecker interface {
+	// Runs reports whether the machine runs now.
+	Runs(ctx context.Context, machineID string) (bool, error)
 }
 
 // Revives reports whether the provider, which may be nil, is a Reviver that does.

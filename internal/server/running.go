@@ -12,6 +12,10 @@ import (
 
 // hasEnded implements v1.Config.HasEnded.
 func (o *outside) hasEnded(ctx context.Context, i *autoscaling.Instance) (bool, error) {
+	if checker, ok := o.compute[i.Provider].(providers.RunChecker); ok {
+		runs, err := checker.Runs(ctx, i.MachineID)
+		return !runs, err
+	}
 	inspector, ok := o.compute[i.Provider].(providers.Adopter)
 	if !ok {
 		return false, nil

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -121,6 +122,7 @@ func TestProxmoxExampleRunsAndALockedCloneIsFound(t *testing.T) {
 	check(t, err)
 	r.awaitMachines(r.inService("web", 2))
 	r.checkUnreadyWhileOffline(api, manifest)
+	r.checkStandbyLastsWhileOff(api)
 	r.deleteUnderFaults("web")
 	api.With(func(c *proxmoxtest.Cluster) { c.KillsClones = true })
 	r.apply("locked", 1, "")
@@ -147,4 +149,28 @@ func (r *rig) checkUnreadyWhileOffline(api *proxmoxtest.API, manifest string) {
 	setOffline(false)
 	_, err = r.try(manifest, "apply", "-f", "-", "--wait")
 	check(r.T, err)
+}
+
+// checkStandbyLastsWhileOff tries to return a machine from standby whose stop no listing has shown.
+func (r *rig) checkStandbyLastsWhileOff(api *proxmoxtest.API) {
+	number, id, _ := strings.Cut(r.inService("web", 2)[0], "-")
+	vmid, err := strconv.Atoi(number)
+	check(r.T, err)
+	var vm *proxmoxtest.VM
+	api.With(func(c *proxmoxtest.Cluster) { vm = c.VMs[vmid] })
+	wantRefusal := func(change func(*proxmoxtest.Cluster)) {
+		api.With(change)
+		out, err := r.try("", "instance", "exit-standby", "web/"+id)
+		if err == nil || !strings.Contains(fmt.Sprint(out, err), "not known to run") {
+			r.Fatalf("exit-standby returns %v:\n%s", err, out)
+		}
+	}
+	r.asctl("instance", "enter-standby", "web/"+id, "--wait")
+	r.asctl("instance", "exit-standby", "web/"+id, "--wait")
+	r.asctl("instance", "enter-standby", "web/"+id, "--decrement", "--wait")
+	wantRefusal(func(c *proxmoxtest.Cluster) { c.Nodes[vm.Node].Offline = true })
+	wantRefusal(func(c *proxmoxtest.Cluster) {
+		c.Nodes[vm.Node].Offline = false
+		c.AsRoot("qmstop", vm)
+	})
 }

@@ -22,7 +22,6 @@ type decisionService struct {
 	shortages   explain.Shortages
 	missingKeys func(namespace string, m autoscaling.Metric) []string
 	objection   func(fsm.Reader, *autoscaling.Group) note.Note
-	hasEnded    func(context.Context, *autoscaling.Instance) (bool, error)
 	recheck     func(context.Context, *explain.Recheck) error
 	// isImageMissing may be nil.
 	isImageMissing func(*autoscaling.PushedImage) bool

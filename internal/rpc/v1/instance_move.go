@@ -66,16 +66,6 @@ func (s instanceService) EnterStandby(ctx context.Context, req *pb.EnterStandbyR
 	})
 }
 
-func (s instanceService) ExitStandby(ctx context.Context, req *pb.ExitStandbyRequest) (*pb.Activity, error) {
-	group, ids, err := instanceBatch(req)
-	if err != nil {
-		return nil, err
-	}
-	return startActivity(ctx, s.api, req, s.operations.ExitStandby, control.ExitStandbyRequest{
-		Caller: caller(ctx, req), Group: group, Instances: ids,
-	})
-}
-
 func (s instanceService) RemoveInstances(ctx context.Context, req *pb.RemoveInstancesRequest) (*pb.Activity, error) {
 	group, ids, err := instanceBatch(req)
 	if err != nil {

@@ -131,6 +131,7 @@ type api struct {
 	engines      Engines
 	tagHasMoved  TagLookup
 	busy         BusyChecks
+	hasEnded     func(context.Context, *autoscaling.Instance) (bool, error)
 	snapshots    chan struct{} // one element for each that is being sent or received
 }
 
@@ -141,14 +142,14 @@ func Register(server *rpc.Server, cfg Config) alerting.Source {
 		evaluations: cfg.Rules, diagnose: cfg.Diagnose, snapshots: make(chan struct{}, maxSnapshots),
 		keys: cfg.Keys, isShared: cfg.MajorityHasKey, held: &heldLister{list: cfg.ListHeld}, uncovered: cfg.Uncovered,
 		awaited: cfg.Awaited, engines: cfg.Engines, doubts: cfg.GroupWarnings, tagHasMoved: cfg.TagHasMoved,
-		measuresCPU: cfg.CloudsWithCPU, busy: cfg.Busy,
+		measuresCPU: cfg.CloudsWithCPU, busy: cfg.Busy, hasEnded: cfg.HasEnded,
 	}
 	server.RedactWith(a.redactResponse)
 	events := newEventService(a, cfg.Registerer)
 	server.Background("feed", events.feed.run)
 	decisions := decisionService{
 		api: a, shortages: cfg.Shortages, objection: cfg.Objection, missingKeys: cfg.MissingKeys,
-		hasEnded: cfg.HasEnded, recheck: cfg.Recheck,
+		recheck: cfg.Recheck,
 	}
 	if cfg.Layers != nil {
 		decisions.isImageMissing = cfg.Layers.IsMissing

@@ -93,6 +93,13 @@ func (p *Provider) IsUnreachable(machineID string) bool {
 	return ok && reporter.IsUnreachable(machineID)
 }
 
+// Runs implements providers.RunChecker.
+func (p *Provider) Runs(ctx context.Context, machineID string) (bool, error) {
+	s, err := p.platform.Get(ctx, machineID)
+	isOurs := s.Labels[InstanceLabel] != ""
+	return isOurs && s.State == Running, unlessGone(err)
+}
+
 // Revives implements providers.Reviver.
 func (p *Provider) Revives() bool {
 	reviver, ok := p.platform.(providers.Reviver)
