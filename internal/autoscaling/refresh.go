@@ -41,10 +41,6 @@ type RefreshStatus struct {
 	// Retries is set if instances of Target are left from that time. They prove nothing, so they are replaced, too.
 	UnprovenTime Time `cbor:"45,keyasint,omitempty" time:"since" level:"6"`
 	Retries      bool `cbor:"44,keyasint,omitempty" level:"6"`
-	// AlarmTime is the start of the first alarm that unsuccessful refreshes have left in ALARM. RepeatsTarget is set if the
-	// last of them had this Target.
-	AlarmTime     Time `cbor:"46,keyasint,omitempty" time:"since" level:"6"`
-	RepeatsTarget bool `cbor:"47,keyasint,omitempty" level:"6"`
 	// Warmup is how long a new instance is in service before it takes the place of an old one. Until then it is a canary.
 	Warmup time.Duration `cbor:"26,keyasint,omitempty" level:"3"`
 	// PreDeployJob runs or ran with Target. With CancelAsked, the refresh is cancelled when the group's job ends.
@@ -157,9 +153,11 @@ func (f *RefreshStatus) Governs() bool { return f.Runs() || f != nil && f.HoldsB
 // ReplacesAll reports whether the instances of Target that are older than the refresh count as old ones.
 func (f *RefreshStatus) ReplacesAll() bool { return f.All || f.Retries }
 
-// Inherits reports whether an earlier refresh that has not succeeded may have raised the alarm, which is in ALARM.
-func (f *RefreshStatus) Inherits(a *AlarmTask) bool {
-	return f.AlarmTime != Never && a.StateTime >= f.AlarmTime
+// HasUnprovenVersion reports whether the refresh runs, or has left instances of Target without a success.
+func (f *RefreshStatus) HasUnprovenVersion() bool {
+	hasStopped := f.Is(RefreshFailed) || f.Is(RefreshCancelled)
+	hasLeftSome := hasStopped && f.Replaced > 0
+	return f.Runs() || hasLeftSome
 }
 
 // Goal returns the version that the refresh's waves launch.

@@ -31,6 +31,20 @@ type AlarmTask struct {
 	// Blind is set while the alarm has no datapoint at all. StateReason then says why, and
 	// follows the cause.
 	Blind bool `cbor:"34,keyasint,omitempty"`
+	// BeganInRefresh is set if the last breach began while the group ran a version that no refresh had proven.
+	BeganInRefresh bool `cbor:"35,keyasint,omitempty" level:"6"`
+}
+
+// SettleTime returns how long the alarm may still show instances that have left. A query may look back further than the
+// alarm does.
+func (a *AlarmTask) SettleTime() time.Duration { return a.Window() + a.Period + 5*time.Minute }
+
+// BlamesRefresh reports whether a breach lasts that began in a refresh. A lack of data ends it only after SettleTime:
+// that may be a gap, but some metrics have samples only while there are errors.
+func (a *AlarmTask) BlamesRefresh(now Time) bool {
+	isInGap := a.State == AlarmInsufficientData && now < a.StateTime.Add(a.SettleTime())
+	lasts := a.State == AlarmAlarm || isInGap
+	return a.BeganInRefresh && lasts
 }
 
 // Window returns the time that the alarm's evaluation looks back.

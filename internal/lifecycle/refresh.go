@@ -124,6 +124,11 @@ func MatchRefreshGoal(r fsm.Reader, f *autoscaling.RefreshStatus) VersionMatcher
 	return m
 }
 
+// Since returns the matcher without the instances from before a time.
+func (m *VersionMatcher) Since(t autoscaling.Time) VersionMatcher {
+	return VersionMatcher{r: m.r, digest: m.digest, since: max(m.since, t), back: m.back}
+}
+
 // Matches reports whether the instance was launched from such a version.
 func (m *VersionMatcher) Matches(i *autoscaling.Instance) bool {
 	if i.CreateTime < m.since || i.Origin == autoscaling.OriginAttached || m.back.Withdraws(i, m.digest) {

@@ -9,23 +9,17 @@ import (
 
 // A refresh that fails, is cancelled or is superseded leaves instances of its version behind. A later refresh to that
 // version would succeed on them without a trial, and compare the version with itself. So it replaces them, and judges by
-// what its predecessor knew of the time before them. Even a rollback leaves its alarms, which cannot enter ALARM again.
+// what its predecessor knew of the time before them.
 
 // ContinueTrial gives f, the group's next refresh, what the present one leaves unproven.
 func ContinueTrial(r fsm.Reader, g *autoscaling.Group, f *autoscaling.RefreshStatus) {
 	before := g.Refresh
-	if !r.HasLevel(6) || before.Is(autoscaling.RefreshSuccessful) {
-		return
-	}
 	isUndone := before.Is(autoscaling.RefreshRolledBack) && before.Skipped == 0
-	if !isUndone {
-		f.UnprovenTime = cmp.Or(before.UnprovenTime, before.StartTime)
-	}
-	if f.Fast || returnsToSource(before, f) {
+	if !r.HasLevel(6) || before.Is(autoscaling.RefreshSuccessful) || isUndone {
 		return
 	}
-	inheritAlarms(r, g, f)
-	f.Retries = f.UnprovenTime != autoscaling.Never && hasUnproven(r, g, f)
+	f.UnprovenTime = cmp.Or(before.UnprovenTime, before.StartTime)
+	f.Retries = !f.Fast && !returnsToSource(before, f) && hasUnproven(r, g, f)
 	if !f.Retries {
 		return
 	}
@@ -43,28 +37,6 @@ func ContinueTrial(r fsm.Reader, g *autoscaling.Group, f *autoscaling.RefreshSta
 func returnsToSource(before, f *autoscaling.RefreshStatus) bool {
 	hasFirstSource := before.Governs() || before.UnprovenTime == autoscaling.Never
 	return hasFirstSource && before.Source.Digest == f.Target.Digest && !f.All
-}
-
-func inheritAlarms(r fsm.Reader, g *autoscaling.Group, f *autoscaling.RefreshStatus) {
-	before := g.Refresh
-	for _, a := range RefreshAlarms(r, g) {
-		isAfterStart := a.StateTime > cmp.Or(before.UnprovenTime, before.StartTime) || before.Inherits(a)
-		isAfterRollback := before.Is(autoscaling.RefreshRolledBack) && a.StateTime > before.EndTime
-		if isAfterStart && !isAfterRollback {
-			f.AlarmTime = autoscaling.Earliest(f.AlarmTime, a.StateTime)
-			f.RepeatsTarget = before.Target.Digest == f.Target.Digest && !f.All // which may bring another image
-		}
-	}
-}
-
-// RefreshAlarms returns the group's alarms with fails_refresh that are in ALARM.
-func RefreshAlarms(r fsm.Reader, g *autoscaling.Group) (alarms []*autoscaling.AlarmTask) {
-	for a := range r.AlarmTasks(g.UID) {
-		if a.FailsRefresh && a.State == autoscaling.AlarmAlarm {
-			alarms = append(alarms, a)
-		}
-	}
-	return alarms
 }
 
 func hasUnproven(r fsm.Reader, g *autoscaling.Group, f *autoscaling.RefreshStatus) bool {

@@ -145,7 +145,7 @@ func TestProxmoxRepeatedRefreshHeedsTheAlarmThatFailedItsPredecessor(t *testing.
 			a.Comparison = "GREATER_THAN"
 		})
 		for range 2 {
-			f.push(g, 100, 10*time.Second, 4*time.Minute)
+			f.push(g, 100, 10*time.Second, 12*time.Minute)
 			f.wantRefreshAfter(0, g, autoscaling.RefreshFailed)
 			f.refreshWeb()
 		}
@@ -191,4 +191,54 @@ func TestProxmoxRefreshOfAllWatchesTheReplacementsOfItsCanary(t *testing.T) {
 		f.With(func(c *pveCluster) { c.OnBoot = nil })
 		time.Sleep(3 * time.Minute) // for the last timer
 	})
+}
+
+func TestProxmoxRefreshKeepsItsTrialWhenTheLastOldInstanceIsRemoved(t *testing.T) {
+	onProxmox(t, func(_ *testing.T, f *pveFixture) {
+		g := f.group("web", 1, withBakeTime(6*time.Minute))
+		f.serves(g, 1)
+		old := []string{string(f.instances(g)[0].ID)}
+		f.afterEachBoot(3*time.Minute, crashGuest)
+		f.editApp(func(t *autoscaling.Template) { t.UserData = "#cloud-config" })
+		f.setDesired("web", 2)
+		f.serves(g, 2)
+		f.refreshWeb()
+		time.Sleep(20 * time.Second)
+		f.accepted(func(tx *fsm.Tx) (*autoscaling.Activity, error) {
+			return f.ops.RemoveInstances(tx, control.RemoveInstancesRequest{Group: webGroup, Instances: old, Decrement: true})
+		})
+		f.wantRefreshToEnd(g, autoscaling.RefreshRolledBack)
+		time.Sleep(4 * time.Minute) // for the last timer
+	})
+}
+
+func TestProxmoxRefreshFailsIfMostMachinesOfItsVersionWereFrozenBefore(t *testing.T) {
+	for name, prepare := range map[string]func(*pveFixture) autoscaling.UID{
+		"a scale-out has launched them": func(f *pveFixture) autoscaling.UID {
+			g := f.group("web", 1, func(s *autoscaling.GroupSpec) {
+				withBakeTime(time.Minute)(s)
+				s.Rollout.AutoRollback = false
+			})
+			f.serves(g, 1)
+			f.editApp(func(t *autoscaling.Template) { t.UserData = "#cloud-config" })
+			f.setDesired("web", 4)
+			f.serves(g, 4)
+			return g
+		},
+		"they are protected": func(f *pveFixture) autoscaling.UID {
+			g := f.bakeAll(2, false)
+			f.cancelRefresh()
+			f.protectAll(g, func(*autoscaling.Instance) bool { return true })
+			return g
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onProxmox(t, func(_ *testing.T, f *pveFixture) {
+				g := prepare(f)
+				f.changeNewMachines(freezeGuest)
+				f.refreshWeb()
+				f.wantRefreshToEnd(g, autoscaling.RefreshFailed)
+			})
+		})
+	}
 }

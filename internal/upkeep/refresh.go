@@ -28,6 +28,7 @@ func (t *RefreshTally) Due(traffic Traffic) (*RefreshStep, autoscaling.Time) {
 		traffic.Old = t.f.Traffic.Old
 	}
 	d := refreshDecision{RefreshTally: new(*t), traffic: traffic}
+	d.weighCarried()
 	hasOwnTraffic := t.f.Advances() && len(t.g.Balancers) > 0
 	if hasOwnTraffic || t.watches() {
 		d.wakeAt(t.now.Add(autoscaling.RefreshInterval))
@@ -147,7 +148,7 @@ func (d *refreshDecision) canary() *RefreshStep {
 	case isSettled && d.remaining == 0 && d.replaced > 0: // other launches have left no place for a canary, and stand in for it
 		return d.wait()
 	case isSettled && d.remaining == 0 && hasRoom:
-		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshSuccessful}
+		return d.endWithoutOld()
 	case d.lacksSource(), d.capacity == 0 && d.canTakeRestart(): // the canary fills a gap
 		return &RefreshStep{kind: stepOwe, owed: 1, message: describeWave(d.f)}
 	}
@@ -292,22 +293,13 @@ func (d *refreshDecision) describeWait(state autoscaling.RefreshState, checkpoin
 }
 
 func (d *refreshDecision) endWait() *RefreshStep {
-	if d.onlyTries() { // the canary has no place to take, and leaves
-		onlyTried := note.Text("all instances are protected and were skipped, so only a canary has tried the version")
-		return &RefreshStep{kind: stepEndWait, state: autoscaling.RefreshSuccessful, message: onlyTried}
-	}
-	if d.f.State != autoscaling.RefreshBaking {
+	if !d.isAtLastWait() {
 		return &RefreshStep{kind: stepEndWait, state: autoscaling.RefreshReplacing, instances: d.canaries}
 	}
-	if step, waits := d.awaitAlarms(); waits && !d.f.Approved {
+	if step, waits := d.awaitAlarms(); waits {
 		return step
 	}
-	step := &RefreshStep{kind: stepEndWait, state: autoscaling.RefreshSuccessful}
-	if is, was := d.traffic.New.Requests, d.traffic.Old.Requests; len(d.g.Balancers) > 0 && min(is, was) < minCompared {
-		step.message = note.RefreshTooLittleTraffic(is, was, minCompared)
-	}
-	step.message = cmp.Or(d.describeStandingAlarm(), step.message)
-	return step
+	return &RefreshStep{kind: stepEndWait, state: autoscaling.RefreshSuccessful, message: d.describeWeakTrial()}
 }
 
 // blocked says why no wave starts, and gives up if that has been so for too long. Launches have their own deadlines.

@@ -2,56 +2,55 @@ package upkeep
 
 import (
 	"fmt"
-	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/lifecycle"
 )
 
 // What an alarm with fails_refresh says about a version depends on when it entered ALARM:
 //
-//	during this refresh, or the last one to its version   the refresh fails
-//	during an unsuccessful refresh to another version     it has to end within the bake time, which waits for that
-//	at another time                                       nothing, since the version may be the fix
+//	during this refresh     the refresh fails
+//	during an earlier one   the version has to end it, so the bake time waits for that
+//	at another time         nothing, since it may have no cause in any version
 
-// alarmLag is how long an alarm's metric may still show instances that have left, beyond the alarm's own window.
-const alarmLag = 5 * time.Minute
+// unsettledAlarms returns the group's alarms with fails_refresh that are not OK.
+func (t *RefreshTally) unsettledAlarms() (alarms []*autoscaling.AlarmTask) {
+	for a := range t.r.AlarmTasks(t.g.UID) {
+		if a.FailsRefresh && !a.Disabled && a.State != autoscaling.AlarmOK {
+			alarms = append(alarms, a)
+		}
+	}
+	return alarms
+}
 
-// alarmFailure returns which alarm shows that the version is bad, or "".
+// alarmFailure returns which alarm has entered ALARM during the refresh, or "".
 func (t *RefreshTally) alarmFailure() note.Note {
-	for _, a := range lifecycle.RefreshAlarms(t.r, t.g) {
-		isRepeated := t.f.RepeatsTarget && t.f.Inherits(a)
-		if isRepeated || a.StateTime > t.f.StartTime {
+	for _, a := range t.unsettledAlarms() {
+		if a.State == autoscaling.AlarmAlarm && a.StateTime > t.f.StartTime {
 			return note.RefreshAlarmed(a.ID, a.StateReason)
 		}
 	}
 	return ""
 }
 
-// awaitAlarms extends the bake time while an inherited alarm may still end, and then fails the refresh. It reports false
-// if there is no such alarm.
+// awaitAlarms extends the refresh's last wait while the alarm of an earlier refresh may still end, and then fails it. It
+// reports false if there is nothing to wait for.
 func (d *refreshDecision) awaitAlarms() (*RefreshStep, bool) {
-	for _, a := range lifecycle.RefreshAlarms(d.r, d.g) {
-		if !d.f.Inherits(a) {
+	returnsToSource := d.f.Source.Digest == d.f.Target.Digest && !d.f.All
+	if d.f.Approved || returnsToSource {
+		return nil, false
+	}
+	for _, a := range d.unsettledAlarms() {
+		if !a.BlamesRefresh(d.now) {
 			continue
 		}
-		if d.now >= d.f.WaitTime.Add(a.Window()+a.Period+alarmLag) {
-			cause := fmt.Sprintf("alarm task %s is still in ALARM with this version: %s", a.ID, a.StateReason)
+		if a.State == autoscaling.AlarmAlarm && d.now >= d.f.WaitTime.Add(a.SettleTime()) {
+			cause := fmt.Sprintf("alarm task %s is still in ALARM, which only a fast refresh ignores: %s", a.ID, a.StateReason)
 			return d.fail(note.Text(cause)), true
 		}
 		d.wakeAt(d.now.Add(autoscaling.RefreshInterval))
-		message := note.Text("waiting for alarm task " + a.ID + " to leave ALARM")
+		message := note.Text("waiting for alarm task " + a.ID + " to return to OK")
 		return d.update(&RefreshStep{kind: stepWait, message: message}), true
 	}
 	return nil, false
-}
-
-// describeStandingAlarm returns the warning of a refresh that succeeds under an alarm, or "".
-func (t *RefreshTally) describeStandingAlarm() note.Note {
-	alarms := lifecycle.RefreshAlarms(t.r, t.g)
-	if len(alarms) == 0 {
-		return ""
-	}
-	return note.Text("alarm task " + alarms[0].ID + " has been in ALARM since before the refresh, so it has not judged the version")
 }

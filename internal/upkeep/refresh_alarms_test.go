@@ -36,11 +36,25 @@ func alarmedDeployment(t *testing.T) deployment {
 
 func TestARepeatedRefreshFailsUnderTheAlarmOfItsVersion(t *testing.T) {
 	d := alarmedDeployment(t)
-	for _, id := range []string{"2", "3"} {
-		d.wantReason(d.refresh(false, false), "")
-		d.want(id+" ROLLED_BACK: 2×v1, launches v1, not rolled out", "alarm task faults")
-		d.run("advance 10s")
-	}
+	d.wantReason(d.refresh(false, false), "")
+	d.run("advance 30s")
+	d.run("advance 15m")
+	d.want("2 ROLLED_BACK: 2×v1, launches v1, not rolled out", "alarm task faults")
+}
+
+func TestAGapInItsDataEndsNoAlarm(t *testing.T) {
+	d := alarmedDeployment(t)
+	d.apply("v3")
+	d.run("advance 30s")
+	d.MustDo(func(tx *fsm.Tx) error {
+		report := control.AlarmReport{Group: d.Group("web").UID, ID: "faults"}
+		report.Evaluation.State = autoscaling.AlarmInsufficientData
+		return d.Ops.ReportAlarm(tx, report)
+	})
+	d.run("advance 3m")
+	d.want("2 BAKING: 2×v3, launches v3", "to return to OK")
+	d.run("advance 15m")
+	d.want("2 SUCCESSFUL: 2×v3, launches v3", "has not judged")
 }
 
 func TestTheNextVersionHasToEndTheAlarm(t *testing.T) {
@@ -52,7 +66,7 @@ func TestTheNextVersionHasToEndTheAlarm(t *testing.T) {
 		d.apply("v3")
 		d.run("advance 30s")
 		d.run("advance 1m")
-		d.want("2 BAKING: 2×v3, launches v3", "to leave ALARM")
+		d.want("2 BAKING: 2×v3, launches v3", "to return to OK")
 		d.run(then)
 		d.want(want)
 	}

@@ -37,6 +37,7 @@ type RefreshTally struct {
 	canaries   []autoscaling.InstanceID // in service
 	witnesses  []autoscaling.InstanceID // a few of the other new instances in service
 	launching  *autoscaling.Instance    // the new instance that has been launching longest
+	earlier    *autoscaling.Instance    // has had the goal since before the refresh, and could be replaced
 	firstEntry autoscaling.Time         // of the new instances that are in service; 0: none is
 	lastEntry  autoscaling.Time         // of a new instance into service
 	warmTime   autoscaling.Time         // when the refresh's Warmup has ended for the instances in service
@@ -45,6 +46,9 @@ type RefreshTally struct {
 	lastFailing    *autoscaling.Instance
 	unreachable    []autoscaling.InstanceID // of the new instances in service
 	underWatch     int                      // of those, how many run, and have yet to outlast a late watch
+	// carried counts the instances in service that had the target before the refresh, and stay.
+	carried       int
+	carriedUnseen []autoscaling.InstanceID
 
 	oldSound, oldFailing         int32 // of the remaining instances that are in service
 	replaced, remaining, skipped int32
@@ -203,6 +207,10 @@ func (t *RefreshTally) addNew(i *autoscaling.Instance) {
 	}
 	t.capacity += i.Capacity()
 	if i.CreateTime < max(t.f.StartTime, t.f.RollbackTime) {
+		if i.State == autoscaling.InService && !i.Protected {
+			t.earlier = i
+		}
+		t.addCarried(i)
 		return
 	}
 	switch {
@@ -247,6 +255,7 @@ func (t *RefreshTally) addOld(i *autoscaling.Instance) {
 	if staysProtected && i.State == autoscaling.InService && i.Origin != autoscaling.OriginAttached {
 		t.kept = i
 		t.keptCapacity += i.Capacity()
+		t.addCarried(i)
 	}
 	if i.Origin == autoscaling.OriginAttached || outOfService || staysProtected {
 		t.skipped++

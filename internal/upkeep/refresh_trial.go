@@ -1,6 +1,9 @@
 package upkeep
 
 import (
+	"fmt"
+	"slices"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/lifecycle"
@@ -33,6 +36,70 @@ func (d *refreshDecision) onlyTries() bool {
 	isFilled := d.g.Desired > 0 && d.keptCapacity >= d.g.Desired
 	isNewVersion := d.f.Source.Digest != d.f.Target.Digest
 	return d.f.Is(autoscaling.RefreshCanary) && isNewVersion && isFilled && d.remaining == 0
+}
+
+// addCarried counts an instance from before the refresh that it does not replace, if that has the new version.
+func (t *RefreshTally) addCarried(i *autoscaling.Instance) {
+	target := lifecycle.MatchVersion(t.r, t.f.Target.Digest)
+	isJudged := t.f.Advances() && t.f.Source.Digest != t.f.Target.Digest && t.Contact.Sighting != nil
+	if !isJudged || i.State != autoscaling.InService || !target.Matches(i) {
+		return
+	}
+	t.carried++
+	isVouchedFor := t.isUnseenFor(i, outageTimeout) && t.Contact.PassesCheck(i)
+	if t.Contact.Sighting(i).Until < t.contactWaitStart() && !isVouchedFor {
+		t.carriedUnseen = append(t.carriedUnseen, i.ID)
+	}
+}
+
+// weighCarried lets those instances hold the last wait like new ones, if half of all instances of the version are unseen.
+// They never count in its favor, or they would outvote the few that the refresh has watched.
+func (d *refreshDecision) weighCarried() {
+	unseen := slices.Concat(d.unreachable, d.carriedUnseen)
+	if d.isAtLastWait() && 2*len(unseen) >= d.carried+d.newInService() {
+		d.unreachable = unseen
+	}
+}
+
+// isAtLastWait reports whether the refresh succeeds with its present wait. A canary that only tries then leaves.
+func (d *refreshDecision) isAtLastWait() bool {
+	return d.f.Is(autoscaling.RefreshBaking) || d.onlyTries()
+}
+
+// endWithoutOld ends a refresh in CANARY whose instances all had the target before it. But a trial that has begun goes on,
+// with a canary for one of those.
+func (d *refreshDecision) endWithoutOld() *RefreshStep {
+	success := &RefreshStep{kind: stepEnter, state: autoscaling.RefreshSuccessful}
+	if d.f.Source.Digest == d.f.Target.Digest {
+		return success
+	}
+	hasBegun := lifecycle.HasServed(d.r, d.g.UID, d.goal.Since(d.f.StartTime), d.f.StartTime)
+	if hasBegun && d.earlier != nil {
+		if step := d.wave([]*autoscaling.Instance{d.earlier}, 1); step != nil {
+			return step
+		}
+		return d.blocked()
+	}
+	success.message = note.Text("no instance was left to replace, so the version was not tried")
+	return success
+}
+
+// describeWeakTrial returns what the refresh could not judge by the end of its last wait, or "".
+func (d *refreshDecision) describeWeakTrial() note.Note {
+	alarms := d.unsettledAlarms()
+	requests := d.traffic.New.Requests
+	oldRequests := d.traffic.Old.Requests
+	switch {
+	case d.onlyTries():
+		return note.Text("all instances are protected and were skipped, so only a canary has tried the version")
+	case d.firstEntry == 0 && d.f.Finished == 0:
+		return note.Text("no new instance was left to watch at the end of the bake time")
+	case len(alarms) > 0:
+		return note.Text(fmt.Sprintf("alarm task %s is still in %s, so it has not judged the version", alarms[0].ID, alarms[0].State))
+	case len(d.g.Balancers) > 0 && min(requests, oldRequests) < minCompared:
+		return note.RefreshTooLittleTraffic(requests, oldRequests, minCompared)
+	}
+	return ""
 }
 
 // describeKeptRenewals returns the warning of a rollback that has no other version or image to return to, or "".

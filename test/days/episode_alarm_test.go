@@ -27,6 +27,7 @@ func (d *days) repeatUnderAlarm(r dice) bool {
 			isRepeated = true
 			d.earlyTime = time.Now() // its launches may begin before the command returns
 			d.mustAsctl("group", "refresh", "worker")
+			d.deploy = &deploy{version: d.files.version, metAccident: true}
 		}
 		if isAhead(end) {
 			d.after(tick, reportFaults)

@@ -33,7 +33,7 @@ var knownSeeds = []struct {
 
 	{300000, 9}, // G7: a hook prolongs a scale-in, whose cooldown holds the next
 	{300008, 2}, // G4: the provider refuses all calls between two listings, just before a bake time ends
-	{500007, 2}, // G4: a refresh is repeated under the alarm that has rolled it back
+	{500007, 9}, // G4: a refresh is repeated under the alarm that has rolled it back
 }
 
 func TestKnownSeedsKeepThePromises(t *testing.T) {
