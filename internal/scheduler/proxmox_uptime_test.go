@@ -9,6 +9,7 @@ import (
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers/proxmoxtest"
+	"github.com/asctl/as/test/tier"
 )
 
 func TestProxmoxMachineThatEndsJustBeforeItsMinUptimeHasFailed(t *testing.T) {
@@ -71,4 +72,23 @@ func TestProxmoxMachineOutlastsARefusedTokenAtTheEndOfItsMinUptime(t *testing.T)
 			t.Errorf("it was replaced\n%s", f.dump())
 		}
 	})
+}
+
+func TestProxmoxGuestThatHaltsBeforeItsMinUptimeNeverServes(t *testing.T) {
+	tier.Long(t)
+	for name, halt := range map[string]func(*pveCluster, *proxmoxtest.VM){"panic": crashGuest, "freeze": freezeGuest} {
+		for _, minUptime := range []time.Duration{5 * time.Second, 30 * time.Second} {
+			t.Run(name+" before "+minUptime.String(), func(t *testing.T) {
+				onProxmox(t, func(t *testing.T, f *pveFixture) {
+					f.editApp(func(t *autoscaling.Template) { t.UserData = "#cloud-config" })
+					f.afterEachBoot(minUptime-3*time.Second, halt)
+					g := f.group("web", 4, func(s *autoscaling.GroupSpec) { s.MinUptime = &minUptime })
+					time.Sleep(25 * time.Minute)
+					if f.launched(g) < 8 || strings.Contains(f.story(0), "IN_SERVICE") {
+						t.Errorf("want eight or more launches that all fail\n%s", f.dump())
+					}
+				})
+			})
+		}
+	}
 }

@@ -16,10 +16,14 @@ const (
 )
 
 // presentStatus returns the machines of a node. The process of a frozen guest runs too, so QEMU is asked if a guest may
-// be frozen. While QEMUs hang on the node, no machine has a QMPStatus.
+// be frozen, or is about to enter service. While QEMUs hang on the node, no machine has a QMPStatus.
 func (p *platform) presentStatus(ctx context.Context, s *overview, node string, vms []vm) (map[int]resource, error) {
 	processes, err := p.api.vmsOf(ctx, node, byProcess)
-	needsQEMU := slices.ContainsFunc(vms, func(v vm) bool { return p.mayBeFrozen(s, v, processes[v.VMID]) })
+	needsQEMU := slices.ContainsFunc(vms, func(v vm) bool {
+		now := processes[v.VMID]
+		isAboutToServe := now.runs() && p.isPending(v.mark.instance())
+		return isAboutToServe || p.mayBeFrozen(s, v, now)
+	})
 	if err != nil || !needsQEMU || p.hasRecentQEMUHang(node) {
 		return processes, err
 	}
