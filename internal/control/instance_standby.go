@@ -121,7 +121,8 @@ func (o Operations) isRevivable(g *autoscaling.Group, i *autoscaling.Instance) b
 
 // refuseWhileOff keeps instances on standby whose machines are off and can be started. Their return would delete them.
 func (o Operations) refuseWhileOff(g *autoscaling.Group, instances []*autoscaling.Instance, unconfirmed []autoscaling.InstanceID) *refusal {
-	const remedy = "its machine is not known to run: start it and try again in a minute, or remove the instance"
+	const remedy = "its machine is not known to run: start it and try again in a minute, or remove the instance; " +
+		"`asctl doctor` shows a platform that does not respond"
 	b := batch{field: "instances"}
 	for n, i := range instances {
 		mayBeOff := i.Stopped || slices.Contains(unconfirmed, i.ID)

@@ -11,7 +11,7 @@ import (
 )
 
 // standbyCheckTimeout bounds the questions to the platform of machines that leave standby.
-const standbyCheckTimeout = 8 * time.Second
+const standbyCheckTimeout = 25 * time.Second
 
 func (s instanceService) ExitStandby(ctx context.Context, req *pb.ExitStandbyRequest) (*pb.Activity, error) {
 	group, ids, err := instanceBatch(req)
