@@ -153,11 +153,10 @@ func (f *RefreshStatus) Governs() bool { return f.Runs() || f != nil && f.HoldsB
 // ReplacesAll reports whether the instances of Target that are older than the refresh count as old ones.
 func (f *RefreshStatus) ReplacesAll() bool { return f.All || f.Retries }
 
-// HasUnprovenVersion reports whether the refresh runs, or has left instances of Target without a success.
-func (f *RefreshStatus) HasUnprovenVersion() bool {
-	hasStopped := f.Is(RefreshFailed) || f.Is(RefreshCancelled)
-	hasLeftSome := hasStopped && f.Replaced > 0
-	return f.Runs() || hasLeftSome
+// MayHaveRaised reports whether an alarm that enters ALARM now may be about the refresh's unproven version.
+func (f *RefreshStatus) MayHaveRaised(a *AlarmTask, now Time) bool {
+	hasJustGivenUp := f.GoesBack() && now < f.EndTime.Add(a.SettleTime())
+	return f.Runs() || hasJustGivenUp
 }
 
 // Goal returns the version that the refresh's waves launch.

@@ -31,7 +31,7 @@ type AlarmTask struct {
 	// Blind is set while the alarm has no datapoint at all. StateReason then says why, and
 	// follows the cause.
 	Blind bool `cbor:"34,keyasint,omitempty"`
-	// BeganInRefresh is set if the last breach began while the group ran a version that no refresh had proven.
+	// BeganInRefresh is set if the last breach began during a refresh, or just after one that did not succeed.
 	BeganInRefresh bool `cbor:"35,keyasint,omitempty" level:"6"`
 }
 

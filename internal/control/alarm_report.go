@@ -66,8 +66,9 @@ func (o Operations) ReportAlarm(tx *fsm.Tx, req AlarmReport) error {
 	a.StateReason, a.Blind = req.Evaluation.Reason, req.Evaluation.Blind
 	if a.State != req.Evaluation.State {
 		a.State, a.StateTime = req.Evaluation.State, tx.Now()
-		judgesVersion := a.State == autoscaling.AlarmAlarm && a.FailsRefresh && g.Refresh.HasUnprovenVersion() && tx.HasLevel(6)
-		a.BeganInRefresh = judgesVersion || was.BlamesRefresh(tx.Now())
+		failsRefresh := a.State == autoscaling.AlarmAlarm && a.FailsRefresh && tx.HasLevel(6)
+		beginsInRefresh := failsRefresh && g.Refresh.MayHaveRaised(&a, tx.Now())
+		a.BeganInRefresh = beginsInRefresh || was.BlamesRefresh(tx.Now())
 		if a.State == autoscaling.AlarmOK {
 			a.RequestTime = 0
 			a.BeganInRefresh = false

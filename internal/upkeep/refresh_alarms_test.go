@@ -74,7 +74,19 @@ func TestTheNextVersionHasToEndTheAlarm(t *testing.T) {
 
 func TestAnAlarmThatNoRefreshHasRaisedIsOnlyNamed(t *testing.T) {
 	d := alarmedDeployment(t)
-	d.run("report web/faults 0; report web/faults 5; advance 1s")
+	d.run("report web/faults 0; advance 1h; report web/faults 5; advance 1s")
+	d.apply("v3")
+	d.run("advance 30s")
+	d.run("advance 30s")
+	d.want("2 SUCCESSFUL: 2×v3, launches v3", "has not judged")
+}
+
+func TestAnAlarmLongAfterACancelledRefreshIsOnlyNamed(t *testing.T) {
+	d := deploymentWithAlarm(t)
+	d.apply("v2")
+	d.run("advance 30s")
+	d.wantReason(d.call(d.Ops.CancelRefresh), "")
+	d.run("advance 3h; report web/faults 5; advance 1s")
 	d.apply("v3")
 	d.run("advance 30s")
 	d.run("advance 30s")
