@@ -62,8 +62,6 @@ type Snapshot struct {
 	Time      time.Time
 	Tags      []string
 	SizeBytes int64 // of its files
-	// IsEmpty is set by Save if a volume has no file, apart from directories.
-	IsEmpty bool
 }
 
 // SaveRequest asks for a snapshot of Volume, Dump or Stream. It has a volume's files in /volume, and a stream in /dump.

@@ -88,7 +88,7 @@ func TestAServiceRunsAgainAndNeverTwiceWheneverItsStopIsInterrupted(t *testing.T
 func TestAStopKeepsTheInstanceIfItCan(t *testing.T) {
 	for want, prepare := range map[string]func(*savingCloud){
 		"SUCCEEDED [rows], kept true, stopped true, retries 0":   asItIs,
-		"SUCCEEDED [], kept true, stopped false, retries 0":      func(c *savingCloud) { c.volumes["h1"] = savedVolume{} },
+		"SUCCEEDED [], kept true, stopped true, retries 0":       func(c *savingCloud) { c.volumes["h1"] = savedVolume{} },
 		"SUCCEEDED [rows], kept false, stopped false, retries 0": func(c *savingCloud) { c.level = 5 },
 		"SUCCEEDED [rows], kept false, stopped true, retries 0":  func(c *savingCloud) { c.refusesResume = true },
 		"FAILED [], kept true, stopped true, retries 0":          func(c *savingCloud) { c.refusesPark = true },

@@ -216,11 +216,10 @@ func (r savingRepository) Save(ctx context.Context, request providers.SaveReques
 	err = c.call(ctx, true, func() {
 		content := c.volumes[r.host].content
 		s = providers.Snapshot{ID: fmt.Sprint(len(c.contents)), Time: request.Time, Tags: request.Tags, SizeBytes: int64(len(content)) << 20}
-		s.IsEmpty = content == ""
 		c.snapshots = append(c.snapshots, s)
 		c.contents[s.ID] = content
 	})
-	if c.writers(ctx, r.host) > 0 && err == nil && !s.IsEmpty {
+	if c.writers(ctx, r.host) > 0 && err == nil {
 		c.locked(func() { c.contents[s.ID] = "torn" })
 	}
 	if request.Stream != nil {

@@ -22,19 +22,19 @@ func (m *month) checkRunAgain(before []container) {
 }
 
 // checkUndisturbed checks that the same containers run after a backup of the volumes. So they have their hosts, their
-// host names and their other files. Only one with a file in a volume whose method is stop may have restarted.
+// host names and their other files. Only one with a volume whose method is stop may have restarted.
 func (m *month) checkUndisturbed(before []container, saved []*volume) {
 	m.checkRunAgain(before)
 	running := m.containers()
 	listed := m.followedVolumes()
 	for _, c := range before {
 		needsStop := func(v *volume) bool {
-			return c.mounts(v) && len(v.markers) > 0 && slices.Contains(listed, listedVolume{v.name, v.host.name, "stop"})
+			return c.mounts(v) && slices.Contains(listed, listedVolume{v.name, v.host.name, "stop"})
 		}
 		switch i := slices.IndexFunc(running, func(now container) bool { return now.id == c.id }); {
 		case i >= 0 && running[i].started == c.started:
 		case !slices.ContainsFunc(saved, needsStop):
-			m.broken(backsUp, "%s is stopped in step %d, and has no file that needs it", c.groupID, m.step)
+			m.broken(backsUp, "%s is stopped in step %d, and has no volume that needs it", c.groupID, m.step)
 		case i < 0:
 			m.broken(backsUp, "%s has lost its container to the backup of step %d", c.groupID, m.step)
 		}

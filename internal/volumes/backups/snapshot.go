@@ -22,7 +22,6 @@ type Snapshot struct {
 	Good     bool
 	Shrank   bool // to less than half of the last accepted one
 	Accepted bool // whatever its size
-	IsEmpty  bool // it has no file; known only to the run that has saved it
 
 	hasID bool
 	// isDisowned is set if another cluster has made it, and has deleted its namespace since.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling/note"
@@ -16,19 +15,15 @@ import (
 )
 
 // saveStopped reads all volumes during one stop. They become backups only after the state has confirmed that stop.
+// An empty volume needs the stop too: a program such as Redis may write its first file only then.
 func (b *backupJob) saveStopped(ctx context.Context, volumes []backups.Volume) error {
 	if isStopping := b.record.Job.Backup.StopDeadline != 0; !isStopping {
 		if err := b.t.Operations.CheckBackupStop(b.t.State.View().Reader, volumes[0].Group); err != nil {
 			return err
 		}
-		first, err := b.passAll(ctx, volumes, false)
-		if err != nil {
+		if _, err := b.passAll(ctx, volumes, false); err != nil {
 			b.log.say("the first pass has failed, so the group is not stopped")
 			return err
-		}
-		if !slices.ContainsFunc(first, func(s backups.Snapshot) bool { return !s.IsEmpty }) {
-			b.log.say("there is no file, so the group is not stopped")
-			return b.keepAll(ctx, volumes, first)
 		}
 		if err := b.stop(ctx, volumes); err != nil {
 			return err

@@ -36,7 +36,6 @@ func (w *backupWriter) save(
 	s.ID = saved.ID
 	s.Time = autoscaling.TimeOf(request.Time)
 	s.SizeBytes = saved.SizeBytes
-	s.IsEmpty = saved.IsEmpty
 	w.catalog = append(w.catalog, s)
 	return s, nil
 }

@@ -67,7 +67,6 @@ func (r *repository) Save(ctx context.Context, request providers.SaveRequest) (p
 	if saved.ID == "" {
 		return providers.Snapshot{}, providers.Errorf(providers.Failed, "host %s: restic reported no snapshot", r.host)
 	}
-	saved.IsEmpty = s.summary.FilesProcessed == 0
 	s.log(fmt.Sprintf("restic: saved %d bytes, and uploaded %d", saved.SizeBytes, s.summary.BytesAdded))
 	return saved, nil
 }

@@ -59,7 +59,6 @@ type resticReport struct {
 	BytesDone      int64  `json:"bytes_done"`
 	BytesRestored  int64  `json:"bytes_restored"`
 	BytesProcessed int64  `json:"total_bytes_processed"`
-	FilesProcessed int64  `json:"total_files_processed"`
 	BytesAdded     int64  `json:"data_added_packed"`
 	SnapshotID     string `json:"snapshot_id"`
 }
