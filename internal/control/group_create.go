@@ -26,6 +26,9 @@ type CreateGroupRequest struct {
 // CreateGroup creates a group. It opens the group's first activity, unless the group is
 // paused, empty, or has no configuration.
 func (o Operations) CreateGroup(tx *fsm.Tx, req CreateGroupRequest) (*autoscaling.Group, error) {
+	if o.IsWindingDown() {
+		return nil, autoscaling.Errorf(autoscaling.WrongState, "this node is ending, and deletes its groups: start another one")
+	}
 	g := autoscaling.Group{Meta: newMeta(tx, req.Namespace, req.NewMeta), GroupSpec: req.Spec}
 	g.State = autoscaling.GroupActive
 	if req.Paused {

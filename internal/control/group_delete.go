@@ -50,10 +50,16 @@ func (o Operations) DeleteGroup(tx *fsm.Tx, req DeleteGroupRequest) (*autoscalin
 }
 
 // DeleteGroupRegardless deletes a group with force, whatever protects or needs it. It is for a cluster that ends.
-func (o Operations) DeleteGroupRegardless(tx *fsm.Tx, g *autoscaling.Group, caller Caller) {
-	a := newManualRequest(caller, note.GroupDeleted(caller.name(), g.ID))
-	a.kind = autoscaling.DeleteGroup
-	o.deleteGroup(tx, *g, DeleteGroupRequest{Caller: caller, Force: true}, &a)
+// A repeated call can only add skipsHooks.
+func (o Operations) DeleteGroupRegardless(tx *fsm.Tx, g *autoscaling.Group, caller Caller, skipsHooks bool) {
+	switch {
+	case g.State != autoscaling.GroupDeleting:
+		a := newManualRequest(caller, note.GroupDeleted(caller.name(), g.ID))
+		a.kind = autoscaling.DeleteGroup
+		o.deleteGroup(tx, *g, DeleteGroupRequest{Caller: caller, Force: true, SkipHooks: skipsHooks}, &a)
+	case skipsHooks && !g.SkipHooks:
+		skipHooks(tx, g, caller.name())
+	}
 }
 
 // skipHooks ends the waits of a running deletion in terminate hooks.

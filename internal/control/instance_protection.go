@@ -47,7 +47,7 @@ func (o Operations) SetInstanceProtection(tx *fsm.Tx, req SetInstanceProtectionR
 		switch {
 		case !lifecycle.IsStaying(i), i.Warm:
 			return nil, wrongState(g, i)
-		case startsTask && o.WindsDown != nil && o.WindsDown():
+		case startsTask && o.IsWindingDown():
 			return nil, instanceError(g, i, autoscaling.WrongState, "ends with this node, and should take no further task")
 		case startsTask && replaced[i.ID]:
 			return nil, instanceError(g, i, autoscaling.WrongState, "is being replaced, and leaves when its replacement is in service")

@@ -63,3 +63,6 @@ type NewMeta struct {
 	ExternalNames map[string]string
 	DialectFields map[string]string
 }
+
+// IsWindingDown reports whether the cluster is about to end.
+func (o Operations) IsWindingDown() bool { return o.WindsDown != nil && o.WindsDown() }

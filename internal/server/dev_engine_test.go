@@ -61,7 +61,7 @@ func listContainers(t *testing.T, engine *client.Client, all bool) []container.S
 	return found.Items
 }
 
-func TestContainersGetTheirStopTimeoutsUntilASecondSignal(t *testing.T) {
+func TestContainersGetTheirStopTimeoutsUntilAThirdSignal(t *testing.T) {
 	tier.Real(t)
 	c, engine := devWithEngine(t)
 	signals := make(chan os.Signal, 1)
@@ -101,10 +101,11 @@ func TestContainersGetTheirStopTimeoutsUntilASecondSignal(t *testing.T) {
 	}
 
 	signals <- os.Interrupt
+	signals <- os.Interrupt
 	select {
 	case <-stopped:
 	case <-ctx.Done():
-		t.Fatal("the second signal does not end the wait")
+		t.Fatal("the third signal does not end the wait")
 	}
 	left := listContainers(t, engine, true)
 	if len(left) != 1 || left[0].Names[0] != "/as-reader-of-mine" {

@@ -93,10 +93,11 @@ func TestAProtectedWorkerEndsItsTaskWhenTheNodeEnds(t *testing.T) {
 		return has
 	}
 	idle := slices.Collect(view.Instances(view.GroupByID("default", "idle").UID))[0]
-	await(t, ctx, "the idle worker has ended", func() bool { return hasEnded(idle) })
+	await(t, ctx, "the node ends", node.windsDown.Load)
+	time.Sleep(time.Second) // in which it would stop them
 	protect(durationpb.New(time.Minute))
-	if hasEnded(i) {
-		t.Error("the protected worker has been stopped")
+	if hasEnded(i) || hasEnded(idle) {
+		t.Error("the protected worker, or a group that it may need, has been stopped")
 	}
 	protect(nil)
 }

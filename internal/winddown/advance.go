@@ -10,23 +10,39 @@ import (
 	"github.com/asctl/as/internal/upkeep"
 )
 
-// Advance takes the next step toward the group's end. It returns what that end waits for, or "" if nothing is worth
+// Stage is how far a group's end may go.
+type Stage int
+
+// The stages, in order.
+const (
+	// FinishTasks only waits for the group's tasks, which may need any other group.
+	FinishTasks Stage = iota
+	// Delete also deletes the group after them.
+	Delete
+	// Hurry gives up tasks and hooks. Each program still gets its time to stop.
+	Hurry
+	// Abandon waits for nothing.
+	Abandon
+)
+
+// Advance takes the next step toward the group's end. It returns what the stage waits for, or "" if nothing is worth
 // waiting for any more.
-func Advance(tx *fsm.Tx, ops control.Operations, group autoscaling.UID) (awaited string, err error) {
+func Advance(tx *fsm.Tx, ops control.Operations, group autoscaling.UID, stage Stage) (awaited string, err error) {
 	g := tx.Group(group)
-	if g == nil || g.State == autoscaling.GroupDeleted || tx.Hold() != nil {
+	if g == nil || g.State == autoscaling.GroupDeleted || tx.Hold() != nil || stage == Abandon {
 		return "", nil
 	}
-	if g.State == autoscaling.GroupDeleting {
-		return describeRemoval(tx.Reader, g, tx.Now()), nil
+	if lifecycle.AwaitsMove(tx.Reader, g) {
+		return "its volumes are being moved or restored", nil
 	}
 	caller := control.Caller{Principal: "the ending node"}
 	task := describeTask(tx.Reader, g, tx.Now())
-	if task == "" {
-		ops.DeleteGroupRegardless(tx, g, caller)
+	mayGo := task == "" || stage == Hurry || g.State == autoscaling.GroupDeleting
+	if mayGo && stage > FinishTasks {
+		ops.DeleteGroupRegardless(tx, g, caller, stage == Hurry)
 		return describeRemoval(tx.Reader, tx.Group(group), tx.Now()), nil
 	}
-	if g.SingleUse { // each further instance would take another task
+	if g.SingleUse && g.State == autoscaling.GroupActive { // each further instance would take another task
 		name := control.GroupName{Namespace: g.Namespace, ID: g.ID}
 		_, err = ops.PauseGroup(tx, control.GroupRequest{Caller: caller, Name: name})
 	}
@@ -35,12 +51,9 @@ func Advance(tx *fsm.Tx, ops control.Operations, group autoscaling.UID) (awaited
 
 // describeTask returns the work that the group's deletion would cut, or "". A deletion itself spares busy instances.
 func describeTask(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) string {
-	if lifecycle.AwaitsMove(r, g) {
-		return "its volumes are being moved or restored"
-	}
 	for j := range r.Jobs(g.UID) {
-		if j.State == autoscaling.InService && !isStuck(r, g, j, now) {
-			return fmt.Sprintf("job %s runs, for at most %s", j.ID, j.Job.Spec.TimeoutOrDefault())
+		if lifecycle.IsStaying(j) && !isStuck(r, g, j, now) {
+			return fmt.Sprintf("job %s has %s to end", j.ID, j.Job.Spec.TimeoutOrDefault())
 		}
 	}
 	for i := range r.Instances(g.UID) {
@@ -65,7 +78,7 @@ func describeRemoval(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) s
 	for i := range r.InstancesAndJobs(g.UID) {
 		switch {
 		case isStuck(r, g, i, now):
-		case i.IsFinishing():
+		case i.IsFinishing() && !g.SkipHooks:
 			return fmt.Sprintf("instance %s has %s to end its task", i.ID, i.Finish().Limit)
 		case i.Step == autoscaling.StepStop:
 			return fmt.Sprintf("instance %s has %s to stop", i.ID, lifecycle.StopTimeout(i))

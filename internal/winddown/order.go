@@ -20,10 +20,15 @@ const (
 )
 
 // Next returns those of the groups that end next, together. A group follows all that need it. Since files often leave
-// depends_on out, workers come first and exclusive groups last, and newer groups before older ones.
+// depends_on out, workers come first and exclusive groups last. Within a kind, those with visitors come first, and then
+// the newer ones.
 func Next(r fsm.Reader, groups []*autoscaling.Group) (next []*autoscaling.Group) {
 	groups = slices.SortedFunc(slices.Values(groups), func(a, b *autoscaling.Group) int {
-		return cmp.Or(cmp.Compare(kindOf(r, a), kindOf(r, b)), cmp.Compare(b.CreateTime, a.CreateTime))
+		return cmp.Or(
+			cmp.Compare(kindOf(r, a), kindOf(r, b)),
+			cmp.Compare(len(b.Balancers), len(a.Balancers)),
+			cmp.Compare(b.CreateTime, a.CreateTime),
+		)
 	})
 	firstUserOf := func(g *autoscaling.Group) *autoscaling.Group {
 		for _, user := range groups {

@@ -14,7 +14,8 @@ import (
 
 type world struct {
 	*controltest.World
-	t *testing.T
+	t     *testing.T
+	stage Stage
 }
 
 func nameOf(id string) control.GroupName { return control.GroupName{Namespace: "default", ID: id} }
@@ -69,7 +70,7 @@ func (w world) wantWait(group autoscaling.UID, want string, state autoscaling.Gr
 	w.t.Helper()
 	var got string
 	w.MustDo(func(tx *fsm.Tx) (err error) {
-		got, err = Advance(tx, w.Ops, group)
+		got, err = Advance(tx, w.Ops, group, w.stage)
 		return err
 	})
 	matches := strings.Contains(got, want) && (got == "") == (want == "")
@@ -79,7 +80,7 @@ func (w world) wantWait(group autoscaling.UID, want string, state autoscaling.Gr
 }
 
 func TestWorkersEndBeforeTheServicesThatTheyUse(t *testing.T) {
-	w := world{controltest.New(), t}
+	w := world{World: controltest.New(), t: t, stage: Delete}
 	w.serve("cache", nil, 6379)
 	w.serve("metrics", dependingOn("api,gone"), 9100)
 	w.serve("api", nil, 8000)
@@ -91,7 +92,7 @@ func TestWorkersEndBeforeTheServicesThatTheyUse(t *testing.T) {
 }
 
 func TestANeededWorkerStillEndsBeforeTheServers(t *testing.T) {
-	w := world{controltest.New(), t}
+	w := world{World: controltest.New(), t: t, stage: Delete}
 	w.serve("worker", nil)
 	w.serve("web", dependingOn("worker"), 8000)
 	w.serve("queue", nil, 6379)
@@ -99,7 +100,7 @@ func TestANeededWorkerStillEndsBeforeTheServers(t *testing.T) {
 }
 
 func TestAGroupOutlastsThoseWhoseHooksRunInIt(t *testing.T) {
-	w := world{controltest.New(), t}
+	w := world{World: controltest.New(), t: t, stage: Delete}
 	w.serve("web", nil, 8000)
 	w.serve("tools", dependingOn("web"))
 	w.MustDo(func(tx *fsm.Tx) error {
@@ -115,14 +116,14 @@ func TestAGroupOutlastsThoseWhoseHooksRunInIt(t *testing.T) {
 }
 
 func TestGroupsThatNeedEachOtherEnd(t *testing.T) {
-	w := world{controltest.New(), t}
+	w := world{World: controltest.New(), t: t, stage: Delete}
 	w.serve("a", dependingOn("b"), 80)
 	w.serve("b", dependingOn("a"), 80)
 	w.wantOrder("b", "a")
 }
 
 func TestAProtectedTaskEndsAndNoOtherBegins(t *testing.T) {
-	w := world{controltest.New(), t}
+	w := world{World: controltest.New(), t: t, stage: Delete}
 	w.serve("worker", func(req *control.CreateGroupRequest) { req.Spec.DeletionProtection = autoscaling.ProtectionAll })
 	group := w.Group("worker").UID
 	id := string(slices.Collect(w.View().Instances(group))[0].ID)
@@ -148,7 +149,7 @@ func TestAProtectedTaskEndsAndNoOtherBegins(t *testing.T) {
 }
 
 func TestASingleUseInstanceEndsItsTaskWithoutASuccessor(t *testing.T) {
-	w := world{controltest.New(), t}
+	w := world{World: controltest.New(), t: t, stage: Delete}
 	w.serve("runner", func(req *control.CreateGroupRequest) {
 		req.Spec.SingleUse = true
 		req.Spec.MaxInstanceLifetime = 24 * time.Hour
@@ -157,10 +158,33 @@ func TestASingleUseInstanceEndsItsTaskWithoutASuccessor(t *testing.T) {
 }
 
 func TestAStopThatNeverEndsIsGivenUp(t *testing.T) {
-	w := world{controltest.New(), t}
+	w := world{World: controltest.New(), t: t, stage: Delete}
 	w.serve("worker", nil)
 	group := w.Group("worker").UID
 	w.wantWait(group, "to stop", autoscaling.GroupDeleting)
 	w.Advance(5 * time.Minute)
 	w.wantWait(group, "", autoscaling.GroupDeleting)
+}
+
+func TestAHurryGivesUpJobsAndHooksButNotTheStop(t *testing.T) {
+	w := world{World: controltest.New(), t: t, stage: Delete}
+	w.serve("db", nil)
+	w.serve("hooked", nil)
+	w.MustDo(func(tx *fsm.Tx) error {
+		_, err := w.Ops.RunJob(tx, control.RunJobRequest{Group: nameOf("db"), Spec: autoscaling.JobSpec{Command: []string{"load"}}})
+		return err
+	})
+	w.MustDo(func(tx *fsm.Tx) error {
+		_, err := w.Ops.CreateLifecycleHook(tx, control.CreateChildRequest[autoscaling.LifecycleHook]{
+			Parent: nameOf("hooked"), NewMeta: control.NewMeta{ID: "leave"}, Record: autoscaling.LifecycleHook{
+				Transition: autoscaling.TransitionTerminating, HeartbeatTimeout: time.Hour, DefaultResult: autoscaling.ResultContinue,
+			},
+		})
+		return err
+	})
+	w.wantWait(w.Group("db").UID, "job j-", autoscaling.GroupActive)
+	w.wantWait(w.Group("hooked").UID, "hook leave", autoscaling.GroupDeleting)
+	w.stage = Hurry
+	w.wantWait(w.Group("db").UID, "to stop", autoscaling.GroupDeleting)
+	w.wantWait(w.Group("hooked").UID, "to stop", autoscaling.GroupDeleting)
 }

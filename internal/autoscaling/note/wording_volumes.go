@@ -17,7 +17,7 @@ var (
 			"or ask an editor of both groups")
 	VolumeHasStranger = define("VOLUME_HAS_STRANGER",
 		"container {container} writes volume {volume} on host {host}, and is of no group that lists it in "+
-			"`sharedVolumes`: stop it there")
+			"`sharedVolumes`: stop it there, or mount the volume read-only")
 	VolumeNotListed = define("VOLUME_NOT_LISTED",
 		"group {group} writes volume {volume}, too: list it in `sharedVolumes` of both groups, or choose another name")
 	VolumeOfOtherNamespace = define("VOLUME_OF_OTHER_NAMESPACE",

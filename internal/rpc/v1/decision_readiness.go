@@ -18,6 +18,9 @@ const confirmTimeout = 2 * time.Second
 func (s decisionService) readinessDoubts(
 	ctx context.Context, r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 ) []explain.Doubt {
+	if s.operations.IsWindingDown() {
+		return []explain.Doubt{{Code: "HOST_NEEDED", Reason: "the node is ending, and deletes its groups"}}
+	}
 	doubts := slices.Concat(explain.ProviderDoubts(r, g, s.operations.Platform), explain.Doubts(r, g, now))
 	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
 	defer cancel()
