@@ -792,7 +792,7 @@ func (x *ListFindingsResponse) GetTotalSize() int32 {
 type Readiness_Doubt struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// - `HOST_SILENT`: capacity is missing because a host does not respond.
-	// - `HOST_NEEDED`: the same, and nothing is replaced without a person; or the provider is not configured.
+	// - `HOST_NEEDED`: the same, and nothing is replaced without a person; or the provider is missing, or the node ends.
 	// - `SHORT`: capacity is missing for another reason.
 	// - `MACHINE_DOWN`: a host shows an instance as stopped, paused or restarted, which the state does not know yet.
 	// - `HOST_LATE`: a host that is not recorded as silent has not confirmed in time that the instances still run.
