@@ -74,7 +74,7 @@ func (o Operations) RunScheduledTask(tx *fsm.Tx, group autoscaling.UID, id strin
 		return nil
 	}
 	t := *was
-	if g.State == autoscaling.GroupDeleting {
+	if g.State == autoscaling.GroupDeleting || o.IsWindingDown() {
 		t.NextRun, t.RetryTime = 0, 0
 		tx.PutScheduledTask(&t)
 		return nil

@@ -2,6 +2,7 @@ package winddown
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
@@ -9,6 +10,9 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/upkeep"
 )
+
+// placementTime is how long a job may take to get a host. After that, something keeps it from starting.
+const placementTime = 5 * time.Second
 
 // Stage is how far a group's end may go.
 type Stage int
@@ -52,8 +56,12 @@ func Advance(tx *fsm.Tx, ops control.Operations, group autoscaling.UID, stage St
 // describeTask returns the work that the group's deletion would cut, or "". A deletion itself spares busy instances.
 func describeTask(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) string {
 	for j := range r.Jobs(g.UID) {
-		if lifecycle.IsStaying(j) && !isStuck(r, g, j, now) {
+		switch {
+		case !lifecycle.IsStaying(j), isStuck(r, g, j, now):
+		case j.State == autoscaling.InService:
 			return fmt.Sprintf("job %s has %s to end", j.ID, j.Job.Spec.TimeoutOrDefault())
+		case j.State != autoscaling.Initial || now.Sub(j.CreateTime) < placementTime:
+			return fmt.Sprintf("job %s starts", j.ID)
 		}
 	}
 	for i := range r.Instances(g.UID) {
