@@ -90,7 +90,7 @@ export function hasCapacity({ counts: c = {}, desiredCapacity = 0 }: Group): boo
   return inService - failing >= desiredCapacity || (isSettled && counted >= desiredCapacity);
 }
 
-/** The doubts for which asctl's --wait goes on after a restore or a rollback. */
+/** The doubts with which a group lacks capacity. */
 const obstacles = [
   "SHORT",
   "MACHINE_DOWN",
@@ -107,4 +107,13 @@ export function obstacleOf(g: Group, { readiness }: Explanation): string | undef
   const doubt = readiness?.doubts?.find((d) => obstacles.includes(d.code ?? ""));
   if (!doubt && hasCapacity(g)) return undefined;
   return doubt?.reason || "it has fewer healthy instances than desired";
+}
+
+/** unfinishedStartOf returns why a group with its capacity may not work yet. Workers that exit may always be starting. */
+export function unfinishedStartOf(g: Group, { readiness }: Explanation): string | undefined {
+  const doubts = readiness?.doubts ?? [];
+  const restarts = g.singleUse || doubts.some((d) => d.code === "EXIT_LOOP");
+  const codes = ["PORT_CLOSED", "NAMES_LATE", ...(restarts ? [] : ["STARTING", "UNPROVEN"])];
+  const doubt = doubts.find((d) => codes.includes(d.code ?? ""));
+  return doubt && (doubt.reason || "it has only just started");
 }

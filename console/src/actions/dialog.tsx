@@ -77,10 +77,14 @@ function Dialog({ action }: { action: Action }) {
   const complete = (action.inputs ?? []).every(
     ({ field, initial }) => typeof initial !== "number" || !(Number.isNaN(values[field]) || values[field] === initial),
   );
+  // A browser joins the values of a header, so this may be several warnings.
+  const [warning, setWarning] = useState<string | null>(null);
   const { work, timeout } = action;
   const request = async (fields: object, signal?: AbortSignal) => {
     await action.check?.(async (path) => (await send(path, { signal })).json());
-    return (await send(action.path, { body: { ...body, ...fields }, signal, timeout })).json();
+    const response = await send(action.path, { body: { ...body, ...fields }, signal, timeout });
+    setWarning(response.headers.get("as-warning"));
+    return response.json();
   };
   const change = useMutation({
     mutationFn: (pinned?: object): Promise<object> => request({ ...pinned, requestId }),
@@ -104,6 +108,7 @@ function Dialog({ action }: { action: Action }) {
   const set = (field: string, value: number | boolean) => {
     setValues({ ...values, [field]: value });
     setRequestId(randomId());
+    setWarning(null);
     change.reset();
   };
   const submit = (event: SyntheticEvent) => {
@@ -154,6 +159,7 @@ function Dialog({ action }: { action: Action }) {
             complete &&
             (preview.data ? <Preview action={action} of={preview.data} /> : <p className="muted">Making a dry run</p>)
           )}
+          {warning && <Reported of={{ lines: [], warnings: [warning] }} />}
         </div>
         {complete && !started && <Command>{commandOf(action, values)}</Command>}
         <div className="buttons">

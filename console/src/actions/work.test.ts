@@ -25,7 +25,10 @@ test.for<[Activity["status"], Group, string, string]>([
   ["SUCCESSFUL", { counts: { pending: 1, counted: 1 } }, "", "running"],
   ["SUCCESSFUL", { counts: { ...ready.counts, unhealthy: 1 } }, "", "running"],
   ["SUCCESSFUL", {}, "CRASH_LOOP", "running"],
-  ["SUCCESSFUL", {}, "PORT_CLOSED", "succeeded"],
+  ["SUCCESSFUL", {}, "PORT_CLOSED", "running"],
+  ["SUCCESSFUL", {}, "STARTING", "running"],
+  ["SUCCESSFUL", {}, "UNPROVEN", "running"],
+  ["SUCCESSFUL", { singleUse: true }, "STARTING", "succeeded"],
   ["SUCCESSFUL", { state: "PAUSED", counts: {} }, "SHORT", "succeeded"],
 ])(
   "a restore whose last part is %s, with the group %j and the doubt %j, is %s",

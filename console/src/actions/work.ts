@@ -1,7 +1,7 @@
 // Backups, restores and rollbacks go on after their response. Each is followed to its end, as by asctl's --wait.
 import type { Activity, Explanation, Group, Job, Restores } from "../api/types";
 import { backupMethod, bytes, count, exactTime, last, list, version, words } from "../format";
-import { obstacleOf } from "../states";
+import { obstacleOf, unfinishedStartOf } from "../states";
 
 /** Report is what the dialog says of a dry run, or of the work. */
 export interface Report {
@@ -35,7 +35,8 @@ async function served(groups: string[], done: string, get: Get): Promise<Progres
       lines.push(`Group ${last(name)} is ${words(group.state)}, so it starts no instance.`);
       continue;
     }
-    const obstacle = obstacleOf(group, await get<Explanation>(`${name}:explain`));
+    const explanation = await get<Explanation>(`${name}:explain`);
+    const obstacle = obstacleOf(group, explanation) ?? unfinishedStartOf(group, explanation);
     if (obstacle) {
       return { state: "running", lines: [`${done}, but group ${last(name)} is not ready: ${obstacle}`], details: name };
     }
@@ -102,12 +103,16 @@ export const restoreWork: Work<Restores> = {
   },
 };
 
+const keptRules =
+  "The rules stay as they are. If the deploy has changed the workers' queue, apply the earlier files instead.";
+
 export const rollbackWork: Work<Group> = {
-  describe: ({ refresh = {} }) => ({
+  describe: ({ refresh = {}, busyCheck, singleUse }) => ({
     lines: [
       `Takes refresh ${refresh.id} back: the instances of ${version(refresh.target)} are replaced by ${version(refresh.source)}.`,
       "A rollback undoes no migration. Undo the change in your files too, or a later apply may deploy it again.",
     ],
+    warnings: busyCheck || singleUse ? [keptRules] : [],
   }),
   async follow({ name = "", uid, refresh: started }, get) {
     const group = await get<Group>(name);

@@ -45,7 +45,9 @@ function sentence(rows: Row[]): string {
 }
 
 /** Repository shows the part of a namespace's status that is the same for all. */
-function Repository({ of: { hasRepository, listed, problem } = {} }: { of?: BackupStatus }) {
+function Repository({ of }: { of?: BackupStatus }) {
+  if (!of) return "The state of backups needs a role in a whole namespace.";
+  const { hasRepository, listed, problem } = of;
   if (!hasRepository)
     return <State tone="waiting" text="The cluster has no backup repository, so it saves no volume." />;
   if (problem) {

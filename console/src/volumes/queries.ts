@@ -24,8 +24,8 @@ export function useVolumes(namespace: string, skip: number, detail: "with sizes"
 
 /** useStatuses reads the status of a namespace or, without one, of each that the caller sees. */
 export function useStatuses(namespace: string) {
-  const listed = useList<{ name?: string }>("namespaces", { pageSize }, 60_000).data?.rows ?? [];
-  const ids = namespace ? [namespace] : listed.map((n) => last(n.name));
+  const listed = useList<{ name?: string }>("namespaces", { pageSize }, 60_000);
+  const ids = namespace ? [namespace] : (listed.data?.rows ?? []).map((n) => last(n.name));
   return useQuery({
     queryKey: ["namespaces/-/backupStatus", ids],
     queryFn: async ({ signal }): Promise<Record<string, BackupStatus>> => {
@@ -35,7 +35,7 @@ export function useStatuses(namespace: string) {
       };
       return Object.fromEntries(await Promise.all(ids.map((id) => inTurn(signal, () => entryOf(id)))));
     },
-    enabled: ids.length > 0,
+    enabled: ids.length > 0 || !listed.isPending,
     refetchInterval: polling(2 * interval),
   });
 }

@@ -14,9 +14,10 @@ services:
         rollout: { checkpointDelay: 0s, bakeTime: 0s }
   db:
     <<: *service
-    volumes: [data:/data]
+    volumes: ["${DATA:-data}:/data"]
     x-as:
       group:
+        rollout: { checkpointDelay: 0s, bakeTime: 0s }
         backup:
           cron: 0 0 29 2 *
           try: false
@@ -37,4 +38,4 @@ services:
             transition: LAUNCHING,
             job: { inInstance: true, command: [sh, -c, "echo '<img src=x id=injected>'"] },
           }
-volumes: { data: null }
+volumes: { data: null, other: null }

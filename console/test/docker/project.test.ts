@@ -202,3 +202,11 @@ test("the hosts show what is in use", async () => {
   expect((mibIn(disk)[0] ?? 0) / diskUsedMib).toBeCloseTo(1, 1);
   await inspect(page, "hosts");
 });
+
+test("a rollback that takes a volume away warns first", async () => {
+  process.env.DATA = "other";
+  await deploy("1");
+  const page = await open("shop/projects/shop?service=db");
+  await button(page, "Roll back").click();
+  await shows(page.getByRole("dialog"), /Warning: .*no longer mounts volume shop_other/);
+});
