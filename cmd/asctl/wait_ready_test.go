@@ -91,3 +91,17 @@ func TestTheWaitForARefreshPrintsWarnings(t *testing.T) {
 		}
 	}
 }
+
+func TestWaitOutlastsTheStartOfAServiceAndOfARollback(t *testing.T) {
+	named := func(g *pb.Group) { g.ServiceNames = []string{"web"} }
+	for _, g := range []*pb.Group{
+		refreshing(pb.Refresh_SUCCESSFUL, 4, "", withInService(5), named),
+		refreshing(pb.Refresh_ROLLED_BACK, 4, "", withInService(5)),
+	} {
+		f := newFake(g)
+		inTurn(f, "ExplainGroup", doubting("STARTING", "UNPROVEN", "CRASH_LOOP/a", "CRASH_LOOP/b")...)
+		if r := run(t, f, "", "group", "get", "web", "--wait"); r.code != 1 || !strings.Contains(r.err.String(), "the command") {
+			t.Errorf("after %s, the exit code is %d:\n%s", g.Refresh.State, r.code, r.err.String())
+		}
+	}
+}

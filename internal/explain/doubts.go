@@ -26,7 +26,7 @@ const (
 	relayTime         = time.Second      // a port is open, and the relays may still be getting it
 	settleTime        = 10 * time.Second // it has no check
 	portTime          = 15 * time.Second // all ports are closed
-	addressedPortTime = time.Minute      // all ports are closed, and another group connects to it
+	addressedPortTime = time.Minute      // all ports are closed, and it should listen
 )
 
 // listingLag is how long after its start an instance may have ended without the state knowing it.
@@ -38,7 +38,11 @@ func Doubts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) []Doubt {
 		return nil
 	}
 	t := newExplainer(r, g, now)
-	return slices.Concat(t.backupDoubts(), t.loopDoubts(), t.capacityDoubts(nil), t.versionDoubts(), t.startDoubts())
+	start := t.startDoubts()
+	if len(start) == 0 {
+		start = t.returnDoubts()
+	}
+	return slices.Concat(t.backupDoubts(), t.loopDoubts(), t.capacityDoubts(nil), t.poolDoubts(), t.versionDoubts(), start)
 }
 
 // serves reports whether the instance is in service and works, as far as anybody can tell.
@@ -81,6 +85,22 @@ func (t *explainer) capacityDoubts(ended map[string]bool) (doubts []Doubt) {
 		return doubts
 	}
 	return []Doubt{{Code: "SHORT", Reason: fmt.Sprintf("%d of the desired capacity of %d serves", serving, g.Desired)}}
+}
+
+// poolDoubts is for a group whose instances all fail the check of a pool. Within their grace period, or without the
+// health check BALANCER, nothing calls them unhealthy.
+func (t *explainer) poolDoubts() (doubts []Doubt) {
+	for i := range t.Instances(t.group.UID) {
+		switch {
+		case !t.serves(i):
+		case i.FailingPool() == nil:
+			return nil
+		case doubts == nil:
+			reason := fmt.Sprintf("instance %s fails the check of pool %s, and no other passes", i.ID, i.FailingPool().Pool)
+			doubts = []Doubt{{Code: "MACHINE_DOWN", Reason: reason}}
+		}
+	}
+	return doubts
 }
 
 // versionDoubts names the first instance that stays although it has other content than the group's version.
@@ -134,7 +154,7 @@ func (t *explainer) startDoubts() []Doubt {
 	}
 	names := nameStatusOf(t.Reader, g)
 	isClosed := len(names.open) == 0 && len(names.closed) > 0
-	isRefusing := isClosed && isAddressed(t.Reader, g)
+	isRefusing := isClosed && t.shouldListen()
 	var wait time.Duration
 	switch {
 	case isRefusing:
@@ -158,6 +178,10 @@ func (t *explainer) startDoubts() []Doubt {
 		return []Doubt{{Code: "UNPROVEN"}}
 	}
 	return nil
+}
+
+func (t *explainer) shouldListen() bool {
+	return t.returnsToListening() || isAddressed(t.Reader, t.group)
 }
 
 // Unconfirmed returns the new instance that counts as working only because no listing has shown its end, or nil. A busy

@@ -203,3 +203,29 @@ func TestAnInstanceThatFailsItsCheckHasNotEnded(t *testing.T) {
 	})
 	s.wantDoubts("STARTING SHORT", "is unhealthy, and starts again: the health check fails: another program has paused")
 }
+
+func TestAGroupHasToStayUpAfterARestore(t *testing.T) {
+	s := newStory(t)
+	s.want(1)
+	s.Drive()
+	g := *s.Group("web")
+	g.VolumeRestoreTime = s.Now
+	if doubts := Doubts(s.View().Reader, &g, s.Now.Add(time.Second)); len(doubts) != 1 || doubts[0].Code != "UNPROVEN" {
+		t.Errorf("at first, the doubts are %+v", doubts)
+	}
+	if doubts := Doubts(s.View().Reader, &g, s.Now.Add(settleTime)); len(doubts) > 0 {
+		t.Errorf("later, the doubts are %+v", doubts)
+	}
+}
+
+func TestAGroupThatFailsItsPoolIsNotReady(t *testing.T) {
+	s := newStory(t)
+	s.want(1)
+	s.Drive()
+	s.alter(func(_ *autoscaling.Group, i *autoscaling.Instance) {
+		i.Balancers = []autoscaling.BalancerAttachment{{Provider: "edge", Pool: "web", State: autoscaling.AttachmentActive, Checked: true}}
+	})
+	if doubts := Doubts(s.View().Reader, s.Group("web"), s.Now); len(doubts) != 1 || doubts[0].Code != "MACHINE_DOWN" {
+		t.Errorf("the doubts are %+v", doubts)
+	}
+}

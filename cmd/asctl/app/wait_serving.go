@@ -39,7 +39,7 @@ func (a *App) WaitUntilServing(ctx context.Context, g *pb.Group) (*pb.Group, err
 		return nil, err
 	}
 	w := servingWait{app: a, timeout: cmp.Or(a.Flags.Timeout, waitPatience), start: time.Now(), busy: time.Now()}
-	check := readyCheck{app: a, demand: demandCapacity}
+	check := readyCheck{app: a, demand: demandOf(g)}
 	desired := g.GetDesiredCapacity()
 	for g.Counts != nil && g.State == pb.Group_ACTIVE { // ends with the timeout
 		v, err := check.judge(ctx, g)
@@ -67,6 +67,17 @@ func (a *App) WaitUntilServing(ctx context.Context, g *pb.Group) (*pb.Group, err
 	}
 	a.NameFinishing(ctx, g)
 	return g, gaveUp(ctx, conn, g, desired)
+}
+
+// demandOf asks for a completed start if others connect to the group, or if no bake time has watched its old version or
+// its restored data. Single-use instances may always be starting.
+func demandOf(g *pb.Group) demand {
+	mayBeUnwatched := g.Refresh.GetState() == pb.Refresh_ROLLED_BACK || followsVolumes(g)
+	needsStart := len(g.ServiceNames) > 0 || mayBeUnwatched
+	if needsStart && !g.GetSingleUse() {
+		return demandNames
+	}
+	return demandCapacity
 }
 
 // servingWait is the state of WaitUntilServing.
@@ -125,6 +136,8 @@ func (w *servingWait) tell(g *pb.Group, key, text string) {
 
 func describeUnready(g *pb.Group, v verdict) string {
 	switch {
+	case v.reason == "" && !v.isShort:
+		return fmt.Sprintf("group %s is still starting", resource.ShortName(g.Name))
 	case v.reason == "":
 		return shortage(g)
 	case hasCapacity(g):

@@ -794,7 +794,7 @@ type Readiness_Doubt struct {
 	// - `HOST_SILENT`: capacity is missing because a host does not respond.
 	// - `HOST_NEEDED`: the same, and nothing is replaced without a person; or the provider is missing, or the node ends.
 	// - `SHORT`: capacity is missing for another reason.
-	// - `MACHINE_DOWN`: a host shows an instance as stopped, paused or restarted, which the state does not know yet.
+	// - `MACHINE_DOWN`: a host shows an instance as stopped, paused or restarted, or all fail the check of a pool.
 	// - `HOST_LATE`: a host that is not recorded as silent has not confirmed in time that the instances still run.
 	// - `CRASH_LOOP`: instances fail one after another, soon after they enter service.
 	// - `EXIT_LOOP`: the same for workers that exit with status 0.
