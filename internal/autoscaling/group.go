@@ -176,6 +176,8 @@ type GroupStatus struct {
 	SingleUseStatus *SingleUseStatus `cbor:"125,keyasint,omitempty" level:"6"`
 	// LaunchLog is written while the group has a MaxLaunchesPerHour.
 	LaunchLog LaunchLog `cbor:"126,keyasint,omitempty" level:"6"`
+	// ListeningDigest is that of the last version of which a port has accepted a connection for the service names.
+	ListeningDigest string `cbor:"127,keyasint,omitempty" level:"6"`
 }
 
 // Maintenance bounds the effect of the service's own replacements (health,

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -18,6 +19,17 @@ const (
 // DependsOnLabel is the label in which a Compose apply lists the groups that a group needs, with commas. A long list
 // continues in the labels with the suffixes ".2", ".3" and so on.
 const DependsOnLabel = "compose-depends-on"
+
+// DependsOn reports whether that label lists the group of this id.
+func (g *Group) DependsOn(id string) bool {
+	var list strings.Builder
+	key := DependsOnLabel
+	for part := 2; g.Labels[key] != ""; part++ {
+		list.WriteString(g.Labels[key])
+		key = DependsOnLabel + "." + strconv.Itoa(part)
+	}
+	return slices.Contains(strings.Split(list.String(), ","), id)
+}
 
 // ConditionRelayFailing says that a host does not take the service names of the group's namespace. State level 4.
 const ConditionRelayFailing ConditionType = "RELAY_FAILING"

@@ -42,7 +42,7 @@ func Doubts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) []Doubt {
 	if len(start) == 0 {
 		start = t.returnDoubts()
 	}
-	return slices.Concat(t.backupDoubts(), t.loopDoubts(), t.capacityDoubts(nil), t.poolDoubts(), t.versionDoubts(), start)
+	return slices.Concat(t.backupDoubts(), t.loopDoubts(), t.capacityDoubts(nil), t.poolDoubts(), t.portDoubts(), t.versionDoubts(), start)
 }
 
 // serves reports whether the instance is in service and works, as far as anybody can tell.
@@ -85,22 +85,6 @@ func (t *explainer) capacityDoubts(ended map[string]bool) (doubts []Doubt) {
 		return doubts
 	}
 	return []Doubt{{Code: "SHORT", Reason: fmt.Sprintf("%d of the desired capacity of %d serves", serving, g.Desired)}}
-}
-
-// poolDoubts is for a group whose instances all fail the check of a pool. Within their grace period, or without the
-// health check BALANCER, nothing calls them unhealthy.
-func (t *explainer) poolDoubts() (doubts []Doubt) {
-	for i := range t.Instances(t.group.UID) {
-		switch {
-		case !t.serves(i):
-		case i.FailingPool() == nil:
-			return nil
-		case doubts == nil:
-			reason := fmt.Sprintf("instance %s fails the check of pool %s, and no other passes", i.ID, i.FailingPool().Pool)
-			doubts = []Doubt{{Code: "MACHINE_DOWN", Reason: reason}}
-		}
-	}
-	return doubts
 }
 
 // versionDoubts names the first instance that stays although it has other content than the group's version.
@@ -154,7 +138,7 @@ func (t *explainer) startDoubts() []Doubt {
 	}
 	names := nameStatusOf(t.Reader, g)
 	isClosed := len(names.open) == 0 && len(names.closed) > 0
-	isRefusing := isClosed && t.shouldListen()
+	isRefusing := isClosed && t.shouldListen(first)
 	var wait time.Duration
 	switch {
 	case isRefusing:
@@ -178,10 +162,6 @@ func (t *explainer) startDoubts() []Doubt {
 		return []Doubt{{Code: "UNPROVEN"}}
 	}
 	return nil
-}
-
-func (t *explainer) shouldListen() bool {
-	return t.returnsToListening() || isAddressed(t.Reader, t.group)
 }
 
 // Unconfirmed returns the new instance that counts as working only because no listing has shown its end, or nil. A busy

@@ -20,13 +20,6 @@ func (t *explainer) returnDoubts() []Doubt {
 	return []Doubt{{Code: "UNPROVEN"}}
 }
 
-// returnsToListening reports whether the group is expected to open a port again. A database may first read all its data.
-func (t *explainer) returnsToListening() bool {
-	isRestoredStore := t.isJustRestored() && t.group.Exclusive
-	hadListened := t.isJustRolledBack() && t.group.Refresh.HadOpenPorts
-	return isRestoredStore || hadListened
-}
-
 func (t *explainer) isJustRestored() bool { return t.isWithinOneLaunch(t.group.VolumeRestoreTime) }
 
 func (t *explainer) isJustRolledBack() bool {

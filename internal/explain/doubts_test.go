@@ -137,6 +137,7 @@ func TestAServiceStartsUntilItsPortOpens(t *testing.T) {
 		if i := s.nth(1); opens {
 			s.Write(func(tx *fsm.Tx) { reports.RecordOpenPorts(tx, i.Group, i.ID, []int32{8080}) })
 		} else {
+			s.declarePortInImage()
 			s.Advance(portTime) // a worker with the image of a server
 		}
 		s.wantDoubts("")
@@ -150,6 +151,7 @@ func TestAnOpenPortProvesLessThanACheck(t *testing.T) {
 			g.ServiceNames = []string{"web"}
 			g.Balancers = []autoscaling.BalancerRef{{Provider: "edge", Pool: "web", HealthPath: path}}
 		})
+		s.openPorts()
 		s.wantDoubts(want)
 		s.Advance(settleTime)
 		s.wantDoubts("")
@@ -169,6 +171,7 @@ func TestAServiceStartsUntilItsOldVersionHasLeftTheNames(t *testing.T) {
 		i.Step = autoscaling.StepDrain
 		i.Deadline = s.Now.Add(time.Minute)
 	})
+	s.openPorts()
 	s.wantDoubts("")
 	s.alter(func(_ *autoscaling.Group, i *autoscaling.Instance) {
 		i.ChangeSpec(func(spec *autoscaling.InstanceSpec) {
@@ -228,4 +231,35 @@ func TestAGroupThatFailsItsPoolIsNotReady(t *testing.T) {
 	if doubts := Doubts(s.View().Reader, s.Group("web"), s.Now); len(doubts) != 1 || doubts[0].Code != "MACHINE_DOWN" {
 		t.Errorf("the doubts are %+v", doubts)
 	}
+}
+
+func (s *story) openPorts() {
+	for i := range s.View().Instances(s.Group("web").UID) {
+		s.Write(func(tx *fsm.Tx) { reports.RecordOpenPorts(tx, i.Group, i.ID, []int32{8080}) })
+	}
+}
+
+// declarePortInImage leaves the port to the instance's endpoints, where a provider reports those of an image.
+func (s *story) declarePortInImage() {
+	i := s.nth(1)
+	s.Write(func(tx *fsm.Tx) {
+		v := *tx.ConfigurationVersion(i.Configuration, i.Version)
+		v.Template.Ports = nil
+		tx.PutConfigurationVersion(&v)
+	})
+	s.alter(func(_ *autoscaling.Group, i *autoscaling.Instance) {
+		i.Published = &autoscaling.Published{Endpoints: []autoscaling.Endpoint{{Port: 8080, Address: "10.0.0.1:32768"}}}
+	})
+}
+
+func TestAClosedPortIsNeverAcceptedOfAVersionThatHasListened(t *testing.T) {
+	s := newServingStory(t)
+	s.alter(func(g *autoscaling.Group, _ *autoscaling.Instance) { g.ServiceNames = []string{"web"} })
+	s.Advance(40 * time.Second)
+	s.wantDoubts("STARTING")
+	s.Advance(time.Hour)
+	s.wantDoubts("PORT_CLOSED")
+	s.openPorts()
+	s.alter(func(_ *autoscaling.Group, i *autoscaling.Instance) { i.SetNaming(nil) }) // like its successor
+	s.wantDoubts("MACHINE_DOWN PORT_CLOSED")
 }

@@ -3,8 +3,6 @@ package winddown
 import (
 	"cmp"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
@@ -87,7 +85,7 @@ func needs(r fsm.Reader, user, other *autoscaling.Group) bool {
 	if runsHookJobsIn(r, user, other) {
 		return true
 	}
-	return slices.Contains(dependsOn(user), other.ID) && !runsHookJobsIn(r, other, user)
+	return user.DependsOn(other.ID) && !runsHookJobsIn(r, other, user)
 }
 
 func runsHookJobsIn(r fsm.Reader, user, runner *autoscaling.Group) bool {
@@ -97,14 +95,4 @@ func runsHookJobsIn(r fsm.Reader, user, runner *autoscaling.Group) bool {
 		}
 	}
 	return false
-}
-
-func dependsOn(g *autoscaling.Group) []string {
-	var list strings.Builder
-	key := autoscaling.DependsOnLabel
-	for part := 2; g.Labels[key] != ""; part++ {
-		list.WriteString(g.Labels[key])
-		key = autoscaling.DependsOnLabel + "." + strconv.Itoa(part)
-	}
-	return strings.Split(list.String(), ",")
 }

@@ -1,0 +1,64 @@
+package explain
+
+import (
+	"fmt"
+
+	"github.com/asctl/as/internal/autoscaling"
+)
+
+// poolDoubts is for a group whose instances all fail the check of a pool. Within their grace period, or without the
+// health check BALANCER, nothing calls them unhealthy.
+func (t *explainer) poolDoubts() (doubts []Doubt) {
+	for i := range t.Instances(t.group.UID) {
+		switch {
+		case !t.serves(i):
+		case i.FailingPool() == nil:
+			return nil
+		case doubts == nil:
+			reason := fmt.Sprintf("instance %s fails the check of pool %s, and no other passes", i.ID, i.FailingPool().Pool)
+			doubts = []Doubt{{Code: "MACHINE_DOWN", Reason: reason}}
+		}
+	}
+	return doubts
+}
+
+// portDoubts is for a group without an open port, whose version is known to open one.
+func (t *explainer) portDoubts() []Doubt {
+	g := t.group
+	if len(g.ServiceNames) == 0 {
+		return nil
+	}
+	first := t.firstServing()
+	names := nameStatusOf(t.Reader, g)
+	if first == nil || len(names.open) > 0 || len(names.closed) == 0 || !t.hasListened(first) {
+		return nil
+	}
+	if t.now.Sub(first.StateTime) < settleTime { // it is STARTING
+		return nil
+	}
+	return []Doubt{{Code: "MACHINE_DOWN", Reason: "nothing listens on " + describePorts(names.closed) + " yet"}}
+}
+
+// hasListened reports whether an instance of the same version has opened a port.
+func (t *explainer) hasListened(i *autoscaling.Instance) bool {
+	v := t.ConfigurationVersion(i.Configuration, i.Version)
+	if v == nil {
+		return false
+	}
+	f := t.group.Refresh
+	isListeningSource := t.isJustRolledBack() && f.HadOpenPorts && f.Source.Digest == v.Digest
+	return isListeningSource || t.group.ListeningDigest == v.Digest
+}
+
+// shouldListen reports whether more than its image suggests that the instance opens a port.
+func (t *explainer) shouldListen(i *autoscaling.Instance) bool {
+	if v := t.ConfigurationVersion(i.Configuration, i.Version); v != nil && len(v.Template.Ports) > 0 {
+		return true
+	}
+	for other := range t.Groups(t.group.Namespace) {
+		if other.DependsOn(t.group.ID) {
+			return true
+		}
+	}
+	return isAddressed(t.Reader, t.group)
+}
