@@ -113,7 +113,7 @@ export function obstacleOf(g: Group, { readiness }: Explanation): string | undef
 export function unfinishedStartOf(g: Group, { readiness }: Explanation): string | undefined {
   const doubts = readiness?.doubts ?? [];
   const restarts = g.singleUse || doubts.some((d) => d.code === "EXIT_LOOP");
-  const codes = ["PORT_CLOSED", "NAMES_LATE", ...(restarts ? [] : ["STARTING", "UNPROVEN"])];
+  const codes = ["NAMES_LATE", ...(restarts ? [] : ["STARTING", "UNPROVEN"])];
   const doubt = doubts.find((d) => codes.includes(d.code ?? ""));
   return doubt && (doubt.reason || "it has only just started");
 }

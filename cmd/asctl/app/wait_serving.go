@@ -254,10 +254,27 @@ func (a *App) waitForCapacity(ctx context.Context, activity *pb.Activity) error 
 	if err == nil {
 		g, err = a.WaitUntilServing(ctx, g)
 	}
+	if err == nil {
+		err = a.WaitForGroups(ctx, activity.OtherGroups)
+	}
 	if err != nil {
 		return err
 	}
 	return gaveUp(ctx, conn, g, activity.GetToCapacity())
+}
+
+// WaitForGroups waits until each of the groups with these full names is ready.
+func (a *App) WaitForGroups(ctx context.Context, names []string) error {
+	for _, name := range names {
+		g, err := pb.NewGroupServiceClient(a.conn).GetGroup(ctx, &pb.GetGroupRequest{Name: name})
+		if err == nil {
+			_, err = a.WaitUntilServing(ctx, g)
+		}
+		if err != nil {
+			return fmt.Errorf("group %s is not ready: %w", resource.ShortName(name), err)
+		}
+	}
+	return nil
 }
 
 // launchedNothing returns an error if an activity raised the desired capacity and had no instances.

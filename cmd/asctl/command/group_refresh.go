@@ -66,6 +66,9 @@ func showRefresh(done string, goal pb.Refresh_State) func(context.Context, *call
 		if !resource.RefreshRuns(f) {
 			what = "ended " + f.GetState().String()
 		}
+		if f.GetState() == pb.Refresh_ROLLED_BACK && f.GetSkipped() > 0 {
+			c.Note("warning: the rollback has skipped %d of the instances, which keep their version", f.GetSkipped())
+		}
 		if c.Flags.FormatGiven {
 			return c.Printer().One(g, resource.Groups.Columns)
 		}

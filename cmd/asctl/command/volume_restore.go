@@ -8,7 +8,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -178,12 +177,8 @@ func showNotes(c *call, response *pb.RestoreVolumesResponse) {
 
 func awaitRestoredGroups(ctx context.Context, c *call, response *pb.RestoreVolumesResponse) error {
 	for _, activity := range response.Activities {
-		g, err := c.Call(ctx, "GetGroup", &pb.GetGroupRequest{Name: activity.Group})
-		if err == nil {
-			_, err = c.WaitUntilServing(ctx, g.(*pb.Group))
-		}
-		if err != nil {
-			return fmt.Errorf("the data is restored, but group %s is not ready: %w", output.Last(activity.Group), err)
+		if err := c.WaitForGroups(ctx, append([]string{activity.Group}, activity.OtherGroups...)); err != nil {
+			return fmt.Errorf("the data is restored, but %w", err)
 		}
 	}
 	return nil

@@ -25,7 +25,7 @@ test.for<[Activity["status"], Group, string, string]>([
   ["SUCCESSFUL", { counts: { pending: 1, counted: 1 } }, "", "running"],
   ["SUCCESSFUL", { counts: { ...ready.counts, unhealthy: 1 } }, "", "running"],
   ["SUCCESSFUL", {}, "CRASH_LOOP", "running"],
-  ["SUCCESSFUL", {}, "PORT_CLOSED", "running"],
+  ["SUCCESSFUL", {}, "PORT_CLOSED", "succeeded"],
   ["SUCCESSFUL", {}, "STARTING", "running"],
   ["SUCCESSFUL", {}, "UNPROVEN", "running"],
   ["SUCCESSFUL", { singleUse: true }, "STARTING", "succeeded"],
@@ -45,6 +45,12 @@ test.for<[Activity["status"], Group, string, string]>([
     });
   },
 );
+
+test("a restore waits for each group that shares the volume", async () => {
+  const restore = { status: "SUCCESSFUL", group: "celery", otherGroups: ["web"] };
+  const get = cluster({ restore, celery: ready, web: { ...ready, counts: {} } });
+  expect(await restoreWork.follow({ activities: [{ name: "restore" }] }, get)).toMatchObject({ state: "running" });
+});
 
 test("a restore is limited to the newest backup of its dry run, and passes on each warning", () => {
   const time = "2026-01-02T03:04:05.250Z";

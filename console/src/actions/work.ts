@@ -40,6 +40,8 @@ async function served(groups: string[], done: string, get: Get): Promise<Progres
     if (obstacle) {
       return { state: "running", lines: [`${done}, but group ${last(name)} is not ready: ${obstacle}`], details: name };
     }
+    const closed = explanation.readiness?.doubts?.find((d) => d.code === "PORT_CLOSED");
+    if (closed?.reason) lines.push(`Warning: ${closed.reason}`);
   }
   return { state: "succeeded", lines };
 }
@@ -97,7 +99,7 @@ export const restoreWork: Work<Restores> = {
       const lines = failed.map((a) => list([`The restore ended as ${words(a.status)}`, a.message], ": "));
       return { state: "failed", lines: [...lines, ...notes], details: failed[0]?.name };
     }
-    const groups = all.map((a) => a.group ?? "");
+    const groups = all.flatMap((a) => [a.group ?? "", ...(a.otherGroups ?? [])]);
     const progress = await served(groups, "The data is restored", get);
     return { ...progress, lines: [...progress.lines, ...notes] };
   },
@@ -128,7 +130,8 @@ export const rollbackWork: Work<Group> = {
       };
     }
     if (state !== "ROLLED_BACK") return failure(list([`The rollback ended as ${words(state)}`, message], ": "));
-    const progress = await served([name], `Group ${last(name)} is back at ${version(source)}`, get);
+    const result = skipped > 0 ? "only launches new instances from" : "is back at";
+    const progress = await served([name], `Group ${last(name)} ${result} ${version(source)}`, get);
     const kept = `${count(skipped, "instance was", "instances were")} not replaced: protected, on standby or attached.`;
     return { ...progress, warnings: skipped > 0 ? [kept] : [] };
   },

@@ -9,6 +9,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/volumes/moves"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -50,6 +51,7 @@ func activitySummary(r fsm.Reader, a *autoscaling.Activity) *pb.Activity {
 		Message:         a.Message.String(),
 		Notes:           convertAll(a.Notes, note.Note.String),
 		IsRestore:       a.Move.IsRestore,
+		OtherGroups:     moves.OtherGroups(r, a),
 		LastTime:        timestamp(a.LastTime),
 		StartTime:       timestamp(a.StartTime),
 		EndTime:         timestamp(a.EndTime),

@@ -31,6 +31,21 @@ func (m *Move) Begin(tx *fsm.Tx, trigger autoscaling.Trigger, caller string) *au
 	return tx.Activity(m.ID())
 }
 
+// OtherGroups returns the full names of the namespace's groups whose activities Begin has opened after this one. Unlike
+// the move's record, those outlast the move.
+func OtherGroups(r fsm.Reader, first *autoscaling.Activity) (names []string) {
+	for id := first.ID + 1; first.Kind == autoscaling.MoveVolume; id++ {
+		a := r.Activity(id)
+		if a == nil || a.StartTime != first.StartTime || a.Cause != first.Cause {
+			break
+		}
+		if a.Namespace == first.Namespace {
+			names = append(names, autoscaling.GroupResource(a.Namespace, a.GroupID))
+		}
+	}
+	return names
+}
+
 func (m *Move) enter(tx *fsm.Tx, phase autoscaling.MovePhase, message note.Note) {
 	m.Phase = phase
 	m.Failures = 0

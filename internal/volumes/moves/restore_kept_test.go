@@ -157,3 +157,12 @@ func TestAKeptVolumeComesBackWithTheOuterOneAfterItsGroupWasRenamed(t *testing.T
 	w.expect(w.tryRestore("", "", saved...), "<nil>")
 	w.expect(w.move().HasHome("rows"), "true")
 }
+
+func TestTheActivityOfARestoreNamesTheOtherSharers(t *testing.T) {
+	w := newWorld(t)
+	w.group("web", sharing("cc"), "cc:/app")
+	w.group("celery", sharing("cc"), "cc:/app")
+	w.expect(w.tryRestore("", "", "volume=cc group=web"), "<nil>")
+	r := w.View().Reader
+	w.expect(moves.OtherGroups(r, r.Activity(moves.All(r)[0].ID())), "[namespaces/default/groups/web]")
+}

@@ -366,7 +366,9 @@ type Activity struct {
 	// Set if continuous rules started the activity.
 	Decision *Activity_Decision `protobuf:"bytes,31,opt,name=decision,proto3" json:"decision,omitempty"`
 	// Set for a MOVE_VOLUME whose data comes from backups.
-	IsRestore     bool `protobuf:"varint,32,opt,name=is_restore,json=isRestore,proto3" json:"is_restore,omitempty"`
+	IsRestore bool `protobuf:"varint,32,opt,name=is_restore,json=isRestore,proto3" json:"is_restore,omitempty"`
+	// For the first activity of a move or a restore: the full names of the namespace's other groups that stop for it.
+	OtherGroups   []string `protobuf:"bytes,33,rep,name=other_groups,json=otherGroups,proto3" json:"other_groups,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -616,6 +618,13 @@ func (x *Activity) GetIsRestore() bool {
 		return x.IsRestore
 	}
 	return false
+}
+
+func (x *Activity) GetOtherGroups() []string {
+	if x != nil {
+		return x.OtherGroups
+	}
+	return nil
 }
 
 type GetActivityRequest struct {
@@ -1307,7 +1316,7 @@ var File_autoscaling_v1_activity_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_activity_proto_rawDesc = "" +
 	"\n" +
-	"\x1dautoscaling/v1/activity.proto\x12\x0eautoscaling.v1\x1a\x1fautoscaling/v1/attachment.proto\x1a\"autoscaling/v1/configuration.proto\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xd9\x1b\n" +
+	"\x1dautoscaling/v1/activity.proto\x12\x0eautoscaling.v1\x1a\x1fautoscaling/v1/attachment.proto\x1a\"autoscaling/v1/configuration.proto\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x81\x1c\n" +
 	"\bActivity\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -1347,7 +1356,8 @@ const file_autoscaling_v1_activity_proto_rawDesc = "" +
 	"violations\x12B\n" +
 	"\bdecision\x18\x1f \x01(\v2!.autoscaling.v1.Activity.DecisionB\x03\xe0A\x03R\bdecision\x12\"\n" +
 	"\n" +
-	"is_restore\x18  \x01(\bB\x03\xe0A\x03R\tisRestore\x1a\x9b\x03\n" +
+	"is_restore\x18  \x01(\bB\x03\xe0A\x03R\tisRestore\x12&\n" +
+	"\fother_groups\x18! \x03(\tB\x03\xe0A\x03R\votherGroups\x1a\x9b\x03\n" +
 	"\bDecision\x12Z\n" +
 	"\x0frecommendations\x18\x01 \x03(\v20.autoscaling.v1.Activity.Decision.RecommendationR\x0frecommendations\x12\x16\n" +
 	"\x06winner\x18\x02 \x01(\tR\x06winner\x12\x14\n" +

@@ -791,17 +791,18 @@ func (x *ListFindingsResponse) GetTotalSize() int32 {
 
 type Readiness_Doubt struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// - `HOST_SILENT`: capacity is missing because a host does not respond.
-	// - `HOST_NEEDED`: the same, and nothing is replaced without a person; or the provider is missing, or the node ends.
-	// - `SHORT`: capacity is missing for another reason.
-	// - `MACHINE_DOWN`: a host shows an instance as stopped, paused or restarted, or all fail the check of a pool.
-	// - `HOST_LATE`: a host that is not recorded as silent has not confirmed in time that the instances still run.
-	// - `CRASH_LOOP`: instances fail one after another, soon after they enter service.
-	// - `EXIT_LOOP`: the same for workers that exit with status 0.
-	// - `STARTING`, `UNPROVEN`: it is too early to tell whether the program stays up. With the second, it listens.
-	// - `PORT_CLOSED`: the service names lead to no port, although one is expected.
-	// - `OUTDATED`: an instance has another version than the group names, and no refresh runs.
-	// - `VOLUME_HAS_BACKUP`, `BACKUPS_NOT_LISTED`: a launch does not create a volume that has a backup, or may have one.
+	//   - `HOST_SILENT`: capacity is missing because a host does not respond.
+	//   - `HOST_NEEDED`: the same, and nothing is replaced without a person; or the provider is missing, or the node ends.
+	//   - `SHORT`: capacity is missing for another reason.
+	//   - `MACHINE_DOWN`: a host shows an instance as stopped, paused or restarted; or all fail the check of a pool,
+	//     or lack a port that their version has opened before.
+	//   - `HOST_LATE`: a host that is not recorded as silent has not confirmed in time that the instances still run.
+	//   - `CRASH_LOOP`: instances fail one after another, soon after they enter service.
+	//   - `EXIT_LOOP`: the same for workers that exit with status 0.
+	//   - `STARTING`, `UNPROVEN`: it is too early to tell whether the program stays up. With the second, it listens.
+	//   - `PORT_CLOSED`: the service names lead to no port, although one is expected.
+	//   - `OUTDATED`: an instance has another version than the group names, and no refresh runs.
+	//   - `VOLUME_HAS_BACKUP`, `BACKUPS_NOT_LISTED`: a launch does not create a volume that has a backup, or may have one.
 	//
 	// More may be added.
 	Code string `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
