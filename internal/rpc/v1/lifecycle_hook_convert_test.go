@@ -183,7 +183,7 @@ func TestActivitiesShowEverythingThatIsKnown(t *testing.T) {
 		}},
 	}
 	m := activityMessage(emptyReader, a)
-	wantFull(t, m, "external_names", "labels", "configuration", "attachments.balancers.state", "attachments.access_lists.state")
+	wantFull(t, m, "external_names", "labels", "configuration", "other_groups", "attachments.balancers.state", "attachments.access_lists.state")
 	wantFull(t, m.GetInstances()[0])
 	wantFull(t, m.GetVictims()[0])
 	wantFull(t, m.GetViolations()[0])
