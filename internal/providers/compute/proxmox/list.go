@@ -61,7 +61,7 @@ func (p *platform) List(ctx context.Context, cluster string) ([]cloud.Server, er
 		maps.Copy(servers, some)
 	}
 	maps.Copy(errs, readErrs)
-	p.addUnread(s, cluster, servers, errs)
+	p.addUnread(s, cluster, servers)
 	p.noteSilence(s, servers, errs)
 	p.recordMissedStarts(ctx, s, servers)
 	p.sweepIfDue(ctx, cluster)
@@ -178,12 +178,12 @@ func (p *platform) getIn(ctx context.Context, s *overview, vmid int, instance st
 
 // addUnread adds the machines of instances whose marks this node has never read, as when their node was offline before
 // this one became the leader. Otherwise the scheduler would keep asking for each.
-func (p *platform) addUnread(s *overview, cluster string, servers map[int]cloud.Server, errs map[string]error) {
+func (p *platform) addUnread(s *overview, cluster string, servers map[int]cloud.Server) {
 	known := p.allKnown()
 	for _, id := range p.liveMachines() {
 		vmid, _ := splitID(id)
 		_, isKnown := known[vmid]
-		if !isKnown && s.shows(vmid) && s.isSilent(s.vms[vmid].Node, errs) {
+		if !isKnown && s.shows(vmid) {
 			servers[vmid] = unreadServer(cluster, id)
 		}
 	}
@@ -209,16 +209,22 @@ func unreadServer(cluster, id string) cloud.Server {
 // noteSilence records the nodes that have machines of the cluster and do not respond, frozen guests, and lost marks.
 func (p *platform) noteSilence(s *overview, servers map[int]cloud.Server, errs map[string]error) {
 	counts := map[string]int{}
+	causes := map[string]string{}
 	var frozen []string
 	for _, vmid := range slices.Sorted(maps.Keys(servers)) {
 		r := s.vms[vmid]
 		outlivesGuest := r.Status == "shutdown" && r.Lock == "" && servers[vmid].State == cloud.Starting
 		isOutdated := servers[vmid].State == cloud.Stopped || servers[vmid].State == cloud.Running
 		isFrozen := r.isFrozen() && !isOutdated
-		if s.isSilent(r.Node, errs) {
+		hasRefused := errs[r.Node] != nil && !errors.Is(errs[r.Node], providers.ErrBudgetSpent)
+		switch {
+		case s.isSilent(r.Node, errs):
 			counts[r.Node]++
-		} else if isFrozen || outlivesGuest {
+		case isFrozen, outlivesGuest:
 			frozen = append(frozen, fmt.Sprintf(phrase.GuestIsFrozen+" (%s)", strconv.Itoa(vmid), r.Status))
+		case hasRefused && servers[vmid].State == cloud.Unreachable:
+			counts[r.Node]++
+			causes[r.Node] = ": " + errs[r.Node].Error()
 		}
 	}
 	unmarked := p.lostMarks()
@@ -226,7 +232,8 @@ func (p *platform) noteSilence(s *overview, servers map[int]cloud.Server, errs m
 	defer p.mu.Unlock()
 	p.silent = slices.Concat(frozen, unmarked)
 	for _, node := range slices.Sorted(maps.Keys(counts)) {
-		p.silent = append(p.silent, fmt.Sprintf(phrase.NodeIsSilent+", and has %d of the cluster's machines", node, counts[node]))
+		problem := fmt.Sprintf(phrase.NodeIsSilent+", and has %d of the cluster's machines", node, counts[node])
+		p.silent = append(p.silent, problem+causes[node])
 	}
 }
 
