@@ -9,11 +9,14 @@ const (
 	CheckStarting
 	CheckPassing
 	CheckFailing
+	// CheckUnreachable holds the launch of a machine that has started, and is frozen or out of its platform's reach.
+	CheckUnreachable
 )
 
 // AwaitsMachineCheck reports whether the instance must not serve, because the platform's check counts and does not pass.
 func (i *Instance) AwaitsMachineCheck() bool {
-	return i.HeedsCheck && (i.Check == CheckStarting || i.Check == CheckFailing)
+	isPending := i.Check == CheckStarting || i.Check == CheckFailing || i.Check == CheckUnreachable
+	return i.HeedsCheck && isPending
 }
 
 // AwaitsChecks reports whether the launch waits for health checks, so that HealthMessage says why. An instance joins

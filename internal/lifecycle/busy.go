@@ -41,6 +41,9 @@ var failuresBesideProgram = []note.Note{note.ParkingTimedOut("", ""), note.HookD
 // has waited either for health checks or for a provider.
 func failedBesideProgram(i *autoscaling.Instance) bool {
 	failure := i.Failure()
+	if _, wasUnreachable := failure.Find(note.MachineUnreachable()); wasUnreachable {
+		return true
+	}
 	if values, _ := failure.Find(note.StepTimedOut("", "", "")); len(values) > 0 {
 		step := values[0].String()
 		awaitedMachineCheck := step == autoscaling.StepRegister.String() && i.AwaitsMachineCheck()

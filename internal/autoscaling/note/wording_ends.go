@@ -15,5 +15,8 @@ var (
 	RaiseTimeout = define("RAISE_TIMEOUT", "raise it with {setting}")
 )
 
+// MachineUnreachable is why a launch waits for a machine that has started, and may not have ended.
+var MachineUnreachable = define("MACHINE_UNREACHABLE", "the machine is frozen or unreachable")
+
 // MachineFinished is MachineEnded for a program that exited with status 0, which is no failure.
 var MachineFinished = define("MACHINE_FINISHED", "the machine ended[: {message}]")
