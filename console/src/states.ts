@@ -117,3 +117,9 @@ export function unfinishedStartOf(g: Group, { readiness }: Explanation): string 
   const doubt = doubts.find((d) => codes.includes(d.code ?? ""));
   return doubt && (doubt.reason || "it has only just started");
 }
+
+/** warningsOf returns what may be wrong with a group that counts as ready. asctl's --wait warns of the same. */
+export function warningsOf({ readiness }: Explanation): string[] {
+  const doubts = readiness?.doubts?.filter((d) => d.code === "PORT_CLOSED" || d.code === "EXIT_LOOP") ?? [];
+  return doubts.flatMap((d) => d.reason ?? []);
+}

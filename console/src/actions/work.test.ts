@@ -46,6 +46,19 @@ test.for<[Activity["status"], Group, string, string]>([
   },
 );
 
+test.for(["PORT_CLOSED", "EXIT_LOOP"])("a restore that succeeds with the doubt %s warns of it", async (code) => {
+  const doubts = [{ code, reason: "it may not work" }];
+  const get = cluster({
+    restore: { status: "SUCCESSFUL", group: "db" },
+    db: ready,
+    "db:explain": { readiness: { doubts } },
+  });
+  expect(await restoreWork.follow({ activities: [{ name: "restore" }] }, get)).toEqual({
+    state: "succeeded",
+    lines: ["The data is restored.", "Warning: it may not work"],
+  });
+});
+
 test("a restore waits for each group that shares the volume", async () => {
   const restore = { status: "SUCCESSFUL", group: "celery", otherGroups: ["web"] };
   const get = cluster({ restore, celery: ready, web: { ...ready, counts: {} } });

@@ -1,7 +1,7 @@
 // Backups, restores and rollbacks go on after their response. Each is followed to its end, as by asctl's --wait.
 import type { Activity, Explanation, Group, Job, Restores } from "../api/types";
 import { backupMethod, bytes, count, exactTime, last, list, version, words } from "../format";
-import { obstacleOf, unfinishedStartOf } from "../states";
+import { obstacleOf, unfinishedStartOf, warningsOf } from "../states";
 
 /** Report is what the dialog says of a dry run, or of the work. */
 export interface Report {
@@ -40,8 +40,7 @@ async function served(groups: string[], done: string, get: Get): Promise<Progres
     if (obstacle) {
       return { state: "running", lines: [`${done}, but group ${last(name)} is not ready: ${obstacle}`], details: name };
     }
-    const closed = explanation.readiness?.doubts?.find((d) => d.code === "PORT_CLOSED");
-    if (closed?.reason) lines.push(`Warning: ${closed.reason}`);
+    lines.push(...warningsOf(explanation).map((reason) => `Warning: ${reason}`));
   }
   return { state: "succeeded", lines };
 }
