@@ -50,3 +50,20 @@ func TestJobRunSendsItsCommandAsTyped(t *testing.T) {
 		t.Errorf("sent %v: %s", f.recorded(), &r.err)
 	}
 }
+
+func TestJobRunWarnsOfOutputThatIsNoCopyOfTheData(t *testing.T) {
+	done := &pb.Job{Name: webGroup + "/jobs/j-1", State: pb.Job_SUCCEEDED, ExitCode: new(int32(0)), EndTime: at(0)}
+	for output, want := range map[string]string{
+		"migrated\n":                    "",
+		"PGDMP\uFFFD":                   "has replaced binary data",
+		"[AS: only the last 64 KiB]\n1": "only a part of the output",
+		strings.Repeat("1\n", 100_000):  "may lose or repeat lines",
+	} {
+		f := newFake(done).answer("RunJob", done, nil).answer("StreamJobLogs", &pb.StreamInstanceLogsResponse{Text: output}, nil)
+		r := run(t, f, "", "job", "run", "web", "--", "x")
+		isQuietAsWanted := (r.err.Len() == 0) == (want == "")
+		if r.code != 0 || r.out.String() != output || !strings.Contains(r.err.String(), want) || !isQuietAsWanted {
+			t.Errorf("%.30q: exit code %d, errors %q", output, r.code, &r.err)
+		}
+	}
+}

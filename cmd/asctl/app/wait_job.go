@@ -26,7 +26,8 @@ func (a *App) ReadJobLog(ctx context.Context, r *pb.StreamJobLogsRequest, use fu
 func (a *App) WaitForJob(ctx context.Context, j *pb.Job) (*pb.Job, error) {
 	waiting, cancel := a.withTimeout(ctx)
 	defer cancel()
-	name, printed, reason := j.Name, 0, ""
+	name, reason := j.Name, ""
+	var printed jobOutput
 	for { // ends with the job
 		hadEnded := j.EndTime != nil
 		if !hadEnded && j.Reason != "" && j.Reason != reason {
@@ -42,18 +43,20 @@ func (a *App) WaitForJob(ctx context.Context, j *pb.Job) (*pb.Job, error) {
 		}
 		outputIsOver := broken == nil || hadEnded
 		if outputIsOver && j.EndTime != nil {
+			a.warnOfFlaw(&printed)
 			return j, nil
 		}
 	}
 }
 
 // printJobLog follows the output, less the bytes that were printed before. If a node fails, it goes on at the next.
-func (a *App) printJobLog(ctx context.Context, name string, printed *int) (err error) {
+func (a *App) printJobLog(ctx context.Context, name string, printed *jobOutput) (err error) {
 	for range a.Flags.Addresses {
-		skip := *printed
+		skip := printed.size
 		err = a.ReadJobLog(ctx, &pb.StreamJobLogsRequest{Name: name, Follow: true}, func(text string) error {
 			n := min(skip, len(text))
-			skip, *printed = skip-n, *printed+len(text)-n
+			skip -= n
+			printed.add(text[n:])
 			if a.Flags.FormatGiven {
 				return nil
 			}

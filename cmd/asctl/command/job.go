@@ -15,7 +15,8 @@ func jobVerbs() []verb {
 	return []verb{{
 		name: "run", short: "Run a command once, in a new machine of a group's configuration",
 		long: "It prints the output and exits with the command's exit code, or with 125 for any other failure.\n" +
-			"Ctrl-C (130) and --timeout (124) end only the waiting. With -o, it prints the job instead of the output.",
+			"Ctrl-C (130) and --timeout (124) end only the waiting. With -o, it prints the job instead of the output.\n" +
+			"A job has no standard input, and its output is a text log. To load or write a dump, use \"instance exec\".",
 		examples: []string{"job run web -- ./manage.py migrate", "job run web --detach --job-timeout 2h -- ./report"},
 		method:   "RunJob", show: showJob,
 		args: []argument{
@@ -46,6 +47,7 @@ func jobVerbs() []verb {
 }
 
 func showJob(ctx context.Context, c *call, m proto.Message) error {
+	defer c.WarnOfUnreadInput() // by then, the other end of a pipe has had time to write
 	if detach, _ := c.command.Flags().GetBool("detach"); detach || c.Flags.DryRun {
 		return c.ShowChanged(ctx, resource.Jobs, m, "created")
 	}
