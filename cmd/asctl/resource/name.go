@@ -22,7 +22,11 @@ func CheckID(id string) error {
 	if idPattern.MatchString(id) {
 		return nil
 	}
-	return fmt.Errorf("%q is not a valid id: use lower-case letters, digits and hyphens, at most 63", id)
+	err := fmt.Errorf("%q is not a valid id: use lower-case letters, digits and hyphens, at most 63", id)
+	if converted := strings.ReplaceAll(id, "_", "-"); idPattern.MatchString(converted) { // as a Compose name is
+		return fmt.Errorf("%w; did you mean %q?", err, converted)
+	}
+	return err
 }
 
 // FullName returns the name that the API takes: namespaces/default/groups/web/rules/add-two. It accepts an id, PARENT/ID
