@@ -54,9 +54,12 @@ type ResolvedImage struct {
 //
 // TagHasMoved asks the registry, through the host, whether the tag names another image than ImageDigest. It pulls
 // nothing.
+//
+// HasOtherImage reports whether the tag names another image on the host than the machine has, as after a build there.
 type ImageResolver interface {
 	ResolveImage(ctx context.Context, host string, spec MachineSpec) (ResolvedImage, error)
 	TagHasMoved(ctx context.Context, host string, spec MachineSpec) (bool, error)
+	HasOtherImage(ctx context.Context, host, machineID, tag string) (bool, error)
 }
 
 // ImageFacts is what an image declares.

@@ -64,6 +64,9 @@ func (n *Node) tagHasMoved(
 	ctx context.Context, r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion,
 ) bool {
 	resolver, ok := n.outside.compute[v.Template.Provider].(providers.ImageResolver)
+	if ok && g.ImageDigest(v) == "" {
+		return hasLocalTagMoved(ctx, resolver, r, g, v)
+	}
 	login, problem := plan.PullSecret(r, v.Configuration, v.Version, n.keys.Open)
 	if !ok || problem != "" {
 		return false
@@ -76,6 +79,22 @@ func (n *Node) tagHasMoved(
 			return moved
 		}
 		n.log.Debug("tag is not looked up", "group", g.ID, "host", host, "error", err)
+	}
+	return false
+}
+
+// hasLocalTagMoved is for an image without a digest, which was built or loaded on the hosts. One instance stands for all.
+func hasLocalTagMoved(
+	ctx context.Context, resolver providers.ImageResolver, r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion,
+) bool {
+	if g.Refresh.Runs() || autoscaling.IsPushedImage(v.Template.Image) {
+		return false
+	}
+	for i := range r.Instances(g.UID) {
+		if i.State == autoscaling.InService && r.SameVersion(v, i.Configuration, i.Version) {
+			moved, _ := resolver.HasOtherImage(ctx, i.Host, i.MachineID, v.Template.Image) // a lookup that fails is ignored
+			return moved
+		}
 	}
 	return false
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/asctl/as/cmd/asctl/manifest"
 	"github.com/asctl/as/cmd/asctl/resource"
+	"github.com/asctl/as/internal/autoscaling"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -32,8 +33,8 @@ func (r *rollout) checkImages(ctx context.Context, steps []*step) {
 	lookups.Wait()
 }
 
-// keepingImages returns the groups with a recorded digest that the steps describe, or whose configuration they do, and
-// to which they bring no new version.
+// keepingImages returns the groups with a recorded digest or a tag that the steps describe, or whose configuration they
+// do, and to which they bring no new version.
 func (r *rollout) keepingImages(ctx context.Context, steps []*step) (groups []*pb.Group) {
 	keepsImage := func(s *step) bool {
 		c, _ := s.current.(*pb.Configuration)
@@ -57,6 +58,11 @@ func (r *rollout) keepingImages(ctx context.Context, steps []*step) (groups []*p
 			concerns := s.name == configuration || namesOther
 			return s.changes() && concerns
 		}
-		return g.ImageDigest == "" || slices.ContainsFunc(steps, deploys)
+		namesTag := func(s *step) bool {
+			c, _ := s.current.(*pb.Configuration)
+			return s.name == configuration && keepsImage(s) && !autoscaling.IsPushedImage(c.Image)
+		}
+		mayHaveMoved := g.ImageDigest != "" || slices.ContainsFunc(steps, namesTag)
+		return !mayHaveMoved || slices.ContainsFunc(steps, deploys)
 	})
 }

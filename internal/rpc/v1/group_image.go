@@ -15,13 +15,13 @@ import (
 const tagLookupTimeout = 3 * time.Second
 
 // TagLookup reports whether the registry is known to have another image under the version's tag than the group has
-// pinned. It returns when ctx ends.
+// pinned. Without a pin, it asks a host of the group. It returns when ctx ends.
 type TagLookup func(ctx context.Context, r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) bool
 
 // warnOfMovedTag tells the caller if the tag of the version that the group names has another image by now.
 func (s groupService) warnOfMovedTag(ctx context.Context, r fsm.Reader, g *autoscaling.Group) {
 	named, _ := lifecycle.NamedVersion(r, g)
-	if s.tagHasMoved == nil || g.ImageDigest(named) == "" {
+	if s.tagHasMoved == nil || named == nil || named.Template.Image == "" {
 		return
 	}
 	asking, cancel := context.WithTimeout(ctx, tagLookupTimeout)

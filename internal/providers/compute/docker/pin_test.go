@@ -98,6 +98,22 @@ func TestALaunchHasItsDigestUnlessOthersMoveTheTag(t *testing.T) {
 	succeed(t, err)
 }
 
+func TestAMachineHasAnotherImageOnceItsTagIsMovedOnItsHost(t *testing.T) {
+	tier.Real(t)
+	r := newRemoteImage(t)
+	t.Cleanup(func() { r.removeImages(t) })
+	p := r.leader(t, pullMissing)
+	m := r.wantRelease(t, p, r.spec("web@1"), "0")
+	if hasOther, err := p.HasOtherImage(t.Context(), testHost, m.ID, r.name); hasOther || err != nil {
+		t.Errorf("before the move: %t, %v", hasOther, err)
+	}
+	r.release.Store(1)
+	r.pullByHand(t)
+	if hasOther, err := p.HasOtherImage(t.Context(), testHost, m.ID, r.name); !hasOther || err != nil {
+		t.Errorf("after the move: %t, %v", hasOther, err)
+	}
+}
+
 func TestANewHostGetsTheDigestWhateverCopyOfTheTagItHas(t *testing.T) {
 	tier.Real(t)
 	r := newRemoteImage(t)
