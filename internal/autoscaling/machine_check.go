@@ -9,14 +9,11 @@ const (
 	CheckStarting
 	CheckPassing
 	CheckFailing
-	// CheckUnreachable holds the launch of a machine that has started, and is frozen or out of its platform's reach.
-	CheckUnreachable
 )
 
 // AwaitsMachineCheck reports whether the instance must not serve, because the platform's check counts and does not pass.
 func (i *Instance) AwaitsMachineCheck() bool {
-	isPending := i.Check == CheckStarting || i.Check == CheckFailing || i.Check == CheckUnreachable
-	return i.HeedsCheck && isPending
+	return i.HeedsCheck && (i.Check == CheckStarting || i.Check == CheckFailing)
 }
 
 // AwaitsChecks reports whether the launch waits for health checks, so that HealthMessage says why. An instance joins

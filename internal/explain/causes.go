@@ -46,6 +46,7 @@ var causeTable = []causeRow{
 	{class: "list", like: note.ListProblem("", "", ""), word: unusableList},
 	{class: "host", like: note.HostIsLost(""), word: lostHost},
 	{class: "host", like: note.HostIsSilent(""), word: lostHost},
+	{class: "host", like: note.MachineUnreachable(), word: unreachableMachine},
 	{class: "exit", like: note.EndedBeforeService(""), word: endedBeforeService},
 	{class: "backlog", like: note.NoTaskTaken(), word: noTaskTaken},
 
@@ -193,6 +194,14 @@ func lostHost(f failure, values []string) cause {
 		sentence: f.text,
 		advice:   "check the host's power and network",
 		command:  asctl("default", "host", "describe", f.template.Provider+"/"+values[0]),
+	}
+}
+
+func unreachableMachine(failure, []string) cause {
+	return cause{
+		sentence: "a new machine was frozen or unreachable until the end of launchTimeout",
+		advice:   "check the machine's node and storage, and the provider's connection",
+		command:  asctl("default", "doctor"),
 	}
 }
 

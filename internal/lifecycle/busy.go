@@ -40,10 +40,10 @@ var failuresBesideProgram = []note.Note{note.ParkingTimedOut("", ""), note.HookD
 // failedBesideProgram reports whether the failure of the launch says nothing about its program. A step that has timed out
 // has waited either for health checks or for a provider.
 func failedBesideProgram(i *autoscaling.Instance) bool {
-	failure := i.Failure()
-	if _, wasUnreachable := failure.Find(note.MachineUnreachable()); wasUnreachable {
+	if i.Unreachable() {
 		return true
 	}
+	failure := i.Failure()
 	if values, _ := failure.Find(note.StepTimedOut("", "", "")); len(values) > 0 {
 		step := values[0].String()
 		awaitedMachineCheck := step == autoscaling.StepRegister.String() && i.AwaitsMachineCheck()

@@ -93,8 +93,7 @@ func countLaunchFailure(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) {
 // IsWorker reports whether nothing expects the instance to respond. A server that exits early has failed, whatever its
 // exit status.
 func IsWorker(g *autoscaling.Group, i *autoscaling.Instance) bool {
-	hasNoCheck := i.Check == autoscaling.CheckNone || i.Check == autoscaling.CheckUnreachable
-	return len(g.Balancers) == 0 && ProbeOf(g, i) == nil && hasNoCheck
+	return len(g.Balancers) == 0 && ProbeOf(g, i) == nil && i.Check == autoscaling.CheckNone
 }
 
 // pauseAfterFinish holds the placement of a worker that found nothing to do and exited before its min_uptime. The pause

@@ -33,6 +33,9 @@ func presumeStart(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 // protection, or is single-use without a busy check. The protection's expiry or the lifetime bounds the wait.
 func outlastsLaunchTimeout(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
 	hidesTask := MayHaveTask(r, g, i) && now < i.CreateTime.Add(g.MaxInstanceLifetime)
+	if awaitsContact(i) { // without that wait it would be in service, where each protection counts
+		return hidesTask || i.Protected
+	}
 	needsTime := hidesTask || i.HasProtectedTask()
 	return needsTime && awaitsStartReport(i)
 }

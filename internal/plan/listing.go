@@ -14,9 +14,6 @@ import (
 // seen compares a listed machine with its instance. It returns nil if they agree.
 func seen(v fsm.Reader, i *autoscaling.Instance, m *providers.Machine) Fact {
 	switch {
-	case m.Check == providers.CheckUnreachable && reports.HasOtherCheck(v, i, autoscaling.CheckUnreachable):
-		r := machineReport(i, m.Clean())
-		return func(tx *fsm.Tx) { reports.RecordMachineCheck(tx, r) }
 	case m.State == providers.MachineBuilding:
 		return nil
 	case ended(i, m) && lifecycle.HasStopJobs(i): // step PARK keeps the machine

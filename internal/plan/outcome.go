@@ -215,10 +215,9 @@ func machineReport(i *autoscaling.Instance, m providers.Machine) reports.Machine
 }
 
 var machineChecks = map[providers.MachineCheck]autoscaling.MachineCheck{
-	providers.CheckStarting:    autoscaling.CheckStarting,
-	providers.CheckPassing:     autoscaling.CheckPassing,
-	providers.CheckFailing:     autoscaling.CheckFailing,
-	providers.CheckUnreachable: autoscaling.CheckUnreachable,
+	providers.CheckStarting: autoscaling.CheckStarting,
+	providers.CheckPassing:  autoscaling.CheckPassing,
+	providers.CheckFailing:  autoscaling.CheckFailing,
 }
 
 // publishedOf returns nil for a machine that is reached at its own address.

@@ -86,8 +86,6 @@ const (
 	CheckFailing  MachineCheck = "FAILING" // also a machine that others have frozen
 	// CheckNeverRuns counts as CheckNone: the machine has a check, but the platform does not run it.
 	CheckNeverRuns MachineCheck = "NEVER_RUNS"
-	// CheckUnreachable goes with MachineBuilding: the machine is frozen, or the platform has lost contact with it.
-	CheckUnreachable MachineCheck = "UNREACHABLE"
 )
 
 // Listing is all machines that a host has for one cluster, or that a provider without hosts has. Store identifies the

@@ -9,17 +9,7 @@ import (
 
 // HasOtherCheck reports whether RecordMachineCheck has something to write.
 func HasOtherCheck(r fsm.Reader, i *autoscaling.Instance, check autoscaling.MachineCheck) bool {
-	if check == autoscaling.CheckUnreachable && !needsContact(r, i) {
-		return false
-	}
 	return i.MachineRunning && i.Check != check && r.HasLevel2()
-}
-
-// needsContact reports whether the instance may enter service only while its platform sees it run, since a sound one may
-// leave for it. A failed launch would lose the disk of one that has served, and the task of a single-use one.
-func needsContact(r fsm.Reader, i *autoscaling.Instance) bool {
-	g := r.Group(i.Group)
-	return g != nil && !g.SingleUse && i.State.Launching() && !i.Served
 }
 
 // RecordMachineCheck records a change of what the platform's own check finds.
@@ -42,8 +32,6 @@ func learnCheck(tx *fsm.Tx, c *autoscaling.Instance, r Machine) {
 	switch {
 	case r.Check == autoscaling.CheckFailing:
 		message = note.MachineCheckFails(r.CheckMessage)
-	case r.Check == autoscaling.CheckUnreachable:
-		message = note.MachineUnreachable()
 	case c.AwaitsMachineCheck():
 		message = note.MachineCheckPending()
 	case c.FailingPool() != nil: // its own words were overwritten

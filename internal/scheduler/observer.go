@@ -122,6 +122,7 @@ func (o *observer) compare(ctx context.Context, answers []answer) {
 	o.blockDrains()
 	o.removeHosts()
 	o.joinHosts(ctx)
+	o.reportContact()
 	if len(answers) == 0 {
 		o.show()
 		return

@@ -48,7 +48,7 @@ func (f *pveFixture) replaceThroughHook(
 		return err
 	})
 	successor = <-booted
-	time.Sleep(50 * time.Second)
+	time.Sleep(30 * time.Second)
 	f.With(func(c *pveCluster) { outage(c, successor) })
 	return g, old, successor
 }
@@ -59,7 +59,12 @@ func (f *pveFixture) stillRuns(v *proxmoxtest.VM) (runs bool) {
 }
 
 func TestProxmoxMachineEntersServiceOnlyWhileItIsReachable(t *testing.T) {
-	for name, outage := range map[string]func(*pveCluster, *proxmoxtest.VM){"frozen": freezeGuest, "offline": cutOffNode} {
+	for name, outage := range map[string]func(*pveCluster, *proxmoxtest.VM){
+		"frozen":     freezeGuest,
+		"offline":    cutOffNode,
+		"QEMU stays": func(_ *pveCluster, v *proxmoxtest.VM) { v.Halt = "shutdown" },
+		"no listing": refuseToken,
+	} {
 		t.Run(name, func(t *testing.T) {
 			onProxmox(t, func(t *testing.T, f *pveFixture) {
 				g, old, successor := f.replaceThroughHook(nil, outage)
@@ -72,6 +77,7 @@ func TestProxmoxMachineEntersServiceOnlyWhileItIsReachable(t *testing.T) {
 				}
 				f.With(func(c *pveCluster) {
 					successor.Halt = ""
+					c.Token = proxmoxtest.Token
 					c.Nodes[successor.Node].Offline = false
 				})
 				f.wantRefreshAfter(2*time.Minute, g, autoscaling.RefreshSuccessful)
@@ -97,6 +103,20 @@ func TestProxmoxTaskOutlastsAnOutageAfterItsLaunchHook(t *testing.T) {
 		}
 		f.With(func(c *pveCluster) { c.Nodes[successor.Node].Offline = false })
 		time.Sleep(10 * time.Minute)
+		if !f.stillRuns(successor) {
+			t.Errorf("its task was cut\n%s", f.dump())
+		}
+	})
+}
+
+func TestProxmoxProtectedSuccessorOutlastsAnOutageAfterItsLaunchHook(t *testing.T) {
+	tier.Long(t)
+	onProxmox(t, func(t *testing.T, f *pveFixture) {
+		g, _, successor := f.replaceThroughHook(nil, cutOffNode)
+		f.protectSelf(f.instances(g)[1], 2*time.Hour)
+		time.Sleep(20 * time.Minute)
+		f.With(func(c *pveCluster) { c.Nodes[successor.Node].Offline = false })
+		f.wantRefreshAfter(2*time.Minute, g, autoscaling.RefreshSuccessful)
 		if !f.stillRuns(successor) {
 			t.Errorf("its task was cut\n%s", f.dump())
 		}

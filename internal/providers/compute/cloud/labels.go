@@ -49,15 +49,11 @@ var machineStates = map[State]providers.MachineState{
 }
 
 func (s Server) machine() providers.Machine {
-	check := providers.CheckNone
-	if s.State == Unreachable {
-		check = providers.CheckUnreachable
-	}
 	return providers.Machine{
 		ID: s.ID, Instance: s.Labels[InstanceLabel], Cluster: s.Labels[ClusterLabel],
 		Incarnation: s.Labels[incarnationLabel], Zone: s.Labels[zoneLabel], Type: s.Type,
 		Group: autoscaling.GroupResource(s.Labels[NamespaceLabel], s.Labels[GroupLabel]),
 		State: machineStates[s.State], Addresses: s.Addresses, CreateTime: s.CreateTime, Message: s.Message,
-		ImageDigest: s.Image, PoweredOff: s.PoweredOff, Interrupted: s.Interrupted, Check: check,
+		ImageDigest: s.Image, PoweredOff: s.PoweredOff, Interrupted: s.Interrupted,
 	}
 }
