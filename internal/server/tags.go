@@ -56,7 +56,12 @@ func (l *tagLookups) answerTo(q tagQuestion) *tagAnswer {
 
 func (n *Node) newTagLookup() v1.TagLookup {
 	lookups := &tagLookups{ask: n.tagHasMoved, answers: map[tagQuestion]*tagAnswer{}}
-	return lookups.hasMoved
+	return func(ctx context.Context, r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) bool {
+		if g.ImageDigest(v) == "" {
+			return n.hasLocalTagMoved(ctx, r, g, v)
+		}
+		return lookups.hasMoved(ctx, r, g, v)
+	}
 }
 
 // tagHasMoved asks through one host after another, until one has reached the registry.
@@ -64,9 +69,6 @@ func (n *Node) tagHasMoved(
 	ctx context.Context, r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion,
 ) bool {
 	resolver, ok := n.outside.compute[v.Template.Provider].(providers.ImageResolver)
-	if ok && g.ImageDigest(v) == "" {
-		return hasLocalTagMoved(ctx, resolver, r, g, v)
-	}
 	login, problem := plan.PullSecret(r, v.Configuration, v.Version, n.keys.Open)
 	if !ok || problem != "" {
 		return false
@@ -84,10 +86,11 @@ func (n *Node) tagHasMoved(
 }
 
 // hasLocalTagMoved is for an image without a digest, which was built or loaded on the hosts. One instance stands for all.
-func hasLocalTagMoved(
-	ctx context.Context, resolver providers.ImageResolver, r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion,
+func (n *Node) hasLocalTagMoved(
+	ctx context.Context, r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion,
 ) bool {
-	if g.Refresh.Runs() || autoscaling.IsPushedImage(v.Template.Image) {
+	resolver, ok := n.outside.compute[v.Template.Provider].(providers.ImageResolver)
+	if !ok || g.Refresh.Runs() || autoscaling.IsPushedImage(v.Template.Image) {
 		return false
 	}
 	for i := range r.Instances(g.UID) {

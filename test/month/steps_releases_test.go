@@ -225,7 +225,7 @@ func repeatBuild(m *month) bool {
 	return true
 }
 
-// moveTag gives a site a VOLUME without an apply. AS may refuse to run that image, but not lose what it writes.
+// moveTag gives a site a VOLUME without an edit. An apply warns of that. AS may refuse to run that image, but not lose what it writes.
 func moveTag(m *month) bool {
 	web := service{name: "web", image: image{tag: m.fresh("")}, replicas: 1, hostname: m.fresh("www") + ".example.com"}
 	p := m.newProject(web)
@@ -233,6 +233,9 @@ func moveTag(m *month) bool {
 	m.remark("%s gains VOLUME %s", web.image, dataPath)
 	for _, h := range m.hosts {
 		m.loadImage(h.Host, image{tag: web.image.tag, volume: dataPath, movesTag: true})
+	}
+	if r := m.applyFor(uninterrupted, p); !r.failed() && !r.says("now names another image") {
+		m.broken(isReady, "apply has succeeded in step %d without a warning, but %s has moved", m.step, web.image)
 	}
 	served := m.servedPaths(p)
 	m.onGroup("refresh", p.group(web), "--all")
