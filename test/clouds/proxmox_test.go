@@ -122,6 +122,7 @@ func TestProxmoxExampleRunsAndALockedCloneIsFound(t *testing.T) {
 	check(t, err)
 	r.awaitMachines(r.inService("web", 2))
 	r.checkUnreadyWhileOffline(api, manifest)
+	r.checkResumeKeepsStartedMachines(api)
 	r.checkStandbyLastsWhileOff(api)
 	r.deleteUnderFaults("web")
 	api.With(func(c *proxmoxtest.Cluster) { c.KillsClones = true })
@@ -149,6 +150,33 @@ func (r *rig) checkUnreadyWhileOffline(api *proxmoxtest.API, manifest string) {
 	setOffline(false)
 	_, err = r.try(manifest, "apply", "-f", "-", "--wait")
 	check(r.T, err)
+}
+
+// checkResumeKeepsStartedMachines stops the machines of the paused group web, and resumes it right after their start.
+func (r *rig) checkResumeKeepsStartedMachines(api *proxmoxtest.API) {
+	before := r.inService("web", 2)
+	changeAll := func(change func(*proxmoxtest.Cluster, *proxmoxtest.VM)) {
+		api.With(func(c *proxmoxtest.Cluster) {
+			for _, v := range c.Machines()[1:] {
+				change(c, v)
+			}
+		})
+	}
+	r.asctl("group", "pause", "web")
+	changeAll(func(c *proxmoxtest.Cluster, v *proxmoxtest.VM) { c.AsRoot("qmstop", v) })
+	r.eventually("the state has both ends", func() (any, bool) {
+		out := r.asctl("instance", "list", "web", "-o", "json")
+		return out, strings.Count(out, `"statusReason": "the machine ended`) == 2
+	})
+	changeAll(func(c *proxmoxtest.Cluster, v *proxmoxtest.VM) {
+		v.Started = time.Now()
+		c.RootTask("qmstart", v, "OK")
+	})
+	r.asctl("group", "resume", "web")
+	r.asctl("group", "get", "web", "--wait")
+	if after := r.inService("web", 2); !slices.Equal(before, after) {
+		r.Fatalf("the machines were %v, and are %v", before, after)
+	}
 }
 
 // checkStandbyLastsWhileOff tries to return a machine from standby whose stop no listing has shown.

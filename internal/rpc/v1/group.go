@@ -190,6 +190,7 @@ func (s groupService) ReconcileGroup(ctx context.Context, req *pb.ReconcileGroup
 }
 
 func (s groupService) ResumeGroup(ctx context.Context, req *pb.ResumeGroupRequest) (*pb.Group, error) {
+	s.awaitRevivals(ctx, groupName(req.GetName()))
 	return changeGroup(ctx, s.api, req, s.operations.ResumeGroup, control.GroupRequest{
 		Caller: caller(ctx, req), Name: groupName(req.GetName()),
 	})
@@ -203,6 +204,7 @@ func (s groupService) SuspendProcesses(ctx context.Context, req *pb.SuspendProce
 }
 
 func (s groupService) ResumeProcesses(ctx context.Context, req *pb.ResumeProcessesRequest) (*pb.Group, error) {
+	s.awaitRevivals(ctx, groupName(req.GetName()))
 	return changeGroup(ctx, s.api, req, s.operations.ResumeProcesses, control.ProcessesRequest{
 		Caller: caller(ctx, req), Name: groupName(req.GetName()),
 		Processes: convertAll(req.GetProcesses(), enumName[pb.Group_Process, autoscaling.Process]),

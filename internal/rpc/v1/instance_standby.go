@@ -28,8 +28,8 @@ func (s instanceService) ExitStandby(ctx context.Context, req *pb.ExitStandbyReq
 }
 
 // unconfirmed returns the instances whose machines do not run, or whose platform does not say in time.
-func (s instanceService) unconfirmed(ctx context.Context, instances []*autoscaling.Instance) (ids []autoscaling.InstanceID) {
-	if s.hasEnded == nil {
+func (a *api) unconfirmed(ctx context.Context, instances []*autoscaling.Instance) (ids []autoscaling.InstanceID) {
+	if a.hasEnded == nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, standbyCheckTimeout)
@@ -38,7 +38,7 @@ func (s instanceService) unconfirmed(ctx context.Context, instances []*autoscali
 	var calls sync.WaitGroup
 	for n, i := range instances {
 		calls.Go(func() {
-			hasEnded, err := s.hasEnded(ctx, i)
+			hasEnded, err := a.hasEnded(ctx, i)
 			runs[n] = err == nil && !hasEnded
 		})
 	}
