@@ -85,6 +85,8 @@ type BackupRecord struct {
 	Trial   BackupTrial `cbor:"12,keyasint,omitempty" level:"6"`
 	// DeleteTime is when a namespace was deleted, in the records that volumes/backups/deletion.go describes.
 	DeleteTime Time `cbor:"13,keyasint,omitempty" level:"6" time:"history"`
+	// RestoreObstacle is why the volume's host would have refused a restore into it, at the newest backup.
+	RestoreObstacle note.Note `cbor:"14,keyasint,omitempty" level:"6"`
 }
 
 // BackupRepository exists while the leader's configuration has a repository. State level 5.

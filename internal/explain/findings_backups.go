@@ -21,6 +21,7 @@ const (
 	KindBackupDoesNotRestore    = "BACKUP_DOES_NOT_RESTORE"
 	KindBackupNotTried          = "BACKUP_NOT_TRIED"
 	KindBackupInexact           = "BACKUP_INEXACT"
+	KindBackupNeedsOtherVolume  = "BACKUP_NEEDS_OTHER_VOLUME"
 	KindBackupsOff              = "BACKUPS_OFF"
 )
 
@@ -108,6 +109,15 @@ func wayBackFindings(v backups.Volume, record autoscaling.BackupRecord) (all []F
 			Problem: fmt.Sprintf("the last backup of volume %s could not be restored for a test", v.Name),
 			Cause:   trial.Obstacle.String(), Next: "it is tried again each hour",
 			Advice: "remove the cause, or set `backup: {try: false}`", Command: try,
+		})
+	}
+	if record.RestoreObstacle != "" {
+		all = append(all, Finding{
+			Kind: KindBackupNeedsOtherVolume, Severity: Warning, Since: record.SaveTime,
+			Problem: fmt.Sprintf("the backups of volume %s cannot be restored into it", v.Name),
+			Cause:   "a restore has the limits of a move: " + record.RestoreObstacle.String(),
+			Advice: "to get the data back, restore it into a plain volume on a Docker Engine with `asctl volume restore --to`, " +
+				"or remove the volume first. If something else saves the volume, set `backup: {method: none}`",
 		})
 	}
 	if record.Warning != "" {

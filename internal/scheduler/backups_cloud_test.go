@@ -30,6 +30,7 @@ type savingCloud struct {
 	ignoresSignal bool
 	refusesPark   bool
 	refusesResume bool
+	transferErr   error
 	level         int32  // of the state
 	hostname      string // in the last specification
 	hostnames     []providers.VolumeHostname
@@ -139,7 +140,10 @@ func (c *savingCloud) Resume(ctx context.Context, f providers.Fence, host, insta
 	return m, errors.Join(err, lost)
 }
 
-func (*savingCloud) CheckTransfer(context.Context, providers.VolumeTransfer) error { return nil }
+func (c *savingCloud) CheckTransfer(context.Context, providers.VolumeTransfer) (err error) {
+	c.locked(func() { err = c.transferErr })
+	return err
+}
 
 func (c *savingCloud) MarkVolume(ctx context.Context, _ providers.Fence, host, _ string, m providers.VolumeMark) error {
 	return c.call(ctx, false, func() { c.volumes[host] = savedVolume{c.volumes[host].content, m} })

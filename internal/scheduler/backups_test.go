@@ -329,3 +329,23 @@ func TestAVolumeThatStartsEmptyWithBackupsOffLosesItsID(t *testing.T) {
 		}
 	})
 }
+
+func TestABackupFindsOutThatItsVolumeTakesNoRestore(t *testing.T) {
+	withSaving(t, asItIs, func(t *testing.T, s *saving) {
+		for _, step := range []struct {
+			err        error
+			isReported bool
+		}{
+			{providers.Errorf(providers.InvalidConfiguration, "it has a driver"), true},
+			{providers.Errorf(providers.Unavailable, "no response"), true},
+			{nil, false},
+		} {
+			s.cloud.locked(func() { s.cloud.transferErr = step.err })
+			s.backUp()
+			s.served(5 * time.Minute)
+			if found := s.findings(); slices.Contains(found, explain.KindBackupNeedsOtherVolume) != step.isReported {
+				t.Errorf("after %v, the findings are %v", step.err, found)
+			}
+		}
+	})
+}

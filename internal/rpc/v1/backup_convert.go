@@ -66,6 +66,9 @@ func restoresMessage(r fsm.Reader, all []control.VolumeRestores) *pb.RestoreVolu
 			if restore.Replaces != nil {
 				m.ReplacedHost = restore.Replaces.ID
 			}
+			if obstacle := r.BackupRecord(restore.Key).RestoreObstacle; obstacle != "" && restore.Replaces != nil {
+				response.Warnings = append(response.Warnings, "the restore will fail unless this has changed: "+obstacle.String())
+			}
 			response.Restores = append(response.Restores, m)
 		}
 	}

@@ -198,6 +198,13 @@ func (run Run) Saved(tx *fsm.Tx, c Catalog, s Snapshot, warning string) error {
 	})
 }
 
+// RecordRestoreObstacle records why a volume that has just been saved cannot take a restore; "": it can.
+func RecordRestoreObstacle(tx *fsm.Tx, key autoscaling.BackupKey, obstacle note.Note) {
+	if tx.HasLevel(6) {
+		tx.ChangeBackupRecord(key, func(b *autoscaling.BackupRecord) { b.RestoreObstacle = obstacle })
+	}
+}
+
 // End gives the job its result, unless it has one. That also lets a stopped group start.
 func (run Run) End(tx *fsm.Tx, failure error) {
 	if failure == nil {

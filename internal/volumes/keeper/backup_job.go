@@ -163,7 +163,10 @@ func (b *backupJob) keep(ctx context.Context, v backups.Volume, s backups.Snapsh
 		warning = b.t.masker().Text(b.record, b.log.warnings())
 	}
 	ofVolume := b.catalog.Of(v.Key)
-	return b.t.Write(ctx, func(tx *fsm.Tx) error { return b.Saved(tx, ofVolume, backup, warning) })
+	if err := b.t.Write(ctx, func(tx *fsm.Tx) error { return b.Saved(tx, ofVolume, backup, warning) }); err != nil {
+		return err
+	}
+	return b.checkRestorable(ctx, v)
 }
 
 func (b *backupJob) keepLog(ctx context.Context, failure error) {
