@@ -15,6 +15,9 @@ type ImagePin struct {
 	// image that was loaded on its host.
 	Resolved    bool   `cbor:"3,keyasint,omitempty"`
 	ImageDigest string `cbor:"4,keyasint,omitempty"`
+	// LocalID is then the id that the image had on LocalHost, if that is known. Launches follow the tag regardless.
+	LocalID   string `cbor:"5,keyasint,omitempty" level:"6"`
+	LocalHost string `cbor:"6,keyasint,omitempty" level:"6"`
 }
 
 // PinOf returns the pin of the versions with this content, or the zero value.
@@ -31,6 +34,15 @@ func (g *Group) ImageDigest(v *ConfigurationVersion) string {
 		return ""
 	}
 	return g.PinOf(v.Digest).ImageDigest
+}
+
+// FollowsTag reports whether each launch of the version, which may be nil, gets what its tag names on the host by then.
+func (g *Group) FollowsTag(v *ConfigurationVersion) bool {
+	if v == nil || IsPushedImage(v.Template.Image) {
+		return false
+	}
+	pin := g.PinOf(v.Digest)
+	return pin.Resolved && pin.ImageDigest == ""
 }
 
 // MustResolveImage reports whether the version's tag has to be resolved before the group creates a machine of it.

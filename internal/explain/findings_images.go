@@ -19,9 +19,12 @@ const (
 
 // MovedTagWarning says that the version's tag names another image than the group runs, and how to deploy that.
 func MovedTagWarning(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) string {
-	kept := cmp.Or(shortDigest(g.ImageDigest(v)), "the earlier one until an instance is replaced")
+	if g.FollowsTag(v) {
+		return fmt.Sprintf("%s now names another image, which only later launches of group %s get; to deploy it, give it a new tag, "+
+			"or run `%s`, which runs no task or migration", v.Template.Image, g.ID, refreshAll(g))
+	}
 	return fmt.Sprintf("%s now names another image, but group %s keeps %s; to deploy the new one, run `%s`",
-		v.Template.Image, g.ID, kept, refreshAll(g))
+		v.Template.Image, g.ID, shortDigest(g.ImageDigest(v)), refreshAll(g))
 }
 
 func refreshAll(g *autoscaling.Group) string {

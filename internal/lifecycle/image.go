@@ -114,6 +114,31 @@ func movePins(r fsm.Reader, g *autoscaling.Group, was *autoscaling.RefreshStatus
 	}
 }
 
+// RecordLocalImage notes what the tag of a version without a digest has named on a host. Only the first launch counts.
+func RecordLocalImage(tx *fsm.Tx, group autoscaling.UID, v *autoscaling.ConfigurationVersion, host, id string) {
+	tx.ChangeGroup(group, func(g *autoscaling.Group) bool {
+		pin := g.PinOf(v.Digest)
+		if id == "" || pin.LocalID != "" || !g.FollowsTag(v) || !tx.HasLevel(6) {
+			return false
+		}
+		pin.LocalHost = host
+		pin.LocalID = id
+		setPin(tx.Reader, g, pin)
+		return true
+	})
+}
+
+// DescribeUnpinnedSource returns the warning of a rollback between two versions of one tag without a digest, or "".
+func DescribeUnpinnedSource(r fsm.Reader, g *autoscaling.Group) note.Note {
+	f := g.Refresh
+	source := r.ConfigurationVersion(f.Source.Configuration, f.Source.Version)
+	target := r.ConfigurationVersion(f.Target.Configuration, f.Target.Version)
+	if target == nil || !g.FollowsTag(source) || source.Template.Image != target.Template.Image {
+		return ""
+	}
+	return note.RollbackFollowsTag(source.Template.Image)
+}
+
 // ChangesImageByRollback reports whether a rollback of the group's refresh has another image to return to.
 func ChangesImageByRollback(r fsm.Reader, g *autoscaling.Group) bool {
 	f := g.Refresh

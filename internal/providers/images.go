@@ -44,6 +44,8 @@ type ImageFile struct {
 type ResolvedImage struct {
 	// Digest gets the same image on every host. It is empty if launches are to follow the tag.
 	Digest string
+	// LocalID is the id of an image without a digest on that host; "": unknown.
+	LocalID string
 	// Stale is why the host could not renew its copy; "": it has, or had no need to. Such a copy is not pinned.
 	Stale string
 }
@@ -55,11 +57,11 @@ type ResolvedImage struct {
 // TagHasMoved asks the registry, through the host, whether the tag names another image than ImageDigest. It pulls
 // nothing.
 //
-// HasOtherImage reports whether the tag names another image on the host than the machine has, as after a build there.
+// ImageID returns the id of the image that the tag names on the host, or "" if that has none.
 type ImageResolver interface {
 	ResolveImage(ctx context.Context, host string, spec MachineSpec) (ResolvedImage, error)
 	TagHasMoved(ctx context.Context, host string, spec MachineSpec) (bool, error)
-	HasOtherImage(ctx context.Context, host, machineID, tag string) (bool, error)
+	ImageID(ctx context.Context, host, tag string) (string, error)
 }
 
 // ImageFacts is what an image declares.

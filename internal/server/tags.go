@@ -58,7 +58,7 @@ func (n *Node) newTagLookup() v1.TagLookup {
 	lookups := &tagLookups{ask: n.tagHasMoved, answers: map[tagQuestion]*tagAnswer{}}
 	return func(ctx context.Context, r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) bool {
 		if g.ImageDigest(v) == "" {
-			return n.hasLocalTagMoved(ctx, r, g, v)
+			return n.hasLocalTagMoved(ctx, g, v)
 		}
 		return lookups.hasMoved(ctx, r, g, v)
 	}
@@ -85,19 +85,13 @@ func (n *Node) tagHasMoved(
 	return false
 }
 
-// hasLocalTagMoved is for an image without a digest, which was built or loaded on the hosts. One instance stands for all.
-func (n *Node) hasLocalTagMoved(
-	ctx context.Context, r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion,
-) bool {
+// hasLocalTagMoved is for an image without a digest, which was built or loaded on the hosts. One of them stands for all.
+func (n *Node) hasLocalTagMoved(ctx context.Context, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) bool {
 	resolver, ok := n.outside.compute[v.Template.Provider].(providers.ImageResolver)
-	if !ok || g.Refresh.Runs() || autoscaling.IsPushedImage(v.Template.Image) {
+	pin := g.PinOf(v.Digest)
+	if !ok || !g.FollowsTag(v) || pin.LocalID == "" {
 		return false
 	}
-	for i := range r.Instances(g.UID) {
-		if i.State == autoscaling.InService && r.SameVersion(v, i.Configuration, i.Version) {
-			moved, _ := resolver.HasOtherImage(ctx, i.Host, i.MachineID, v.Template.Image) // a lookup that fails is ignored
-			return moved
-		}
-	}
-	return false
+	id, _ := resolver.ImageID(ctx, pin.LocalHost, v.Template.Image) // a lookup that fails is ignored
+	return id != "" && id != pin.LocalID
 }

@@ -201,7 +201,8 @@ func (d *refreshDecision) replace() *RefreshStep {
 	case awaitsSuccessor && d.firstEntry == 0: // the old workers have finished, and no successor serves yet
 		return d.blocked()
 	case d.f.State == autoscaling.RefreshRollingBack:
-		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshRolledBack, message: describeKeptRenewals(d.f)}
+		warning := cmp.Or(describeKeptRenewals(d.f), lifecycle.DescribeUnpinnedSource(d.r, d.g))
+		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshRolledBack, message: warning}
 	case d.f.Fast:
 		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshSuccessful}
 	case d.keepsClients: // the bake time would end before they have met the new version

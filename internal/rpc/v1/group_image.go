@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
@@ -28,5 +29,20 @@ func (s groupService) warnOfMovedTag(ctx context.Context, r fsm.Reader, g *autos
 	defer cancel()
 	if s.tagHasMoved(asking, r, g, named) {
 		rpc.Warn(ctx, explain.MovedTagWarning(g, named))
+	}
+}
+
+// warnOfUnpinnedSource tells the caller if the group's rollback may launch a later build than its source has had.
+func (a *api) warnOfUnpinnedSource(ctx context.Context, g *autoscaling.Group) {
+	r := a.node.View().Reader
+	source := r.ConfigurationVersion(g.Refresh.Source.Configuration, g.Refresh.Source.Version)
+	if !g.FollowsTag(source) {
+		return
+	}
+	asking, cancel := context.WithTimeout(ctx, tagLookupTimeout)
+	defer cancel()
+	hasMoved := a.tagHasMoved != nil && a.tagHasMoved(asking, r, g, source)
+	if hasMoved || lifecycle.DescribeUnpinnedSource(r, g) != "" {
+		rpc.Warn(ctx, note.RollbackFollowsTag(source.Template.Image).String())
 	}
 }

@@ -28,5 +28,8 @@ func changeVersion[Q any](
 		warnOfVolumes(ctx, r, changed, v)
 		warnOfWriters(ctx, changed, v)
 	}
+	if err == nil && changed != nil && changed.Refresh.Is(autoscaling.RefreshRollingBack) {
+		a.warnOfUnpinnedSource(ctx, changed)
+	}
 	return m, err
 }

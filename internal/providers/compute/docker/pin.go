@@ -79,15 +79,22 @@ func (p *Provider) ResolveImage(
 	if e == nil { // as in Ensure
 		return providers.ResolvedImage{}, providers.Errorf(providers.OutOfCapacity, "host %q is not in the settings", host)
 	}
-	if e.pull == pullAlways || e.pull == pullNever {
+	if e.pull == pullAlways {
 		return providers.ResolvedImage{}, nil
 	}
-	stale, err := e.provideTag(ctx, spec)
-	if err != nil {
-		return providers.ResolvedImage{}, e.notCreated(ctx, spec.Instance, err)
+	var image providers.ResolvedImage
+	var err error
+	if e.pull != pullNever {
+		image.Stale, err = e.provideTag(ctx, spec)
+		if err != nil {
+			return providers.ResolvedImage{}, e.notCreated(ctx, spec.Instance, err)
+		}
+		image.Digest, err = e.digestOfTag(ctx, spec)
 	}
-	digest, err := e.digestOfTag(ctx, spec)
-	return providers.ResolvedImage{Digest: digest, Stale: stale}, err
+	if err == nil && image.Digest == "" {
+		image.LocalID, _ = e.idOfTag(ctx, spec.Image) // it serves only a warning
+	}
+	return image, err
 }
 
 // TagHasMoved implements providers.ImageResolver.

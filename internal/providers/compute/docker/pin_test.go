@@ -91,27 +91,16 @@ func TestALaunchHasItsDigestUnlessOthersMoveTheTag(t *testing.T) {
 	_, err := r.Client.ImageTag(t.Context(), client.ImageTagOptions{Source: testImage, Target: r.name})
 	succeed(t, err)
 	r.wantRelease(t, p, first, "")
-	if image, err := p.ResolveImage(t.Context(), testHost, r.spec("web@3")); err != nil || image.Digest != "" {
-		t.Errorf("an image that was built on the host resolves to %+v, %v", image, err)
+	id, err := p.ImageID(t.Context(), testHost, testImage)
+	succeed(t, err)
+	for _, p := range []*Provider{p, r.leader(t, pullNever)} {
+		image, err := p.ResolveImage(t.Context(), testHost, r.spec("web@3"))
+		if err != nil || image != (providers.ResolvedImage{LocalID: id}) || id == "" {
+			t.Errorf("an image that was built on the host as %q resolves to %+v, %v", id, image, err)
+		}
 	}
 	_, err = r.Client.ImageRemove(t.Context(), r.name, client.ImageRemoveOptions{})
 	succeed(t, err)
-}
-
-func TestAMachineHasAnotherImageOnceItsTagIsMovedOnItsHost(t *testing.T) {
-	tier.Real(t)
-	r := newRemoteImage(t)
-	t.Cleanup(func() { r.removeImages(t) })
-	p := r.leader(t, pullMissing)
-	m := r.wantRelease(t, p, r.spec("web@1"), "0")
-	if hasOther, err := p.HasOtherImage(t.Context(), testHost, m.ID, r.name); hasOther || err != nil {
-		t.Errorf("before the move: %t, %v", hasOther, err)
-	}
-	r.release.Store(1)
-	r.pullByHand(t)
-	if hasOther, err := p.HasOtherImage(t.Context(), testHost, m.ID, r.name); !hasOther || err != nil {
-		t.Errorf("after the move: %t, %v", hasOther, err)
-	}
 }
 
 func TestANewHostGetsTheDigestWhateverCopyOfTheTagItHas(t *testing.T) {
