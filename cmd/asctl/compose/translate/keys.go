@@ -50,7 +50,8 @@ var Keys = []Section{
 		{"name", Translated, "the volume's name; by default `PROJECT_KEY`, as in Compose", ""},
 		{"external", Ignored, "the volume keeps its name, but AS creates it if no host has it", ""},
 		{"driver driver_opts", Refused,
-			"create the volume on its host with docker volume create, and declare it as external; AS cannot move such a volume, or restore into it", "local"},
+			"create the volume on its host with docker volume create, and declare it as external; " +
+				"AS cannot move such a volume, or restore into it", "local"},
 		{"labels", Ignored, "the volume gets none", ""},
 	}},
 	{"A declared network", "networks.", []Key{

@@ -111,6 +111,8 @@ func (s *service) addMount(key []string, m mount) {
 	switch {
 	case !volumeName.MatchString(m.volume):
 		s.refuse(key, "the volume's name %q must have two or more letters, digits, _, . and -", m.volume)
+	case strings.Index(m.target, ":") == 1:
+		s.refuse(key, "Compose takes %q for a path on a Windows drive: give the volume a name of two or more letters", m.target)
 	case !path.IsAbs(m.target) || strings.Contains(m.target, ":"):
 		s.refuse(key, "the target %q must be an absolute path without a colon", m.target)
 	case s.isDisposable(m.target):
