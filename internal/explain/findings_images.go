@@ -19,7 +19,12 @@ const (
 
 // MovedTagWarning says that the version's tag names another image than the group runs, and how to deploy that.
 func MovedTagWarning(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) string {
-	if g.FollowsTag(v) {
+	isLocal := g.ImageDigest(v) == ""
+	if isLocal && g.Desired == 0 {
+		return fmt.Sprintf("%s now names another image than at the first launch of group %s; a task runs again only with a new tag",
+			v.Template.Image, g.ID)
+	}
+	if isLocal {
 		return fmt.Sprintf("%s now names another image, which only later launches of group %s get; to deploy it, give it a new tag, "+
 			"or run `%s`, which runs no task or migration", v.Template.Image, g.ID, refreshAll(g))
 	}

@@ -57,11 +57,11 @@ type ResolvedImage struct {
 // TagHasMoved asks the registry, through the host, whether the tag names another image than ImageDigest. It pulls
 // nothing.
 //
-// ImageID returns the id of the image that the tag names on the host, or "" if that has none.
+// LocalImages returns the id of the image that the tag names on the host, or "", and those of the machines that run.
 type ImageResolver interface {
 	ResolveImage(ctx context.Context, host string, spec MachineSpec) (ResolvedImage, error)
 	TagHasMoved(ctx context.Context, host string, spec MachineSpec) (bool, error)
-	ImageID(ctx context.Context, host, tag string) (string, error)
+	LocalImages(ctx context.Context, host, tag string, machineIDs []string) (tagged string, used []string, err error)
 }
 
 // ImageFacts is what an image declares.

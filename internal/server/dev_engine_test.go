@@ -13,7 +13,10 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/fieldmaskpb"
 
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/dockertest"
@@ -141,5 +144,38 @@ func TestAGroupIsNotReadyRightAfterItsContainerWasStopped(t *testing.T) {
 	}
 	if len(doubts()) == 0 {
 		t.Error("the group is ready without a container")
+	}
+}
+
+func TestAGroupWarnsOfATagThatWasBuiltAgainAlsoAfterARevertedEdit(t *testing.T) {
+	tier.Real(t)
+	c, engine := devWithEngine(t)
+	runNode(t, c)
+	serveGroupWith(t, c, "worker", sleeper(time.Second), nil)
+	conn := connect(t, c)
+	warns := func() bool {
+		var header metadata.MD
+		request := &pb.GetGroupRequest{Name: "namespaces/default/groups/worker", CheckImage: true}
+		if _, err := pb.NewGroupServiceClient(conn).GetGroup(t.Context(), request, grpc.Header(&header)); err != nil {
+			t.Fatal(err)
+		}
+		return strings.Contains(strings.Join(header.Get("as-warning"), "\n"), "now names another image")
+	}
+	for _, stopTimeout := range []time.Duration{2 * time.Second, time.Second} {
+		edited := sleeper(stopTimeout)
+		edited.Name = "namespaces/default/configurations/worker"
+		request := &pb.UpdateConfigurationRequest{Configuration: edited, UpdateMask: &fieldmaskpb.FieldMask{Paths: []string{"stop_timeout"}}}
+		if _, err := pb.NewConfigurationServiceClient(conn).UpdateConfiguration(t.Context(), request); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if warns() {
+		t.Error("it warns before the tag has moved")
+	}
+	if err := dockertest.ImportInstalled(t.Context(), engine, sleepImage, "/bin/true"); err != nil {
+		t.Fatal(err)
+	}
+	if !warns() {
+		t.Error("it does not warn of the new build")
 	}
 }

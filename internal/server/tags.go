@@ -57,10 +57,12 @@ func (l *tagLookups) answerTo(q tagQuestion) *tagAnswer {
 func (n *Node) newTagLookup() v1.TagLookup {
 	lookups := &tagLookups{ask: n.tagHasMoved, answers: map[tagQuestion]*tagAnswer{}}
 	return func(ctx context.Context, r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) bool {
-		if g.ImageDigest(v) == "" {
-			return n.hasLocalTagMoved(ctx, g, v)
+		if g.ImageDigest(v) != "" {
+			return lookups.hasMoved(ctx, r, g, v)
 		}
-		return lookups.hasMoved(ctx, r, g, v)
+		resolver, ok := n.outside.compute[v.Template.Provider].(providers.ImageResolver)
+		mayMove := ok && !autoscaling.IsPushedImage(v.Template.Image)
+		return mayMove && hasLocalTagMoved(ctx, resolver, v.Template.Image, localUsesOf(r, g, v))
 	}
 }
 
@@ -83,15 +85,4 @@ func (n *Node) tagHasMoved(
 		n.log.Debug("tag is not looked up", "group", g.ID, "host", host, "error", err)
 	}
 	return false
-}
-
-// hasLocalTagMoved is for an image without a digest, which was built or loaded on the hosts. One of them stands for all.
-func (n *Node) hasLocalTagMoved(ctx context.Context, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) bool {
-	resolver, ok := n.outside.compute[v.Template.Provider].(providers.ImageResolver)
-	pin := g.PinOf(v.Digest)
-	if !ok || !g.FollowsTag(v) || pin.LocalID == "" {
-		return false
-	}
-	id, _ := resolver.ImageID(ctx, pin.LocalHost, v.Template.Image) // a lookup that fails is ignored
-	return id != "" && id != pin.LocalID
 }

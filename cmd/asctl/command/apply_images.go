@@ -15,7 +15,7 @@ import (
 // imageCheckTimeout bounds all lookups of one command. The server bounds each.
 const imageCheckTimeout = 5 * time.Second
 
-// checkImages has the server warn of each group whose configuration stays as it is although its tag names another
+// checkImages has the server warn of each group that keeps its instances although its tag names another
 // image by now. A lookup that fails changes nothing.
 func (r *rollout) checkImages(ctx context.Context, steps []*step) {
 	ctx, cancel := context.WithTimeout(ctx, imageCheckTimeout)
@@ -33,8 +33,8 @@ func (r *rollout) checkImages(ctx context.Context, steps []*step) {
 	lookups.Wait()
 }
 
-// keepingImages returns the groups with a recorded digest or a tag that the steps describe, or whose configuration they
-// do, and to which they bring no new version.
+// keepingImages returns the groups that the steps describe, or whose configuration they do, and whose tag may have moved.
+// One with a recorded digest counts only without a new version. Any other may get a version that its instances already have.
 func (r *rollout) keepingImages(ctx context.Context, steps []*step) (groups []*pb.Group) {
 	keepsImage := func(s *step) bool {
 		c, _ := s.current.(*pb.Configuration)
@@ -60,9 +60,11 @@ func (r *rollout) keepingImages(ctx context.Context, steps []*step) (groups []*p
 		}
 		namesTag := func(s *step) bool {
 			c, _ := s.current.(*pb.Configuration)
-			return s.name == configuration && keepsImage(s) && !autoscaling.IsPushedImage(c.Image)
+			return s.name == configuration && c.GetImage() != "" && !autoscaling.IsPushedImage(c.Image)
 		}
-		mayHaveMoved := g.ImageDigest != "" || slices.ContainsFunc(steps, namesTag)
-		return !mayHaveMoved || slices.ContainsFunc(steps, deploys)
+		if g.ImageDigest == "" {
+			return !slices.ContainsFunc(steps, namesTag)
+		}
+		return slices.ContainsFunc(steps, deploys)
 	})
 }

@@ -1,10 +1,20 @@
 package docker
 
-import "context"
+import (
+	"context"
+	"strings"
 
-// ImageID implements providers.ImageResolver.
-func (p *Provider) ImageID(ctx context.Context, host, tag string) (string, error) {
-	return call(p, host, func(e *engine) (string, error) { return e.idOfTag(ctx, tag) })
+	"github.com/moby/moby/client"
+)
+
+// LocalImages implements providers.ImageResolver.
+func (p *Provider) LocalImages(ctx context.Context, host, tag string, machineIDs []string) (tagged string, used []string, err error) {
+	tagged, err = call(p, host, func(e *engine) (string, error) { return e.idOfTag(ctx, tag) })
+	if err != nil || len(machineIDs) == 0 {
+		return tagged, nil, err
+	}
+	used, err = call(p, host, func(e *engine) ([]string, error) { return e.imagesOf(ctx, machineIDs) })
+	return tagged, used, err
 }
 
 func (e *engine) idOfTag(ctx context.Context, tag string) (string, error) {
@@ -12,5 +22,19 @@ func (e *engine) idOfTag(ctx context.Context, tag string) (string, error) {
 	if found == nil {
 		return "", err
 	}
-	return found.ID, nil
+	return bareID(found.ID), nil
 }
+
+func (e *engine) imagesOf(ctx context.Context, containers []string) (ids []string, _ error) {
+	listed, err := e.client().ContainerList(ctx, client.ContainerListOptions{Filters: client.Filters{}.Add("id", containers...)})
+	if err != nil {
+		return nil, e.failed(err, "list containers")
+	}
+	for _, c := range listed.Items {
+		ids = append(ids, bareID(c.ImageID))
+	}
+	return ids, nil
+}
+
+// bareID returns an image's id without the prefix that Podman does not always write.
+func bareID(id string) string { return strings.TrimPrefix(id, "sha256:") }

@@ -91,7 +91,7 @@ func TestALaunchHasItsDigestUnlessOthersMoveTheTag(t *testing.T) {
 	_, err := r.Client.ImageTag(t.Context(), client.ImageTagOptions{Source: testImage, Target: r.name})
 	succeed(t, err)
 	r.wantRelease(t, p, first, "")
-	id, err := p.ImageID(t.Context(), testHost, testImage)
+	id, _, err := p.LocalImages(t.Context(), testHost, testImage, nil)
 	succeed(t, err)
 	for _, p := range []*Provider{p, r.leader(t, pullNever)} {
 		image, err := p.ResolveImage(t.Context(), testHost, r.spec("web@3"))
