@@ -7,13 +7,15 @@ import (
 )
 
 // reportContact reports which successors the provider has lost contact with, and which it has seen running again. It
-// follows each listing, also one that has failed.
-func (o *observer) reportContact() {
+// follows each listing, also one that has failed. Before the term's first one, it counts all as lost that a listing may
+// revive: they may have frozen while no node led.
+func (o *observer) reportContact(hasTriedListing bool) {
 	reporter, isReporter := o.compute.(providers.ProblemReporter)
 	sighter, isSighter := o.compute.(providers.Sighter)
 	if !isReporter || !isSighter {
 		return
 	}
+	isUnknown := !hasTriedListing && providers.Revives(o.compute)
 	r := o.t.State.View().Reader
 	platform := o.t.Operations.Platform
 	for g := range r.Groups("") {
@@ -21,7 +23,7 @@ func (o *observer) reportContact() {
 			contact := reports.Contact{
 				Group:    g.UID,
 				Instance: i.ID,
-				IsLost:   reporter.IsUnreachable(i.MachineID),
+				IsLost:   isUnknown || reporter.IsUnreachable(i.MachineID),
 				IsSeen:   !sighter.LastSighting(i.MachineID).Until.IsZero(),
 			}
 			if i.Provider == o.provider && contact.IsNews(r, platform, i) {

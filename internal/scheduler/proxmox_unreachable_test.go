@@ -89,6 +89,25 @@ func TestProxmoxMachineEntersServiceOnlyWhileItIsReachable(t *testing.T) {
 	}
 }
 
+func TestProxmoxSuccessorWaitsForTheFirstListingOfANewLeader(t *testing.T) {
+	onProxmox(t, func(t *testing.T, f *pveFixture) {
+		g, old, successor := f.replaceThroughHook(nil, func(*pveCluster, *proxmoxtest.VM) {})
+		f.resign()
+		f.With(func(c *pveCluster) { cutOffNode(c, successor) })
+		slow := &slowAPI{api: f.API}
+		slow.delay.Store(int64(2 * time.Second))
+		f.transport = slow
+		time.Sleep(89 * time.Second) // the hook has a second left
+		f.failOver()
+		time.Sleep(3 * time.Minute)
+		if !f.stillRuns(old) {
+			t.Fatalf("the sound machine has left\n%s", f.dump())
+		}
+		f.With(func(c *pveCluster) { c.Nodes[successor.Node].Offline = false })
+		f.wantRefreshAfter(5*time.Minute, g, autoscaling.RefreshSuccessful) // a slow deletion takes minutes
+	})
+}
+
 func TestProxmoxTaskOutlastsAnOutageAfterItsLaunchHook(t *testing.T) {
 	tier.Long(t)
 	onProxmox(t, func(t *testing.T, f *pveFixture) {
