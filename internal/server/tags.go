@@ -57,12 +57,14 @@ func (l *tagLookups) answerTo(q tagQuestion) *tagAnswer {
 func (n *Node) newTagLookup() v1.TagLookup {
 	lookups := &tagLookups{ask: n.tagHasMoved, answers: map[tagQuestion]*tagAnswer{}}
 	return func(ctx context.Context, r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) bool {
-		if g.ImageDigest(v) != "" {
-			return lookups.hasMoved(ctx, r, g, v)
-		}
 		resolver, ok := n.outside.compute[v.Template.Provider].(providers.ImageResolver)
-		mayMove := ok && !autoscaling.IsPushedImage(v.Template.Image)
-		return mayMove && hasLocalTagMoved(ctx, resolver, v.Template.Image, localUsesOf(r, g, v))
+		if !ok || autoscaling.IsPushedImage(v.Template.Image) {
+			return false
+		}
+		onHost := make(chan bool, 1)
+		go func() { onHost <- hasLocalTagMoved(ctx, resolver, plan.PinnedSpec(g, v), localUsesOf(r, g, v)) }() // ends with ctx
+		inRegistry := g.ImageDigest(v) != "" && lookups.hasMoved(ctx, r, g, v)
+		return <-onHost || inRegistry
 	}
 }
 

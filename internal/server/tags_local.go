@@ -7,15 +7,16 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 )
 
-// An image that was built or loaded on a host has no digest, so only that host can tell whether its tag has moved.
+// Only a host can tell whether someone has built or loaded another image under a tag there.
 
 // localUse is what a version has made of its tag on one host.
 type localUse struct {
 	machines []string
-	firstID  string // of the image at the version's first launch; it counts only without machines
+	firstID  string // the id or digest of the image at the version's first launch; it counts only without machines
 }
 
 // localUsesOf returns the instances in service with the version's content, by host. A task has none, so its first launch stands in.
@@ -27,19 +28,27 @@ func localUsesOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configuratio
 			uses[i.Host] = localUse{machines: append(uses[i.Host].machines, i.MachineID)}
 		}
 	}
-	if pin := g.PinOf(v.Digest); len(uses) == 0 && pin.Resolved && pin.LocalID != "" {
+	switch pin := g.PinOf(v.Digest); {
+	case len(uses) > 0:
+	case pin.LocalID != "":
 		uses[pin.LocalHost] = localUse{firstID: pin.LocalID}
+	case pin.ImageDigest != "":
+		for _, host := range plan.HostsToAsk(r, g, v) {
+			uses[host] = localUse{firstID: pin.ImageDigest}
+		}
 	}
 	return uses
 }
 
 // hasLocalTagMoved reports whether the tag names another image on some host than is used there. It asks all hosts
 // concurrently, and ignores those that fail.
-func hasLocalTagMoved(ctx context.Context, resolver providers.ImageResolver, tag string, uses map[string]localUse) (hasMoved bool) {
+func hasLocalTagMoved(
+	ctx context.Context, resolver providers.ImageResolver, spec providers.MachineSpec, uses map[string]localUse,
+) (hasMoved bool) {
 	answers := make(chan bool, len(uses))
 	for host, use := range uses {
 		go func() { // ends with ctx
-			tagged, used, _ := resolver.LocalImages(ctx, host, tag, use.machines)
+			tagged, used, _ := resolver.LocalImages(ctx, host, spec, use.machines)
 			if use.firstID != "" {
 				used = []string{use.firstID}
 			}

@@ -13,7 +13,9 @@ type builtImages struct {
 	ids map[string]string
 }
 
-func (b builtImages) LocalImages(_ context.Context, host, _ string, machines []string) (tagged string, used []string, _ error) {
+func (b builtImages) LocalImages(
+	_ context.Context, host string, _ providers.MachineSpec, machines []string,
+) (tagged string, used []string, _ error) {
 	for _, machine := range machines {
 		used = append(used, b.ids[machine])
 	}
@@ -33,7 +35,7 @@ func TestALocalTagHasMovedIfAnyMachineHasAnotherImage(t *testing.T) {
 		"a task has run another":      {map[string]localUse{"h2": {firstID: "a"}}, true},
 		"the tag is gone":             {map[string]localUse{"h3": {firstID: "a"}}, false},
 	} {
-		if got := hasLocalTagMoved(t.Context(), images, "app", test.uses); got != test.want {
+		if got := hasLocalTagMoved(t.Context(), images, providers.MachineSpec{Image: "app"}, test.uses); got != test.want {
 			t.Errorf("%s: %t", name, got)
 		}
 	}

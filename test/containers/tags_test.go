@@ -168,6 +168,7 @@ func (r *registry) rollbackReturnsToTheOldImage() {
 	if out := r.apply("2"); strings.Contains(out, "warning") {
 		r.Errorf("without a push: %s", out)
 	}
+	r.applyTellsOfABuildOnTheHost()
 	r.pruneImages("h2")
 	r.asctl("group", "rollback", "shop")
 	r.killLeader()
@@ -177,6 +178,23 @@ func (r *registry) rollbackReturnsToTheOldImage() {
 	r.asctl("group", "set-desired", "shop", "4")
 	r.wantServed("A A A A")
 	r.asctl("group", "set-desired", "shop", "2", "--wait")
+}
+
+// applyTellsOfABuildOnTheHost gives the pulled tag to a host's own image for a moment. The registry's tag stays.
+func (r *registry) applyTellsOfABuildOnTheHost() {
+	for _, h := range r.hosts {
+		pulled, err := h.Client.ImageInspect(r.Context(), reusedTag)
+		if err != nil { // the host has only the digest
+			continue
+		}
+		_, err = h.Client.ImageTag(r.Context(), client.ImageTagOptions{Source: "app", Target: reusedTag})
+		r.must(err)
+		r.wantText(r.apply("2"), "now names another image")
+		_, err = h.Client.ImageTag(r.Context(), client.ImageTagOptions{Source: pulled.ID, Target: reusedTag})
+		r.must(err)
+		return
+	}
+	r.Fatal("no host has the tag")
 }
 
 func (r *registry) refreshOfAllGoesThereAndBack() {

@@ -15,8 +15,8 @@ import (
 // tagLookupTimeout is how long a registry that hangs delays the response.
 const tagLookupTimeout = 3 * time.Second
 
-// TagLookup reports whether the registry is known to have another image under the version's tag than the group has
-// pinned. Without a pin, it asks a host of the group. It returns when ctx ends.
+// TagLookup reports whether the registry, or a host of the group, is known to have another image under the version's tag
+// than the group runs. It returns when ctx ends.
 type TagLookup func(ctx context.Context, r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) bool
 
 // warnOfMovedTag tells the caller if the tag of the version that the group names has another image by now.

@@ -5,16 +5,28 @@ import (
 	"strings"
 
 	"github.com/moby/moby/client"
+
+	"github.com/asctl/as/internal/providers"
 )
 
 // LocalImages implements providers.ImageResolver.
-func (p *Provider) LocalImages(ctx context.Context, host, tag string, machineIDs []string) (tagged string, used []string, err error) {
-	tagged, err = call(p, host, func(e *engine) (string, error) { return e.idOfTag(ctx, tag) })
-	if err != nil || len(machineIDs) == 0 {
+func (p *Provider) LocalImages(
+	ctx context.Context, host string, spec providers.MachineSpec, machineIDs []string,
+) (tagged string, used []string, err error) {
+	tagged, err = call(p, host, func(e *engine) (string, error) { return e.idOfFollowedTag(ctx, spec) })
+	if tagged == "" || len(machineIDs) == 0 {
 		return tagged, nil, err
 	}
 	used, err = call(p, host, func(e *engine) ([]string, error) { return e.imagesOf(ctx, machineIDs) })
 	return tagged, used, err
+}
+
+func (e *engine) idOfFollowedTag(ctx context.Context, spec providers.MachineSpec) (string, error) {
+	choice, err := e.selectImage(ctx, spec)
+	if err != nil || !choice.isTag {
+		return "", err
+	}
+	return e.idOfTag(ctx, spec.Image)
 }
 
 func (e *engine) idOfTag(ctx context.Context, tag string) (string, error) {

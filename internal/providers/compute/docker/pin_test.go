@@ -77,6 +77,9 @@ func TestALaunchHasItsDigestUnlessOthersMoveTheTag(t *testing.T) {
 	}
 
 	r.release.Store(2)
+	if id, _, err := p.LocalImages(t.Context(), testHost, first, nil); id != "" || err != nil {
+		t.Errorf("a launch by digest is said to follow the tag to %q, %v", id, err)
+	}
 	r.pullByHand(t)
 	if m := r.wantRelease(t, p, first, "2"); m.ImageDigest == first.ImageDigest || m.ImageGone {
 		t.Errorf("the machine hides that the tag was moved: %+v", m)
@@ -91,7 +94,7 @@ func TestALaunchHasItsDigestUnlessOthersMoveTheTag(t *testing.T) {
 	_, err := r.Client.ImageTag(t.Context(), client.ImageTagOptions{Source: testImage, Target: r.name})
 	succeed(t, err)
 	r.wantRelease(t, p, first, "")
-	id, _, err := p.LocalImages(t.Context(), testHost, testImage, nil)
+	id, _, err := p.LocalImages(t.Context(), testHost, first, nil)
 	succeed(t, err)
 	for _, p := range []*Provider{p, r.leader(t, pullNever)} {
 		image, err := p.ResolveImage(t.Context(), testHost, r.spec("web@3"))
