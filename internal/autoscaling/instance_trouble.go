@@ -24,7 +24,7 @@ type Trouble struct {
 	Finish    *Finish `cbor:"113,keyasint,omitempty" level:"6"`
 	ForcedOut bool    `cbor:"114,keyasint,omitempty" level:"6"`
 
-	Unreachable bool `cbor:"115,keyasint,omitempty" level:"6"`
+	Unseen bool `cbor:"115,keyasint,omitempty" level:"6"`
 }
 
 // noTrouble is never written.
@@ -82,8 +82,8 @@ func (i *Instance) HealthMessage() note.Note { return i.trouble().HealthMessage 
 // WithdrawTime returns since when the instance stays only for its task, because a refresh has taken it back; 0: it has not.
 func (i *Instance) WithdrawTime() Time { return i.trouble().WithdrawTime }
 
-// Unreachable reports whether the launch waits, or has failed, because the machine was frozen or out of its provider's reach.
-func (i *Instance) Unreachable() bool { return i.trouble().Unreachable }
+// Unseen reports whether the launch may end only once the machine is seen running again, or has ended before that.
+func (i *Instance) Unseen() bool { return i.trouble().Unseen }
 
 // FailingSince returns since when FailsCheck holds, if it does; 0: that is not known.
 func (i *Instance) FailingSince() Time { return i.trouble().FailingSince }

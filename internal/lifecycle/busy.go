@@ -40,7 +40,7 @@ var failuresBesideProgram = []note.Note{note.ParkingTimedOut("", ""), note.HookD
 // failedBesideProgram reports whether the failure of the launch says nothing about its program. A step that has timed out
 // has waited either for health checks or for a provider.
 func failedBesideProgram(i *autoscaling.Instance) bool {
-	if i.Unreachable() {
+	if i.Unseen() && !i.FailsCheck() {
 		return true
 	}
 	failure := i.Failure()

@@ -8,20 +8,23 @@ import (
 )
 
 // An instance that enters service removes the one that it replaces. Its machine may have frozen since its start, as during
-// a hook. So if no check is going to find that out, its launch waits while its provider cannot show it running.
+// a hook. So it is held from its start on, until a listing or a check after its hooks shows the machine running.
 
-// NeedsContact reports whether only its provider vouches for a launching instance that ends another one.
-func NeedsContact(r fsm.Reader, platform Platform, i *autoscaling.Instance) bool {
+// NeedsContact reports whether the instance is launching, has started, and will end another one. A host has to join instead.
+func NeedsContact(r fsm.Reader, i *autoscaling.Instance) bool {
 	g := r.Group(i.Group)
-	if g == nil || !IsFirstLaunch(i) || !i.MachineRunning || !EndsPredecessor(i) {
-		return false
-	}
-	checks := func(b autoscaling.BalancerRef) bool { return platform.Pool(b.Provider, b.Pool).HasHealthCheck }
-	isChecked := g.HostGroup != nil || ProbeOf(g, i) != nil || slices.ContainsFunc(g.Balancers, checks)
-	return !isChecked && r.HasLevel(6)
+	return g != nil && g.HostGroup == nil && IsFirstLaunch(i) && i.MachineRunning && EndsPredecessor(i) && r.HasLevel(6)
 }
 
-// awaitsContact reports whether nothing but the lost contact is known against the launch.
+// IsFoundHealthy reports whether the probe, or a pool that has a check, has found the launching instance healthy.
+func IsFoundHealthy(platform Platform, i *autoscaling.Instance) bool {
+	passes := func(b autoscaling.BalancerAttachment) bool {
+		return b.Checked && b.Healthy && platform.Pool(b.Provider, b.Pool).HasHealthCheck
+	}
+	return i.ProbeChecked && i.ProbeHealthy || slices.ContainsFunc(i.Balancers, passes)
+}
+
+// awaitsContact reports whether the launch has come to its last step, and nothing but the missing sighting is known against it.
 func awaitsContact(i *autoscaling.Instance) bool {
-	return i.Unreachable() && i.State.Launching() && !i.FailsCheck()
+	return i.Unseen() && i.Step == autoscaling.StepCheck && !i.FailsCheck()
 }

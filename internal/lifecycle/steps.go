@@ -159,7 +159,7 @@ func beginDrain(i *autoscaling.Instance) time.Duration {
 // PassedHealthChecks reports whether the pools that the instance is registered with,
 // the platform, and the group's own probe, found it healthy.
 func PassedHealthChecks(g *autoscaling.Group, i *autoscaling.Instance) bool {
-	if lacksHost(g, i) || i.Unreachable() {
+	if lacksHost(g, i) || i.Unseen() {
 		return false
 	}
 	for _, b := range i.Balancers {

@@ -7,20 +7,33 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 )
 
-// Contact is what a provider knows of the machine of a launching instance. It may know neither, as of one that has ended.
+// Contact is what a provider knows of the machine of a launching instance.
 type Contact struct {
 	Group    autoscaling.UID
 	Instance autoscaling.InstanceID
-	IsLost   bool // the machine is frozen or unreachable
-	IsSeen   bool // the last listing shows it running
+	IsLost   bool             // the machine is frozen or unreachable
+	SeenTime autoscaling.Time // when the last listing shows it running, or Never
+}
+
+// judge returns whether the instance's launch has to wait for a sighting, and the message that the instance gets.
+func (c Contact) judge(r fsm.Reader, platform lifecycle.Platform, i *autoscaling.Instance) (isUnseen bool, message note.Note) {
+	isListed := !c.IsLost && c.SeenTime >= i.StateTime
+	isSeen := i.State == autoscaling.PendingProceed && (isListed || lifecycle.IsFoundHealthy(platform, i))
+	isUnseen = !isSeen && (i.Unseen() || lifecycle.NeedsContact(r, i))
+	message = i.HealthMessage()
+	switch {
+	case isUnseen && c.IsLost && message == "":
+		message = note.MachineUnreachable()
+	case message == note.MachineUnreachable() && (!isUnseen || !c.IsLost):
+		message = ""
+	}
+	return isUnseen, message
 }
 
 // IsNews reports whether RecordContact has something to write.
 func (c Contact) IsNews(r fsm.Reader, platform lifecycle.Platform, i *autoscaling.Instance) bool {
-	if i.Unreachable() {
-		return c.IsSeen && !c.IsLost && i.State.Launching()
-	}
-	return c.IsLost && lifecycle.NeedsContact(r, platform, i)
+	isUnseen, message := c.judge(r, platform, i)
+	return i.State.Launching() && (isUnseen != i.Unseen() || message != i.HealthMessage())
 }
 
 // RecordContact holds the instance's launch, or lets it go on.
@@ -30,12 +43,6 @@ func RecordContact(tx *fsm.Tx, platform lifecycle.Platform, contact Contact) {
 		return
 	}
 	c := *i
-	c.ChangeTrouble(func(t *autoscaling.Trouble) {
-		t.Unreachable = contact.IsLost
-		t.HealthMessage = ""
-		if contact.IsLost {
-			t.HealthMessage = note.MachineUnreachable()
-		}
-	})
+	c.ChangeTrouble(func(t *autoscaling.Trouble) { t.Unseen, t.HealthMessage = contact.judge(tx.Reader, platform, i) })
 	putChecked(tx, &c)
 }

@@ -1,6 +1,8 @@
 package reports
 
 import (
+	"time"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
@@ -19,7 +21,7 @@ func MayRevive(r fsm.Reader, i *autoscaling.Instance) bool {
 }
 
 // RecordMachineRevived takes back the end of a machine that others have started again, and the verdict that it led to.
-// Its checks get the grace period of a boot.
+// It gets as long to pass its checks as a new machine.
 func RecordMachineRevived(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID) {
 	i := lifecycle.LiveInstance(tx, group, id)
 	if i == nil || !MayRevive(tx.Reader, i) {
@@ -29,7 +31,7 @@ func RecordMachineRevived(tx *fsm.Tx, group autoscaling.UID, id autoscaling.Inst
 	c.MachineRunning = true
 	c.Stopped = false
 	c.StatusReason = ""
-	c.GraceUntil = tx.Now().Add(tx.Group(group).For(i).HealthCheck.GracePeriod)
+	c.GraceUntil = tx.Now().Add(graceOfBoot(tx.Group(group).For(i)))
 	c.ChangeTrouble(func(t *autoscaling.Trouble) { t.HealthMessage = "" })
 	if c.UnhealthySource() == autoscaling.SourceProvider {
 		c.Health = autoscaling.HealthHealthy
@@ -37,4 +39,11 @@ func RecordMachineRevived(tx *fsm.Tx, group autoscaling.UID, id autoscaling.Inst
 		tx.Emit(lifecycle.InstanceEvent(tx, &c, autoscaling.EventInstanceHealth, note.Healthy()))
 	}
 	lifecycle.PutInstance(tx, &c)
+}
+
+func graceOfBoot(g *autoscaling.Group) time.Duration {
+	if lifecycle.Probes(g) || lifecycle.ChecksBy(g, autoscaling.HealthBalancer) {
+		return g.HealthCheck.GracePeriod + lifecycle.LaunchTimeout(g)
+	}
+	return g.HealthCheck.GracePeriod
 }

@@ -6,27 +6,27 @@ import (
 	"github.com/asctl/as/internal/reports"
 )
 
-// reportContact reports which successors the provider has lost contact with, and which it has seen running again. It
-// follows each listing, also one that has failed. Before the term's first one, it counts all as lost that a listing may
-// revive: they may have frozen while no node led.
-func (o *observer) reportContact(hasTriedListing bool) {
+// reportContact reports what the provider knows of successors, if its machines can stop unnoticed. It runs at the start of
+// the term, and after each listing, also one that has failed.
+func (o *observer) reportContact() {
 	reporter, isReporter := o.compute.(providers.ProblemReporter)
-	sighter, isSighter := o.compute.(providers.Sighter)
-	if !isReporter || !isSighter {
+	if !isReporter || !providers.Revives(o.compute) {
 		return
 	}
-	isUnknown := !hasTriedListing && providers.Revives(o.compute)
 	r := o.t.State.View().Reader
 	platform := o.t.Operations.Platform
 	for g := range r.Groups("") {
 		for i := range r.ReplacingInstances(g.UID) {
+			if i.Provider != o.provider {
+				continue
+			}
 			contact := reports.Contact{
 				Group:    g.UID,
 				Instance: i.ID,
-				IsLost:   isUnknown || reporter.IsUnreachable(i.MachineID),
-				IsSeen:   !sighter.LastSighting(i.MachineID).Until.IsZero(),
+				IsLost:   reporter.IsUnreachable(i.MachineID),
+				SeenTime: o.t.sighting(i, o.t.Now()).Until,
 			}
-			if i.Provider == o.provider && contact.IsNews(r, platform, i) {
+			if contact.IsNews(r, platform, i) {
 				o.t.reporter.report(fact{apply: func(tx *fsm.Tx) { reports.RecordContact(tx, platform, contact) }})
 			}
 		}

@@ -91,7 +91,7 @@ func (o *observer) listSoon() {
 }
 
 func (o *observer) run(ctx context.Context) {
-	o.reportContact(false)
+	o.reportContact()
 	for ctx.Err() == nil {
 		answers := o.list(ctx)
 		began := time.Now()
@@ -123,7 +123,7 @@ func (o *observer) compare(ctx context.Context, answers []answer) {
 	o.blockDrains()
 	o.removeHosts()
 	o.joinHosts(ctx)
-	o.reportContact(true)
+	o.reportContact()
 	if len(answers) == 0 {
 		o.show()
 		return

@@ -19,11 +19,14 @@ import (
 // replaceThroughHook starts a fast refresh of a group of one, whose launch hook passes by itself after two minutes. It returns
 // the old machine and its successor, which has just met the outage.
 func (f *pveFixture) replaceThroughHook(
-	check *autoscaling.BusyCheck, outage func(*pveCluster, *proxmoxtest.VM),
+	check *autoscaling.BusyCheck, outage func(*pveCluster, *proxmoxtest.VM), changes ...func(*autoscaling.GroupSpec),
 ) (g autoscaling.UID, old, successor *proxmoxtest.VM) {
 	g = f.group("web", 1, func(s *autoscaling.GroupSpec) {
 		s.Maintenance = autoscaling.Maintenance{MinHealthyPercent: 100, MaxHealthyPercent: 200}
 		s.BusyCheck = check
+		for _, change := range changes {
+			change(s)
+		}
 	})
 	f.serves(g, 1)
 	booted := make(chan *proxmoxtest.VM, 1)
@@ -105,6 +108,43 @@ func TestProxmoxSuccessorWaitsForTheFirstListingOfANewLeader(t *testing.T) {
 		}
 		f.With(func(c *pveCluster) { c.Nodes[successor.Node].Offline = false })
 		f.wantRefreshAfter(5*time.Minute, g, autoscaling.RefreshSuccessful) // a slow deletion takes minutes
+	})
+}
+
+func TestProxmoxSuccessorNeedsASightingAfterItsHook(t *testing.T) {
+	onProxmox(t, func(t *testing.T, f *pveFixture) {
+		_, old, successor := f.replaceThroughHook(nil, func(*pveCluster, *proxmoxtest.VM) {})
+		time.Sleep(87 * time.Second) // the hook has three seconds left
+		f.With(func(c *pveCluster) {
+			freezeGuest(c, successor)
+			refuseToken(c, successor)
+		})
+		time.Sleep(3 * time.Minute)
+		f.With(func(c *pveCluster) { c.Token = proxmoxtest.Token })
+		time.Sleep(3 * time.Minute)
+		if !f.stillRuns(old) {
+			t.Errorf("the sound machine has left\n%s", f.dump())
+		}
+	})
+}
+
+func TestProxmoxPoolVouchesOnlyForASuccessorThatItChecks(t *testing.T) {
+	onProxmox(t, func(t *testing.T, f *pveFixture) {
+		_, old, _ := f.replaceThroughHook(nil, freezeGuest, withCheckedPool, func(s *autoscaling.GroupSpec) {
+			s.Suspended = []autoscaling.Process{autoscaling.ProcessLoadBalancer}
+		})
+		time.Sleep(5 * time.Minute)
+		if !f.stillRuns(old) {
+			t.Errorf("the sound machine has left\n%s", f.dump())
+		}
+	})
+	onProxmox(t, func(t *testing.T, f *pveFixture) {
+		g, _, successor := f.replaceThroughHook(nil, refuseToken, withCheckedPool)
+		time.Sleep(2 * time.Minute)
+		if f.View().Counts(g).Serving != 1 || f.inState(g, autoscaling.PendingProceed) != 0 || !f.stillRuns(successor) {
+			t.Errorf("the successor passes its check, and does not serve\n%s", f.dump())
+		}
+		f.With(func(c *pveCluster) { c.Token = proxmoxtest.Token })
 	})
 }
 

@@ -153,6 +153,7 @@ func (r *rig) checkUnreadyWhileOffline(api *proxmoxtest.API, manifest string) {
 }
 
 // checkResumeKeepsStartedMachines stops the machines of the paused group web, and resumes it right after their start.
+// Proxmox cannot say whether one of them runs.
 func (r *rig) checkResumeKeepsStartedMachines(api *proxmoxtest.API) {
 	before := r.inService("web", 2)
 	changeAll := func(change func(*proxmoxtest.Cluster, *proxmoxtest.VM)) {
@@ -168,11 +169,17 @@ func (r *rig) checkResumeKeepsStartedMachines(api *proxmoxtest.API) {
 		out := r.asctl("instance", "list", "web", "-o", "json")
 		return out, strings.Count(out, `"statusReason": "the machine ended`) == 2
 	})
+	setOffline := func(isOffline bool) {
+		api.With(func(c *proxmoxtest.Cluster) { c.Nodes[c.Machines()[1].Node].Offline = isOffline })
+	}
+	setOffline(true)
 	changeAll(func(c *proxmoxtest.Cluster, v *proxmoxtest.VM) {
 		v.Started = time.Now()
 		c.RootTask("qmstart", v, "OK")
 	})
 	r.asctl("group", "resume", "web")
+	r.asctl("group", "reconcile", "web")
+	setOffline(false)
 	r.asctl("group", "get", "web", "--wait")
 	if after := r.inService("web", 2); !slices.Equal(before, after) {
 		r.Fatalf("the machines were %v, and are %v", before, after)

@@ -141,8 +141,8 @@ var longCalls = map[string]time.Duration{
 	pb.ClusterService_ConfirmRestore_FullMethodName:      10 * time.Minute,
 	pb.HostService_CreateHost_FullMethodName:             time.Minute,
 	pb.InstanceService_ExitStandby_FullMethodName:        time.Minute, // the server may ask a slow Proxmox
-	pb.GroupService_ResumeGroup_FullMethodName:           revivalTimeout,
-	pb.GroupService_ResumeProcesses_FullMethodName:       revivalTimeout,
+	pb.GroupService_ResumeGroup_FullMethodName:           time.Minute, // the same
+	pb.GroupService_ResumeProcesses_FullMethodName:       time.Minute, // the same
 	pb.BackupService_FindBackups_FullMethodName:          repositoryTimeout,
 	pb.BackupService_RestoreVolumes_FullMethodName:       repositoryTimeout,
 	pb.BackupService_BackUpVolume_FullMethodName:         repositoryTimeout,
@@ -152,9 +152,6 @@ var longCalls = map[string]time.Duration{
 
 // repositoryTimeout gives the first attempt, which gets less than half of it, the minute that a backup repository has.
 const repositoryTimeout = 3 * time.Minute
-
-// revivalTimeout gives the first attempt the minute in which the server waits for machines that were started again.
-const revivalTimeout = 3 * time.Minute
 
 // notRemembered are the changes that the servers do not remember by their request id.
 var notRemembered = map[string]bool{
