@@ -1,17 +1,15 @@
 package autoscaling
 
 import (
-	"path"
 	"regexp"
-	"slices"
 	"strings"
 )
 
 var shellPipe = regexp.MustCompile(`[^|]\|[^|]`)
 
-// hidesFailure reports whether the command is a shell's script with a pipe, of which only the last exit code counts.
-func hidesFailure(command []string) bool {
-	isShell := func(word string) bool { return slices.Contains([]string{"sh", "ash", "bash", "dash"}, path.Base(word)) }
+// mayHideFailure reports whether the command seems to have a pipe, of which only the last exit code counts. Too many programs
+// start a shell to list them.
+func mayHideFailure(command []string) bool {
 	script := strings.Join(command, " ")
-	return slices.ContainsFunc(command, isShell) && shellPipe.MatchString(script) && !strings.Contains(script, "pipefail")
+	return shellPipe.MatchString(script) && !strings.Contains(script, "pipefail")
 }

@@ -15,7 +15,7 @@ func TestADumpWhosePipeHidesAFailureGetsAWarning(t *testing.T) {
 		{[]string{"bash", "-c", "set -o pipefail; pg_dump shop | gzip"}, false},
 		{[]string{"bash", "-o", "pipefail", "-c", "pg_dump shop | gzip"}, false},
 		{[]string{"sh", "-c", "pg_dump shop || exit 1"}, false},
-		{[]string{"pg_dump", "--table", "orders|users"}, false},
+		{[]string{"su", "postgres", "-c", "pg_dump shop | gzip"}, true},
 	} {
 		warnings := GroupWarnings(&GroupSpec{Backup: &BackupPolicy{Dump: test.dump}})
 		if got := strings.Contains(strings.Join(warnings, "\n"), "pipefail"); got != test.want {

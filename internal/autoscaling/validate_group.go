@@ -197,8 +197,8 @@ func GroupWarnings(g *GroupSpec) (warnings []string) {
 	if g.MaxConnections > 0 && len(g.ServiceNames) == 0 {
 		warnings = append(warnings, "max_connections has no effect without service_names, whose relays count the connections")
 	}
-	if hidesFailure(g.BackupOrDefault().Dump) {
-		warnings = append(warnings, "backup.dump has a pipe, so a dump that fails before its last command is saved as a good one: "+
+	if mayHideFailure(g.BackupOrDefault().Dump) {
+		warnings = append(warnings, "backup.dump has a `|`, and a dump that fails before a pipe's last command is saved as a good one: "+
 			"start the script with `set -o pipefail;`, or drop the pipe, since the repository compresses by itself")
 	}
 	return append(warnings, idleWarnings(g)...)
