@@ -17,19 +17,27 @@ const (
 	KindSecretsDiffer = "SECRETS_DIFFER"
 )
 
+// TagMove is where a version's tag names another image than its group runs.
+type TagMove int
+
+// A move in the registry comes first if there are both.
+const (
+	TagStays TagMove = iota
+	TagMovedOnHost
+	TagMovedInRegistry
+)
+
 // MovedTagWarning says that the version's tag names another image than the group runs, and how to deploy that.
-func MovedTagWarning(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) string {
-	isLocal := g.ImageDigest(v) == ""
-	if isLocal && g.Desired == 0 {
-		return fmt.Sprintf("%s now names another image than at the first launch of group %s; a task runs again only with a new tag",
-			v.Template.Image, g.ID)
+func MovedTagWarning(g *autoscaling.Group, v *autoscaling.ConfigurationVersion, move TagMove) string {
+	remedy := fmt.Sprintf("to deploy it, give it a new tag, or run `%s`, which runs no task or migration", refreshAll(g))
+	switch {
+	case move == TagMovedInRegistry:
+		return fmt.Sprintf("%s now names another image, but group %s keeps %s; %s",
+			v.Template.Image, g.ID, shortDigest(g.ImageDigest(v)), remedy)
+	case g.Desired == 0:
+		return fmt.Sprintf("%s now names another image than group %s has run; a task runs again only with a new tag", v.Template.Image, g.ID)
 	}
-	if isLocal {
-		return fmt.Sprintf("%s now names another image, which only later launches of group %s get; to deploy it, give it a new tag, "+
-			"or run `%s`, which runs no task or migration", v.Template.Image, g.ID, refreshAll(g))
-	}
-	return fmt.Sprintf("%s now names another image, but group %s keeps %s; to deploy the new one, run `%s`",
-		v.Template.Image, g.ID, shortDigest(g.ImageDigest(v)), refreshAll(g))
+	return fmt.Sprintf("%s now names another image, which only later launches of group %s get; %s", v.Template.Image, g.ID, remedy)
 }
 
 func refreshAll(g *autoscaling.Group) string {

@@ -105,7 +105,10 @@ func movePins(r fsm.Reader, g *autoscaling.Group, was *autoscaling.RefreshStatus
 			f.RenewalTime = f.StartTime
 		}
 		f.EarlierImage = g.PinOf(f.Target.Digest)
-		setPin(r, g, autoscaling.ImagePin{Version: f.Target, Refresh: f.ID})
+		renewed := autoscaling.ImagePin{Version: f.Target, Refresh: f.ID}
+		renewed.LocalHost = f.EarlierImage.LocalHost // a task has run nothing else until its next launch
+		renewed.LocalID = f.EarlierImage.LocalID
+		setPin(r, g, renewed)
 	case !f.GoesBack() || was.GoesBack():
 	case f.EarlierImage == autoscaling.ImagePin{}:
 		dropPin(g, f.Target.Digest)

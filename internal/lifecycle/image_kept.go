@@ -46,6 +46,15 @@ func ExpectedDigest(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configura
 	return sharedDigest(r, g, v)
 }
 
+// WithKeptImage returns the group with the pin that the first launch of a version with keepImage is going to give it.
+func WithKeptImage(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *autoscaling.Group {
+	c := *g
+	if autoscaling.KeepsImage(v.Template.ProviderConfig) && !g.PinOf(v.Digest).Resolved {
+		keepPin(r, &c, v)
+	}
+	return &c
+}
+
 // keepPinForJob is keepPin for a job, which may be the first or the only use of its version.
 func keepPinForJob(tx *fsm.Tx, group autoscaling.UID, v *autoscaling.ConfigurationVersion) {
 	if autoscaling.KeepsImage(v.Template.ProviderConfig) {

@@ -57,12 +57,12 @@ type ResolvedImage struct {
 // TagHasMoved asks the registry, through the host, whether the tag names another image than ImageDigest. It pulls
 // nothing.
 //
-// LocalImages returns the id of the image that the tag names on the host, or "" if a launch there would not use the
-// tag. It also returns the ids of the images that the machines run.
+// LocalImages returns the id and the digests of the image that a launch on the host would get, or nothing if the host
+// lacks it. It also returns the ids of the images that the machines run. All have the prefix "sha256:".
 type ImageResolver interface {
 	ResolveImage(ctx context.Context, host string, spec MachineSpec) (ResolvedImage, error)
 	TagHasMoved(ctx context.Context, host string, spec MachineSpec) (bool, error)
-	LocalImages(ctx context.Context, host string, spec MachineSpec, machineIDs []string) (tagged string, used []string, err error)
+	LocalImages(ctx context.Context, host string, spec MachineSpec, machineIDs []string) (next, used []string, err error)
 }
 
 // ImageFacts is what an image declares.

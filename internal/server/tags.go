@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
@@ -18,7 +19,7 @@ const tagAnswerLife = 2 * time.Second
 
 // tagLookups bounds how often the readers of a group make a node ask the registry.
 type tagLookups struct {
-	ask v1.TagLookup
+	ask func(context.Context, fsm.Reader, *autoscaling.Group, *autoscaling.ConfigurationVersion) bool
 
 	mu      sync.Mutex
 	answers map[tagQuestion]*tagAnswer
@@ -35,7 +36,7 @@ type tagAnswer struct {
 	moved bool
 }
 
-// hasMoved implements v1.TagLookup. Concurrent callers wait for the first one.
+// hasMoved reports whether the registry has another image under the tag. Concurrent callers wait for the first one.
 func (l *tagLookups) hasMoved(
 	ctx context.Context, r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion,
 ) bool {
@@ -56,15 +57,21 @@ func (l *tagLookups) answerTo(q tagQuestion) *tagAnswer {
 
 func (n *Node) newTagLookup() v1.TagLookup {
 	lookups := &tagLookups{ask: n.tagHasMoved, answers: map[tagQuestion]*tagAnswer{}}
-	return func(ctx context.Context, r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) bool {
+	return func(ctx context.Context, r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) explain.TagMove {
 		resolver, ok := n.outside.compute[v.Template.Provider].(providers.ImageResolver)
 		if !ok || autoscaling.IsPushedImage(v.Template.Image) {
-			return false
+			return explain.TagStays
 		}
 		onHost := make(chan bool, 1)
 		go func() { onHost <- hasLocalTagMoved(ctx, resolver, plan.PinnedSpec(g, v), localUsesOf(r, g, v)) }() // ends with ctx
 		inRegistry := g.ImageDigest(v) != "" && lookups.hasMoved(ctx, r, g, v)
-		return <-onHost || inRegistry
+		switch isOnHost := <-onHost; {
+		case inRegistry:
+			return explain.TagMovedInRegistry
+		case isOnHost:
+			return explain.TagMovedOnHost
+		}
+		return explain.TagStays
 	}
 }
 

@@ -7,7 +7,6 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
-	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 )
 
@@ -16,10 +15,11 @@ import (
 // localUse is what a version has made of its tag on one host.
 type localUse struct {
 	machines []string
-	firstID  string // the id or digest of the image at the version's first launch; it counts only without machines
+	ran      string // without machines, the id or digest of the image that a task has run
 }
 
-// localUsesOf returns the instances in service with the version's content, by host. A task has none, so its first launch stands in.
+// localUsesOf returns the instances in service with the version's content, by host. For a task, its last job stands in,
+// or its first launch if jobs record no digest.
 func localUsesOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) map[string]localUse {
 	uses := map[string]localUse{}
 	hasContent := lifecycle.MatchVersion(r, v.Digest)
@@ -28,19 +28,23 @@ func localUsesOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configuratio
 			uses[i.Host] = localUse{machines: append(uses[i.Host].machines, i.MachineID)}
 		}
 	}
-	switch pin := g.PinOf(v.Digest); {
-	case len(uses) > 0:
-	case pin.LocalID != "":
-		uses[pin.LocalHost] = localUse{firstID: pin.LocalID}
-	case pin.ImageDigest != "":
-		for _, host := range plan.HostsToAsk(r, g, v) {
-			uses[host] = localUse{firstID: pin.ImageDigest}
+	if len(uses) > 0 || g.Desired > 0 {
+		return uses
+	}
+	pin := g.PinOf(v.Digest)
+	hasLaunched := pin.Resolved || pin.Refresh != 0 // otherwise the id is that of an earlier version
+	if pin.LocalID != "" && hasLaunched {
+		return map[string]localUse{pin.LocalHost: {ran: pin.LocalID}}
+	}
+	for job := range r.FinalJobs(g.UID) {
+		if job.ImageDigest != "" && hasContent.Matches(job) {
+			return map[string]localUse{job.Host: {ran: job.ImageDigest}}
 		}
 	}
 	return uses
 }
 
-// hasLocalTagMoved reports whether the tag names another image on some host than is used there. It asks all hosts
+// hasLocalTagMoved reports whether a launch on some host would get another image than is used there. It asks all hosts
 // concurrently, and ignores those that fail.
 func hasLocalTagMoved(
 	ctx context.Context, resolver providers.ImageResolver, spec providers.MachineSpec, uses map[string]localUse,
@@ -48,11 +52,11 @@ func hasLocalTagMoved(
 	answers := make(chan bool, len(uses))
 	for host, use := range uses {
 		go func() { // ends with ctx
-			tagged, used, _ := resolver.LocalImages(ctx, host, spec, use.machines)
-			if use.firstID != "" {
-				used = []string{use.firstID}
+			next, used, _ := resolver.LocalImages(ctx, host, spec, use.machines)
+			if use.ran != "" {
+				used = []string{use.ran}
 			}
-			answers <- tagged != "" && slices.ContainsFunc(used, func(id string) bool { return id != tagged })
+			answers <- len(next) > 0 && slices.ContainsFunc(used, func(id string) bool { return !slices.Contains(next, id) })
 		}()
 	}
 	for range uses {

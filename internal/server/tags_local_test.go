@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"strings"
 	"testing"
 
 	"github.com/asctl/as/internal/providers"
@@ -15,11 +16,11 @@ type builtImages struct {
 
 func (b builtImages) LocalImages(
 	_ context.Context, host string, _ providers.MachineSpec, machines []string,
-) (tagged string, used []string, _ error) {
+) (next, used []string, _ error) {
 	for _, machine := range machines {
 		used = append(used, b.ids[machine])
 	}
-	return b.ids[host], used, nil
+	return strings.Fields(b.ids[host]), used, nil
 }
 
 func TestALocalTagHasMovedIfAnyMachineHasAnotherImage(t *testing.T) {
@@ -31,9 +32,9 @@ func TestALocalTagHasMovedIfAnyMachineHasAnotherImage(t *testing.T) {
 		"each host has its own build": {map[string]localUse{"h1": {machines: []string{"of-a"}}, "h2": {machines: []string{"of-b"}}}, false},
 		"one replica is behind":       {map[string]localUse{"h1": {machines: []string{"of-a", "of-b"}}}, true},
 		"one host is behind":          {map[string]localUse{"h1": {machines: []string{"of-a"}}, "h2": {machines: []string{"of-a"}}}, true},
-		"a task has run the build":    {map[string]localUse{"h1": {firstID: "a"}}, false},
-		"a task has run another":      {map[string]localUse{"h2": {firstID: "a"}}, true},
-		"the tag is gone":             {map[string]localUse{"h3": {firstID: "a"}}, false},
+		"a task has run the build":    {map[string]localUse{"h1": {ran: "a"}}, false},
+		"a task has run another":      {map[string]localUse{"h2": {ran: "a"}}, true},
+		"the tag is gone":             {map[string]localUse{"h3": {ran: "a"}}, false},
 	} {
 		if got := hasLocalTagMoved(t.Context(), images, providers.MachineSpec{Image: "app"}, test.uses); got != test.want {
 			t.Errorf("%s: %t", name, got)

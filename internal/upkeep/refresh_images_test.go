@@ -141,6 +141,18 @@ func TestARollbackSaysThatItKeepsALaterBuildOfItsTag(t *testing.T) {
 	}
 }
 
+func TestARefreshWithoutALaunchRemembersTheBuildThatHasRun(t *testing.T) {
+	d := &tagged{deployment: newDeployment(t, "desired=0", nil), built: "first"}
+	d.Launch = d.launch
+	d.run("set-desired web 1; drive; set-desired web 0; drive")
+	d.built = "second"
+	d.wantReason(d.refresh(true, false), "")
+	d.settle()
+	if pin := d.Group("web").PinOf(launchVersion(d.deployment).Digest); pin.LocalID != "first" || pin.Refresh == 0 {
+		t.Errorf("the pin is %+v", pin)
+	}
+}
+
 func TestANewVersionWithContentThatTheGroupHasLeftResolvesItsTag(t *testing.T) {
 	d := newTagged(t)
 	d.setVariable("2")

@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/asctl/as/internal/providers/dockertest"
 	"github.com/asctl/as/test/tier"
@@ -68,6 +69,10 @@ func TestAComposeProjectIsReadyOnlyIfItWorks(t *testing.T) {
 		s.want(1, "\n  "+reusedTag+" now names another image", "apply", "--wait")
 		s.asctl("group", "refresh", "migrate", "--all", "--wait", "-n", s.name)
 		s.want(0, "is ready", "apply", "--wait")
+		r.push("later")
+		time.Sleep(2 * time.Second) // for that long, the server reuses its last lookup
+		edit(scriptService("migrate", reusedTag, "test $$RELEASE = mended && true", "", "once: true"))
+		s.want(0, "now names another image, but group migrate keeps", "apply", "--wait") // the edit deploys, but not the push
 	})
 
 	story("shop", func(s *dataSite, edit func(string)) {

@@ -15,7 +15,7 @@ import (
 // imageCheckTimeout bounds all lookups of one command. The server bounds each.
 const imageCheckTimeout = 5 * time.Second
 
-// checkImages has the server warn of each group that keeps its instances although its tag names another
+// checkImages has the server warn of each group that keeps its image although its tag names another
 // image by now. A lookup that fails changes nothing.
 func (r *rollout) checkImages(ctx context.Context, steps []*step) {
 	ctx, cancel := context.WithTimeout(ctx, imageCheckTimeout)
@@ -34,11 +34,12 @@ func (r *rollout) checkImages(ctx context.Context, steps []*step) {
 }
 
 // keepingImages returns the groups that the steps describe, or whose configuration they do, and whose tag may have moved.
-// One with a recorded digest counts only without a new version. Any other may get a version that its instances already have.
+// One with a recorded digest counts unless it gets a version that resolves the tag again. Any other may get a version that
+// its instances already have.
 func (r *rollout) keepingImages(ctx context.Context, steps []*step) (groups []*pb.Group) {
 	keepsImage := func(s *step) bool {
 		c, _ := s.current.(*pb.Configuration)
-		return c.GetImage() != "" && !s.changes()
+		return c.GetImage() != "" && (!s.changes() || hasKeepImage(s))
 	}
 	if slices.ContainsFunc(steps, keepsImage) {
 		groups, _ = r.groups(ctx, "")
@@ -65,6 +66,13 @@ func (r *rollout) keepingImages(ctx context.Context, steps []*step) (groups []*p
 		if g.ImageDigest == "" {
 			return !slices.ContainsFunc(steps, namesTag)
 		}
-		return slices.ContainsFunc(steps, deploys)
+		keeps := func(s *step) bool { return s.name == configuration && hasKeepImage(s) }
+		return slices.ContainsFunc(steps, deploys) && !slices.ContainsFunc(steps, keeps)
 	})
+}
+
+// hasKeepImage reports whether the step leaves a configuration whose new versions get the group's present image.
+func hasKeepImage(s *step) bool {
+	c, _ := s.outcome().(*pb.Configuration)
+	return c.GetProviderConfig().GetFields()["keepImage"].GetBoolValue()
 }

@@ -15,9 +15,8 @@ import (
 // tagLookupTimeout is how long a registry that hangs delays the response.
 const tagLookupTimeout = 3 * time.Second
 
-// TagLookup reports whether the registry, or a host of the group, is known to have another image under the version's tag
-// than the group runs. It returns when ctx ends.
-type TagLookup func(ctx context.Context, r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) bool
+// TagLookup returns where the version's tag is known to name another image than the group runs. It returns when ctx ends.
+type TagLookup func(ctx context.Context, r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) explain.TagMove
 
 // warnOfMovedTag tells the caller if the tag of the version that the group names has another image by now.
 func (s groupService) warnOfMovedTag(ctx context.Context, r fsm.Reader, g *autoscaling.Group) {
@@ -27,8 +26,9 @@ func (s groupService) warnOfMovedTag(ctx context.Context, r fsm.Reader, g *autos
 	}
 	asking, cancel := context.WithTimeout(ctx, tagLookupTimeout)
 	defer cancel()
-	if s.tagHasMoved(asking, r, g, named) {
-		rpc.Warn(ctx, explain.MovedTagWarning(g, named))
+	g = lifecycle.WithKeptImage(r, g, named)
+	if move := s.tagHasMoved(asking, r, g, named); move != explain.TagStays {
+		rpc.Warn(ctx, explain.MovedTagWarning(g, named, move))
 	}
 }
 
@@ -41,7 +41,7 @@ func (a *api) warnOfUnpinnedSource(ctx context.Context, g *autoscaling.Group) {
 	}
 	asking, cancel := context.WithTimeout(ctx, tagLookupTimeout)
 	defer cancel()
-	hasMoved := a.tagHasMoved != nil && a.tagHasMoved(asking, r, g, source)
+	hasMoved := a.tagHasMoved != nil && a.tagHasMoved(asking, r, g, source) != explain.TagStays
 	if hasMoved || lifecycle.DescribeUnpinnedSource(r, g) != "" {
 		rpc.Warn(ctx, note.RollbackFollowsTag(source.Template.Image).String())
 	}

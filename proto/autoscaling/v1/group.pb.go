@@ -1669,7 +1669,7 @@ type GetGroupRequest struct {
 	// How fresh the answer must be; default `LINEARIZABLE`.
 	Consistency Consistency `protobuf:"varint,2,opt,name=consistency,proto3,enum=autoscaling.v1.Consistency" json:"consistency,omitempty"`
 	// Asks the registry, for at most 3 s, whether the image's tag still names the recorded digest. If it names another
-	// image, the response has a warning in the header `as-warning`. Without a digest, a host of the group is asked instead.
+	// image, the response has a warning in the header `as-warning`. The group's hosts are asked about a build there, too.
 	// A lookup that fails is ignored.
 	CheckImage    bool `protobuf:"varint,3,opt,name=check_image,json=checkImage,proto3" json:"check_image,omitempty"`
 	unknownFields protoimpl.UnknownFields

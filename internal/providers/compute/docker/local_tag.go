@@ -12,21 +12,25 @@ import (
 // LocalImages implements providers.ImageResolver.
 func (p *Provider) LocalImages(
 	ctx context.Context, host string, spec providers.MachineSpec, machineIDs []string,
-) (tagged string, used []string, err error) {
-	tagged, err = call(p, host, func(e *engine) (string, error) { return e.idOfFollowedTag(ctx, spec) })
-	if tagged == "" || len(machineIDs) == 0 {
-		return tagged, nil, err
+) (next, used []string, err error) {
+	next, err = call(p, host, func(e *engine) ([]string, error) { return e.namesOfNextImage(ctx, spec) })
+	if len(next) == 0 || len(machineIDs) == 0 {
+		return next, nil, err
 	}
 	used, err = call(p, host, func(e *engine) ([]string, error) { return e.imagesOf(ctx, machineIDs) })
-	return tagged, used, err
+	return next, used, err
 }
 
-func (e *engine) idOfFollowedTag(ctx context.Context, spec providers.MachineSpec) (string, error) {
+func (e *engine) namesOfNextImage(ctx context.Context, spec providers.MachineSpec) ([]string, error) {
 	choice, err := e.selectImage(ctx, spec)
-	if err != nil || !choice.isTag {
-		return "", err
+	if err != nil || choice.name == "" {
+		return nil, err
 	}
-	return e.idOfTag(ctx, spec.Image)
+	found, err := e.findImage(ctx, choice.name)
+	if found == nil {
+		return nil, err
+	}
+	return append(digestsIn(spec.Image, found), fullID(found.ID)), nil
 }
 
 func (e *engine) idOfTag(ctx context.Context, tag string) (string, error) {
@@ -34,7 +38,7 @@ func (e *engine) idOfTag(ctx context.Context, tag string) (string, error) {
 	if found == nil {
 		return "", err
 	}
-	return bareID(found.ID), nil
+	return fullID(found.ID), nil
 }
 
 func (e *engine) imagesOf(ctx context.Context, containers []string) (ids []string, _ error) {
@@ -43,10 +47,10 @@ func (e *engine) imagesOf(ctx context.Context, containers []string) (ids []strin
 		return nil, e.failed(err, "list containers")
 	}
 	for _, c := range listed.Items {
-		ids = append(ids, bareID(c.ImageID))
+		ids = append(ids, fullID(c.ImageID))
 	}
 	return ids, nil
 }
 
-// bareID returns an image's id without the prefix that Podman does not always write.
-func bareID(id string) string { return strings.TrimPrefix(id, "sha256:") }
+// fullID returns an image's id with the prefix, which Podman does not always write.
+func fullID(id string) string { return "sha256:" + strings.TrimPrefix(id, "sha256:") }

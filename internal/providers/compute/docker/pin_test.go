@@ -3,6 +3,7 @@ package docker
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
@@ -77,8 +78,8 @@ func TestALaunchHasItsDigestUnlessOthersMoveTheTag(t *testing.T) {
 	}
 
 	r.release.Store(2)
-	if id, _, err := p.LocalImages(t.Context(), testHost, first, nil); id != "" || err != nil {
-		t.Errorf("a launch by digest is said to follow the tag to %q, %v", id, err)
+	if next, _, err := p.LocalImages(t.Context(), testHost, first, nil); !slices.Contains(next, first.ImageDigest) {
+		t.Errorf("a launch by digest is said to get %q, %v", next, err)
 	}
 	r.pullByHand(t)
 	if m := r.wantRelease(t, p, first, "2"); m.ImageDigest == first.ImageDigest || m.ImageGone {
@@ -94,12 +95,12 @@ func TestALaunchHasItsDigestUnlessOthersMoveTheTag(t *testing.T) {
 	_, err := r.Client.ImageTag(t.Context(), client.ImageTagOptions{Source: testImage, Target: r.name})
 	succeed(t, err)
 	r.wantRelease(t, p, first, "")
-	id, _, err := p.LocalImages(t.Context(), testHost, first, nil)
+	next, _, err := p.LocalImages(t.Context(), testHost, first, nil)
 	succeed(t, err)
 	for _, p := range []*Provider{p, r.leader(t, pullNever)} {
 		image, err := p.ResolveImage(t.Context(), testHost, r.spec("web@3"))
-		if err != nil || image != (providers.ResolvedImage{LocalID: id}) || id == "" {
-			t.Errorf("an image that was built on the host as %q resolves to %+v, %v", id, image, err)
+		if err != nil || image != (providers.ResolvedImage{LocalID: image.LocalID}) || !slices.Contains(next, image.LocalID) {
+			t.Errorf("an image that was built on the host as %q resolves to %+v, %v", next, image, err)
 		}
 	}
 	_, err = r.Client.ImageRemove(t.Context(), r.name, client.ImageRemoveOptions{})
