@@ -115,6 +115,8 @@ type GroupStatus struct {
 	StormEndTime Time `cbor:"122,keyasint,omitempty" time:"since" level:"6"`
 	// BusySurplusSince is set while capacity above desired stays because its instances are busy.
 	BusySurplusSince Time `cbor:"123,keyasint,omitempty" time:"since" level:"6"`
+	// ResumeTime is when a pause or a suspension last ended during which people may have stopped and started its machines.
+	ResumeTime Time `cbor:"119,keyasint,omitempty" time:"since" level:"6"`
 	// FirstUse records when the group first used each configuration version.
 	// Termination policies compare these ages.
 	FirstUse []ConfigurationUse `cbor:"71,keyasint,omitempty"`

@@ -51,6 +51,7 @@ func (o Operations) ResumeGroup(tx *fsm.Tx, req GroupRequest) (*autoscaling.Grou
 		if g.State != autoscaling.GroupActive {
 			g.State = autoscaling.GroupActive
 			g.AllFailSince = 0 // no pass has followed the checks meanwhile
+			o.recordResume(tx, was, g)
 			touchMeta(tx, &g.Meta)
 		}
 		return true

@@ -19,7 +19,7 @@ type ProcessesRequest struct {
 // SuspendProcesses suspends processes of the group in addition to those that are
 // suspended.
 func (o Operations) SuspendProcesses(tx *fsm.Tx, req ProcessesRequest) (*autoscaling.Group, error) {
-	return setSuspended(tx, req, autoscaling.EventProcessesSuspended, note.ProcessesSuspended,
+	return o.setSuspended(tx, req, autoscaling.EventProcessesSuspended, note.ProcessesSuspended,
 		func(now []autoscaling.Process) []autoscaling.Process {
 			return autoscaling.SortProcesses(append(slices.Clone(now), req.Processes...))
 		})
@@ -29,7 +29,7 @@ func (o Operations) SuspendProcesses(tx *fsm.Tx, req ProcessesRequest) (*autosca
 // their rules again. What LAUNCH and TERMINATE held is made up for. Scheduled runs are
 // not caught up.
 func (o Operations) ResumeProcesses(tx *fsm.Tx, req ProcessesRequest) (*autoscaling.Group, error) {
-	return setSuspended(tx, req, autoscaling.EventProcessesResumed, note.ProcessesResumed,
+	return o.setSuspended(tx, req, autoscaling.EventProcessesResumed, note.ProcessesResumed,
 		func(now []autoscaling.Process) []autoscaling.Process {
 			return autoscaling.SortProcesses(slices.DeleteFunc(slices.Clone(now), func(p autoscaling.Process) bool {
 				return slices.Contains(req.Processes, p)
@@ -37,7 +37,7 @@ func (o Operations) ResumeProcesses(tx *fsm.Tx, req ProcessesRequest) (*autoscal
 		})
 }
 
-func setSuspended(tx *fsm.Tx, req ProcessesRequest, t autoscaling.EventType, did func(...any) note.Note,
+func (o Operations) setSuspended(tx *fsm.Tx, req ProcessesRequest, t autoscaling.EventType, did func(...any) note.Note,
 	change func([]autoscaling.Process) []autoscaling.Process) (*autoscaling.Group, error) {
 	was, err := changeableGroup(tx, req.Name)
 	if err != nil {
@@ -55,6 +55,7 @@ func setSuspended(tx *fsm.Tx, req ProcessesRequest, t autoscaling.EventType, did
 	}
 	g := tx.ChangeGroup(was.UID, func(g *autoscaling.Group) bool {
 		g.Suspended = next
+		o.recordResume(tx, was, g)
 		g.Generation++
 		touchMeta(tx, &g.Meta)
 		return true

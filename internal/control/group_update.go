@@ -98,6 +98,7 @@ func (o Operations) applySpec(tx *fsm.Tx, was *autoscaling.Group, g autoscaling.
 	followStop(was, &g, to)
 	followNamedVersion(tx, &g, versionsOf(tx.Reader, was))
 	keepProgramSettings(tx, was, &g)
+	o.recordResume(tx, was, &g)
 	if !reflect.DeepEqual(g.WarmPool, was.WarmPool) {
 		g.WarmFailures, g.WarmError, g.WarmRetryTime = 0, "", 0
 	}

@@ -115,20 +115,6 @@ func (o Operations) RevivableInstances(r fsm.Reader, req ExitStandbyRequest) (fo
 	return found
 }
 
-// StoppedRevivableInstances returns the group's instances in service whose recorded end a listing may take back.
-func (o Operations) StoppedRevivableInstances(r fsm.Reader, group GroupName) (found []*autoscaling.Instance) {
-	g, err := FindGroup(r, group)
-	if err != nil || g.HostGroup != nil { // the operation that follows returns the error
-		return nil
-	}
-	for i := range r.Instances(g.UID) {
-		if i.State == autoscaling.InService && i.Stopped && o.isRevivable(g, i) {
-			found = append(found, i)
-		}
-	}
-	return found
-}
-
 func (o Operations) isRevivable(g *autoscaling.Group, i *autoscaling.Instance) bool {
 	return o.Revives != nil && o.Revives(i.Provider) && !g.SingleUse
 }

@@ -4,22 +4,33 @@ import (
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/lifecycle"
 )
 
-// poolDoubts is for a group whose instances all fail the check of a pool. Within their grace period, or without the
-// health check BALANCER, nothing calls them unhealthy.
+// poolDoubts is for a group whose instances all fail the check of a pool, or the probe. Within their grace period, or
+// without the health check BALANCER, nothing calls them unhealthy.
 func (t *explainer) poolDoubts() (doubts []Doubt) {
 	for i := range t.Instances(t.group.UID) {
-		switch {
+		switch check := t.failedCheck(i); {
 		case !t.serves(i):
-		case i.FailingPool() == nil:
+		case check == "":
 			return nil
 		case doubts == nil:
-			reason := fmt.Sprintf("instance %s fails the check of pool %s, and no other passes", i.ID, i.FailingPool().Pool)
-			doubts = []Doubt{{Code: "MACHINE_DOWN", Reason: reason}}
+			doubts = []Doubt{{Code: "MACHINE_DOWN", Reason: fmt.Sprintf("instance %s fails %s, and no other passes", i.ID, check)}}
 		}
 	}
 	return doubts
+}
+
+// failedCheck names a check that the instance fails, or returns "".
+func (t *explainer) failedCheck(i *autoscaling.Instance) string {
+	switch {
+	case i.FailingPool() != nil:
+		return "the check of pool " + i.FailingPool().Pool
+	case i.ProbeChecked && !i.ProbeHealthy && lifecycle.Probes(t.group.For(i)):
+		return "its probe"
+	}
+	return ""
 }
 
 // portDoubts is for a group without an open port, whose version is known to open one.

@@ -251,7 +251,7 @@ func (v *Inventory) compareGroup(l *Listing, group autoscaling.UID) (machines in
 			if f := newKills(l.Now.Reader, i, m); f != nil {
 				facts = append(facts, f)
 			}
-			if f := seen(l.Now.Reader, i, m); f != nil && (l.predatesResume(i, m) || l.predatesRevival(i)) {
+			if f := seen(l.Now.Reader, i, m); f != nil && l.predatesResume(i, m) {
 				agrees = false // until a later listing
 			} else if f != nil {
 				facts = append(facts, f)

@@ -76,16 +76,6 @@ func (v *Inventory) startedByOthers(l *Listing, i *autoscaling.Instance, m *prov
 	return func(tx *fsm.Tx) { reports.RecordMachineRevived(tx, i.Group, i.ID) }, sure
 }
 
-// predatesRevival reports whether the end of the instance's machine was taken back after the listing had begun.
-func (l *Listing) predatesRevival(i *autoscaling.Instance) bool {
-	host := l.Covering(i.Host)
-	if host == nil || i.Stopped {
-		return false
-	}
-	was := host.Before.Instance(i.Group, i.ID)
-	return was != nil && was.Stopped
-}
-
 // unparked returns what to write if the machine of a WARMED instance runs: another program has resumed it, or the state
 // was restored. It would work without being counted or checked. sure is false if the listing may be older than the parking.
 func (l *Listing) unparked(i *autoscaling.Instance, m *providers.Machine) (f Fact, sure bool) {

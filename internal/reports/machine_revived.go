@@ -1,7 +1,7 @@
 package reports
 
 import (
-	"time"
+	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
@@ -20,8 +20,8 @@ func MayRevive(r fsm.Reader, i *autoscaling.Instance) bool {
 	return !g.SingleUse && g.HostGroup == nil
 }
 
-// RecordMachineRevived takes back the end of a machine that others have started again, and the verdict that it led to.
-// It gets as long to pass its checks as a new machine.
+// RecordMachineRevived takes back the end of a machine that others have started again. What checks have found before says
+// nothing now, so the verdict that the end led to stays until they have run again.
 func RecordMachineRevived(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID) {
 	i := lifecycle.LiveInstance(tx, group, id)
 	if i == nil || !MayRevive(tx.Reader, i) {
@@ -31,9 +31,13 @@ func RecordMachineRevived(tx *fsm.Tx, group autoscaling.UID, id autoscaling.Inst
 	c.MachineRunning = true
 	c.Stopped = false
 	c.StatusReason = ""
-	c.GraceUntil = tx.Now().Add(graceOfBoot(tx.Group(group).For(i)))
 	c.ChangeTrouble(func(t *autoscaling.Trouble) { t.HealthMessage = "" })
-	if c.UnhealthySource() == autoscaling.SourceProvider {
+	forgetChecks(tx, &c)
+	switch {
+	case c.UnhealthySource() != autoscaling.SourceProvider:
+	case c.State == autoscaling.InService && lifecycle.AwaitsCheck(tx.Group(group), &c):
+		c.SetUnhealthy(autoscaling.SourceProvider, note.RunsAgainUnchecked(), c.UnhealthySince())
+	default:
 		c.Health = autoscaling.HealthHealthy
 		c.SetUnhealthy("", "", 0)
 		tx.Emit(lifecycle.InstanceEvent(tx, &c, autoscaling.EventInstanceHealth, note.Healthy()))
@@ -41,9 +45,16 @@ func RecordMachineRevived(tx *fsm.Tx, group autoscaling.UID, id autoscaling.Inst
 	lifecycle.PutInstance(tx, &c)
 }
 
-func graceOfBoot(g *autoscaling.Group) time.Duration {
-	if lifecycle.Probes(g) || lifecycle.ChecksBy(g, autoscaling.HealthBalancer) {
-		return g.HealthCheck.GracePeriod + lifecycle.LaunchTimeout(g)
+// forgetChecks drops the results of the probe and the pools, and ends the grace period, in which no new one would count.
+func forgetChecks(tx *fsm.Tx, c *autoscaling.Instance) {
+	failed := c.FailsCheck()
+	c.GraceUntil = min(c.GraceUntil, tx.Now())
+	c.ProbeChecked = false
+	c.ProbeHealthy = false
+	c.Balancers = slices.Clone(c.Balancers)
+	for n := range c.Balancers {
+		c.Balancers[n].Checked = false
+		c.Balancers[n].Healthy = false
 	}
-	return g.HealthCheck.GracePeriod
+	trackFailure(tx, c, failed)
 }

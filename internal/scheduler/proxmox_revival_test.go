@@ -1,17 +1,18 @@
 package scheduler
 
 import (
-	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/proxmoxtest"
-	"github.com/asctl/as/internal/reports"
+	"github.com/asctl/as/internal/upkeep"
 )
 
 func withCheckedPool(s *autoscaling.GroupSpec) {
@@ -29,17 +30,26 @@ func (f *pveFixture) setHealth(v *proxmoxtest.VM, health providers.TargetHealth)
 func (f *pveFixture) shutDownForWork(spec func(*autoscaling.GroupSpec)) (g autoscaling.UID, v *proxmoxtest.VM) {
 	g = f.group("web", 1, spec)
 	f.serves(g, 1)
+	return g, f.shutDown(g)
+}
+
+func (f *pveFixture) pauseWeb() {
 	f.must(func(tx *fsm.Tx) error {
 		_, err := f.ops.PauseGroup(tx, control.GroupRequest{Name: webGroup})
 		return err
 	})
+}
+
+func (f *pveFixture) shutDown(g autoscaling.UID) (v *proxmoxtest.VM) {
+	f.pauseWeb()
 	f.With(func(c *pveCluster) {
 		v = c.Machines()[0]
 		c.AsRoot("qmshutdown", v)
 	})
-	f.setHealth(v, providers.TargetUnhealthy)
 	f.eventually(5*time.Minute, "the state has the end", func() bool { return f.instances(g)[0].Stopped })
-	return g, v
+	f.setHealth(v, providers.TargetUnhealthy)
+	time.Sleep(time.Minute)
+	return v
 }
 
 func (f *pveFixture) startAgain(v *proxmoxtest.VM) {
@@ -49,60 +59,110 @@ func (f *pveFixture) startAgain(v *proxmoxtest.VM) {
 	})
 }
 
-// resumeRevived resumes the group as the API does if it has not found the machine off.
-func (f *pveFixture) resumeRevived(g autoscaling.UID) {
-	id := f.instances(g)[0].ID
+func (f *pveFixture) resumeWeb() {
 	f.must(func(tx *fsm.Tx) error {
-		reports.RecordMachineRevived(tx, g, id)
 		_, err := f.ops.ResumeGroup(tx, control.GroupRequest{Name: webGroup})
 		return err
 	})
 }
 
-func TestProxmoxMachineThatIsStartedAgainGetsTheTimeOfALaunch(t *testing.T) {
-	onProxmox(t, func(t *testing.T, f *pveFixture) {
-		g, v := f.shutDownForWork(withCheckedPool)
-		f.startAgain(v)
-		f.resumeRevived(g)
-		time.Sleep(5 * time.Minute)
-		if !f.stillRuns(v) {
-			t.Fatalf("it was replaced during its boot\n%s", f.dump())
-		}
-		f.eventually(15*time.Minute, "it is replaced, since it never passes", func() bool { return !f.stillRuns(v) })
-	})
+func (f *pveFixture) isReady(g autoscaling.UID) bool {
+	v := f.View()
+	return len(explain.Doubts(v.Reader, v.Group(g), f.Now())) == 0
 }
 
-func TestProxmoxMachineThatIsStillOffIsReplacedAfterAResume(t *testing.T) {
-	onProxmox(t, func(_ *testing.T, f *pveFixture) {
-		g, _ := f.shutDownForWork(nil)
-		was := f.instances(g)[0].ID
-		f.resumeRevived(g)
-		f.eventually(2*time.Minute, "it is gone", func() bool { return f.View().Instance(g, was).State.Final() })
-	})
-}
-
-// lateAPI delays each response, which is then out of date.
-type lateAPI struct{ api http.RoundTripper }
-
-func (l lateAPI) RoundTrip(r *http.Request) (*http.Response, error) {
-	defer time.Sleep(2 * time.Second)
-	return l.api.RoundTrip(r)
-}
-
-func TestProxmoxListingFromBeforeAResumeEndsNoMachine(t *testing.T) {
-	for offset := time.Second / 2; offset < 30*time.Second; offset += 2 * time.Second {
-		onProxmox(t, func(t *testing.T, f *pveFixture) {
-			g, v := f.shutDownForWork(nil)
-			f.resign()
-			f.transport = lateAPI{f.API}
-			f.failOver()
-			time.Sleep(offset)
-			f.startAgain(v)
-			f.resumeRevived(g)
-			time.Sleep(3 * time.Minute)
-			if !f.stillRuns(v) {
-				t.Fatalf("after %s: the machine was deleted\n%s", offset, f.dump())
-			}
+func TestProxmoxMachineHasTheTimeOfALaunchToComeBackAfterAResume(t *testing.T) {
+	for name, delay := range map[string]func(*pveCluster, *proxmoxtest.VM){
+		"it boots":               func(*pveCluster, *proxmoxtest.VM) {},
+		"it reboots":             func(c *pveCluster, v *proxmoxtest.VM) { c.Reboot(v, 10*time.Second) },
+		"it is frozen":           freezeGuest,
+		"its node is offline":    cutOffNode,
+		"Proxmox does not serve": refuseToken,
+	} {
+		t.Run(name, func(t *testing.T) {
+			onProxmox(t, func(t *testing.T, f *pveFixture) {
+				g, v := f.shutDownForWork(withCheckedPool)
+				f.startAgain(v)
+				f.With(func(c *pveCluster) { delay(c, v) })
+				f.resumeWeb()
+				for range 30 {
+					if f.isReady(g) {
+						t.Fatalf("the group is ready\n%s", f.dump())
+					}
+					time.Sleep(10 * time.Second)
+				}
+				f.With(func(c *pveCluster) {
+					v.Halt = ""
+					c.Token = proxmoxtest.Token
+					c.Nodes[v.Node].Offline = false
+				})
+				f.setHealth(v, providers.TargetHealthy)
+				time.Sleep(15 * time.Minute)
+				if !f.stillRuns(v) || !f.isReady(g) || f.launched(g) != 1 {
+					t.Fatalf("the machine does not serve\n%s", f.dump())
+				}
+			})
 		})
 	}
+}
+
+func TestProxmoxMachineThatDoesNotComeBackIsReplaced(t *testing.T) {
+	for _, starts := range []bool{false, true} {
+		onProxmox(t, func(t *testing.T, f *pveFixture) {
+			g, v := f.shutDownForWork(withCheckedPool)
+			was := f.instances(g)[0].ID
+			if starts {
+				f.startAgain(v)
+			}
+			f.resumeWeb()
+			time.Sleep(9 * time.Minute)
+			view := f.View()
+			if why := upkeep.WhyShort(view.Reader, view.Group(g), f.Now()); !strings.Contains(why.Why.String(), "just been resumed") {
+				t.Errorf("the reason is %q", why.Why)
+			}
+			f.eventually(2*time.Minute, "it leaves", func() bool { return f.View().Instance(g, was).State.LeavingForGood() })
+		})
+	}
+}
+
+func TestProxmoxRefreshTakesAMachineThatHasYetToComeBackFirst(t *testing.T) {
+	onProxmox(t, func(t *testing.T, f *pveFixture) {
+		g := f.group("web", 2, func(s *autoscaling.GroupSpec) {
+			s.Maintenance = autoscaling.Maintenance{MinHealthyPercent: 50, MaxHealthyPercent: 100}
+		})
+		f.serves(g, 2)
+		sound, off := f.instances(g)[0].ID, f.instances(g)[1].ID
+		f.pauseWeb()
+		f.With(func(c *pveCluster) {
+			isOff := func(v *proxmoxtest.VM) bool { return strings.HasSuffix(v.Config["name"], string(off)) }
+			c.AsRoot("qmshutdown", c.Machines()[slices.IndexFunc(c.Machines(), isOff)])
+		})
+		time.Sleep(time.Minute)
+		f.resumeWeb()
+		f.editApp(func(t *autoscaling.Template) { t.UserData = "#cloud-config" })
+		f.refreshWeb()
+		f.eventually(time.Minute, "the one that is off leaves", func() bool { return f.View().Instance(g, off).State.LeavingForGood() })
+		if f.View().Instance(g, sound).State != autoscaling.InService {
+			t.Errorf("the sound one has left too\n%s", f.dump())
+		}
+		f.wantRefreshAfter(20*time.Minute, g, autoscaling.RefreshSuccessful)
+	})
+}
+
+func TestProxmoxRefreshCountsAMachineThatFailsAfterItsStart(t *testing.T) {
+	onProxmox(t, func(_ *testing.T, f *pveFixture) {
+		g := f.group("web", 1, func(s *autoscaling.GroupSpec) {
+			withCheckedPool(s)
+			withBakeTime(5 * time.Minute)(s)
+		})
+		f.serves(g, 1)
+		f.editApp(func(t *autoscaling.Template) { t.UserData = "#cloud-config" })
+		f.refreshWeb()
+		f.eventually(time.Hour, "it bakes", func() bool {
+			return f.View().Group(g).Refresh.Is(autoscaling.RefreshBaking) && len(f.instances(g)) == 1
+		})
+		f.startAgain(f.shutDown(g))
+		f.resumeWeb()
+		f.wantRefreshAfter(20*time.Minute, g, autoscaling.RefreshRolledBack)
+	})
 }

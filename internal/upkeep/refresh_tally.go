@@ -279,6 +279,10 @@ func (t *RefreshTally) addOld(i *autoscaling.Instance) {
 			t.protected = append(t.protected, i)
 		}
 	case t.steady && i.State == autoscaling.InService && len(t.victims) < maxRefreshVictims:
-		t.victims = append(t.victims, i)
+		place := len(t.victims)
+		if i.Health == autoscaling.HealthUnhealthy { // it is kept for now, and a sound one must not leave before it
+			place = 0
+		}
+		t.victims = slices.Insert(t.victims, place, i)
 	}
 }

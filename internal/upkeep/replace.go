@@ -36,6 +36,9 @@ func ReplaceWake(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) autos
 		return 0
 	}
 	wake := nextDoubtEnd(r, g, now)
+	if end := comebackEnd(g); now < end {
+		wake = autoscaling.Earliest(wake, end)
+	}
 	if by.Lost > 0 {
 		wake = autoscaling.Earliest(wake, now.Add(hostsPause))
 	}
@@ -197,7 +200,7 @@ func findReplaceable(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 		isChecked := i.UnhealthySource().IsFallible()
 		isFull := found.count() == lifecycle.MaxReplacements
 		var v lifecycle.Verdict
-		switch own := obstacleOfInstance(g, i); {
+		switch own := obstacleOfInstance(g, i, now); {
 		case isFull && kept == nil:
 			return found
 		case own != nil:
@@ -227,7 +230,7 @@ var (
 )
 
 // obstacleOfInstance returns why an unhealthy instance stays whatever its group could do, or nil.
-func obstacleOfInstance(g *autoscaling.Group, i *autoscaling.Instance) *lifecycle.Obstacle {
+func obstacleOfInstance(g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) *lifecycle.Obstacle {
 	switch {
 	case i.State == autoscaling.Standby:
 		return onStandby
@@ -236,7 +239,7 @@ func obstacleOfInstance(g *autoscaling.Group, i *autoscaling.Instance) *lifecycl
 	case i.UnhealthySource() == autoscaling.SourceHost && !i.HostLost: // MarkHealth has not checked it since
 		return hostIsBack
 	}
-	return nil
+	return mayComeBack(g, i, now)
 }
 
 // replacementsUnderWay returns how many unhealthy instances have begun to be replaced and are

@@ -153,7 +153,7 @@ func (r *rig) checkUnreadyWhileOffline(api *proxmoxtest.API, manifest string) {
 }
 
 // checkResumeKeepsStartedMachines stops the machines of the paused group web, and resumes it right after their start.
-// Proxmox cannot say whether one of them runs.
+// The node of one of them is offline just then.
 func (r *rig) checkResumeKeepsStartedMachines(api *proxmoxtest.API) {
 	before := r.inService("web", 2)
 	changeAll := func(change func(*proxmoxtest.Cluster, *proxmoxtest.VM)) {

@@ -141,8 +141,6 @@ var longCalls = map[string]time.Duration{
 	pb.ClusterService_ConfirmRestore_FullMethodName:      10 * time.Minute,
 	pb.HostService_CreateHost_FullMethodName:             time.Minute,
 	pb.InstanceService_ExitStandby_FullMethodName:        time.Minute, // the server may ask a slow Proxmox
-	pb.GroupService_ResumeGroup_FullMethodName:           time.Minute, // the same
-	pb.GroupService_ResumeProcesses_FullMethodName:       time.Minute, // the same
 	pb.BackupService_FindBackups_FullMethodName:          repositoryTimeout,
 	pb.BackupService_RestoreVolumes_FullMethodName:       repositoryTimeout,
 	pb.BackupService_BackUpVolume_FullMethodName:         repositoryTimeout,

@@ -131,9 +131,6 @@ func (s groupService) UpdateGroup(ctx context.Context, req *pb.UpdateGroupReques
 		}
 		return s.operations.UpdateGroup(tx, asked)
 	}
-	if mask.Names(given, "suspended_processes") {
-		update = withRevivals(ctx, s.api, name, update)
-	}
 	g, err := changeGroup(ctx, s.api, req, update, control.UpdateGroupRequest{
 		Caller: caller(ctx, req), Name: name, Etag: given.GetEtag(),
 		DesiredNamed: mask.Names(given, "desired_capacity"),
@@ -193,8 +190,7 @@ func (s groupService) ReconcileGroup(ctx context.Context, req *pb.ReconcileGroup
 }
 
 func (s groupService) ResumeGroup(ctx context.Context, req *pb.ResumeGroupRequest) (*pb.Group, error) {
-	resume := withRevivals(ctx, s.api, groupName(req.GetName()), s.operations.ResumeGroup)
-	return changeGroup(ctx, s.api, req, resume, control.GroupRequest{
+	return changeGroup(ctx, s.api, req, s.operations.ResumeGroup, control.GroupRequest{
 		Caller: caller(ctx, req), Name: groupName(req.GetName()),
 	})
 }
@@ -207,8 +203,7 @@ func (s groupService) SuspendProcesses(ctx context.Context, req *pb.SuspendProce
 }
 
 func (s groupService) ResumeProcesses(ctx context.Context, req *pb.ResumeProcessesRequest) (*pb.Group, error) {
-	resume := withRevivals(ctx, s.api, groupName(req.GetName()), s.operations.ResumeProcesses)
-	return changeGroup(ctx, s.api, req, resume, control.ProcessesRequest{
+	return changeGroup(ctx, s.api, req, s.operations.ResumeProcesses, control.ProcessesRequest{
 		Caller: caller(ctx, req), Name: groupName(req.GetName()),
 		Processes: convertAll(req.GetProcesses(), enumName[pb.Group_Process, autoscaling.Process]),
 	})

@@ -2,10 +2,16 @@ package v1
 
 import (
 	"context"
+	"sync"
+	"time"
 
+	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
+
+// standbyCheckTimeout bounds the questions to the platform of machines that leave standby.
+const standbyCheckTimeout = 25 * time.Second
 
 func (s instanceService) ExitStandby(ctx context.Context, req *pb.ExitStandbyRequest) (*pb.Activity, error) {
 	group, ids, err := instanceBatch(req)
@@ -17,11 +23,30 @@ func (s instanceService) ExitStandby(ctx context.Context, req *pb.ExitStandbyReq
 		return nil, err
 	}
 	asked := control.ExitStandbyRequest{Caller: caller(ctx, req), Group: group, Instances: ids}
-	revivable := s.operations.RevivableInstances(v.Reader, asked)
-	for n, answer := range s.askPower(ctx, revivable) {
-		if answer != powerOn {
-			asked.Unconfirmed = append(asked.Unconfirmed, revivable[n].ID)
+	asked.Unconfirmed = s.unconfirmed(ctx, s.operations.RevivableInstances(v.Reader, asked))
+	return startActivity(ctx, s.api, req, s.operations.ExitStandby, asked)
+}
+
+// unconfirmed returns the instances whose machines do not run, or whose platform does not say in time.
+func (a *api) unconfirmed(ctx context.Context, instances []*autoscaling.Instance) (ids []autoscaling.InstanceID) {
+	if a.hasEnded == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, standbyCheckTimeout)
+	defer cancel()
+	runs := make([]bool, len(instances))
+	var calls sync.WaitGroup
+	for n, i := range instances {
+		calls.Go(func() {
+			hasEnded, err := a.hasEnded(ctx, i)
+			runs[n] = err == nil && !hasEnded
+		})
+	}
+	calls.Wait()
+	for n, i := range instances {
+		if !runs[n] {
+			ids = append(ids, i.ID)
 		}
 	}
-	return startActivity(ctx, s.api, req, s.operations.ExitStandby, asked)
+	return ids
 }
