@@ -170,16 +170,6 @@ func PassedHealthChecks(g *autoscaling.Group, i *autoscaling.Instance) bool {
 	return !i.AwaitsMachineCheck() && (ProbeOf(g, i) == nil || i.ProbeHealthy)
 }
 
-// AwaitsCheck reports whether the probe or a pool decides about the instance's health, and has no result for it.
-func AwaitsCheck(g *autoscaling.Group, i *autoscaling.Instance) bool {
-	g = g.For(i)
-	isUnchecked := func(b autoscaling.BalancerAttachment) bool {
-		return b.State == autoscaling.AttachmentActive && !b.Checked
-	}
-	awaitsPool := ChecksBy(g, autoscaling.HealthBalancer) && slices.ContainsFunc(i.Balancers, isUnchecked)
-	return awaitsPool || Probes(g) && !i.ProbeChecked
-}
-
 // Probes reports whether the service probes the group's instances by itself.
 func Probes(g *autoscaling.Group) bool {
 	return g != nil && g.HealthCheck.Probe != nil && ChecksBy(g, autoscaling.HealthProbe)

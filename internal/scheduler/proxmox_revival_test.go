@@ -106,6 +106,58 @@ func TestProxmoxMachineHasTheTimeOfALaunchToComeBackAfterAResume(t *testing.T) {
 	}
 }
 
+func TestProxmoxOutageDoesNotUseUpTheTimeToComeBack(t *testing.T) {
+	for name, outage := range map[string]func(*pveFixture, *proxmoxtest.VM){
+		"no leader": func(f *pveFixture, _ *proxmoxtest.VM) {
+			f.resign()
+			time.Sleep(20 * time.Minute)
+			for postpone := range upkeep.PostponeWaits(f.View().Reader, 20*time.Minute) { // as a new leader's node does
+				f.must(func(tx *fsm.Tx) error {
+					postpone(tx)
+					return nil
+				})
+			}
+			f.failOver()
+		},
+		"no listing": func(f *pveFixture, v *proxmoxtest.VM) {
+			f.With(func(c *pveCluster) { refuseToken(c, v) })
+			time.Sleep(20 * time.Minute)
+			f.With(func(c *pveCluster) { c.Token = proxmoxtest.Token })
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onProxmox(t, func(t *testing.T, f *pveFixture) {
+				g, v := f.shutDownForWork(withCheckedPool)
+				f.startAgain(v)
+				f.resumeWeb()
+				outage(f, v)
+				time.Sleep(2 * time.Minute)
+				f.setHealth(v, providers.TargetHealthy)
+				time.Sleep(15 * time.Minute)
+				if !f.stillRuns(v) || f.launched(g) != 1 {
+					t.Fatalf("the machine was replaced\n%s", f.dump())
+				}
+			})
+		})
+	}
+}
+
+func TestProxmoxGroupIsNotReadyWhileItsPoolFailsAMachineThatRunsAgain(t *testing.T) {
+	onProxmox(t, func(t *testing.T, f *pveFixture) {
+		g, v := f.shutDownForWork(withPoolAndList) // the pool does not decide about health
+		f.startAgain(v)
+		f.resumeWeb()
+		for range 1200 {
+			if f.isReady(g) {
+				t.Fatalf("the group is ready\n%s", f.dump())
+			}
+			time.Sleep(100 * time.Millisecond)
+		}
+		f.setHealth(v, providers.TargetHealthy)
+		f.eventually(2*time.Minute, "it is ready", func() bool { return f.isReady(g) })
+	})
+}
+
 func TestProxmoxMachineThatDoesNotComeBackIsReplaced(t *testing.T) {
 	for _, starts := range []bool{false, true} {
 		onProxmox(t, func(t *testing.T, f *pveFixture) {

@@ -18,8 +18,7 @@ func PostponeWaits(r fsm.Reader, by time.Duration) iter.Seq[func(*fsm.Tx)] {
 			return
 		}
 		for g := range r.Groups("") {
-			// A frozen refresh makes up for the whole time when it continues.
-			if g.Refresh.Runs() && g.Refresh.FrozenTime == 0 && !yield(func(tx *fsm.Tx) { tx.PutGroup(postponeRefresh(g, by)) }) {
+			if postponed := postponeGroup(g, by); postponed != g && !yield(func(tx *fsm.Tx) { tx.PutGroup(postponed) }) {
 				return
 			}
 			for i := range r.LiveRecords(g.UID) {
@@ -57,6 +56,19 @@ const jobLookTime = 30 * time.Second
 
 func runsCommand(i *autoscaling.Instance) bool {
 	return i.ID.IsJob() && i.State == autoscaling.InService && !i.IsBackup()
+}
+
+// postponeGroup returns g itself if nothing in it waits.
+func postponeGroup(g *autoscaling.Group, by time.Duration) *autoscaling.Group {
+	if g.Refresh.Runs() && g.Refresh.FrozenTime == 0 { // a frozen one makes up for the whole time when it continues
+		g = postponeRefresh(g, by)
+	}
+	if g.ResumeTime != autoscaling.Never {
+		c := *g
+		c.ResumeTime = c.ResumeTime.Add(by)
+		g = &c
+	}
+	return g
 }
 
 // postponeRefresh keeps an outage from counting as bake time, as a missing approval or as a stall.

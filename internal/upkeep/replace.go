@@ -36,7 +36,7 @@ func ReplaceWake(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) autos
 		return 0
 	}
 	wake := nextDoubtEnd(r, g, now)
-	if end := comebackEnd(g); now < end {
+	if end := lifecycle.ComebackEnd(g); now < end {
 		wake = autoscaling.Earliest(wake, end)
 	}
 	if by.Lost > 0 {
@@ -239,7 +239,7 @@ func obstacleOfInstance(g *autoscaling.Group, i *autoscaling.Instance, now autos
 	case i.UnhealthySource() == autoscaling.SourceHost && !i.HostLost: // MarkHealth has not checked it since
 		return hostIsBack
 	}
-	return mayComeBack(g, i, now)
+	return lifecycle.MayComeBack(g, i, now)
 }
 
 // replacementsUnderWay returns how many unhealthy instances have begun to be replaced and are
