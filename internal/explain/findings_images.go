@@ -31,11 +31,11 @@ const (
 func MovedTagWarning(g *autoscaling.Group, v *autoscaling.ConfigurationVersion, move TagMove) string {
 	remedy := fmt.Sprintf("to deploy it, give it a new tag, or run `%s`, which runs no task or migration", refreshAll(g))
 	switch {
+	case lifecycle.HasRunTask(g, v):
+		return fmt.Sprintf("%s now names another image than group %s has run; a task runs again only with a new tag", v.Template.Image, g.ID)
 	case move == TagMovedInRegistry:
 		return fmt.Sprintf("%s now names another image, but group %s keeps %s; %s",
 			v.Template.Image, g.ID, shortDigest(g.ImageDigest(v)), remedy)
-	case g.Desired == 0:
-		return fmt.Sprintf("%s now names another image than group %s has run; a task runs again only with a new tag", v.Template.Image, g.ID)
 	}
 	return fmt.Sprintf("%s now names another image, which only later launches of group %s get; %s", v.Template.Image, g.ID, remedy)
 }

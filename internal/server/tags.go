@@ -9,6 +9,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/rpc/v1"
@@ -64,7 +65,8 @@ func (n *Node) newTagLookup() v1.TagLookup {
 		}
 		onHost := make(chan bool, 1)
 		go func() { onHost <- hasLocalTagMoved(ctx, resolver, plan.PinnedSpec(g, v), localUsesOf(r, g, v)) }() // ends with ctx
-		inRegistry := g.ImageDigest(v) != "" && lookups.hasMoved(ctx, r, g, v)
+		asRun := lifecycle.WithImageOfTask(r, g, v)
+		inRegistry := asRun.ImageDigest(v) != "" && lookups.hasMoved(ctx, r, asRun, v)
 		switch isOnHost := <-onHost; {
 		case inRegistry:
 			return explain.TagMovedInRegistry

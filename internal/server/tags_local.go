@@ -18,7 +18,7 @@ type localUse struct {
 	ran      string // without machines, the id or digest of the image that a task has run
 }
 
-// localUsesOf returns the instances in service with the version's content, by host. For a task, its last job stands in,
+// localUsesOf returns the instances in service with the version's content, by host. For a task, its job stands in,
 // or its first launch if jobs record no digest.
 func localUsesOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) map[string]localUse {
 	uses := map[string]localUse{}
@@ -28,7 +28,7 @@ func localUsesOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configuratio
 			uses[i.Host] = localUse{machines: append(uses[i.Host].machines, i.MachineID)}
 		}
 	}
-	if len(uses) > 0 || g.Desired > 0 {
+	if len(uses) > 0 || !lifecycle.HasRunTask(g, v) {
 		return uses
 	}
 	pin := g.PinOf(v.Digest)
@@ -36,10 +36,8 @@ func localUsesOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configuratio
 	if pin.LocalID != "" && hasLaunched {
 		return map[string]localUse{pin.LocalHost: {ran: pin.LocalID}}
 	}
-	for job := range r.FinalJobs(g.UID) {
-		if job.ImageDigest != "" && hasContent.Matches(job) {
-			return map[string]localUse{job.Host: {ran: job.ImageDigest}}
-		}
+	if job := lifecycle.JobOfTask(r, g, v); job != nil {
+		return map[string]localUse{job.Host: {ran: job.ImageDigest}}
 	}
 	return uses
 }

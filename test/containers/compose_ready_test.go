@@ -72,7 +72,12 @@ func TestAComposeProjectIsReadyOnlyIfItWorks(t *testing.T) {
 		r.push("later")
 		time.Sleep(2 * time.Second) // for that long, the server reuses its last lookup
 		edit(scriptService("migrate", reusedTag, "test $$RELEASE = mended && true", "", "once: true"))
-		s.want(0, "now names another image, but group migrate keeps", "apply", "--wait") // the edit deploys, but not the push
+		const isStale = "now names another image than group migrate has run"
+		s.want(0, isStale, "apply", "--wait") // the edit deploys, but not the push
+		s.asctl("group", "refresh", "migrate", "--all", "--wait", "-n", s.name)
+		s.want(0, isStale, "apply", "--wait")
+		edit(scriptService("renamed", reusedTag, "true", "", "once: true"))
+		s.want(0, "now names another image than group renamed has run", "apply", "--wait", "--remove-orphans")
 	})
 
 	story("shop", func(s *dataSite, edit func(string)) {

@@ -38,7 +38,7 @@ func (r *rollout) checkImages(ctx context.Context, steps []*step) {
 // its instances already have.
 func (r *rollout) keepingImages(ctx context.Context, steps []*step) (groups []*pb.Group) {
 	keepsImage := func(s *step) bool {
-		c, _ := s.current.(*pb.Configuration)
+		c, _ := s.outcome().(*pb.Configuration)
 		return c.GetImage() != "" && (!s.changes() || hasKeepImage(s))
 	}
 	if slices.ContainsFunc(steps, keepsImage) {
@@ -60,7 +60,7 @@ func (r *rollout) keepingImages(ctx context.Context, steps []*step) (groups []*p
 			return s.changes() && concerns
 		}
 		namesTag := func(s *step) bool {
-			c, _ := s.current.(*pb.Configuration)
+			c, _ := s.outcome().(*pb.Configuration)
 			return s.name == configuration && c.GetImage() != "" && !autoscaling.IsPushedImage(c.Image)
 		}
 		if g.ImageDigest == "" {
