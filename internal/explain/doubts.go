@@ -50,6 +50,9 @@ func (t *explainer) serves(i *autoscaling.Instance) bool {
 	if i.State != autoscaling.InService || i.Stopped || i.Health == autoscaling.HealthUnhealthy {
 		return false
 	}
+	if lifecycle.RunsAgainUnchecked(t.group, i) { // it is not marked if HEALTH_CHECK is suspended
+		return false
+	}
 	h := t.Host(i.Provider, i.Host)
 	return h == nil || !h.IsSilent()
 }

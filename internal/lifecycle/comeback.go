@@ -20,8 +20,15 @@ func ComebackEnd(g *autoscaling.Group) autoscaling.Time {
 
 // MayComeBack returns the obstacle to the replacement of such an instance, or nil. A caller's verdict does not wait.
 func MayComeBack(g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) *Obstacle {
+	if i.StateTime > g.ResumeTime || i.UnhealthySource() == autoscaling.SourceReport {
+		return nil
+	}
+	return awaitsComeback(g, now)
+}
+
+func awaitsComeback(g *autoscaling.Group, now autoscaling.Time) *Obstacle {
 	end := ComebackEnd(g)
-	if now >= end || i.StateTime > g.ResumeTime || i.UnhealthySource() == autoscaling.SourceReport {
+	if now >= end {
 		return nil
 	}
 	return &Obstacle{Kind: ByTurn, Why: note.MayComeBack(end), Wake: end}
@@ -37,8 +44,12 @@ func RenewComeback(g *autoscaling.Group, now autoscaling.Time) {
 	}
 }
 
-// AwaitsCheck reports whether the probe or one of its pools has no result for the instance.
-func AwaitsCheck(g *autoscaling.Group, i *autoscaling.Instance) bool {
+// RunsAgainUnchecked reports whether others have started the instance's machine again, and the probe or one of its pools has
+// no result since. Nothing is known against it, but it may still boot.
+func RunsAgainUnchecked(g *autoscaling.Group, i *autoscaling.Instance) bool {
+	if i.HealthMessage() != note.RunsAgainUnchecked() {
+		return false
+	}
 	isUnchecked := func(b autoscaling.BalancerAttachment) bool {
 		return b.State == autoscaling.AttachmentActive && !b.Checked
 	}

@@ -31,11 +31,11 @@ func RecordMachineRevived(tx *fsm.Tx, group autoscaling.UID, id autoscaling.Inst
 	c.MachineRunning = true
 	c.Stopped = false
 	c.StatusReason = ""
-	c.ChangeTrouble(func(t *autoscaling.Trouble) { t.HealthMessage = "" })
+	c.ChangeTrouble(func(t *autoscaling.Trouble) { t.HealthMessage = note.RunsAgainUnchecked() })
 	forgetChecks(tx, &c)
 	switch {
 	case c.UnhealthySource() != autoscaling.SourceProvider:
-	case c.State == autoscaling.InService && lifecycle.AwaitsCheck(tx.Group(group), &c):
+	case c.State == autoscaling.InService && lifecycle.RunsAgainUnchecked(tx.Group(group), &c):
 		c.SetUnhealthy(autoscaling.SourceProvider, note.RunsAgainUnchecked(), c.UnhealthySince())
 	default:
 		c.Health = autoscaling.HealthHealthy

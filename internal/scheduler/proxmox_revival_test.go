@@ -143,18 +143,42 @@ func TestProxmoxOutageDoesNotUseUpTheTimeToComeBack(t *testing.T) {
 }
 
 func TestProxmoxGroupIsNotReadyWhileItsPoolFailsAMachineThatRunsAgain(t *testing.T) {
+	for _, suspended := range [][]autoscaling.Process{nil, {autoscaling.ProcessHealthCheck}} {
+		onProxmox(t, func(t *testing.T, f *pveFixture) {
+			g, v := f.shutDownForWork(func(s *autoscaling.GroupSpec) {
+				withPoolAndList(s) // the pool does not decide about health
+				s.Suspended = suspended
+			})
+			f.startAgain(v)
+			f.resumeWeb()
+			for range 1200 {
+				if f.isReady(g) {
+					t.Fatalf("the group is ready\n%s", f.dump())
+				}
+				time.Sleep(100 * time.Millisecond)
+			}
+			f.setHealth(v, providers.TargetHealthy)
+			f.eventually(2*time.Minute, "it is ready", func() bool { return f.isReady(g) })
+		})
+	}
+}
+
+func TestProxmoxTaskOfAMachineThatRunsAgainOutlastsAScaleIn(t *testing.T) {
 	onProxmox(t, func(t *testing.T, f *pveFixture) {
-		g, v := f.shutDownForWork(withPoolAndList) // the pool does not decide about health
+		g, v := f.shutDownForWork(func(s *autoscaling.GroupSpec) {
+			withCheckedPool(s)
+			s.BusyCheck = &autoscaling.BusyCheck{Metric: "busy", MaxBusyTime: time.Hour}
+		})
+		f.setHealth(v, providers.TargetUnknown)
+		f.With(func(*pveCluster) { v.IsDeaf = true })
 		f.startAgain(v)
 		f.resumeWeb()
-		for range 1200 {
-			if f.isReady(g) {
-				t.Fatalf("the group is ready\n%s", f.dump())
-			}
-			time.Sleep(100 * time.Millisecond)
+		f.eventually(time.Minute, "the state has the start", func() bool { return !f.instances(g)[0].Stopped })
+		f.setDesired("web", 0)
+		time.Sleep(30 * time.Minute)
+		if !f.stillRuns(v) {
+			t.Errorf("its task was cut\n%s", f.dump())
 		}
-		f.setHealth(v, providers.TargetHealthy)
-		f.eventually(2*time.Minute, "it is ready", func() bool { return f.isReady(g) })
 	})
 }
 

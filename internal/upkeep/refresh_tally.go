@@ -279,10 +279,6 @@ func (t *RefreshTally) addOld(i *autoscaling.Instance) {
 			t.protected = append(t.protected, i)
 		}
 	case t.steady && i.State == autoscaling.InService && len(t.victims) < maxRefreshVictims:
-		place := len(t.victims)
-		if i.Health == autoscaling.HealthUnhealthy { // it is kept for now, and a sound one must not leave before it
-			place = 0
-		}
-		t.victims = slices.Insert(t.victims, place, i)
+		t.victims = append(t.victims, i)
 	}
 }

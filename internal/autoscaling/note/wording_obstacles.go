@@ -26,8 +26,8 @@ var (
 	HostIsBack        = define("HOST_IS_BACK", "its host responds again, and its health is about to be checked")
 	LostHostsUseBound = define("LOST_HOSTS_USE_BOUND", "more than max_size instances wait for lost hosts to respond; "+
 		"if none of their machines runs, say so with 'asctl host lost HOST --fenced'")
-	MayComeBack = define("MAY_COME_BACK", "the group has just been resumed, so its machine has until {until} to start and pass its checks; "+
-		"`asctl instance remove` replaces it now")
+	MayComeBack = define("MAY_COME_BACK", "the group has just been resumed, so its machines have until {until} to start and pass "+
+		"their checks; `asctl instance remove` replaces one now")
 	RecoveryYields  = define("RECOVERY_YIELDS", "groups that have lost all their instances are served first")
 	CanaryIsWatched = define("CANARY_IS_WATCHED", "it is the canary of a refresh")
 	WarmMakesRoom   = define("WARM_MAKES_ROOM", "instances of a warm pool have to leave to free capacity")
