@@ -31,7 +31,7 @@ func awaitsComeback(g *autoscaling.Group, now autoscaling.Time) *Obstacle {
 	if now >= end {
 		return nil
 	}
-	return &Obstacle{Kind: ByTurn, Why: note.MayComeBack(end), Wake: end}
+	return &Obstacle{Kind: ByComeback, Why: note.MayComeBack(end), Wake: end}
 }
 
 // RenewComeback starts that time again if the provider has been unreachable during it. g is the caller's own copy, and

@@ -18,7 +18,7 @@ type Obstacle struct {
 }
 
 // ObstacleKind is a kind of obstacle, or a set of them.
-type ObstacleKind uint32
+type ObstacleKind uint64
 
 // The obstacles to any launch, in the order in which ObstacleOf looks for them.
 const (
@@ -56,6 +56,7 @@ const (
 	ByProtection
 	ByStandby
 	ByStorm
+	ByComeback // of machines after a resume
 	ByRefresh
 	BySurge
 	ByImage

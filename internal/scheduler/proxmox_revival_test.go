@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -193,8 +194,9 @@ func TestProxmoxMachineThatDoesNotComeBackIsReplaced(t *testing.T) {
 			f.resumeWeb()
 			time.Sleep(9 * time.Minute)
 			view := f.View()
-			if why := upkeep.WhyShort(view.Reader, view.Group(g), f.Now()); !strings.Contains(why.Why.String(), "just been resumed") {
-				t.Errorf("the reason is %q", why.Why)
+			found := fmt.Sprint(explain.GroupFindings(view.Reader, view.Group(g), f.Now()))
+			if !strings.Contains(found, "just been resumed") {
+				t.Errorf("the findings are %s", found)
 			}
 			f.eventually(2*time.Minute, "it leaves", func() bool { return f.View().Instance(g, was).State.LeavingForGood() })
 		})
