@@ -5,12 +5,13 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 )
 
 // recordResume sets the ResumeTime of g, the caller's own copy, if its change lets it replace machines that people may
 // have worked on.
 func (o Operations) recordResume(tx *fsm.Tx, was, g *autoscaling.Group) {
-	if !keepsUnhealthy(was) || keepsUnhealthy(g) || g.HostGroup != nil || !tx.HasLevel(6) {
+	if !endsHold(was, g) || g.HostGroup != nil || !tx.HasLevel(6) {
 		return
 	}
 	for i := range tx.Instances(g.UID) {
@@ -21,9 +22,10 @@ func (o Operations) recordResume(tx *fsm.Tx, was, g *autoscaling.Group) {
 	}
 }
 
-func keepsUnhealthy(g *autoscaling.Group) bool {
-	isNeeded := func(p autoscaling.Process) bool {
-		return p == autoscaling.ProcessHealthCheck || p == autoscaling.ProcessReplaceUnhealthy || p == autoscaling.ProcessTerminate
-	}
-	return g.State == autoscaling.GroupPaused || slices.ContainsFunc(g.Suspended, isNeeded)
+// endsHold reports whether a pause ends, or a suspension that keeps unhealthy instances. Others may remain.
+func endsHold(was, g *autoscaling.Group) bool {
+	holds := []autoscaling.Process{autoscaling.ProcessHealthCheck, autoscaling.ProcessReplaceUnhealthy, autoscaling.ProcessTerminate}
+	ends := func(p autoscaling.Process) bool { return lifecycle.Suspends(was, p) && !lifecycle.Suspends(g, p) }
+	isResumed := was.State == autoscaling.GroupPaused && g.State != autoscaling.GroupPaused
+	return isResumed || slices.ContainsFunc(holds, ends)
 }

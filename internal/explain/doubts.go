@@ -50,7 +50,7 @@ func (t *explainer) serves(i *autoscaling.Instance) bool {
 	if i.State != autoscaling.InService || i.Stopped || i.Health == autoscaling.HealthUnhealthy {
 		return false
 	}
-	if lifecycle.RunsAgainUnchecked(t.group, i) { // it is not marked if HEALTH_CHECK is suspended
+	if lifecycle.RunsAgainUnchecked(t.group, i) {
 		return false
 	}
 	h := t.Host(i.Provider, i.Host)

@@ -59,7 +59,7 @@ func MayBeBusy(g *autoscaling.Group, i *autoscaling.Instance) bool {
 	}
 	hasFailedLaunch := !i.Served && i.Failure() != "" && !failedBesideProgram(i)
 	wasOnlyCutOff := i.UnhealthySource() == autoscaling.SourceHost && !g.Exclusive // which says nothing about the program
-	isBroken := i.Health == autoscaling.HealthUnhealthy && !wasOnlyCutOff && i.UnhealthyReason() != note.RunsAgainUnchecked()
+	isBroken := i.Health == autoscaling.HealthUnhealthy && !wasOnlyCutOff
 	return !isBroken && !i.HostLost && !hasFailedLaunch
 }
 

@@ -5,10 +5,11 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
 )
 
 // People pause a group to work on its machines, and resume it while these still start or boot. Nothing tells such a machine
-// from one that stays down. So its instance counts as unhealthy like any other, and only its replacement waits.
+// from one that stays down. So its instance is judged like any other, and only its replacement waits.
 
 // ComebackEnd returns until when the machines from before the group's resume may take to come back, or Never.
 func ComebackEnd(g *autoscaling.Group) autoscaling.Time {
@@ -26,6 +27,24 @@ func MayComeBack(g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.
 	return awaitsComeback(g, now)
 }
 
+// staysForOthers returns the obstacle if a sound instance must not leave first, because others have yet to come back, or nil.
+// Protected ones may stay down for ever, and do not count.
+func staysForOthers(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) *Obstacle {
+	isDown := func(i *autoscaling.Instance) bool {
+		return i.Health == autoscaling.HealthUnhealthy || i.FailsCheck() || RunsAgainUnchecked(g, i)
+	}
+	o := awaitsComeback(g, now)
+	if o == nil || isDown(i) {
+		return nil
+	}
+	for other := range r.Instances(g.UID) {
+		if other.State == autoscaling.InService && !other.Protected && isDown(other) {
+			return o
+		}
+	}
+	return nil
+}
+
 func awaitsComeback(g *autoscaling.Group, now autoscaling.Time) *Obstacle {
 	end := ComebackEnd(g)
 	if now >= end {
@@ -34,12 +53,12 @@ func awaitsComeback(g *autoscaling.Group, now autoscaling.Time) *Obstacle {
 	return &Obstacle{Kind: ByComeback, Why: note.MayComeBack(end), Wake: end}
 }
 
-// RenewComeback starts that time again if the provider has been unreachable during it. g is the caller's own copy, and
+// ExtendComeback adds to that time what of it the provider has been unreachable. g is the caller's own copy, and
 // still has the condition.
-func RenewComeback(g *autoscaling.Group, now autoscaling.Time) {
+func ExtendComeback(g *autoscaling.Group, now autoscaling.Time) {
 	for _, c := range g.Conditions {
 		if c.Type == autoscaling.ConditionProviderDown && c.Time < ComebackEnd(g) {
-			g.ResumeTime = now
+			g.ResumeTime = g.ResumeTime.Add(now.Sub(max(c.Time, g.ResumeTime)))
 		}
 	}
 }

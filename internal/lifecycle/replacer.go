@@ -234,8 +234,7 @@ func (p *Replacer) leaveFirst(rule *causeRule, i *autoscaling.Instance, why *Obs
 	if rule.isBroken {
 		return leaveBecause(why)
 	}
-	isNeededMeanwhile := i.Health != autoscaling.HealthUnhealthy && p.r.Counts(p.g.UID).Unhealthy > 0
-	if o := awaitsComeback(p.g, p.now); o != nil && isNeededMeanwhile && !rule.isRequested {
+	if o := staysForOthers(p.r, p.g, i, p.now); o != nil && !rule.isRequested {
 		return waitFor(o)
 	}
 	if !rule.isRequested && p.noRoom != nil && launchJobLacksRoom(p.r, p.g, i, p.now) {

@@ -78,6 +78,7 @@ func recordHealth(tx *fsm.Tx, c *autoscaling.Instance, r Health) {
 	if !r.Healthy && !c.Stopped { // the end of a machine has a message already
 		c.ChangeTrouble(func(t *autoscaling.Trouble) { t.HealthMessage = r.Message })
 	}
+	endUnchecked(tx, c)
 	putChecked(tx, c)
 }
 

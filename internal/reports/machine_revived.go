@@ -20,8 +20,8 @@ func MayRevive(r fsm.Reader, i *autoscaling.Instance) bool {
 	return !g.SingleUse && g.HostGroup == nil
 }
 
-// RecordMachineRevived takes back the end of a machine that others have started again. What checks have found before says
-// nothing now, so the verdict that the end led to stays until they have run again.
+// RecordMachineRevived takes back the end of a machine that others have started again, and the verdict that it led to.
+// What checks have found before says nothing now.
 func RecordMachineRevived(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID) {
 	i := lifecycle.LiveInstance(tx, group, id)
 	if i == nil || !MayRevive(tx.Reader, i) {
@@ -33,11 +33,8 @@ func RecordMachineRevived(tx *fsm.Tx, group autoscaling.UID, id autoscaling.Inst
 	c.StatusReason = ""
 	c.ChangeTrouble(func(t *autoscaling.Trouble) { t.HealthMessage = note.RunsAgainUnchecked() })
 	forgetChecks(tx, &c)
-	switch {
-	case c.UnhealthySource() != autoscaling.SourceProvider:
-	case c.State == autoscaling.InService && lifecycle.RunsAgainUnchecked(tx.Group(group), &c):
-		c.SetUnhealthy(autoscaling.SourceProvider, note.RunsAgainUnchecked(), c.UnhealthySince())
-	default:
+	endUnchecked(tx, &c)
+	if c.UnhealthySource() == autoscaling.SourceProvider {
 		c.Health = autoscaling.HealthHealthy
 		c.SetUnhealthy("", "", 0)
 		tx.Emit(lifecycle.InstanceEvent(tx, &c, autoscaling.EventInstanceHealth, note.Healthy()))
@@ -57,4 +54,11 @@ func forgetChecks(tx *fsm.Tx, c *autoscaling.Instance) {
 		c.Balancers[n].Healthy = false
 	}
 	trackFailure(tx, c, failed)
+}
+
+// endUnchecked drops the message of a machine that runs again, once no check is outstanding.
+func endUnchecked(tx *fsm.Tx, c *autoscaling.Instance) {
+	if c.HealthMessage() == note.RunsAgainUnchecked() && !lifecycle.RunsAgainUnchecked(tx.Group(c.Group), c) {
+		c.ChangeTrouble(func(t *autoscaling.Trouble) { t.HealthMessage = "" })
+	}
 }

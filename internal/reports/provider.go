@@ -36,7 +36,7 @@ func RecordProviderDown(tx *fsm.Tx, group autoscaling.UID, provider string, mess
 // RecordProviderUp ends what RecordProviderDown recorded.
 func RecordProviderUp(tx *fsm.Tx, group autoscaling.UID) {
 	tx.ChangeGroup(group, func(g *autoscaling.Group) bool {
-		lifecycle.RenewComeback(g, tx.Now())
+		lifecycle.ExtendComeback(g, tx.Now())
 		return lifecycle.ClearCondition(tx, g, autoscaling.ConditionProviderDown)
 	})
 }

@@ -26,15 +26,16 @@ func (o *observer) listPause() time.Duration {
 	return 0
 }
 
-// isIdle reports whether the provider has a budget, and none of its machines is starting, leaving, missing or about
-// to be judged by a refresh. Removals that are stuck do not count.
+// isIdle reports whether the provider has a budget, and none of its machines is starting, leaving, missing, coming back
+// or about to be judged by a refresh. Removals that are stuck do not count.
 func (o *observer) isIdle(v fsm.View) bool {
 	if o.listPause() == 0 || len(o.inventory.Missing) > 0 {
 		return false
 	}
 	for g := range v.LiveGroups() {
 		changes := !allRest(v.Counts(g.UID)) && !onlyStuckRemovals(v, g.UID, o.t.Now())
-		needsListings := changes || isAboutToBeJudged(g, o.t.Now())
+		awaitsStarts := v.Counts(g.UID).Unhealthy > 0 && o.t.Now() < lifecycle.ComebackEnd(g)
+		needsListings := changes || awaitsStarts || isAboutToBeJudged(g, o.t.Now())
 		if needsListings && lifecycle.ProviderOf(v.Reader, g) == o.provider {
 			return false
 		}

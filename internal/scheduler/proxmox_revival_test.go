@@ -227,7 +227,13 @@ func TestProxmoxRefreshTakesAMachineThatHasYetToComeBackFirst(t *testing.T) {
 	})
 }
 
-func TestProxmoxRefreshCountsAMachineThatFailsAfterItsStart(t *testing.T) {
+func TestProxmoxRefreshNeedsAMachineToPassAfterItsStart(t *testing.T) {
+	for _, health := range []providers.TargetHealth{providers.TargetUnhealthy, providers.TargetUnknown} {
+		restartDuringBake(t, health)
+	}
+}
+
+func restartDuringBake(t *testing.T, health providers.TargetHealth) {
 	onProxmox(t, func(_ *testing.T, f *pveFixture) {
 		g := f.group("web", 1, func(s *autoscaling.GroupSpec) {
 			withCheckedPool(s)
@@ -239,8 +245,10 @@ func TestProxmoxRefreshCountsAMachineThatFailsAfterItsStart(t *testing.T) {
 		f.eventually(time.Hour, "it bakes", func() bool {
 			return f.View().Group(g).Refresh.Is(autoscaling.RefreshBaking) && len(f.instances(g)) == 1
 		})
-		f.startAgain(f.shutDown(g))
+		v := f.shutDown(g)
+		f.setHealth(v, health)
+		f.startAgain(v)
 		f.resumeWeb()
-		f.wantRefreshAfter(20*time.Minute, g, autoscaling.RefreshRolledBack)
+		f.wantRefreshAfter(30*time.Minute, g, autoscaling.RefreshRolledBack)
 	})
 }

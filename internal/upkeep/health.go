@@ -31,8 +31,6 @@ func judgeHealth(g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.
 		return verdict{autoscaling.HealthUnhealthy, autoscaling.SourceHost, note.HostIsLost(i.Host)}
 	case is.Health == autoscaling.HealthUnhealthy && is.Source == autoscaling.SourceReport:
 		return is
-	case lifecycle.RunsAgainUnchecked(g, i):
-		return is
 	case is.Source == autoscaling.SourceHost && (now < i.GraceUntil || i.State == autoscaling.Standby):
 		return verdict{Health: autoscaling.HealthHealthy} // its host is back
 	case now < i.GraceUntil || i.State == autoscaling.Standby:

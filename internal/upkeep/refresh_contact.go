@@ -53,6 +53,10 @@ func (t *RefreshTally) addContact(i *autoscaling.Instance) {
 	if t.Contact.Sighting == nil {
 		return
 	}
+	if lifecycle.RunsAgainUnchecked(t.g, i) {
+		t.unreachable = append(t.unreachable, i.ID)
+		return
+	}
 	seen := t.Contact.Sighting(i)
 	if seen.Until >= t.sightingTime(i) {
 		return
