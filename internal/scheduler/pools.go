@@ -4,8 +4,10 @@ import (
 	"context"
 	"time"
 
+	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/reports"
 )
 
 // lookAtPool schedules the next reading of a pool's status: after WaitInterval if an
@@ -62,6 +64,9 @@ func (t *term) readPool(ctx context.Context, s *set) {
 			if err == nil && ctx.Err() == nil {
 				t.heardOf(s, began, statuses)
 			}
+			if err != nil {
+				t.reportUnread(s)
+			}
 			if s.again {
 				t.readPool(ctx, s)
 				return
@@ -114,6 +119,16 @@ func (t *term) readPools(ctx context.Context, provider string) {
 	for key, s := range t.sets {
 		if key.Kind == plan.Pool && key.Provider == provider {
 			t.readPool(ctx, s)
+		}
+	}
+}
+
+// reportUnread keeps an old result of the pool from ending a machine that was booting then.
+func (t *term) reportUnread(s *set) {
+	r := t.State.View().Reader
+	for group := range s.shares {
+		if len(reports.StaleFailures(r, group, s.key.Provider, s.key.Name, t.Now())) > 0 {
+			t.reporter.report(fact{apply: func(tx *fsm.Tx) { reports.RecordPoolUnread(tx, group, s.key.Provider, s.key.Name) }})
 		}
 	}
 }

@@ -62,7 +62,7 @@ func (w *work) run() {
 		w.addHold()
 		w.linger()
 	}
-	w.maybeOutage()
+	time.AfterFunc(w.upTo(2*time.Minute), w.drawOutage())
 	for _, v := range w.machines {
 		w.startAgain(v)
 	}
@@ -113,12 +113,12 @@ func (w *work) set(hold autoscaling.Process, isHeld bool) {
 	})
 }
 
-// maybeOutage may cut the balancer or Proxmox off, for longer than a launch may take.
-func (w *work) maybeOutage() {
+// drawOutage returns what may cut the balancer or Proxmox off, for longer than a launch may take.
+func (w *work) drawOutage() func() {
 	var set func(isDown bool)
 	switch w.random.IntN(3) {
 	case 0:
-		return
+		set = func(bool) {}
 	case 1:
 		set = func(isDown bool) {
 			w.balancer.set(func() { w.balancer.statusErr = map[bool]error{true: errors.New("connection refused")}[isDown] })
@@ -128,8 +128,11 @@ func (w *work) maybeOutage() {
 			w.With(func(c *pveCluster) { c.Token = map[bool]string{true: "other", false: proxmoxtest.Token}[isDown] })
 		}
 	}
-	set(true)
-	time.AfterFunc(w.upTo(20*time.Minute), func() { set(false) })
+	length := w.upTo(20 * time.Minute)
+	return func() {
+		set(true)
+		time.AfterFunc(length, func() { set(false) })
+	}
 }
 
 // linger lets seconds or minutes pass, and may change the leader.
