@@ -72,7 +72,7 @@ func runsWithout(v volume) string {
 
 func staysWithHost(target string) string {
 	return fmt.Sprintf("its image keeps data at %s, so each deploy stops its container before the next starts, and it "+
-		"stays on the host of that volume; if that content does not matter, add %s", target, dispose(target))
+		"stays on the host of that volume, which no later image refills; if that content does not matter, add %s", target, dispose(target))
 }
 
 func nobodyMounts(v *pb.Volume) string {

@@ -38,10 +38,8 @@ func (s *service) translateMounts() {
 			s.warn(key, "the anonymous volume at %s is not kept, because the service scales", v.Target)
 		default:
 			s.addMount(key, mount{s.t.project.Name + "_" + s.Name + "_" + slug(v.Target), v.Target, v.ReadOnly})
-			if s.compose.Build != nil {
-				s.warn(key, "the anonymous volume at %s is kept, so it hides what later builds put there: "+
-					"if it has no data, add it to x-as.disposablePaths", v.Target)
-			}
+			s.warn(key, "the anonymous volume at %s is kept, so it hides what later images have there: "+
+				"if it has data, give it a name, and otherwise add it to x-as.disposablePaths", v.Target)
 		}
 	}
 	for _, target := range sortedKeys(s.flags.volumes) { // those that replace no mount
