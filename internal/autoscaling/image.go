@@ -15,9 +15,6 @@ type ImagePin struct {
 	// image that was loaded on its host.
 	Resolved    bool   `cbor:"3,keyasint,omitempty"`
 	ImageDigest string `cbor:"4,keyasint,omitempty"`
-	// LocalID is then the id that the image had on LocalHost, if that is known. Launches follow the tag regardless.
-	LocalID   string `cbor:"5,keyasint,omitempty" level:"6"`
-	LocalHost string `cbor:"6,keyasint,omitempty" level:"6"`
 }
 
 // PinOf returns the pin of the versions with this content, or the zero value.

@@ -159,6 +159,16 @@ type PreDeployStatus struct {
 	Undone []string `cbor:"5,keyasint,omitempty" level:"6"`
 	// JobIsUndone is set if that has happened while Job ran. Its success does not count.
 	JobIsUndone bool `cbor:"6,keyasint,omitempty" level:"6"`
+	// Image is that of the newest job that has got a machine. It outlasts the job's record.
+	Image *JobImage `cbor:"7,keyasint,omitempty" level:"6"`
+}
+
+// JobImage is the image with which a job has run.
+type JobImage struct {
+	Content string `cbor:"1,keyasint,omitempty"` // the Digest of the job's version
+	Host    string `cbor:"2,keyasint,omitempty"`
+	ID      string `cbor:"3,keyasint,omitempty"` // on that host
+	Digest  string `cbor:"4,keyasint,omitempty"` // as InstanceSpec.ImageDigest
 }
 
 // PreDeploy returns the job that runs before each deploy, or nil.

@@ -105,30 +105,13 @@ func movePins(r fsm.Reader, g *autoscaling.Group, was *autoscaling.RefreshStatus
 			f.RenewalTime = f.StartTime
 		}
 		f.EarlierImage = g.PinOf(f.Target.Digest)
-		renewed := autoscaling.ImagePin{Version: f.Target, Refresh: f.ID}
-		renewed.LocalHost = f.EarlierImage.LocalHost // a task has run nothing else until its next launch
-		renewed.LocalID = f.EarlierImage.LocalID
-		setPin(r, g, renewed)
+		setPin(r, g, autoscaling.ImagePin{Version: f.Target, Refresh: f.ID})
 	case !f.GoesBack() || was.GoesBack():
 	case f.EarlierImage == autoscaling.ImagePin{}:
 		dropPin(g, f.Target.Digest)
 	default:
 		setPin(r, g, f.EarlierImage)
 	}
-}
-
-// RecordLocalImage notes what the tag of a version without a digest has named on a host. Only the first launch counts.
-func RecordLocalImage(tx *fsm.Tx, group autoscaling.UID, v *autoscaling.ConfigurationVersion, host, id string) {
-	tx.ChangeGroup(group, func(g *autoscaling.Group) bool {
-		pin := g.PinOf(v.Digest)
-		if id == "" || pin.LocalID != "" || !g.FollowsTag(v) || !tx.HasLevel(6) {
-			return false
-		}
-		pin.LocalHost = host
-		pin.LocalID = id
-		setPin(tx.Reader, g, pin)
-		return true
-	})
 }
 
 // DescribeUnpinnedSource returns the warning of a rollback between two versions of one tag without a digest, or "".

@@ -11,14 +11,26 @@ func HasRunTask(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) bool 
 	return IsTask(g) && !g.NeedsPreDeploy(v.Digest)
 }
 
-// JobOfTask returns the job in which such a task has run, if that is still known and has recorded its image, or nil.
-func JobOfTask(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *autoscaling.Instance {
-	job := r.Instance(g.UID, g.PreDeploys.Job)
-	hasContent := MatchVersion(r, v.Digest)
-	if !HasRunTask(g, v) || job == nil || job.ImageDigest == "" || !hasContent.Matches(job) {
-		return nil
+// RecordPreDeployImage notes the image of a machine that has just been created, if that is for its group's preDeploy job.
+func RecordPreDeployImage(tx *fsm.Tx, job *autoscaling.Instance, imageID string) {
+	if imageID == "" || tx.Group(job.Group).PreDeploys.Job != job.ID || !tx.HasLevel(6) {
+		return
 	}
-	return job
+	tx.ChangeGroup(job.Group, func(g *autoscaling.Group) bool {
+		v := tx.ConfigurationVersion(job.Configuration, job.Version)
+		if v != nil {
+			g.PreDeploys.Image = &autoscaling.JobImage{Content: v.Digest, Host: job.Host, ID: imageID, Digest: job.ImageDigest}
+		}
+		return v != nil
+	})
+}
+
+// ImageOfTask returns the image with which a task has run the version's content, or nil.
+func ImageOfTask(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *autoscaling.JobImage {
+	if image := g.PreDeploys.Image; image != nil && image.Content == v.Digest && HasRunTask(g, v) {
+		return image
+	}
+	return nil
 }
 
 // WithImageOfTask returns the group with the pin that its task has run with. A refresh of all instances renews the pin,
@@ -26,8 +38,8 @@ func JobOfTask(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationV
 func WithImageOfTask(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *autoscaling.Group {
 	c := *g
 	pin := g.PinOf(v.Digest)
-	if job := JobOfTask(r, g, v); job != nil && pin.Refresh != 0 {
-		pin.ImageDigest = job.ImageDigest
+	if image := ImageOfTask(g, v); image != nil && pin.Refresh != 0 {
+		pin.ImageDigest = image.Digest
 		setPin(r, &c, pin)
 	}
 	return &c

@@ -49,10 +49,7 @@ func (m Machine) ImageResolved(r fsm.Reader, image providers.ResolvedImage) Fact
 	i := m.Instance
 	v := r.ConfigurationVersion(i.Configuration, i.Version)
 	asked := r.Group(i.Group).PinOf(v.Digest)
-	return func(tx *fsm.Tx) {
-		lifecycle.PinImage(tx, i.Group, v, asked, image.Digest)
-		lifecycle.RecordLocalImage(tx, i.Group, v, i.Host, image.LocalID)
-	}
+	return func(tx *fsm.Tx) { lifecycle.PinImage(tx, i.Group, v, asked, image.Digest) }
 }
 
 // ImageStale returns the warning that the launch goes on with a copy that its host could not renew.

@@ -44,8 +44,6 @@ type ImageFile struct {
 type ResolvedImage struct {
 	// Digest gets the same image on every host. It is empty if launches are to follow the tag.
 	Digest string
-	// LocalID is the id of an image without a digest on that host; "": unknown.
-	LocalID string
 	// Stale is why the host could not renew its copy; "": it has, or had no need to. Such a copy is not pinned.
 	Stale string
 }
@@ -57,12 +55,12 @@ type ResolvedImage struct {
 // TagHasMoved asks the registry, through the host, whether the tag names another image than ImageDigest. It pulls
 // nothing.
 //
-// LocalImages returns the id and the digests of the image that a launch on the host would get, or nothing if the host
-// lacks it. It also returns the ids of the images that the machines run. All have the prefix "sha256:".
+// LocalImages returns the id of the image that a launch on the host would get, or "" if the host lacks it. It also
+// returns the ImageID of each of the machines that runs.
 type ImageResolver interface {
 	ResolveImage(ctx context.Context, host string, spec MachineSpec) (ResolvedImage, error)
 	TagHasMoved(ctx context.Context, host string, spec MachineSpec) (bool, error)
-	LocalImages(ctx context.Context, host string, spec MachineSpec, machineIDs []string) (next, used []string, err error)
+	LocalImages(ctx context.Context, host string, spec MachineSpec, machineIDs []string) (next string, used []string, err error)
 }
 
 // ImageFacts is what an image declares.

@@ -68,6 +68,8 @@ type Machine struct {
 	WrongArchitecture bool `json:",omitempty"`
 	// MemoryKills is nil unless processes of the machine were killed for memory. It may still run.
 	MemoryKills *MemoryKills `json:",omitempty"`
+	// ImageID identifies the machine's image on its host, also if that was built there; "": unknown.
+	ImageID string `json:"-"`
 	// ImageDigest identifies the image from which the machine was created, alike on all hosts; "": unknown. ImageGone is
 	// set if that of its specification could not be had.
 	ImageDigest string `json:",omitempty"`

@@ -26,6 +26,7 @@ func (m Machine) Clean() Machine {
 	}
 	m.State = MachineState(text.Line(string(m.State)))
 	m.Message = text.Short(m.Message, maxMessage)
+	m.ImageID = text.Short(m.ImageID, maxName)
 	m.ImageDigest = text.Short(m.ImageDigest, maxName)
 	m.Addresses = m.Addresses[:min(len(m.Addresses), maxAddresses)]
 	for n, a := range m.Addresses {

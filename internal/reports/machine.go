@@ -28,6 +28,8 @@ type Machine struct {
 	// ImageDigest and ImageGone are as in autoscaling.InstanceSpec.
 	ImageDigest string
 	ImageGone   bool
+	// ImageID identifies the image on the machine's host.
+	ImageID string
 	// Killed says that a stop had to kill the machine.
 	Killed bool
 }

@@ -152,6 +152,7 @@ func learnMachine(tx *fsm.Tx, c *autoscaling.Instance, r Machine) {
 				s.ImageGone = r.ImageGone
 			})
 		}
+		lifecycle.RecordPreDeployImage(tx, c, r.ImageID)
 		if r.Adopted {
 			tx.Emit(lifecycle.InstanceEvent(tx, c, autoscaling.EventMachineAdopted, note.Text(r.MachineID)))
 		}

@@ -15,11 +15,10 @@ import (
 // localUse is what a version has made of its tag on one host.
 type localUse struct {
 	machines []string
-	ran      string // without machines, the id or digest of the image that a task has run
+	ran      string // without machines, the id of the image that a task has run
 }
 
-// localUsesOf returns the instances in service with the version's content, by host. For a task, its job stands in,
-// or its first launch if jobs record no digest.
+// localUsesOf returns the instances in service with the version's content, by host. For a task, its job stands in.
 func localUsesOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) map[string]localUse {
 	uses := map[string]localUse{}
 	hasContent := lifecycle.MatchVersion(r, v.Digest)
@@ -28,16 +27,8 @@ func localUsesOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configuratio
 			uses[i.Host] = localUse{machines: append(uses[i.Host].machines, i.MachineID)}
 		}
 	}
-	if len(uses) > 0 || !lifecycle.HasRunTask(g, v) {
-		return uses
-	}
-	pin := g.PinOf(v.Digest)
-	hasLaunched := pin.Resolved || pin.Refresh != 0 // otherwise the id is that of an earlier version
-	if pin.LocalID != "" && hasLaunched {
-		return map[string]localUse{pin.LocalHost: {ran: pin.LocalID}}
-	}
-	if job := lifecycle.JobOfTask(r, g, v); job != nil {
-		return map[string]localUse{job.Host: {ran: job.ImageDigest}}
+	if image := lifecycle.ImageOfTask(g, v); image != nil && len(uses) == 0 {
+		uses[image.Host] = localUse{ran: image.ID}
 	}
 	return uses
 }
@@ -54,7 +45,7 @@ func hasLocalTagMoved(
 			if use.ran != "" {
 				used = []string{use.ran}
 			}
-			answers <- len(next) > 0 && slices.ContainsFunc(used, func(id string) bool { return !slices.Contains(next, id) })
+			answers <- next != "" && slices.ContainsFunc(used, func(id string) bool { return id != next })
 		}()
 	}
 	for range uses {

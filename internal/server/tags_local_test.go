@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"strings"
 	"testing"
 
 	"github.com/asctl/as/internal/providers"
@@ -16,11 +15,11 @@ type builtImages struct {
 
 func (b builtImages) LocalImages(
 	_ context.Context, host string, _ providers.MachineSpec, machines []string,
-) (next, used []string, _ error) {
+) (next string, used []string, _ error) {
 	for _, machine := range machines {
 		used = append(used, b.ids[machine])
 	}
-	return strings.Fields(b.ids[host]), used, nil
+	return b.ids[host], used, nil
 }
 
 func TestALocalTagHasMovedIfAnyMachineHasAnotherImage(t *testing.T) {

@@ -24,7 +24,6 @@ type tagged struct {
 	deployment
 	pushed  string // the digest that the tag names
 	deleted string // a digest that is gone
-	built   string // the id of an image without a digest
 	loaded  string // what someone has put under the tag on the host
 }
 
@@ -39,7 +38,7 @@ func newTagged(t *testing.T) *tagged {
 func (d *tagged) launch(tx *fsm.Tx, i *autoscaling.Instance, machine reports.Machine) {
 	m := plan.Machine{Action: plan.Ensure, Instance: i}
 	if m.MustResolveImage(tx.Reader) {
-		m.ImageResolved(tx.Reader, providers.ResolvedImage{Digest: d.pushed, LocalID: d.built})(tx)
+		m.ImageResolved(tx.Reader, providers.ResolvedImage{Digest: d.pushed})(tx)
 		return
 	}
 	spec, err := plan.Spec(tx.Reader, i)
@@ -124,32 +123,15 @@ func TestAVersionKeepsItsImageThroughScaleOutAndRollback(t *testing.T) {
 }
 
 func TestARollbackSaysThatItKeepsALaterBuildOfItsTag(t *testing.T) {
-	d := &tagged{deployment: newDeployment(t, "desired=0", nil), built: "first"}
+	d := &tagged{deployment: newDeployment(t, "desired=0", nil)}
 	d.Launch = d.launch
 	d.run("set-desired web 2; drive; advance 1s")
-	d.built = "second"
-	d.run("set-desired web 3; drive")
-	if pin := d.Group("web").PinOf(launchVersion(d.deployment).Digest); pin.LocalID != "first" {
-		t.Errorf("the pin is %+v", pin)
-	}
 	d.setVariable("2")
 	d.settle()
 	d.wantReason(d.call(d.Ops.RollbackGroup), "")
 	d.settle()
 	if message := d.Group("web").Refresh.Message().String(); !strings.Contains(message, "does not bring an earlier build") {
 		t.Errorf("the rollback says %q", message)
-	}
-}
-
-func TestARefreshWithoutALaunchRemembersTheBuildThatHasRun(t *testing.T) {
-	d := &tagged{deployment: newDeployment(t, "desired=0", nil), built: "first"}
-	d.Launch = d.launch
-	d.run("set-desired web 1; drive; set-desired web 0; drive")
-	d.built = "second"
-	d.wantReason(d.refresh(true, false), "")
-	d.settle()
-	if pin := d.Group("web").PinOf(launchVersion(d.deployment).Digest); pin.LocalID != "first" || pin.Refresh == 0 {
-		t.Errorf("the pin is %+v", pin)
 	}
 }
 

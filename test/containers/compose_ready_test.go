@@ -80,6 +80,16 @@ func TestAComposeProjectIsReadyOnlyIfItWorks(t *testing.T) {
 		s.want(0, "now names another image than group renamed has run", "apply", "--wait", "--remove-orphans")
 	})
 
+	story("rebuilt", func(s *dataSite, edit func(string)) {
+		s.importBusyBox("rebuilt", "ENV V=1")
+		edit(scriptService("migrate", "rebuilt", "true", "", "once: true"))
+		s.want(0, "is ready", "apply", "--wait")
+		s.importBusyBox("rebuilt", "ENV V=2")
+		s.asctl("group", "refresh", "migrate", "--all", "--wait", "-n", s.name)
+		s.asctl("job", "run", "migrate", "-n", s.name, "--", "/busybox", "true")
+		s.want(0, "now names another image than group migrate has run", "apply", "--wait")
+	})
+
 	story("shop", func(s *dataSite, edit func(string)) {
 		const listensLate = "/busybox sleep 8; /busybox httpd -f -p 80 -h /etc"
 		edit(scriptService("db", "plain", listensLate, "expose: [80], volumes: [data:/data],", quick) +

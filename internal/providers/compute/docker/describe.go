@@ -26,7 +26,7 @@ func (e *engine) describe(c *container.InspectResponse, owner entry) providers.M
 	m := e.machine(c.ID, created.Unix(), c.State.Status, owner)
 	if c.Config != nil {
 		m.Group = groupOf(c.Config.Labels, owner)
-		describeImage(&m, c.Config.Labels)
+		describeImage(&m, c.Image, c.Config.Labels)
 	}
 	if owner.park == parking(modeOf(c.State.Status), c) {
 		m.State, m.Message = providers.MachineParked, "parked"

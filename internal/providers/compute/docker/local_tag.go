@@ -12,33 +12,25 @@ import (
 // LocalImages implements providers.ImageResolver.
 func (p *Provider) LocalImages(
 	ctx context.Context, host string, spec providers.MachineSpec, machineIDs []string,
-) (next, used []string, err error) {
-	next, err = call(p, host, func(e *engine) ([]string, error) { return e.namesOfNextImage(ctx, spec) })
-	if len(next) == 0 || len(machineIDs) == 0 {
+) (next string, used []string, err error) {
+	next, err = call(p, host, func(e *engine) (string, error) { return e.idOfNextImage(ctx, spec) })
+	if next == "" || len(machineIDs) == 0 {
 		return next, nil, err
 	}
 	used, err = call(p, host, func(e *engine) ([]string, error) { return e.imagesOf(ctx, machineIDs) })
 	return next, used, err
 }
 
-func (e *engine) namesOfNextImage(ctx context.Context, spec providers.MachineSpec) ([]string, error) {
+func (e *engine) idOfNextImage(ctx context.Context, spec providers.MachineSpec) (string, error) {
 	choice, err := e.selectImage(ctx, spec)
 	if err != nil || choice.name == "" {
-		return nil, err
+		return "", err
 	}
 	found, err := e.findImage(ctx, choice.name)
 	if found == nil {
-		return nil, err
-	}
-	return append(digestsIn(spec.Image, found), fullID(found.ID)), nil
-}
-
-func (e *engine) idOfTag(ctx context.Context, tag string) (string, error) {
-	found, err := e.findImage(ctx, tag)
-	if found == nil {
 		return "", err
 	}
-	return fullID(found.ID), nil
+	return bareID(found.ID), nil
 }
 
 func (e *engine) imagesOf(ctx context.Context, containers []string) (ids []string, _ error) {
@@ -47,10 +39,10 @@ func (e *engine) imagesOf(ctx context.Context, containers []string) (ids []strin
 		return nil, e.failed(err, "list containers")
 	}
 	for _, c := range listed.Items {
-		ids = append(ids, fullID(c.ImageID))
+		ids = append(ids, bareID(c.ImageID))
 	}
 	return ids, nil
 }
 
-// fullID returns an image's id with the prefix, which Podman does not always write.
-func fullID(id string) string { return "sha256:" + strings.TrimPrefix(id, "sha256:") }
+// bareID returns an image's id without the prefix that Podman does not always write.
+func bareID(id string) string { return strings.TrimPrefix(id, "sha256:") }

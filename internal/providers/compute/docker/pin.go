@@ -38,8 +38,9 @@ func (c chosenImage) applyTo(config *container.Config, spec providers.MachineSpe
 	}
 }
 
-func describeImage(m *providers.Machine, labels map[string]string) {
+func describeImage(m *providers.Machine, id string, labels map[string]string) {
 	if m.Group != "" { // the container was created for its instance
+		m.ImageID = bareID(id)
 		m.ImageDigest = labels[labelDigest]
 		m.ImageGone = labels[labelGone] == "true"
 	}
@@ -90,9 +91,6 @@ func (p *Provider) ResolveImage(
 			return providers.ResolvedImage{}, e.notCreated(ctx, spec.Instance, err)
 		}
 		image.Digest, err = e.digestOfTag(ctx, spec)
-	}
-	if err == nil && image.Digest == "" {
-		image.LocalID, _ = e.idOfTag(ctx, spec.Image) // it serves only a warning
 	}
 	return image, err
 }

@@ -3,7 +3,6 @@ package docker
 import (
 	"context"
 	"errors"
-	"slices"
 	"strings"
 	"testing"
 
@@ -78,9 +77,14 @@ func TestALaunchHasItsDigestUnlessOthersMoveTheTag(t *testing.T) {
 	}
 
 	r.release.Store(2)
-	if next, _, err := p.LocalImages(t.Context(), testHost, first, nil); !slices.Contains(next, first.ImageDigest) {
-		t.Errorf("a launch by digest is said to get %q, %v", next, err)
+	wantNext := func(release string) {
+		t.Helper()
+		next, _, err := p.LocalImages(t.Context(), testHost, first, nil)
+		if m := r.wantRelease(t, p, first, release); next == "" || next != m.ImageID {
+			t.Errorf("the launch was to get %q, %v, and has %q", next, err, m.ImageID)
+		}
 	}
+	wantNext("0")
 	r.pullByHand(t)
 	if m := r.wantRelease(t, p, first, "2"); m.ImageDigest == first.ImageDigest || m.ImageGone {
 		t.Errorf("the machine hides that the tag was moved: %+v", m)
@@ -94,13 +98,11 @@ func TestALaunchHasItsDigestUnlessOthersMoveTheTag(t *testing.T) {
 
 	_, err := r.Client.ImageTag(t.Context(), client.ImageTagOptions{Source: testImage, Target: r.name})
 	succeed(t, err)
-	r.wantRelease(t, p, first, "")
-	next, _, err := p.LocalImages(t.Context(), testHost, first, nil)
-	succeed(t, err)
+	wantNext("")
 	for _, p := range []*Provider{p, r.leader(t, pullNever)} {
 		image, err := p.ResolveImage(t.Context(), testHost, r.spec("web@3"))
-		if err != nil || image != (providers.ResolvedImage{LocalID: image.LocalID}) || !slices.Contains(next, image.LocalID) {
-			t.Errorf("an image that was built on the host as %q resolves to %+v, %v", next, image, err)
+		if err != nil || image != (providers.ResolvedImage{}) {
+			t.Errorf("an image that was built on the host resolves to %+v, %v", image, err)
 		}
 	}
 	_, err = r.Client.ImageRemove(t.Context(), r.name, client.ImageRemoveOptions{})

@@ -87,7 +87,7 @@ func (e *engine) summarize(ctx context.Context, c ownedContainer) (providers.Mac
 func (e *engine) listed(c ownedContainer, state container.ContainerState) providers.Machine {
 	m := e.machine(c.ID, c.Created, state, c.owner)
 	m.Group = groupOf(c.Labels, c.owner)
-	describeImage(&m, c.Labels)
+	describeImage(&m, c.ImageID, c.Labels)
 	if c.NetworkSettings != nil {
 		m.Addresses = addresses(container.NetworkMode(c.HostConfig.NetworkMode), c.NetworkSettings.Networks)
 	}
