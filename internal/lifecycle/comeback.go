@@ -72,5 +72,6 @@ func RunsAgainUnchecked(g *autoscaling.Group, i *autoscaling.Instance) bool {
 	isUnchecked := func(b autoscaling.BalancerAttachment) bool {
 		return b.State == autoscaling.AttachmentActive && !b.Checked
 	}
-	return slices.ContainsFunc(i.Balancers, isUnchecked) || Probes(g.For(i)) && !i.ProbeChecked
+	awaitsProbe := Probes(g.For(i)) && !i.ProbeChecked
+	return awaitsProbe || slices.ContainsFunc(i.Balancers, isUnchecked)
 }

@@ -21,7 +21,8 @@ func IsFoundHealthy(platform Platform, i *autoscaling.Instance) bool {
 	passes := func(b autoscaling.BalancerAttachment) bool {
 		return b.Checked && b.Healthy && platform.Pool(b.Provider, b.Pool).HasHealthCheck
 	}
-	return i.ProbeChecked && i.ProbeHealthy || slices.ContainsFunc(i.Balancers, passes)
+	passesProbe := i.ProbeChecked && i.ProbeHealthy
+	return passesProbe || slices.ContainsFunc(i.Balancers, passes)
 }
 
 // awaitsContact reports whether the launch has come to its last step, and nothing but the missing sighting is known against it.

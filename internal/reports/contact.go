@@ -18,13 +18,16 @@ type Contact struct {
 // judge returns whether the instance's launch has to wait for a sighting, and the message that the instance gets.
 func (c Contact) judge(r fsm.Reader, platform lifecycle.Platform, i *autoscaling.Instance) (isUnseen bool, message note.Note) {
 	isListed := !c.IsLost && c.SeenTime >= i.StateTime
-	isSeen := i.State == autoscaling.PendingProceed && (isListed || lifecycle.IsFoundHealthy(platform, i))
-	isUnseen = !isSeen && (i.Unseen() || lifecycle.NeedsContact(r, i))
+	isVouchedFor := isListed || lifecycle.IsFoundHealthy(platform, i)
+	isSeen := i.State == autoscaling.PendingProceed && isVouchedFor
+	needsSighting := i.Unseen() || lifecycle.NeedsContact(r, i)
+	isUnseen = needsSighting && !isSeen
+	isHeldByLoss := isUnseen && c.IsLost
 	message = i.HealthMessage()
 	switch {
-	case isUnseen && c.IsLost && message == "":
+	case isHeldByLoss && message == "":
 		message = note.MachineUnreachable()
-	case message == note.MachineUnreachable() && (!isUnseen || !c.IsLost):
+	case !isHeldByLoss && message == note.MachineUnreachable():
 		message = ""
 	}
 	return isUnseen, message
@@ -33,7 +36,8 @@ func (c Contact) judge(r fsm.Reader, platform lifecycle.Platform, i *autoscaling
 // IsNews reports whether RecordContact has something to write.
 func (c Contact) IsNews(r fsm.Reader, platform lifecycle.Platform, i *autoscaling.Instance) bool {
 	isUnseen, message := c.judge(r, platform, i)
-	return i.State.Launching() && (isUnseen != i.Unseen() || message != i.HealthMessage())
+	differs := isUnseen != i.Unseen() || message != i.HealthMessage()
+	return differs && i.State.Launching()
 }
 
 // RecordContact holds the instance's launch, or lets it go on.

@@ -39,7 +39,8 @@ func (r *rollout) checkImages(ctx context.Context, steps []*step) {
 func (r *rollout) keepingImages(ctx context.Context, steps []*step) (groups []*pb.Group) {
 	keepsImage := func(s *step) bool {
 		c, _ := s.outcome().(*pb.Configuration)
-		return c.GetImage() != "" && (!s.changes() || hasKeepImage(s))
+		resolvesTag := s.changes() && !hasKeepImage(s)
+		return c.GetImage() != "" && !resolvesTag
 	}
 	if slices.ContainsFunc(steps, keepsImage) {
 		groups, _ = r.groups(ctx, "")
