@@ -233,6 +233,22 @@ func TestAGroupThatFailsItsPoolIsNotReady(t *testing.T) {
 	}
 }
 
+func TestAGroupThatFailsItsProbeIsNotReady(t *testing.T) {
+	s := newStory(t)
+	s.want(1)
+	s.Drive()
+	s.alter(func(_ *autoscaling.Group, i *autoscaling.Instance) { i.ProbeChecked = true })
+	g := *s.Group("web")
+	if doubts := Doubts(s.View().Reader, &g, s.Now); len(doubts) > 0 {
+		t.Errorf("without a probe, its old result causes %+v", doubts)
+	}
+	g.HealthCheck.Types = []autoscaling.HealthType{autoscaling.HealthProbe}
+	g.HealthCheck.Probe = &autoscaling.Probe{}
+	if doubts := Doubts(s.View().Reader, &g, s.Now); len(doubts) != 1 || doubts[0].Code != "MACHINE_DOWN" {
+		t.Errorf("the doubts are %+v", doubts)
+	}
+}
+
 func (s *story) openPorts() {
 	for i := range s.View().Instances(s.Group("web").UID) {
 		s.Write(func(tx *fsm.Tx) { reports.RecordOpenPorts(tx, i.Group, i.ID, []int32{8080}) })
