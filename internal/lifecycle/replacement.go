@@ -72,7 +72,7 @@ func removeReplaced(tx *fsm.Tx, i *autoscaling.Instance) {
 	switch {
 	case Suspends(g, autoscaling.ProcessTerminate):
 		AddNote(&a, note.ReplacedStays(replaced.ID))
-	case replaced.Protected && a.Kind == autoscaling.Rebalance:
+	case protectionHolds(g, replaced, &a, tx.Now()):
 		AddNote(&a, note.ReplacedProtected(replaced.ID))
 	case MayHaveTask(tx.Reader, g, replaced) && a.Trigger.Kind == autoscaling.TriggerSystem:
 		AddNote(&a, note.ReplacedMayWork(replaced.ID))
@@ -80,4 +80,20 @@ func removeReplaced(tx *fsm.Tx, i *autoscaling.Instance) {
 		BeginRemoval(tx, g, replaced, &a, reasonForVictim(&a, replaced.ID))
 	}
 	PutActivity(tx, &a)
+}
+
+// protectionHolds reports whether the instance has got a protection that would have kept the activity from replacing it.
+func protectionHolds(g *autoscaling.Group, i *autoscaling.Instance, a *autoscaling.Activity, now autoscaling.Time) bool {
+	isTooOld := i.LifetimeUntil != autoscaling.Never && now >= i.LifetimeUntil
+	switch {
+	case !i.Protected:
+		return false
+	case a.Kind == autoscaling.Rebalance:
+		return true
+	case a.Trigger.Kind == autoscaling.TriggerHealthCheck:
+		return g.KeepProtectedUnhealthy
+	case a.Kind == autoscaling.Remove, isTooOld:
+		return false
+	}
+	return i.ProtectionEnd() == autoscaling.Never
 }
