@@ -37,10 +37,10 @@ type Sighting struct {
 }
 
 // PassesCheck reports whether a pool or the probe finds the instance healthy. That shows its machine running, whatever
-// its provider can see.
+// its provider can see. A machine that has ended is no longer checked, so its last result says nothing.
 func PassesCheck(r fsm.Reader, platform lifecycle.Platform, i *autoscaling.Instance) bool {
 	g := r.Group(i.Group)
-	if g == nil {
+	if g == nil || !i.MachineRunning {
 		return false
 	}
 	isHealthy, _ := checkedHealth(platform, g, i)
@@ -190,5 +190,5 @@ func (d *refreshDecision) awaitContact() *RefreshStep {
 }
 
 func describeUnseen(id autoscaling.InstanceID) string {
-	return fmt.Sprintf("the machine of %s is frozen or unreachable", id)
+	return fmt.Sprintf("the machine of %s is frozen, unreachable or unchecked", id)
 }
