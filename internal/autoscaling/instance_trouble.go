@@ -24,7 +24,8 @@ type Trouble struct {
 	Finish    *Finish `cbor:"113,keyasint,omitempty" level:"6"`
 	ForcedOut bool    `cbor:"114,keyasint,omitempty" level:"6"`
 
-	Unseen bool `cbor:"115,keyasint,omitempty" level:"6"`
+	Unseen  bool `cbor:"115,keyasint,omitempty" level:"6"`
+	Revived bool `cbor:"116,keyasint,omitempty" level:"6"`
 }
 
 // noTrouble is never written.
@@ -84,6 +85,9 @@ func (i *Instance) WithdrawTime() Time { return i.trouble().WithdrawTime }
 
 // Unseen reports whether the launch may end only once the machine is seen running again, or has ended before that.
 func (i *Instance) Unseen() bool { return i.trouble().Unseen }
+
+// Revived reports whether others have started the machine again. It is cleared when each check has had a result since.
+func (i *Instance) Revived() bool { return i.trouble().Revived }
 
 // FailingSince returns since when FailsCheck holds, if it does; 0: that is not known.
 func (i *Instance) FailingSince() Time { return i.trouble().FailingSince }

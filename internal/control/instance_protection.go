@@ -65,6 +65,9 @@ func (o Operations) SetInstanceProtection(tx *fsm.Tx, req SetInstanceProtectionR
 		default:
 			instances[n] = setProtection(tx, i, req, until)
 		}
+		if !instances[n].Protected {
+			o.recordUnprotection(tx, g, i)
+		}
 	}
 	return instances, nil
 }

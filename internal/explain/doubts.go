@@ -87,7 +87,14 @@ func (t *explainer) capacityDoubts(ended map[string]bool) (doubts []Doubt) {
 	if len(doubts) > 0 {
 		return doubts
 	}
-	return []Doubt{{Code: "SHORT", Reason: fmt.Sprintf("%d of the desired capacity of %d serves", serving, g.Desired)}}
+	reason := fmt.Sprintf("%d of the desired capacity of %d serves", serving, g.Desired)
+	for i := range t.Instances(g.UID) {
+		if i.State == autoscaling.InService && !i.Stopped && lifecycle.RunsAgainUnchecked(g, i) {
+			reason += fmt.Sprintf("; the machine of %s runs again, and has not been checked yet", i.ID)
+			break
+		}
+	}
+	return []Doubt{{Code: "SHORT", Reason: reason}}
 }
 
 // versionDoubts names the first instance that stays although it has other content than the group's version.

@@ -12,6 +12,7 @@ import (
 type PoolStatus struct {
 	Key      SetKey
 	Statuses []providers.TargetStatus
+	Time     autoscaling.Time // of the reading
 	// HasHealthCheck is whether the pool checks its targets. If it does, UNKNOWN means
 	// that no check has ended yet. If not, UNKNOWN targets count as healthy.
 	HasHealthCheck bool
@@ -39,7 +40,7 @@ func (p *PoolStatus) Heard(v fsm.View) []Fact {
 			switch b.State {
 			case autoscaling.AttachmentActive:
 				status.Redirected = status.Redirected && v.HasLevel(3)
-				if f := p.opinion(i, b, status); f != nil {
+				if f := p.opinion(v, i, b, status); f != nil {
 					facts = append(facts, f)
 				}
 			case autoscaling.AttachmentDraining:
@@ -54,7 +55,7 @@ func (p *PoolStatus) Heard(v fsm.View) []Fact {
 	return facts
 }
 
-func (p *PoolStatus) opinion(i *autoscaling.Instance, b autoscaling.BalancerAttachment, status providers.TargetStatus) Fact {
+func (p *PoolStatus) opinion(v fsm.View, i *autoscaling.Instance, b autoscaling.BalancerAttachment, status providers.TargetStatus) Fact {
 	healthy := status.Health == providers.TargetHealthy
 	switch {
 	case status.Health == providers.TargetUnknown && p.HasHealthCheck:
@@ -72,7 +73,7 @@ func (p *PoolStatus) opinion(i *autoscaling.Instance, b autoscaling.BalancerAtta
 	if !healthy && r.Message == "" {
 		r.Message = note.PoolFindsUnhealthy(p.Key.Provider, p.Key.Name)
 	}
-	if !r.IsNews(i, b.Checked, b.Healthy, b.Redirected) {
+	if !r.IsNews(i, b.Checked, b.Healthy, b.Redirected) && !r.Confirms(v.Reader, i, p.Time) {
 		return nil
 	}
 	return func(tx *fsm.Tx) { reports.RecordTargetHealth(tx, r) }

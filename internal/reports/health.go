@@ -33,6 +33,14 @@ func (r Health) IsNews(i *autoscaling.Instance, checked, healthy, redirected boo
 		i.HealthMessage() != r.Message
 }
 
+// Confirms reports whether this is a failure that the instance's replacement waits for, although it is no change.
+func (r Health) Confirms(state fsm.Reader, i *autoscaling.Instance, now autoscaling.Time) bool {
+	if r.Healthy || i.State != autoscaling.InService {
+		return false
+	}
+	return lifecycle.NeedsNewFailure(state.Group(i.Group), i, now)
+}
+
 // firstFailingPool returns the first pool that finds the instance unhealthy, or "".
 func firstFailingPool(i *autoscaling.Instance) (provider, pool string) {
 	if b := i.FailingPool(); b != nil {
@@ -49,15 +57,17 @@ func RecordTargetHealth(tx *fsm.Tx, r Health) {
 		return
 	}
 	c := *i
+	confirms := r.Confirms(tx.Reader, i, tx.Now())
 	changed := lifecycle.ChangeBalancer(&c, r.Provider, r.Pool, func(b *autoscaling.BalancerAttachment) bool {
-		if b.State != autoscaling.AttachmentActive || !r.IsNews(i, b.Checked, b.Healthy, b.Redirected) {
+		isNews := confirms || r.IsNews(i, b.Checked, b.Healthy, b.Redirected)
+		if b.State != autoscaling.AttachmentActive || !isNews {
 			return false
 		}
 		b.Checked, b.Healthy, b.Redirected = true, r.Healthy, r.Redirected
 		return true
 	})
 	if changed {
-		trackFailure(tx, &c, i.FailsCheck())
+		trackFailure(tx, &c, i.FailsCheck() && !confirms)
 		recordHealth(tx, &c, r)
 	}
 }
@@ -65,12 +75,16 @@ func RecordTargetHealth(tx *fsm.Tx, r Health) {
 // RecordProbe records what the service's own probe finds.
 func RecordProbe(tx *fsm.Tx, r Health) {
 	i := lifecycle.LiveInstance(tx, r.Group, r.Instance)
-	if i == nil || !r.IsNews(i, i.ProbeChecked, i.ProbeHealthy, i.ProbeRedirected) {
+	if i == nil {
+		return
+	}
+	confirms := r.Confirms(tx.Reader, i, tx.Now())
+	if !confirms && !r.IsNews(i, i.ProbeChecked, i.ProbeHealthy, i.ProbeRedirected) {
 		return
 	}
 	c := *i
 	c.ProbeChecked, c.ProbeHealthy, c.ProbeRedirected = true, r.Healthy, r.Redirected
-	trackFailure(tx, &c, i.FailsCheck())
+	trackFailure(tx, &c, i.FailsCheck() && !confirms)
 	recordHealth(tx, &c, r)
 }
 
@@ -82,7 +96,7 @@ func recordHealth(tx *fsm.Tx, c *autoscaling.Instance, r Health) {
 	putChecked(tx, c)
 }
 
-// trackFailure keeps since when the instance fails a check. failed is whether it did before the change.
+// trackFailure keeps since when the instance fails a check. failed is whether a failure from before the change goes on counting.
 func trackFailure(tx *fsm.Tx, c *autoscaling.Instance, failed bool) {
 	if c.FailsCheck() == failed || !tx.HasLevel2() {
 		return

@@ -52,38 +52,16 @@ func forgetChecks(tx *fsm.Tx, c *autoscaling.Instance) {
 		c.Balancers[n].Healthy = false
 	}
 	trackFailure(tx, c, failed)
-	c.ChangeTrouble(func(t *autoscaling.Trouble) { t.HealthMessage = note.RunsAgainUnchecked() })
+	c.ChangeTrouble(func(t *autoscaling.Trouble) {
+		t.HealthMessage = ""
+		t.Revived = tx.HasLevel(6)
+	})
 	endUnchecked(tx, c)
 }
 
-// endUnchecked drops the message of a machine that runs again, once no check is outstanding.
+// endUnchecked drops the mark of a machine that runs again, once no check is outstanding.
 func endUnchecked(tx *fsm.Tx, c *autoscaling.Instance) {
-	if c.HealthMessage() == note.RunsAgainUnchecked() && !lifecycle.RunsAgainUnchecked(tx.Group(c.Group), c) {
-		c.ChangeTrouble(func(t *autoscaling.Trouble) { t.HealthMessage = "" })
-	}
-}
-
-// StaleFailures returns the instances that may yet come back after a resume, and have last failed the pool.
-func StaleFailures(r fsm.Reader, group autoscaling.UID, provider, pool string, now autoscaling.Time) (ids []autoscaling.InstanceID) {
-	g := r.Group(group)
-	if g == nil || now >= lifecycle.ComebackEnd(g) {
-		return nil
-	}
-	for i := range r.Instances(group) {
-		failing := i.FailingPool()
-		failsPool := failing != nil && failing.Provider == provider && failing.Pool == pool
-		if failsPool && i.State == autoscaling.InService && i.MachineRunning && lifecycle.MayComeBack(g, i, now) != nil {
-			ids = append(ids, i.ID)
-		}
-	}
-	return ids
-}
-
-// RecordPoolUnread drops such failures while the pool's status cannot be read. The boot that they are from may be over.
-func RecordPoolUnread(tx *fsm.Tx, group autoscaling.UID, provider, pool string) {
-	for _, id := range StaleFailures(tx.Reader, group, provider, pool, tx.Now()) {
-		c := *tx.Instance(group, id)
-		forgetChecks(tx, &c)
-		lifecycle.PutInstance(tx, &c)
+	if c.Revived() && !lifecycle.RunsAgainUnchecked(tx.Group(c.Group), c) {
+		c.ChangeTrouble(func(t *autoscaling.Trouble) { t.Revived = false })
 	}
 }

@@ -4,10 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/reports"
 )
 
 // lookAtPool schedules the next reading of a pool's status: after WaitInterval if an
@@ -64,9 +62,6 @@ func (t *term) readPool(ctx context.Context, s *set) {
 			if err == nil && ctx.Err() == nil {
 				t.heardOf(s, began, statuses)
 			}
-			if err != nil {
-				t.reportUnread(s)
-			}
 			if s.again {
 				t.readPool(ctx, s)
 				return
@@ -80,7 +75,7 @@ func (t *term) readPool(ctx context.Context, s *set) {
 func (t *term) heardOf(s *set, began time.Time, statuses []providers.TargetStatus) {
 	drains := s.whole.Drains()
 	status := plan.PoolStatus{
-		Key: s.key, Statuses: s.whole.WithRejected(statuses, s.partial),
+		Key: s.key, Statuses: s.whole.WithRejected(statuses, s.partial), Time: t.Now(),
 		HasHealthCheck: t.Operations.Platform.Pool(s.key.Provider, s.key.Name).HasHealthCheck,
 		Drains:         func(instance string) bool { return began.After(s.written) && drains(instance) },
 		Masker:         t.masker(),
@@ -119,16 +114,6 @@ func (t *term) readPools(ctx context.Context, provider string) {
 	for key, s := range t.sets {
 		if key.Kind == plan.Pool && key.Provider == provider {
 			t.readPool(ctx, s)
-		}
-	}
-}
-
-// reportUnread keeps an old result of the pool from ending a machine that was booting then.
-func (t *term) reportUnread(s *set) {
-	r := t.State.View().Reader
-	for group := range s.shares {
-		if len(reports.StaleFailures(r, group, s.key.Provider, s.key.Name, t.Now())) > 0 {
-			t.reporter.report(fact{apply: func(tx *fsm.Tx) { reports.RecordPoolUnread(tx, group, s.key.Provider, s.key.Name) }})
 		}
 	}
 }

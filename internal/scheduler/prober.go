@@ -174,17 +174,18 @@ func (p *prober) check(ctx context.Context, w *probed) {
 	healthy := w.passes >= cmp.Or(config.HealthyThreshold, autoscaling.DefaultHealthyThreshold)
 	unhealthy := w.failures >= cmp.Or(config.UnhealthyThreshold, autoscaling.DefaultUnhealthyThreshold)
 	p.mu.Unlock()
-	i := p.t.State.View().Instance(w.group, w.id)
+	view := p.t.State.View()
+	i := view.Instance(w.group, w.id)
 	if i == nil || (!healthy && !unhealthy) {
 		return
 	}
 	r := reports.Health{Group: w.group, Instance: w.id, Healthy: healthy}
-	r.Redirected = redirected && p.t.State.View().HasLevel(3)
+	r.Redirected = redirected && view.HasLevel(3)
 	if !healthy {
 		err = p.t.masker().Failure(i, err)
 		r.Message = note.ProbesFailed(cmp.Or(config.UnhealthyThreshold, autoscaling.DefaultUnhealthyThreshold), err)
 	}
-	if !r.IsNews(i, i.ProbeChecked, i.ProbeHealthy, i.ProbeRedirected) {
+	if !r.IsNews(i, i.ProbeChecked, i.ProbeHealthy, i.ProbeRedirected) && !r.Confirms(view.Reader, i, p.t.Now()) {
 		return
 	}
 	p.t.reporter.report(fact{apply: func(tx *fsm.Tx) { reports.RecordProbe(tx, r) }})

@@ -121,7 +121,10 @@ func (w *work) drawOutage() func() {
 		set = func(bool) {}
 	case 1:
 		set = func(isDown bool) {
-			w.balancer.set(func() { w.balancer.statusErr = map[bool]error{true: errors.New("connection refused")}[isDown] })
+			w.balancer.set(func() {
+				w.balancer.statusErr = map[bool]error{true: errors.New("connection refused")}[isDown]
+				w.balancer.err = w.balancer.statusErr
+			})
 		}
 	default:
 		set = func(isDown bool) {

@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -143,6 +144,113 @@ func TestProxmoxOutageDoesNotUseUpTheTimeToComeBack(t *testing.T) {
 	}
 }
 
+func TestProxmoxFailureFromTheBootEndsNoMachine(t *testing.T) {
+	for name, hideRecovery := range map[string]func(*pveFixture, autoscaling.UID, *proxmoxtest.VM){
+		"a new leader cannot write the pool": func(f *pveFixture, _ autoscaling.UID, v *proxmoxtest.VM) {
+			f.balancer.set(func() { f.balancer.err = errors.New("connection refused") })
+			f.failOver()
+			f.setHealth(v, providers.TargetHealthy)
+		},
+		"the pool has no result": func(f *pveFixture, _ autoscaling.UID, v *proxmoxtest.VM) {
+			f.setHealth(v, providers.TargetUnknown)
+		},
+		"health checks are suspended": func(f *pveFixture, g autoscaling.UID, v *proxmoxtest.VM) {
+			f.suspend(g, autoscaling.ProcessHealthCheck)
+			f.setHealth(v, providers.TargetHealthy)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onProxmox(t, func(t *testing.T, f *pveFixture) {
+				g, v := f.shutDownForWork(withCheckedPool)
+				f.startAgain(v)
+				f.resumeWeb()
+				time.Sleep(2 * time.Minute)
+				hideRecovery(f, g, v)
+				time.Sleep(30 * time.Minute)
+				f.balancer.set(func() { f.balancer.err = nil })
+				f.setHealth(v, providers.TargetHealthy)
+				time.Sleep(10 * time.Minute)
+				if !f.stillRuns(v) || !f.isReady(g) || f.launched(g) != 1 {
+					t.Fatalf("the machine does not serve\n%s", f.dump())
+				}
+			})
+		})
+	}
+}
+
+func (f *pveFixture) setProtected(id autoscaling.InstanceID, isProtected bool) {
+	f.must(func(tx *fsm.Tx) error {
+		request := control.SetInstanceProtectionRequest{Group: webGroup, Instances: []string{string(id)}, Protected: isProtected}
+		_, err := f.ops.SetInstanceProtection(tx, request)
+		return err
+	})
+}
+
+func TestProxmoxMachineThatOnlyItsProtectionHasKeptMayComeBack(t *testing.T) {
+	onProxmox(t, func(t *testing.T, f *pveFixture) {
+		g, v := f.shutDownForWork(func(s *autoscaling.GroupSpec) { s.KeepProtectedUnhealthy = true })
+		id := f.instances(g)[0].ID
+		f.setProtected(id, true)
+		f.resumeWeb()
+		time.Sleep(time.Hour)
+		f.startAgain(v)
+		f.setProtected(id, false)
+		time.Sleep(30 * time.Minute)
+		if !f.stillRuns(v) || !f.isReady(g) || f.launched(g) != 1 {
+			t.Fatalf("the machine does not serve\n%s", f.dump())
+		}
+	})
+}
+
+func TestProxmoxProtectionHoldsAgainstAReplacementThatIsUnderWay(t *testing.T) {
+	for name, replace := range map[string]func(*pveFixture, *proxmoxtest.VM){
+		"unhealthy": func(f *pveFixture, v *proxmoxtest.VM) { f.setHealth(v, providers.TargetUnhealthy) },
+		"outdated": func(f *pveFixture, _ *proxmoxtest.VM) {
+			f.editApp(func(t *autoscaling.Template) { t.UserData = "#cloud-config" })
+			f.must(func(tx *fsm.Tx) error {
+				_, err := f.ops.RefreshGroup(tx, control.RefreshGroupRequest{Name: webGroup, Fast: true})
+				return err
+			})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onProxmox(t, func(t *testing.T, f *pveFixture) {
+				g := f.group("web", 1, func(s *autoscaling.GroupSpec) {
+					withCheckedPool(s)
+					s.Maintenance = autoscaling.Maintenance{MinHealthyPercent: 100, MaxHealthyPercent: 200}
+					s.KeepProtectedUnhealthy = true
+				})
+				f.serves(g, 1)
+				id := f.instances(g)[0].ID
+				var v *proxmoxtest.VM
+				f.With(func(c *pveCluster) {
+					v = c.Machines()[0]
+					c.CloneTime = 4 * time.Minute
+				})
+				replace(f, v)
+				f.eventually(10*time.Minute, "a successor launches", func() bool { return f.launched(g) == 2 })
+				f.setProtected(id, true)
+				time.Sleep(time.Hour)
+				if !f.stillRuns(v) || f.launched(g) != 2 || f.View().Group(g).Refresh.Runs() {
+					t.Fatalf("the group has not come to rest with the protected machine\n%s", f.dump())
+				}
+			})
+		})
+	}
+}
+
+func TestProxmoxRefreshIgnoresTheLastPassOfAMachineThatIsOff(t *testing.T) {
+	onProxmox(t, func(_ *testing.T, f *pveFixture) {
+		g := f.bakesOne()
+		f.suspend(g, autoscaling.ProcessReplaceUnhealthy)
+		f.With(func(c *pveCluster) { c.AsRoot("qmshutdown", c.Machines()[0]) })
+		f.eventually(time.Hour, "it goes back", func() bool { return !f.View().Group(g).Refresh.Advances() })
+		if f.View().Group(g).Refresh.Is(autoscaling.RefreshSuccessful) {
+			f.t.Errorf("the refresh has succeeded\n%s", f.dump())
+		}
+	})
+}
+
 func TestProxmoxGroupIsNotReadyWhileItsPoolFailsAMachineThatRunsAgain(t *testing.T) {
 	for _, suspended := range [][]autoscaling.Process{nil, {autoscaling.ProcessHealthCheck}} {
 		onProxmox(t, func(t *testing.T, f *pveFixture) {
@@ -233,18 +341,24 @@ func TestProxmoxRefreshNeedsAMachineToPassAfterItsStart(t *testing.T) {
 	}
 }
 
+// bakesOne returns a group of one whose refresh has begun to bake.
+func (f *pveFixture) bakesOne() autoscaling.UID {
+	g := f.group("web", 1, func(s *autoscaling.GroupSpec) {
+		withCheckedPool(s)
+		withBakeTime(5 * time.Minute)(s)
+	})
+	f.serves(g, 1)
+	f.editApp(func(t *autoscaling.Template) { t.UserData = "#cloud-config" })
+	f.refreshWeb()
+	f.eventually(time.Hour, "it bakes", func() bool {
+		return f.View().Group(g).Refresh.Is(autoscaling.RefreshBaking) && len(f.instances(g)) == 1
+	})
+	return g
+}
+
 func restartDuringBake(t *testing.T, health providers.TargetHealth) {
 	onProxmox(t, func(_ *testing.T, f *pveFixture) {
-		g := f.group("web", 1, func(s *autoscaling.GroupSpec) {
-			withCheckedPool(s)
-			withBakeTime(5 * time.Minute)(s)
-		})
-		f.serves(g, 1)
-		f.editApp(func(t *autoscaling.Template) { t.UserData = "#cloud-config" })
-		f.refreshWeb()
-		f.eventually(time.Hour, "it bakes", func() bool {
-			return f.View().Group(g).Refresh.Is(autoscaling.RefreshBaking) && len(f.instances(g)) == 1
-		})
+		g := f.bakesOne()
 		v := f.shutDown(g)
 		f.setHealth(v, health)
 		f.startAgain(v)

@@ -17,13 +17,22 @@ type verdict struct {
 // judgeHealth returns what the instance's health should be, by what provider, balancers
 // and probe last reported. A machine that does not run is unhealthy at once; the other
 // sources count after the grace period. A report by a caller stands until a caller
-// reports the instance as healthy.
+// reports the instance as healthy. While HEALTH_CHECK is suspended, an instance can only recover.
 func judgeHealth(g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) verdict {
 	is := verdict{i.Health, i.UnhealthySource(), i.UnhealthyReason()}
+	found := judgeReports(g, i, is, now)
+	recovers := is.Health == autoscaling.HealthUnhealthy && found.Health == autoscaling.HealthHealthy
+	if lifecycle.Suspends(g, autoscaling.ProcessHealthCheck) && !recovers {
+		return is
+	}
+	return found
+}
+
+func judgeReports(g *autoscaling.Group, i *autoscaling.Instance, is verdict, now autoscaling.Time) verdict {
 	switch {
 	case i.State != autoscaling.InService && i.State != autoscaling.Standby:
 		return is
-	case lifecycle.Suspends(g, autoscaling.ProcessHealthCheck), lifecycle.HasDoneTask(g, i):
+	case lifecycle.HasDoneTask(g, i):
 		return is
 	case !i.MachineRunning:
 		return verdict{autoscaling.HealthUnhealthy, autoscaling.SourceProvider, i.HealthMessage()}

@@ -18,8 +18,5 @@ var (
 // MachineUnreachable is why a launch waits for a machine that has started, and may not have ended.
 var MachineUnreachable = define("MACHINE_UNREACHABLE", "the machine is frozen or unreachable")
 
-// RunsAgainUnchecked is the health message of an instance whose machine others have started again, until its checks have a result.
-var RunsAgainUnchecked = define("RUNS_AGAIN_UNCHECKED", "the machine runs again, and has not been checked yet")
-
 // MachineFinished is MachineEnded for a program that exited with status 0, which is no failure.
 var MachineFinished = define("MACHINE_FINISHED", "the machine ended[: {message}]")

@@ -28,6 +28,8 @@ var (
 		"if none of their machines runs, say so with 'asctl host lost HOST --fenced'")
 	MayComeBack = define("MAY_COME_BACK", "the group has just been resumed, so its machines have until {until} to start and pass "+
 		"their checks; `asctl instance remove` replaces one now")
+	AwaitsNewFailure = define("AWAITS_NEW_FAILURE", "its check has had no result since its time to come back, and the last one may be "+
+		"from its boot; `asctl instance remove` replaces it now")
 	RecoveryYields  = define("RECOVERY_YIELDS", "groups that have lost all their instances are served first")
 	CanaryIsWatched = define("CANARY_IS_WATCHED", "it is the canary of a refresh")
 	WarmMakesRoom   = define("WARM_MAKES_ROOM", "instances of a warm pool have to leave to free capacity")
