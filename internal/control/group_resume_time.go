@@ -22,23 +22,10 @@ func (o Operations) recordResume(tx *fsm.Tx, was, g *autoscaling.Group) {
 	}
 }
 
-// recordUnprotection does the same for an unhealthy instance that only its protection has kept.
-func (o Operations) recordUnprotection(tx *fsm.Tx, g *autoscaling.Group, was *autoscaling.Instance) {
-	wasKept := g.KeepProtectedUnhealthy && was.Protected && was.Health == autoscaling.HealthUnhealthy
-	if !wasKept || g.HostGroup != nil || !o.isRevivable(g, was) || !tx.HasLevel(6) {
-		return
-	}
-	tx.ChangeGroup(g.UID, func(g *autoscaling.Group) bool {
-		g.ResumeTime = tx.Now()
-		return true
-	})
-}
-
-// endsHold reports whether a pause ends, or a suspension or a setting that keeps unhealthy instances. Others may remain.
+// endsHold reports whether a pause ends, or a suspension that keeps unhealthy instances. Others may remain.
 func endsHold(was, g *autoscaling.Group) bool {
 	holds := []autoscaling.Process{autoscaling.ProcessHealthCheck, autoscaling.ProcessReplaceUnhealthy, autoscaling.ProcessTerminate}
 	ends := func(p autoscaling.Process) bool { return lifecycle.Suspends(was, p) && !lifecycle.Suspends(g, p) }
 	isResumed := was.State == autoscaling.GroupPaused && g.State != autoscaling.GroupPaused
-	keepsFewer := was.KeepProtectedUnhealthy && !g.KeepProtectedUnhealthy
-	return isResumed || keepsFewer || slices.ContainsFunc(holds, ends)
+	return isResumed || slices.ContainsFunc(holds, ends)
 }

@@ -40,7 +40,7 @@ func (o Operations) SetInstanceProtection(tx *fsm.Tx, req SetInstanceProtectionR
 	}
 	var replaced map[autoscaling.InstanceID]bool
 	if until != 0 {
-		replaced = replacedDespiteProtection(tx.Reader, g.UID)
+		replaced = lifecycle.ReplacedDespiteProtection(tx.Reader, g.UID)
 	}
 	for n, i := range instances {
 		startsTask := until != 0 && i.NextProtectionExpiry() == autoscaling.Never
@@ -58,15 +58,12 @@ func (o Operations) SetInstanceProtection(tx *fsm.Tx, req SetInstanceProtectionR
 		case until != 0 && !startsTask && isPastRenewals(i, tx.Now()):
 			return nil, instanceError(g, i, autoscaling.WrongState,
 				"has been due to leave for 48 hours, and leaves when its present protection ends")
-		case req.BySelf && !req.Protected && i.Protected && i.SelfProtectedUntil == 0:
+		case req.BySelf && !req.Protected && i.IsProtectedByOthers() && i.SelfProtectedUntil == 0:
 			return nil, instanceError(g, i, autoscaling.PermissionDenied, "did not set its protection, and cannot end it")
 		case req.BySelf:
 			instances[n] = setOwnProtection(tx, i, until)
 		default:
 			instances[n] = setProtection(tx, i, req, until)
-		}
-		if !instances[n].Protected {
-			o.recordUnprotection(tx, g, i)
 		}
 	}
 	return instances, nil
@@ -92,23 +89,6 @@ func protectionEnd(tx *fsm.Tx, req SetInstanceProtectionRequest) (autoscaling.Ti
 		return 0, err
 	}
 	return tx.Now().Add(*req.ExpireAfter), nil
-}
-
-// replacedDespiteProtection returns the instances that leave when their replacements serve, even if they are protected
-// meanwhile. A worker must not start a job on the promise of such a protection.
-func replacedDespiteProtection(r fsm.Reader, group autoscaling.UID) map[autoscaling.InstanceID]bool {
-	replaced := map[autoscaling.InstanceID]bool{}
-	for i := range r.ReplacingInstances(group) {
-		if a := r.Activity(i.Activity); a != nil && a.Kind != autoscaling.Rebalance && lifecycle.EndsPredecessor(i) {
-			replaced[i.Replaces] = true
-		}
-	}
-	for a := range r.RunningActivities(group) {
-		for _, i := range lifecycle.WaitingVictims(r, a) {
-			replaced[i.ID] = true
-		}
-	}
-	return replaced
 }
 
 // setOwnProtection protects the instance until a time, or ends its own protection if that is 0. Workers do so for every

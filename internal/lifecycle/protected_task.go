@@ -44,6 +44,23 @@ func IsNextToLeave(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, 
 	return isSettled && NewReplacer(r, g, now, ForAge).Decide(i).Order != Wait
 }
 
+// ReplacedDespiteProtection returns the instances that leave when their replacements serve, even if they get a
+// protection with an expiry meanwhile. A worker must not start a job on the promise of such a protection.
+func ReplacedDespiteProtection(r fsm.Reader, group autoscaling.UID) map[autoscaling.InstanceID]bool {
+	replaced := map[autoscaling.InstanceID]bool{}
+	for i := range r.ReplacingInstances(group) {
+		if a := r.Activity(i.Activity); a != nil && a.Kind != autoscaling.Rebalance && EndsPredecessor(i) {
+			replaced[i.Replaces] = true
+		}
+	}
+	for a := range r.RunningActivities(group) {
+		for _, i := range WaitingVictims(r, a) {
+			replaced[i.ID] = true
+		}
+	}
+	return replaced
+}
+
 // IsLeftoverCanary reports whether the instance is a canary of a refresh that has ended or turned back.
 func IsLeftoverCanary(g *autoscaling.Group, i *autoscaling.Instance) bool {
 	if !i.Canary {

@@ -72,7 +72,7 @@ func removeReplaced(tx *fsm.Tx, i *autoscaling.Instance) {
 	switch {
 	case Suspends(g, autoscaling.ProcessTerminate):
 		AddNote(&a, note.ReplacedStays(replaced.ID))
-	case protectionHolds(g, replaced, &a, tx.Now()):
+	case protectionHolds(tx.Reader, replaced, &a, tx.Now()):
 		AddNote(&a, note.ReplacedProtected(replaced.ID))
 	case MayHaveTask(tx.Reader, g, replaced) && a.Trigger.Kind == autoscaling.TriggerSystem:
 		AddNote(&a, note.ReplacedMayWork(replaced.ID))
@@ -82,18 +82,21 @@ func removeReplaced(tx *fsm.Tx, i *autoscaling.Instance) {
 	PutActivity(tx, &a)
 }
 
-// protectionHolds reports whether the instance has got a protection that would have kept the activity from replacing it.
-func protectionHolds(g *autoscaling.Group, i *autoscaling.Instance, a *autoscaling.Activity, now autoscaling.Time) bool {
+// protectionHolds reports whether the instance has a protection that would keep the activity from choosing it now. It must
+// not hold against a cause that would choose it again, or the replacements would never end.
+func protectionHolds(r fsm.Reader, i *autoscaling.Instance, a *autoscaling.Activity, now autoscaling.Time) bool {
+	h := r.Host(i.Provider, i.Host)
+	isForcedOff := h != nil && h.Drains(i, now)
 	isTooOld := i.LifetimeUntil != autoscaling.Never && now >= i.LifetimeUntil
 	switch {
-	case !i.Protected:
+	case !i.Protected, isForcedOff, a.Kind == autoscaling.Remove:
 		return false
 	case a.Kind == autoscaling.Rebalance:
 		return true
-	case a.Trigger.Kind == autoscaling.TriggerHealthCheck:
-		return g.KeepProtectedUnhealthy
-	case a.Kind == autoscaling.Remove, isTooOld:
-		return false
+	case a.Trigger.Kind == autoscaling.TriggerHealthCheck && i.Health == autoscaling.HealthUnhealthy:
+		return r.Group(i.Group).KeepProtectedUnhealthy
+	case isTooOld:
+		return i.HasProtectedTask()
 	}
-	return i.ProtectionEnd() == autoscaling.Never
+	return true
 }

@@ -186,20 +186,19 @@ func (f *pveFixture) setProtected(id autoscaling.InstanceID, isProtected bool) {
 	})
 }
 
-func TestProxmoxMachineThatOnlyItsProtectionHasKeptMayComeBack(t *testing.T) {
-	onProxmox(t, func(t *testing.T, f *pveFixture) {
-		g, v := f.shutDownForWork(func(s *autoscaling.GroupSpec) { s.KeepProtectedUnhealthy = true })
-		id := f.instances(g)[0].ID
-		f.setProtected(id, true)
-		f.resumeWeb()
-		time.Sleep(time.Hour)
-		f.startAgain(v)
-		f.setProtected(id, false)
-		time.Sleep(30 * time.Minute)
-		if !f.stillRuns(v) || !f.isReady(g) || f.launched(g) != 1 {
-			t.Fatalf("the machine does not serve\n%s", f.dump())
-		}
+// servesWithSlowClones returns a group of one that launches first, and its machine.
+func (f *pveFixture) servesWithSlowClones(change func(*autoscaling.GroupSpec)) (g autoscaling.UID, v *proxmoxtest.VM) {
+	g = f.group("web", 1, func(s *autoscaling.GroupSpec) {
+		withCheckedPool(s)
+		s.Maintenance = autoscaling.Maintenance{MinHealthyPercent: 100, MaxHealthyPercent: 200}
+		change(s)
 	})
+	f.serves(g, 1)
+	f.With(func(c *pveCluster) {
+		v = c.Machines()[0]
+		c.CloneTime = 4 * time.Minute
+	})
+	return g, v
 }
 
 func TestProxmoxProtectionHoldsAgainstAReplacementThatIsUnderWay(t *testing.T) {
@@ -215,18 +214,8 @@ func TestProxmoxProtectionHoldsAgainstAReplacementThatIsUnderWay(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			onProxmox(t, func(t *testing.T, f *pveFixture) {
-				g := f.group("web", 1, func(s *autoscaling.GroupSpec) {
-					withCheckedPool(s)
-					s.Maintenance = autoscaling.Maintenance{MinHealthyPercent: 100, MaxHealthyPercent: 200}
-					s.KeepProtectedUnhealthy = true
-				})
-				f.serves(g, 1)
+				g, v := f.servesWithSlowClones(func(s *autoscaling.GroupSpec) { s.KeepProtectedUnhealthy = true })
 				id := f.instances(g)[0].ID
-				var v *proxmoxtest.VM
-				f.With(func(c *pveCluster) {
-					v = c.Machines()[0]
-					c.CloneTime = 4 * time.Minute
-				})
 				replace(f, v)
 				f.eventually(10*time.Minute, "a successor launches", func() bool { return f.launched(g) == 2 })
 				f.setProtected(id, true)
@@ -237,6 +226,20 @@ func TestProxmoxProtectionHoldsAgainstAReplacementThatIsUnderWay(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestProxmoxProtectedMachineThatRecoversOutlastsItsSuccessor(t *testing.T) {
+	onProxmox(t, func(t *testing.T, f *pveFixture) {
+		g, v := f.servesWithSlowClones(func(*autoscaling.GroupSpec) {})
+		f.setProtected(f.instances(g)[0].ID, true)
+		f.setHealth(v, providers.TargetUnhealthy)
+		f.eventually(10*time.Minute, "a successor launches", func() bool { return f.launched(g) == 2 })
+		f.setHealth(v, providers.TargetHealthy)
+		time.Sleep(time.Hour)
+		if !f.stillRuns(v) || f.launched(g) != 2 {
+			t.Fatalf("the group has not come to rest with the protected machine\n%s", f.dump())
+		}
+	})
 }
 
 func TestProxmoxRefreshIgnoresTheLastPassOfAMachineThatIsOff(t *testing.T) {
