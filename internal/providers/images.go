@@ -56,7 +56,7 @@ type ResolvedImage struct {
 // nothing.
 //
 // LocalImages returns the id of the image that a launch on the host would get, or "" if the host lacks it. It also
-// returns the ImageID of each of the machines that runs.
+// returns the ImageID of each of the machines that exists.
 type ImageResolver interface {
 	ResolveImage(ctx context.Context, host string, spec MachineSpec) (ResolvedImage, error)
 	TagHasMoved(ctx context.Context, host string, spec MachineSpec) (bool, error)

@@ -18,12 +18,13 @@ type localUse struct {
 	ran      string // without machines, the id of the image that a task has run
 }
 
-// localUsesOf returns the instances in service with the version's content, by host. For a task, its job stands in.
+// localUsesOf returns the serving and the parked instances with the version's content, by host. For a task, its job stands in.
 func localUsesOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) map[string]localUse {
 	uses := map[string]localUse{}
 	hasContent := lifecycle.MatchVersion(r, v.Digest)
 	for i := range r.Instances(g.UID) {
-		if i.State == autoscaling.InService && hasContent.Matches(i) {
+		isUsed := i.State == autoscaling.InService || i.State == autoscaling.Warmed
+		if isUsed && hasContent.Matches(i) {
 			uses[i.Host] = localUse{machines: append(uses[i.Host].machines, i.MachineID)}
 		}
 	}

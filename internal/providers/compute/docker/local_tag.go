@@ -34,7 +34,7 @@ func (e *engine) idOfNextImage(ctx context.Context, spec providers.MachineSpec) 
 }
 
 func (e *engine) imagesOf(ctx context.Context, containers []string) (ids []string, _ error) {
-	listed, err := e.client().ContainerList(ctx, client.ContainerListOptions{Filters: client.Filters{}.Add("id", containers...)})
+	listed, err := e.client().ContainerList(ctx, client.ContainerListOptions{All: true, Filters: client.Filters{}.Add("id", containers...)})
 	if err != nil {
 		return nil, e.failed(err, "list containers")
 	}
