@@ -10,6 +10,7 @@ import (
 	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/cmd/asctl/resource"
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -34,6 +35,7 @@ func (p *project) finish(ctx context.Context, refreshes *rollout) error {
 		if p.Flags.Wait {
 			p.NameFinishing(ctx, g)
 		}
+		p.warnOfEmptyService(g, refreshes)
 		if warning := g.Refresh.GetWatchWarning(); warning != "" && refreshes.started(g) {
 			p.Note("warning: service %s: %s", output.Last(g.Name), warning)
 		}
@@ -45,6 +47,23 @@ func (p *project) finish(ctx context.Context, refreshes *rollout) error {
 	p.Note("project %s %s", p.model.Name, state)
 	p.noteSites(ctx)
 	return nil
+}
+
+// warnOfEmptyService says what "ready" does not show of a service at size 0. Tasks and queue workers have their own trials.
+func (p *project) warnOfEmptyService(g *pb.Group, refreshes *rollout) {
+	s := p.plan.Turn(output.Last(g.Name))
+	isEmpty := s != nil && g.GetDesiredCapacity() == 0 && g.GetMaxSize() > 0
+	if !isEmpty || s.Once || len(s.Sources) > 0 && apply.IsWorker(g) {
+		return
+	}
+	hasHadNoCanary := g.Refresh.GetMessage() == note.RefreshNothingServes().String() && refreshes.started(g)
+	switch {
+	case len(g.Balancers) > 0 && !s.ScalesToZero():
+		p.Note("warning: service %s has no container, and no request starts one: give it a minSize of 1, or scaleToZero", s.Name)
+	case s.IsNew(), hasHadNoCanary:
+		p.Note("warning: service %s has no container, so this version has not been tried; to start one: %s",
+			s.Name, resource.CommandOn(g.Name, "group set-desired", "1", "--wait"))
+	}
 }
 
 // noteSites says where visitors reach the project. The API has no pool's address. A certificate means HTTPS.

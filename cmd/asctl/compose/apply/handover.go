@@ -108,7 +108,7 @@ func (p *planner) addHandover(g *pb.Group, moving []route, balancers []*pb.Group
 
 // wake makes an heir that scales to zero start a container at its turn. Asleep, it is ready even if none can start.
 func (t *Turn) wake(group string) {
-	scalesToZero := t.Group.GetScaleToZero().GetIdleTime().AsDuration() > 0 && t.Group.GetMaxSize() > 0
+	scalesToZero := t.ScalesToZero() && t.Group.GetMaxSize() > 0
 	size := max(t.had.GetDesiredCapacity(), t.Group.GetDesiredCapacity(), t.Group.GetMinSize())
 	isWoken := slices.ContainsFunc(t.Afterwards, func(patch Patch) bool { return patch.Group.DesiredCapacity != nil })
 	if scalesToZero && size == 0 && !isWoken {

@@ -79,7 +79,10 @@ func (s *service) translateGroup() {
 	if g.MaxSize == nil {
 		g.MaxSize = proto.Int32(max(replicas, g.GetMinSize()))
 	}
-	if g.MinSize == nil && g.ScaleToZero != nil {
+	if g.ScaleToZero != nil && g.ScaleToZero.IdleTime == nil {
+		s.warn(at("x-as", "group", "scaleToZero"), "it has no effect without an idleTime, such as 10m")
+	}
+	if g.MinSize == nil && s.ScalesToZero() {
 		g.MinSize = proto.Int32(0)
 	}
 	if g.MinSize == nil {
@@ -92,6 +95,9 @@ func (s *service) translateGroup() {
 	s.translateBalancer()
 	s.notePublished()
 }
+
+// ScalesToZero reports whether the service sleeps without requests.
+func (s *Service) ScalesToZero() bool { return s.Group.GetScaleToZero().GetIdleTime().AsDuration() > 0 }
 
 const maxGroupSize = 1_000_000
 

@@ -56,7 +56,7 @@ func (s *service) getsNames() bool {
 	switch {
 	case s.Once || slices.Contains(s.GroupPaths, "service_names"):
 		return false
-	case s.Group.ScaleToZero != nil:
+	case s.ScalesToZero():
 		s.warn(at("x-as", "group", "scaleToZero"), "a service with scaleToZero has no name: only its pool can wake it")
 		return false
 	}
