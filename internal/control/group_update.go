@@ -99,6 +99,9 @@ func (o Operations) applySpec(tx *fsm.Tx, was *autoscaling.Group, g autoscaling.
 	followNamedVersion(tx, &g, versionsOf(tx.Reader, was))
 	keepProgramSettings(tx, was, &g)
 	o.recordResume(tx, was, &g)
+	if hasNewCheck(was, &g) && tx.HasLevel(6) {
+		g.CheckChangeTime = tx.Now()
+	}
 	if !reflect.DeepEqual(g.WarmPool, was.WarmPool) {
 		g.WarmFailures, g.WarmError, g.WarmRetryTime = 0, "", 0
 	}
@@ -114,6 +117,17 @@ func (o Operations) applySpec(tx *fsm.Tx, was *autoscaling.Group, g autoscaling.
 	requestRulesAgain(tx, was, &g)
 	lifecycle.RemoveOldLaunches(tx, g.UID, lifecycle.Portion)
 	return activity, nil
+}
+
+// hasNewCheck reports whether g has a probe or a health path about which earlier results say nothing.
+func hasNewCheck(was, g *autoscaling.Group) bool {
+	hasNewPath := func(b autoscaling.BalancerRef) bool {
+		checksAlike := func(old autoscaling.BalancerRef) bool { return old.SameTarget(b) && old.HealthPath == b.HealthPath }
+		return b.HealthPath != "" && !slices.ContainsFunc(was.Balancers, checksAlike)
+	}
+	keepsProbe := lifecycle.Probes(was) && reflect.DeepEqual(was.HealthCheck.Probe, g.HealthCheck.Probe)
+	hasNewProbe := lifecycle.Probes(g) && !keepsProbe
+	return hasNewProbe || slices.ContainsFunc(g.Balancers, hasNewPath)
 }
 
 // refuseNewDesired returns why an update may not change desired to the value; nil: it may. Unless

@@ -42,6 +42,9 @@ func Doubts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) []Doubt {
 	if len(start) == 0 {
 		start = t.returnDoubts()
 	}
+	if len(start) == 0 {
+		start = t.newCheckDoubts()
+	}
 	return slices.Concat(t.backupDoubts(), t.loopDoubts(), t.capacityDoubts(nil), t.poolDoubts(), t.portDoubts(), t.versionDoubts(), start)
 }
 

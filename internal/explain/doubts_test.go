@@ -279,3 +279,29 @@ func TestAClosedPortIsNeverAcceptedOfAVersionThatHasListened(t *testing.T) {
 	s.alter(func(_ *autoscaling.Group, i *autoscaling.Instance) { i.SetNaming(nil) }) // like its successor
 	s.wantDoubts("MACHINE_DOWN PORT_CLOSED")
 }
+
+func TestANewCheckIsADoubtUntilItCouldHaveFailed(t *testing.T) {
+	s := newServingStory(t)
+	s.Write(func(tx *fsm.Tx) { tx.RaiseStateLevel(6, "test") })
+	setProbe := func(probe *autoscaling.Probe, types ...autoscaling.HealthType) {
+		s.Advance(time.Second)
+		s.MustDo(func(tx *fsm.Tx) error {
+			_, err := s.Ops.UpdateGroup(tx, controltest.EditGroup(tx.Reader, control.GroupName{Namespace: "default", ID: "web"},
+				func(g *autoscaling.GroupSpec) {
+					g.HealthCheck.Probe = probe
+					g.HealthCheck.Types = append(types, autoscaling.HealthProvider)
+				}))
+			return err
+		})
+	}
+	s.Advance(time.Hour)
+	for _, path := range []string{"/up", "/healthz"} {
+		setProbe(&autoscaling.Probe{HTTPPath: path}, autoscaling.HealthProbe)
+		s.Advance(30 * time.Second)
+		s.wantDoubts("UNPROVEN", "health check has changed")
+		s.Advance(10 * time.Second)
+		s.wantDoubts("")
+	}
+	setProbe(nil)
+	s.wantDoubts("")
+}

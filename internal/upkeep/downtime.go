@@ -22,7 +22,7 @@ func PostponeWaits(r fsm.Reader, by time.Duration) iter.Seq[func(*fsm.Tx)] {
 				return
 			}
 			for i := range r.LiveRecords(g.UID) {
-				waits := i.Deadline != 0 || i.ProtectedUntil != 0 || i.SelfProtectedUntil != 0 || runsCommand(i)
+				waits := i.Deadline != 0 || i.NextProtectionExpiry() != 0 || runsCommand(i)
 				if waits && !yield(func(tx *fsm.Tx) { tx.PutInstance(postponeInstance(i, by, tx.Now())) }) {
 					return
 				}
@@ -63,12 +63,16 @@ func postponeGroup(g *autoscaling.Group, by time.Duration) *autoscaling.Group {
 	if g.Refresh.Runs() && g.Refresh.FrozenTime == 0 { // a frozen one makes up for the whole time when it continues
 		g = postponeRefresh(g, by)
 	}
-	if g.ResumeTime != autoscaling.Never {
-		c := *g
-		c.ResumeTime = c.ResumeTime.Add(by)
-		g = &c
+	if g.ResumeTime == autoscaling.Never && g.CheckChangeTime == autoscaling.Never {
+		return g
 	}
-	return g
+	c := *g
+	for _, t := range []*autoscaling.Time{&c.ResumeTime, &c.CheckChangeTime} {
+		if *t != autoscaling.Never {
+			*t = t.Add(by)
+		}
+	}
+	return &c
 }
 
 // postponeRefresh keeps an outage from counting as bake time, as a missing approval or as a stall.

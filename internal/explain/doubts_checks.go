@@ -1,0 +1,45 @@
+package explain
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+// poolFailureTime is how long a pool with default settings may take to get a new check, and to fail a target by it.
+const poolFailureTime = 10 * time.Second
+
+// newCheckDoubts is for a group that has just got another check. Until that has had the time to fail, the results of its
+// instances are those of the former one. An instance that has entered service since has passed it.
+func (t *explainer) newCheckDoubts() (doubts []Doubt) {
+	g := t.group
+	if g.CheckChangeTime == autoscaling.Never || t.now >= g.CheckChangeTime.Add(timeToFail(g)) {
+		return nil
+	}
+	for i := range t.Instances(g.UID) {
+		switch keepsFormerCheck := g.KeptBy(i.Configuration, i.Version) != nil; {
+		case !t.serves(i), keepsFormerCheck:
+		case i.StateTime > g.CheckChangeTime:
+			return nil
+		default:
+			doubts = []Doubt{{Code: "UNPROVEN", Reason: "its health check has changed, and may still fail"}}
+		}
+	}
+	return doubts
+}
+
+// timeToFail returns how long the group's slowest check takes to fail an instance that responds wrongly, or not at all.
+func timeToFail(g *autoscaling.Group) (longest time.Duration) {
+	for _, b := range g.Balancers {
+		longest = max(longest, poolFailureTime+b.HealthTimeout)
+	}
+	if p := g.HealthCheck.Probe; lifecycle.Probes(g) {
+		timeout := cmp.Or(p.Timeout, autoscaling.DefaultProbeTimeout)
+		round := max(cmp.Or(p.Interval, autoscaling.DefaultProbeInterval), timeout)
+		rounds := cmp.Or(p.UnhealthyThreshold, autoscaling.DefaultUnhealthyThreshold)
+		longest = max(longest, round*time.Duration(rounds)+timeout+time.Second)
+	}
+	return longest
+}
