@@ -19,7 +19,7 @@ func (w *composeWorld) runHookJob(tx *fsm.Tx, g *autoscaling.Group, j *autoscali
 		controltest.Answer(tx, w.Operations(), j)
 		return
 	case j.Step == autoscaling.StepCreate:
-		lifecycle.BindJob(tx, g.UID, j.ID, lifecycle.InstanceForJob(tx.Reader, j), string(j.ID))
+		lifecycle.BindJob(tx, g.UID, j.ID, lifecycle.InstanceForJob(tx.Reader, j, tx.Now()), string(j.ID))
 		return
 	case j.State != autoscaling.InService:
 		reports.RecordMachineRunning(tx, reports.Machine{Group: g.UID, Instance: j.ID})

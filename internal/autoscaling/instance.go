@@ -79,7 +79,7 @@ type Instance struct {
 	Attempts  int32 `cbor:"27,keyasint,omitempty"`
 	Protected bool  `cbor:"17,keyasint,omitempty"`
 	Entrusted bool  `cbor:"19,keyasint,omitempty"`
-	// OnlySelfProtected is set if only the instance's own protection makes it Protected. State level 2.
+	// OnlySelfProtected is set if only the instance's own protection, or that of its jobs, makes it Protected. State level 2.
 	OnlySelfProtected bool `cbor:"67,keyasint,omitempty" level:"2"`
 	// Served is set once the instance has reached IN_SERVICE.
 	Served bool `cbor:"28,keyasint,omitempty"`

@@ -2,8 +2,8 @@ package autoscaling
 
 import "time"
 
-// An instance can have two protections from scale-in: its own, and one that other callers set. They are kept apart so
-// that an instance can neither lift nor shorten the other one. Instance.Protected is set while it has either.
+// An instance can have three protections from scale-in: its own, that of the jobs in it, and one that other callers set. They
+// are kept apart so that an instance can neither lift nor shorten the others. Instance.Protected is set while it has any.
 
 // MaxProtection is the longest expire_after of a protection.
 const MaxProtection = 48 * time.Hour
@@ -16,7 +16,7 @@ func ValidateProtection(protected bool, expireAfter time.Duration) error {
 	return checkRange("expire_after", expireAfter, time.Second, MaxProtection)
 }
 
-// IsProtectedByOthers reports whether the instance has a protection besides its own.
+// IsProtectedByOthers reports whether the instance has a protection besides its own and that of its jobs.
 func (i *Instance) IsProtectedByOthers() bool { return i.Protected && !i.OnlySelfProtected }
 
 // HasProtectedTask reports whether the instance's program may be in a task, for which it has a protection with an
@@ -33,7 +33,7 @@ func (i *Instance) ProtectionEnd() Time {
 	if i.IsProtectedByOthers() && i.ProtectedUntil == Never {
 		return Never
 	}
-	return max(i.ProtectedUntil, i.SelfProtectedUntil)
+	return max(i.ProtectedUntil, i.SelfProtectedUntil, i.JobsUntil())
 }
 
 // Protect replaces the protection that others set. If until is 0, it has no end.
@@ -41,39 +41,55 @@ func (i *Instance) Protect(until Time) {
 	i.Protected, i.OnlySelfProtected, i.ProtectedUntil = true, false, until
 }
 
-// Unprotect ends both protections.
+// Unprotect ends all protections.
 func (i *Instance) Unprotect() {
 	i.Protected, i.OnlySelfProtected, i.ProtectedUntil, i.SelfProtectedUntil = false, false, Never, Never
+	i.ProtectForJobs(Never)
 }
 
 // ProtectSelf replaces the instance's own protection.
 func (i *Instance) ProtectSelf(until Time) {
-	i.OnlySelfProtected = !i.IsProtectedByOthers()
-	i.Protected, i.SelfProtectedUntil = true, until
+	i.SelfProtectedUntil = until
+	i.markProtected(i.IsProtectedByOthers())
 }
 
 // UnprotectSelf ends the instance's own protection.
-func (i *Instance) UnprotectSelf() {
-	i.Protected = i.IsProtectedByOthers()
-	i.OnlySelfProtected, i.SelfProtectedUntil = false, Never
+func (i *Instance) UnprotectSelf() { i.ProtectSelf(Never) }
+
+// ProtectForJobs replaces the protection of the jobs in the instance. Never ends it.
+func (i *Instance) ProtectForJobs(until Time) {
+	if until != i.JobsUntil() {
+		i.ChangeTrouble(func(t *Trouble) { t.JobsUntil = until })
+	}
+	i.markProtected(i.IsProtectedByOthers())
 }
 
-// NextProtectionExpiry returns when the first of the two protections expires; 0: neither does.
+func (i *Instance) markProtected(isByOthers bool) {
+	isFromInside := i.SelfProtectedUntil != Never || i.JobsUntil() != Never
+	i.Protected = isByOthers || isFromInside
+	i.OnlySelfProtected = isFromInside && !isByOthers
+}
+
+// NextProtectionExpiry returns when the first of the protections expires; 0: none does.
 func (i *Instance) NextProtectionExpiry() Time {
-	return Earliest(i.ProtectedUntil, i.SelfProtectedUntil)
+	return Earliest(Earliest(i.ProtectedUntil, i.SelfProtectedUntil), i.JobsUntil())
 }
 
 // ExpireProtections ends the protections whose time is over. It reports whether there were any.
 func (i *Instance) ExpireProtections(now Time) bool {
-	own, others := i.SelfProtectedUntil != Never && i.SelfProtectedUntil <= now, i.ProtectedUntil != Never && i.ProtectedUntil <= now
-	if own {
+	isOver := func(until Time) bool { return until != Never && until <= now }
+	hasAny := isOver(i.NextProtectionExpiry())
+	if isOver(i.SelfProtectedUntil) {
 		i.UnprotectSelf()
 	}
-	if others {
-		i.Protected = i.SelfProtectedUntil != Never
-		i.OnlySelfProtected, i.ProtectedUntil = i.Protected, Never
+	if isOver(i.JobsUntil()) {
+		i.ProtectForJobs(Never)
 	}
-	return own || others
+	if isOver(i.ProtectedUntil) {
+		i.ProtectedUntil = Never
+		i.markProtected(false)
+	}
+	return hasAny
 }
 
 // The rate limit of an instance's events about protections that expire.

@@ -26,6 +26,8 @@ type Trouble struct {
 
 	Unseen  bool `cbor:"115,keyasint,omitempty" level:"6"`
 	Revived bool `cbor:"116,keyasint,omitempty" level:"6"`
+
+	JobsUntil Time `cbor:"117,keyasint,omitempty" time:"deadline" level:"6"`
 }
 
 // noTrouble is never written.
@@ -88,6 +90,9 @@ func (i *Instance) Unseen() bool { return i.trouble().Unseen }
 
 // Revived reports whether others have started the machine again. It is cleared when each check has had a result since.
 func (i *Instance) Revived() bool { return i.trouble().Revived }
+
+// JobsUntil returns until when jobs that run in the instance protect it, or Never.
+func (i *Instance) JobsUntil() Time { return i.trouble().JobsUntil }
 
 // FailingSince returns since when FailsCheck holds, if it does; 0: that is not known.
 func (i *Instance) FailingSince() Time { return i.trouble().FailingSince }

@@ -56,11 +56,14 @@ func IsStalled(r fsm.Reader, g *autoscaling.Group) bool {
 }
 
 // MaySleep reports whether a group may sleep once it is idle. One that could not be woken does not. Neither does one with
-// a protected instance, which would serve requests that then wake nothing.
+// a protected instance, which would serve requests that then wake nothing, or one whose backup may need its instance.
 func (o Operations) MaySleep(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool {
 	needed := []autoscaling.Process{autoscaling.ProcessTerminate, autoscaling.ProcessLaunch, autoscaling.ProcessLoadBalancer}
 	isSuspended := func(p autoscaling.Process) bool { return lifecycle.Suspends(g, p) }
 	if !CountsIdleTime(g) || slices.ContainsFunc(needed, isSuspended) || hasOpenWindow(r, g, now) {
+		return false
+	}
+	if lifecycle.RunningBackup(r, g) != nil {
 		return false
 	}
 	for i := range r.Instances(g.UID) {

@@ -55,6 +55,8 @@ func (t *explainer) currentState(i *autoscaling.Instance) {
 	case !i.Protected:
 	case end == autoscaling.Never:
 		t.add(Present, "it is protected from scale-in", 0)
+	case end == i.JobsUntil():
+		t.add(Present, "it is protected from scale-in while a job runs in it", 0)
 	case i.OnlySelfProtected:
 		t.add(Present, "it has protected itself from scale-in until "+formatTime(end), end)
 	default:

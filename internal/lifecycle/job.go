@@ -102,6 +102,7 @@ func EndJob(tx *fsm.Tx, j *autoscaling.Instance, result autoscaling.JobState, re
 	default:
 		PutInstance(tx, &c)
 	}
+	releaseInstance(tx, &c)
 }
 
 // ExitJob records that the command of a job has ended with the code.
@@ -134,6 +135,7 @@ func DoubtJobs(tx *fsm.Tx, group autoscaling.UID) {
 		c := *j
 		setJobResult(tx, &c, autoscaling.JobUnknown, note.JobRestored())
 		PutInstance(tx, &c)
+		releaseInstance(tx, &c)
 	}
 }
 

@@ -28,17 +28,60 @@ func StartJobInInstance(
 // InstanceForJob returns the newest instance in service that the job may run in, or nil. The right to run the job was
 // checked for its configuration, and an instance of another one may have other secrets. A hook's job runs only in
 // the instance that waits for it.
-func InstanceForJob(r fsm.Reader, j *autoscaling.Instance) *autoscaling.Instance {
+func InstanceForJob(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) *autoscaling.Instance {
 	if j.Job.Hook != nil {
 		return r.Instance(j.Group, j.Job.Hook.Instance)
 	}
 	for i := range r.NewestInstances(j.Group) {
-		serves := i.State == autoscaling.InService && i.MachineRunning && !i.HostLost
-		if serves && i.Configuration == j.Configuration && i.Provider == j.Provider {
+		if i.Configuration == j.Configuration && i.Provider == j.Provider && takesJob(r, i, now) {
 			return i
 		}
 	}
 	return nil
+}
+
+// takesJob reports whether the instance serves, and a protection could keep it until a job has ended.
+func takesJob(r fsm.Reader, i *autoscaling.Instance, now autoscaling.Time) bool {
+	if i.State != autoscaling.InService || !i.MachineRunning || i.HostLost {
+		return false
+	}
+	if i.HasProtectedTask() || !r.HasLevel(6) {
+		return true
+	}
+	g := r.Group(i.Group)
+	return !IsNextToLeave(r, g, i, now) && !StopsForVolumes(r, g, i) && !ReplacedDespiteProtection(r, g.UID)[i.ID]
+}
+
+// JobIn returns an unfinished job that runs in the instance, or nil. A hook's job holds its instance by the hook.
+func JobIn(r fsm.Reader, i *autoscaling.Instance) *autoscaling.Instance {
+	for j := range r.Jobs(i.Group) {
+		if j.Job.Instance == i.ID && j.Job.Hook == nil && j.Job.Result == "" {
+			return j
+		}
+	}
+	return nil
+}
+
+// protectForJob protects the instance like a worker with a task. The job ends before the expiry, unless it takes longer than
+// any protection lasts.
+func protectForJob(tx *fsm.Tx, j *autoscaling.Instance) {
+	until := max(j.LaunchDeadline, tx.Now()).Add(j.Job.Spec.TimeoutOrDefault())
+	until = min(until, tx.Now().Add(autoscaling.MaxProtection))
+	tx.ChangeInstance(j.Group, j.Job.Instance, func(i *autoscaling.Instance) bool {
+		i.ProtectForJobs(max(until, i.JobsUntil()))
+		return true
+	})
+}
+
+// releaseInstance ends that protection if the job that has just ended was the last one in its instance.
+func releaseInstance(tx *fsm.Tx, ended *autoscaling.Instance) {
+	i := LiveInstance(tx, ended.Group, ended.Job.Instance)
+	if i == nil || i.JobsUntil() == autoscaling.Never || JobIn(tx.Reader, i) != nil {
+		return
+	}
+	c := *i
+	c.ProtectForJobs(autoscaling.Never)
+	tx.PutInstance(&c)
 }
 
 // CommandOnHost returns a backup or a job in an instance that the group runs on the host, or nil.
@@ -51,10 +94,15 @@ func CommandOnHost(r fsm.Reader, group autoscaling.UID, h *autoscaling.Host) *au
 	return nil
 }
 
-// BindJob records the command that the provider has prepared in the instance. The job never gets another one.
+// BindJob records the command that the provider has prepared in the instance. The job never gets another one. If the
+// instance has begun to leave meanwhile, nothing is recorded, and the command never starts.
 func BindJob(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID, in *autoscaling.Instance, command string) {
 	j := LiveInstance(tx, group, id)
 	if j == nil || j.Step != autoscaling.StepCreate {
+		return
+	}
+	protects := j.Job.Hook == nil && tx.HasLevel(6)
+	if now := LiveInstance(tx, group, in.ID); protects && (now == nil || !takesJob(tx.Reader, now, tx.Now())) {
 		return
 	}
 	c := *j
@@ -66,6 +114,9 @@ func BindJob(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID, in *a
 		job.Instance = in.ID
 		job.Host = in.Host
 	})
+	if protects {
+		protectForJob(tx, &c)
+	}
 	FinishStep(tx, &c, "")
 }
 

@@ -13,6 +13,8 @@ func ObstacleToRestart(r fsm.Reader, g *autoscaling.Group) (autoscaling.Instance
 		switch {
 		case Suspends(g, autoscaling.ProcessTerminate):
 			why = note.TheProcessIsSuspended(autoscaling.ProcessTerminate).String()
+		case i.JobsUntil() != autoscaling.Never:
+			why = "a job runs in it"
 		case i.Protected:
 			why = "it is protected"
 		case i.State == autoscaling.Standby, i.Origin == autoscaling.OriginAttached:

@@ -39,7 +39,7 @@ func CommandOf(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) Comm
 	switch {
 	case j.Step == autoscaling.StepCreate:
 		c.configuration = r.Configuration(j.Configuration).ID
-		c.Instance = lifecycle.InstanceForJob(r, j)
+		c.Instance = lifecycle.InstanceForJob(r, j, now)
 		if c.Instance != nil {
 			c.Action = CreateCommand
 		}

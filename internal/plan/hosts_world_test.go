@@ -204,7 +204,7 @@ func imageIn(r fsm.Reader, i *autoscaling.Instance) string {
 func (w *hostWorld) answer(tx *fsm.Tx, i *autoscaling.Instance) {
 	h := tx.Host(i.Provider, i.Host)
 	if i.RunsInInstance() {
-		h = tx.Host(i.Provider, lifecycle.InstanceForJob(tx.Reader, i).Host)
+		h = tx.Host(i.Provider, lifecycle.InstanceForJob(tx.Reader, i, tx.Now()).Host)
 	}
 	onBrokenHost := h.IsBought() && imageIn(tx.Reader, tx.FindInstance(autoscaling.InstanceID(h.ID))) == "runs-nothing"
 	crashes := onBrokenHost || imageIn(tx.Reader, i) == "crashes" || tx.Group(i.Group).ID == w.failing

@@ -113,6 +113,10 @@ func adaptInstance(c adaptClock, was *autoscaling.Instance) *autoscaling.Instanc
 	changed = c.limit(&i.RetryTime, lifecycle.MaxEffectRetry) || changed
 	changed = c.limit(&i.ProtectedUntil, autoscaling.MaxProtection) || changed
 	changed = c.limit(&i.SelfProtectedUntil, autoscaling.MaxProtection) || changed
+	if until := i.JobsUntil(); c.limit(&until, autoscaling.MaxProtection) {
+		i.ChangeTrouble(func(t *autoscaling.Trouble) { t.JobsUntil = until })
+		changed = true
+	}
 	if i.InstanceSpec != nil && i.IsBackup() {
 		if run := *i.Job.Backup; c.limit(&run.StopDeadline, lifecycle.MaxBackupStop) {
 			i.ChangeJob(func(job *autoscaling.Job) { job.Backup = &run })

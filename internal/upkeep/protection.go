@@ -38,7 +38,7 @@ func ExpireProtection(tx *fsm.Tx, group autoscaling.UID, id autoscaling.Instance
 	case !i.Protected && (isAwaited(tx.Reader, g, &i) || ofOthers && i.AllowProtectionEvent(tx.Now())):
 		message = note.ProtectionExpired(was.ProtectionEnd())
 	case i.Protected && ofOthers && i.AllowProtectionEvent(tx.Now()):
-		message = note.ProtectionExpired(was.ProtectedUntil, i.SelfProtectedUntil)
+		message = note.ProtectionExpired(was.ProtectedUntil, i.ProtectionEnd())
 	}
 	tx.PutInstance(&i)
 	if message != "" {

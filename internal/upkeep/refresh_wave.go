@@ -151,11 +151,18 @@ func (d *refreshDecision) describeBlock() note.Note {
 	case !d.steady, d.remaining == 0: // with nothing to replace, maintenance is not in the way
 		return note.RefreshWaitsForDesired(g.LastLaunchError)
 	case len(d.victims) == 0 && len(d.protected) > 0 && !d.obstacle.Is(lifecycle.ByRemovals):
-		return note.RefreshWaitsForProtection(d.protected[0].ID)
+		return describeProtection(d.r, d.protected[0])
 	}
 	if d.obstacle.Is(^(lifecycle.BySurge | lifecycle.ByWeight | lifecycle.ByReplacement)) {
 		return note.RefreshWaitsForRoom(d.obstacle.Why)
 	}
 	least, most := g.HealthyPercents()
 	return note.RefreshWaitsForRoom(note.RefreshLacksSurge(least, most))
+}
+
+func describeProtection(r fsm.Reader, i *autoscaling.Instance) note.Note {
+	if j := lifecycle.JobIn(r, i); j != nil && i.JobsUntil() != autoscaling.Never {
+		return note.RefreshWaitsForProtection(i.ID, j.ID)
+	}
+	return note.RefreshWaitsForProtection(i.ID)
 }

@@ -22,7 +22,7 @@ func TestJobsRunInTheInstanceOfAnExclusiveGroup(t *testing.T) {
 	w.jobsHaveCodeAndOutput()
 	w.commandsAreStopped()
 	w.taskSurvivesItsLeader()
-	w.deployEndsTheCommand()
+	w.deployWaitsForTheCommand()
 }
 
 // startDatabaseBox starts the exclusive group db, whose container has the programs of BusyBox.
@@ -131,10 +131,12 @@ func (w *world) taskSurvivesItsLeader() {
 	w.awaitOutput("working\n[AS: the output may be incomplete]", "job", "logs", first.name())
 }
 
-func (w *world) deployEndsTheCommand() {
+func (w *world) deployWaitsForTheCommand() {
 	w.asctl("job", "run", "db", "--in-instance", "--detach", "--", "sleep", "777")
 	running := w.awaitJob("RUNNING")
 	w.asctl("group", "refresh", "db", "--all")
+	w.awaitOutput("it runs job "+filepath.Base(running.Name), "group", "get", "db")
+	w.asctl("instance", "unprotect", "db/"+running.Instance)
 	w.awaitOutput("left service while the command ran", "job", "get", running.name())
 	w.wantJob(0, "anew", "--", "/busybox", "echo", "anew")
 	w.asctl("group", "delete", "db", "--force", "--yes", "--wait")
