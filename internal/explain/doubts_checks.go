@@ -1,7 +1,6 @@
 package explain
 
 import (
-	"cmp"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -36,10 +35,8 @@ func timeToFail(g *autoscaling.Group) (longest time.Duration) {
 		longest = max(longest, poolFailureTime+b.HealthTimeout)
 	}
 	if p := g.HealthCheck.Probe; lifecycle.Probes(g) {
-		timeout := cmp.Or(p.Timeout, autoscaling.DefaultProbeTimeout)
-		round := max(cmp.Or(p.Interval, autoscaling.DefaultProbeInterval), timeout)
-		rounds := cmp.Or(p.UnhealthyThreshold, autoscaling.DefaultUnhealthyThreshold)
-		longest = max(longest, round*time.Duration(rounds)+timeout+time.Second)
+		round := max(p.Interval, p.Timeout)
+		longest = max(longest, round*time.Duration(p.UnhealthyThreshold)+p.Timeout+time.Second)
 	}
 	return longest
 }

@@ -296,7 +296,10 @@ func TestANewCheckIsADoubtUntilItCouldHaveFailed(t *testing.T) {
 	}
 	s.Advance(time.Hour)
 	for _, path := range []string{"/up", "/healthz"} {
-		setProbe(&autoscaling.Probe{HTTPPath: path}, autoscaling.HealthProbe)
+		probe := autoscaling.Probe{HTTPPath: path, Interval: 10 * time.Second, Timeout: 2 * time.Second}
+		probe.UnhealthyThreshold = 3
+		probe.HealthyThreshold = 1
+		setProbe(&probe, autoscaling.HealthProbe)
 		s.Advance(30 * time.Second)
 		s.wantDoubts("UNPROVEN", "health check has changed")
 		s.Advance(10 * time.Second)

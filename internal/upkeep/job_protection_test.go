@@ -8,6 +8,7 @@ import (
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/reports"
 )
 
 // startJob requests a job in an instance, and binds it as the leader does if one takes it.
@@ -21,6 +22,7 @@ func (d deployment) startJob() (id autoscaling.InstanceID) {
 		id = j.ID
 		if i := lifecycle.InstanceForJob(tx.Reader, j, tx.Now()); i != nil {
 			lifecycle.BindJob(tx, j.Group, j.ID, i, "command")
+			reports.RecordMachineRunning(tx, reports.Machine{Group: j.Group, Instance: j.ID})
 		}
 		return nil
 	})
@@ -68,8 +70,9 @@ func TestWorkerDoesNotEndTheProtectionOfAJob(t *testing.T) {
 
 func TestJobDoesNotStartInAnInstanceThatIsBeingReplaced(t *testing.T) {
 	d := newWorkers(t, 1, 1)
-	d.run(slowStart)
+	d.run(slowStart + "; advance 1m")
 	d.wantReason(d.refresh(true, true), "")
+	d.run("drive")
 	id := d.startJob()
 	if j := d.View().Instance(d.Group("web").UID, id); j == nil || j.Job.Instance != "" {
 		t.Errorf("the job is %+v", j)
