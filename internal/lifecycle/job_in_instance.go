@@ -55,7 +55,8 @@ func takesJob(r fsm.Reader, i *autoscaling.Instance, now autoscaling.Time) bool 
 // JobIn returns an unfinished job that runs in the instance, or nil. A hook's job holds its instance by the hook.
 func JobIn(r fsm.Reader, i *autoscaling.Instance) *autoscaling.Instance {
 	for j := range r.Jobs(i.Group) {
-		if j.Job.Instance == i.ID && j.Job.Hook == nil && j.Job.Result == "" {
+		protects := j.Job.Hook == nil && !j.IsBackup()
+		if protects && j.Job.Instance == i.ID && j.Job.Result == "" {
 			return j
 		}
 	}

@@ -7,15 +7,14 @@ import (
 )
 
 // ObstacleToRestart returns an instance of the group that must not stop, or would get no successor, and why; or nothing.
+// A job in an instance is left to the caller, which may wait for it.
 func ObstacleToRestart(r fsm.Reader, g *autoscaling.Group) (autoscaling.InstanceID, string) {
 	for i := range r.Instances(g.UID) {
 		why := DescribeLaunchHold(g).String()
 		switch {
 		case Suspends(g, autoscaling.ProcessTerminate):
 			why = note.TheProcessIsSuspended(autoscaling.ProcessTerminate).String()
-		case i.JobsUntil() != autoscaling.Never:
-			why = "a job runs in it"
-		case i.Protected:
+		case i.IsProtectedByOthers(), i.SelfProtectedUntil != autoscaling.Never:
 			why = "it is protected"
 		case i.State == autoscaling.Standby, i.Origin == autoscaling.OriginAttached:
 			why = "it is attached or on standby"

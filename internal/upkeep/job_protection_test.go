@@ -9,6 +9,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/reports"
+	"github.com/asctl/as/internal/volumes/backups"
 )
 
 // startJob requests a job in an instance, and binds it as the leader does if one takes it.
@@ -76,5 +77,16 @@ func TestJobDoesNotStartInAnInstanceThatIsBeingReplaced(t *testing.T) {
 	id := d.startJob()
 	if j := d.View().Instance(d.Group("web").UID, id); j == nil || j.Job.Instance != "" {
 		t.Errorf("the job is %+v", j)
+	}
+}
+
+func TestJobIsNoObstacleToABackupThatWaitsForIt(t *testing.T) {
+	d := newWorkers(t, 1, 1)
+	d.startJob()
+	if _, why := lifecycle.ObstacleToRestart(d.View().Reader, d.Group("web")); why != "" {
+		t.Errorf("the backup would fail, since %s", why)
+	}
+	if !(backups.Run{Group: d.Group("web").UID}).HasOtherJob(d.View().Reader) {
+		t.Error("the backup would not wait")
 	}
 }

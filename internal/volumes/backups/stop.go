@@ -45,7 +45,10 @@ func CanRestart(r fsm.Reader, i *autoscaling.Instance) bool {
 
 // HasOtherJob reports whether a stop would end a job of the group, or of its hooks.
 func (run Run) HasOtherJob(r fsm.Reader) bool {
-	isOther := func(j *autoscaling.Instance) bool { return j.ID != run.ID && j.JobState() == autoscaling.JobRunning }
+	isOther := func(j *autoscaling.Instance) bool {
+		isStarting := j.Job.Instance != "" && j.JobState() == autoscaling.JobPending
+		return j.ID != run.ID && (isStarting || j.JobState() == autoscaling.JobRunning)
+	}
 	return slices.ContainsFunc(slices.Collect(r.Jobs(run.Group)), isOther) || lifecycle.AwaitsHookJob(r, run.Group)
 }
 

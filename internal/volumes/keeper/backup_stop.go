@@ -60,6 +60,8 @@ func (b *backupJob) keepAll(ctx context.Context, volumes []backups.Volume, snaps
 	return nil
 }
 
+var errOtherJob = errors.New("a stop would end another job of the group: give the backup another time with `backup.cron`")
+
 // stop begins the stop once that harms nothing. For an instance that it replaces, it makes sure of the image.
 func (b *backupJob) stop(ctx context.Context, volumes []backups.Volume) error {
 	r := b.t.State.View().Reader
@@ -72,7 +74,7 @@ func (b *backupJob) stop(ctx context.Context, volumes []backups.Volume) error {
 	defer cancel()
 	_ = b.await(waiting, func(r fsm.Reader) bool { return !b.AwaitsInstance(r) }) // Stop has the error
 	if b.await(waiting, func(r fsm.Reader) bool { return !b.HasOtherJob(r) }) != nil {
-		return errors.New("a stop would end another job of the group: give the backup another time with `backup.cron`")
+		return errOtherJob
 	}
 	if why := b.t.awaitIdle(waiting, func(why note.Note) { b.progress.Store(why) }, b.Group); why != "" {
 		return fmt.Errorf("a stop could end a task, since %s: give the backup another time with `backup.cron`", why)
@@ -81,6 +83,9 @@ func (b *backupJob) stop(ctx context.Context, volumes []backups.Volume) error {
 	b.progress.Store(note.BackupStops(b.ID))
 	b.time = time.Time{} // the data is that of the stop
 	return b.t.Write(ctx, func(tx *fsm.Tx) error {
+		if b.HasOtherJob(tx.Reader) {
+			return errOtherJob
+		}
 		if g := tx.Group(b.Group); g != nil {
 			if err := b.t.Operations.CheckBackupStop(tx.Reader, g); err != nil {
 				return err
