@@ -24,6 +24,7 @@ func releaseSteps() []step {
 		{"an emptied volume after the migrations", 1, aside(drawVolume, dropSchema)},
 		{"--remove-orphans during a migration", 1, aside(plain, duringMigration(dropTask))},
 		{"a database's deploy during a migration", 1, aside(plain, duringMigration(newTag))},
+		{"a deploy during a job in the container", 1, aside(plain, deployDuringJob)},
 		{"a value of .env in x-as", 1, aside(plain, useHook)},
 		{"post_start and pre_stop", 1, aside(plain, useHookKeys)},
 		{"several services of one build", 1, repeatBuild},
