@@ -93,8 +93,9 @@ func protectionHolds(r fsm.Reader, i *autoscaling.Instance, a *autoscaling.Activ
 		return false
 	case a.Kind == autoscaling.Rebalance:
 		return true
-	case a.Trigger.Kind == autoscaling.TriggerHealthCheck && i.Health == autoscaling.HealthUnhealthy:
-		return r.Group(i.Group).KeepProtectedUnhealthy
+	case a.Trigger.Kind == autoscaling.TriggerHealthCheck:
+		worksAgain := i.Health != autoscaling.HealthUnhealthy && i.HasProtectedTask()
+		return worksAgain || r.Group(i.Group).KeepProtectedUnhealthy
 	case isTooOld:
 		return i.HasProtectedTask()
 	}

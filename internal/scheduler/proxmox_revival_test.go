@@ -178,9 +178,10 @@ func TestProxmoxFailureFromTheBootEndsNoMachine(t *testing.T) {
 	}
 }
 
-func (f *pveFixture) setProtected(id autoscaling.InstanceID, isProtected bool) {
+// protectFor protects an instance for a time, or without an end if that is nil.
+func (f *pveFixture) protectFor(id autoscaling.InstanceID, lasts *time.Duration) {
 	f.must(func(tx *fsm.Tx) error {
-		request := control.SetInstanceProtectionRequest{Group: webGroup, Instances: []string{string(id)}, Protected: isProtected}
+		request := control.SetInstanceProtectionRequest{Group: webGroup, Instances: []string{string(id)}, Protected: true, ExpireAfter: lasts}
 		_, err := f.ops.SetInstanceProtection(tx, request)
 		return err
 	})
@@ -218,7 +219,7 @@ func TestProxmoxProtectionHoldsAgainstAReplacementThatIsUnderWay(t *testing.T) {
 				id := f.instances(g)[0].ID
 				replace(f, v)
 				f.eventually(10*time.Minute, "a successor launches", func() bool { return f.launched(g) == 2 })
-				f.setProtected(id, true)
+				f.protectFor(id, nil)
 				time.Sleep(time.Hour)
 				if !f.stillRuns(v) || f.launched(g) != 2 || f.View().Group(g).Refresh.Runs() {
 					t.Fatalf("the group has not come to rest with the protected machine\n%s", f.dump())
@@ -228,10 +229,10 @@ func TestProxmoxProtectionHoldsAgainstAReplacementThatIsUnderWay(t *testing.T) {
 	}
 }
 
-func TestProxmoxProtectedMachineThatRecoversOutlastsItsSuccessor(t *testing.T) {
+func TestProxmoxProtectedWorkerThatRecoversOutlastsItsSuccessor(t *testing.T) {
 	onProxmox(t, func(t *testing.T, f *pveFixture) {
 		g, v := f.servesWithSlowClones(func(*autoscaling.GroupSpec) {})
-		f.setProtected(f.instances(g)[0].ID, true)
+		f.protectFor(f.instances(g)[0].ID, new(2*time.Hour))
 		f.setHealth(v, providers.TargetUnhealthy)
 		f.eventually(10*time.Minute, "a successor launches", func() bool { return f.launched(g) == 2 })
 		f.setHealth(v, providers.TargetHealthy)
