@@ -4,6 +4,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/upkeep"
 )
 
@@ -143,9 +144,13 @@ func wordsBelowDesired(reason string) conditionWords {
 
 func unprotectCommand(r fsm.Reader, g *autoscaling.Group) string {
 	for i := range r.Instances(g.UID) {
-		if i.Protected && i.State == autoscaling.InService {
-			return "instance unprotect GROUP/" + string(i.ID)
+		if !i.Protected || i.State != autoscaling.InService {
+			continue
 		}
+		if j := lifecycle.JobIn(r, i); j != nil {
+			return "job get GROUP/" + string(j.ID)
+		}
+		return "instance unprotect GROUP/" + string(i.ID)
 	}
 	return "instance list GROUP"
 }

@@ -83,6 +83,11 @@ func remedyForOrder(g *autoscaling.Group, why note.Note) remedy {
 	if p := firstValue(why, note.ProcessHeld("", ""), note.TheProcessIsSuspended("")); p != "" {
 		return remedy{command: asctl(g.Namespace, "group resume-processes", g.ID, p)}
 	}
+	if values, _ := why.Find(note.RefreshWaitsForProtection("")); len(values) > 1 && values[1] != "" {
+		job := g.ID + "/" + values[1].String()
+		advice := fmt.Sprintf("let the job end, or cancel it with `%s`", asctl(g.Namespace, "job cancel", job))
+		return remedy{advice, asctl(g.Namespace, "job get", job)}
+	}
 	if id := firstValue(why, note.RefreshWaitsForProtection("")); id != "" {
 		advice := fmt.Sprintf("let the instance end its work, or remove it; "+
 			"`%s` helps unless it protects itself again, and `%s` ends the refresh",
