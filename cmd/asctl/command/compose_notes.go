@@ -60,7 +60,7 @@ func (p *project) warnOfEmptyService(g *pb.Group, refreshes *rollout) {
 	switch {
 	case len(g.Balancers) > 0 && !s.ScalesToZero():
 		p.Note("warning: service %s has no container, and no request starts one: give it a minSize of 1, or scaleToZero", s.Name)
-	case s.IsNew(), hasHadNoCanary:
+	case s.IsNew(), hasHadNoCanary, s.HasOtherChecks(g):
 		p.Note("warning: service %s has no container, so this version has not been tried; to start one: %s",
 			s.Name, resource.CommandOn(g.Name, "group set-desired", "1", "--wait"))
 	}

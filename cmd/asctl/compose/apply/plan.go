@@ -68,6 +68,12 @@ type Turn struct {
 // IsNew reports whether the service has never had its turn.
 func (t *Turn) IsNew() bool { return t.had == nil }
 
+// HasOtherChecks reports whether the group has got other health checks or pools than it had before the apply.
+func (t *Turn) HasOtherChecks(g *pb.Group) bool {
+	samePools := slices.EqualFunc(t.had.GetBalancers(), g.Balancers, func(a, b *pb.Group_Balancer) bool { return proto.Equal(a, b) })
+	return !samePools || !proto.Equal(t.had.GetHealthCheck(), g.HealthCheck)
+}
+
 // HasTask reports whether the service is a task, or runs one before its deploys.
 func (t *Turn) HasTask() bool { return t.Once || t.Group.GetRollout().GetPreDeploy() != nil }
 

@@ -52,9 +52,17 @@ func (p *planner) reserve() {
 	}
 }
 
+// reserveLists patches a group that still has its former settings, which may not go with the lists.
 func (p *planner) reserveLists(g *pb.Group, names, volumes []string) {
-	if !slices.Equal(g.ServiceNames, names) || !slices.Equal(g.SharedVolumes, volumes) {
-		wanted := &pb.Group{Name: g.Name, ServiceNames: names, SharedVolumes: volumes}
-		p.addPatch(Adjust, Patch{wanted, []string{"service_names", "shared_volumes"}})
+	if scalesToZero := g.GetScaleToZero().GetIdleTime().AsDuration() > 0; scalesToZero {
+		names = nil // they come with its turn: until then, only a request can wake it
 	}
+	if slices.Equal(g.ServiceNames, names) && slices.Equal(g.SharedVolumes, volumes) {
+		return
+	}
+	paths := []string{"service_names", "shared_volumes"}
+	if len(volumes) > 0 && g.AntiAffinity == pb.Group_AntiAffinity_HOST {
+		paths = append(paths, "anti_affinity")
+	}
+	p.addPatch(Adjust, Patch{&pb.Group{Name: g.Name, ServiceNames: names, SharedVolumes: volumes}, paths})
 }
