@@ -117,7 +117,7 @@ type GroupStatus struct {
 	BusySurplusSince Time `cbor:"123,keyasint,omitempty" time:"since" level:"6"`
 	// ResumeTime is when a pause or a suspension last ended during which people may have stopped and started its machines.
 	ResumeTime Time `cbor:"119,keyasint,omitempty" time:"since" level:"6"`
-	// CheckChangeTime is when the group last got another probe or health path.
+	// CheckChangeTime is when the group last got another probe, or another check by a pool.
 	CheckChangeTime Time `cbor:"124,keyasint,omitempty" time:"since" level:"6"`
 	// FirstUse records when the group first used each configuration version.
 	// Termination policies compare these ages.

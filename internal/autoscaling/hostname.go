@@ -46,6 +46,12 @@ func (b BalancerRef) SamePool(other BalancerRef) bool {
 	return b.Provider == other.Provider && b.Pool == other.Pool
 }
 
+// SameCheck reports whether both have an instance checked in the same way.
+func (b BalancerRef) SameCheck(other BalancerRef) bool {
+	sameRequest := b.HealthPath == other.HealthPath && b.CheckHost() == other.CheckHost()
+	return b.SameTarget(other) && sameRequest && b.HealthTimeout == other.HealthTimeout
+}
+
 // RoutingField returns the name of a field that is set and that only the built-in balancer supports, or "".
 func (b BalancerRef) RoutingField() string {
 	switch {

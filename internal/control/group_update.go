@@ -119,15 +119,14 @@ func (o Operations) applySpec(tx *fsm.Tx, was *autoscaling.Group, g autoscaling.
 	return activity, nil
 }
 
-// hasNewCheck reports whether g has a probe or a health path about which earlier results say nothing.
+// hasNewCheck reports whether g has a probe or a pool's check about which earlier results say nothing. Both send a pool's
+// host name, which a program may refuse.
 func hasNewCheck(was, g *autoscaling.Group) bool {
-	hasNewPath := func(b autoscaling.BalancerRef) bool {
-		checksAlike := func(old autoscaling.BalancerRef) bool { return old.SameTarget(b) && old.HealthPath == b.HealthPath }
-		return b.HealthPath != "" && !slices.ContainsFunc(was.Balancers, checksAlike)
-	}
+	checksOtherwise := func(b autoscaling.BalancerRef) bool { return !slices.ContainsFunc(was.Balancers, b.SameCheck) }
 	keepsProbe := lifecycle.Probes(was) && reflect.DeepEqual(was.HealthCheck.Probe, g.HealthCheck.Probe)
 	hasNewProbe := lifecycle.Probes(g) && !keepsProbe
-	return hasNewProbe || slices.ContainsFunc(g.Balancers, hasNewPath)
+	losesPool := len(g.Balancers) < len(was.Balancers) // and so the probe's host name
+	return hasNewProbe || slices.ContainsFunc(g.Balancers, checksOtherwise) || losesPool && lifecycle.Probes(g)
 }
 
 // refuseNewDesired returns why an update may not change desired to the value; nil: it may. Unless

@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -307,4 +308,39 @@ func TestANewCheckIsADoubtUntilItCouldHaveFailed(t *testing.T) {
 	}
 	setProbe(nil)
 	s.wantDoubts("")
+}
+
+func TestAPoolsCheckIsNewWithAnotherPathHostOrTimeout(t *testing.T) {
+	s := newServingStory(t)
+	s.Write(func(tx *fsm.Tx) { tx.RaiseStateLevel(6, "test") })
+	changePool := func(change func(*autoscaling.BalancerRef)) {
+		s.Advance(time.Hour)
+		s.MustDo(func(tx *fsm.Tx) error {
+			_, err := s.Ops.UpdateGroup(tx, controltest.EditGroup(tx.Reader, control.GroupName{Namespace: "default", ID: "web"},
+				func(g *autoscaling.GroupSpec) {
+					pool := autoscaling.BalancerRef{Provider: "edge", Pool: "web", Port: 80, Weight: 1}
+					if len(g.Balancers) > 0 {
+						pool = g.Balancers[0]
+					}
+					change(&pool)
+					g.Balancers = []autoscaling.BalancerRef{pool}
+				}))
+			return err
+		})
+	}
+	isDoubted := func() bool {
+		return slices.ContainsFunc(Doubts(s.View().Reader, s.Group("web"), s.Now), func(d Doubt) bool { return d.Code == "UNPROVEN" })
+	}
+	for n, change := range []func(*autoscaling.BalancerRef){
+		func(b *autoscaling.BalancerRef) { b.HealthPath = "/up" },
+		func(b *autoscaling.BalancerRef) { b.Hostnames = []string{"shop.example.com"} },
+		func(b *autoscaling.BalancerRef) { b.HealthTimeout = time.Second },
+	} {
+		if changePool(change); !isDoubted() {
+			t.Errorf("change %d leaves no doubt", n)
+		}
+	}
+	if changePool(func(b *autoscaling.BalancerRef) { b.Hostnames = []string{"shop.example.com", "example.com"} }); isDoubted() {
+		t.Error("a second host name is not checked, and leaves a doubt")
+	}
 }
