@@ -70,7 +70,6 @@ type Replacer struct {
 	launched int
 	leaving  int32 // capacity
 	dip      int32 // capacity that may still leave first
-	surplus  int32 // capacity in service above desired, which may use up the surge
 }
 
 // NewReplacer starts the decisions of one pass. For a refresh, g is the group at its goal.
@@ -121,9 +120,6 @@ func (p *Replacer) prepare() *Obstacle {
 		p.noRoom = LackOfRoom(p.r, p.g, p.now)
 	}
 	p.awaitsRoom = rule.awaitsRoom(p.r, p.g, p.now)
-	if LaunchingCount(p.r.Counts(p.g.UID)) == 0 {
-		p.surplus = StandingCapacity(p.r, p.g.UID) - p.g.Desired
-	}
 	if rule.isBroken && p.r.Counts(p.g.UID).Lost > 0 {
 		recovery := RecoveryOf(p.r, p.g, p.now)
 		p.planner.placements.hosts.Limit(recovery.room)
@@ -177,15 +173,17 @@ func (p *Replacer) Decide(i *autoscaling.Instance) Verdict {
 		return Verdict{Order: LaunchFirst, Replacement: placed}
 	}
 	surgeStaysShort := p.launched+len(p.replaced) == 0 // no replacement will give any of it back
-	surplusStandsIn := p.surplus > 0 && !rule.mayReturn
-	if !surgeStaysShort || !rule.mustEnd && !surplusStandsIn {
-		return waitFor(p.whyNotPlaced())
+	if surgeStaysShort && (rule.mustEnd || p.isBrokenSurplus(rule, i)) {
+		return p.leaveFirst(rule, i, p.whyNotPlaced())
 	}
-	verdict := p.leaveFirst(rule, i, p.whyNotPlaced())
-	if verdict.Order == LeaveFirst {
-		p.surplus -= i.Capacity()
-	}
-	return verdict
+	return waitFor(p.whyNotPlaced())
+}
+
+// isBrokenSurplus reports whether the instance is of little use, and its group has more than it wants. A sound instance
+// never leaves for a surplus, which may be dead or lighter.
+func (p *Replacer) isBrokenSurplus(rule *causeRule, i *autoscaling.Instance) bool {
+	isOfNoUse := rule.isBroken && !rule.mayReturn
+	return isOfNoUse && StandingCapacity(p.r, p.g.UID)-i.Capacity() >= p.g.Desired
 }
 
 // whyNeverBeside returns why no free capacity would let a replacement start beside the instance, or nil.
