@@ -217,13 +217,13 @@ func deployPaths(s *step) []string {
 	if have, ok := s.current.(*pb.Group); ok {
 		want := s.document.Spec.(*pb.Group)
 		if len(apply.Union(have.SharedVolumes, want.SharedVolumes)) > len(have.SharedVolumes) {
-			paths = append(paths, below("shared_volumes")...)
+			paths = append(paths, below("shared_volumes", "anti_affinity")...)
 		}
-		if have.BusyCheck == nil {
-			paths = append(paths, below("busy_check")...)
+		if have.BusyCheck == nil && want.BusyCheck != nil {
+			paths = apply.Union(paths, below("busy_check", "warm_pool.reuse"))
 		}
-		if len(have.ServiceNames) == 0 {
-			paths = append(paths, below("service_names")...)
+		if len(have.ServiceNames) == 0 && slices.Contains(s.paths, "service_names") {
+			paths = append(paths, below("service_names", "scale_to_zero")...)
 		}
 	}
 	return paths

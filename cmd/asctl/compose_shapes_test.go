@@ -1,0 +1,63 @@
+package main
+
+import (
+	"flag"
+	"fmt"
+	"testing"
+
+	"github.com/asctl/as/test/tier"
+)
+
+var allShapes = flag.Bool("compose.pairs", false, "go from each shape of a service to each other one, and not only through the plain one")
+
+const withHost = "hostnames: [shop.example.com]"
+
+// shapes are the keys of a service that decide how its group is set up. The first is the plain one.
+var shapes = [][2]string{
+	{"plain", "x-as: {" + withHost + "}"},
+	{"unrouted", "x-as: {}"},
+	{"stopped", "scale: 0, x-as: {" + withHost + "}"},
+	{"replicas", "scale: 3, x-as: {" + withHost + "}"},
+	{"own volume", "volumes: [own:/data], x-as: {" + withHost + "}"},
+	{"shared volume", "volumes: [uploads:/data], x-as: {" + withHost + "}"},
+	{"shared by replicas", "scale: 2, volumes: [uploads:/data], x-as: {" + withHost + "}"},
+	{"alias", "networks: {default: {aliases: [app]}}, x-as: {" + withHost + "}"},
+	{"task", "x-as: {once: true}"},
+	{"sleeps", "x-as: {" + withHost + ", group: {scaleToZero: {idleTime: 10m}}}"},
+	{"sleeps on a volume", "volumes: [own:/data], x-as: {" + withHost + ", group: {scaleToZero: {idleTime: 10m}}}"},
+	{"spread", "x-as: {" + withHost + ", group: {antiAffinity: HOST}}"},
+	{"exclusive", "x-as: {group: {exclusive: true}}"},
+	{"warm pool", "x-as: {" + withHost + ", group: {maxSize: 3, warmPool: {size: 1, mode: STOPPED, reuse: true}}}"},
+	{"busy check", "x-as: {group: {maxSize: 3, busyCheck: {metric: busy}}}"},
+	{"single use", "x-as: {group: {maxSize: 3, singleUse: true, busyCheck: {metric: busy}}}"},
+	{"judged by its pool", "x-as: {" + withHost + ", healthPath: /up, group: {healthCheck: {types: [PROVIDER, BALANCER]}}}"},
+	{"redirect", "x-as: {" + withHost + ", redirectHostnames: [www.shop.example.com]}"},
+	{"preDeploy", "x-as: {" + withHost + ", group: {rollout: {preDeploy: {command: [migrate]}}}}"},
+	{"scheduled job", "x-as: {" + withHost + `, scheduledTasks: [{name: clean, cron: "0 3 * * *", job: {command: [clean]}}]}`},
+	{"scheduled size", "x-as: {" + withHost + `, group: {maxSize: 5}, scheduledTasks: [{name: day, cron: "0 8 * * *", capacity: {minSize: 4}}]}`},
+	{"post_start", "post_start: [{command: [warm]}], x-as: {" + withHost + "}"},
+}
+
+func projectWith(shape string) string {
+	return fmt.Sprintf("name: shop\nvolumes: {own: , uploads: }\nservices:\n  web: {image: 'web:${TAG}', expose: [80], %s}\n"+
+		"  files: {image: files, volumes: [uploads:/data]}\n", shape)
+}
+
+// An apply changes a group in several steps, and the server judges each with the settings that the group still has.
+func TestAnApplyLeadsFromEachShapeOfAServiceToAnother(t *testing.T) {
+	tier.Long(t)
+	for a, from := range shapes {
+		for b, to := range shapes {
+			if a == b || !*allShapes && a > 0 && b > 0 {
+				continue
+			}
+			t.Run(from[0]+" to "+to[0], func(t *testing.T) {
+				t.Parallel()
+				p := pipelineOf(t, projectWith(from[1]))
+				p.file = projectWith(to[1])
+				p.must("apply -f - --wait --timeout 20m", "2")
+				p.must("diff -f -", "2")
+			})
+		}
+	}
+}
