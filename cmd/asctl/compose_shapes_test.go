@@ -13,6 +13,7 @@ var allShapes = flag.Bool("compose.pairs", false, "go from each shape of a servi
 const withHost = "hostnames: [shop.example.com]"
 
 // shapes are the keys of a service that decide how its group is set up. The first is the plain one.
+// Single use is not among them: it can change only at size 0.
 var shapes = [][2]string{
 	{"plain", "x-as: {" + withHost + "}"},
 	{"unrouted", "x-as: {}"},
@@ -29,7 +30,6 @@ var shapes = [][2]string{
 	{"exclusive", "x-as: {group: {exclusive: true}}"},
 	{"warm pool", "x-as: {" + withHost + ", group: {maxSize: 3, warmPool: {size: 1, mode: STOPPED, reuse: true}}}"},
 	{"busy check", "x-as: {group: {maxSize: 3, busyCheck: {metric: busy}}}"},
-	{"single use", "x-as: {group: {maxSize: 3, singleUse: true, busyCheck: {metric: busy}}}"},
 	{"judged by its pool", "x-as: {" + withHost + ", healthPath: /up, group: {healthCheck: {types: [PROVIDER, BALANCER]}}}"},
 	{"redirect", "x-as: {" + withHost + ", redirectHostnames: [www.shop.example.com]}"},
 	{"preDeploy", "x-as: {" + withHost + ", group: {rollout: {preDeploy: {command: [migrate]}}}}"},

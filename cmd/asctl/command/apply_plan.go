@@ -220,7 +220,7 @@ func deployPaths(s *step) []string {
 			paths = append(paths, below("shared_volumes", "anti_affinity")...)
 		}
 		if have.BusyCheck == nil && want.BusyCheck != nil {
-			paths = apply.Union(paths, below("busy_check", "warm_pool.reuse"))
+			paths = apply.Union(paths, below("busy_check", "warm_pool"))
 		}
 		if len(have.ServiceNames) == 0 && slices.Contains(s.paths, "service_names") {
 			paths = append(paths, below("service_names", "scale_to_zero")...)
