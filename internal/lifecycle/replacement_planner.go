@@ -107,25 +107,11 @@ func surgeLeft(r fsm.Reader, g *autoscaling.Group) int32 {
 	counts := r.Counts(g.UID)
 	room, _ := counts.Usage.Room(&g.GroupSpec)
 	size := g.Desired
-	if surplusSparesSurge(g) {
-		size = max(size, StandingCapacity(r, g.UID))
+	if g.Refresh.Is(autoscaling.RefreshCanary) && HasCondition(g, autoscaling.ConditionAboveDesired) {
+		size = max(size, StandingCapacity(r, g.UID)) // protected surplus must not keep a canary back
 	}
 	return min(room, size+g.Surge()-(counts.Capacity-counts.Lost)) - counts.ToLaunch
 }
-
-// surplusSparesSurge reports whether the surge counts from what the group has, and not from what it wants. No surplus may
-// keep a canary back. One that is protected may stay for ever, and so must not keep other replacements back either.
-func surplusSparesSurge(g *autoscaling.Group) bool {
-	if g.Refresh.Runs() {
-		return g.Refresh.Is(autoscaling.RefreshCanary) && HasCondition(g, autoscaling.ConditionAboveDesired)
-	}
-	return slices.ContainsFunc(g.Conditions, func(c autoscaling.Condition) bool {
-		return c.Type == autoscaling.ConditionAboveDesired && c.Reason == ReasonProtected
-	})
-}
-
-// ReasonProtected is the reason of ABOVE_DESIRED while the surplus is protected, or lighter than any instance.
-const ReasonProtected = "PROTECTED"
 
 // lacksRoom reports whether the quota or the hosts allow no instance beside the present ones.
 func (p *ReplacementPlanner) lacksRoom() bool { return p.quota == 0 || !p.HasRoomOnHosts() }

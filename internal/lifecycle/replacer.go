@@ -182,7 +182,7 @@ func (p *Replacer) Decide(i *autoscaling.Instance) Verdict {
 // isBrokenSurplus reports whether the instance is of little use, and its group has more than it wants. A sound instance
 // never leaves for a surplus, which may be dead or lighter.
 func (p *Replacer) isBrokenSurplus(rule *causeRule, i *autoscaling.Instance) bool {
-	isOfNoUse := rule.isBroken && !rule.mayReturn
+	isOfNoUse := rule.isBroken && !rule.mayReturn && !i.HasProtectedTask()
 	return isOfNoUse && StandingCapacity(p.r, p.g.UID)-i.Capacity() >= p.g.Desired
 }
 

@@ -96,5 +96,5 @@ func whySurplusStays(g *autoscaling.Group, capacity int32) (string, note.Note) {
 	if g.SingleUse && g.BusyCheck == nil && mayHaveTasks {
 		return "SINGLE_USE", note.SurplusMayWork(capacity)
 	}
-	return lifecycle.ReasonProtected, note.SurplusStays(capacity)
+	return "PROTECTED", note.SurplusStays(capacity)
 }
