@@ -257,7 +257,7 @@ func (w *composeWorld) move(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Ins
 	if w.mendTime != 0 && w.Now.Load() > w.mendTime {
 		clear(w.faults)
 	}
-	isBroken := w.faults[g.ID] == "break"
+	isBroken := w.faults[g.ID] == "break" || w.faults[tx.ConfigurationVersion(i.Configuration, i.Version).Template.Image] == "break"
 	starts := i.Step == autoscaling.StepStart
 	switch {
 	case i.ID.IsJob() && i.State == autoscaling.Initial: // a decision places it

@@ -3,6 +3,8 @@ package main
 import (
 	"flag"
 	"fmt"
+	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/asctl/as/test/tier"
@@ -29,6 +31,7 @@ var shapes = [][2]string{
 	{"spread", "x-as: {" + withHost + ", group: {antiAffinity: HOST}}"},
 	{"exclusive", "x-as: {group: {exclusive: true}}"},
 	{"warm pool", "x-as: {" + withHost + ", group: {maxSize: 3, warmPool: {size: 1, mode: STOPPED, reuse: true}}}"},
+	{"parked workers", "x-as: {group: {maxSize: 3, busyCheck: {metric: busy}, warmPool: {size: 1, mode: STOPPED}}}"},
 	{"busy check", "x-as: {group: {maxSize: 3, busyCheck: {metric: busy}}}"},
 	{"judged by its pool", "x-as: {" + withHost + ", healthPath: /up, group: {healthCheck: {types: [PROVIDER, BALANCER]}}}"},
 	{"redirect", "x-as: {" + withHost + ", redirectHostnames: [www.shop.example.com]}"},
@@ -55,9 +58,29 @@ func TestAnApplyLeadsFromEachShapeOfAServiceToAnother(t *testing.T) {
 				t.Parallel()
 				p := pipelineOf(t, projectWith(from[1]))
 				p.file = projectWith(to[1])
+				mayStopSharing := strings.HasPrefix(from[0], "shared") // which no rollback undoes
+				if serves(from[0]) && serves(to[0]) && !mayStopSharing {
+					p.wantRollback()
+				}
 				p.must("apply -f - --wait --timeout 20m", "2")
 				p.must("diff -f -", "2")
 			})
 		}
+	}
+}
+
+func serves(shape string) bool { return shape != "stopped" && shape != "task" }
+
+var firstVersionServes = regexp.MustCompile(`IN_SERVICE .* web@1 `)
+
+// wantRollback applies a release of web that does not start.
+func (p *pipeline) wantRollback() {
+	p.t.Helper()
+	p.faults["web:broken"] = "break"
+	code, output := p.asctl(p.t.Context(), "apply -f - --wait --timeout 20m", "broken", func(string) {})
+	wasTried := code == 1 && !strings.Contains(output, "not applied")
+	p.pass(24)
+	if instances := p.must("instance list web -n shop", "broken"); !wasTried || !firstVersionServes.MatchString(instances) {
+		p.t.Fatalf("a broken release is not tried and undone; exit code %d:\n%s%s", code, output, instances)
 	}
 }

@@ -220,10 +220,14 @@ func deployPaths(s *step) []string {
 			paths = append(paths, below("shared_volumes", "anti_affinity")...)
 		}
 		if have.BusyCheck == nil && want.BusyCheck != nil {
-			paths = apply.Union(paths, below("busy_check", "warm_pool"))
+			paths = append(paths, below("busy_check")...)
+			if have.GetWarmPool().GetSize() > 0 {
+				paths = apply.Union(paths, below("warm_pool"))
+			}
 		}
-		if len(have.ServiceNames) == 0 && slices.Contains(s.paths, "service_names") {
-			paths = append(paths, below("service_names", "scale_to_zero")...)
+		// A group that scales to zero gets its names afterwards, since the deploy has to wake it for a canary.
+		if len(have.ServiceNames) == 0 && !resource.ScalesToZero(have) {
+			paths = append(paths, below("service_names")...)
 		}
 	}
 	return paths

@@ -5,6 +5,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -54,7 +55,7 @@ func (p *planner) reserve() {
 
 // reserveLists patches a group that still has its former settings, which may not go with the lists.
 func (p *planner) reserveLists(g *pb.Group, names, volumes []string) {
-	if scalesToZero := g.GetScaleToZero().GetIdleTime().AsDuration() > 0; scalesToZero {
+	if resource.ScalesToZero(g) {
 		names = nil // they come with its turn: until then, only a request can wake it
 	}
 	if slices.Equal(g.ServiceNames, names) && slices.Equal(g.SharedVolumes, volumes) {
