@@ -126,6 +126,7 @@ func Make(project *translate.Project, r Request, c *Cluster) (*Plan, error) {
 			return nil, err
 		}
 		p.noteResets(t)
+		p.warnOfFirstName(t)
 		p.planHooks(t)
 	}
 	p.planOrphans()

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/cmd/asctl/compose/translate"
+	"github.com/asctl/as/cmd/asctl/resource"
 )
 
 // address matches NAME:PORT at the start of a word or in a URL, but not at the end of a path, nor a user with a
@@ -62,6 +63,16 @@ func (p *planner) addPort(t *Turn, m mention) {
 		p.note("service %s gets port %d, since %s names it with that port", t.Name, m.port, m.by.Name)
 	default:
 		p.warn("%s names service %s with port %d, which is closed: add expose: [%[3]d] to %[2]s", m.by.Name, t.Name, m.port)
+	}
+}
+
+// warnOfFirstName is for containers that were created without a name, and so without the ports of their image.
+func (p *planner) warnOfFirstName(t *Turn) {
+	getsFirstName := !t.IsNew() && len(t.had.ServiceNames) == 0 && len(t.Group.ServiceNames) > 0
+	hasContainers := t.had.GetCounts().GetTotal() > 0 || t.had.GetWarmPool().GetSize() > 0
+	if getsFirstName && hasContainers && !p.Deploys(t.Service) {
+		p.warn("service %s gets its name now, but ports that only its image declares stay closed until you run: %s",
+			t.Name, resource.CommandOn(t.had.Name, "group refresh", "--all"))
 	}
 }
 
