@@ -49,15 +49,19 @@ func (p *project) finish(ctx context.Context, refreshes *rollout) error {
 	return nil
 }
 
-// warnOfEmptyService says what "ready" does not show of a service at size 0. Tasks and queue workers have their own trials.
+// warnOfEmptyService says what "ready" does not show of a service that has size 0, or had it. Tasks and queue workers have
+// their own trials.
 func (p *project) warnOfEmptyService(g *pb.Group, refreshes *rollout) {
 	s := p.plan.Turn(output.Last(g.Name))
-	isEmpty := s != nil && g.GetDesiredCapacity() == 0 && g.GetMaxSize() > 0
-	if !isEmpty || s.Once || len(s.Sources) > 0 && apply.IsWorker(g) {
+	if s == nil || g.GetMaxSize() == 0 || s.Once || len(s.Sources) > 0 && apply.IsWorker(g) {
 		return
 	}
+	isEmpty := g.GetDesiredCapacity() == 0
 	hasHadNoCanary := g.Refresh.GetMessage() == note.RefreshNothingServes().String() && refreshes.started(g)
 	switch {
+	case !isEmpty && hasHadNoCanary:
+		p.Note("warning: service %s had no container, so this version starts without a canary, and is not rolled back if it fails", s.Name)
+	case !isEmpty:
 	case len(g.Balancers) > 0 && !s.ScalesToZero():
 		p.Note("warning: service %s has no container, and no request starts one: give it a minSize of 1, or scaleToZero", s.Name)
 	case s.IsNew(), hasHadNoCanary, s.HasOtherChecks(g):
