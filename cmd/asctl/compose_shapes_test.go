@@ -84,3 +84,16 @@ func (p *pipeline) wantRollback() {
 		p.t.Fatalf("a broken release is not tried and undone; exit code %d:\n%s%s", code, output, instances)
 	}
 }
+
+// A canary starts with the write of its configuration, and gets the ports of its image only if its group has a name.
+func TestAServiceThatIsAwakeHasItsNameBeforeTheReleaseThatEndsItsSleep(t *testing.T) {
+	t.Parallel()
+	p := pipelineOf(t, projectWith("x-as: {"+withHost+", group: {scaleToZero: {idleTime: 10h}}}"))
+	p.must("group set-desired web 1 -n shop --wait", "1")
+	p.file = projectWith("x-as: {" + withHost + "}")
+	p.interrupted(t.Context(), "configuration/web updated", func() {
+		if group := p.must("group get web -n shop -o yaml", "2"); !strings.Contains(group, "serviceNames") {
+			t.Errorf("the group has no name yet:\n%s", group)
+		}
+	})
+}

@@ -225,9 +225,10 @@ func deployPaths(s *step) []string {
 				paths = apply.Union(paths, below("warm_pool"))
 			}
 		}
-		// A group that scales to zero gets its names afterwards, since the deploy has to wake it for a canary.
-		if len(have.ServiceNames) == 0 && !resource.ScalesToZero(have) {
-			paths = append(paths, below("service_names")...)
+		getsFirstName := len(have.ServiceNames) == 0 && slices.Contains(s.paths, "service_names")
+		isAsleep := resource.ScalesToZero(have) && have.GetDesiredCapacity() == 0 // the deploy must find it so, to wake it for a canary
+		if getsFirstName && !isAsleep {
+			paths = append(paths, below("service_names", "scale_to_zero")...)
 		}
 	}
 	return paths

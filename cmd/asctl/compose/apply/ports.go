@@ -66,13 +66,14 @@ func (p *planner) addPort(t *Turn, m mention) {
 	}
 }
 
-// warnOfFirstName is for containers that were created without a name, and so without the ports of their image.
+// warnOfFirstName is for containers that were created without a name, and so without the ports of their image. A deploy
+// does not rule them out: it may be rolled back.
 func (p *planner) warnOfFirstName(t *Turn) {
-	getsFirstName := !t.IsNew() && len(t.had.ServiceNames) == 0 && len(t.Group.ServiceNames) > 0
-	hasContainers := t.had.GetCounts().GetTotal() > 0 || t.had.GetWarmPool().GetSize() > 0
-	if getsFirstName && hasContainers && !p.Deploys(t.Service) {
-		p.warn("service %s gets its name now, but ports that only its image declares stay closed until you run: %s",
-			t.Name, resource.CommandOn(t.had.Name, "group refresh", "--all"))
+	mayHaveContainers := t.had.GetMaxSize() > 0
+	getsFirstName := len(t.had.GetServiceNames()) == 0 && len(t.Group.ServiceNames) > 0
+	if mayHaveContainers && getsFirstName {
+		p.warn("service %s gets its name now; in a container from before that, ports that only the image declares "+
+			"stay closed until you run: %s", t.Name, resource.CommandOn(t.had.Name, "group refresh", "--all"))
 	}
 }
 
