@@ -103,6 +103,7 @@ func TestADatabaseThatRunsOutOfConnectionsIsAnnouncedAndBlamed(t *testing.T) {
 
 	t.Log("with fewer instances, the same versions deploy")
 	p.resize(2)
+	p.apply(0, "is ready", "WORKER=2") // both canaries at once would need 26 connections
 	p.apply(0, "is ready", "WEB=2 WORKER=2")
 
 	t.Log("a job takes the rest: the pools keep serving, and a deploy fails")

@@ -135,7 +135,7 @@ func (w *world) deployWaitsForTheCommand() {
 	w.asctl("job", "run", "db", "--in-instance", "--detach", "--", "sleep", "777")
 	running := w.awaitJob("RUNNING")
 	w.asctl("group", "refresh", "db", "--all")
-	w.awaitOutput("it runs job "+filepath.Base(running.Name), "group", "get", "db")
+	w.awaitOutput("it runs job "+filepath.Base(running.Name), "explain", "group", "db")
 	w.asctl("instance", "unprotect", "db/"+running.Instance)
 	w.awaitOutput("left service while the command ran", "job", "get", running.name())
 	w.wantJob(0, "anew", "--", "/busybox", "echo", "anew")

@@ -62,8 +62,8 @@ func (w *world) olderClientsAreToldOfNames() {
 
 func (w *world) nameRefusesUntilItsPortOpens() {
 	clients := w.serving("client", 2)
-	w.asctl("group", "set-desired", "api", "2", "--wait")
-	w.wantText(w.asctl("explain", "group", "api"), "no instance listens on ports 7000 and 8080")
+	w.asctl("group", "set-desired", "api", "2") // --wait would spend most of the time in which the port is closed
+	w.awaitOutput("no instance listens on ports 7000 and 8080", "explain", "group", "api")
 	out, _ := w.onClient(clients[0], "/busybox wget -qO- http://api:8080/") // it fails
 	w.wantText(out, "Connection refused")
 	for _, c := range clients {

@@ -203,7 +203,9 @@ func (s *story) checkOutcome(v version, output string, code int, old []string) {
 	if code != 1 || g.Refresh.State != "ROLLED_BACK" || g.LaunchConfiguration.Version != 1 || !slices.Equal(now, old) {
 		s.Errorf("%s: exit code %d, %+v, instances %v after %v", v.group, code, g, now, old)
 	}
-	if !regexp.MustCompile(v.reason).MatchString(g.Refresh.Message) || !strings.Contains(output, g.Refresh.Message) {
+	isMissing := func(clause string) bool { return !strings.Contains(output, clause) }
+	isPrinted := !slices.ContainsFunc(strings.Split(g.Refresh.Message, "; "), isMissing) // each clause once, when it is new
+	if !regexp.MustCompile(v.reason).MatchString(g.Refresh.Message) || !isPrinted {
 		s.Errorf("%s: the message %q should match %q, and apply should print it", v.group, g.Refresh.Message, v.reason)
 	}
 }
