@@ -125,8 +125,8 @@ func hasNewCheck(was, g *autoscaling.Group) bool {
 	checksOtherwise := func(b autoscaling.BalancerRef) bool { return !slices.ContainsFunc(was.Balancers, b.SameCheck) }
 	keepsProbe := lifecycle.Probes(was) && reflect.DeepEqual(was.HealthCheck.Probe, g.HealthCheck.Probe)
 	hasNewProbe := lifecycle.Probes(g) && !keepsProbe
-	losesPool := len(g.Balancers) < len(was.Balancers) // and so the probe's host name
-	return hasNewProbe || slices.ContainsFunc(g.Balancers, checksOtherwise) || losesPool && lifecycle.Probes(g)
+	probeLosesHost := lifecycle.Probes(g) && len(g.Balancers) < len(was.Balancers)
+	return hasNewProbe || probeLosesHost || slices.ContainsFunc(g.Balancers, checksOtherwise)
 }
 
 // refuseNewDesired returns why an update may not change desired to the value; nil: it may. Unless

@@ -103,7 +103,9 @@ func BindJob(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID, in *a
 		return
 	}
 	protects := j.Job.Hook == nil && tx.HasLevel(6)
-	if now := LiveInstance(tx, group, in.ID); protects && (now == nil || !takesJob(tx.Reader, now, tx.Now())) {
+	current := LiveInstance(tx, group, in.ID)
+	isLeaving := current == nil || !takesJob(tx.Reader, current, tx.Now())
+	if protects && isLeaving {
 		return
 	}
 	c := *j

@@ -64,7 +64,8 @@ func (c Cause) ruleFor(i *autoscaling.Instance) *causeRule {
 
 // leastSurge returns the capacity that must be left of the surge for any replacement to start.
 func (c *causeRule) leastSurge(r fsm.Reader, g *autoscaling.Group) int32 {
-	if (c.mustEnd || c.isBroken) && StandingCapacity(r, g.UID) > g.Desired {
+	mayLeaveFirst := c.mustEnd || c.isBroken
+	if mayLeaveFirst && StandingCapacity(r, g.UID) > g.Desired {
 		return 0 // weights and protections can keep a group above desired, and use up its surge permanently
 	}
 	if v := ConfigurationOf(r, g); v != nil && c.isRequested {

@@ -173,7 +173,10 @@ func (p *Replacer) Decide(i *autoscaling.Instance) Verdict {
 		return Verdict{Order: LaunchFirst, Replacement: placed}
 	}
 	surgeStaysShort := p.launched+len(p.replaced) == 0 // no replacement will give any of it back
-	if surgeStaysShort && (rule.mustEnd || p.isBrokenSurplus(rule, i)) {
+	if !surgeStaysShort {
+		return waitFor(p.whyNotPlaced())
+	}
+	if rule.mustEnd || p.isBrokenSurplus(rule, i) {
 		return p.leaveFirst(rule, i, p.whyNotPlaced())
 	}
 	return waitFor(p.whyNotPlaced())

@@ -53,7 +53,10 @@ func (p *project) finish(ctx context.Context, refreshes *rollout) error {
 // their own trials.
 func (p *project) warnOfEmptyService(g *pb.Group, refreshes *rollout) {
 	s := p.plan.Turn(output.Last(g.Name))
-	if s == nil || g.GetMaxSize() == 0 || s.Once || len(s.Sources) > 0 && apply.IsWorker(g) {
+	if s == nil || g.GetMaxSize() == 0 || s.Once {
+		return
+	}
+	if followsQueue := len(s.Sources) > 0 && apply.IsWorker(g); followsQueue {
 		return
 	}
 	isEmpty := g.GetDesiredCapacity() == 0

@@ -47,7 +47,8 @@ func CanRestart(r fsm.Reader, i *autoscaling.Instance) bool {
 func (run Run) HasOtherJob(r fsm.Reader) bool {
 	isOther := func(j *autoscaling.Instance) bool {
 		isStarting := j.Job.Instance != "" && j.JobState() == autoscaling.JobPending
-		return j.ID != run.ID && (isStarting || j.JobState() == autoscaling.JobRunning)
+		hasBegun := isStarting || j.JobState() == autoscaling.JobRunning
+		return hasBegun && j.ID != run.ID
 	}
 	return slices.ContainsFunc(slices.Collect(r.Jobs(run.Group)), isOther) || lifecycle.AwaitsHookJob(r, run.Group)
 }
