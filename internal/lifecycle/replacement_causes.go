@@ -62,6 +62,11 @@ func (c Cause) ruleFor(i *autoscaling.Instance) *causeRule {
 	return &causeRules[c]
 }
 
+// isOfNoUse reports whether nothing is lost if the instance leaves before its replacement serves.
+func (c *causeRule) isOfNoUse(i *autoscaling.Instance) bool {
+	return c.isBroken && !c.mayReturn && !i.HasProtectedTask()
+}
+
 // leastSurge returns the capacity that must be left of the surge for any replacement to start.
 func (c *causeRule) leastSurge(r fsm.Reader, g *autoscaling.Group) int32 {
 	mayLeaveFirst := c.mustEnd || c.isBroken

@@ -185,8 +185,7 @@ func (p *Replacer) Decide(i *autoscaling.Instance) Verdict {
 // isBrokenSurplus reports whether the instance is of little use, and its group has more than it wants. A sound instance
 // never leaves for a surplus, which may be dead or lighter.
 func (p *Replacer) isBrokenSurplus(rule *causeRule, i *autoscaling.Instance) bool {
-	isOfNoUse := rule.isBroken && !rule.mayReturn && !i.HasProtectedTask()
-	return isOfNoUse && StandingCapacity(p.r, p.g.UID)-i.Capacity() >= p.g.Desired
+	return rule.isOfNoUse(i) && StandingCapacity(p.r, p.g.UID)-i.Capacity() >= p.g.Desired
 }
 
 // whyNeverBeside returns why no free capacity would let a replacement start beside the instance, or nil.
@@ -204,7 +203,7 @@ func (p *Replacer) whyNeverBeside(rule *causeRule, i *autoscaling.Instance) *Obs
 		return hasNoTraffic
 	}
 	heaviest := i.Capacity()
-	if rule.isRequested {
+	if rule.isRequested || rule.isOfNoUse(i) {
 		heaviest = min(heaviest, p.g.Surge())
 	}
 	if v := ConfigurationOf(p.r, p.g); v != nil && Lightest(v) > heaviest {

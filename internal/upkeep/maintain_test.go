@@ -182,3 +182,20 @@ func TestStandbyDoesNotExtendTheLifetime(t *testing.T) {
 		t.Errorf("it is %s, and its lifetime ends at %s, not at %s", i.State, i.LifetimeUntil, until)
 	}
 }
+
+func TestAnUnhealthyInstanceThatOutweighsTheSurgeLeavesFirst(t *testing.T) {
+	for high, wantStay := range map[int]bool{110: false, 150: true} {
+		s := story.After("configuration web ports=80 types=two:2")
+		s.Exec(fmt.Sprintf("group web max=8 desired=4 configuration=web pools=edge/web min-healthy=100 max-healthy=%d", high))
+		for _, line := range []string{"drive", "advance 10m", "health web i1 unhealthy", "advance 10m", "step"} {
+			s.Exec(line)
+		}
+		if stays := s.InstanceNamed("i1").State == autoscaling.InService; stays != wantStay {
+			t.Errorf("with %d %%, the unhealthy instance stays: %t", high, stays)
+		}
+		s.Exec("drive")
+		if members := fmt.Sprint(membersOf(s)); members != "[i2 i3]" {
+			t.Errorf("with %d %%, the group has %s", high, members)
+		}
+	}
+}
