@@ -33,7 +33,7 @@ const (
 const listingLag = time.Minute
 
 // Doubts returns what speaks against calling the group ready, the most serious first.
-func Doubts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) []Doubt {
+func Doubts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, platform lifecycle.Platform) []Doubt {
 	if isGoing(g) {
 		return nil
 	}
@@ -43,7 +43,7 @@ func Doubts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) []Doubt {
 		start = t.returnDoubts()
 	}
 	if len(start) == 0 {
-		start = t.newCheckDoubts()
+		start = t.newCheckDoubts(platform)
 	}
 	return slices.Concat(t.backupDoubts(), t.loopDoubts(), t.capacityDoubts(nil), t.poolDoubts(), t.portDoubts(), t.versionDoubts(), start)
 }

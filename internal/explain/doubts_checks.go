@@ -1,20 +1,25 @@
 package explain
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/lifecycle"
 )
 
-// poolFailureTime is how long a pool with default settings may take to get a new check, and to fail a target by it.
-const poolFailureTime = 10 * time.Second
+const (
+	// poolDelay is how long a pool may take to get a new check, and to report its result.
+	poolDelay = 4 * time.Second
+	// leastPoolTime is the time that any pool gets to fail a target, since only a built-in one tells its pace.
+	leastPoolTime = 10 * time.Second
+)
 
 // newCheckDoubts is for a group that has just got another check. Until that has had the time to fail, the results of its
 // instances are those of the former one. An instance that has entered service since has passed it.
-func (t *explainer) newCheckDoubts() (doubts []Doubt) {
+func (t *explainer) newCheckDoubts(platform lifecycle.Platform) (doubts []Doubt) {
 	g := t.group
-	if g.CheckChangeTime == autoscaling.Never || t.now >= g.CheckChangeTime.Add(timeToFail(g)) {
+	if g.CheckChangeTime == autoscaling.Never || t.now >= g.CheckChangeTime.Add(timeToFail(g, platform)) {
 		return nil
 	}
 	for i := range t.Instances(g.UID) {
@@ -30,9 +35,11 @@ func (t *explainer) newCheckDoubts() (doubts []Doubt) {
 }
 
 // timeToFail returns how long the group's slowest check takes to fail an instance that responds wrongly, or not at all.
-func timeToFail(g *autoscaling.Group) (longest time.Duration) {
+func timeToFail(g *autoscaling.Group, platform lifecycle.Platform) (longest time.Duration) {
 	for _, b := range g.Balancers {
-		longest = max(longest, poolFailureTime+b.HealthTimeout)
+		pace := platform.Pool(b.Provider, b.Pool).Pace
+		round := pace.Interval + cmp.Or(b.HealthTimeout, pace.Timeout)
+		longest = max(longest, leastPoolTime, poolDelay+round*time.Duration(pace.Failures))
 	}
 	if p := g.HealthCheck.Probe; lifecycle.Probes(g) {
 		round := max(p.Interval, p.Timeout)
