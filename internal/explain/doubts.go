@@ -32,8 +32,8 @@ const (
 // listingLag is how long after its start an instance may have ended without the state knowing it.
 const listingLag = time.Minute
 
-// Doubts returns what speaks against calling the group ready, the most serious first.
-func Doubts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, platform lifecycle.Platform) []Doubt {
+// Doubts returns what speaks against calling the group ready, the most serious first. unpassed may be nil.
+func Doubts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, unpassed UnpassedChecks) []Doubt {
 	if isGoing(g) {
 		return nil
 	}
@@ -43,7 +43,7 @@ func Doubts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, platform l
 		start = t.returnDoubts()
 	}
 	if len(start) == 0 {
-		start = t.newCheckDoubts(platform)
+		start = t.newCheckDoubts(unpassed)
 	}
 	return slices.Concat(t.backupDoubts(), t.loopDoubts(), t.capacityDoubts(nil), t.poolDoubts(), t.portDoubts(), t.versionDoubts(), start)
 }

@@ -1,49 +1,55 @@
 package explain
 
 import (
-	"cmp"
+	"fmt"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/fsm"
 )
 
-const (
-	// poolDelay is how long a pool may take to get a new check, and to report its result.
-	poolDelay = 4 * time.Second
-	// leastPoolTime is the time that any pool gets to fail a target, since only a built-in one tells its pace.
-	leastPoolTime = 10 * time.Second
-)
+// newCheckTime is how long any changed check is doubted. In that time instances join a new pool, and a balancer that is
+// not built in gives its first result.
+const newCheckTime = 10 * time.Second
 
-// newCheckDoubts is for a group that has just got another check. Until that has had the time to fail, the results of its
-// instances are those of the former one. An instance that has entered service since has passed it.
-func (t *explainer) newCheckDoubts(platform lifecycle.Platform) (doubts []Doubt) {
+// UnpassedChecks names, for each instance of a group that has one, a check that the leader has not seen it pass with the
+// present settings.
+type UnpassedChecks func(fsm.Reader, *autoscaling.Group) map[autoscaling.InstanceID]string
+
+// newCheckDoubts is for a group that has got another check. An instance from before keeps the result of the former one
+// until it has passed or failed the new one. That can take any time, since the timeouts of a busy instance do not count.
+func (t *explainer) newCheckDoubts(unpassed UnpassedChecks) []Doubt {
+	earlier := t.servingWithChangedCheck()
+	if len(earlier) == 0 {
+		return nil
+	}
+	if t.now < t.group.CheckChangeTime.Add(newCheckTime) {
+		return []Doubt{{Code: "UNPROVEN", Reason: "its health check has changed, and may still fail"}}
+	}
+	if unpassed == nil {
+		return nil
+	}
+	checks := unpassed(t.Reader, t.group)
+	for _, i := range earlier {
+		if check := checks[i.ID]; check != "" && t.failedCheck(i) == "" {
+			reason := fmt.Sprintf("instance %s has not passed %s since its change; a timeout during requests is no result", i.ID, check)
+			return []Doubt{{Code: "UNPROVEN", Reason: reason}}
+		}
+	}
+	return nil
+}
+
+// servingWithChangedCheck returns the instances that serve, and were launched with another check than they have now.
+func (t *explainer) servingWithChangedCheck() (earlier []*autoscaling.Instance) {
 	g := t.group
-	if g.CheckChangeTime == autoscaling.Never || t.now >= g.CheckChangeTime.Add(timeToFail(g, platform)) {
+	if g.CheckChangeTime == autoscaling.Never {
 		return nil
 	}
 	for i := range t.Instances(g.UID) {
-		switch keepsFormerCheck := g.KeptBy(i.Configuration, i.Version) != nil; {
-		case !t.serves(i), keepsFormerCheck:
-		case i.StateTime > g.CheckChangeTime:
-			return nil
-		default:
-			doubts = []Doubt{{Code: "UNPROVEN", Reason: "its health check has changed, and may still fail"}}
+		keepsFormerCheck := g.KeptBy(i.Configuration, i.Version) != nil
+		if t.serves(i) && !keepsFormerCheck && i.CreateTime <= g.CheckChangeTime {
+			earlier = append(earlier, i)
 		}
 	}
-	return doubts
-}
-
-// timeToFail returns how long the group's slowest check takes to fail an instance that responds wrongly, or not at all.
-func timeToFail(g *autoscaling.Group, platform lifecycle.Platform) (longest time.Duration) {
-	for _, b := range g.Balancers {
-		pace := platform.Pool(b.Provider, b.Pool).Pace
-		round := pace.Interval + cmp.Or(b.HealthTimeout, pace.Timeout)
-		longest = max(longest, leastPoolTime, poolDelay+round*time.Duration(pace.Failures))
-	}
-	if p := g.HealthCheck.Probe; lifecycle.Probes(g) {
-		round := max(p.Interval, p.Timeout)
-		longest = max(longest, round*time.Duration(p.UnhealthyThreshold)+p.Timeout+time.Second)
-	}
-	return longest
+	return earlier
 }

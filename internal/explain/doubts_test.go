@@ -27,7 +27,7 @@ func (s *story) wantDoubts(want string, texts ...string) {
 	s.t.Helper()
 	var codes []string
 	said := ""
-	for _, d := range Doubts(s.View().Reader, s.Group("web"), s.Now, s.Ops.Platform) {
+	for _, d := range Doubts(s.View().Reader, s.Group("web"), s.Now, nil) {
 		codes = append(codes, d.Code)
 		said += d.Reason + " " + d.Command
 	}
@@ -214,10 +214,10 @@ func TestAGroupHasToStayUpAfterARestore(t *testing.T) {
 	s.Drive()
 	g := *s.Group("web")
 	g.VolumeRestoreTime = s.Now
-	if doubts := Doubts(s.View().Reader, &g, s.Now.Add(time.Second), s.Ops.Platform); len(doubts) != 1 || doubts[0].Code != "UNPROVEN" {
+	if doubts := Doubts(s.View().Reader, &g, s.Now.Add(time.Second), nil); len(doubts) != 1 || doubts[0].Code != "UNPROVEN" {
 		t.Errorf("at first, the doubts are %+v", doubts)
 	}
-	if doubts := Doubts(s.View().Reader, &g, s.Now.Add(settleTime), s.Ops.Platform); len(doubts) > 0 {
+	if doubts := Doubts(s.View().Reader, &g, s.Now.Add(settleTime), nil); len(doubts) > 0 {
 		t.Errorf("later, the doubts are %+v", doubts)
 	}
 }
@@ -229,7 +229,7 @@ func TestAGroupThatFailsItsPoolIsNotReady(t *testing.T) {
 	s.alter(func(_ *autoscaling.Group, i *autoscaling.Instance) {
 		i.Balancers = []autoscaling.BalancerAttachment{{Provider: "edge", Pool: "web", State: autoscaling.AttachmentActive, Checked: true}}
 	})
-	if doubts := Doubts(s.View().Reader, s.Group("web"), s.Now, s.Ops.Platform); len(doubts) != 1 || doubts[0].Code != "MACHINE_DOWN" {
+	if doubts := Doubts(s.View().Reader, s.Group("web"), s.Now, nil); len(doubts) != 1 || doubts[0].Code != "MACHINE_DOWN" {
 		t.Errorf("the doubts are %+v", doubts)
 	}
 }
@@ -240,12 +240,12 @@ func TestAGroupThatFailsItsProbeIsNotReady(t *testing.T) {
 	s.Drive()
 	s.alter(func(_ *autoscaling.Group, i *autoscaling.Instance) { i.ProbeChecked = true })
 	g := *s.Group("web")
-	if doubts := Doubts(s.View().Reader, &g, s.Now, s.Ops.Platform); len(doubts) > 0 {
+	if doubts := Doubts(s.View().Reader, &g, s.Now, nil); len(doubts) > 0 {
 		t.Errorf("without a probe, its old result causes %+v", doubts)
 	}
 	g.HealthCheck.Types = []autoscaling.HealthType{autoscaling.HealthProbe}
 	g.HealthCheck.Probe = &autoscaling.Probe{}
-	if doubts := Doubts(s.View().Reader, &g, s.Now, s.Ops.Platform); len(doubts) != 1 || doubts[0].Code != "MACHINE_DOWN" {
+	if doubts := Doubts(s.View().Reader, &g, s.Now, nil); len(doubts) != 1 || doubts[0].Code != "MACHINE_DOWN" {
 		t.Errorf("the doubts are %+v", doubts)
 	}
 }
@@ -281,7 +281,7 @@ func TestAClosedPortIsNeverAcceptedOfAVersionThatHasListened(t *testing.T) {
 	s.wantDoubts("MACHINE_DOWN PORT_CLOSED")
 }
 
-func TestANewCheckIsADoubtUntilItCouldHaveFailed(t *testing.T) {
+func TestANewCheckIsADoubtUntilItHasPassedOrFailed(t *testing.T) {
 	s := newServingStory(t)
 	s.Write(func(tx *fsm.Tx) { tx.RaiseStateLevel(6, "test") })
 	setProbe := func(probe *autoscaling.Probe, types ...autoscaling.HealthType) {
@@ -295,16 +295,33 @@ func TestANewCheckIsADoubtUntilItCouldHaveFailed(t *testing.T) {
 			return err
 		})
 	}
+	withoutPass := func() []Doubt {
+		return Doubts(s.View().Reader, s.Group("web"), s.Now, func(r fsm.Reader, g *autoscaling.Group) map[autoscaling.InstanceID]string {
+			unpassed := map[autoscaling.InstanceID]string{}
+			for i := range r.Instances(g.UID) {
+				unpassed[i.ID] = "its probe"
+			}
+			return unpassed
+		})
+	}
 	s.Advance(time.Hour)
 	for _, path := range []string{"/up", "/healthz"} {
 		probe := autoscaling.Probe{HTTPPath: path, Interval: 10 * time.Second, Timeout: 2 * time.Second}
 		probe.UnhealthyThreshold = 3
 		probe.HealthyThreshold = 1
 		setProbe(&probe, autoscaling.HealthProbe)
-		s.Advance(30 * time.Second)
+		s.Advance(9 * time.Second)
 		s.wantDoubts("UNPROVEN", "health check has changed")
-		s.Advance(10 * time.Second)
+		s.alter(func(_ *autoscaling.Group, i *autoscaling.Instance) { i.StateTime = s.Now.Add(-time.Second) }) // by the former check
+		s.Advance(time.Hour)
 		s.wantDoubts("")
+		if doubts := withoutPass(); len(doubts) != 1 || !strings.Contains(doubts[0].Reason, "has not passed its probe") {
+			t.Fatalf("without a pass, the doubts are %v", doubts)
+		}
+	}
+	s.alter(func(_ *autoscaling.Group, i *autoscaling.Instance) { i.ProbeChecked = true })
+	if doubts := withoutPass(); len(doubts) != 1 || doubts[0].Code != "MACHINE_DOWN" {
+		t.Fatalf("after a failure, the doubts are %v", doubts)
 	}
 	setProbe(nil)
 	s.wantDoubts("")
@@ -329,7 +346,7 @@ func TestAPoolsCheckIsNewWithAnotherPathHostOrTimeout(t *testing.T) {
 		})
 	}
 	isDoubted := func() bool {
-		doubts := Doubts(s.View().Reader, s.Group("web"), s.Now, s.Ops.Platform)
+		doubts := Doubts(s.View().Reader, s.Group("web"), s.Now, nil)
 		return slices.ContainsFunc(doubts, func(d Doubt) bool { return d.Code == "UNPROVEN" })
 	}
 	for n, change := range []func(*autoscaling.BalancerRef){
@@ -343,27 +360,5 @@ func TestAPoolsCheckIsNewWithAnotherPathHostOrTimeout(t *testing.T) {
 	}
 	if changePool(func(b *autoscaling.BalancerRef) { b.Hostnames = []string{"shop.example.com", "example.com"} }); isDoubted() {
 		t.Error("a second host name is not checked, and leaves a doubt")
-	}
-}
-
-func TestANewCheckOfASlowPoolIsADoubtForLonger(t *testing.T) {
-	g := &autoscaling.Group{}
-	g.Balancers = []autoscaling.BalancerRef{{Provider: "edge", Pool: "web"}}
-	platform := controltest.NewPlatform()
-	for _, test := range []struct {
-		pool    lifecycle.CheckPace
-		timeout time.Duration
-		want    time.Duration
-	}{
-		{lifecycle.CheckPace{}, 0, 10 * time.Second},
-		{lifecycle.CheckPace{Interval: 2 * time.Second, Timeout: time.Second, Failures: 2}, 0, 10 * time.Second},
-		{lifecycle.CheckPace{Interval: 2 * time.Second, Timeout: time.Second, Failures: 2}, 20 * time.Second, 48 * time.Second},
-		{lifecycle.CheckPace{Interval: 10 * time.Second, Timeout: time.Second, Failures: 3}, 0, 37 * time.Second},
-	} {
-		platform.Pools["edge/web"] = lifecycle.PoolStatus{HasHealthCheck: true, Pace: test.pool}
-		g.Balancers[0].HealthTimeout = test.timeout
-		if got := timeToFail(g, platform); got != test.want {
-			t.Errorf("with %+v and a timeout of %s, a check fails within %s, want %s", test.pool, test.timeout, got, test.want)
-		}
 	}
 }

@@ -1,8 +1,6 @@
 package lifecycle
 
 import (
-	"time"
-
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 )
@@ -57,15 +55,6 @@ type PoolStatus struct {
 	CannotHold bool
 	// TCP is set if the pool is built in and has mode tcp, so that it sees no host names.
 	TCP bool
-	// Pace is known only for a pool that is built in.
-	Pace CheckPace
-}
-
-// CheckPace is how fast a pool's health check finds that a target has failed.
-type CheckPace struct {
-	Interval time.Duration // from the end of one check to the next
-	Timeout  time.Duration
-	Failures int // in a row
 }
 
 // ListStatus is the last known state of an access list.

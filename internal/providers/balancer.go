@@ -93,6 +93,12 @@ type Balancer interface {
 	Status(ctx context.Context, pool string) ([]TargetStatus, error)
 }
 
+// PassReporter is implemented by balancers that check a target as its group says.
+type PassReporter interface {
+	// HasPassed reports whether the target has passed a check with its present path, host name and timeout.
+	HasPassed(pool string, t Target) bool
+}
+
 // StatusWatcher is implemented by balancers that notice when the result of Status changes. WatchStatus returns a
 // function that waits for the first change after the call of WatchStatus, or for the end of ctx. The wake-up carries no
 // data: the caller reads Status again.

@@ -34,13 +34,39 @@ type prober struct {
 type probed struct {
 	group    autoscaling.UID
 	id       autoscaling.InstanceID
-	address  string
-	host     string // of clients' requests
+	check    probeCheck
+	passed   probeCheck // the last one that has passed
 	probe    autoscaling.Probe
 	next     time.Time
 	running  bool
 	passes   int32
 	failures int32
+}
+
+// probeCheck is what decides the result of a single probe.
+type probeCheck struct {
+	address string
+	host    string // of clients' requests
+	path    string
+	timeout time.Duration
+}
+
+// probeCheckOf returns how the instance is probed, and whether it is.
+func probeCheckOf(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) (probeCheck, bool) {
+	config := lifecycle.ProbeOf(g, i)
+	if config == nil {
+		return probeCheck{}, false
+	}
+	ip, port, reached := i.Reach(lifecycle.ProbePort(g, r.ConfigurationVersion(i.Configuration, i.Version)))
+	check := probeCheck{
+		address: net.JoinHostPort(ip, strconv.Itoa(int(port))),
+		path:    config.HTTPPath,
+		timeout: cmp.Or(config.Timeout, autoscaling.DefaultProbeTimeout),
+	}
+	for _, b := range g.For(i).Balancers {
+		check.host = cmp.Or(check.host, b.CheckHost())
+	}
+	return check, reached
 }
 
 // probeTick is the precision of the interval between probes.
@@ -68,23 +94,16 @@ func (p *prober) set(group autoscaling.UID, instances []*autoscaling.Instance) {
 	}
 	watched := make(map[autoscaling.InstanceID]*probed, len(instances))
 	for _, i := range instances {
-		config := lifecycle.ProbeOf(g, i)
-		if config == nil {
-			continue
-		}
-		ip, port, reached := i.Reach(lifecycle.ProbePort(g, view.ConfigurationVersion(i.Configuration, i.Version)))
-		if !reached {
+		check, isProbed := probeCheckOf(view.Reader, g, i)
+		if !isProbed {
 			continue
 		}
 		w := old[i.ID]
 		if w == nil {
 			w = &probed{group: group, id: i.ID}
 		}
-		w.probe, w.host = *config, ""
-		for _, b := range g.For(i).Balancers {
-			w.host = cmp.Or(w.host, b.CheckHost())
-		}
-		w.address = net.JoinHostPort(ip, strconv.Itoa(int(port)))
+		w.probe = *lifecycle.ProbeOf(g, i)
+		w.check = check
 		watched[i.ID] = w
 	}
 	p.groups[group] = watched
@@ -150,10 +169,9 @@ func (p *prober) due() []*probed {
 // check makes one check and reports a change of the instance's health.
 func (p *prober) check(ctx context.Context, w *probed) {
 	p.mu.Lock()
-	config, address := w.probe, w.address
-	request := probe.Request{Path: config.HTTPPath, Host: w.host, Scheme: probe.Unknown}
+	config, check := w.probe, w.check
 	p.mu.Unlock()
-	err := probe.Check(ctx, address, request, cmp.Or(config.Timeout, autoscaling.DefaultProbeTimeout))
+	err := probe.Check(ctx, check.address, probe.Request{Path: check.path, Host: check.host, Scheme: probe.Unknown}, check.timeout)
 	if ctx.Err() != nil {
 		return
 	}
@@ -168,6 +186,7 @@ func (p *prober) check(ctx context.Context, w *probed) {
 	redirected := errors.Is(err, probe.ErrRedirected)
 	if err == nil || redirected {
 		w.passes, w.failures = w.passes+1, 0
+		w.passed = check
 	} else {
 		w.passes, w.failures = 0, w.failures+1
 	}
@@ -189,6 +208,14 @@ func (p *prober) check(ctx context.Context, w *probed) {
 		return
 	}
 	p.t.reporter.report(fact{apply: func(tx *fsm.Tx) { reports.RecordProbe(tx, r) }})
+}
+
+// hasPassed reports whether the instance has passed the check. A timeout that was excused is no pass.
+func (p *prober) hasPassed(i *autoscaling.Instance, check probeCheck) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	w := p.groups[i.Group][i.ID]
+	return w != nil && w.passed == check
 }
 
 // isBusy reports whether the instance works on requests of a balancer, so that a probe waits behind them.

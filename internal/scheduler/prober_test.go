@@ -79,6 +79,15 @@ func TestProbeDecidesWhenAnInstanceServesAndWhenItIsReplaced(t *testing.T) {
 	sick.Store(false)
 	wait("it serves", func() bool { return f.inState(g, autoscaling.InService) == 1 })
 	first := f.instances(g)[0].ID
+	for path, want := range map[string]string{"/healthz": "", "/other": "its probe"} {
+		v := f.View()
+		changed, probe := *v.Group(g), *v.Group(g).HealthCheck.Probe
+		probe.HTTPPath = path
+		changed.HealthCheck.Probe = &probe
+		if got := f.scheduler.UnpassedChecks(v.Reader, &changed)[first]; got != want {
+			t.Errorf("with the path %s, the instance has not passed %q, want %q", path, got, want)
+		}
+	}
 	sick.Store(true)
 	wait("it leaves", func() bool {
 		return f.View().Instance(g, first).State.LeavingForGood() || f.View().Instance(g, first).State.Final()

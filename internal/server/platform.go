@@ -13,7 +13,6 @@ import (
 	"github.com/asctl/as/internal/metrics"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/providers/balancer/builtin"
 	"github.com/asctl/as/internal/rpc/v1"
 )
 
@@ -113,13 +112,7 @@ func (p *platform) Pool(provider, pool string) lifecycle.PoolStatus {
 		s.HasHealthCheck = true
 	}
 	edge := p.outside.edges[provider]
-	s.CannotHold = edge == nil
-	if edge != nil {
-		config := edge.Server.PoolConfig(pool)
-		check := config.HealthCheck
-		s.TCP = config.Mode == builtin.ModeTCP
-		s.Pace = lifecycle.CheckPace{Interval: check.Interval, Timeout: check.Timeout, Failures: check.UnhealthyThreshold}
-	}
+	s.CannotHold, s.TCP = edge == nil, edge != nil && edge.Server.IsTCP(pool)
 	return s
 }
 

@@ -231,7 +231,7 @@ func (n *Node) buildAPI(node rpc.Node, operations control.Operations) (err error
 		Uncovered: n.uncovered(false), Awaited: n.uncovered(true), Repository: n.scheduler.Repository(), Busy: n.scheduler,
 		PollSource:   n.pollSource,
 		InspectImage: images.inspect, ContainerProviders: images.providerNames(),
-		HasEnded: n.outside.hasEnded, Recheck: n.outside.recheck,
+		HasEnded: n.outside.hasEnded, Recheck: n.outside.recheck, UnpassedChecks: n.scheduler.UnpassedChecks,
 		CloudsWithCPU: n.cloudsWithCPU(), NodeID: n.config.NodeID, Requests: n.outside.requests, Layers: n.layers,
 	})
 	n.http, err = rest.New(n.api, rest.Config{

@@ -23,6 +23,7 @@ type decisionService struct {
 	missingKeys func(namespace string, m autoscaling.Metric) []string
 	objection   func(fsm.Reader, *autoscaling.Group) note.Note
 	recheck     func(context.Context, *explain.Recheck) error
+	unpassed    explain.UnpassedChecks
 	// isImageMissing may be nil.
 	isImageMissing func(*autoscaling.PushedImage) bool
 }

@@ -21,8 +21,7 @@ func (s decisionService) readinessDoubts(
 	if s.operations.IsWindingDown() {
 		return []explain.Doubt{{Code: "HOST_NEEDED", Reason: "the node is ending, and deletes its groups"}}
 	}
-	platform := s.operations.Platform
-	doubts := slices.Concat(explain.ProviderDoubts(r, g, platform), explain.Doubts(r, g, now, platform))
+	doubts := slices.Concat(explain.ProviderDoubts(r, g, s.operations.Platform), explain.Doubts(r, g, now, s.unpassed))
 	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
 	defer cancel()
 	if i := explain.Unconfirmed(r, g, now); i != nil && len(doubts) == 0 && s.hasEnded != nil {

@@ -78,6 +78,8 @@ type Config struct {
 	HasEnded func(context.Context, *autoscaling.Instance) (bool, error)
 	// Recheck asks a host, and fills in its answer. Nil: the state decides.
 	Recheck func(context.Context, *explain.Recheck) error
+	// UnpassedChecks has what the leader has seen of changed health checks. Nil: the state decides.
+	UnpassedChecks explain.UnpassedChecks
 	// ContainerProviders are the names of the providers that run containers, in order.
 	ContainerProviders []string
 	// Diagnose collects the diagnostics of this node. Nil: there are none.
@@ -149,7 +151,7 @@ func Register(server *rpc.Server, cfg Config) alerting.Source {
 	server.Background("feed", events.feed.run)
 	decisions := decisionService{
 		api: a, shortages: cfg.Shortages, objection: cfg.Objection, missingKeys: cfg.MissingKeys,
-		recheck: cfg.Recheck,
+		recheck: cfg.Recheck, unpassed: cfg.UnpassedChecks,
 	}
 	if cfg.Layers != nil {
 		decisions.isImageMissing = cfg.Layers.IsMissing

@@ -800,7 +800,7 @@ type Readiness_Doubt struct {
 	//   - `CRASH_LOOP`: instances fail one after another, soon after they enter service.
 	//   - `EXIT_LOOP`: the same for workers that exit with status 0.
 	//   - `STARTING`, `UNPROVEN`: it is too early to tell whether the program stays up. With the second, it listens,
-	//     or its health check has just changed.
+	//     or the leader has no result of its changed health check.
 	//   - `PORT_CLOSED`: the service names lead to no port, although one is expected.
 	//   - `OUTDATED`: an instance has another version than the group names, and no refresh runs.
 	//   - `VOLUME_HAS_BACKUP`, `BACKUPS_NOT_LISTED`: a launch does not create a volume that has a backup, or may have one.

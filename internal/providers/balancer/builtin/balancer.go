@@ -34,6 +34,7 @@ var (
 	_ providers.StatusWatcher  = (*Balancer)(nil)
 	_ providers.DemandReporter = (*Balancer)(nil)
 	_ providers.BusyReporter   = (*Balancer)(nil)
+	_ providers.PassReporter   = (*Balancer)(nil)
 )
 
 // NewBalancer returns the balancer of these pools. The checker has the same pools and runs while this node leads.
@@ -154,6 +155,11 @@ func (b *Balancer) Status(ctx context.Context, pool string) ([]providers.TargetS
 		}
 	}
 	return statuses, nil
+}
+
+// HasPassed implements providers.PassReporter.
+func (b *Balancer) HasPassed(pool string, t providers.Target) bool {
+	return b.checker.hasPassed(pool, t)
 }
 
 // Traffic returns what the nodes have reported. Those that cannot be reached are silent.

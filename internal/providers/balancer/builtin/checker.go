@@ -31,12 +31,22 @@ type Checker struct {
 	due     dueHeap
 }
 
+// groupCheck is what a group changes in the check of its targets. Fields that are zero are the pool's.
+type groupCheck struct {
+	path    string
+	host    string
+	timeout time.Duration
+}
+
+func groupCheckOf(t providers.Target) groupCheck {
+	return groupCheck{path: t.CheckPath, host: t.CheckHost, timeout: t.CheckTimeout}
+}
+
 // checked is one target under check.
 type checked struct {
-	pool       string
-	key        targetKey
-	path, host string        // of its group's check; empty: the pool's
-	timeout    time.Duration // of its group's check; 0: the pool's
+	pool string
+	key  targetKey
+	groupCheck
 	health
 	due     time.Time
 	at      int  // in the heap; -1: not in it
@@ -93,8 +103,8 @@ func (c *Checker) SetTargets(pool string, targets []providers.Target) {
 			k = &checked{pool: pool, key: key, at: -1, health: health{state: providers.TargetUnknown}}
 		}
 		delete(have, key)
-		next[key], k.path, k.host = k, t.CheckPath, t.CheckHost
-		k.timeout = t.CheckTimeout
+		next[key] = k
+		k.groupCheck = groupCheckOf(t)
 		if k.gone = t.Drain; k.gone {
 			c.unschedule(k)
 		} else if k.at < 0 && !k.running {
@@ -116,6 +126,14 @@ func (c *Checker) status(pool string, key targetKey) (state providers.TargetHeal
 		return k.state, k.message, k.redirected
 	}
 	return providers.TargetUnknown, "", false
+}
+
+// hasPassed reports whether the target has passed its present check. A timeout that was excused is no pass.
+func (c *Checker) hasPassed(pool string, t providers.Target) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	k := c.targets[pool][keyOf(t)]
+	return k != nil && k.passed != nil && *k.passed == groupCheckOf(t)
 }
 
 // Changed returns a channel that the next change of a target's health closes.
@@ -158,9 +176,10 @@ func (c *Checker) check(ctx context.Context, k *checked) {
 	config := c.pools[k.pool].HealthCheck
 	config.scheme = c.pools[k.pool].clientScheme()
 	c.mu.Lock()
-	config.HTTP, config.Host = cmp.Or(k.path, config.HTTP), cmp.Or(k.host, config.Host)
-	config.Timeout = cmp.Or(k.timeout, config.Timeout)
+	own := k.groupCheck
 	c.mu.Unlock()
+	config.HTTP, config.Host = cmp.Or(own.path, config.HTTP), cmp.Or(own.host, config.Host)
+	config.Timeout = cmp.Or(own.timeout, config.Timeout)
 	begin := time.Now()
 	err := c.probe(ctx, config, k.key.hostPort())
 	if p := c.routed[k.pool]; p != nil {
@@ -168,8 +187,7 @@ func (c *Checker) check(ctx context.Context, k *checked) {
 		if err == nil {
 			err = p.checkSilent(ctx, k.key, config)
 		}
-		passed := err == nil || errors.Is(err, probe.ErrRedirected)
-		if t := p.find(k.key); t != nil && passed {
+		if t := p.find(k.key); t != nil && isPass(err) {
 			t.gate.notePassedCheck()
 		}
 	}
@@ -179,16 +197,21 @@ func (c *Checker) check(ctx context.Context, k *checked) {
 	if ctx.Err() != nil {
 		return // the check was cancelled
 	}
-	c.note(k, begin, err, config)
+	c.note(k, begin, err, config, own)
 }
 
+func isPass(err error) bool { return err == nil || errors.Is(err, probe.ErrRedirected) }
+
 // note records the result of a check.
-func (c *Checker) note(k *checked, begin time.Time, err error, config HealthCheck) {
+func (c *Checker) note(k *checked, begin time.Time, err error, config HealthCheck, own groupCheck) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	k.running = false
 	if k.gone {
 		return
+	}
+	if isPass(err) {
+		k.passed = &own
 	}
 	if k.note(err, config) {
 		c.bell.ring()

@@ -11,6 +11,7 @@ import (
 
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/probe"
 )
 
 // patient is a checker whose probes are counted and return what the test sets.
@@ -119,6 +120,33 @@ func TestHealthFollowsTheThresholds(t *testing.T) {
 		p.want(t, target, providers.TargetHealthy)
 		if got := p.counted(addr); got != 6 {
 			t.Errorf("%d checks in ten seconds, want 6", got)
+		}
+	})
+}
+
+func TestOnlyAPassOfThePresentCheckCounts(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		p := newPatient(t, HealthCheck{})
+		p.isBusy = func(string, targetKey) bool { return true }
+		defer p.run(t)()
+		former, changed := at(1), at(1)
+		changed.CheckPath = "/slow"
+		p.SetTargets(web, []providers.Target{former})
+		synctest.Wait()
+		if !p.hasPassed(web, former) || p.hasPassed(web, changed) {
+			t.Fatal("the first pass does not count for its own check alone")
+		}
+		p.set(keyOf(changed).hostPort(), probe.ErrTimeout)
+		p.SetTargets(web, []providers.Target{changed})
+		<-time.After(time.Hour + time.Millisecond)
+		p.want(t, changed, providers.TargetHealthy)
+		if p.hasPassed(web, changed) {
+			t.Fatal("a timeout that was excused counts as a pass")
+		}
+		p.set(keyOf(changed).hostPort(), nil)
+		<-time.After(2 * time.Second)
+		if !p.hasPassed(web, changed) {
+			t.Fatal("the pass of the changed check does not count")
 		}
 	})
 }

@@ -29,7 +29,8 @@ type health struct {
 	ever    bool
 	pause   time.Duration
 
-	redirected bool // the last check was
+	redirected bool        // the last check was
+	passed     *groupCheck // the last one that has passed
 }
 
 // note records the result of a check and reports whether the state changed.

@@ -208,12 +208,10 @@ func (s *Server) Targets(pool string) []providers.Target {
 // Pools returns the names of the pools that this node serves, in order.
 func (s *Server) Pools() []string { return slices.Sorted(maps.Keys(s.pools)) }
 
-// PoolConfig returns this node's settings of the pool. They are zero if the node has no such pool.
-func (s *Server) PoolConfig(pool string) PoolConfig {
-	if p := s.pools[pool]; p != nil {
-		return p.config
-	}
-	return PoolConfig{}
+// IsTCP reports whether this node has the pool in mode tcp.
+func (s *Server) IsTCP(pool string) bool {
+	p := s.pools[pool]
+	return p != nil && p.config.Mode == ModeTCP
 }
 
 // Report returns the reports of all pools for the leader, in the order of their names.
