@@ -146,6 +146,9 @@ func (p project) addServerKeys(s service, keys mapping) {
 	if s.exposes {
 		keys["expose"] = "[8080]"
 	}
+	if s.healthPath != "" {
+		keys.at("x-as")["healthPath"] = s.healthPath
+	}
 	if s.peer != "" {
 		env["PEER"] = fmt.Sprintf(`"http://%s:8080"`, s.peer)
 	}

@@ -47,6 +47,7 @@ type service struct {
 	peer       string // the service whose URL it has in a variable
 	hostname   string // it may end in a path
 	hostnameIn source
+	healthPath string
 
 	volume     string // the key of the one at dataPath
 	shares     bool

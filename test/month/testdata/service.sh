@@ -12,6 +12,10 @@ serve)
 		mkdir -p "/www$path"
 		echo "$identity" >"/www$path/index.html"
 	done
+	mkdir -p /www/cgi-bin
+	printf '#!/sh\nsleep 0.3; echo; cat /www/index.html\n' >/www/cgi-bin/page
+	printf '#!/sh\nsleep 3; echo\n' >/www/cgi-bin/slow
+	chmod +x /www/cgi-bin/*
 	wget -q -O - --post-data "$identity" "$RECEIVER/starts" &
 	(
 		[ ! -e /slow ] || sleep 20
