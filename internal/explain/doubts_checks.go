@@ -19,7 +19,7 @@ type UnpassedChecks func(fsm.Reader, *autoscaling.Group) map[autoscaling.Instanc
 // newCheckDoubts is for a group that has got another check. An instance from before keeps the result of the former one
 // until it has passed or failed the new one. That can take any time, since the timeouts of a busy instance do not count.
 func (t *explainer) newCheckDoubts(unpassed UnpassedChecks) []Doubt {
-	earlier := t.servingWithChangedCheck()
+	earlier := t.servingSinceBeforeChange()
 	if len(earlier) == 0 {
 		return nil
 	}
@@ -32,22 +32,21 @@ func (t *explainer) newCheckDoubts(unpassed UnpassedChecks) []Doubt {
 	checks := unpassed(t.Reader, t.group)
 	for _, i := range earlier {
 		if check := checks[i.ID]; check != "" && t.failedCheck(i) == "" {
-			reason := fmt.Sprintf("instance %s has not passed %s since its change; a timeout during requests is no result", i.ID, check)
+			reason := fmt.Sprintf("instance %s has not passed %s since its change; it may fail, or time out behind requests", i.ID, check)
 			return []Doubt{{Code: "UNPROVEN", Reason: reason}}
 		}
 	}
 	return nil
 }
 
-// servingWithChangedCheck returns the instances that serve, and were launched with another check than they have now.
-func (t *explainer) servingWithChangedCheck() (earlier []*autoscaling.Instance) {
+// servingSinceBeforeChange returns the instances that serve, and were launched before the last change of a check.
+func (t *explainer) servingSinceBeforeChange() (earlier []*autoscaling.Instance) {
 	g := t.group
 	if g.CheckChangeTime == autoscaling.Never {
 		return nil
 	}
 	for i := range t.Instances(g.UID) {
-		keepsFormerCheck := g.KeptBy(i.Configuration, i.Version) != nil
-		if t.serves(i) && !keepsFormerCheck && i.CreateTime <= g.CheckChangeTime {
+		if t.serves(i) && i.CreateTime <= g.CheckChangeTime {
 			earlier = append(earlier, i)
 		}
 	}

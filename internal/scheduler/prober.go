@@ -102,7 +102,11 @@ func (p *prober) set(group autoscaling.UID, instances []*autoscaling.Instance) {
 		if w == nil {
 			w = &probed{group: group, id: i.ID}
 		}
-		w.probe = *lifecycle.ProbeOf(g, i)
+		config := *lifecycle.ProbeOf(g, i)
+		if check != w.check || config.Interval < w.probe.Interval {
+			w.next = time.Time{} // the change shows at once, however long the former interval was
+		}
+		w.probe = config
 		w.check = check
 		watched[i.ID] = w
 	}
