@@ -83,6 +83,27 @@ func TestOrphansOutlastEachOthersJobsAndReadinessIsCheckedAfterwards(t *testing.
 	}
 }
 
+func TestOrphansStayWhileOneHasAProtectedTask(t *testing.T) {
+	t.Parallel()
+	const web = "  web: {image: web}\n"
+	p := pipelineOf(t, taskProject+web+taskStore+"  worker: {image: app}\n")
+	worker := strings.TrimSpace(p.must("instance list worker -n shop -o name", "1"))
+	p.must("instance protect --for 1h "+worker, "1")
+	p.file = taskProject + web
+	for _, flags := range []string{"--dry-run", "--wait"} {
+		code, output := p.asctl(t.Context(), "apply -f - --remove-orphans "+flags, "1", func(string) {})
+		if code == 0 || !strings.Contains(output, "service worker stays, since instance") {
+			t.Fatalf("with %s, exit code %d:\n%s", flags, code, output)
+		}
+	}
+	p.must("group get store -n shop", "1")
+	p.must("instance unprotect "+worker, "1")
+	p.must("instance protect "+worker, "1") // without an expiry, it is no task
+	if output := p.must("apply -f - --remove-orphans", "1"); !strings.Contains(output, "group/worker deleted") {
+		t.Errorf("the worker stays:\n%s", output)
+	}
+}
+
 func TestAJobIsSparedWhereverTheFilesPutItsTask(t *testing.T) {
 	const (
 		plain     = "  old: {image: 'app:${TAG}'}\n"

@@ -72,6 +72,9 @@ func (q *sequence) perform(ctx context.Context, o apply.Operation) (err error) {
 	case apply.Reclaim:
 		err = q.backups().reclaim(ctx, q.plan.Backup)
 	case apply.Delete:
+		if err := q.checkProtectedTasks(ctx, q.leavingWith(o)); err != nil {
+			return err
+		}
 		err = q.deleteOrphan(ctx, q.orphan(o.Service))
 	case apply.Write:
 		err = q.takeTurn(ctx, q.turn(o.Service))
