@@ -80,6 +80,11 @@ func (b BalancerRef) CheckHost() string {
 	return host
 }
 
+// ServesHost reports whether requests for the host can come through the entry.
+func (b BalancerRef) ServesHost(host string) bool {
+	return len(b.Hostnames) == 0 || slices.ContainsFunc(b.Hostnames, func(name string) bool { return HostnamesOverlap(name, host) })
+}
+
 // WithoutRouting returns the balancers without host names and health paths. It does not change its argument.
 func WithoutRouting(balancers []BalancerRef) []BalancerRef {
 	if !slices.ContainsFunc(balancers, func(b BalancerRef) bool { return b.RoutingField() != "" }) {

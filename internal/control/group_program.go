@@ -92,7 +92,10 @@ func (c programChange) apply(own autoscaling.ProgramSettings) autoscaling.Progra
 		}
 		p.Port = settingAfter(c, own.Pools[from].Port, was.Pools[from].Port, p.Port)
 		p.HealthPath = settingAfter(c, own.Pools[from].HealthPath, was.Pools[from].HealthPath, p.HealthPath)
-		p.CheckHost = settingAfter(c, own.Pools[from].CheckHost, was.Pools[from].CheckHost, p.CheckHost)
+		host := settingAfter(c, own.Pools[from].CheckHost, was.Pools[from].CheckHost, p.CheckHost)
+		if !c.isNamed() || c.is.Balancers[n].ServesHost(host) { // the named version must pass with a name that visitors use
+			p.CheckHost = host
+		}
 	}
 	is.HealthTypes = settingAfter(c, own.HealthTypes, was.HealthTypes, is.HealthTypes)
 	is.Probe = settingAfter(c, own.Probe, was.Probe, is.Probe)
@@ -104,6 +107,8 @@ func (c programChange) apply(own autoscaling.ProgramSettings) autoscaling.Progra
 	return is
 }
 
+func (c programChange) isNamed() bool { return c.version.Digest == c.named.Digest }
+
 // lacksPort reports whether the named version lists the port and this one does not.
 func (c programChange) lacksPort(port int32) bool {
 	return slices.Contains(c.named.Template.Ports, port) && !slices.Contains(c.version.Template.Ports, port)
@@ -112,7 +117,7 @@ func (c programChange) lacksPort(port int32) bool {
 // settingAfter returns a version's value of a field of the spec that goes from was to is. The named version takes each
 // change. Another one takes it outside a deploy, unless it has its own value.
 func settingAfter[T any](c programChange, own, was, is T) T {
-	meant := c.version.Digest == c.named.Digest && !reflect.DeepEqual(was, is)
+	meant := c.isNamed() && !reflect.DeepEqual(was, is)
 	follows := !c.deploys && reflect.DeepEqual(own, was)
 	if meant || follows {
 		return is

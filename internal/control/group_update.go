@@ -99,9 +99,7 @@ func (o Operations) applySpec(tx *fsm.Tx, was *autoscaling.Group, g autoscaling.
 	followNamedVersion(tx, &g, versionsOf(tx.Reader, was))
 	keepProgramSettings(tx, was, &g)
 	o.recordResume(tx, was, &g)
-	if hasNewCheck(was, &g) && tx.HasLevel(6) {
-		g.CheckChangeTime = tx.Now()
-	}
+	recordNewCheck(tx, was, &g)
 	if !reflect.DeepEqual(g.WarmPool, was.WarmPool) {
 		g.WarmFailures, g.WarmError, g.WarmRetryTime = 0, "", 0
 	}
@@ -117,16 +115,6 @@ func (o Operations) applySpec(tx *fsm.Tx, was *autoscaling.Group, g autoscaling.
 	requestRulesAgain(tx, was, &g)
 	lifecycle.RemoveOldLaunches(tx, g.UID, lifecycle.Portion)
 	return activity, nil
-}
-
-// hasNewCheck reports whether g has a probe or a pool's check about which earlier results say nothing. Both send a pool's
-// host name, which a program may refuse.
-func hasNewCheck(was, g *autoscaling.Group) bool {
-	checksOtherwise := func(b autoscaling.BalancerRef) bool { return !slices.ContainsFunc(was.Balancers, b.SameCheck) }
-	keepsProbe := lifecycle.Probes(was) && reflect.DeepEqual(was.HealthCheck.Probe, g.HealthCheck.Probe)
-	hasNewProbe := lifecycle.Probes(g) && !keepsProbe
-	probeLosesHost := lifecycle.Probes(g) && len(g.Balancers) < len(was.Balancers)
-	return hasNewProbe || probeLosesHost || slices.ContainsFunc(g.Balancers, checksOtherwise)
 }
 
 // refuseNewDesired returns why an update may not change desired to the value; nil: it may. Unless

@@ -36,7 +36,9 @@ func putVersions(tx *fsm.Tx, c, was *autoscaling.Configuration, v *autoscaling.C
 	for n := range groups {
 		lifecycle.ResetLaunchFailures(tx, &groups[n])
 		followNamedVersion(tx, &groups[n], before[n])
-		keepProgramSettings(tx, &groups[n], &groups[n])
+		was := groups[n]
+		keepProgramSettings(tx, &was, &groups[n])
+		recordNewCheck(tx, &was, &groups[n])
 		lifecycle.PutGroup(tx, &groups[n])
 		left -= lifecycle.RemoveOldLaunches(tx, groups[n].UID, left)
 	}

@@ -6,14 +6,35 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 )
 
 // describeKept names the settings of the instance that differ from its group's spec; "" if none does.
 func describeKept(g *autoscaling.Group, i *autoscaling.Instance) string {
-	own, spec := g.KeptBy(i.Configuration, i.Version), g.ProgramSettings()
+	own := g.KeptBy(i.Configuration, i.Version)
 	if own == nil {
 		return ""
 	}
+	return "its version keeps settings that the group changed for another version: " + listKept(g, own)
+}
+
+// KeptDoubts is for a group that names an earlier version again, for which its spec does not hold.
+func KeptDoubts(r fsm.Reader, g *autoscaling.Group) []Doubt {
+	named, _ := lifecycle.NamedVersion(r, g)
+	if named == nil || isGoing(g) {
+		return nil
+	}
+	own := g.KeptBy(named.Configuration, named.Version)
+	if own == nil {
+		return nil
+	}
+	reason := "its version keeps these earlier settings, and only a new version gets those of the group: " + listKept(g, own)
+	return []Doubt{{Code: "KEPT_SETTINGS", Reason: reason}}
+}
+
+func listKept(g *autoscaling.Group, own *autoscaling.ProgramSettings) string {
+	spec := g.ProgramSettings()
 	var kept []string
 	add := func(own, spec any, text string) {
 		if !reflect.DeepEqual(own, spec) {
@@ -38,5 +59,5 @@ func describeKept(g *autoscaling.Group, i *autoscaling.Instance) string {
 	add(own.LaunchTimeout, spec.LaunchTimeout, fmt.Sprint("launch_timeout ", own.LaunchTimeout))
 	add(own.MinUptime, spec.MinUptime, "min_uptime")
 	add(own.BusyCheck, spec.BusyCheck, "busy_check")
-	return "its version keeps settings that the group changed for another version: " + strings.Join(kept, ", ")
+	return strings.Join(kept, ", ")
 }

@@ -112,6 +112,64 @@ func TestApplyingTheOldManifestAgainMovesNoInstance(t *testing.T) {
 	d.wantTargets("v1:80/old v2:90/new")
 }
 
+// partlyReverted begins to deploy another version with the host names and a longer launch timeout, and undoes only the version.
+func partlyReverted(t *testing.T, hostnames ...string) deployment {
+	d := onPort80(t)
+	d.Write(func(tx *fsm.Tx) { tx.RaiseStateLevel(6, "test") })
+	d.edit(func(g *autoscaling.GroupSpec) {
+		g.Balancers = []autoscaling.BalancerRef{{Provider: "edge", Pool: "web", Port: 80, Hostnames: []string{"a.example.com"}}}
+	})
+	d.run("drive; advance 1h")
+	d.ExecAll("update-configuration web ports=80 image=v2")
+	d.edit(func(g *autoscaling.GroupSpec) {
+		g.Balancers = []autoscaling.BalancerRef{{Provider: "edge", Pool: "web", Port: 80, Hostnames: hostnames}}
+		g.LaunchTimeout = time.Hour
+	})
+	d.ExecAll("advance 2m")
+	d.apply("v1")
+	return d
+}
+
+func (d deployment) doubtCodes() (codes []string) {
+	for _, doubt := range explain.Doubts(d.View().Reader, d.Group("web"), d.Now, nil) {
+		codes = append(codes, doubt.Code)
+	}
+	return codes
+}
+
+func TestAVersionThatIsNamedAgainIsCheckedAtANameThatVisitorsUse(t *testing.T) {
+	for want, hostnames := range map[string][]string{
+		"b.example.com": {"b.example.com"},
+		"a.example.com": {"b.example.com", "*.example.com"},
+	} {
+		d := partlyReverted(t, hostnames...)
+		for _, target := range plan.PoolShares(d.View().Reader, d.Group("web").UID)[0].Targets {
+			if !target.Drain && target.CheckHost != want {
+				t.Errorf("with %v, an instance is checked at %s", hostnames, target.CheckHost)
+			}
+		}
+		if codes := d.doubtCodes(); want == hostnames[0] && !slices.Contains(codes, "UNPROVEN") {
+			t.Errorf("the new host name leaves the doubts %v", codes)
+		}
+	}
+}
+
+func TestKeptSettingsAreToldAndHideNoChangedCheck(t *testing.T) {
+	d := partlyReverted(t, "a.example.com")
+	d.run("advance 1h; drive")
+	if doubts := explain.KeptDoubts(d.View().Reader, d.Group("web")); !strings.Contains(fmt.Sprint(doubts), "launch_timeout") {
+		t.Errorf("the kept timeout gives the doubts %v", doubts)
+	}
+	d.route(80, "/other")
+	if codes := d.doubtCodes(); !slices.Contains(codes, "UNPROVEN") {
+		t.Errorf("the new path leaves the doubts %v", codes)
+	}
+	d.apply("v3")
+	if doubts := explain.KeptDoubts(d.View().Reader, d.Group("web")); len(doubts) > 0 {
+		t.Errorf("a new version has the doubts %v", doubts)
+	}
+}
+
 func TestVersionAndPortInOneWrite(t *testing.T) {
 	d := onPort80(t)
 	d.edit(func(g *autoscaling.GroupSpec) { g.Configuration.Version = 1 })

@@ -56,7 +56,8 @@ func (s decisionService) ExplainGroup(ctx context.Context, req *pb.ExplainGroupR
 	}
 	e.HideGroups(rpc.CallOf(ctx).Sees)
 	m := explanationMessage(e, now)
-	m.Readiness = &pb.Readiness{Doubts: convertAll(s.readinessDoubts(ctx, v.Reader, g, now), doubtMessage)}
+	doubts := append(s.readinessDoubts(ctx, v.Reader, g, now), explain.KeptDoubts(v.Reader, g)...)
+	m.Readiness = &pb.Readiness{Doubts: convertAll(doubts, doubtMessage)}
 	return s.redactExplanation(v.Reader, g.Namespace, m), nil
 }
 
