@@ -66,7 +66,8 @@
 //
 // Of two applies that overlap, the later one succeeds. The earlier exits with 1 and "superseded", unless it is equal, or
 // each service had its version at the later one's first change. A killed one blocks nothing. No apply ends a running task, or
-// stops the database under it. A deploy waits for a job in an instance. No apply succeeds before a changed check has passed.
+// stops the database under it. A deploy waits for a job in an instance, and a removed service stays for a protected task.
+// No apply succeeds before a changed check has passed.
 //
 // A forgotten file that would cost backups is refused, and such an edit gets a warning. Each task and preDeploy runs again
 // once its data is restored or emptied. Services with equal builds run one image. The flag -month.releases sets the share

@@ -146,6 +146,9 @@ func (p project) addServerKeys(s service, keys mapping) {
 	if s.exposes {
 		keys["expose"] = "[8080]"
 	}
+	if s.hasTimeout {
+		group["launchTimeout"] = "5m"
+	}
 	if s.healthPath != "" {
 		keys.at("x-as")["healthPath"] = s.healthPath
 	}

@@ -48,6 +48,8 @@ type service struct {
 	hostname   string // it may end in a path
 	hostnameIn source
 	healthPath string
+	// hasTimeout gives it a launchTimeout, which an earlier version does not take over.
+	hasTimeout bool
 
 	volume     string // the key of the one at dataPath
 	shares     bool

@@ -14,6 +14,13 @@ func slowDownCheck(m *month, _ []*volume) {
 	s := m.project.db()
 	s.hostname = m.project.name + ".example.com"
 	m.mustStart()
+	if m.oneIn(2) { // a failed release, of which only the version is undone
+		s.image.tag = brokenTag
+		s.hasTimeout = true
+		m.apply(m.project)
+		s.image.tag = "1"
+		m.mustStart()
+	}
 	var visitors sync.WaitGroup
 	var isOver atomic.Bool
 	for range 3 {

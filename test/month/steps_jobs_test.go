@@ -21,3 +21,24 @@ func deployDuringJob(m *month, _ []*volume) {
 		m.broken(keepsData, "the deploy of step %d cuts a job", m.step)
 	}
 }
+
+// removeProtected takes a worker out of the files while its task is protected. The worker stays until that has ended.
+func removeProtected(m *month, _ []*volume) {
+	without := m.project.clone()
+	without.removesOrphans = true
+	worker := plainService("worker")
+	m.project.services = append(m.project.services, worker)
+	m.mustStart()
+	g := m.project.group(worker)
+	instance := fullName.FindString(m.query("instance", "list", g.service, "-n", g.namespace, "-o", "name").output)
+	m.asctl("instance", "protect", instance, "--for", "1h")
+	m.prepare(without)
+	m.applyFor(uninterrupted, without)
+	if len(containersOf(g, m.containers())) == 0 {
+		m.broken(keepsData, "the apply of step %d cuts a protected task", m.step)
+		return
+	}
+	m.asctl("instance", "unprotect", instance)
+	m.project = without
+	m.mustStart()
+}

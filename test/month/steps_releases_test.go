@@ -26,6 +26,7 @@ func releaseSteps() []step {
 		{"a database's deploy during a migration", 1, aside(plain, duringMigration(newTag))},
 		{"a deploy during a job in the container", 1, aside(plain, deployDuringJob)},
 		{"a slow health path under traffic", 1, aside(plain, slowDownCheck)},
+		{"--remove-orphans during a protected task", 1, aside(plain, removeProtected)},
 		{"a value of .env in x-as", 1, aside(plain, useHook)},
 		{"post_start and pre_stop", 1, aside(plain, useHookKeys)},
 		{"several services of one build", 1, repeatBuild},
