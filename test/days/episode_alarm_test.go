@@ -6,6 +6,9 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
+// alarmSettleTime is how long a bake time waits for the episode's alarm to end: two periods, and five minutes.
+const alarmSettleTime = 6 * time.Minute
+
 // repeatUnderAlarm deploys a version that raises an alarm, and repeats the refresh while that alarm stands. The group
 // must be one whose workers stay.
 func (d *days) repeatUnderAlarm(r dice) bool {
@@ -27,7 +30,7 @@ func (d *days) repeatUnderAlarm(r dice) bool {
 			isRepeated = true
 			d.earlyTime = time.Now() // its launches may begin before the command returns
 			d.mustAsctl("group", "refresh", "worker")
-			d.deploy = &deploy{version: d.files.version, metAccident: true}
+			d.deploy = &deploy{version: d.files.version, metAccident: true, underAlarm: true}
 		}
 		if isAhead(end) {
 			d.after(tick, reportFaults)

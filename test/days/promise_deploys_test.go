@@ -11,6 +11,7 @@ type deploy struct {
 	version     int
 	isRegretted bool // the user has rolled it back
 	metAccident bool // which may fail a good version
+	underAlarm  bool // of the refresh that it repeats
 	wasEmpty    bool // the group wanted no instance, so the version may not have been tried
 }
 
@@ -40,6 +41,9 @@ func (d *days) checkDeploy() {
 	}
 	if d.files.isSingleUse && refresh.GetSource().GetVersion() > int32(p.version) {
 		g.takes += d.files.canaryTime // an instance from before the deploy is watched first, and its finish proves nothing
+	}
+	if p.underAlarm && refresh.GetState() == pb.Refresh_BAKING {
+		g.takes += alarmSettleTime
 	}
 	isGoal := isNew
 	if refresh.GetState() == pb.Refresh_ROLLING_BACK {
