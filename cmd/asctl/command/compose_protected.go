@@ -38,7 +38,7 @@ func (p *project) findProtectedTask(ctx context.Context, id string) (*pb.Instanc
 	}
 	_, items, err := resource.Instances.List(ctx, p.conn, resource.Query{Parent: p.groupName(id)}, 0)
 	for _, m := range items {
-		if i := m.(*pb.Instance); i.ProtectionExpireTime != nil {
+		if i := m.(*pb.Instance); i.HasProtectedTask || i.ProtectionExpireTime != nil { // an older server has only the latter
 			return i, nil
 		}
 	}

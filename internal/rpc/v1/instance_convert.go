@@ -48,6 +48,7 @@ func instanceMessage(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance
 	}
 	if lifecycle.IsStaying(i) {
 		m.ProtectionExpireTime = timestamp(i.ProtectionEnd())
+		m.HasProtectedTask = i.HasProtectedTask()
 	}
 	if !i.State.Resting() && !i.State.Final() {
 		m.Deadline = timestamp(i.Deadline)
@@ -124,6 +125,9 @@ func instanceEtag(i *autoscaling.Instance) string {
 	}
 	if end := i.ProtectionEnd(); end != 0 {
 		values = append(values, int64(end))
+	}
+	if i.HasProtectedTask() {
+		values = append(values, 1)
 	}
 	if kills := i.MemoryKills(); kills.Count > 0 {
 		values = append(values, int64(kills.LastTime))

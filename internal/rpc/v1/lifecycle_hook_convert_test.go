@@ -131,7 +131,7 @@ func TestInstancesShowEverythingThatIsKnown(t *testing.T) {
 	}
 	i.Waits[0].Job = &autoscaling.WaitJob{Group: "tools", ID: "j-1"}
 	m := instanceMessage(emptyReader, webGroup(), i, 0)
-	wantFull(t, m, "external_names", "labels", "configuration", "protection_expire_time", // it leaves
+	wantFull(t, m, "external_names", "labels", "configuration", "protection_expire_time", "has_protected_task", // it leaves
 		"busy", "finishing", "signal_time", "kill_time")
 	finishing := *i
 	finishing.Step = autoscaling.StepStop
@@ -145,6 +145,13 @@ func TestInstancesShowEverythingThatIsKnown(t *testing.T) {
 	staying.State, staying.Leaving, staying.ProtectedUntil = autoscaling.InService, 0, 6
 	if instanceMessage(emptyReader, webGroup(), &staying, 0).GetProtectionExpireTime() == nil {
 		t.Error("the end of a protection is not shown")
+	}
+	staying.Protect(autoscaling.Never)
+	staying.ProtectSelf(6)
+	staying.Stopped = false
+	staying.HostLost = false
+	if shown := instanceMessage(emptyReader, webGroup(), &staying, 0); !shown.GetHasProtectedTask() {
+		t.Error("a protection without an end hides that of a task")
 	}
 	if m.GetStep() != "HOOKS" || m.GetReplaces() != web+"/instances/i-0" || m.GetActivity() != web+"/activities/8" || m.GetWaits()[0].GetHook() != web+"/lifecycleHooks/drain" {
 		t.Error(m)

@@ -429,9 +429,11 @@ type Instance struct {
 	// When a finishing instance got its stop signal.
 	SignalTime *timestamppb.Timestamp `protobuf:"bytes,46,opt,name=signal_time,json=signalTime,proto3" json:"signal_time,omitempty"`
 	// When a finishing instance is killed, even if it is still busy.
-	KillTime      *timestamppb.Timestamp `protobuf:"bytes,47,opt,name=kill_time,json=killTime,proto3" json:"kill_time,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	KillTime *timestamppb.Timestamp `protobuf:"bytes,47,opt,name=kill_time,json=killTime,proto3" json:"kill_time,omitempty"`
+	// Its machine runs, and one of its protections has an expiry, so its program may be in a task.
+	HasProtectedTask bool `protobuf:"varint,48,opt,name=has_protected_task,json=hasProtectedTask,proto3" json:"has_protected_task,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Instance) Reset() {
@@ -784,6 +786,13 @@ func (x *Instance) GetKillTime() *timestamppb.Timestamp {
 		return x.KillTime
 	}
 	return nil
+}
+
+func (x *Instance) GetHasProtectedTask() bool {
+	if x != nil {
+		return x.HasProtectedTask
+	}
+	return false
 }
 
 // What an instance has answered to its busy check. Instances are asked only when one is to leave, or by `CheckBusy`.
@@ -2682,7 +2691,7 @@ var File_autoscaling_v1_instance_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_instance_proto_rawDesc = "" +
 	"\n" +
-	"\x1dautoscaling/v1/instance.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1fautoscaling/v1/attachment.proto\x1a\"autoscaling/v1/configuration.proto\x1a autoscaling/v1/consistency.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xc4\x1b\n" +
+	"\x1dautoscaling/v1/instance.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1fautoscaling/v1/attachment.proto\x1a\"autoscaling/v1/configuration.proto\x1a autoscaling/v1/consistency.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xf7\x1b\n" +
 	"\bInstance\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -2736,7 +2745,8 @@ const file_autoscaling_v1_instance_proto_rawDesc = "" +
 	"\tfinishing\x18- \x01(\bB\x03\xe0A\x03R\tfinishing\x12@\n" +
 	"\vsignal_time\x18. \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
 	"signalTime\x12<\n" +
-	"\tkill_time\x18/ \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\bkillTime\x1a\xfc\x02\n" +
+	"\tkill_time\x18/ \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\bkillTime\x121\n" +
+	"\x12has_protected_task\x180 \x01(\bB\x03\xe0A\x03R\x10hasProtectedTask\x1a\xfc\x02\n" +
 	"\x04Wait\x12\x12\n" +
 	"\x04hook\x18\x01 \x01(\tR\x04hook\x129\n" +
 	"\n" +
