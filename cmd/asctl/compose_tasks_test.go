@@ -104,6 +104,23 @@ func TestOrphansStayWhileOneHasAProtectedTask(t *testing.T) {
 	}
 }
 
+func TestARenamedStoreStaysForAProtectedOrphanUntilTheAdviceIsFollowed(t *testing.T) {
+	t.Parallel()
+	p := pipelineOf(t, taskProject+taskStore+"  worker: {image: app}\n")
+	worker := strings.TrimSpace(p.must("instance list worker -n shop -o name", "1"))
+	p.must("instance protect --for 1h "+worker, "1")
+	p.file = strings.NewReplacer("store:", "tables:", "worker:", "mailer:").Replace(p.file)
+	_, output := p.asctl(t.Context(), "apply -f - --remove-orphans", "1", func(string) {})
+	p.must("group get store -n shop", "1")
+	_, advice, _ := strings.Cut(output, "has a protected task: run asctl ")
+	advice, _, _ = strings.Cut(advice, ",")
+	p.must(advice, "1")
+	p.must("instance unprotect "+worker, "1")
+	if output := p.must("apply -f - --remove-orphans --wait", "1"); !strings.Contains(output, "tables: ready") {
+		t.Errorf("the rename does not go on:\n%s", output)
+	}
+}
+
 func TestAJobIsSparedWhereverTheFilesPutItsTask(t *testing.T) {
 	const (
 		plain     = "  old: {image: 'app:${TAG}'}\n"

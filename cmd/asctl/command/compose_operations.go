@@ -72,7 +72,7 @@ func (q *sequence) perform(ctx context.Context, o apply.Operation) (err error) {
 	case apply.Reclaim:
 		err = q.backups().reclaim(ctx, q.plan.Backup)
 	case apply.Delete:
-		if err := q.checkProtectedTasks(ctx, q.leavingWith(o)); err != nil {
+		if err := q.checkProtectedTasks(ctx, q.plan.Deleted(apply.First, apply.Last)); err != nil {
 			return err
 		}
 		err = q.deleteOrphan(ctx, q.orphan(o.Service))

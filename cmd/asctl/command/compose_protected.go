@@ -3,6 +3,7 @@ package command
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/output"
@@ -21,7 +22,11 @@ func (p *project) checkProtectedTasks(ctx context.Context, orphans []string) err
 		if i == nil {
 			continue
 		}
-		shrink := resource.CommandOn(p.groupName(id), "group update", "--min", "0", "--max", "0")
+		size := "--max"
+		if p.cluster.Groups[id].GetExclusive() { // its maximum is always 1
+			size = "--desired"
+		}
+		shrink := resource.CommandOn(p.groupName(id), "group update", "--min", "0", size, "0")
 		remove := resource.CommandOn(p.groupName(id), "group delete", "--force")
 		return app.Exit{Code: app.ExitConflict, Err: fmt.Errorf("service %s stays, since instance %s has a protected task: run %s, "+
 			"and repeat the command when it has no instances; to end the task: %s", id, output.Last(i.Name), shrink, remove)}
@@ -31,10 +36,10 @@ func (p *project) checkProtectedTasks(ctx context.Context, orphans []string) err
 
 // findProtectedTask returns an instance of the service that has one, or nil.
 func (p *project) findProtectedTask(ctx context.Context, id string) (*pb.Instance, error) {
-	if p.Flags.DryRun { // a job protects its instance too, and the apply would have waited for it
-		if jobs, err := p.openJobs(ctx, id); err != nil || len(jobs) > 0 {
-			return nil, err
-		}
+	jobs, err := p.openJobs(ctx, id)
+	runs := func(j *pb.Job) bool { return j.State == pb.Job_RUNNING }
+	if err != nil || slices.ContainsFunc(jobs, runs) { // a job protects its instance too, and the deletion waits for it first
+		return nil, err
 	}
 	_, items, err := resource.Instances.List(ctx, p.conn, resource.Query{Parent: p.groupName(id)}, 0)
 	for _, m := range items {
