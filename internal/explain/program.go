@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"strings"
@@ -19,18 +20,44 @@ func describeKept(g *autoscaling.Group, i *autoscaling.Instance) string {
 	return "its version keeps settings that the group changed for another version: " + listKept(g, own)
 }
 
-// KeptDoubts is for a group that names an earlier version again, for which its spec does not hold.
+// KeptDoubts is for a group that has gone back to an earlier version, for which its spec does not hold.
 func KeptDoubts(r fsm.Reader, g *autoscaling.Group) []Doubt {
+	if reason := cmp.Or(describeNamedKept(r, g), describeGoneHost(r, g)); reason != "" && !isGoing(g) {
+		return []Doubt{{Code: "KEPT_SETTINGS", Reason: reason}}
+	}
+	return nil
+}
+
+// describeNamedKept names the settings that the named version keeps, or returns "".
+func describeNamedKept(r fsm.Reader, g *autoscaling.Group) string {
 	named, _ := lifecycle.NamedVersion(r, g)
-	if named == nil || isGoing(g) {
-		return nil
+	if named == nil {
+		return ""
 	}
 	own := g.KeptBy(named.Configuration, named.Version)
 	if own == nil {
-		return nil
+		return ""
 	}
-	reason := "its version keeps these earlier settings, and only a new version gets those of the group: " + listKept(g, own)
-	return []Doubt{{Code: "KEPT_SETTINGS", Reason: reason}}
+	return "its version keeps these earlier settings, and only a new version gets those of the group: " + listKept(g, own)
+}
+
+// describeGoneHost is for a version that the group launches after a rollback, and checks with a host name that it has
+// given up. Otherwise it returns "".
+func describeGoneHost(r fsm.Reader, g *autoscaling.Group) string {
+	v := lifecycle.ConfigurationOf(r, g)
+	if v == nil || g.Refresh.Runs() {
+		return ""
+	}
+	own := g.KeptBy(v.Configuration, v.Version)
+	if own == nil {
+		return ""
+	}
+	for n, p := range own.Pools {
+		if b := g.Balancers[n]; !p.Absent && p.CheckHost != "" && !b.ServesHost(p.CheckHost) {
+			return fmt.Sprintf("its version is checked with the former host name %s, and may refuse visitors of %s", p.CheckHost, b.CheckHost())
+		}
+	}
+	return ""
 }
 
 func listKept(g *autoscaling.Group, own *autoscaling.ProgramSettings) string {

@@ -170,6 +170,30 @@ func TestKeptSettingsAreToldAndHideNoChangedCheck(t *testing.T) {
 	}
 }
 
+func TestARollbackTellsOfACheckAtAHostNameThatHasGone(t *testing.T) {
+	for hostname, wantDoubt := range map[string]bool{"a.example.com": false, "b.example.com": true} {
+		d := onPort80(t)
+		route := func(hostname, path string) {
+			d.edit(func(g *autoscaling.GroupSpec) {
+				g.Balancers = []autoscaling.BalancerRef{{Provider: "edge", Pool: "web", Port: 80, Hostnames: []string{hostname}, HealthPath: path}}
+			})
+		}
+		route("a.example.com", "/old")
+		d.run("advance 1h")
+		d.apply("v2")
+		route(hostname, "/new")
+		if doubts := explain.KeptDoubts(d.View().Reader, d.Group("web")); len(doubts) > 0 {
+			t.Errorf("the deploy has the doubts %v", doubts)
+		}
+		d.run("advance 30s; drive; advance 1h")
+		d.wantReason(d.call(d.Ops.RollbackGroup), "")
+		d.run("advance 1h")
+		if doubts := explain.KeptDoubts(d.View().Reader, d.Group("web")); (len(doubts) > 0) != wantDoubt {
+			t.Errorf("with %s, the rollback has the doubts %v", hostname, doubts)
+		}
+	}
+}
+
 func TestVersionAndPortInOneWrite(t *testing.T) {
 	d := onPort80(t)
 	d.edit(func(g *autoscaling.GroupSpec) { g.Configuration.Version = 1 })

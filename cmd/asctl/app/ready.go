@@ -61,7 +61,7 @@ var doubtRules = map[string]doubtRule{
 	"RELAY_FAILING": {holdsFrom: demandVersion, timeout: retryTimeout},
 	"NAMES_LATE":    {holdsFrom: demandVersion},
 	"PORT_CLOSED":   {holdsFrom: demandNever, warnsFrom: demandNames},
-	"KEPT_SETTINGS": {holdsFrom: demandNever, warnsFrom: demandVersion},
+	"KEPT_SETTINGS": {holdsFrom: demandNever, warnsFrom: demandCapacity},
 	"MACHINE_DOWN":  {holdsFrom: demandCapacity},
 	"HOST_LATE":     {holdsFrom: demandCapacity, lapsesAfter: lateHostTimeout, hint: "; going on without its answer"},
 	// A launch takes a moment to notice a restore or a release.

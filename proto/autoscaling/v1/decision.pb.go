@@ -803,7 +803,7 @@ type Readiness_Doubt struct {
 	//     or the leader has no result of its changed health check.
 	//   - `PORT_CLOSED`: the service names lead to no port, although one is expected.
 	//   - `OUTDATED`: an instance has another version than the group names, and no refresh runs.
-	//   - `KEPT_SETTINGS`: the version that the group names keeps earlier settings. It is a warning, and waiting does not end it.
+	//   - `KEPT_SETTINGS`: a version to which the group has gone back keeps earlier settings. Waiting does not end this warning.
 	//   - `VOLUME_HAS_BACKUP`, `BACKUPS_NOT_LISTED`: a launch does not create a volume that has a backup, or may have one.
 	//
 	// More may be added.
