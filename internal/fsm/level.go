@@ -10,7 +10,7 @@ import (
 // StateLevel is the highest state level that this version knows. A release that adds kinds of
 // records or fields raises it by one. A new kind states the level in its records value, and a new
 // field in a tag such as level:"3". A function that writes either asks Reader.HasLevel first.
-const StateLevel = 6
+const StateLevel = 7
 
 // HasLevel reports whether the records and fields of a state level may be written.
 func (r Reader) HasLevel(level int32) bool { return r.st.level().Level >= level }

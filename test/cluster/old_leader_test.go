@@ -49,7 +49,7 @@ func (w *world) manifestFile(text string) string {
 
 func TestANewFollowerForwardsOnlyWhatAnOldLeaderKnows(t *testing.T) {
 	tier.Real(t, "upgrades")
-	withEach(t, callThroughNewFollower, secondRelease, thirdRelease, fourthRelease, fifthRelease, released)
+	withEach(t, callThroughNewFollower, secondRelease, thirdRelease, fourthRelease, fifthRelease, sixthRelease, released)
 }
 
 func callThroughNewFollower(t *testing.T, r *release) {

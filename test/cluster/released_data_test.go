@@ -45,7 +45,7 @@ spec: {latency: {objective: 0.3s, timeZone: Europe/Berlin}, mode: OBSERVE}
 // soak the directory has a snapshot of Raft, too.
 func TestDataOfEachReleaseOpens(t *testing.T) {
 	tier.Real(t, "upgrades")
-	withEach(t, openReleasedData, firstRelease, secondRelease, thirdRelease, fourthRelease, fifthRelease, released)
+	withEach(t, openReleasedData, firstRelease, secondRelease, thirdRelease, fourthRelease, fifthRelease, sixthRelease, released)
 }
 
 func openReleasedData(t *testing.T, r *release) {

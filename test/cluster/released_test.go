@@ -23,8 +23,9 @@ var (
 	thirdRelease  = &release{commit: "4a38b33e8ead35a9e424ec2c7d7313997a072857", level: 2}
 	fourthRelease = &release{commit: "0d668c280b6f56221de7672dded201ecf077435b", level: 3}
 	fifthRelease  = &release{commit: "27722063f51c49643cc21685b7024e2537e2d7da", level: 4}
+	sixthRelease  = &release{commit: "8854416fd91be9d9552e6e038049abbe759baf6b", level: 5}
 	// released is the previous release. tools/lint.sh names the same commit.
-	released = &release{commit: "8854416fd91be9d9552e6e038049abbe759baf6b", level: 5}
+	released = &release{commit: "fcc41308902cf405c1f378c48125796152515e03", level: 6}
 )
 
 // withEach runs a test for each of the releases.
@@ -64,7 +65,7 @@ spec: {simple: {adjustmentType: CHANGE_IN_CAPACITY, adjustment: 2}}
 // TestReleasedAsctlWorksWithThisServer takes a group from creation to deletion with the asctl of a release.
 func TestReleasedAsctlWorksWithThisServer(t *testing.T) {
 	tier.Real(t, "upgrades")
-	withEach(t, useReleasedAsctl, secondRelease, thirdRelease, fourthRelease, fifthRelease, released)
+	withEach(t, useReleasedAsctl, secondRelease, thirdRelease, fourthRelease, fifthRelease, sixthRelease, released)
 }
 
 func useReleasedAsctl(t *testing.T, r *release) {

@@ -22,7 +22,7 @@ import (
 // release. Then it finalizes the upgrade.
 func TestNodesAreExchangedOneByOne(t *testing.T) {
 	tier.Real(t, "upgrades")
-	withEach(t, exchangeOneByOne, secondRelease, thirdRelease, fourthRelease, fifthRelease, released)
+	withEach(t, exchangeOneByOne, secondRelease, thirdRelease, fourthRelease, fifthRelease, sixthRelease, released)
 }
 
 func exchangeOneByOne(t *testing.T, from *release) {
