@@ -113,6 +113,7 @@ var rules = []rule{
 	{"test/dialects", nil, "it calls nodes from outside, with the clouds' clients"},
 	{"test/nemesis", nil, "it attacks clusters from outside"},
 	{"test/days", nil, "it has only tests, which judge scaling by the API"},
+	{"test/removals", nil, "it has only tests, which record removals as golden stories"},
 	{"test/month", nil, "it uses asctl as a person does, and knows nothing of the code"},
 	{"test/transcript", nil, "it compares text"},
 	{"test/tier", nil, "any test states its tier"},
