@@ -115,7 +115,7 @@ func TestApplyingTheOldManifestAgainMovesNoInstance(t *testing.T) {
 // partlyReverted begins to deploy another version with the host names and a longer launch timeout, and undoes only the version.
 func partlyReverted(t *testing.T, hostnames ...string) deployment {
 	d := onPort80(t)
-	d.Write(func(tx *fsm.Tx) { tx.RaiseStateLevel(6, "test") })
+	d.Write(func(tx *fsm.Tx) { tx.RaiseStateLevel(fsm.StateLevel, "test") })
 	d.edit(func(g *autoscaling.GroupSpec) {
 		g.Balancers = []autoscaling.BalancerRef{{Provider: "edge", Pool: "web", Port: 80, Hostnames: []string{"a.example.com"}}}
 	})
