@@ -83,6 +83,12 @@ func openReleasedData(t *testing.T, r *release) {
 		run("group create api --max 1 --configuration web --balancer edge/web:80,hostname=shop.test/api")
 		groups = append(groups, "single", "api")
 	}
+	if r.level >= 6 {
+		run("group create worker --max 1 --configuration web --busy-metric tasks --single-use --max-launches-per-hour 10")
+		run("hook create worker/inspect --transition TERMINATING --cause UNHEALTHY")
+		run("group create slow --max 1 --configuration web --balancer edge/web:80,hostname=slow.test,health-path=/up,health-timeout=3s")
+		groups = append(groups, "worker", "slow")
+	}
 	w.awaitSettled("web", 1)
 	if tier.In("upgrades") {
 		w.awaitRaftSnapshot(n)
