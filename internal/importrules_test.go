@@ -29,7 +29,8 @@ type rule struct {
 // The layers of pure functions over the state, and what everything above may use.
 var (
 	state     = []string{"internal/autoscaling", "internal/volumes", "internal/fsm"}
-	decisions = append([]string{"internal/lifecycle", "internal/volumes/moves", "internal/volumes/backups", "internal/volumes/dumps", "internal/upkeep", "internal/reports", "internal/ownership", "internal/control", "internal/redact"}, state...)
+	engine    = with(state, "internal/disruption")
+	decisions = append([]string{"internal/disruption", "internal/lifecycle", "internal/volumes/moves", "internal/volumes/backups", "internal/volumes/dumps", "internal/upkeep", "internal/reports", "internal/ownership", "internal/control", "internal/redact"}, state...)
 )
 
 var rules = []rule{
@@ -37,13 +38,14 @@ var rules = []rule{
 	{"internal/volumes", []string{"internal/autoscaling"}, "where a group with volumes runs follows from records alone"},
 	{"internal/volumes/dumps", nil, "asctl puts the commands into policies, and the leader runs them"},
 	{"internal/fsm", []string{"internal/autoscaling"}, "the state knows records, not their writers"},
-	{"internal/lifecycle", state, "the engine moves instances and activities; it does not know why"},
-	{"internal/volumes/moves", with(state, "internal/lifecycle"), "a volume's move is decided on the state; the keeper calls the hosts"},
-	{"internal/volumes/backups", with(state, "internal/lifecycle", "internal/volumes/moves", "internal/volumes/dumps"), "backups are decided on the state and a listing; the keeper runs restic"},
-	{"internal/upkeep", with(state, "internal/lifecycle", "internal/volumes/moves"), "what the service decides by itself needs no caller and no report"},
-	{"internal/reports", with(state, "internal/lifecycle"), "a report records what happened outside; it decides nothing"},
-	{"internal/ownership", with(state, "internal/lifecycle"), "who uses what follows from the state; requests and findings ask it"},
-	{"internal/control", with(state, "internal/lifecycle", "internal/volumes/moves", "internal/volumes/backups", "internal/ownership"), "requests are functions over the state; every API and the scheduler call them"},
+	{"internal/disruption", []string{"internal/autoscaling", "internal/fsm"}, "whether an instance may go follows from records and answers"},
+	{"internal/lifecycle", engine, "the engine moves instances and activities; it does not know why"},
+	{"internal/volumes/moves", with(engine, "internal/lifecycle"), "a volume's move is decided on the state; the keeper calls the hosts"},
+	{"internal/volumes/backups", with(engine, "internal/lifecycle", "internal/volumes/moves", "internal/volumes/dumps"), "backups are decided on the state and a listing; the keeper runs restic"},
+	{"internal/upkeep", with(engine, "internal/lifecycle", "internal/volumes/moves"), "what the service decides by itself needs no caller and no report"},
+	{"internal/reports", with(engine, "internal/lifecycle"), "a report records what happened outside; it decides nothing"},
+	{"internal/ownership", with(engine, "internal/lifecycle"), "who uses what follows from the state; requests and findings ask it"},
+	{"internal/control", with(engine, "internal/lifecycle", "internal/volumes/moves", "internal/volumes/backups", "internal/ownership"), "requests are functions over the state; every API and the scheduler call them"},
 	{"internal/redact", state, "the leader and the API hide the same values"},
 	{"internal/plan", with(decisions, "internal/providers", "internal/metrics"), "the leader and the tests share one path to every decision"},
 	{"internal/volumes/inspect", with(decisions, "internal/plan", "internal/providers"), "it judges what engines report, and calls none"},
@@ -165,7 +167,7 @@ func ruleOf(pkg string) (found rule, ok bool) {
 var pure = []string{
 	"internal/autoscaling", "internal/autoscaling/text", "internal/autoscaling/note", "internal/autoscaling/scaling", "internal/autoscaling/placement",
 	"internal/autoscaling/hostplan", "internal/autoscaling/overload", "internal/autoscaling/phrase", "internal/volumes",
-	"internal/fsm", "internal/lifecycle", "internal/volumes/moves", "internal/volumes/backups", "internal/upkeep", "internal/reports", "internal/ownership",
+	"internal/fsm", "internal/disruption", "internal/lifecycle", "internal/volumes/moves", "internal/volumes/backups", "internal/upkeep", "internal/reports", "internal/ownership",
 	"internal/control", "internal/explain", "internal/plan",
 	"internal/redact", "internal/access", "internal/simulate", "internal/acme/renewal", "internal/winddown",
 	"internal/volumes/inspect", "internal/volumes/dumps", "internal/alerting", "cmd/asctl/compose/translate", "cmd/asctl/compose/data", "cmd/asctl/compose/apply",

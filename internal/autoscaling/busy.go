@@ -81,6 +81,12 @@ func (f *Finish) KillTime() Time {
 // Finish returns nil unless the instance is, or was, allowed to end its task after its stop signal.
 func (i *Instance) Finish() *Finish { return i.trouble().Finish }
 
+// RunsProgram also holds before MachineRunning is set, as during min_uptime: a worker takes tasks from its start.
+func (i *Instance) RunsProgram() bool {
+	hasStarted := i.RunningSince != 0 && !i.Stopped
+	return i.MachineRunning || hasStarted
+}
+
 // IsFinishing reports whether the instance has left service, and its machine runs only to end its task.
 func (i *Instance) IsFinishing() bool { return i.Step == StepStop && i.Finish() != nil }
 

@@ -97,3 +97,6 @@ func (s InstanceState) Launching() bool { return lifecycle.of(s).is.Launching ==
 
 // LeavingForGood reports whether the state is on the way to TERMINATED.
 func (s InstanceState) LeavingForGood() bool { return lifecycle.of(s).is.LeavingForGood == yes }
+
+// Staying reports whether an instance in the state has neither left nor begun to leave.
+func (s InstanceState) Staying() bool { return !s.Final() && !s.LeavingForGood() && s != Detaching }

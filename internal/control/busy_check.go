@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -42,7 +43,7 @@ func checkKeepsBusyCheck(tx *fsm.Tx, was *autoscaling.Group, g autoscaling.Group
 	}
 	keepProgramSettings(tx, was, &g)
 	for i := range tx.Instances(g.UID) {
-		if i.Counted() && lifecycle.MayBeBusy(was, i) && g.BusyCheckOf(i) == nil {
+		if i.Counted() && disruption.MayBeBusy(was, i) && g.BusyCheckOf(i) == nil {
 			return autoscaling.Errorf(autoscaling.WrongState, "group %s needs its busy_check while it shrinks, or the scale-in "+
 				"would cut tasks: lower its size first, and remove the check when the surplus instances have left", g.ID)
 		}

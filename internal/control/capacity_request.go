@@ -99,7 +99,7 @@ func (o Operations) resize(tx *fsm.Tx, g *autoscaling.Group, to int32, a *capaci
 	if kind == autoscaling.ScaleOut {
 		lifecycle.Launch(tx, g, activity, min(to-from, to-lifecycle.StandingCapacity(tx.Reader, g.UID)))
 	} else {
-		for _, spared := range lifecycle.StayingCanaries(tx.Reader, g) {
+		for _, spared := range lifecycle.StayingCanaries(tx.Reader, g, tx.Now()) {
 			there -= spared.Capacity()
 		}
 		lifecycle.RemoveCapacity(tx, o.Platform, g, activity, there-to, from-to)

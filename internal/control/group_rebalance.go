@@ -3,6 +3,7 @@ package control
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -12,7 +13,7 @@ type RebalanceGroupRequest struct {
 	Caller
 	Name          GroupName
 	HonorCooldown bool
-	Answers       lifecycle.Answers // only idle instances move
+	Answers       disruption.Answers // only idle instances move
 }
 
 // RebalanceGroup opens a REBALANCE activity. It replaces instances in zones that the

@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -70,7 +71,7 @@ func (o Operations) SetInstanceProtection(tx *fsm.Tx, req SetInstanceProtectionR
 }
 
 func isPastRenewals(i *autoscaling.Instance, now autoscaling.Time) bool {
-	end := lifecycle.RenewalEnd(i)
+	end := disruption.RenewalEnd(i)
 	return end != autoscaling.Never && now >= end
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -59,7 +60,7 @@ func hidesTasks(r fsm.Reader, g *autoscaling.Group) bool {
 		return false
 	}
 	for i := range r.Instances(g.UID) {
-		if i.State.Counted() && lifecycle.MayHaveTask(r, g, i) {
+		if i.State.Counted() && disruption.MayHaveTask(r, g, i) {
 			return true
 		}
 	}

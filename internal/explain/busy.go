@@ -9,8 +9,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/upkeep"
 )
 
@@ -25,7 +25,7 @@ const (
 )
 
 // AddBusy says which of the instances are busy or finishing. last returns answers without asking for them.
-func (e *Explanation) AddBusy(instances iter.Seq[*autoscaling.Instance], last lifecycle.Answers, now autoscaling.Time) {
+func (e *Explanation) AddBusy(instances iter.Seq[*autoscaling.Instance], last disruption.Answers, now autoscaling.Time) {
 	var lines []string
 	for i := range instances {
 		if line := describeBusy(i, last(i), now); line != "" {
@@ -62,7 +62,7 @@ func describeBusy(i *autoscaling.Instance, answer autoscaling.BusyAnswer, now au
 }
 
 // BusyFindings returns the groups whose busy checks fail. last returns answers without asking for them.
-func BusyFindings(r fsm.Reader, groups iter.Seq[*autoscaling.Group], last lifecycle.Answers, now autoscaling.Time) []Finding {
+func BusyFindings(r fsm.Reader, groups iter.Seq[*autoscaling.Group], last disruption.Answers, now autoscaling.Time) []Finding {
 	f := &finder{Reader: r, now: now}
 	for g := range groups {
 		if g.AnyBusyCheck() != nil && !isGoing(g) {
@@ -74,7 +74,7 @@ func BusyFindings(r fsm.Reader, groups iter.Seq[*autoscaling.Group], last lifecy
 
 // failingBusyCheck adds a notice for a failed check, and a warning once that lets a scale-in take the instance.
 // A finishing instance need not answer.
-func (f *finder) failingBusyCheck(g *autoscaling.Group, last lifecycle.Answers) {
+func (f *finder) failingBusyCheck(g *autoscaling.Group, last disruption.Answers) {
 	name := autoscaling.GroupResource(g.Namespace, g.ID)
 	found := Finding{
 		Kind: KindBusyCheckFailing, Severity: Notice, Resource: name, Group: name,
@@ -91,7 +91,7 @@ func (f *finder) failingBusyCheck(g *autoscaling.Group, last lifecycle.Answers) 
 		case i.State == autoscaling.InService && answer.Time > oldest && found.Severity == Notice:
 			found.Since = answer.Since
 			found.Cause = fmt.Sprintf("instance %s: %s", i.ID, answer.Message)
-			if answer.Time.Sub(answer.Since) >= lifecycle.BusyFailureLimit {
+			if answer.Time.Sub(answer.Since) >= disruption.BusyFailureLimit {
 				found.Severity = Warning
 			}
 		}
@@ -100,7 +100,7 @@ func (f *finder) failingBusyCheck(g *autoscaling.Group, last lifecycle.Answers) 
 		n := slices.IndexFunc(a.Victims, func(v autoscaling.Victim) bool { return mentions(v.Why, note.BusyFails("")) })
 		if n >= 0 && a.StartTime >= workedTime && found.Severity == Notice {
 			found.Severity = Warning
-			found.Since = a.StartTime.Add(-lifecycle.BusyFailureLimit)
+			found.Since = a.StartTime.Add(-disruption.BusyFailureLimit)
 			found.Cause = fmt.Sprintf("instance %s was removed, because %s", a.Victims[n].Instance, a.Victims[n].Why)
 		}
 	}

@@ -3,8 +3,8 @@ package explain
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/upkeep"
 )
 
@@ -147,7 +147,7 @@ func unprotectCommand(r fsm.Reader, g *autoscaling.Group) string {
 		if !i.Protected || i.State != autoscaling.InService {
 			continue
 		}
-		if j := lifecycle.JobIn(r, i); j != nil {
+		if j := disruption.JobIn(r, i); j != nil {
 			return "job get GROUP/" + string(j.ID)
 		}
 		return "instance unprotect GROUP/" + string(i.ID)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/upkeep"
 )
@@ -95,7 +96,7 @@ func (f *finder) outdated(g *autoscaling.Group) {
 		Advice:  "to replace them after each change, set `rollout.onChange` to REFRESH",
 		Command: command,
 	}
-	if i := f.Instance(g.UID, lifecycle.FirstOutdated(f.Reader, g)); i != nil && lifecycle.MayHaveTask(f.Reader, g, i) {
+	if i := f.Instance(g.UID, lifecycle.FirstOutdated(f.Reader, g)); i != nil && disruption.MayHaveTask(f.Reader, g, i) {
 		found.Cause = "a deploy replaces no single-use instance that may have a task"
 		found.Next = "each can still take its one task, and leaves after that or at maxInstanceLifetime"
 		found.Advice = "remove those that have no task, if they must not take one"

@@ -6,6 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/upkeep"
@@ -34,7 +35,7 @@ func DrainBlockers(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) (blo
 		if (i.State == autoscaling.Standby || i.State == autoscaling.InService) && !leaving[i.ID] {
 			why = cmp.Or(instanceBlocker(h, i, now), groupBlocker(kept[i.ID]))
 		}
-		if why == "" && lifecycle.HidesTask(r, g, i) {
+		if why == "" && disruption.MayHaveTask(r, g, i) {
 			why = note.MayHaveTask().String()
 		}
 		if home := lifecycle.VolumeHolding(r, g, i); home != nil && i.Counted() {

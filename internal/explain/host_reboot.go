@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/upkeep"
@@ -24,11 +25,11 @@ type RebootDrain struct {
 
 // RebootDrainOf sorts what is on a drained host into what a reboot should wait for, and what cannot move.
 // It reads the answers of the instances that stay.
-func RebootDrainOf(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time, answers lifecycle.Answers) (d RebootDrain) {
+func RebootDrainOf(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time, answers disruption.Answers) (d RebootDrain) {
 	here := map[autoscaling.UID][]*autoscaling.Instance{}
 	for i := range r.InstancesOnHost(h.Provider, h.ID) {
 		isInTransit := i.State == autoscaling.Parking || i.State.LeavingForGood()
-		mayWork := isInTransit && lifecycle.MayBeBusy(r.Group(i.Group), i)
+		mayWork := isInTransit && disruption.MayBeBusy(r.Group(i.Group), i)
 		isSpare := i.Warm && !i.IsFinishing() && !mayWork
 		if !isSpare && !i.ID.IsJob() {
 			here[i.Group] = append(here[i.Group], i)
@@ -36,7 +37,7 @@ func RebootDrainOf(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time, answ
 	}
 	interrupted := map[string]bool{} // the namespaces with instances that stay
 	for g := range r.Groups("") {
-		if j := lifecycle.CommandOnHost(r, g.UID, h); j != nil {
+		if j := disruption.CommandOnHost(r, g.UID, h); j != nil {
 			d.waits("Job %s/%s has not ended yet.", g.ID, j.ID)
 		}
 		if len(here[g.UID]) > 0 {
@@ -73,7 +74,7 @@ func RebootDrainOf(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time, answ
 // than the drain, only a migration counts: scheduled jobs could follow each other without an end.
 func (d *RebootDrain) addJobsElsewhere(r fsm.Reader, h *autoscaling.Host, g *autoscaling.Group) {
 	for j := range r.Jobs(g.UID) {
-		isHere := j.Host == h.ID || j == lifecycle.CommandOnHost(r, g.UID, h)
+		isHere := j.Host == h.ID || j == disruption.CommandOnHost(r, g.UID, h)
 		hasBegun := j.JobIsUnderWay() && j.State != autoscaling.Initial
 		counts := j.CreateTime <= h.Drain.StartTime || j.ID == g.PreDeploys.Job
 		if hasBegun && counts && !isHere {
@@ -85,7 +86,7 @@ func (d *RebootDrain) addJobsElsewhere(r fsm.Reader, h *autoscaling.Host, g *aut
 // addInstances adds the instances that one group has on the host, and reports whether some stay there.
 func (d *RebootDrain) addInstances(
 	r fsm.Reader, h *autoscaling.Host, g *autoscaling.Group, instances []*autoscaling.Instance, now autoscaling.Time,
-	answers lifecycle.Answers,
+	answers disruption.Answers,
 ) bool {
 	kept := upkeep.WhyWornStay(r, g, now)
 	var reason string
@@ -140,13 +141,13 @@ func (d *RebootDrain) addStopped(r fsm.Reader, h *autoscaling.Host, g *autoscali
 
 // taskWaitEnd returns until when a reboot waits for the task of an instance that stays; Never: it has none.
 func taskWaitEnd(
-	r fsm.Reader, h *autoscaling.Host, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time, answers lifecycle.Answers,
+	r fsm.Reader, h *autoscaling.Host, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time, answers disruption.Answers,
 ) autoscaling.Time {
 	start := h.Drain.StartTime
 	switch {
 	case answers.IsBusy(g, i, now):
-		return start.Add(lifecycle.MaxBusyTime(g, i))
-	case lifecycle.MayHaveTask(r, g, i):
+		return start.Add(disruption.MaxBusyTime(g, i))
+	case disruption.MayHaveTask(r, g, i):
 		return start.Add(g.MaxInstanceLifetime)
 	case i.HasProtectedTask():
 		return start.Add(autoscaling.MaxProtection)
@@ -160,7 +161,7 @@ func whyImmovable(
 ) string {
 	g := r.Group(i.Group)
 	home := lifecycle.VolumeHolding(r, g, i)
-	isAtWork := i.State == autoscaling.InService && lifecycle.MayBeBusy(g, i)
+	isAtWork := i.State == autoscaling.InService && disruption.MayBeBusy(g, i)
 	takesTasks := i.State.Launching() || isAtWork
 	switch {
 	case !lifecycle.IsStaying(i), takesTasks && h.Drains(i, now) && upkeep.StopsForReboot(r, g, h, now) != nil:

@@ -8,6 +8,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -59,7 +60,7 @@ func (f *finder) formerQueue(g *autoscaling.Group) {
 	name := autoscaling.GroupResource(g.Namespace, g.ID)
 	for i := range f.Reader.Instances(g.UID) {
 		isOld := i.Configuration != named.Configuration || i.Version != named.Version
-		isUncounted := lifecycle.MayReadFormerQueue(f.Reader, g, i) && lifecycle.MayHaveTask(f.Reader, g, i)
+		isUncounted := disruption.MayReadFormerQueue(f.Reader, g, i) && disruption.MayHaveTask(f.Reader, g, i)
 		if isOld && i.State == autoscaling.InService && isUncounted {
 			f.add(Finding{
 				Kind: KindFormerQueue, Severity: Warning, Resource: name, Group: name,

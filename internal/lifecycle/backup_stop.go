@@ -3,6 +3,7 @@ package lifecycle
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -44,7 +45,7 @@ func AbandonBackupStop(tx *fsm.Tx, i *autoscaling.Instance, why note.Note) {
 		EndJob(tx, j, autoscaling.JobFailed, why)
 	}
 	c := *i
-	if c.RunningSince == 0 && MayBeBusy(tx.Group(i.Group), i) { // it may finish if it leaves before that start
+	if c.RunningSince == 0 && disruption.MayBeBusy(tx.Group(i.Group), i) { // it may finish if it leaves before that start
 		c.RunningSince = tx.Now()
 	}
 	c.MachineRunning = false

@@ -5,7 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/disruption"
 )
 
 func TestAWorkerMayFinishIfItsLaunchFailsBesideIt(t *testing.T) {
@@ -19,7 +19,7 @@ func TestAWorkerMayFinishIfItsLaunchFailsBesideIt(t *testing.T) {
 	} {
 		i := &autoscaling.Instance{InstanceSpec: &autoscaling.InstanceSpec{}, ID: "i-1", MachineRunning: true}
 		i.Trouble = &autoscaling.Trouble{Failure: failure}
-		if got := lifecycle.MayBeBusy(g, i); got != want {
+		if got := disruption.MayBeBusy(g, i); got != want {
 			t.Errorf("after %q, it may be busy: %t", failure, got)
 		}
 	}
@@ -31,7 +31,7 @@ func TestAWorkerThatNeverPassesItsHealthCommandMayNotFinish(t *testing.T) {
 	i.HeedsCheck = true
 	i.Check = autoscaling.CheckStarting
 	i.Trouble = &autoscaling.Trouble{Failure: note.StepTimedOut("REGISTER", "10m", "")}
-	if lifecycle.MayBeBusy(g, i) {
+	if disruption.MayBeBusy(g, i) {
 		t.Error("it may be busy")
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/placement"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -22,27 +23,24 @@ type Occupancy struct {
 }
 
 // OccupancyOf reads the answers of all instances that a scale-in could take from service.
-func (a Answers) OccupancyOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (o Occupancy) {
-	check := g.AnyBusyCheck()
-	if check == nil {
+func OccupancyOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, answers disruption.Answers) (o Occupancy) {
+	if g.AnyBusyCheck() == nil {
 		return o
 	}
 	o.busy = map[autoscaling.InstanceID]note.Note{}
-	isOverdue := g.BusySurplusSince != 0 && now.Sub(g.BusySurplusSince) >= check.MaxBusyTime
+	d := disruption.NewDecider(r, g, now, answers)
+	isHeld := outlastsScaleIn(r, g, now)
 	for i := range r.Instances(g.UID) {
-		if !i.Served || !placement.CanLeave(i) || !MayBeBusy(g, i) {
+		if !i.Served || !i.Counted() || isHeld(i) {
 			continue
 		}
-		switch answer := a.of(i); {
-		case isIdle(answer, now):
-		case answer.State == "" && now < answer.AskTime.Add(firstAnswerTimeout):
+		switch v := d.Decide(i, disruption.ScaleIn); {
+		case v.AwaitsAnswer:
 			o.AwaitsAnswers = true
 			o.busy[i.ID] = ""
-		case answer.State == autoscaling.BusyUnknown && answer.Time.Sub(answer.Since) >= BusyFailureLimit:
-			o.busy[i.ID] = note.Because(note.BusyFails(BusyFailureLimit), note.Text(answer.Message))
-		case isOverdue:
-			o.busy[i.ID] = note.BusyTooLong(check.MaxBusyTime)
-		default:
+		case v.Overruled != "":
+			o.busy[i.ID] = v.Overruled
+		case !v.MayGo():
 			o.busy[i.ID] = whyMustGo(r, g, i, now)
 		}
 	}
@@ -54,7 +52,7 @@ func (a Answers) OccupancyOf(r fsm.Reader, g *autoscaling.Group, now autoscaling
 func whyMustGo(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) note.Note {
 	h := r.Host(i.Provider, i.Host)
 	isDrained := h != nil && h.Drain != nil && h.Drains(i, now)
-	awaitsJob := isDrained && h.Drain.ForReboot && CommandOnHost(r, g.UID, h) != nil
+	awaitsJob := isDrained && h.Drain.ForReboot && disruption.CommandOnHost(r, g.UID, h) != nil
 	switch {
 	case isDrained && !awaitsJob:
 		return note.LeavesHost(h.ID, h.Drain.Reason)
@@ -103,7 +101,7 @@ func (o Occupancy) pick(rules placement.VictimRules, live []*autoscaling.Instanc
 	picked := placement.PickVictims(first, live, n)
 	for at, c := range picked {
 		n -= c.Capacity()
-		if c.Served && c.Why != "" && MayBeBusy(rules.Group, c.Instance) {
+		if c.Served && c.Why != "" && disruption.MayBeBusy(rules.Group, c.Instance) {
 			picked[at].Why = note.Because(note.IsIdle(), c.Why)
 		}
 	}

@@ -1,11 +1,11 @@
 package lifecycle
 
 import (
-	"cmp"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -19,8 +19,8 @@ func beginStop(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 }
 
 func allowFinish(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
-	if i.Finish() == nil && MayBeBusy(g, i) && !isForced(tx.Reader, g, i, tx.Now()) {
-		limit := max(MaxBusyTime(g, i), StopTimeout(i))
+	if i.Finish() == nil && disruption.MayBeBusy(g, i) && !disruption.IsForced(tx.Reader, g, i, tx.Now()) {
+		limit := max(disruption.MaxBusyTime(g, i), StopTimeout(i))
 		i.ChangeTrouble(func(t *autoscaling.Trouble) { t.Finish = &autoscaling.Finish{Limit: limit} })
 		i.MachineRunning = true // also within min_uptime, so that listings notice its end
 	}
@@ -37,21 +37,14 @@ func reserveFinish(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 	i.HostLost = true
 }
 
-// MaxBusyTime returns the limit for an instance that has a busy check. A deploy can raise it for the old version's tasks,
-// but not lower it.
-func MaxBusyTime(g *autoscaling.Group, i *autoscaling.Instance) time.Duration {
-	own := g.BusyCheckOf(i)
-	return max(own.MaxBusyTime, cmp.Or(g.BusyCheck, own).MaxBusyTime)
-}
-
 // LeavesUnstarted reports whether the instance leaves without a recorded start, and may finish if its machine runs.
 func LeavesUnstarted(r fsm.Reader, i *autoscaling.Instance) bool {
-	if !i.State.LeavingForGood() || runsProgram(i) || i.Stopped || leavesAlive(i) {
+	if !i.State.LeavingForGood() || i.RunsProgram() || i.Stopped || leavesAlive(i) {
 		return false
 	}
 	running := *i
 	running.MachineRunning = true
-	return MayBeBusy(r.Group(i.Group), &running)
+	return disruption.MayBeBusy(r.Group(i.Group), &running)
 }
 
 // FinishAfterLateStart lets an instance finish whose start is known only after its removal began. No call of that
@@ -73,7 +66,7 @@ func FinishAfterLateStart(tx *fsm.Tx, i *autoscaling.Instance) {
 func yieldToSuccessor(r fsm.Reader, i *autoscaling.Instance) {
 	g := r.Group(i.Group)
 	hasSuccessor := g.Exclusive && i.State.LeavingForGood() && r.Counts(g.UID).Counted > 0
-	mayFinish := i.Finish() != nil || MayBeBusy(g, i)
+	mayFinish := i.Finish() != nil || disruption.MayBeBusy(g, i)
 	if !hasSuccessor || !mayFinish {
 		return
 	}
@@ -107,24 +100,13 @@ func LongestTask(g *autoscaling.Group) time.Duration {
 	return autoscaling.MaxProtection + longest
 }
 
-// isForced reports whether a caller wants the instance gone regardless of its task.
-func isForced(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
-	h := r.Host(i.Provider, i.Host)
-	isDrainForced := h != nil && h.Drain != nil && h.Drain.Forces(now)
-	if isDrainForced && h.Bought.Leaving { // a host group forces drains by itself
-		hosts := r.Group(h.Bought.Group)
-		isDrainForced = hosts == nil || hosts.SkipHooks
-	}
-	return i.IsForcedOut() || g.SkipHooks || isDrainForced
-}
-
 // HasTasksToFinish reports whether an instance on the drained host may still end its task, or a hook's job in it.
 func HasTasksToFinish(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) bool {
 	for i := range r.InstancesOnHost(h.Provider, h.ID) {
 		g := r.Group(i.Group)
-		hasWork := MayBeBusy(g, i) || staysForHookJob(i, now)
-		mayFinish := i.State.LeavingForGood() && hasWork && !isForced(r, g, i, now)
-		if mayFinish || OutlastsForce(r, h, i, now) {
+		hasWork := disruption.MayBeBusy(g, i) || staysForHookJob(i, now)
+		mayFinish := i.State.LeavingForGood() && hasWork && !disruption.IsForced(r, g, i, now)
+		if mayFinish || disruption.OutlastsForce(r, h, i, now) {
 			return true
 		}
 	}
@@ -148,7 +130,7 @@ func GiveUpSignal(tx *fsm.Tx, i *autoscaling.Instance, stopFailsToo bool) {
 		return
 	}
 	isStopDue := waited >= i.Finish().Limit && !stopFailsToo
-	if isStopDue || isForced(tx.Reader, tx.Group(i.Group), i, tx.Now()) {
+	if isStopDue || disruption.IsForced(tx.Reader, tx.Group(i.Group), i, tx.Now()) {
 		i.ChangeTrouble(func(t *autoscaling.Trouble) { t.Finish = nil })
 	}
 }
@@ -175,17 +157,11 @@ func RecordSignal(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID, 
 	PutInstance(tx, &c)
 }
 
-// GainsTime reports whether the instance has had its signal, and max_busy_time was raised above its limit.
-func GainsTime(g *autoscaling.Group, i *autoscaling.Instance) bool {
-	awaitsKill := i.IsFinishing() && i.Finish().SignalTime != 0 && !i.IsForcedOut()
-	return awaitsKill && g.BusyCheck != nil && g.BusyCheck.MaxBusyTime > i.Finish().Limit
-}
-
 // ExtendFinish records the later kill of an instance that gains time.
 func ExtendFinish(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID) {
 	g := tx.Group(group)
 	i := LiveInstance(tx, group, id)
-	if i == nil || !GainsTime(g, i) {
+	if i == nil || !disruption.GainsTime(g, i) {
 		return
 	}
 	c := *i
@@ -197,39 +173,6 @@ func ExtendFinish(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID) 
 	}
 	c.Deadline = f.SignalTime.Add(LongestStop(&c))
 	PutInstance(tx, &c)
-}
-
-// LeastSignalPause is the first pause between two shutdowns of a guest. It grows to a quarter of the time since the first.
-const LeastSignalPause = 15 * time.Second
-
-// KillDue returns why a finishing instance is killed now, or "" and when to decide again. Only an answer from after the
-// stop timeout counts: an earlier one may precede a task that the instance took before its signal.
-func KillDue(r fsm.Reader, i *autoscaling.Instance, now autoscaling.Time, answers Answers) (note.Note, autoscaling.Time) {
-	g := r.Group(i.Group)
-	f := i.Finish()
-	timeoutEnd := f.SignalTime.Add(StopTimeout(i))
-	firstCheck := min(f.SignalTime.Add(LeastSignalPause), timeoutEnd)
-	switch {
-	case i.IsForcedOut():
-		return note.KilledForced(), 0
-	case f.SignalTime == 0:
-		return "", 0
-	case now < firstCheck:
-		return "", firstCheck
-	case now < timeoutEnd:
-		answers.of(i) // the checks repeat a guest's shutdown
-		return "", timeoutEnd
-	case isForced(r, g, i, now):
-		return note.KilledForced(), 0
-	case GainsTime(g, i): // ExtendFinish comes first
-		return "", 0
-	case now >= f.KillTime():
-		return note.KilledBusy(f.Limit), 0
-	}
-	if answer := answers.of(i); isIdle(answer, now) && answer.AskTime >= timeoutEnd {
-		return note.KilledIdle(StopTimeout(i)), 0
-	}
-	return "", f.KillTime()
 }
 
 // ForceOut ends the wait for the task of an instance that is leaving already. If it is finishing, its removal becomes one
@@ -252,7 +195,7 @@ func ForceOut(tx *fsm.Tx, i *autoscaling.Instance, a *autoscaling.Activity, call
 // tooManyFinish returns the obstacle of a replacement after which more than max_size could be finishing, or nil. Repairs,
 // requests and rollbacks do not wait: the rest of the runaway bound is theirs.
 func (p *Replacer) tooManyFinish(rule *causeRule, i *autoscaling.Instance) *Obstacle {
-	if rule.isBroken || rule.isRequested || !MayBeBusy(p.g, i) || isForced(p.r, p.g, i, p.now) {
+	if rule.isBroken || rule.isRequested || !disruption.MayBeBusy(p.g, i) || disruption.IsForced(p.r, p.g, i, p.now) {
 		return nil
 	}
 	if p.cause == ForRefresh && p.g.Refresh.GoesBack() {
@@ -264,4 +207,13 @@ func (p *Replacer) tooManyFinish(rule *causeRule, i *autoscaling.Instance) *Obst
 		return nil
 	}
 	return &Obstacle{Kind: ByRemovals, Why: note.Because(note.WaitsForRemovals(), note.ManyFinish(p.g.Max))}
+}
+
+// RunsTasks reports whether the group has told AS that its instances work on tasks.
+func RunsTasks(g *autoscaling.Group) bool { return g.BusyCheck != nil || g.SingleUse }
+
+// AwaitsReboot reports whether the group's workers keep off the host, even if their volume is there.
+func AwaitsReboot(g *autoscaling.Group, h *autoscaling.Host) bool {
+	isWorker := g.BusyCheck != nil && len(g.Balancers) == 0
+	return isWorker && h.Drain != nil && h.Drain.ForReboot
 }

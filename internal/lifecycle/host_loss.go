@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -105,8 +106,8 @@ func isMovable(r fsm.Reader, i *autoscaling.Instance) bool {
 		return false
 	}
 	g := r.Group(i.Group)
-	mayHaveTask := MayBeBusy(g, i) || MayHaveTask(r, g, i)
-	if mayHaveTask && runsProgram(i) {
+	mayHaveTask := disruption.MayBeBusy(g, i) || disruption.MayHaveTask(r, g, i)
+	if mayHaveTask && i.RunsProgram() {
 		return false // it waits for its host, like an instance in service
 	}
 	for h := range r.Hosts(i.Provider) {

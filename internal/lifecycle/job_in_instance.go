@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -52,17 +53,6 @@ func takesJob(r fsm.Reader, i *autoscaling.Instance, now autoscaling.Time) bool 
 	return !IsNextToLeave(r, g, i, now) && !StopsForVolumes(r, g, i) && !ReplacedDespiteProtection(r, g.UID)[i.ID]
 }
 
-// JobIn returns an unfinished job that runs in the instance, or nil. A hook's job holds its instance by the hook.
-func JobIn(r fsm.Reader, i *autoscaling.Instance) *autoscaling.Instance {
-	for j := range r.Jobs(i.Group) {
-		protects := j.Job.Hook == nil && !j.IsBackup()
-		if protects && j.Job.Instance == i.ID && j.Job.Result == "" {
-			return j
-		}
-	}
-	return nil
-}
-
 // protectForJob protects the instance like a worker with a task. The job ends before the expiry, unless it takes longer than
 // any protection lasts.
 func protectForJob(tx *fsm.Tx, j *autoscaling.Instance) {
@@ -77,22 +67,12 @@ func protectForJob(tx *fsm.Tx, j *autoscaling.Instance) {
 // releaseInstance ends that protection if the job that has just ended was the last one in its instance.
 func releaseInstance(tx *fsm.Tx, ended *autoscaling.Instance) {
 	i := LiveInstance(tx, ended.Group, ended.Job.Instance)
-	if i == nil || i.JobsUntil() == autoscaling.Never || JobIn(tx.Reader, i) != nil {
+	if i == nil || i.JobsUntil() == autoscaling.Never || disruption.JobIn(tx.Reader, i) != nil {
 		return
 	}
 	c := *i
 	c.ProtectForJobs(autoscaling.Never)
 	tx.PutInstance(&c)
-}
-
-// CommandOnHost returns a backup or a job in an instance that the group runs on the host, or nil.
-func CommandOnHost(r fsm.Reader, group autoscaling.UID, h *autoscaling.Host) *autoscaling.Instance {
-	for j := range r.Jobs(group) {
-		if j.Provider == h.Provider && j.Job.Host == h.ID && j.Job.Result == "" {
-			return j
-		}
-	}
-	return nil
 }
 
 // BindJob records the command that the provider has prepared in the instance. The job never gets another one. If the

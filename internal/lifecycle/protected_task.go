@@ -5,23 +5,12 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 )
 
 // A protection with an expiry guards a task, and the service never breaks one by itself. An instance that has to go is
 // refused its next protection instead. This file decides when, and keeps a withdrawn instance out of the group's way.
-
-// RenewalEnd returns from when the instance cannot renew its protection any more; Never: there is no such time.
-func RenewalEnd(i *autoscaling.Instance) autoscaling.Time {
-	due := i.WithdrawTime()
-	if i.State == autoscaling.InService {
-		due = autoscaling.Earliest(due, i.LifetimeUntil)
-	}
-	if due == autoscaling.Never {
-		return autoscaling.Never
-	}
-	return due.Add(autoscaling.MaxProtection)
-}
 
 // IsNextToLeave reports whether only a protection could keep the instance from being replaced now. A worker with a
 // backlog is unprotected for a moment between two tasks, which a pass would miss.
@@ -121,13 +110,14 @@ func WithdrawalDue(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) 
 
 // staysForTask reports whether a refresh can only withdraw the instance.
 func staysForTask(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bool {
-	return i.HasProtectedTask() || MayHaveTask(r, g, i)
+	return i.HasProtectedTask() || disruption.MayHaveTask(r, g, i)
 }
 
 // StayingCanaries returns the canaries that a scale-in does not take, each with the instance that it replaces. The two
 // count as one, or only the untried version might be left. A canary stays for its task, and for its wait while the desired
 // capacity has room: that wait would never end in a group that often shrinks.
-func StayingCanaries(r fsm.Reader, g *autoscaling.Group) iter.Seq2[*autoscaling.Instance, *autoscaling.Instance] {
+func StayingCanaries(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
+) iter.Seq2[*autoscaling.Instance, *autoscaling.Instance] {
 	return func(yield func(canary, old *autoscaling.Instance) bool) {
 		room := min(g.Desired, g.Surge())
 		for i := range r.ReplacingInstances(g.UID) {
@@ -136,7 +126,7 @@ func StayingCanaries(r fsm.Reader, g *autoscaling.Group) iter.Seq2[*autoscaling.
 				continue
 			}
 			isWatched := g.Refresh.Is(autoscaling.RefreshCanary) && g.Refresh.Warmup == 0 && old.Capacity() <= room
-			if !isWatched && !i.HasProtectedTask() {
+			if !isWatched && !disruption.Decide(r, g, i, disruption.ScaleIn, now).ByProtection() {
 				continue
 			}
 			room -= old.Capacity()

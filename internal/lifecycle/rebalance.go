@@ -7,6 +7,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/placement"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -74,7 +75,7 @@ func (z *ZoneBalance) Uneven() note.Note { return z.spread.Uneven() }
 // Moves returns the moves that can begin now and make the zones more even. If there
 // are none although the zones are uneven, obstacle says why.
 func (z *ZoneBalance) Moves(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
-	load func(autoscaling.InstanceID) (float64, bool), answers Answers) (moves []Replacement, obstacle note.Note) {
+	load func(autoscaling.InstanceID) (float64, bool), answers disruption.Answers) (moves []Replacement, obstacle note.Note) {
 	if z.Uneven() == "" {
 		return nil, ""
 	}
@@ -87,7 +88,9 @@ func (z *ZoneBalance) Moves(r fsm.Reader, g *autoscaling.Group, now autoscaling.
 		p.placements.hosts = hostsFor(r, g, ConfigurationOf(r, g), now, needless)
 	}
 	z.spread.Hosts = p.placements.hosts
-	mayWork := func(i *autoscaling.Instance) bool { return MayHaveTask(r, g, i) || answers.IsBusy(g, i, now) }
+	mayWork := func(i *autoscaling.Instance) bool {
+		return disruption.MayHaveTask(r, g, i) || answers.IsBusy(g, i, now)
+	}
 	idle := slices.DeleteFunc(slices.Clone(z.movable), mayWork)
 	for _, m := range z.spread.Moves(rules, idle, p.placements.zones, MaxReplacementsPerActivity, p.room) {
 		if move, ok := p.Plan(m.Instance, m.To, m.Why); ok {

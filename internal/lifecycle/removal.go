@@ -60,9 +60,7 @@ func reasonForVictim(a *autoscaling.Activity, id autoscaling.InstanceID) note.No
 }
 
 // IsStaying reports whether the instance has neither left nor begun to leave.
-func IsStaying(i *autoscaling.Instance) bool {
-	return !i.State.Final() && !i.State.LeavingForGood() && i.State != autoscaling.Detaching
-}
+func IsStaying(i *autoscaling.Instance) bool { return i.State.Staying() }
 
 // awaitingActivity returns the activity that waits for the instance to enter service
 // or standby; 0: none does.

@@ -6,6 +6,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/placement"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -105,12 +106,15 @@ func RemoveNext(tx *fsm.Tx, id autoscaling.ActivityID, victims []placement.Choic
 // replace are spared.
 func PickVictims(r fsm.Reader, platform Platform, g *autoscaling.Group,
 	a *autoscaling.Activity, now autoscaling.Time, o Occupancy) []placement.Choice {
+	isHeld := outlastsScaleIn(r, g, now)
 	if a.Decision != nil && a.Decision.NewestFail && !g.SingleUse {
-		return placement.PickNewest(slices.DeleteFunc(slices.Collect(r.Instances(g.UID)), o.keeps), a.ToRemove)
+		free := slices.DeleteFunc(slices.Collect(r.Instances(g.UID)), isHeld)
+		return placement.PickNewest(slices.DeleteFunc(free, o.keeps), a.ToRemove)
 	}
 	rules := placement.VictimRules{Group: WithZones(r, g), Load: platform.Load, Clients: platform.Clients, Staying: r.StayingOnHost}
 	rules.Catalog, rules.Now, rules.BoughtUse = r.Catalog, now, boughtHostUse(r, g)
 	rules.Unreachable = platform.IsUnreachable
+	rules.IsHeld = isHeld
 	if a.Trigger.Kind == autoscaling.TriggerSystem {
 		live, spared := removableSurplus(r, g)
 		rules.Spare = spared
@@ -118,15 +122,21 @@ func PickVictims(r fsm.Reader, platform Platform, g *autoscaling.Group,
 	}
 	rules.NewestLaunchFirst, rules.Spare = a.Trigger.Kind == autoscaling.TriggerRule, map[autoscaling.InstanceID]bool{}
 	for _, i := range WarmingUp(r, g) {
-		rules.Spare[i.ID] = i.Protected && i.Served // it may have taken a job
+		rules.Spare[i.ID] = i.Served && !disruption.Decide(r, g, i, disruption.Warmup, now).MayGo()
 	}
-	spareSingleUse(r, g, rules.Spare)
-	for canary, old := range StayingCanaries(r, g) {
+	for canary, old := range StayingCanaries(r, g, now) {
 		rules.Spare[canary.ID] = true
 		rules.Spare[old.ID] = true
 	}
 	paired := o.spareBesideCanaries(r, g.UID, rules.Spare)
 	return o.pick(rules, slices.Collect(r.Instances(g.UID)), a.ToRemove-paired)
+}
+
+// outlastsScaleIn returns a test for the instances that are held whatever they answer, or that leave anyway.
+func outlastsScaleIn(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) func(*autoscaling.Instance) bool {
+	return func(i *autoscaling.Instance) bool {
+		return HasDoneTask(g, i) || !disruption.Decide(r, g, i, disruption.ScaleIn, now).MayGo()
+	}
 }
 
 // removableSurplus returns the instances that surplus is picked from, and those of them
@@ -144,13 +154,12 @@ func removableSurplus(r fsm.Reader, g *autoscaling.Group) (live []*autoscaling.I
 		}
 		live = append(live, i)
 	}
-	spareSingleUse(r, g, spared)
 	return live, spared
 }
 
 // SurplusCapacity returns how much of n of surplus can leave. Launches that have not
 // begun can always be cancelled.
-func SurplusCapacity(r fsm.Reader, g *autoscaling.Group, n int32, o Occupancy) int32 {
+func SurplusCapacity(r fsm.Reader, g *autoscaling.Group, n int32, now autoscaling.Time, o Occupancy) int32 {
 	found := min(n, r.Counts(g.UID).ToLaunch)
 	if n -= found; n == 0 {
 		return found
@@ -158,6 +167,7 @@ func SurplusCapacity(r fsm.Reader, g *autoscaling.Group, n int32, o Occupancy) i
 	live, spared := removableSurplus(r, g)
 	rules := placement.VictimRules{Group: WithZones(r, g), Spare: spared, Staying: r.StayingOnHost}
 	rules.BoughtUse = boughtHostUse(r, g)
+	rules.IsHeld = outlastsScaleIn(r, g, now)
 	if some, known := rules.Removable(live, n); known && !o.HasBusy() {
 		return found + some
 	}
@@ -172,10 +182,14 @@ func SurplusCapacity(r fsm.Reader, g *autoscaling.Group, n int32, o Occupancy) i
 func removeVictims(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, victims []placement.Choice) (removed int32) {
 	for _, victim := range victims {
 		now := LiveInstance(tx, g.UID, victim.ID)
-		if now == nil || !placement.CanLeave(now) || MayHaveTask(tx.Reader, g, now) || now.Capacity() > a.ToRemove {
+		if now == nil || !now.Counted() || now.Capacity() > a.ToRemove {
 			continue // the state has changed since the victims were picked
 		}
 		c := *now
+		verdict := disruption.Decide(tx.Reader, g, &c, disruption.ScaleIn, tx.Now())
+		if !verdict.MayGo() {
+			continue
+		}
 		// What exceeded desired leaves first: an instance that serves may come back by ROLLBACK.
 		surplus := a.ToRemove - a.ToLower
 		if c.LoweredDesired = surplus < c.Capacity() && c.Capacity() <= a.ToLower; c.LoweredDesired {
@@ -186,7 +200,7 @@ func removeVictims(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, vi
 		if victim.Why != "" {
 			addVictim(a, c.ID, victim.Why)
 		}
-		if why := note.RemovedBy(a.Kind, a.ID, victim.Why); MayBeBusy(g, &c) || !reuse(tx, g, &c, a, why) {
+		if why := note.RemovedBy(a.Kind, a.ID, victim.Why); verdict.Action == disruption.Finish || !reuse(tx, g, &c, a, why) {
 			BeginRemoval(tx, g, &c, a, why)
 		}
 		removed += c.Capacity()

@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -74,7 +75,7 @@ func removeReplaced(tx *fsm.Tx, i *autoscaling.Instance) {
 		AddNote(&a, note.ReplacedStays(replaced.ID))
 	case protectionHolds(tx.Reader, replaced, &a, tx.Now()):
 		AddNote(&a, note.ReplacedProtected(replaced.ID))
-	case MayHaveTask(tx.Reader, g, replaced) && a.Trigger.Kind == autoscaling.TriggerSystem:
+	case disruption.MayHaveTask(tx.Reader, g, replaced) && a.Trigger.Kind == autoscaling.TriggerSystem:
 		AddNote(&a, note.ReplacedMayWork(replaced.ID))
 	default:
 		BeginRemoval(tx, g, replaced, &a, reasonForVictim(&a, replaced.ID))

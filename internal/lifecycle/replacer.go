@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -155,7 +156,7 @@ func (p *Replacer) Decide(i *autoscaling.Instance) Verdict {
 		return waitFor(canaryIsWatched) // it or its instance leaves when the wait for the canary ends
 	case p.cause == ForAge && i.HasProtectedTask():
 		return waitFor(protectsItsTask)
-	case p.cause == ForDrain && MayHaveTask(p.r, p.g, i):
+	case p.cause == ForDrain && disruption.MayHaveTask(p.r, p.g, i):
 		return waitFor(mayHaveTask)
 	case p.prepare() != nil:
 		return waitFor(p.blocked)
@@ -232,7 +233,7 @@ func (p *Replacer) leaveFirst(rule *causeRule, i *autoscaling.Instance, why *Obs
 	if p.cause == ForRefresh && i.Protected {
 		return waitFor(protectsItsTask)
 	}
-	if p.cause == ForRefresh && MayHaveTask(p.r, p.g, i) {
+	if p.cause == ForRefresh && disruption.MayHaveTask(p.r, p.g, i) {
 		return waitFor(p.asWait(why))
 	}
 	if rule.keepsMinimum && least >= 100 {

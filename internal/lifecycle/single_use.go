@@ -85,31 +85,6 @@ func HasLoadRule(r fsm.Reader, group autoscaling.UID) bool {
 	return false
 }
 
-// HidesTask is MayHaveTask for any record on a host: jobs and instances that are being stopped do not count.
-func HidesTask(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bool {
-	return g != nil && !i.ID.IsJob() && IsStaying(i) && MayHaveTask(r, g, i)
-}
-
-// OutlastsForce reports whether the instance is single-use, and its host waits for it although a host group has forced
-// the drain. The lifetime bounds that wait, also for an instance that does not age.
-func OutlastsForce(r fsm.Reader, h *autoscaling.Host, i *autoscaling.Instance, now autoscaling.Time) bool {
-	g := r.Group(i.Group)
-	isUnchecked := g.SingleUse && g.BusyCheckOf(i) == nil && !i.ID.IsJob()
-	return isUnchecked && !isForced(r, g, i, now) && now < h.Drain.Deadline.Add(g.MaxInstanceLifetime)
-}
-
-// spareSingleUse adds the instances that a scale-in must leave to their tasks, or that leave anyway.
-func spareSingleUse(r fsm.Reader, g *autoscaling.Group, spared map[autoscaling.InstanceID]bool) {
-	if !g.SingleUse {
-		return
-	}
-	for i := range r.Instances(g.UID) {
-		if MayHaveTask(r, g, i) || HasDoneTask(g, i) {
-			spared[i.ID] = true
-		}
-	}
-}
-
 // mayHaveTask is the obstacle of a single-use instance that leaves by itself.
 var mayHaveTask = &Obstacle{Kind: ByProtection, Why: note.MayHaveTask()}
 

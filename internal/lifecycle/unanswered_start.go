@@ -2,6 +2,7 @@ package lifecycle
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -24,7 +25,7 @@ func presumeStart(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 	}
 	started := *i
 	started.RunningSince = tx.Now()
-	if MayBeBusy(g, &started) {
+	if disruption.MayBeBusy(g, &started) {
 		*i = started
 	}
 }
@@ -32,7 +33,7 @@ func presumeStart(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 // outlastsLaunchTimeout reports whether such an instance could not finish its task after a failed launch: it relies on its
 // protection, or is single-use without a busy check. The protection's expiry or the lifetime bounds the wait.
 func outlastsLaunchTimeout(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
-	hidesTask := MayHaveTask(r, g, i) && now < i.CreateTime.Add(g.MaxInstanceLifetime)
+	hidesTask := disruption.MayHaveTask(r, g, i) && now < i.CreateTime.Add(g.MaxInstanceLifetime)
 	if awaitsContact(i) { // without that wait it would be in service, where each protection counts
 		return hidesTask || i.Protected
 	}

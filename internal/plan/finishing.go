@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
@@ -14,7 +15,7 @@ var ErrCannotSignal error = providers.Errorf(providers.InvalidConfiguration, "th
 
 // KillOf is MachineOf for the kill of a finishing instance, which depends on more than its record. No kill is recorded
 // ahead, so none rests on an old answer, or on that of another leader.
-func KillOf(r fsm.Reader, i *autoscaling.Instance, now autoscaling.Time, answers lifecycle.Answers,
+func KillOf(r fsm.Reader, i *autoscaling.Instance, now autoscaling.Time, answers disruption.Answers,
 ) (m Machine, ok bool, wake autoscaling.Time) {
 	if !i.IsFinishing() {
 		return m, false, 0
@@ -22,7 +23,7 @@ func KillOf(r fsm.Reader, i *autoscaling.Instance, now autoscaling.Time, answers
 	if now < i.RetryTime {
 		return m, false, i.RetryTime
 	}
-	why, wake := lifecycle.KillDue(r, i, now, answers)
+	why, wake := disruption.KillDue(r, i, lifecycle.StopTimeout(i), now, answers)
 	return Machine{Action: Kill, Instance: i, why: why}, why != "", wake
 }
 
@@ -34,7 +35,7 @@ func (l *look) decideLongerFinishes() {
 	}
 	var due []autoscaling.InstanceID
 	for i := range l.r.Instances(group) {
-		if lifecycle.GainsTime(l.g, i) {
+		if disruption.GainsTime(l.g, i) {
 			due = append(due, i.ID)
 		}
 	}
@@ -52,12 +53,12 @@ func signalled(i *autoscaling.Instance, isSent bool) Fact {
 }
 
 // polled returns the answers for use within the pass. Reading one makes the group get another pass soon.
-func (l *look) polled(answers lifecycle.Answers) lifecycle.Answers {
+func (l *look) polled(answers disruption.Answers) disruption.Answers {
 	if answers == nil {
 		return nil
 	}
 	pass := l.pass
-	next := l.now.Add(lifecycle.BusyInterval)
+	next := l.now.Add(disruption.BusyInterval)
 	return func(i *autoscaling.Instance) autoscaling.BusyAnswer {
 		pass.Wake = autoscaling.Earliest(pass.Wake, next)
 		return answers(i)

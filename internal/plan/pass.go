@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/upkeep"
@@ -30,7 +31,7 @@ type Outside struct {
 	// Images keeps the instance of an exclusive group until its host has the next image. It may be nil.
 	Images upkeep.Images
 	// Answers tells which instances are idle. It may be nil. The writer calls it, too.
-	Answers lifecycle.Answers
+	Answers disruption.Answers
 	// Contact tells a refresh which machines are seen to run. It may be zero.
 	Contact upkeep.Contact
 }
@@ -122,7 +123,7 @@ type look struct {
 	watch     upkeep.OverdueWatch
 	upkeep    upkeep.Tally
 	refresh   upkeep.RefreshTally
-	answers   lifecycle.Answers
+	answers   disruption.Answers
 
 	begin, expire, mark, age, lost, follow, unprotect []autoscaling.InstanceID
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/metrics"
 	"github.com/asctl/as/internal/providers"
 )
@@ -19,7 +19,7 @@ const (
 	// repeatPause follows an unchanged answer, which limits a group to 20 such checks a second.
 	repeatPause = 400 * time.Millisecond
 	// busyRepeatAge is the age from which reading an answer asks for the next.
-	busyRepeatAge = lifecycle.BusyInterval / 2
+	busyRepeatAge = disruption.BusyInterval / 2
 	// busyGap is the longest time without a check after which equal answers still count as a row.
 	busyGap = 90 * time.Second
 	// busySweepInterval is how often the answers of ended instances are dropped.
@@ -63,12 +63,12 @@ func newBusyChecks(t *term) *busyChecks {
 	}
 }
 
-// read implements lifecycle.Answers.
+// read implements disruption.Answers.
 func (b *busyChecks) read(i *autoscaling.Instance) autoscaling.BusyAnswer {
 	now := b.t.Now()
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	wasUnread := now.Sub(b.entry(i, now).readTime) > 2*lifecycle.BusyInterval
+	wasUnread := now.Sub(b.entry(i, now).readTime) > 2*disruption.BusyInterval
 	asked := b.touch(i, now)
 	if now.Sub(asked.answer.Time).Abs() >= busyRepeatAge { // the cluster's time may have been set back
 		b.enqueue(i.ID, asked)

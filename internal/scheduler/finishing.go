@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/plan"
@@ -42,7 +43,7 @@ func (b *busyChecks) repeatSignal(ctx context.Context, group autoscaling.UID, id
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	asked := b.entry(i, now)
-	if !ok || now.Sub(max(first, asked.repeatTime)) < max(lifecycle.LeastSignalPause, now.Sub(first)/4) {
+	if !ok || now.Sub(max(first, asked.repeatTime)) < max(disruption.LeastSignalPause, now.Sub(first)/4) {
 		return
 	}
 	asked.repeatTime = now
@@ -66,7 +67,7 @@ func (l *lane) kill(ctx context.Context, i *autoscaling.Instance) (providers.Mac
 // checkStillIdle delays the parking of a machine that has taken a task since it was chosen or launched. One that does not
 // answer may be parked already, or wait for its first resume.
 func (l *lane) checkStillIdle(ctx context.Context, r fsm.Reader, i *autoscaling.Instance) error {
-	if !lifecycle.MayBeBusy(r.Group(i.Group), i) {
+	if !disruption.MayBeBusy(r.Group(i.Group), i) {
 		return nil
 	}
 	state := l.t.answers.ask(ctx, i.Group, i.ID).State

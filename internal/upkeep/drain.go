@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -19,7 +20,7 @@ func drainsOf(r fsm.Reader, group autoscaling.UID) (found drains) {
 		if h.Drain == nil || staysWithVolume(r, r.Group(group), h) {
 			continue
 		}
-		if h.Drain.ForReboot && lifecycle.CommandOnHost(r, group, h) != nil { // it would end with its instance
+		if h.Drain.ForReboot && disruption.CommandOnHost(r, group, h) != nil { // it would end with its instance
 			continue
 		}
 		if found == nil {
@@ -62,12 +63,12 @@ func (d drains) forces(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instan
 		return true // its machine is gone, and there may be no host left for a replacement
 	}
 	if h != nil && h.Bought.Leaving {
-		keepsTask := lifecycle.MayHaveTask(r, g, i) && lifecycle.OutlastsForce(r, h, i, now)
+		keepsTask := disruption.MayHaveTask(r, g, i) && disruption.OutlastsForce(r, h, i, now)
 		isDue := h.Drain.Forces(now) && !keepsTask // even without capacity
 		return h.Fenced || isDue
 	}
 	if h != nil && h.Drain.ForReboot {
-		return d.move(i, now) && lifecycle.MayBeBusy(g, i) && StopsForReboot(r, g, h, now) != nil
+		return d.move(i, now) && disruption.MayBeBusy(g, i) && StopsForReboot(r, g, h, now) != nil
 	}
 	if h != nil && g.SingleUse { // it is never idle, and its instances would stay for their tasks
 		return h.Drain.Forces(now)

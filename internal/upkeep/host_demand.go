@@ -7,6 +7,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/hostplan"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/volumes/moves"
@@ -206,7 +207,7 @@ func (c *census) addInstance(g *autoscaling.Group, i *autoscaling.Instance, w *h
 	}
 	if i.Protected {
 		immobile = note.IsProtected()
-	} else if lifecycle.MayHaveTask(c.r, g, i) {
+	} else if disruption.MayHaveTask(c.r, g, i) {
 		immobile = note.MayHaveTask()
 	} else if i.State == autoscaling.Standby {
 		immobile = note.IsOnStandby()
@@ -276,7 +277,7 @@ func (c *census) freeReplaced(g *autoscaling.Group, replaced map[autoscaling.Ins
 }
 
 func (c *census) leavesSoon(i *autoscaling.Instance) bool {
-	return i.State.LeavingForGood() && c.Now.Sub(i.StateTime) < leavePatience && !lifecycle.MayBeBusy(c.r.Group(i.Group), i)
+	return i.State.LeavingForGood() && c.Now.Sub(i.StateTime) < leavePatience && !disruption.MayBeBusy(c.r.Group(i.Group), i)
 }
 
 // isDisplaced reports whether the instance needs another host. Those on a needless one do not: they can stay.

@@ -8,6 +8,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/hostplan"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -18,7 +19,7 @@ const HostsInterval = lifecycle.HostsInterval
 // TendHosts returns the changes that a host group needs now. They hold only for that state, so the writer calls it again.
 // With hold, no host begins to leave for being needless: a new leader has no forecast yet.
 func TendHosts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, forecast Forecast, hold bool,
-	answers lifecycle.Answers) (changes []func(*fsm.Tx)) {
+	answers disruption.Answers) (changes []func(*fsm.Tx)) {
 	if changes = followInstances(r, g, now); len(changes) > 0 || g.State == autoscaling.GroupDeleting {
 		return changes
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/placement"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -36,7 +37,7 @@ type Maintenance struct {
 // have something to do. For most groups it has not.
 type Tally struct {
 	// Answers tells which instances may move to another zone.
-	Answers lifecycle.Answers
+	Answers disruption.Answers
 
 	r          fsm.Reader
 	g          *autoscaling.Group
@@ -179,7 +180,7 @@ func obstacleToMaintenance(r fsm.Reader, g *autoscaling.Group, now autoscaling.T
 
 // findMaintenance finds what there is to do. It depends on the state, the time, load and answers only.
 func findMaintenance(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
-	load func(autoscaling.InstanceID) (float64, bool), answers lifecycle.Answers) *Maintenance {
+	load func(autoscaling.InstanceID) (float64, bool), answers disruption.Answers) *Maintenance {
 	p := &Maintenance{revision: g.Revision, crowd: crowdOf(r, g.UID)}
 	if o := obstacleToMaintenance(r, g, now); o != nil {
 		p.wakeAt(o.Wake)
@@ -248,7 +249,7 @@ func (p *Maintenance) wakeAt(t autoscaling.Time) { p.wake = autoscaling.Earliest
 const zonesPause = time.Minute
 
 func (p *Maintenance) findMoves(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
-	load func(autoscaling.InstanceID) (float64, bool), answers lifecycle.Answers) {
+	load func(autoscaling.InstanceID) (float64, bool), answers disruption.Answers) {
 	z := lifecycle.ZoneBalanceOf(r, g)
 	uneven := z.Uneven()
 	isPacked := g.NamesNoZone() && r.HostGroup(lifecycle.ProviderOf(r, g)) != nil

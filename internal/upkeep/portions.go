@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -30,7 +31,7 @@ func oldestWithPortions(r fsm.Reader, group autoscaling.UID, now autoscaling.Tim
 // writes the portions one after another and then calls Portions again, until there are none:
 // other activities may follow, and the state may have changed meanwhile.
 func Portions(r fsm.Reader, platform lifecycle.Platform, group autoscaling.UID, now autoscaling.Time,
-	answers lifecycle.Answers) (portions []func(*fsm.Tx)) {
+	answers disruption.Answers) (portions []func(*fsm.Tx)) {
 	oldest := oldestWithPortions(r, group, now)
 	if oldest == nil {
 		return nil
@@ -47,7 +48,7 @@ func Portions(r fsm.Reader, platform lifecycle.Platform, group autoscaling.UID, 
 	if oldest.ToRemove == 0 {
 		return portions
 	}
-	occupancy := answers.OccupancyOf(r, r.Group(group), now)
+	occupancy := lifecycle.OccupancyOf(r, r.Group(group), now, answers)
 	if occupancy.AwaitsAnswers {
 		return portions
 	}

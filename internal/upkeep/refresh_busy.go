@@ -5,7 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/disruption"
 )
 
 // A worker is in service from its start, while its program may still be loading, and then fail or hang. So a refresh ends
@@ -30,7 +30,7 @@ func (d *refreshDecision) silentWorkers() []*autoscaling.Instance {
 
 func (d *refreshDecision) silentAmong(ids []autoscaling.InstanceID) (silent []*autoscaling.Instance) {
 	for i := range named(d.r, d.g.UID, ids) {
-		if !lifecycle.MayBeBusy(d.g, i) || d.g.BusyCheckOf(i).Metric != "" { // a worker may push its first sample with a task
+		if !disruption.MayBeBusy(d.g, i) || d.g.BusyCheckOf(i).Metric != "" { // a worker may push its first sample with a task
 			continue
 		}
 		if state := d.Answers(i).State; state != autoscaling.Busy && state != autoscaling.Idle {
@@ -44,7 +44,7 @@ func (d *refreshDecision) silentAmong(ids []autoscaling.InstanceID) (silent []*a
 func (d *refreshDecision) awaitFirstAnswer(end autoscaling.Time) *RefreshStep {
 	for _, i := range d.silentWorkers() {
 		answer := d.Answers(i)
-		if answer.State == autoscaling.BusyUnknown && d.now >= end.Add(lifecycle.BusyFailureLimit) {
+		if answer.State == autoscaling.BusyUnknown && d.now >= end.Add(disruption.BusyFailureLimit) {
 			return d.fail(note.Because(note.Text(fmt.Sprintf("%s does not answer its busy check", i.ID)), note.Text(answer.Message)))
 		}
 	}

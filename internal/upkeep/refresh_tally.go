@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -18,7 +19,7 @@ type RefreshTally struct {
 	// Images, Responses and Answers may be nil.
 	Images    Images
 	Responses Responses
-	Answers   lifecycle.Answers
+	Answers   disruption.Answers
 	// Contact is set before the first Add.
 	Contact Contact
 
@@ -171,7 +172,7 @@ func (t *RefreshTally) isUnwanted(i *autoscaling.Instance) bool {
 		return lifecycle.WithdrawalDue(t.r, t.g, i)
 	case i.Canary:
 		return lifecycle.IsLeftoverCanary(t.g, i) || !t.goal.Matches(i)
-	case lifecycle.MayHaveTask(t.r, t.g, i):
+	case disruption.MayHaveTask(t.r, t.g, i):
 		return isTakenBack(t.r, t.g, i) && !t.goal.Matches(i)
 	case f.Runs() && isSurplusSuccessor(t.r, t.g, i):
 		return !t.goal.Matches(i) && !t.source.Matches(i)
@@ -261,7 +262,7 @@ func (t *RefreshTally) addOld(i *autoscaling.Instance) {
 		t.skipped++
 		return
 	}
-	if lifecycle.MayHaveTask(t.r, t.g, i) {
+	if disruption.MayHaveTask(t.r, t.g, i) {
 		t.addWorking(i)
 		return
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -67,7 +68,7 @@ func promoteCanaries(tx *fsm.Tx, g *autoscaling.Group, canaries []autoscaling.In
 	for _, id := range canaries {
 		tx.ChangeInstance(g.UID, id, func(i *autoscaling.Instance) bool {
 			victim := tx.Instance(g.UID, i.Replaces)
-			if i.Canary && victim != nil && victim.State.Counted() && !victim.Protected && !lifecycle.MayHaveTask(tx.Reader, g, victim) {
+			if i.Canary && victim != nil && victim.State.Counted() && !victim.Protected && !disruption.MayHaveTask(tx.Reader, g, victim) {
 				replaced = append(replaced, victim.ID)
 			}
 			i.Canary = false
@@ -161,7 +162,7 @@ func (d *refreshDecision) describeBlock() note.Note {
 }
 
 func describeProtection(r fsm.Reader, i *autoscaling.Instance) note.Note {
-	if j := lifecycle.JobIn(r, i); j != nil && i.JobsUntil() != autoscaling.Never {
+	if j := disruption.JobIn(r, i); j != nil && i.JobsUntil() != autoscaling.Never {
 		return note.RefreshWaitsForProtection(i.ID, j.ID)
 	}
 	return note.RefreshWaitsForProtection(i.ID)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -31,7 +32,7 @@ func awaitsSingleUseCanary(g *autoscaling.Group) bool {
 // keep its place until its lifetime ends.
 func isTakenBack(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bool {
 	isOwn := i.State.Counted() && i.Origin != autoscaling.OriginAttached
-	return g.Refresh.Is(autoscaling.RefreshRollingBack) && isOwn && lifecycle.MayHaveTask(r, g, i)
+	return g.Refresh.Is(autoscaling.RefreshRollingBack) && isOwn && disruption.MayHaveTask(r, g, i)
 }
 
 // addWorking skips an old instance that may have a task. A canary may start beside it.

@@ -3,6 +3,7 @@ package upkeep
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -26,15 +27,15 @@ func SurveyOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) Survey {
 }
 
 // SurveyWithAnswers is the survey of a pass, which knows the instances that are idle.
-func SurveyWithAnswers(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, answers lifecycle.Answers) Survey {
+func SurveyWithAnswers(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, answers disruption.Answers) Survey {
 	s := Survey{}
 	s.heldUntil, s.lastFailure = earlyFailureHold(r, g, now)
 	if waits, _ := isConverging(r, g, now); waits || g.State != autoscaling.GroupActive || lifecycle.Suspends(g, autoscaling.ProcessTerminate) {
 		return s
 	}
 	if s.excess = lifecycle.StandingCapacity(r, g.UID) - g.Desired; s.excess > 0 {
-		s.occupancy = answers.OccupancyOf(r, g, now)
-		s.removable = lifecycle.SurplusCapacity(r, g, s.excess, s.occupancy)
+		s.occupancy = lifecycle.OccupancyOf(r, g, now, answers)
+		s.removable = lifecycle.SurplusCapacity(r, g, s.excess, now, s.occupancy)
 	}
 	return s
 }

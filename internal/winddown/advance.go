@@ -6,6 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/upkeep"
@@ -69,7 +70,7 @@ func describeTask(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) stri
 		case !lifecycle.IsStaying(i), i.OnlyReleased(), isStuck(r, g, i, now):
 		case i.HasProtectedTask():
 			return fmt.Sprintf("instance %s is protected until %s", i.ID, i.NextProtectionExpiry())
-		case lifecycle.MayHaveTask(r, g, i):
+		case disruption.MayHaveTask(r, g, i):
 			return fmt.Sprintf("the single-use instance %s may have a task", i.ID)
 		}
 	}

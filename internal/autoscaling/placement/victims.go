@@ -22,6 +22,8 @@ type VictimRules struct {
 	Unreachable func(*autoscaling.Instance) bool
 	// Spare are never chosen, but they count for their zones.
 	Spare map[autoscaling.InstanceID]bool
+	// IsHeld spares further instances. It may be nil.
+	IsHeld func(*autoscaling.Instance) bool
 	// NewestLaunchFirst replaces the termination policies for instances that have not served yet: those that are
 	// closest to serving stay.
 	NewestLaunchFirst bool
@@ -52,9 +54,7 @@ type Choice struct {
 // or, with PRIORITY, the last one; then the termination policies, each as a
 // filter; then the fullest host; then the lowest id.
 //
-// Protected instances, instances on standby and leaving instances are never
-// chosen. Protection does not apply to INITIAL instances, which have no machine
-// yet, or to canaries without a task.
+// Held instances, instances on standby and leaving instances are never chosen.
 func PickVictims(r VictimRules, live []*autoscaling.Instance, n int32) []Choice {
 	if n <= 0 {
 		return nil
@@ -76,7 +76,7 @@ func PickVictims(r VictimRules, live []*autoscaling.Instance, n int32) []Choice 
 		if i.Counted() {
 			crowd[i.Zone] += i.Capacity()
 		}
-		if CanLeave(i) && !r.Spare[i.ID] {
+		if r.mayChoose(i) {
 			s := r.stage(i)
 			v := rulesOf(s).victim(i)
 			if host := hosts[i.Host]; host != nil {
@@ -96,12 +96,9 @@ func PickVictims(r VictimRules, live []*autoscaling.Instance, n int32) []Choice 
 	return p.picked
 }
 
-// CanLeave reports whether PickVictims may choose the instance.
-func CanLeave(i *autoscaling.Instance) bool {
-	if i.Canary {
-		return !i.HasProtectedTask()
-	}
-	return i.Counted() && (i.State == autoscaling.Initial || !i.Protected)
+// mayChoose reports whether PickVictims may choose the instance.
+func (r VictimRules) mayChoose(i *autoscaling.Instance) bool {
+	return i.Counted() && !r.Spare[i.ID] && (r.IsHeld == nil || !r.IsHeld(i))
 }
 
 // Removable returns the capacity that PickVictims would find, without picking. It
@@ -109,7 +106,7 @@ func CanLeave(i *autoscaling.Instance) bool {
 func (r VictimRules) Removable(live []*autoscaling.Instance, n int32) (found int32, known bool) {
 	weight := int32(0)
 	for _, i := range live {
-		if !CanLeave(i) || r.Spare[i.ID] {
+		if !r.mayChoose(i) {
 			continue
 		}
 		if weight == 0 {

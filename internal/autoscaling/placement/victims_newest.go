@@ -22,9 +22,10 @@ func ByServiceTime(a, b *autoscaling.Instance) int {
 }
 
 // PickNewest is PickVictims for a scale-out that is undone. Zones and policies would take instances that work.
+// The caller leaves out those that are held.
 func PickNewest(live []*autoscaling.Instance, n int32) (picked []Choice) {
 	for _, i := range slices.Backward(slices.SortedFunc(slices.Values(live), ByServiceTime)) {
-		if CanLeave(i) && i.Capacity() <= n {
+		if i.Counted() && i.Capacity() <= n {
 			picked = append(picked, Choice{Instance: i, Why: note.Newest(i.CreateTime)})
 			n -= i.Capacity()
 		}

@@ -98,7 +98,7 @@ func TestPickVictims(t *testing.T) {
 				live = append(live, member(m))
 			}
 			busy := map[autoscaling.InstanceID]float64{"a": 50, "b": 90, "c": 10}
-			rules := VictimRules{Group: g, Load: func(id autoscaling.InstanceID) (float64, bool) { l, ok := busy[id]; return l, ok }}
+			rules := VictimRules{Group: g, IsHeld: isProtected, Load: func(id autoscaling.InstanceID) (float64, bool) { l, ok := busy[id]; return l, ok }}
 			var got []string
 			for _, v := range PickVictims(rules, live, c.n) {
 				got = append(got, string(v.ID))
@@ -126,6 +126,8 @@ func drawMembers(t *rapid.T) []*autoscaling.Instance {
 	}), 0, 30, func(i *autoscaling.Instance) autoscaling.InstanceID { return i.ID }).Draw(t, "members")
 }
 
+func isProtected(i *autoscaling.Instance) bool { return i.Protected && i.State != autoscaling.Initial }
+
 func TestVictimsAreCandidatesAndNeverTooMany(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		live := drawMembers(t)
@@ -137,7 +139,7 @@ func TestVictimsAreCandidatesAndNeverTooMany(t *testing.T) {
 				autoscaling.TerminateDefault, autoscaling.TerminateNewestInstance, autoscaling.TerminateRandomSeeded, autoscaling.TerminateOldestConfiguration,
 			}), func(r autoscaling.TerminationRule) autoscaling.TerminationRule { return r }).Draw(t, "policies"),
 		}}
-		victims := PickVictims(VictimRules{Group: g}, live, n)
+		victims := PickVictims(VictimRules{Group: g, IsHeld: isProtected}, live, n)
 		capacity, left := int32(0), int32(0)
 		chosen := map[*autoscaling.Instance]bool{}
 		for _, v := range victims {
@@ -151,7 +153,7 @@ func TestVictimsAreCandidatesAndNeverTooMany(t *testing.T) {
 			capacity += v.Capacity()
 		}
 		for _, i := range live {
-			if CanLeave(i) && !chosen[i] && i.Capacity() <= n-capacity {
+			if i.Counted() && !isProtected(i) && !chosen[i] && i.Capacity() <= n-capacity {
 				left++
 			}
 		}
@@ -160,7 +162,7 @@ func TestVictimsAreCandidatesAndNeverTooMany(t *testing.T) {
 		}
 		// The order in which they are looked at does not matter.
 		shuffled := rapid.Permutation(live).Draw(t, "shuffled")
-		if again := PickVictims(VictimRules{Group: g}, shuffled, n); !slices.Equal(again, victims) {
+		if again := PickVictims(VictimRules{Group: g, IsHeld: isProtected}, shuffled, n); !slices.Equal(again, victims) {
 			t.Fatalf("%v, then %v", victims, again)
 		}
 	})
@@ -177,6 +179,6 @@ func BenchmarkPickVictims(b *testing.B) {
 	}
 	g := &autoscaling.Group{GroupSpec: autoscaling.GroupSpec{Zones: []autoscaling.Zone{{Name: "z0"}, {Name: "z1"}, {Name: "z2"}}}}
 	for b.Loop() {
-		PickVictims(VictimRules{Group: g}, live, 5_000)
+		PickVictims(VictimRules{Group: g, IsHeld: isProtected}, live, 5_000)
 	}
 }

@@ -52,7 +52,7 @@ func TestMoves(t *testing.T) {
 				t.Errorf("uneven: %q, want %q", uneven, c.uneven)
 			}
 			var got []string
-			for _, m := range s.Moves(VictimRules{Group: g}, all, strings.Fields(c.open), c.most, c.room) {
+			for _, m := range s.Moves(VictimRules{Group: g, IsHeld: isProtected}, all, strings.Fields(c.open), c.most, c.room) {
 				got = append(got, string(m.ID)+"→"+m.To)
 			}
 			if strings.Join(got, " ") != c.want {
@@ -90,7 +90,7 @@ func TestMovesEndEven(t *testing.T) {
 			s := spreadOf(g, all)
 			before, foreign := squares()
 			most, room := rapid.IntRange(1, 3).Draw(t, "most"), rapid.Int32Range(3, 9).Draw(t, "room")
-			moves := s.Moves(VictimRules{Group: g}, all, open, most, room)
+			moves := s.Moves(VictimRules{Group: g, IsHeld: isProtected}, all, open, most, room)
 			capacity := int32(0)
 			for _, m := range moves {
 				if m.Protected || m.State != autoscaling.InService || !slices.Contains(open, m.To) || m.Why == "" {
@@ -144,7 +144,7 @@ func TestVictimsComeFirstInTheOrderOfRemoval(t *testing.T) {
 			Zones: []autoscaling.Zone{{Name: "x"}, {Name: "y"}, {Name: "z"}}, AttachedLast: rapid.Bool().Draw(t, "attached last"),
 		}}
 		goes := map[*autoscaling.Instance]bool{}
-		for _, c := range PickVictims(VictimRules{Group: g}, all, rapid.Int32Range(0, 30).Draw(t, "n")) {
+		for _, c := range PickVictims(VictimRules{Group: g, IsHeld: isProtected}, all, rapid.Int32Range(0, 30).Draw(t, "n")) {
 			goes[c.Instance] = true
 		}
 		rank := func(i *autoscaling.Instance) string {
@@ -159,7 +159,7 @@ func TestVictimsComeFirstInTheOrderOfRemoval(t *testing.T) {
 		}
 		for _, gone := range all {
 			for _, stays := range all {
-				if goes[gone] && CanLeave(stays) && !goes[stays] {
+				if goes[gone] && stays.Counted() && !isProtected(stays) && !goes[stays] {
 					if a, b := rank(gone), rank(stays); a > b {
 						t.Fatalf("%s (%s) goes and %s (%s) stays", gone.ID, a, stays.ID, b)
 					}
@@ -183,7 +183,7 @@ func TestScaleInKeepsZonesEven(t *testing.T) {
 			})
 		}
 		gone := map[autoscaling.InstanceID]bool{}
-		for _, c := range PickVictims(VictimRules{Group: g}, all, rapid.Int32Range(0, 30).Draw(t, "n")) {
+		for _, c := range PickVictims(VictimRules{Group: g, IsHeld: isProtected}, all, rapid.Int32Range(0, 30).Draw(t, "n")) {
 			gone[c.ID] = true
 		}
 		left := slices.DeleteFunc(all, func(i *autoscaling.Instance) bool { return gone[i.ID] })
@@ -229,7 +229,7 @@ func TestWhyAVictimGoes(t *testing.T) {
 				live = append(live, member(m))
 			}
 			load := map[autoscaling.InstanceID]float64{"a": 50, "b": 2.5, "c": 2.5}
-			rules := VictimRules{Group: g, Load: func(id autoscaling.InstanceID) (float64, bool) { l, ok := load[id]; return l, ok }}
+			rules := VictimRules{Group: g, IsHeld: isProtected, Load: func(id autoscaling.InstanceID) (float64, bool) { l, ok := load[id]; return l, ok }}
 			var got []string
 			for _, v := range PickVictims(rules, live, c.n) {
 				got = append(got, string(v.ID)+" "+v.Why.String())

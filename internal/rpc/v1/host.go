@@ -8,6 +8,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
@@ -164,7 +165,7 @@ func (a *api) readHost(ctx context.Context, r fsm.Reader, h *autoscaling.Host, s
 }
 
 // hostMessage shows a host with what its instances take of it.
-func hostMessage(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time, answers lifecycle.Answers) *pb.Host {
+func hostMessage(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time, answers disruption.Answers) *pb.Host {
 	taken, _ := r.HostUse("", h.Provider, h.ID)
 	if h.Drain == nil && taken.Instances > 0 { // clients wait for a drain by this number
 		taken.Instances -= int64(len(r.JobsOnHost(h.Provider, h.ID)))
@@ -195,7 +196,7 @@ func hostMessage(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time, answer
 	return m
 }
 
-func drainMessage(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time, answers lifecycle.Answers) *pb.Host_Drain {
+func drainMessage(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time, answers disruption.Answers) *pb.Host_Drain {
 	d := h.Drain
 	m := &pb.Host_Drain{
 		StartTime: timestamp(d.StartTime), Deadline: timestamp(d.Deadline), Force: d.Force, Reason: d.Reason,

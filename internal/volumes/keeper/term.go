@@ -12,8 +12,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 )
@@ -40,7 +40,7 @@ type Term struct {
 	// FetchImage gives the instance's host the image of a version.
 	FetchImage func(context.Context, *autoscaling.Instance, *autoscaling.ConfigurationVersion) (providers.Image, error)
 	// Answers tells which instances are idle.
-	Answers lifecycle.Answers
+	Answers disruption.Answers
 	// Calls counts the calls to providers that may outlast a loop.
 	Calls *sync.WaitGroup
 	Log   hclog.Logger

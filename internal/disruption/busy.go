@@ -1,4 +1,4 @@
-package lifecycle
+package disruption
 
 import (
 	"cmp"
@@ -54,7 +54,7 @@ func failedBesideProgram(i *autoscaling.Instance) bool {
 
 // MayBeBusy reports whether the instance has a busy check, and may have a task that is worth waiting for.
 func MayBeBusy(g *autoscaling.Group, i *autoscaling.Instance) bool {
-	if g.BusyCheckOf(i) == nil || i.ID.IsJob() || !runsProgram(i) {
+	if g.BusyCheckOf(i) == nil || i.ID.IsJob() || !i.RunsProgram() {
 		return false
 	}
 	hasFailedLaunch := !i.Served && i.Failure() != "" && !failedBesideProgram(i)
@@ -63,23 +63,44 @@ func MayBeBusy(g *autoscaling.Group, i *autoscaling.Instance) bool {
 	return !isBroken && !i.HostLost && !hasFailedLaunch
 }
 
-// RunsTasks reports whether the group has told AS that its instances work on tasks.
-func RunsTasks(g *autoscaling.Group) bool { return g.BusyCheck != nil || g.SingleUse }
-
-// AwaitsReboot reports whether the group's workers keep off the host, even if their volume is there.
-func AwaitsReboot(g *autoscaling.Group, h *autoscaling.Host) bool {
-	isWorker := g.BusyCheck != nil && len(g.Balancers) == 0
-	return isWorker && h.Drain != nil && h.Drain.ForReboot
-}
-
-// runsProgram also holds before MachineRunning is set, as during min_uptime: a worker takes tasks from its start.
-func runsProgram(i *autoscaling.Instance) bool {
-	hasStarted := i.RunningSince != 0 && !i.Stopped
-	return i.MachineRunning || hasStarted
-}
-
 func isIdle(answer autoscaling.BusyAnswer, now autoscaling.Time) bool {
 	return answer.State == autoscaling.Idle && now.Sub(answer.Time) < idleLifetime
+}
+
+// awaitIdle applies a cell that waits for the instance to be idle.
+func (d Decider) awaitIdle(v Verdict) Verdict {
+	if d.isChosen {
+		v.Action = Finish
+		return v
+	}
+	switch answer := d.answers.of(v.instance); {
+	case isIdle(answer, d.now):
+		v.Action = Go
+	case v.cause == Reboot:
+		return d.bound(v)
+	case v.Action == Bounded:
+		return d.boundScaleIn(v, answer)
+	}
+	return v
+}
+
+// boundScaleIn ends the wait of a scale-in whose surplus has stayed for max_busy_time, or whose check keeps failing.
+func (d Decider) boundScaleIn(v Verdict, answer autoscaling.BusyAnswer) Verdict {
+	limit := d.g.AnyBusyCheck().MaxBusyTime
+	if since := d.g.BusySurplusSince; since != autoscaling.Never {
+		v.End = since.Add(limit)
+	}
+	switch {
+	case answer.State == "" && d.now < answer.AskTime.Add(firstAnswerTimeout):
+		v.AwaitsAnswer = true
+	case answer.State == autoscaling.BusyUnknown && answer.Time.Sub(answer.Since) >= BusyFailureLimit:
+		v.Action = Finish
+		v.Overruled = note.Because(note.BusyFails(BusyFailureLimit), note.Text(answer.Message))
+	case v.End != autoscaling.Never && d.now >= v.End:
+		v.Action = Finish
+		v.Overruled = note.BusyTooLong(limit)
+	}
+	return v
 }
 
 // IsBusy reports whether the instance may be busy, and has not just answered that it is idle.
@@ -93,9 +114,16 @@ func (a Answers) DescribeBusy(r fsm.Reader, instances iter.Seq[*autoscaling.Inst
 		switch g := r.Group(i.Group); {
 		case a.IsBusy(g, i, now):
 			why = cmp.Or(why, note.StaysForTask(i.ID))
-		case HidesTask(r, g, i):
+		case MayHaveTask(r, g, i):
 			why = cmp.Or(why, note.ReplacedMayWork(i.ID))
 		}
 	}
 	return why
+}
+
+// MaxBusyTime returns the limit for an instance that has a busy check. A deploy can raise it for the old version's tasks,
+// but not lower it.
+func MaxBusyTime(g *autoscaling.Group, i *autoscaling.Instance) time.Duration {
+	own := g.BusyCheckOf(i)
+	return max(own.MaxBusyTime, cmp.Or(g.BusyCheck, own).MaxBusyTime)
 }

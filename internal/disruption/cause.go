@@ -1,0 +1,94 @@
+package disruption
+
+import (
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// Cause is why an instance is to go. The comments are those of the manual's table.
+type Cause uint8
+
+// The causes. Callers name the exported ones, and narrow finds the others.
+const (
+	// ScaleIn is a group that has more than its desired capacity.
+	ScaleIn Cause = iota
+	// canaryScaleIn is a scale-in that takes a canary.
+	canaryScaleIn
+	// Warmup is a scale-in, or a cancelled deploy, that takes a new instance which still warms up.
+	Warmup
+	// Sleep is a group that scales to zero and has had no requests. A scale-in follows.
+	Sleep
+	// Rebalance is a move to another zone.
+	Rebalance
+	// Deploy is a wave of a deploy or of its rollback. A canary may start beside an instance that is held.
+	Deploy
+	// Rollback is a deploy that takes back its canaries and launches, or the single-use instances of its version.
+	Rollback
+	// Age is the end of `maxInstanceLifetime`.
+	Age
+	// Health is an instance that is unhealthy, or whose host is lost.
+	Health
+	// keptHealth is bad health in a group with `keepProtectedUnhealthy`.
+	keptHealth
+	// OptionalRepair is an instance that is healthy again, or would leave first only because the surge is too small.
+	OptionalRepair
+	// Drain is the drain of the instance's host, also for a reboot.
+	Drain
+	// Reboot is the reboot of a host that the instance cannot leave. The bounds count from the start of the drain.
+	Reboot
+	// GiveBack is a host group that could do without a host. The holds are those of the host and of each instance on it.
+	GiveBack
+	// hostRemoval is a drain that a host group has forced by itself. The bound counts from the drain's deadline.
+	hostRemoval
+	// WriterStop is a backup or a move that has to stop the writer of a volume. It is refused if it would skip one.
+	WriterStop
+	// Restore is a restore, or such a backup or move once it has passed its checks.
+	Restore
+	// Relocation is a launch whose host does not respond, and that could start again on another one.
+	Relocation
+	// UnconfirmedStart is the timeout of a launch whose machine may run. The bound counts from the launch.
+	UnconfirmedStart
+	// UnseenStart is the timeout of a launch that only waits to be seen by its provider. The bound counts from the launch.
+	UnseenStart
+	// Request is `asctl instance remove`.
+	Request
+	// Deletion is the deletion of the group.
+	Deletion
+	// NodeEnd is the end of a node with `--dev`, which then deletes the group.
+	NodeEnd
+	// Cleanup is an instance without work: one that has no machine yet, is warm, has done its one task, or is gone.
+	Cleanup
+	// force is `--force` of a removal or a drain, or `--skip-hooks` of a deletion.
+	force
+
+	causeCount
+)
+
+// narrow returns the special case of the cause that applies to the instance, or else the cause.
+func (d Decider) narrow(i *autoscaling.Instance, cause Cause) Cause {
+	switch {
+	case cause == ScaleIn && i.Canary:
+		return canaryScaleIn
+	case cause == ScaleIn && i.State == autoscaling.Initial:
+		return Cleanup
+	case (cause == Health || cause == OptionalRepair) && d.g.KeepProtectedUnhealthy:
+		return keptHealth
+	case (cause == Request || cause == Deletion) && IsForced(d.r, d.g, i, d.now):
+		return force
+	case cause == Drain:
+		return drainOf(d.r, i, d.now)
+	}
+	return cause
+}
+
+// drainOf returns Drain unless the instance's host has a drain that is forced by now.
+func drainOf(r fsm.Reader, i *autoscaling.Instance, now autoscaling.Time) Cause {
+	h := r.Host(i.Provider, i.Host)
+	if h == nil || h.Drain == nil || !h.Drain.Forces(now) {
+		return Drain
+	}
+	if hosts := r.Group(h.Bought.Group); h.Bought.Leaving && hosts != nil && !hosts.SkipHooks {
+		return hostRemoval
+	}
+	return force
+}

@@ -1,0 +1,131 @@
+package disruption
+
+import (
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// Verdict is the decision about one instance for one cause. The zero Verdict lets no instance go.
+type Verdict struct {
+	Action Action
+	// End is when the strictest hold or its bound ends; Never: that is not known. A protection may be renewed before.
+	End autoscaling.Time
+	// AwaitsAnswer is set for the moment in which a scale-in lacks the first answer of the busy check.
+	AwaitsAnswer bool
+	// Overruled is why a scale-in no longer waits for the instance to be idle.
+	Overruled note.Note
+
+	instance  *autoscaling.Instance
+	cause     Cause
+	strictest Hold
+	holds     Hold // that the cause minds
+}
+
+// MayGo reports whether the instance's removal may begin.
+func (v Verdict) MayGo() bool { return v.instance != nil && v.Action <= Finish }
+
+// Instance returns the instance that the verdict is about.
+func (v Verdict) Instance() *autoscaling.Instance { return v.instance }
+
+// By reports whether the instance has one of the holds, and the cause minds it.
+func (v Verdict) By(holds Hold) bool { return v.holds&holds != 0 }
+
+// ByProtection is By for all kinds of protection.
+func (v Verdict) ByProtection() bool { return v.By(protections) }
+
+// Decide returns the verdict about an instance that has been chosen, or whose answer does not matter: if it has a busy
+// check, it may finish.
+func Decide(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, cause Cause, now autoscaling.Time) Verdict {
+	return Decider{r: r, g: g, now: now, isChosen: true}.Decide(i, cause)
+}
+
+// Decider decides about instances of one group that have yet to be chosen, so it also waits for their answers.
+type Decider struct {
+	r        fsm.Reader
+	g        *autoscaling.Group
+	now      autoscaling.Time
+	answers  Answers
+	isChosen bool
+}
+
+// NewDecider starts the decisions of one pass. Without answers, no instance with a busy check is idle.
+func NewDecider(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, answers Answers) Decider {
+	return Decider{r: r, g: g, now: now, answers: answers}
+}
+
+// Decide returns the verdict of the instance's strictest hold, and of the first one among equals.
+func (d Decider) Decide(i *autoscaling.Instance, cause Cause) Verdict {
+	strictest := Verdict{instance: i}
+	holds := holdsOf(d.r, d.g, i)
+	if holds == 0 {
+		return strictest
+	}
+	cause = d.narrow(i, cause)
+	var minded Hold
+	for column, action := range policy[cause] {
+		hold := Hold(1) << column
+		if holds&hold == 0 {
+			continue
+		}
+		v := d.apply(Verdict{Action: action, instance: i, cause: cause, strictest: hold})
+		if v.Action != Go {
+			minded |= hold
+		}
+		if v.Action > strictest.Action {
+			strictest = v
+		}
+	}
+	strictest.holds = minded
+	return strictest
+}
+
+// apply returns what the action of one cell means now.
+func (d Decider) apply(v Verdict) Verdict {
+	if v.strictest&protections != 0 {
+		v.End = v.instance.ProtectionEnd()
+	}
+	switch {
+	case v.strictest == Busy && v.Action > Finish:
+		return d.awaitIdle(v)
+	case v.Action == Bounded:
+		return d.bound(v)
+	case v.Action == Standby && !d.r.HasLevel(6):
+		v.Action = Wait
+	}
+	return v
+}
+
+// bound gives the wait its end, and lets the instance go after that.
+func (d Decider) bound(v Verdict) Verdict {
+	i := v.instance
+	start := i.CreateTime
+	switch v.cause {
+	case Reboot:
+		start = d.r.Host(i.Provider, i.Host).Drain.StartTime
+	case hostRemoval:
+		start = d.r.Host(i.Provider, i.Host).Drain.Deadline
+	}
+	switch v.strictest {
+	case Busy:
+		v.End = start.Add(MaxBusyTime(d.g, i))
+	case SingleUse:
+		v.End = start.Add(d.g.MaxInstanceLifetime)
+	default:
+		v.End = start.Add(autoscaling.MaxProtection)
+	}
+	if d.now >= v.End {
+		v.Action = Go
+	}
+	return v
+}
+
+// IsExpired reports whether the instance is in service, and older than its group allows.
+func (d Decider) IsExpired(i *autoscaling.Instance) bool {
+	return i.State == autoscaling.InService && i.LifetimeUntil != autoscaling.Never && d.now >= i.LifetimeUntil
+}
+
+// Drains reports whether the instance's host is being drained, and no protection keeps it there. h may be nil.
+func Drains(r fsm.Reader, g *autoscaling.Group, h *autoscaling.Host, i *autoscaling.Instance, now autoscaling.Time) bool {
+	return h != nil && h.Drain != nil && !Decide(r, g, i, Drain, now).ByProtection()
+}

@@ -1,0 +1,59 @@
+package disruption
+
+import (
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// IsForced reports whether a caller wants the instance gone regardless of its task.
+func IsForced(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
+	return i.IsForcedOut() || g.SkipHooks || drainOf(r, i, now) == force
+}
+
+// MayFinish reports whether the instance gets only its stop signal at the end of its removal, whatever has caused that.
+func MayFinish(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
+	return g != nil && Decide(r, g, i, Request, now).Action == Finish
+}
+
+// GainsTime reports whether the instance has had its signal, and max_busy_time was raised above its limit.
+func GainsTime(g *autoscaling.Group, i *autoscaling.Instance) bool {
+	awaitsKill := i.IsFinishing() && i.Finish().SignalTime != 0 && !i.IsForcedOut()
+	return awaitsKill && g.BusyCheck != nil && g.BusyCheck.MaxBusyTime > i.Finish().Limit
+}
+
+// LeastSignalPause is the first pause between two shutdowns of a guest. It grows to a quarter of the time since the first.
+const LeastSignalPause = 15 * time.Second
+
+// KillDue returns why a finishing instance is killed now, or "" and when to decide again. Only an answer from after the
+// stop timeout counts: an earlier one may precede a task that the instance took before its signal.
+func KillDue(r fsm.Reader, i *autoscaling.Instance, stopTimeout time.Duration, now autoscaling.Time, answers Answers,
+) (note.Note, autoscaling.Time) {
+	g := r.Group(i.Group)
+	f := i.Finish()
+	timeoutEnd := f.SignalTime.Add(stopTimeout)
+	firstCheck := min(f.SignalTime.Add(LeastSignalPause), timeoutEnd)
+	switch {
+	case i.IsForcedOut():
+		return note.KilledForced(), 0
+	case f.SignalTime == 0:
+		return "", 0
+	case now < firstCheck:
+		return "", firstCheck
+	case now < timeoutEnd:
+		answers.of(i) // the checks repeat a guest's shutdown
+		return "", timeoutEnd
+	case IsForced(r, g, i, now):
+		return note.KilledForced(), 0
+	case GainsTime(g, i): // ExtendFinish comes first
+		return "", 0
+	case now >= f.KillTime():
+		return note.KilledBusy(f.Limit), 0
+	}
+	if answer := answers.of(i); isIdle(answer, now) && answer.AskTime >= timeoutEnd {
+		return note.KilledIdle(stopTimeout), 0
+	}
+	return "", f.KillTime()
+}

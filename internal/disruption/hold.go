@@ -1,0 +1,91 @@
+package disruption
+
+import (
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// Hold is something that keeps an instance, or a set of such things. The comments are those of the manual's table.
+type Hold uint8
+
+// The holds, in the order of the table's columns.
+const (
+	// Protection is a protection without an expiry.
+	Protection Hold = 1 << iota
+	// Job is a job that runs in the instance.
+	Job
+	// Task is a protection with an expiry, which a worker sets for each task.
+	Task
+	// StaleTask is the protection of a task or a job whose machine has ended, or whose host is lost.
+	StaleTask
+	// SingleUse is an instance of a single-use group without a busy check, unless the group's metric shows no work.
+	SingleUse
+	// Busy is a busy check that has not just answered idle. It does not hold an unhealthy instance.
+	Busy
+
+	holdCount   = iota
+	protections = Protection | Job | Task | StaleTask
+)
+
+// holdsOf returns what may hold the instance, without reading its answer. g may be nil.
+func holdsOf(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) (holds Hold) {
+	if i.Protected {
+		holds = protectionsOf(i)
+	}
+	if MayHaveTask(r, g, i) {
+		holds |= SingleUse
+	}
+	if MayBeBusy(g, i) {
+		holds |= Busy
+	}
+	return holds
+}
+
+func protectionsOf(i *autoscaling.Instance) (holds Hold) {
+	if i.ProtectionEnd() == autoscaling.Never {
+		holds |= Protection
+	}
+	if i.JobsUntil() != autoscaling.Never {
+		holds |= Job
+	}
+	if max(i.ProtectedUntil, i.SelfProtectedUntil) != autoscaling.Never {
+		holds |= Task
+	}
+	if holds&(Job|Task) != 0 && !i.HasProtectedTask() {
+		return holds&Protection | StaleTask
+	}
+	return holds
+}
+
+// RenewalEnd returns from when the instance cannot renew its protection any more; Never: there is no such time.
+func RenewalEnd(i *autoscaling.Instance) autoscaling.Time {
+	due := i.WithdrawTime()
+	if i.State == autoscaling.InService {
+		due = autoscaling.Earliest(due, i.LifetimeUntil)
+	}
+	if due == autoscaling.Never {
+		return autoscaling.Never
+	}
+	return due.Add(autoscaling.MaxProtection)
+}
+
+// JobIn returns an unfinished job that runs in the instance, or nil. A hook's job holds its instance by the hook.
+func JobIn(r fsm.Reader, i *autoscaling.Instance) *autoscaling.Instance {
+	for j := range r.Jobs(i.Group) {
+		protects := j.Job.Hook == nil && !j.IsBackup()
+		if protects && j.Job.Instance == i.ID && j.Job.Result == "" {
+			return j
+		}
+	}
+	return nil
+}
+
+// CommandOnHost returns a backup or a job in an instance that the group runs on the host, or nil.
+func CommandOnHost(r fsm.Reader, group autoscaling.UID, h *autoscaling.Host) *autoscaling.Instance {
+	for j := range r.Jobs(group) {
+		if j.Provider == h.Provider && j.Job.Host == h.ID && j.Job.Result == "" {
+			return j
+		}
+	}
+	return nil
+}

@@ -1,0 +1,56 @@
+package disruption
+
+// Action is what a cause does about an instance. The comments are those of the manual's table.
+type Action uint8
+
+// The actions, from the mildest to the strictest.
+const (
+	// Go removes the instance, which has its `stopTimeout` to end.
+	Go Action = iota
+	// Finish takes it out of service and sends its stop signal. It is killed once it is idle, or after `maxBusyTime`.
+	Finish
+	// Standby takes it out of service, and removes it when the hold ends. It waits instead below state level 6.
+	Standby
+	// Bounded waits at most `maxBusyTime` for a busy check, the lifetime for single use, and 48 hours for a protection.
+	Bounded
+	// Wait leaves it as it is until the hold ends.
+	Wait
+	// Skip goes on without it.
+	Skip
+)
+
+// policy has a row for each cause, and a column for each hold:
+// Protection, Job, Task, StaleTask, SingleUse, Busy.
+var policy = [causeCount][holdCount]Action{
+	ScaleIn:          {Skip, Wait, Wait, Wait, Wait, Bounded},
+	canaryScaleIn:    {Go, Wait, Wait, Go, Wait, Bounded},
+	Warmup:           {Skip, Skip, Skip, Skip, Go, Finish},
+	Sleep:            {Wait, Wait, Wait, Wait, Go, Finish},
+	Rebalance:        {Skip, Skip, Skip, Skip, Skip, Wait},
+	Deploy:           {Skip, Wait, Wait, Wait, Skip, Finish},
+	Rollback:         {Go, Standby, Standby, Go, Standby, Finish},
+	Age:              {Go, Wait, Wait, Go, Go, Finish},
+	Health:           {Go, Go, Go, Go, Go, Finish},
+	keptHealth:       {Wait, Wait, Wait, Wait, Go, Finish},
+	OptionalRepair:   {Go, Wait, Wait, Go, Go, Finish},
+	Drain:            {Skip, Wait, Wait, Wait, Wait, Finish},
+	Reboot:           {Go, Bounded, Bounded, Go, Bounded, Bounded},
+	GiveBack:         {Wait, Wait, Wait, Wait, Wait, Wait},
+	hostRemoval:      {Go, Go, Go, Go, Bounded, Finish},
+	WriterStop:       {Skip, Go, Skip, Skip, Wait, Wait},
+	Restore:          {Go, Go, Go, Go, Go, Finish},
+	Relocation:       {Go, Go, Go, Go, Wait, Wait},
+	UnconfirmedStart: {Go, Wait, Wait, Go, Bounded, Finish},
+	UnseenStart:      {Wait, Wait, Wait, Wait, Bounded, Finish},
+	Request:          {Go, Go, Go, Go, Go, Finish},
+	Deletion:         {Go, Go, Go, Go, Go, Finish},
+	NodeEnd:          {Go, Wait, Wait, Go, Wait, Finish},
+	Cleanup:          {Go, Go, Go, Go, Go, Finish},
+	force:            {Go, Go, Go, Go, Go, Go},
+}
+
+// Actions returns the cause's row of the table, for the manual.
+func (c Cause) Actions() []Action {
+	row := policy[c]
+	return row[:]
+}
