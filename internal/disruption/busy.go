@@ -108,13 +108,17 @@ func (a Answers) IsBusy(g *autoscaling.Group, i *autoscaling.Instance, now autos
 	return MayBeBusy(g, i) && !isIdle(a.of(i), now)
 }
 
-// DescribeBusy names the first of the instances that may have a task; "": none may. It reads the answers of all.
-func (a Answers) DescribeBusy(r fsm.Reader, instances iter.Seq[*autoscaling.Instance], now autoscaling.Time) (why note.Note) {
+// DescribeBusy names the first of the instances whose unprotected task keeps it from the cause; "": none has one.
+// It reads the answers of all.
+func (a Answers) DescribeBusy(
+	r fsm.Reader, instances iter.Seq[*autoscaling.Instance], cause Cause, now autoscaling.Time,
+) (why note.Note) {
 	for i := range instances {
-		switch g := r.Group(i.Group); {
-		case a.IsBusy(g, i, now):
+		switch v := NewDecider(r, r.Group(i.Group), now, a).Decide(i, cause); {
+		case v.MayGo():
+		case v.By(Busy):
 			why = cmp.Or(why, note.StaysForTask(i.ID))
-		case MayHaveTask(r, g, i):
+		case v.By(SingleUse):
 			why = cmp.Or(why, note.ReplacedMayWork(i.ID))
 		}
 	}

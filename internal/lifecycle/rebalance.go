@@ -88,11 +88,9 @@ func (z *ZoneBalance) Moves(r fsm.Reader, g *autoscaling.Group, now autoscaling.
 		p.placements.hosts = hostsFor(r, g, ConfigurationOf(r, g), now, needless)
 	}
 	z.spread.Hosts = p.placements.hosts
-	mayWork := func(i *autoscaling.Instance) bool {
-		return disruption.MayHaveTask(r, g, i) || answers.IsBusy(g, i, now)
-	}
-	idle := slices.DeleteFunc(slices.Clone(z.movable), mayWork)
-	for _, m := range z.spread.Moves(rules, idle, p.placements.zones, MaxReplacementsPerActivity, p.room) {
+	d := disruption.NewDecider(r, g, now, answers)
+	rules.IsHeld = func(i *autoscaling.Instance) bool { return !d.Decide(i, disruption.Rebalance).MayGo() }
+	for _, m := range z.spread.Moves(rules, z.movable, p.placements.zones, MaxReplacementsPerActivity, p.room) {
 		if move, ok := p.Plan(m.Instance, m.To, m.Why); ok {
 			moves = append(moves, move)
 		}
@@ -103,5 +101,5 @@ func (z *ZoneBalance) Moves(r fsm.Reader, g *autoscaling.Group, now autoscaling.
 	if held := DescribeHeldZone(r, g, now); held != "" {
 		return nil, held
 	}
-	return nil, cmp.Or(answers.DescribeBusy(r, slices.Values(z.movable), now), note.NothingMovable())
+	return nil, cmp.Or(answers.DescribeBusy(r, slices.Values(z.movable), disruption.Rebalance, now), note.NothingMovable())
 }

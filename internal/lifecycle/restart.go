@@ -3,6 +3,7 @@ package lifecycle
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -14,7 +15,7 @@ func ObstacleToRestart(r fsm.Reader, g *autoscaling.Group) (autoscaling.Instance
 		switch {
 		case Suspends(g, autoscaling.ProcessTerminate):
 			why = note.TheProcessIsSuspended(autoscaling.ProcessTerminate).String()
-		case i.IsProtectedByOthers(), i.SelfProtectedUntil != autoscaling.Never:
+		case disruption.Decide(r, g, i, disruption.WriterStop, autoscaling.Never).Action == disruption.Skip:
 			why = "it is protected"
 		case i.State == autoscaling.Standby, i.Origin == autoscaling.OriginAttached:
 			why = "it is attached or on standby"

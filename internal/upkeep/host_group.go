@@ -29,7 +29,7 @@ func TendHosts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, forecas
 		h := r.Host(g.HostGroup.Provider, id)
 		v := d.Verdicts[id]
 		if v.Emptying && !h.Bought.Emptying {
-			if why := answers.DescribeBusy(r, r.InstancesOnHost(h.Provider, id), now); why != "" {
+			if why := answers.DescribeBusy(r, r.InstancesOnHost(h.Provider, id), disruption.GiveBack, now); why != "" {
 				v.Emptying = false
 				v.Stays = why
 			}

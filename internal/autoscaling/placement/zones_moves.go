@@ -71,14 +71,14 @@ type Move struct {
 // Moves returns the next moves towards an even distribution: at most most moves
 // and at most room capacity. Instances first leave zones that the group does not
 // have, then the fullest zone for the emptiest open one. The termination policies
-// choose among the movable instances; protected ones are never moved.
+// choose among the movable instances; held ones are never moved.
 func (s *Spread) Moves(r VictimRules, movable []*autoscaling.Instance, open []string, most int, room int32) []Move {
 	if len(open) == 0 {
 		return nil
 	}
 	m := moving{spread: s, open: open, byZone: map[string][]victim{}, room: room}
 	for _, i := range movable {
-		if i.State == autoscaling.InService && !i.Protected {
+		if i.State == autoscaling.InService && r.mayChoose(i) {
 			m.byZone[i.Zone] = append(m.byZone[i.Zone], r.victim(i))
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/volumes/moves"
 )
@@ -19,7 +20,7 @@ func (t *Term) awaitIdle(ctx context.Context, waiting func(note.Note), groups ..
 		for _, group := range groups {
 			instances = slices.AppendSeq(instances, r.Instances(group))
 		}
-		why := t.Answers.DescribeBusy(r, slices.Values(instances), t.Now())
+		why := t.Answers.DescribeBusy(r, slices.Values(instances), disruption.WriterStop, t.Now())
 		if why == "" || providers.Pause(ctx, moveInterval) != nil {
 			return why
 		}
