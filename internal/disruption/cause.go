@@ -71,7 +71,7 @@ func (d Decider) narrow(i *autoscaling.Instance, cause Cause) Cause {
 		return canaryScaleIn
 	case cause == ScaleIn && i.State == autoscaling.Initial:
 		return Cleanup
-	case (cause == Health || cause == OptionalRepair) && d.g.KeepProtectedUnhealthy:
+	case cause == Health && d.g.KeepProtectedUnhealthy:
 		return keptHealth
 	case (cause == Request || cause == Deletion) && IsForced(d.r, d.g, i, d.now):
 		return force

@@ -41,7 +41,7 @@ func OccupancyOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, answe
 		case v.Overruled != "":
 			o.busy[i.ID] = v.Overruled
 		case !v.MayGo():
-			o.busy[i.ID] = whyMustGo(r, g, i, now)
+			o.busy[i.ID] = whyMustGo(r, g, i, now, d)
 		}
 	}
 	return o
@@ -49,14 +49,15 @@ func OccupancyOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, answe
 
 // whyMustGo returns the drain, lifetime or refresh that ends the instance, or "". A surplus uses up the surge, so no
 // replacement would do that while the scale-in waits.
-func whyMustGo(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) note.Note {
+func whyMustGo(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time, d disruption.Decider,
+) note.Note {
 	h := r.Host(i.Provider, i.Host)
 	isDrained := h != nil && h.Drain != nil && h.Drains(i, now)
 	awaitsJob := isDrained && h.Drain.ForReboot && disruption.CommandOnHost(r, g.UID, h) != nil
 	switch {
 	case isDrained && !awaitsJob:
 		return note.LeavesHost(h.ID, h.Drain.Reason)
-	case i.LifetimeUntil != 0 && now >= i.LifetimeUntil:
+	case d.IsExpired(i):
 		return note.TooOld(g.MaxInstanceLifetime, i.LifetimeUntil)
 	case holdsRefresh(r, g, i):
 		return note.IsDeploying()

@@ -198,7 +198,7 @@ func (p *Replacer) tooManyFinish(rule *causeRule, i *autoscaling.Instance) *Obst
 	if rule.isBroken || rule.isRequested || !disruption.MayBeBusy(p.g, i) || disruption.IsForced(p.r, p.g, i, p.now) {
 		return nil
 	}
-	if p.cause == ForRefresh && p.g.Refresh.GoesBack() {
+	if p.cause == disruption.Deploy && p.g.Refresh.GoesBack() {
 		return nil
 	}
 	usage := p.r.Counts(p.g.UID).Usage

@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -12,7 +13,7 @@ import (
 // because its drain is forced; or nil.
 func WhyForcedOutFirst(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) *Obstacle {
 	p := Replacer{r: r, g: g, now: now, halt: ObstacleOf(r, g, now, ^(ByPause | ByLaunchSuspension))}
-	return cmp.Or(p.whyNeverBeside(&causeRules[ForDrain], i), LackOfRoom(r, g, now))
+	return cmp.Or(p.whyNeverBeside(&causeRules[disruption.Drain], i), LackOfRoom(r, g, now))
 }
 
 // NoteLeaveFirst notes why instances do not wait for their replacements although min_healthy_percent is 100. a is the

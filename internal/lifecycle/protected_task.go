@@ -26,11 +26,11 @@ func IsNextToLeave(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, 
 		goal := MatchRefreshGoal(r, f)
 		return i.Origin != autoscaling.OriginAttached && !goal.Matches(i) && !awaitsLeftoverCanary(r, g)
 	}
-	if i.LifetimeUntil == 0 || now < i.LifetimeUntil {
+	if !disruption.NewDecider(r, g, now, nil).IsExpired(i) {
 		return false
 	}
 	isSettled := LaunchingCount(r.Counts(g.UID)) == 0 && StandingCapacity(r, g.UID) >= g.Desired
-	return isSettled && NewReplacer(r, g, now, ForAge).Decide(i).Order != Wait
+	return isSettled && NewReplacer(r, g, now, disruption.Age).Decide(i).Order != Wait
 }
 
 // ReplacedDespiteProtection returns the instances that leave when their replacements serve, even if they get a

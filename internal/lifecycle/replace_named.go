@@ -6,6 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -33,7 +34,7 @@ func ObstacleToReplace(r fsm.Reader, g *autoscaling.Group, instances []*autoscal
 	for _, i := range instances {
 		other := replacementOf(r, i)
 		if other == nil {
-			return describeRefusal(NewReplacer(r, g, now, ForRequest).Decide(i))
+			return describeRefusal(NewReplacer(r, g, now, disruption.Request).Decide(i))
 		}
 		why = note.ReplacementStarts(i.ID, other.ID)
 	}
@@ -113,7 +114,7 @@ func removeOrReplace(tx *fsm.Tx, a *autoscaling.Activity, waiting []*autoscaling
 			continue
 		}
 		g := *tx.Group(a.Group)
-		switch v := NewReplacer(tx.Reader, &g, tx.Now(), ForRequest).Decide(i); {
+		switch v := NewReplacer(tx.Reader, &g, tx.Now(), disruption.Request).Decide(i); {
 		case v.Order == Wait:
 			return describeRefusal(v)
 		case v.Order == LeaveFirst && a.Removals > 0 && StandingCapacity(tx.Reader, g.UID) < g.Desired:

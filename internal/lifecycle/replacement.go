@@ -70,12 +70,12 @@ func removeReplaced(tx *fsm.Tx, i *autoscaling.Instance) {
 		return // the replaced instance has left by itself or is on standby
 	}
 	a := *running
-	switch {
+	switch v := disruption.Decide(tx.Reader, g, replaced, causeOfReplacement(tx, g, replaced, &a), tx.Now()); {
 	case Suspends(g, autoscaling.ProcessTerminate):
 		AddNote(&a, note.ReplacedStays(replaced.ID))
-	case protectionHolds(tx.Reader, replaced, &a, tx.Now()):
+	case v.ByProtection():
 		AddNote(&a, note.ReplacedProtected(replaced.ID))
-	case disruption.MayHaveTask(tx.Reader, g, replaced) && a.Trigger.Kind == autoscaling.TriggerSystem:
+	case !v.MayGo():
 		AddNote(&a, note.ReplacedMayWork(replaced.ID))
 	default:
 		BeginRemoval(tx, g, replaced, &a, reasonForVictim(&a, replaced.ID))
@@ -83,22 +83,25 @@ func removeReplaced(tx *fsm.Tx, i *autoscaling.Instance) {
 	PutActivity(tx, &a)
 }
 
-// protectionHolds reports whether the instance has a protection that would keep the activity from choosing it now. It must
-// not hold against a cause that would choose it again, or the replacements would never end.
-func protectionHolds(r fsm.Reader, i *autoscaling.Instance, a *autoscaling.Activity, now autoscaling.Time) bool {
-	h := r.Host(i.Provider, i.Host)
-	isForcedOff := h != nil && h.Drains(i, now)
-	isTooOld := i.LifetimeUntil != autoscaling.Never && now >= i.LifetimeUntil
-	switch {
-	case !i.Protected, isForcedOff, a.Kind == autoscaling.Remove:
-		return false
+// causeOfReplacement returns why the instance is to leave now that its replacement serves. Of several causes it takes one
+// that would choose the instance again although it is held, or the replacements would never end.
+func causeOfReplacement(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, a *autoscaling.Activity) disruption.Cause {
+	isRepair := a.Trigger.Kind == autoscaling.TriggerHealthCheck
+	switch h := tx.Host(i.Provider, i.Host); {
+	case a.Kind == autoscaling.Remove:
+		return disruption.Request
+	case h != nil && h.Drain != nil && h.Drain.Forces(tx.Now()):
+		return disruption.Drain
 	case a.Kind == autoscaling.Rebalance:
-		return true
-	case a.Trigger.Kind == autoscaling.TriggerHealthCheck:
-		worksAgain := i.Health != autoscaling.HealthUnhealthy && i.HasProtectedTask()
-		return worksAgain || r.Group(i.Group).KeepProtectedUnhealthy
-	case isTooOld:
-		return i.HasProtectedTask()
+		return disruption.Rebalance
+	case isRepair && (i.Health == autoscaling.HealthUnhealthy || g.KeepProtectedUnhealthy):
+		return disruption.Health
+	case isRepair:
+		return disruption.OptionalRepair
+	case disruption.NewDecider(tx.Reader, g, tx.Now(), nil).IsExpired(i):
+		return disruption.Age
+	case a.Kind == autoscaling.Refresh:
+		return disruption.Deploy
 	}
-	return true
+	return disruption.Drain
 }

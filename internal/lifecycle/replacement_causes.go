@@ -5,19 +5,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
-)
-
-// Cause is why an instance is replaced.
-type Cause uint8
-
-const (
-	ForHealth   Cause = iota
-	forLostHost       // is ForHealth, for an instance that was given up with its host
-	ForAge
-	ForDrain
-	ForRefresh
-	ForRequest // a caller has named it
 )
 
 // causeRule is how the replacements for one cause differ from the others.
@@ -37,6 +26,8 @@ type causeRule struct {
 	mustEnd bool
 	// keepsMinimum: it never leaves first if min_healthy_percent is 100.
 	keepsMinimum bool
+	// startsBesideHeld: a canary may start beside it while it is held.
+	startsBesideHeld bool
 	// ignores are obstacles despite which its replacement is recorded. That one then waits or fails.
 	ignores ObstacleKind
 	// awaitsRoom reports whether capacity may become free, so that no instance has to leave for it.
@@ -44,27 +35,29 @@ type causeRule struct {
 }
 
 var causeRules = [...]causeRule{
-	ForHealth:   {isBroken: true, awaitsRoom: usesOwnRoom},
-	forLostHost: {isBroken: true, mayReturn: true, awaitsRoom: usesOwnRoom},
-	ForAge:      {awaitsHost: true, awaitsRoom: mayFindRoom},
-	ForDrain:    {awaitsHost: true, mayLeaveGap: true, awaitsRoom: mayFindRoom},
-	ForRefresh:  {awaitsHost: true, mustEnd: true, keepsMinimum: true, awaitsRoom: freesRoomForCanary},
-	ForRequest: {
+	disruption.Health: {isBroken: true, awaitsRoom: usesOwnRoom},
+	disruption.Age:    {awaitsHost: true, awaitsRoom: mayFindRoom},
+	disruption.Drain:  {awaitsHost: true, mayLeaveGap: true, awaitsRoom: mayFindRoom},
+	disruption.Deploy: {awaitsHost: true, mustEnd: true, keepsMinimum: true, startsBesideHeld: true, awaitsRoom: freesRoomForCanary},
+	disruption.Request: {
 		isRequested: true, awaitsRoom: isUnsettled,
 		ignores: ByTerminateSuspension | ByDeletion | ByProvider | Barriers | ByBackoff | ByTrialLaunch,
 	},
 }
 
-func (c Cause) ruleFor(i *autoscaling.Instance) *causeRule {
-	if c == ForHealth && i.HostLost {
-		return &causeRules[forLostHost]
+// lostHostRule is that of bad health, for an instance that was given up with its host.
+var lostHostRule = causeRule{isBroken: true, mayReturn: true, awaitsRoom: usesOwnRoom}
+
+func ruleFor(cause disruption.Cause, i *autoscaling.Instance) *causeRule {
+	if cause == disruption.Health && i.HostLost {
+		return &lostHostRule
 	}
-	return &causeRules[c]
+	return &causeRules[cause]
 }
 
 // isOfNoUse reports whether nothing is lost if the instance leaves before its replacement serves.
-func (c *causeRule) isOfNoUse(i *autoscaling.Instance) bool {
-	return c.isBroken && !c.mayReturn && !i.HasProtectedTask()
+func (p *Replacer) isOfNoUse(rule *causeRule, i *autoscaling.Instance) bool {
+	return rule.isBroken && !rule.mayReturn && disruption.Decide(p.r, p.g, i, disruption.OptionalRepair, p.now).MayGo()
 }
 
 // leastSurge returns the capacity that must be left of the surge for any replacement to start.

@@ -38,8 +38,6 @@ var (
 	OthersGoFirst = &Obstacle{Kind: ByTurn, Why: note.OthersGoFirst()}
 	// ReplacementUnderWay is the obstacle of an instance whose replacement is starting.
 	ReplacementUnderWay = &Obstacle{Kind: ByReplacement, Why: note.ReplacementUnderWay()}
-	// protectsItsTask is the obstacle of an instance that leaves after its task.
-	protectsItsTask = &Obstacle{Kind: ByProtection, Why: note.ProtectsItsTask()}
 
 	canaryIsWatched = &Obstacle{Kind: ByRefresh, Why: note.CanaryIsWatched()}
 	recoveryYields  = &Obstacle{Kind: ByTurn, Why: note.RecoveryYields()}
@@ -54,7 +52,7 @@ type Replacer struct {
 	r     fsm.Reader
 	g     *autoscaling.Group
 	now   autoscaling.Time
-	cause Cause
+	cause disruption.Cause
 
 	stop     *Obstacle // to all replacements
 	halt     *Obstacle // LAUNCH is suspended
@@ -68,13 +66,14 @@ type Replacer struct {
 	yields     bool
 
 	roomWait *Obstacle // noRoom, with what a host group does about it
+	held     *Obstacle // of the last instance that was held
 	launched int
 	leaving  int32 // capacity
 	dip      int32 // capacity that may still leave first
 }
 
 // NewReplacer starts the decisions of one pass. For a refresh, g is the group at its goal.
-func NewReplacer(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, cause Cause) *Replacer {
+func NewReplacer(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, cause disruption.Cause) *Replacer {
 	p := &Replacer{r: r, g: g, now: now, cause: cause, halt: launchSuspension(r, g, now)}
 	p.dip = min(g.Dip()-r.Counts(g.UID).Unhealthy, LaunchesLeft(g, now))
 	p.replaced = BeingReplaced(r, g.UID)
@@ -140,24 +139,30 @@ func (p *Replacer) UnderWay(i *autoscaling.Instance) *Obstacle {
 	return nil
 }
 
+// HeldBy returns the obstacle of an instance that may not go. Instances with the same reason share one.
+func (p *Replacer) HeldBy(v disruption.Verdict) *Obstacle {
+	if p.held.Note() != v.Why() {
+		p.held = &Obstacle{Kind: ByProtection, Why: v.Why()}
+	}
+	return p.held
+}
+
 // Decide returns how the instance is replaced now. The caller fills in the Why of a Replacement.
 func (p *Replacer) Decide(i *autoscaling.Instance) Verdict {
-	rule := p.cause.ruleFor(i)
+	rule := ruleFor(p.cause, i)
 	if p.stop != nil {
 		return waitFor(p.stop)
 	}
 	why := p.whyNeverBeside(rule, i)
-	switch {
+	switch hold := disruption.Decide(p.r, p.g, i, p.cause, p.now); {
 	case why != nil && rule.isBroken:
 		return leaveBecause(why)
 	case p.replaced[i.ID]:
 		return waitFor(ReplacementUnderWay)
 	case i.Canary && !rule.isRequested:
 		return waitFor(canaryIsWatched) // it or its instance leaves when the wait for the canary ends
-	case p.cause == ForAge && i.HasProtectedTask():
-		return waitFor(protectsItsTask)
-	case p.cause == ForDrain && disruption.MayHaveTask(p.r, p.g, i):
-		return waitFor(mayHaveTask)
+	case !hold.MayGo() && !rule.startsBesideHeld:
+		return waitFor(p.HeldBy(hold))
 	case p.prepare() != nil:
 		return waitFor(p.blocked)
 	case rule.mayReturn && p.yields:
@@ -186,7 +191,7 @@ func (p *Replacer) Decide(i *autoscaling.Instance) Verdict {
 // isBrokenSurplus reports whether the instance is of little use, and its group has more than it wants. A sound instance
 // never leaves for a surplus, which may be dead or lighter.
 func (p *Replacer) isBrokenSurplus(rule *causeRule, i *autoscaling.Instance) bool {
-	return rule.isOfNoUse(i) && StandingCapacity(p.r, p.g.UID)-i.Capacity() >= p.g.Desired
+	return p.isOfNoUse(rule, i) && StandingCapacity(p.r, p.g.UID)-i.Capacity() >= p.g.Desired
 }
 
 // whyNeverBeside returns why no free capacity would let a replacement start beside the instance, or nil.
@@ -204,7 +209,7 @@ func (p *Replacer) whyNeverBeside(rule *causeRule, i *autoscaling.Instance) *Obs
 		return hasNoTraffic
 	}
 	heaviest := i.Capacity()
-	if rule.isRequested || rule.isOfNoUse(i) {
+	if rule.isRequested || p.isOfNoUse(rule, i) {
 		heaviest = min(heaviest, p.g.Surge())
 	}
 	if v := ConfigurationOf(p.r, p.g); v != nil && Lightest(v) > heaviest {
@@ -230,13 +235,11 @@ func (p *Replacer) whyNotPlaced() *Obstacle {
 func (p *Replacer) leaveFirst(rule *causeRule, i *autoscaling.Instance, why *Obstacle) Verdict {
 	least, _ := p.g.HealthyPercents()
 	roomMatters := rule.isRequested || p.planner.lacksRoom()
-	if p.cause == ForRefresh && i.Protected {
-		return waitFor(protectsItsTask)
+	hold := disruption.Decide(p.r, p.g, i, p.cause, p.now)
+	if hold.ByProtection() {
+		return waitFor(p.HeldBy(hold))
 	}
-	if p.cause == ForRefresh && disruption.MayHaveTask(p.r, p.g, i) {
-		return waitFor(p.asWait(why))
-	}
-	if rule.keepsMinimum && least >= 100 {
+	if !hold.MayGo() || rule.keepsMinimum && least >= 100 {
 		return waitFor(p.asWait(why))
 	}
 	if p.awaitsRoom && roomMatters {

@@ -85,9 +85,6 @@ func HasLoadRule(r fsm.Reader, group autoscaling.UID) bool {
 	return false
 }
 
-// mayHaveTask is the obstacle of a single-use instance that leaves by itself.
-var mayHaveTask = &Obstacle{Kind: ByProtection, Why: note.MayHaveTask()}
-
 // maxFutileWaves is how many waves may finish in vain before launches wait. Fewer may be chance: a task arrived for each
 // one that left.
 const maxFutileWaves = 3

@@ -30,7 +30,7 @@ func (l *look) decideSingleUse() {
 	}
 	var due []autoscaling.InstanceID
 	for i := range l.r.Instances(group) {
-		isDue, wake := upkeep.IsUsedUp(l.g, i, l.now)
+		isDue, wake := upkeep.IsUsedUp(l.r, l.g, i, l.now)
 		if isDue {
 			due = append(due, i.ID)
 		}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -30,7 +31,7 @@ func BackupStopDue(r fsm.Reader, i *autoscaling.Instance, now autoscaling.Time, 
 		case i == nil, i.Step != autoscaling.StepBackup, staysStopped(tx.Reader, i):
 		case hasImage && isRefreshVictim(tx.Reader, i, tx.Now()):
 			g := tx.Group(i.Group)
-			w := worn{g: g, kind: lifecycle.ForRefresh}
+			w := worn{g: g, kind: disruption.Deploy}
 			lifecycle.RemoveForRefresh(tx, g, []*autoscaling.Instance{i}, w.cause(nil, 1), w.reason(nil))
 			owe(tx, g.UID, i.Capacity())
 		default:

@@ -102,7 +102,7 @@ func forceOut(tx *fsm.Tx, group autoscaling.UID, ids []autoscaling.InstanceID) {
 	if out = d.limit(tx.Reader, out); len(out) == 0 {
 		return
 	}
-	w := worn{g: g, kind: lifecycle.ForDrain, drains: d}
+	w := worn{g: g, kind: disruption.Drain, drains: d}
 	due := dueReplacements{removeFirst: out}
 	runs := func(i *autoscaling.Instance) bool { return i.MachineRunning && i.State.Counted() }
 	if n := slices.IndexFunc(out, runs); n >= 0 {

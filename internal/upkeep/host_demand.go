@@ -130,6 +130,7 @@ func (c *census) addGroup(g *autoscaling.Group) *hostplan.Workload {
 	if immobile == "" && g.Refresh.Runs() {
 		immobile = note.IsDeploying()
 	}
+	ages := disruption.NewDecider(c.r, g, c.Now, nil)
 	displaced, expired := 0, 0
 	for i := range c.r.Instances(g.UID) {
 		moves := lifecycle.IsStaying(i) && !i.Warm && !replaced[i.ID]
@@ -138,7 +139,7 @@ func (c *census) addGroup(g *autoscaling.Group) *hostplan.Workload {
 		}
 		if moves && c.isDisplaced(i) {
 			displaced++
-		} else if moves && isExpired(i, c.Now) {
+		} else if moves && ages.IsExpired(i) {
 			expired = 1 // they can take turns
 		}
 	}

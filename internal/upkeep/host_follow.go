@@ -7,6 +7,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/volumes/moves"
@@ -45,7 +46,7 @@ func followInstance(r fsm.Reader, g *autoscaling.Group, h autoscaling.Host, now 
 		return nil
 	case lifecycle.DrainsHost(i):
 		return followDrain(r, g, *i, h, isEmpty, now)
-	case isAbandoned(r, &h) && lifecycle.IsStaying(i) && mayRemoveLost(g, i):
+	case isAbandoned(r, &h) && lifecycle.IsStaying(i) && mayRemoveLost(r, g, i, now):
 		return func(tx *fsm.Tx) {
 			why := note.HostIsLost(h.ID)
 			removeHosts(tx, *tx.Group(g.UID), []*autoscaling.Host{&h}, why, func(*autoscaling.Host) note.Note { return why })
@@ -62,8 +63,8 @@ func isAbandoned(r fsm.Reader, h *autoscaling.Host) bool {
 	return h.LostSince != 0 && !lifecycle.AwaitsConfirmation(r, h)
 }
 
-func mayRemoveLost(g *autoscaling.Group, i *autoscaling.Instance) bool {
-	isKept := i.Protected && g.KeepProtectedUnhealthy
+func mayRemoveLost(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
+	isKept := !disruption.Decide(r, g, i, disruption.Health, now).MayGo()
 	return g.State == autoscaling.GroupActive && !isKept && !lifecycle.Suspends(g, autoscaling.ProcessTerminate)
 }
 

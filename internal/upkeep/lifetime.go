@@ -37,8 +37,3 @@ func SetLifetime(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID) {
 		return true
 	})
 }
-
-// isExpired reports whether the instance is older than the group allows.
-func isExpired(i *autoscaling.Instance, now autoscaling.Time) bool {
-	return i.State == autoscaling.InService && i.LifetimeUntil != 0 && now >= i.LifetimeUntil
-}

@@ -49,6 +49,7 @@ type Tally struct {
 	isWorn     bool                     // an instance is to be replaced although it is healthy
 	forced     []autoscaling.InstanceID // see Maintenance
 	drains     drains
+	ages       disruption.Decider
 	wake       autoscaling.Time
 }
 
@@ -57,13 +58,16 @@ type zoneTally struct{ capacity, lightest int32 }
 // NewTally begins a tally of the group.
 func NewTally(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) Tally {
 	spread := lifecycle.WithZones(r, g)
-	return Tally{r: r, g: g, spread: spread, now: now, zones: make([]zoneTally, len(spread.Zones)), drains: drainsOf(r, g.UID)}
+	return Tally{
+		r: r, g: g, spread: spread, now: now, zones: make([]zoneTally, len(spread.Zones)), drains: drainsOf(r, g.UID),
+		ages: disruption.NewDecider(r, g, now, nil),
+	}
 }
 
 // Add counts an instance.
 func (t *Tally) Add(i *autoscaling.Instance) {
 	if i.LifetimeUntil != 0 && i.State == autoscaling.InService {
-		if isExpired(i, t.now) {
+		if t.ages.IsExpired(i) {
 			t.isWorn = true
 		} else {
 			t.wake = autoscaling.Earliest(t.wake, i.LifetimeUntil)
@@ -188,7 +192,7 @@ func findMaintenance(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 	}
 	p.atRest = true
 	if w, found := p.planReplacements(r, g, now, r.Instances(g.UID)); found {
-		p.isForAge = w.kind == lifecycle.ForAge
+		p.isForAge = w.kind == disruption.Age
 		return p // zones come later: both need the same room
 	}
 	if g.Refresh.Runs() { // its waves even out the zones

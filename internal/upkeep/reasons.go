@@ -6,6 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -49,9 +50,10 @@ func WhyUnhealthyStay(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) 
 func WhyWornStay(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) Kept {
 	kept := Kept{}
 	d := drainsOf(r, g.UID)
+	ages := disruption.NewDecider(r, g, now, nil)
 	var all []*autoscaling.Instance
 	for i := range r.Instances(g.UID) {
-		isWorn := d.move(i, now) || isExpired(i, now)
+		isWorn := d.move(i, now) || ages.IsExpired(i)
 		if isWorn && !d.forces(r, g, i, now) {
 			all = append(all, i)
 		}

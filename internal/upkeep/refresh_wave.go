@@ -34,7 +34,7 @@ func (d *refreshDecision) wave(old []*autoscaling.Instance, most int32) *Refresh
 
 func planWave(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, old []*autoscaling.Instance, most int32) *Maintenance {
 	p := &Maintenance{}
-	p.planWorn(r, lifecycle.AtRefreshGoal(g), now, worn{g: g, kind: lifecycle.ForRefresh, instances: old, most: int(most)})
+	p.planWorn(r, lifecycle.AtRefreshGoal(g), now, worn{g: g, kind: disruption.Deploy, instances: old, most: int(most)})
 	return p
 }
 
@@ -46,7 +46,7 @@ func startWave(tx *fsm.Tx, g *autoscaling.Group, ids []autoscaling.InstanceID) {
 		return i.State != autoscaling.InService || isKept
 	})
 	p, before := planWave(tx.Reader, g, tx.Now(), old, int32(len(old))), lifecycle.StandingCapacity(tx.Reader, g.UID)
-	worn{g: g, kind: lifecycle.ForRefresh}.replace(tx, g, p)
+	worn{g: g, kind: disruption.Deploy}.replace(tx, g, p)
 	if owed := before - lifecycle.StandingCapacity(tx.Reader, g.UID); owed > 0 {
 		owe(tx, g.UID, owed)
 	}
@@ -75,7 +75,7 @@ func promoteCanaries(tx *fsm.Tx, g *autoscaling.Group, canaries []autoscaling.In
 			return true
 		})
 	}
-	w := worn{g: g, kind: lifecycle.ForRefresh}
+	w := worn{g: g, kind: disruption.Deploy}
 	lifecycle.RemoveForRefresh(tx, g, slices.Collect(named(tx.Reader, g.UID, replaced)), w.cause(nil, len(replaced)), w.reason(nil))
 }
 

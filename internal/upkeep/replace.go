@@ -7,6 +7,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -179,7 +180,7 @@ func named(r fsm.Reader, group autoscaling.UID, ids []autoscaling.InstanceID) it
 // Each unhealthy instance that stays is added to kept, with its obstacle.
 func findReplaceable(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 	instances iter.Seq[*autoscaling.Instance], kept Kept) (found dueReplacements) {
-	replacer := lifecycle.NewReplacer(r, g, now, lifecycle.ForHealth)
+	replacer := lifecycle.NewReplacer(r, g, now, disruption.Health)
 	if replacer.Stop() != nil && kept == nil {
 		return found
 	}
@@ -200,9 +201,12 @@ func findReplaceable(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 		isChecked := i.UnhealthySource().IsFallible()
 		isFull := found.count() == lifecycle.MaxReplacements
 		var v lifecycle.Verdict
+		hold := disruption.Decide(r, g, i, disruption.Health, now)
 		switch own := obstacleOfInstance(g, i, now); {
 		case isFull && kept == nil:
 			return found
+		case !hold.MayGo() && own != onStandby:
+			v.Obstacle = replacer.HeldBy(hold)
 		case own != nil:
 			v.Obstacle = own
 		case isChecked && doubt != nil:
@@ -224,9 +228,8 @@ func findReplaceable(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 }
 
 var (
-	onStandby      = &lifecycle.Obstacle{Kind: lifecycle.ByStandby, Why: note.IsOnStandby()}
-	keepsProtected = &lifecycle.Obstacle{Kind: lifecycle.ByProtection, Why: note.KeepsProtected()}
-	hostIsBack     = &lifecycle.Obstacle{Kind: lifecycle.ByTurn, Why: note.HostIsBack()}
+	onStandby  = &lifecycle.Obstacle{Kind: lifecycle.ByStandby, Why: note.IsOnStandby()}
+	hostIsBack = &lifecycle.Obstacle{Kind: lifecycle.ByTurn, Why: note.HostIsBack()}
 )
 
 // obstacleOfInstance returns why an unhealthy instance stays whatever its group could do, or nil.
@@ -234,8 +237,6 @@ func obstacleOfInstance(g *autoscaling.Group, i *autoscaling.Instance, now autos
 	switch {
 	case i.State == autoscaling.Standby:
 		return onStandby
-	case i.Protected && g.KeepProtectedUnhealthy:
-		return keepsProtected
 	case i.UnhealthySource() == autoscaling.SourceHost && !i.HostLost: // MarkHealth has not checked it since
 		return hostIsBack
 	}

@@ -3,6 +3,7 @@ package upkeep
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -10,7 +11,7 @@ import (
 // IsUsedUp reports whether RemoveUsedUp removes the instance: it is single-use, and has finished or is too old.
 // Otherwise it returns when to look again; 0: when something changes. Age is not left to Maintain, since a group with a
 // backlog is never idle.
-func IsUsedUp(g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) (bool, autoscaling.Time) {
+func IsUsedUp(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) (bool, autoscaling.Time) {
 	stays := i.State == autoscaling.InService || i.State == autoscaling.Standby
 	if !g.SingleUse || !stays || lifecycle.Suspends(g, autoscaling.ProcessTerminate) {
 		return false, 0
@@ -19,7 +20,7 @@ func IsUsedUp(g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Tim
 		return true, 0
 	}
 	ages := i.State == autoscaling.InService || i.IsSetAside()
-	isKept := i.HasProtectedTask() || lifecycle.DescribeLaunchHold(g) != ""
+	isKept := !disruption.Decide(r, g, i, disruption.Age, now).MayGo() || lifecycle.DescribeLaunchHold(g) != ""
 	end := lifecycle.LifetimeEnd(g, i)
 	switch {
 	case !ages, isKept, end == autoscaling.Never:
@@ -38,7 +39,7 @@ func RemoveUsedUp(tx *fsm.Tx, group autoscaling.UID, ids []autoscaling.InstanceI
 	}
 	var done, old []*autoscaling.Instance
 	for i := range named(tx.Reader, group, ids) {
-		switch isDue, _ := IsUsedUp(g, i, tx.Now()); {
+		switch isDue, _ := IsUsedUp(tx.Reader, g, i, tx.Now()); {
 		case !isDue:
 		case lifecycle.HasDoneTask(g, i):
 			done = append(done, i)
@@ -49,7 +50,7 @@ func RemoveUsedUp(tx *fsm.Tx, group autoscaling.UID, ids []autoscaling.InstanceI
 	if len(done) > 0 {
 		removeDone(tx, *g, done)
 	}
-	worn{g: g, kind: lifecycle.ForAge}.replace(tx, g, &Maintenance{dueReplacements: dueReplacements{removeFirst: old}})
+	worn{g: g, kind: disruption.Age}.replace(tx, g, &Maintenance{dueReplacements: dueReplacements{removeFirst: old}})
 }
 
 // removeDone removes instances that have finished. Desired falls with them, unless it has fallen ahead of them, and

@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -13,7 +14,7 @@ import (
 // hosts are being drained, they are too old, or a refresh replaces them.
 type worn struct {
 	g         *autoscaling.Group
-	kind      lifecycle.Cause
+	kind      disruption.Cause
 	drains    drains
 	instances []*autoscaling.Instance
 	most      int  // that one activity replaces
@@ -23,29 +24,30 @@ type worn struct {
 // wornOf returns those of the instances that are worn, those on drained hosts first.
 func wornOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, all iter.Seq[*autoscaling.Instance]) []worn {
 	d := drainsOf(r, g.UID)
+	ages := disruption.NewDecider(r, g, now, nil)
 	var moving, expired []*autoscaling.Instance
 	for i := range all {
 		switch {
 		case d.move(i, now):
 			moving = append(moving, i)
-		case isExpired(i, now):
+		case ages.IsExpired(i):
 			expired = append(expired, i)
 		}
 	}
 	allowed := d.limit(r, moving)
 	const most = lifecycle.MaxReplacementsPerActivity
 	return []worn{
-		{g: g, kind: lifecycle.ForDrain, drains: d, instances: allowed, most: most, waits: len(allowed) < len(moving)},
-		{g: g, kind: lifecycle.ForAge, instances: expired, most: most},
+		{g: g, kind: disruption.Drain, drains: d, instances: allowed, most: most, waits: len(allowed) < len(moving)},
+		{g: g, kind: disruption.Age, instances: expired, most: most},
 	}
 }
 
 // reason returns why the instance is replaced.
 func (w worn) reason(i *autoscaling.Instance) note.Note {
 	switch w.kind {
-	case lifecycle.ForAge:
+	case disruption.Age:
 		return note.TooOld(w.g.MaxInstanceLifetime, i.LifetimeUntil)
-	case lifecycle.ForRefresh:
+	case disruption.Deploy:
 		return note.RefreshReplacesInstance(w.g.Refresh.ID, w.g.Refresh.Goal().String())
 	}
 	h := w.drains[hostKey{i.Provider, i.Host}]
@@ -54,11 +56,11 @@ func (w worn) reason(i *autoscaling.Instance) note.Note {
 
 func (w worn) cause(first *autoscaling.Instance, n int) note.Note {
 	switch {
-	case w.kind == lifecycle.ForRefresh:
+	case w.kind == disruption.Deploy:
 		return note.RefreshReplaces(w.g.Refresh.ID, n, w.g.Refresh.Goal().String())
-	case w.kind == lifecycle.ForDrain && n == 1:
+	case w.kind == disruption.Drain && n == 1:
 		return note.InstanceMoves(first.ID, w.reason(first))
-	case w.kind == lifecycle.ForDrain:
+	case w.kind == disruption.Drain:
 		return note.InstancesMove(n, w.reason(first))
 	case n == 1:
 		return note.InstanceTooOld(first.ID, w.reason(first))
@@ -71,7 +73,7 @@ func (w worn) cause(first *autoscaling.Instance, n int) note.Note {
 // room beside them.
 func (w worn) replace(tx *fsm.Tx, g *autoscaling.Group, p *Maintenance) {
 	system, kind := autoscaling.Trigger{Kind: autoscaling.TriggerSystem}, autoscaling.Replace
-	if w.kind == lifecycle.ForRefresh {
+	if w.kind == disruption.Deploy {
 		kind = autoscaling.Refresh
 	}
 	if n := len(p.launchFirst); n > 0 {
