@@ -1,7 +1,9 @@
 package disruption
 
 import (
+	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
 )
 
 // The reasons are made once, so that a pass over many held instances allocates nothing.
@@ -27,4 +29,12 @@ func (v Verdict) Why() note.Note {
 		return protectsItsTask
 	}
 	return isProtected
+}
+
+// Job returns the job that keeps the instance, or "".
+func (v Verdict) Job(r fsm.Reader) autoscaling.InstanceID {
+	if j := JobIn(r, v.instance); j != nil && v.By(Job) {
+		return j.ID
+	}
+	return ""
 }

@@ -21,7 +21,7 @@ func IsNextToLeave(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, 
 	if i.State != autoscaling.InService {
 		return false
 	}
-	isSkipped := i.Protected // without an expiry
+	isSkipped := disruption.Decide(r, g, i, disruption.Deploy, now).By(disruption.Protection)
 	if f := g.Refresh; f.Runs() && !isSkipped && f.Progress.SameCode(note.RefreshWaitsForProtection("")) {
 		goal := MatchRefreshGoal(r, f)
 		return i.Origin != autoscaling.OriginAttached && !goal.Matches(i) && !awaitsLeftoverCanary(r, g)
@@ -83,7 +83,7 @@ func withdraw(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, why not
 	if c.WithdrawTime() == 0 {
 		c.ChangeTrouble(func(t *autoscaling.Trouble) { t.WithdrawTime = tx.Now() })
 	}
-	if !canStepAside(g, i) {
+	if !CanStepAside(g, i) {
 		c.StatusReason = why
 		PutInstance(tx, &c)
 		return
@@ -98,19 +98,9 @@ func withdraw(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, why not
 	SettleActivity(tx, a.ID)
 }
 
-// canStepAside reports whether the instance can enter standby. In an exclusive group, nothing could serve meanwhile.
-func canStepAside(g *autoscaling.Group, i *autoscaling.Instance) bool {
+// CanStepAside reports whether the instance can enter standby. In an exclusive group, nothing could serve meanwhile.
+func CanStepAside(g *autoscaling.Group, i *autoscaling.Instance) bool {
 	return i.State == autoscaling.InService && !g.Exclusive
-}
-
-// WithdrawalDue reports whether RemoveForRefresh has more to do for an instance that it has withdrawn.
-func WithdrawalDue(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bool {
-	return !staysForTask(r, g, i) || canStepAside(g, i)
-}
-
-// staysForTask reports whether a refresh can only withdraw the instance.
-func staysForTask(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bool {
-	return i.HasProtectedTask() || disruption.MayHaveTask(r, g, i)
 }
 
 // StayingCanaries returns the canaries that a scale-in does not take, each with the instance that it replaces. The two

@@ -3,6 +3,7 @@ package lifecycle
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -32,10 +33,10 @@ func RemoveForRefresh(tx *fsm.Tx, g *autoscaling.Group, out []*autoscaling.Insta
 // withdrawBusy withdraws the instances that have a task, and returns the others. Below state level 6 they stay as they are.
 func withdrawBusy(tx *fsm.Tx, g *autoscaling.Group, all []*autoscaling.Instance, why note.Note) (idle []*autoscaling.Instance) {
 	for _, i := range all {
-		switch {
-		case !staysForTask(tx.Reader, g, i):
+		switch v := disruption.Decide(tx.Reader, g, i, disruption.Rollback, tx.Now()); {
+		case v.MayGo():
 			idle = append(idle, i)
-		case tx.HasLevel(6):
+		case v.Action == disruption.Standby:
 			withdraw(tx, g, i, why)
 		}
 	}

@@ -48,7 +48,7 @@ func staysStopped(r fsm.Reader, i *autoscaling.Instance) bool {
 // isRefreshVictim reports whether a wave would remove the instance first, if it were in service, and no hook needs it running.
 func isRefreshVictim(r fsm.Reader, i *autoscaling.Instance, now autoscaling.Time) bool {
 	g := r.Group(i.Group)
-	if !g.Exclusive || !g.Refresh.Runs() || describeFreeze(g) != "" || i.Protected {
+	if !g.Exclusive || !g.Refresh.Runs() || describeFreeze(g) != "" || !disruption.Decide(r, g, i, disruption.Deploy, now).MayGo() {
 		return false
 	}
 	if lifecycle.RunsJobInVictims(r, g, autoscaling.CauseDeploy) {

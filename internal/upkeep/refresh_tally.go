@@ -121,10 +121,14 @@ func (t *RefreshTally) Add(i *autoscaling.Instance) {
 	}
 }
 
+func (t *RefreshTally) decide(i *autoscaling.Instance, cause disruption.Cause) disruption.Verdict {
+	return disruption.Decide(t.r, t.g, i, cause, t.now)
+}
+
 // addUnwanted has the instance removed or withdrawn. Below state level 6 none can be withdrawn, so the refresh waits.
 func (t *RefreshTally) addUnwanted(i *autoscaling.Instance) {
 	switch {
-	case i.HasProtectedTask() && !t.r.HasLevel(6) && !outlastsCancel(t.f, i):
+	case t.decide(i, disruption.Rollback).Action == disruption.Wait && !outlastsCancel(t.r, t.g, i, t.now):
 		t.awaited = i
 		t.remaining++
 	case len(t.unwanted) < lifecycle.Portion:
@@ -167,14 +171,14 @@ func (t *RefreshTally) addWarmup(i *autoscaling.Instance) {
 // wait for in vain, up to launch_timeout, only to replace it.
 func (t *RefreshTally) isUnwanted(i *autoscaling.Instance) bool {
 	f := t.f
-	switch {
+	switch v := t.decide(i, disruption.Rollback); {
 	case i.WithdrawTime() != 0:
-		return lifecycle.WithdrawalDue(t.r, t.g, i)
+		return v.MayGo() || lifecycle.CanStepAside(t.g, i)
 	case i.Canary:
 		return lifecycle.IsLeftoverCanary(t.g, i) || !t.goal.Matches(i)
-	case disruption.MayHaveTask(t.r, t.g, i):
-		return isTakenBack(t.r, t.g, i) && !t.goal.Matches(i)
-	case f.Runs() && isSurplusSuccessor(t.r, t.g, i):
+	case v.By(disruption.SingleUse):
+		return isTakenBack(t.g, v) && !t.goal.Matches(i)
+	case f.Runs() && isSurplusSuccessor(t.r, t.g, v):
 		return !t.goal.Matches(i) && !t.source.Matches(i)
 	case !lifecycle.IsFirstLaunch(i):
 		return false
@@ -192,9 +196,10 @@ func (t *RefreshTally) isUnwanted(i *autoscaling.Instance) bool {
 }
 
 // isSurplusSuccessor reports whether the instance and the one that it was to replace both stay for their tasks. Like a
-// canary, it uses the surge.
-func isSurplusSuccessor(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bool {
-	isBusy := i.State == autoscaling.InService && i.HasProtectedTask()
+// canary, it uses the surge. v is its verdict for a rollback.
+func isSurplusSuccessor(r fsm.Reader, g *autoscaling.Group, v disruption.Verdict) bool {
+	i := v.Instance()
+	isBusy := i.State == autoscaling.InService && v.ByProtection()
 	if !isBusy || i.Replaces == "" || !r.HasLevel(6) {
 		return false
 	}
@@ -208,7 +213,7 @@ func (t *RefreshTally) addNew(i *autoscaling.Instance) {
 	}
 	t.capacity += i.Capacity()
 	if i.CreateTime < max(t.f.StartTime, t.f.RollbackTime) {
-		if i.State == autoscaling.InService && !i.Protected {
+		if i.State == autoscaling.InService && !t.decide(i, disruption.Deploy).ByProtection() {
 			t.earlier = i
 		}
 		t.addCarried(i)
@@ -251,7 +256,8 @@ func (t *RefreshTally) isHostSilent(i *autoscaling.Instance) bool {
 }
 
 func (t *RefreshTally) addOld(i *autoscaling.Instance) {
-	staysProtected := i.Protected && i.ProtectionEnd() == autoscaling.Never
+	v := t.decide(i, disruption.Deploy)
+	staysProtected := v.By(disruption.Protection)
 	outOfService := !i.State.Counted() || i.HostLost
 	if staysProtected && i.State == autoscaling.InService && i.Origin != autoscaling.OriginAttached {
 		t.kept = i
@@ -262,7 +268,7 @@ func (t *RefreshTally) addOld(i *autoscaling.Instance) {
 		t.skipped++
 		return
 	}
-	if disruption.MayHaveTask(t.r, t.g, i) {
+	if v.Action == disruption.Skip {
 		t.addWorking(i)
 		return
 	}
@@ -275,7 +281,7 @@ func (t *RefreshTally) addOld(i *autoscaling.Instance) {
 		t.oldSound++
 	}
 	switch {
-	case i.Protected:
+	case !v.MayGo():
 		if i.State == autoscaling.InService && len(t.protected) < maxRefreshVictims {
 			t.protected = append(t.protected, i)
 		}

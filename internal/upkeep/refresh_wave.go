@@ -42,7 +42,8 @@ func planWave(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, old []*a
 // instance has left. The refresh records that capacity as Owed, and convergence launches it.
 func startWave(tx *fsm.Tx, g *autoscaling.Group, ids []autoscaling.InstanceID) {
 	old := slices.DeleteFunc(slices.Collect(named(tx.Reader, g.UID, ids)), func(i *autoscaling.Instance) bool {
-		isKept := i.Protected && !g.Refresh.Is(autoscaling.RefreshCanary)
+		isProtected := disruption.Decide(tx.Reader, g, i, disruption.Deploy, tx.Now()).ByProtection()
+		isKept := isProtected && !g.Refresh.Is(autoscaling.RefreshCanary)
 		return i.State != autoscaling.InService || isKept
 	})
 	p, before := planWave(tx.Reader, g, tx.Now(), old, int32(len(old))), lifecycle.StandingCapacity(tx.Reader, g.UID)
@@ -68,7 +69,8 @@ func promoteCanaries(tx *fsm.Tx, g *autoscaling.Group, canaries []autoscaling.In
 	for _, id := range canaries {
 		tx.ChangeInstance(g.UID, id, func(i *autoscaling.Instance) bool {
 			victim := tx.Instance(g.UID, i.Replaces)
-			if i.Canary && victim != nil && victim.State.Counted() && !victim.Protected && !disruption.MayHaveTask(tx.Reader, g, victim) {
+			hasVictim := i.Canary && victim != nil && victim.State.Counted()
+			if hasVictim && disruption.Decide(tx.Reader, g, victim, disruption.Deploy, tx.Now()).MayGo() {
 				replaced = append(replaced, victim.ID)
 			}
 			i.Canary = false
@@ -80,14 +82,15 @@ func promoteCanaries(tx *fsm.Tx, g *autoscaling.Group, canaries []autoscaling.In
 }
 
 // outlastsCancel reports whether the instance was warming up when its refresh was cancelled, and may have a job.
-func outlastsCancel(f *autoscaling.RefreshStatus, i *autoscaling.Instance) bool {
-	return f.Warmup > 0 && f.Is(autoscaling.RefreshCancelled) && i.Canary && i.Protected && i.Served
+func outlastsCancel(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
+	warmedUp := g.Refresh.Warmup > 0 && g.Refresh.Is(autoscaling.RefreshCancelled) && i.Canary && i.Served
+	return warmedUp && !disruption.Decide(r, g, i, disruption.Warmup, now).MayGo()
 }
 
 func removeUnwanted(tx *fsm.Tx, g *autoscaling.Group, ids []autoscaling.InstanceID) {
 	for _, id := range ids {
 		tx.ChangeInstance(g.UID, id, func(i *autoscaling.Instance) bool {
-			stays := outlastsCancel(g.Refresh, i)
+			stays := outlastsCancel(tx.Reader, g, i, tx.Now())
 			if stays {
 				i.Canary = false
 			}
@@ -95,8 +98,9 @@ func removeUnwanted(tx *fsm.Tx, g *autoscaling.Group, ids []autoscaling.Instance
 		})
 	}
 	still := slices.DeleteFunc(slices.Collect(named(tx.Reader, g.UID, ids)), func(i *autoscaling.Instance) bool {
-		enteredService := i.Served && !i.Canary && i.WithdrawTime() == 0 && !isSurplusSuccessor(tx.Reader, g, i)
-		stays := enteredService && !isTakenBack(tx.Reader, g, i)
+		v := disruption.Decide(tx.Reader, g, i, disruption.Rollback, tx.Now())
+		enteredService := i.Served && !i.Canary && i.WithdrawTime() == 0 && !isSurplusSuccessor(tx.Reader, g, v)
+		stays := enteredService && !isTakenBack(g, v)
 		return stays || !lifecycle.IsStaying(i)
 	})
 	why := note.RefreshTakesBack(g.Refresh.ID, string(g.Refresh.State))
@@ -152,18 +156,11 @@ func (d *refreshDecision) describeBlock() note.Note {
 	case !d.steady, d.remaining == 0: // with nothing to replace, maintenance is not in the way
 		return note.RefreshWaitsForDesired(g.LastLaunchError)
 	case len(d.victims) == 0 && len(d.protected) > 0 && !d.obstacle.Is(lifecycle.ByRemovals):
-		return describeProtection(d.r, d.protected[0])
+		return note.RefreshWaitsForProtection(d.protected[0].ID, d.decide(d.protected[0], disruption.Deploy).Job(d.r))
 	}
 	if d.obstacle.Is(^(lifecycle.BySurge | lifecycle.ByWeight | lifecycle.ByReplacement)) {
 		return note.RefreshWaitsForRoom(d.obstacle.Why)
 	}
 	least, most := g.HealthyPercents()
 	return note.RefreshWaitsForRoom(note.RefreshLacksSurge(least, most))
-}
-
-func describeProtection(r fsm.Reader, i *autoscaling.Instance) note.Note {
-	if j := disruption.JobIn(r, i); j != nil && i.JobsUntil() != autoscaling.Never {
-		return note.RefreshWaitsForProtection(i.ID, j.ID)
-	}
-	return note.RefreshWaitsForProtection(i.ID)
 }

@@ -29,10 +29,11 @@ func awaitsSingleUseCanary(g *autoscaling.Group) bool {
 }
 
 // isTakenBack reports whether a rollback withdraws the instance if it is not of the goal. One that hangs would otherwise
-// keep its place until its lifetime ends.
-func isTakenBack(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bool {
+// keep its place until its lifetime ends. v is its verdict for a rollback.
+func isTakenBack(g *autoscaling.Group, v disruption.Verdict) bool {
+	i := v.Instance()
 	isOwn := i.State.Counted() && i.Origin != autoscaling.OriginAttached
-	return g.Refresh.Is(autoscaling.RefreshRollingBack) && isOwn && disruption.MayHaveTask(r, g, i)
+	return g.Refresh.Is(autoscaling.RefreshRollingBack) && isOwn && v.By(disruption.SingleUse)
 }
 
 // addWorking skips an old instance that may have a task. A canary may start beside it.
