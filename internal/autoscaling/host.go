@@ -148,12 +148,6 @@ func (h *Host) Respond(now Time) {
 // IsIn reports whether instances of the zone may be placed on the host.
 func (h *Host) IsIn(zone string) bool { return h.Zone == "" || h.Zone == zone }
 
-// Drains reports whether the instance is to be replaced because its host is being drained.
-func (h *Host) Drains(i *Instance, now Time) bool {
-	d := h.Drain
-	return d != nil && (!i.Protected || d.Forces(now))
-}
-
 // Resources are the capacity of a host, in which 0 means no limit, or what instances take
 // of it.
 type Resources struct {

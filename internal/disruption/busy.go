@@ -103,11 +103,6 @@ func (d Decider) boundScaleIn(v Verdict, answer autoscaling.BusyAnswer) Verdict 
 	return v
 }
 
-// IsBusy reports whether the instance may be busy, and has not just answered that it is idle.
-func (a Answers) IsBusy(g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
-	return MayBeBusy(g, i) && !isIdle(a.of(i), now)
-}
-
 // DescribeBusy names the first of the instances whose unprotected task keeps it from the cause; "": none has one.
 // It reads the answers of all.
 func (a Answers) DescribeBusy(

@@ -30,12 +30,13 @@ func DrainBlockers(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) (blo
 			leaving = lifecycle.BeingReplaced(r, g.UID)
 			kept = upkeep.WhyWornStay(r, g, now)
 		}
+		hold := disruption.Decide(r, g, i, disruption.Drain, now)
 		why := cmp.Or(hookBlocker(g, i), taskBlocker(g, i))
 		// Any other leaves, or it is replaced when it serves.
 		if (i.State == autoscaling.Standby || i.State == autoscaling.InService) && !leaving[i.ID] {
-			why = cmp.Or(instanceBlocker(h, i, now), groupBlocker(kept[i.ID]))
+			why = cmp.Or(instanceBlocker(h, hold, now), groupBlocker(kept[i.ID]))
 		}
-		if why == "" && disruption.MayHaveTask(r, g, i) {
+		if why == "" && hold.By(disruption.SingleUse) {
 			why = note.MayHaveTask().String()
 		}
 		if home := lifecycle.VolumeHolding(r, g, i); home != nil && i.Counted() {
@@ -104,19 +105,19 @@ func taskBlocker(g *autoscaling.Group, i *autoscaling.Instance) string {
 }
 
 // instanceBlocker returns why the instance stays whatever its group does.
-func instanceBlocker(h *autoscaling.Host, i *autoscaling.Instance, now autoscaling.Time) string {
-	switch {
+func instanceBlocker(h *autoscaling.Host, hold disruption.Verdict, now autoscaling.Time) string {
+	switch i := hold.Instance(); {
 	case h.Drain.Forces(now):
 		return ""
 	case i.State == autoscaling.Standby && h.Drain.Force:
 		return "it is on standby, and is removed at " + formatTime(h.Drain.Deadline)
 	case i.State == autoscaling.Standby:
 		return "it is on standby; put it back into service, or remove it"
-	case !h.Drains(i, now) && h.Drain.Force:
-		return "it is protected until " + formatTime(autoscaling.Earliest(i.ProtectionEnd(), h.Drain.Deadline))
-	case !h.Drains(i, now) && i.ProtectionEnd() != autoscaling.Never:
-		return "it is protected until " + formatTime(i.ProtectionEnd())
-	case !h.Drains(i, now):
+	case hold.ByProtection() && h.Drain.Force:
+		return "it is protected until " + formatTime(autoscaling.Earliest(hold.End, h.Drain.Deadline))
+	case hold.ByProtection() && hold.End != autoscaling.Never:
+		return "it is protected until " + formatTime(hold.End)
+	case hold.ByProtection():
 		return "it is protected"
 	}
 	return ""

@@ -89,19 +89,20 @@ func (d *RebootDrain) addInstances(
 	answers disruption.Answers,
 ) bool {
 	kept := upkeep.WhyWornStay(r, g, now)
+	decider := disruption.NewDecider(r, g, now, answers)
 	var reason string
 	staying := map[autoscaling.InstanceID]bool{}
 	for _, i := range instances {
 		if why := whyImmovable(r, h, i, kept[i.ID], now); why != "" {
 			reason = cmp.Or(reason, why)
 			staying[i.ID] = true
-			if end := taskWaitEnd(r, h, g, i, now, answers); now < end {
-				d.waits("Instance %s/%s cannot move, and may have a task. The drain waits for it until %s.", g.ID, i.ID, formatTime(end))
+			if v := decider.Decide(i, disruption.Reboot); !v.MayGo() {
+				d.waits("Instance %s/%s cannot move, and may have a task. The drain waits for it until %s.", g.ID, i.ID, formatTime(v.End))
 			} else if lifecycle.NextJobWait(i) >= 0 {
 				d.waits("Instance %s/%s cannot move, and %s.", g.ID, i.ID, hookBlocker(g, i))
 			}
-		} else if i.ProtectionEnd() > now {
-			d.waits("Instance %s/%s is protected until %s.", g.ID, i.ID, formatTime(i.ProtectionEnd()))
+		} else if v := decider.Decide(i, disruption.Drain); v.End > now {
+			d.waits("Instance %s/%s is protected until %s.", g.ID, i.ID, formatTime(v.End))
 		} else if delay := cmp.Or(hookBlocker(g, i), taskBlocker(g, i), groupBlocker(kept[i.ID])); delay != "" {
 			d.waits("Instance %s/%s has not left yet: %s.", g.ID, i.ID, delay)
 		} else {
@@ -139,38 +140,23 @@ func (d *RebootDrain) addStopped(r fsm.Reader, h *autoscaling.Host, g *autoscali
 	d.stays(g, "will be down", groupBlocker(o))
 }
 
-// taskWaitEnd returns until when a reboot waits for the task of an instance that stays; Never: it has none.
-func taskWaitEnd(
-	r fsm.Reader, h *autoscaling.Host, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time, answers disruption.Answers,
-) autoscaling.Time {
-	start := h.Drain.StartTime
-	switch {
-	case answers.IsBusy(g, i, now):
-		return start.Add(disruption.MaxBusyTime(g, i))
-	case disruption.MayHaveTask(r, g, i):
-		return start.Add(g.MaxInstanceLifetime)
-	case i.HasProtectedTask():
-		return start.Add(autoscaling.MaxProtection)
-	}
-	return autoscaling.Never
-}
-
 // whyImmovable returns why waiting does not get the instance off its host, or "". o keeps its replacement back.
 func whyImmovable(
 	r fsm.Reader, h *autoscaling.Host, i *autoscaling.Instance, o *lifecycle.Obstacle, now autoscaling.Time,
 ) string {
 	g := r.Group(i.Group)
 	home := lifecycle.VolumeHolding(r, g, i)
-	isAtWork := i.State == autoscaling.InService && disruption.MayBeBusy(g, i)
+	v := disruption.Decide(r, g, i, disruption.Drain, now)
+	isAtWork := i.State == autoscaling.InService && v.By(disruption.Busy)
 	takesTasks := i.State.Launching() || isAtWork
 	switch {
-	case !lifecycle.IsStaying(i), takesTasks && h.Drains(i, now) && upkeep.StopsForReboot(r, g, h, now) != nil:
+	case !lifecycle.IsStaying(i), takesTasks && !v.ByProtection() && upkeep.StopsForReboot(r, g, h, now) != nil:
 		return ""
 	case home != nil:
 		return volumeIsHere(home)
 	case i.State == autoscaling.Standby:
 		return fmt.Sprintf("instance %s is on standby", i.ID)
-	case !h.Drains(i, now) && i.ProtectionEnd() == autoscaling.Never:
+	case v.Action == disruption.Skip:
 		return fmt.Sprintf("instance %s is protected", i.ID)
 	case o.Is(lastingObstacles):
 		return groupBlocker(o)

@@ -52,7 +52,7 @@ func OccupancyOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, answe
 func whyMustGo(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time, d disruption.Decider,
 ) note.Note {
 	h := r.Host(i.Provider, i.Host)
-	isDrained := h != nil && h.Drain != nil && h.Drains(i, now)
+	isDrained := disruption.Drains(r, g, h, i, now)
 	awaitsJob := isDrained && h.Drain.ForReboot && disruption.CommandOnHost(r, g.UID, h) != nil
 	switch {
 	case isDrained && !awaitsJob:

@@ -44,38 +44,32 @@ func staysWithVolume(r fsm.Reader, g *autoscaling.Group, h *autoscaling.Host) bo
 }
 
 // move reports whether the instance is to be replaced on another host now.
-func (d drains) move(i *autoscaling.Instance, now autoscaling.Time) bool {
+func (d drains) move(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
 	if d == nil || i.State != autoscaling.InService {
 		return false
 	}
-	h := d[hostKey{i.Provider, i.Host}]
-	return h != nil && h.Drains(i, now)
+	return disruption.Drains(r, g, d[hostKey{i.Provider, i.Host}], i, now)
 }
 
 // forces reports whether the instance has to leave its host although its group replaces nothing, canaries may
 // use up its surge, or it is on standby.
 func (d drains) forces(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
-	if d == nil || i.State != autoscaling.Standby && i.State != autoscaling.InService {
+	h := d[hostKey{i.Provider, i.Host}]
+	if h == nil || i.State != autoscaling.Standby && i.State != autoscaling.InService {
 		return false
 	}
-	h := d[hostKey{i.Provider, i.Host}]
-	if h != nil && h.Fenced && h.Drain.Remove {
+	switch v := disruption.Decide(r, g, i, disruption.Drain, now); {
+	case h.Fenced && (h.Drain.Remove || h.Bought.Leaving):
 		return true // its machine is gone, and there may be no host left for a replacement
+	case h.Drain.ForReboot && !h.Bought.Leaving:
+		return i.State == autoscaling.InService && v.Action == disruption.Finish && StopsForReboot(r, g, h, now) != nil
+	case !h.Drain.Forces(now), !v.MayGo():
+		return false
+	case h.Bought.Leaving, g.SingleUse: // even without capacity; a single-use group is never idle
+		return true
 	}
-	if h != nil && h.Bought.Leaving {
-		keepsTask := disruption.MayHaveTask(r, g, i) && disruption.OutlastsForce(r, h, i, now)
-		isDue := h.Drain.Forces(now) && !keepsTask // even without capacity
-		return h.Fenced || isDue
-	}
-	if h != nil && h.Drain.ForReboot {
-		return d.move(i, now) && disruption.MayBeBusy(g, i) && StopsForReboot(r, g, h, now) != nil
-	}
-	if h != nil && g.SingleUse { // it is never idle, and its instances would stay for their tasks
-		return h.Drain.Forces(now)
-	}
-	return h != nil && h.Drain.Forces(now) && (i.State == autoscaling.Standby || g.State == autoscaling.GroupPaused ||
-		g.Refresh.HasCanaries() ||
-		lifecycle.Suspends(g, autoscaling.ProcessLaunch) || lifecycle.Suspends(g, autoscaling.ProcessTerminate))
+	return i.State == autoscaling.Standby || g.State == autoscaling.GroupPaused || g.Refresh.HasCanaries() ||
+		lifecycle.Suspends(g, autoscaling.ProcessLaunch) || lifecycle.Suspends(g, autoscaling.ProcessTerminate)
 }
 
 // StopsForReboot returns the lack of hosts for which a drain for a reboot removes the group's workers without

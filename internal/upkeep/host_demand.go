@@ -86,11 +86,12 @@ func (c *census) boughtHost(g *autoscaling.Group, i *autoscaling.Instance, h *au
 		PaidUntil: c.r.Catalog(i.Provider).PaidUntil(i, c.Now), Verdict: verdictOf(h),
 	}
 	isOccupied := c.r.StayingOnHost(h.Provider, h.ID) > 0
+	hold := disruption.Decide(c.r, g, i, disruption.GiveBack, c.Now)
 	switch moving := moves.From(c.r, h); {
 	case moving != nil:
 		host.Keeper = note.MoveKeepsHost(moving.Name)
-	case i.Protected:
-		host.Keeper = note.IsProtected()
+	case !hold.MayGo():
+		host.Keeper = hold.Why()
 	case host.Closed && isOccupied && !h.Rests(c.Now):
 		host.Keeper = closure
 	case lifecycle.FailsLately(h, c.Now) && c.Now.Sub(i.CreateTime) < failingHostAge:
@@ -137,7 +138,7 @@ func (c *census) addGroup(g *autoscaling.Group) *hostplan.Workload {
 		if i.Provider == c.Settings.Provider {
 			c.addInstance(g, i, w, moves, immobile)
 		}
-		if moves && c.isDisplaced(i) {
+		if moves && c.isDisplaced(g, i) {
 			displaced++
 		} else if moves && ages.IsExpired(i) {
 			expired = 1 // they can take turns
@@ -206,10 +207,8 @@ func (c *census) addInstance(g *autoscaling.Group, i *autoscaling.Instance, w *h
 	} else if w != nil && w.OnePerHost { // it needs no other place, but keeps its group out of this one
 		h.Tenants = append(h.Tenants, &hostplan.Workload{Group: w.Group})
 	}
-	if i.Protected {
-		immobile = note.IsProtected()
-	} else if disruption.MayHaveTask(c.r, g, i) {
-		immobile = note.MayHaveTask()
+	if hold := disruption.Decide(c.r, g, i, disruption.GiveBack, c.Now); !hold.MayGo() {
+		immobile = hold.Why()
 	} else if i.State == autoscaling.Standby {
 		immobile = note.IsOnStandby()
 	} else if c.movedInVain(i) || c.movedBack(i) {
@@ -282,9 +281,9 @@ func (c *census) leavesSoon(i *autoscaling.Instance) bool {
 }
 
 // isDisplaced reports whether the instance needs another host. Those on a needless one do not: they can stay.
-func (c *census) isDisplaced(i *autoscaling.Instance) bool {
+func (c *census) isDisplaced(g *autoscaling.Group, i *autoscaling.Instance) bool {
 	h := c.r.Host(i.Provider, i.Host)
-	isDrained := h != nil && h.Drains(i, c.Now) && !h.Bought.Emptying && i.State != autoscaling.Standby
+	isDrained := disruption.Drains(c.r, g, h, i, c.Now) && !h.Bought.Emptying && i.State != autoscaling.Standby
 	return isDrained || i.HostLost
 }
 

@@ -73,7 +73,7 @@ func (t *Tally) Add(i *autoscaling.Instance) {
 			t.wake = autoscaling.Earliest(t.wake, i.LifetimeUntil)
 		}
 	}
-	if t.drains.move(i, t.now) {
+	if t.drains.move(t.r, t.g, i, t.now) {
 		t.isWorn = true
 	}
 	if len(t.forced) < lifecycle.MaxReplacements && t.drains.forces(t.r, t.g, i, t.now) {

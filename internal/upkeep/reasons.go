@@ -53,7 +53,7 @@ func WhyWornStay(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) Kept 
 	ages := disruption.NewDecider(r, g, now, nil)
 	var all []*autoscaling.Instance
 	for i := range r.Instances(g.UID) {
-		isWorn := d.move(i, now) || ages.IsExpired(i)
+		isWorn := d.move(r, g, i, now) || ages.IsExpired(i)
 		if isWorn && !d.forces(r, g, i, now) {
 			all = append(all, i)
 		}

@@ -28,7 +28,7 @@ func wornOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, all iter.S
 	var moving, expired []*autoscaling.Instance
 	for i := range all {
 		switch {
-		case d.move(i, now):
+		case d.move(r, g, i, now):
 			moving = append(moving, i)
 		case ages.IsExpired(i):
 			expired = append(expired, i)
