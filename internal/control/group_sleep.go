@@ -6,6 +6,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/scaling"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -67,7 +68,7 @@ func (o Operations) MaySleep(r fsm.Reader, g *autoscaling.Group, now autoscaling
 		return false
 	}
 	for i := range r.Instances(g.UID) {
-		if i.Protected && i.State == autoscaling.InService {
+		if i.State == autoscaling.InService && !disruption.Decide(r, g, i, disruption.Sleep, now).MayGo() {
 			return false
 		}
 	}

@@ -82,8 +82,8 @@ func (d Decider) Decide(i *autoscaling.Instance, cause Cause) Verdict {
 
 // apply returns what the action of one cell means now.
 func (d Decider) apply(v Verdict) Verdict {
-	if v.strictest&protections != 0 {
-		v.End = v.instance.ProtectionEnd()
+	if i := v.instance; v.strictest&(Job|Task|StaleTask) != 0 {
+		v.End = max(i.ProtectedUntil, i.SelfProtectedUntil, i.JobsUntil())
 	}
 	switch {
 	case v.strictest == Busy && v.Action > Finish:

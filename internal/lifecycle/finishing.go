@@ -19,7 +19,7 @@ func beginStop(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 }
 
 func allowFinish(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
-	if i.Finish() == nil && disruption.MayBeBusy(g, i) && !disruption.IsForced(tx.Reader, g, i, tx.Now()) {
+	if i.Finish() == nil && disruption.MayFinish(tx.Reader, g, i, tx.Now()) {
 		limit := max(disruption.MaxBusyTime(g, i), StopTimeout(i))
 		i.ChangeTrouble(func(t *autoscaling.Trouble) { t.Finish = &autoscaling.Finish{Limit: limit} })
 		i.MachineRunning = true // also within min_uptime, so that listings notice its end
@@ -195,7 +195,7 @@ func ForceOut(tx *fsm.Tx, i *autoscaling.Instance, a *autoscaling.Activity, call
 // tooManyFinish returns the obstacle of a replacement after which more than max_size could be finishing, or nil. Repairs,
 // requests and rollbacks do not wait: the rest of the runaway bound is theirs.
 func (p *Replacer) tooManyFinish(rule *causeRule, i *autoscaling.Instance) *Obstacle {
-	if rule.isBroken || rule.isRequested || !disruption.MayBeBusy(p.g, i) || disruption.IsForced(p.r, p.g, i, p.now) {
+	if rule.isBroken || rule.isRequested || !disruption.MayFinish(p.r, p.g, i, p.now) {
 		return nil
 	}
 	if p.cause == disruption.Deploy && p.g.Refresh.GoesBack() {

@@ -105,9 +105,8 @@ func isMovable(r fsm.Reader, i *autoscaling.Instance) bool {
 	if i.State != autoscaling.Pending || i.Origin != autoscaling.OriginCreated || i.MachineRunning {
 		return false
 	}
-	g := r.Group(i.Group)
-	mayHaveTask := disruption.MayBeBusy(g, i) || disruption.MayHaveTask(r, g, i)
-	if mayHaveTask && i.RunsProgram() {
+	d := disruption.NewDecider(r, r.Group(i.Group), autoscaling.Never, nil)
+	if i.RunsProgram() && !d.Decide(i, disruption.Relocation).MayGo() {
 		return false // it waits for its host, like an instance in service
 	}
 	for h := range r.Hosts(i.Provider) {

@@ -30,13 +30,10 @@ func presumeStart(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 	}
 }
 
-// outlastsLaunchTimeout reports whether such an instance could not finish its task after a failed launch: it relies on its
-// protection, or is single-use without a busy check. The protection's expiry or the lifetime bounds the wait.
+// outlastsLaunchTimeout reports whether such an instance is held, since it could not finish its task after a failed launch.
 func outlastsLaunchTimeout(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
-	hidesTask := disruption.MayHaveTask(r, g, i) && now < i.CreateTime.Add(g.MaxInstanceLifetime)
 	if awaitsContact(i) { // without that wait it would be in service, where each protection counts
-		return hidesTask || i.Protected
+		return !disruption.Decide(r, g, i, disruption.UnseenStart, now).MayGo()
 	}
-	needsTime := hidesTask || i.HasProtectedTask()
-	return needsTime && awaitsStartReport(i)
+	return awaitsStartReport(i) && !disruption.Decide(r, g, i, disruption.UnconfirmedStart, now).MayGo()
 }

@@ -66,11 +66,11 @@ func describeTask(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) stri
 		}
 	}
 	for i := range r.Instances(g.UID) {
-		switch {
-		case !lifecycle.IsStaying(i), i.OnlyReleased(), isStuck(r, g, i, now):
-		case i.HasProtectedTask():
-			return fmt.Sprintf("instance %s is protected until %s", i.ID, i.NextProtectionExpiry())
-		case disruption.MayHaveTask(r, g, i):
+		switch v := disruption.Decide(r, g, i, disruption.NodeEnd, now); {
+		case v.MayGo(), !lifecycle.IsStaying(i), i.OnlyReleased(), isStuck(r, g, i, now):
+		case v.ByProtection():
+			return fmt.Sprintf("instance %s is protected until %s", i.ID, v.End)
+		default:
 			return fmt.Sprintf("the single-use instance %s may have a task", i.ID)
 		}
 	}
