@@ -3,6 +3,7 @@ package control
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -128,7 +129,7 @@ func (o Operations) removeInstances(tx *fsm.Tx, g autoscaling.Group, instances [
 	for _, i := range instances {
 		c := *i
 		c.LoweredDesired = decrement && c.Counted()
-		lifecycle.BeginRemoval(tx, &g, &c, activity, a.action)
+		lifecycle.BeginRemoval(tx, &g, disruption.Confirm(tx, &c, disruption.Request), activity, a.action)
 	}
 	return replaceRemoved(tx, g.UID, activity, counted)
 }

@@ -75,15 +75,21 @@ func (d Decider) narrow(i *autoscaling.Instance, cause Cause) Cause {
 		return keptHealth
 	case (cause == Request || cause == Deletion) && IsForced(d.r, d.g, i, d.now):
 		return force
+	case cause == Drain && IsGone(d.r.Host(i.Provider, i.Host)):
+		return Cleanup
 	case cause == Drain:
-		return drainOf(d.r, i, d.now)
+		return drainOf(d.r, d.r.Host(i.Provider, i.Host), d.now)
 	}
 	return cause
 }
 
-// drainOf returns Drain unless the instance's host has a drain that is forced by now.
-func drainOf(r fsm.Reader, i *autoscaling.Instance, now autoscaling.Time) Cause {
-	h := r.Host(i.Provider, i.Host)
+// IsGone reports whether the host is being removed, and its machine has ended. h may be nil.
+func IsGone(h *autoscaling.Host) bool {
+	return h != nil && h.Drain != nil && h.Fenced && (h.Drain.Remove || h.Bought.Leaving)
+}
+
+// drainOf returns Drain unless the host has a drain that is forced by now. h may be nil.
+func drainOf(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) Cause {
 	if h == nil || h.Drain == nil || !h.Drain.Forces(now) {
 		return Drain
 	}

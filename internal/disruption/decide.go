@@ -8,7 +8,7 @@ import (
 
 // Verdict is the decision about one instance for one cause. The zero Verdict lets no instance go.
 type Verdict struct {
-	Action Action
+	Action Action // a caller that changes it cannot make the instance go
 	// End is when the strictest hold or its bound ends; Never: that is not known. A protection may be renewed before.
 	End autoscaling.Time
 	// AwaitsAnswer is set for the moment in which a scale-in lacks the first answer of the busy check.
@@ -17,13 +17,14 @@ type Verdict struct {
 	Overruled note.Note
 
 	instance  *autoscaling.Instance
+	mayGo     bool
 	cause     Cause
 	strictest Hold
 	holds     Hold // that the cause minds
 }
 
 // MayGo reports whether the instance's removal may begin.
-func (v Verdict) MayGo() bool { return v.instance != nil && v.Action <= Finish }
+func (v Verdict) MayGo() bool { return v.mayGo }
 
 // Instance returns the instance that the verdict is about.
 func (v Verdict) Instance() *autoscaling.Instance { return v.instance }
@@ -38,6 +39,11 @@ func (v Verdict) ByProtection() bool { return v.By(protections) }
 // check, it may finish.
 func Decide(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, cause Cause, now autoscaling.Time) Verdict {
 	return Decider{r: r, g: g, now: now, isChosen: true}.Decide(i, cause)
+}
+
+// Confirm is Decide for the writer.
+func Confirm(tx *fsm.Tx, i *autoscaling.Instance, cause Cause) Verdict {
+	return Decide(tx.Reader, tx.Group(i.Group), i, cause, tx.Now())
 }
 
 // Decider decides about instances of one group that have yet to be chosen, so it also waits for their answers.
@@ -56,11 +62,11 @@ func NewDecider(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, answer
 
 // Decide returns the verdict of the instance's strictest hold, and of the first one among equals.
 func (d Decider) Decide(i *autoscaling.Instance, cause Cause) Verdict {
-	strictest := Verdict{instance: i}
 	holds := holdsOf(d.r, d.g, i)
 	if holds == 0 {
-		return strictest
+		return Verdict{instance: i, mayGo: true}
 	}
+	strictest := Verdict{instance: i}
 	cause = d.narrow(i, cause)
 	var minded Hold
 	for column, action := range policy[cause] {
@@ -77,6 +83,7 @@ func (d Decider) Decide(i *autoscaling.Instance, cause Cause) Verdict {
 		}
 	}
 	strictest.holds = minded
+	strictest.mayGo = strictest.Action <= Finish
 	return strictest
 }
 

@@ -10,7 +10,7 @@ import (
 
 // IsForced reports whether a caller wants the instance gone regardless of its task.
 func IsForced(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
-	return i.IsForcedOut() || g.SkipHooks || drainOf(r, i, now) == force
+	return i.IsForcedOut() || g.SkipHooks || drainOf(r, r.Host(i.Provider, i.Host), now) == force
 }
 
 // MayFinish reports whether the instance gets only its stop signal at the end of its removal, whatever has caused that.

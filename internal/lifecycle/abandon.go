@@ -3,6 +3,7 @@ package lifecycle
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -23,7 +24,7 @@ func AbandonMachines(tx *fsm.Tx, group autoscaling.UID, why note.Note) {
 		if i := LiveInstance(tx, group, id); i != nil && id.IsJob() {
 			EndJob(tx, i, autoscaling.JobUnknown, why)
 		} else if i != nil {
-			BeginRemoval(tx, tx.Group(group), i, a, why)
+			BeginRemoval(tx, tx.Group(group), disruption.Confirm(tx, i, disruption.Cleanup), a, why)
 		}
 	}
 	PutActivity(tx, a)

@@ -6,6 +6,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/placement"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -37,7 +38,7 @@ func removeRestored(tx *fsm.Tx, group autoscaling.UID, ids []autoscaling.Instanc
 				Kind: autoscaling.Remove, Trigger: autoscaling.Trigger{Kind: autoscaling.TriggerSystem}, Cause: cause,
 			})
 		}
-		BeginRemoval(tx, tx.Group(group), i, a, cause)
+		BeginRemoval(tx, tx.Group(group), disruption.Confirm(tx, i, disruption.Cleanup), a, cause)
 	}
 	if a != nil {
 		PutActivity(tx, a)

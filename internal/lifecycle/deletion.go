@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -28,7 +29,7 @@ func StayingInstances(r fsm.Reader, group autoscaling.UID, most int) []autoscali
 func RemoveForDeletion(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, instances []autoscaling.InstanceID) {
 	for _, id := range instances {
 		if i := LiveInstance(tx, g.UID, id); i != nil {
-			BeginRemoval(tx, g, i, a, note.GroupIsDeleted())
+			BeginRemoval(tx, g, disruption.Confirm(tx, i, disruption.Deletion), a, note.GroupIsDeleted())
 		}
 	}
 	PutActivity(tx, a)

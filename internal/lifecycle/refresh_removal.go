@@ -24,7 +24,7 @@ func RemoveForRefresh(tx *fsm.Tx, g *autoscaling.Group, out []*autoscaling.Insta
 	}
 	opened := OpenActivity(tx, g, a)
 	for _, i := range out {
-		BeginRemoval(tx, g, i, opened, reason)
+		BeginRemoval(tx, g, disruption.Confirm(tx, i, disruption.Rollback), opened, reason)
 	}
 	PutActivity(tx, opened)
 	SettleActivity(tx, opened.ID)
@@ -33,7 +33,7 @@ func RemoveForRefresh(tx *fsm.Tx, g *autoscaling.Group, out []*autoscaling.Insta
 // withdrawBusy withdraws the instances that have a task, and returns the others. Below state level 6 they stay as they are.
 func withdrawBusy(tx *fsm.Tx, g *autoscaling.Group, all []*autoscaling.Instance, why note.Note) (idle []*autoscaling.Instance) {
 	for _, i := range all {
-		switch v := disruption.Decide(tx.Reader, g, i, disruption.Rollback, tx.Now()); {
+		switch v := disruption.Confirm(tx, i, disruption.Rollback); {
 		case v.MayGo():
 			idle = append(idle, i)
 		case v.Action == disruption.Standby:

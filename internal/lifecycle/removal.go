@@ -5,18 +5,20 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 )
 
-// BeginRemoval begins the removal of a live instance as part of activity a: an
+// BeginRemoval begins the removal of the verdict's live instance as part of activity a: an
 // INITIAL instance ends at once, any other one is drained, stopped and deleted. It
-// reports false, and does nothing, if the instance is leaving already.
+// reports false, and does nothing, if the instance may not go or is leaving already.
 //
 // It counts the instance in a.Removals, and in a.RemovalsDone if it ended at once. a
 // is the caller's own copy. The caller puts it when all removals have begun, and then
 // calls SettleActivity.
-func BeginRemoval(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, a *autoscaling.Activity, reason note.Note) bool {
-	if !IsStaying(i) {
+func BeginRemoval(tx *fsm.Tx, g *autoscaling.Group, v disruption.Verdict, a *autoscaling.Activity, reason note.Note) bool {
+	i := v.Instance()
+	if !v.MayGo() || !IsStaying(i) {
 		return false
 	}
 	c := *i

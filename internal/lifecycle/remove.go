@@ -186,7 +186,7 @@ func removeVictims(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, vi
 			continue // the state has changed since the victims were picked
 		}
 		c := *now
-		verdict := disruption.Decide(tx.Reader, g, &c, disruption.ScaleIn, tx.Now())
+		verdict := disruption.Confirm(tx, &c, disruption.ScaleIn)
 		if !verdict.MayGo() {
 			continue
 		}
@@ -201,7 +201,7 @@ func removeVictims(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, vi
 			addVictim(a, c.ID, victim.Why)
 		}
 		if why := note.RemovedBy(a.Kind, a.ID, victim.Why); verdict.Action == disruption.Finish || !reuse(tx, g, &c, a, why) {
-			BeginRemoval(tx, g, &c, a, why)
+			BeginRemoval(tx, g, verdict, a, why)
 		}
 		removed += c.Capacity()
 	}

@@ -82,7 +82,8 @@ func continueRemoval(tx *fsm.Tx, id autoscaling.ActivityID) {
 func removeOrReplace(tx *fsm.Tx, a *autoscaling.Activity, waiting []*autoscaling.Instance) (obstacle note.Note) {
 	gone := int32(0)
 	remove := func(i *autoscaling.Instance) {
-		if BeginRemoval(tx, tx.Group(a.Group), i, a, reasonForVictim(a, i.ID)) && i.State.Counted() {
+		v := disruption.Confirm(tx, i, disruption.Request)
+		if BeginRemoval(tx, tx.Group(a.Group), v, a, reasonForVictim(a, i.ID)) && i.State.Counted() {
 			gone += i.Capacity()
 		}
 		PutActivity(tx, a)

@@ -70,7 +70,7 @@ func removeReplaced(tx *fsm.Tx, i *autoscaling.Instance) {
 		return // the replaced instance has left by itself or is on standby
 	}
 	a := *running
-	switch v := disruption.Decide(tx.Reader, g, replaced, causeOfReplacement(tx, g, replaced, &a), tx.Now()); {
+	switch v := disruption.Confirm(tx, replaced, causeOfReplacement(tx, g, replaced, &a)); {
 	case Suspends(g, autoscaling.ProcessTerminate):
 		AddNote(&a, note.ReplacedStays(replaced.ID))
 	case v.ByProtection():
@@ -78,7 +78,7 @@ func removeReplaced(tx *fsm.Tx, i *autoscaling.Instance) {
 	case !v.MayGo():
 		AddNote(&a, note.ReplacedMayWork(replaced.ID))
 	default:
-		BeginRemoval(tx, g, replaced, &a, reasonForVictim(&a, replaced.ID))
+		BeginRemoval(tx, g, v, &a, reasonForVictim(&a, replaced.ID))
 	}
 	PutActivity(tx, &a)
 }

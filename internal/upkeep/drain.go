@@ -59,8 +59,8 @@ func (d drains) forces(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instan
 		return false
 	}
 	switch v := disruption.Decide(r, g, i, disruption.Drain, now); {
-	case h.Fenced && (h.Drain.Remove || h.Bought.Leaving):
-		return true // its machine is gone, and there may be no host left for a replacement
+	case disruption.IsGone(h):
+		return true // there may be no host left for a replacement
 	case h.Drain.ForReboot && !h.Bought.Leaving:
 		return i.State == autoscaling.InService && v.Action == disruption.Finish && StopsForReboot(r, g, h, now) != nil
 	case !h.Drain.Forces(now), !v.MayGo():
@@ -102,7 +102,7 @@ func forceOut(tx *fsm.Tx, group autoscaling.UID, ids []autoscaling.InstanceID) {
 	if n := slices.IndexFunc(out, runs); n >= 0 {
 		due.whyFirst = lifecycle.WhyForcedOutFirst(tx.Reader, g, out[n], tx.Now())
 	}
-	removeAndLaunch(tx, g, due, autoscaling.Activity{
+	removeAndLaunch(tx, g, due, w.kind, autoscaling.Activity{
 		Kind: autoscaling.Replace, Trigger: autoscaling.Trigger{Kind: autoscaling.TriggerSystem}, Cause: w.cause(out[0], len(out)),
 	}, w.reason)
 }

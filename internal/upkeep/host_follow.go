@@ -49,7 +49,8 @@ func followInstance(r fsm.Reader, g *autoscaling.Group, h autoscaling.Host, now 
 	case isAbandoned(r, &h) && lifecycle.IsStaying(i) && mayRemoveLost(r, g, i, now):
 		return func(tx *fsm.Tx) {
 			why := note.HostIsLost(h.ID)
-			removeHosts(tx, *tx.Group(g.UID), []*autoscaling.Host{&h}, why, func(*autoscaling.Host) note.Note { return why })
+			lost := []*autoscaling.Host{&h}
+			removeHosts(tx, *tx.Group(g.UID), lost, disruption.Health, why, func(*autoscaling.Host) note.Note { return why })
 		}
 	case !maps.Equal(h.Settings.Labels, g.HostGroup.Labels) || h.Settings.Reserved != g.HostGroup.Reserved:
 		h.Settings, h.UpdateTime = lifecycle.FutureHost(r, i).Settings, now

@@ -76,15 +76,18 @@ func recordVerdict(tx *fsm.Tx, h autoscaling.Host, v hostplan.Verdict) {
 }
 
 func giveBack(tx *fsm.Tx, g autoscaling.Group, hosts []*autoscaling.Host) {
-	removeHosts(tx, g, hosts, note.GivesHostsBack(len(hosts)), func(h *autoscaling.Host) note.Note {
+	removeHosts(tx, g, hosts, disruption.GiveBack, note.GivesHostsBack(len(hosts)), func(h *autoscaling.Host) note.Note {
 		return note.HostIsNeedless(cmp.Or(h.Bought.NeedlessSince, tx.Now()))
 	})
 }
 
-func removeHosts(tx *fsm.Tx, g autoscaling.Group, hosts []*autoscaling.Host, cause note.Note, why func(*autoscaling.Host) note.Note) {
-	a := lifecycle.OpenHostActivity(tx, &g, -len(hosts), cause)
+func removeHosts(tx *fsm.Tx, g autoscaling.Group, hosts []*autoscaling.Host, cause disruption.Cause, message note.Note,
+	why func(*autoscaling.Host) note.Note,
+) {
+	a := lifecycle.OpenHostActivity(tx, &g, -len(hosts), message)
 	for _, h := range hosts {
-		lifecycle.BeginRemoval(tx, &g, tx.Instance(g.UID, autoscaling.InstanceID(h.ID)), a, why(h))
+		v := disruption.Confirm(tx, tx.Instance(g.UID, autoscaling.InstanceID(h.ID)), cause)
+		lifecycle.BeginRemoval(tx, &g, v, a, why(h))
 	}
 	lifecycle.PutActivity(tx, a)
 	lifecycle.SettleActivity(tx, a.ID)

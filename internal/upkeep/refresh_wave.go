@@ -42,7 +42,7 @@ func planWave(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, old []*a
 // instance has left. The refresh records that capacity as Owed, and convergence launches it.
 func startWave(tx *fsm.Tx, g *autoscaling.Group, ids []autoscaling.InstanceID) {
 	old := slices.DeleteFunc(slices.Collect(named(tx.Reader, g.UID, ids)), func(i *autoscaling.Instance) bool {
-		isProtected := disruption.Decide(tx.Reader, g, i, disruption.Deploy, tx.Now()).ByProtection()
+		isProtected := disruption.Confirm(tx, i, disruption.Deploy).ByProtection()
 		isKept := isProtected && !g.Refresh.Is(autoscaling.RefreshCanary)
 		return i.State != autoscaling.InService || isKept
 	})
@@ -70,7 +70,7 @@ func promoteCanaries(tx *fsm.Tx, g *autoscaling.Group, canaries []autoscaling.In
 		tx.ChangeInstance(g.UID, id, func(i *autoscaling.Instance) bool {
 			victim := tx.Instance(g.UID, i.Replaces)
 			hasVictim := i.Canary && victim != nil && victim.State.Counted()
-			if hasVictim && disruption.Decide(tx.Reader, g, victim, disruption.Deploy, tx.Now()).MayGo() {
+			if hasVictim && disruption.Confirm(tx, victim, disruption.Deploy).MayGo() {
 				replaced = append(replaced, victim.ID)
 			}
 			i.Canary = false
@@ -98,7 +98,7 @@ func removeUnwanted(tx *fsm.Tx, g *autoscaling.Group, ids []autoscaling.Instance
 		})
 	}
 	still := slices.DeleteFunc(slices.Collect(named(tx.Reader, g.UID, ids)), func(i *autoscaling.Instance) bool {
-		v := disruption.Decide(tx.Reader, g, i, disruption.Rollback, tx.Now())
+		v := disruption.Confirm(tx, i, disruption.Rollback)
 		enteredService := i.Served && !i.Canary && i.WithdrawTime() == 0 && !isSurplusSuccessor(tx.Reader, g, v)
 		stays := enteredService && !isTakenBack(g, v)
 		return stays || !lifecycle.IsStaying(i)

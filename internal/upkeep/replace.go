@@ -72,7 +72,7 @@ func ReplaceUnhealthy(tx *fsm.Tx, group autoscaling.UID, victims []autoscaling.I
 	activity := autoscaling.Activity{Kind: autoscaling.Replace, Trigger: autoscaling.Trigger{Kind: autoscaling.TriggerHealthCheck}}
 	if len(due.removeFirst) > 0 {
 		activity.Cause = replaceCause(due.removeFirst)
-		removeAndLaunch(tx, g, due, activity, unhealthyReason)
+		removeAndLaunch(tx, g, due, disruption.Health, activity, unhealthyReason)
 		g = tx.Group(group)
 		due.launchFirst = lifecycle.PlanAgain(tx.Reader, g, tx.Now(), due.launchFirst)
 	}
@@ -96,7 +96,7 @@ func victimsOf(all []lifecycle.Replacement) []*autoscaling.Instance {
 
 // removeAndLaunch removes the instances that leave first and launches as much capacity as left, in one
 // activity that begins as given.
-func removeAndLaunch(tx *fsm.Tx, g *autoscaling.Group, due dueReplacements, a autoscaling.Activity,
+func removeAndLaunch(tx *fsm.Tx, g *autoscaling.Group, due dueReplacements, cause disruption.Cause, a autoscaling.Activity,
 	why func(*autoscaling.Instance) note.Note) {
 	capacity := tx.Counts(g.UID).Capacity
 	group := *g
@@ -105,7 +105,7 @@ func removeAndLaunch(tx *fsm.Tx, g *autoscaling.Group, due dueReplacements, a au
 	lifecycle.NoteLeaveFirst(g, &opened, due.whyFirst.Note())
 	gone := int32(0)
 	for _, i := range due.removeFirst {
-		if lifecycle.BeginRemoval(tx, &group, i, &opened, why(i)) {
+		if lifecycle.BeginRemoval(tx, &group, disruption.Confirm(tx, i, cause), &opened, why(i)) {
 			gone += i.Capacity()
 		}
 	}

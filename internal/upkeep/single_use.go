@@ -72,7 +72,7 @@ func removeDone(tx *fsm.Tx, g autoscaling.Group, done []*autoscaling.Instance) {
 		c := *i
 		c.Health = autoscaling.HealthHealthy // checks fail while a machine shuts down
 		c.ClearUnhealthy()
-		lifecycle.BeginRemoval(tx, &g, &c, a, note.TaskDone(i.HealthMessage()))
+		lifecycle.BeginRemoval(tx, &g, disruption.Confirm(tx, &c, disruption.Cleanup), a, note.TaskDone(i.HealthMessage()))
 	}
 	lifecycle.PutActivity(tx, a)
 

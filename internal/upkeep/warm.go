@@ -6,6 +6,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/placement"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -149,7 +150,7 @@ func removeWarm(tx *fsm.Tx, group autoscaling.UID, victims []placement.Choice) {
 	g := tx.Group(group)
 	a := lifecycle.OpenWarmActivity(tx, g, note.WarmRemoves(victims[0].ID, len(victims)-1, victims[0].Why))
 	for _, v := range victims {
-		lifecycle.BeginRemoval(tx, g, v.Instance, a, v.Why)
+		lifecycle.BeginRemoval(tx, g, disruption.Confirm(tx, v.Instance, disruption.Cleanup), a, v.Why)
 	}
 	lifecycle.PutActivity(tx, a)
 	lifecycle.SettleActivity(tx, a.ID)

@@ -81,7 +81,7 @@ func (w worn) replace(tx *fsm.Tx, g *autoscaling.Group, p *Maintenance) {
 			Cause: w.cause(p.launchFirst[0].Victim, n)}, p.launchFirst)
 	}
 	if n := len(p.removeFirst); n > 0 {
-		removeAndLaunch(tx, tx.Group(g.UID), p.dueReplacements,
+		removeAndLaunch(tx, tx.Group(g.UID), p.dueReplacements, w.kind,
 			autoscaling.Activity{Kind: kind, Trigger: system, Cause: w.cause(p.removeFirst[0], n)}, w.reason)
 	}
 }

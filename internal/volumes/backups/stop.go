@@ -7,6 +7,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -84,7 +85,7 @@ func (run Run) Stop(tx *fsm.Tx) error {
 			From: g.Desired, To: g.Desired, Cause: note.BackupStops(run.ID),
 		})
 		lifecycle.PutActivity(tx, a)
-		lifecycle.BeginRemoval(tx, &g, tx.Instance(g.UID, id), a, a.Cause)
+		lifecycle.BeginRemoval(tx, &g, disruption.Confirm(tx, tx.Instance(g.UID, id), disruption.Restore), a, a.Cause)
 		a.ToLaunch = max(0, g.Desired-lifecycle.StandingCapacity(tx.Reader, g.UID))
 		lifecycle.PutActivity(tx, a)
 		lifecycle.SettleActivity(tx, a.ID)

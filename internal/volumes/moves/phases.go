@@ -6,6 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -139,7 +140,8 @@ func (m *Move) stop(tx *fsm.Tx) {
 	for _, id := range m.Activities {
 		a := *tx.Activity(id)
 		for _, i := range slices.DeleteFunc(slices.Collect(tx.Instances(a.Group)), m.spares) {
-			lifecycle.BeginRemoval(tx, tx.Group(a.Group), tx.Instance(a.Group, i.ID), &a, a.Cause)
+			v := disruption.Confirm(tx, tx.Instance(a.Group, i.ID), disruption.Restore)
+			lifecycle.BeginRemoval(tx, tx.Group(a.Group), v, &a, a.Cause)
 		}
 		lifecycle.PutActivity(tx, &a)
 		lifecycle.EndInspections(tx, a.Group)
