@@ -75,8 +75,6 @@ func (d Decider) narrow(i *autoscaling.Instance, cause Cause) Cause {
 		return keptHealth
 	case (cause == Request || cause == Deletion) && IsForced(d.r, d.g, i, d.now):
 		return force
-	case cause == Drain && IsGone(d.r.Host(i.Provider, i.Host)):
-		return Cleanup
 	case cause == Drain:
 		return drainOf(d.r, d.r.Host(i.Provider, i.Host), d.now)
 	}
@@ -88,13 +86,19 @@ func IsGone(h *autoscaling.Host) bool {
 	return h != nil && h.Drain != nil && h.Fenced && (h.Drain.Remove || h.Bought.Leaving)
 }
 
-// drainOf returns Drain unless the host has a drain that is forced by now. h may be nil.
+// drainOf returns the kind of the host's drain. h may be nil.
 func drainOf(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) Cause {
-	if h == nil || h.Drain == nil || !h.Drain.Forces(now) {
+	isForced := h != nil && h.Drain != nil && h.Drain.Forces(now)
+	if !isForced && !IsGone(h) {
 		return Drain
 	}
-	if hosts := r.Group(h.Bought.Group); h.Bought.Leaving && hosts != nil && !hosts.SkipHooks {
-		return hostRemoval
+	hosts := r.Group(h.Bought.Group)
+	isByHostGroup := h.Bought.Leaving && hosts != nil && !hosts.SkipHooks
+	switch {
+	case isForced && !isByHostGroup:
+		return force
+	case IsGone(h):
+		return Cleanup
 	}
-	return force
+	return hostRemoval
 }

@@ -93,6 +93,8 @@ func (d Decider) apply(v Verdict) Verdict {
 		v.End = max(i.ProtectedUntil, i.SelfProtectedUntil, i.JobsUntil())
 	}
 	switch {
+	case v.cause == Drain && v.strictest&protections != 0:
+		v.End = autoscaling.Earliest(v.End, d.forceTime(v.instance))
 	case v.strictest == Busy && v.Action > Finish:
 		return d.awaitIdle(v)
 	case v.Action == Bounded:
@@ -101,6 +103,14 @@ func (d Decider) apply(v Verdict) Verdict {
 		v.Action = Wait
 	}
 	return v
+}
+
+// forceTime returns when the drain of the instance's host is forced, or Never.
+func (d Decider) forceTime(i *autoscaling.Instance) autoscaling.Time {
+	if h := d.r.Host(i.Provider, i.Host); h != nil && h.Drain != nil && h.Drain.Force {
+		return h.Drain.Deadline
+	}
+	return autoscaling.Never
 }
 
 // bound gives the wait its end, and lets the instance go after that.

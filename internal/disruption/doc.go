@@ -5,5 +5,5 @@
 // instances go, and which of those that may, is left to the callers.
 //
 // A busy answer is read only for a cause that waits for it, since reading one makes the leader ask. Deciding allocates
-// nothing. The package is pure.
+// nothing, unless it has to find a host. The package is pure.
 package disruption

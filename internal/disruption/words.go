@@ -38,3 +38,18 @@ func (v Verdict) Job(r fsm.Reader) autoscaling.InstanceID {
 	}
 	return ""
 }
+
+// Remedy returns what a person can do about an instance that stays, and the arguments of asctl for it.
+func (v Verdict) Remedy(r fsm.Reader) (advice, command string) {
+	group := r.Group(v.instance.Group).ID + "/"
+	remove := "instance remove " + group + string(v.instance.ID)
+	switch job := v.Job(r); {
+	case v.strictest == Protection:
+		return "end its protection", "instance unprotect " + group + string(v.instance.ID)
+	case job != "":
+		return "let its job end, or end that with `job cancel`", "job get " + group + string(job)
+	case v.strictest == Busy:
+		return "wait, or remove it, after which it may still finish its task", remove
+	}
+	return "let its task end, or remove it", remove
+}

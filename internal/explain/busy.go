@@ -115,18 +115,12 @@ func (f *finder) busySurplus(g *autoscaling.Group) {
 	if n < 0 {
 		return
 	}
-	for i := range f.Instances(g.UID) {
-		if i.State != autoscaling.InService || i.Protected {
-			continue
-		}
+	if v, isHeld := f.heldSurplus(g, false); isHeld {
 		f.addStall(g, stall{
 			kind: KindScaleInHeld, since: g.BusySurplusSince, why: g.Conditions[n].Message,
-			problem: fmt.Sprintf("group %s stays above its desired capacity of %d", g.ID, g.Desired),
-			fallback: remedy{
-				"wait, or remove an instance, which may still finish its task", asctl(g.Namespace, "instance remove", g.ID+"/"+string(i.ID)),
-			},
+			problem:  fmt.Sprintf("group %s stays above its desired capacity of %d", g.ID, g.Desired),
+			fallback: remedyForHold(f.Reader, v),
 		})
-		return
 	}
 }
 

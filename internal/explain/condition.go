@@ -3,7 +3,6 @@ package explain
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/upkeep"
 )
@@ -21,7 +20,7 @@ type conditionWords struct {
 func wordsOfCondition(r fsm.Reader, g *autoscaling.Group, c autoscaling.Condition) conditionWords {
 	switch c.Type {
 	case autoscaling.ConditionAboveDesired:
-		return wordsAboveDesired(r, g, c.Reason)
+		return wordsAboveDesired(c.Reason)
 	case autoscaling.ConditionBelowDesired:
 		return wordsBelowDesired(c.Reason)
 	case autoscaling.ConditionDegraded:
@@ -142,20 +141,7 @@ func wordsBelowDesired(reason string) conditionWords {
 	return conditionWords{Warning, "launches continue after a pause, which grows with each failure", "activity list GROUP"}
 }
 
-func unprotectCommand(r fsm.Reader, g *autoscaling.Group) string {
-	for i := range r.Instances(g.UID) {
-		if !i.Protected || i.State != autoscaling.InService {
-			continue
-		}
-		if j := disruption.JobIn(r, i); j != nil {
-			return "job get GROUP/" + string(j.ID)
-		}
-		return "instance unprotect GROUP/" + string(i.ID)
-	}
-	return "instance list GROUP"
-}
-
-func wordsAboveDesired(r fsm.Reader, g *autoscaling.Group, reason string) conditionWords {
+func wordsAboveDesired(reason string) conditionWords {
 	switch reason {
 	case upkeep.ReasonBusy:
 		return conditionWords{Notice, "the surplus instances are removed as soon as they are idle", "instance list GROUP"}
@@ -168,5 +154,5 @@ func wordsAboveDesired(r fsm.Reader, g *autoscaling.Group, reason string) condit
 			Notice, "they leave when they finish, when a load rule's metric has been 0 for its idleAfter, or at maxInstanceLifetime", "",
 		}
 	}
-	return conditionWords{Warning, "the surplus instances are removed as soon as their protection ends", unprotectCommand(r, g)}
+	return conditionWords{Warning, "the surplus instances are removed as soon as their protection ends", "instance list GROUP"}
 }

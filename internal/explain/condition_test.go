@@ -95,12 +95,16 @@ func TestWordsFollowTheReason(t *testing.T) {
 		{autoscaling.ConditionBelowDesired, "UNHEALTHY_LOOP", Warning, "instance logs GROUP --tail 20"},
 		{autoscaling.ConditionBelowDesired, "BACK_OFF", Warning, "activity list GROUP"},
 		{autoscaling.ConditionAboveDesired, "TERMINATE_SUSPENDED", Error, "group resume-processes GROUP TERMINATE"},
-		{autoscaling.ConditionAboveDesired, "PROTECTED", Warning, "instance unprotect GROUP/i-00000000000000001"},
 	} {
 		w := wordsOfCondition(st.reader(), g, autoscaling.Condition{Type: c.condition, Reason: c.reason})
 		if w.severity != c.severity || w.command != c.command || w.next == "" {
 			t.Errorf("%s, %s: %+v", c.condition, c.reason, w)
 		}
+	}
+	f := &finder{Reader: st.reader()}
+	found := f.condition(g, autoscaling.Condition{Type: autoscaling.ConditionAboveDesired, Reason: "PROTECTED"})
+	if found.Severity != Warning || found.Command != "asctl instance unprotect web/i-00000000000000001" {
+		t.Errorf("a protected surplus: %+v", found)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -117,7 +118,7 @@ func (t *explainer) versionDoubts() []Doubt {
 		d.Reason = fmt.Sprintf("instance %s runs %s, not %s",
 			i.ID, lifecycle.RefOf(t.Reader, v), lifecycle.RefOf(t.Reader, named))
 		var causes []string
-		if i.Protected {
+		if disruption.Decide(t.Reader, g, i, disruption.Deploy, t.now).ByProtection() {
 			causes = append(causes, "it is protected")
 			d.Command = asctl(g.Namespace, "instance", "unprotect", g.ID+"/"+string(i.ID)) + " && " + d.Command
 		}

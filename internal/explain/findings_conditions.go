@@ -32,6 +32,12 @@ func (f *finder) condition(g *autoscaling.Group, c autoscaling.Condition) Findin
 		found.Command = asctl(g.Namespace, strings.ReplaceAll(w.command, "GROUP", g.ID))
 	}
 	switch c.Type {
+	case autoscaling.ConditionAboveDesired:
+		if v, isHeld := f.heldSurplus(g, true); isHeld && c.Reason == "PROTECTED" {
+			way := remedyForHold(f.Reader, v)
+			found.Advice = fmt.Sprintf("instance %s stays: %s", v.Instance().ID, way.advice)
+			found.Command = way.command
+		}
 	case autoscaling.ConditionBelowDesired, autoscaling.ConditionNoCapacity:
 		f.adviseOnShortage(&found, g, c.Message)
 	case autoscaling.ConditionLaunchSuspended:

@@ -91,7 +91,8 @@ func (f *finder) instance(t *explainer, i *autoscaling.Instance, keptBy *lifecyc
 		add(Finding{
 			Kind: KindUnhealthyKept, Severity: Warning, Resource: name(),
 			Problem: withReason(fmt.Sprintf("instance %s is unhealthy", i.ID), i.UnhealthyReason().String()),
-			Cause:   describeStay(keptBy), Next: "the instance stays until that changes or its checks pass", Since: i.UnhealthySince(),
+			Cause:   describeStay(keptBy, whyKept(f.Reader, i, keptBy, f.now)),
+			Next:    "the instance stays until that changes or its checks pass", Since: i.UnhealthySince(),
 			Command: f.replaceCommand(g, i, keptBy),
 		})
 	}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
@@ -34,10 +33,10 @@ func DrainBlockers(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) (blo
 		why := cmp.Or(hookBlocker(g, i), taskBlocker(g, i))
 		// Any other leaves, or it is replaced when it serves.
 		if (i.State == autoscaling.Standby || i.State == autoscaling.InService) && !leaving[i.ID] {
-			why = cmp.Or(instanceBlocker(h, hold, now), groupBlocker(kept[i.ID]))
+			why = cmp.Or(instanceBlocker(r, h, hold, now), groupBlocker(kept[i.ID]))
 		}
 		if why == "" && hold.By(disruption.SingleUse) {
-			why = note.MayHaveTask().String()
+			why = describeHold(r, hold)
 		}
 		if home := lifecycle.VolumeHolding(r, g, i); home != nil && i.Counted() {
 			why = describeHolding(r, g, home)
@@ -105,7 +104,7 @@ func taskBlocker(g *autoscaling.Group, i *autoscaling.Instance) string {
 }
 
 // instanceBlocker returns why the instance stays whatever its group does.
-func instanceBlocker(h *autoscaling.Host, hold disruption.Verdict, now autoscaling.Time) string {
+func instanceBlocker(r fsm.Reader, h *autoscaling.Host, hold disruption.Verdict, now autoscaling.Time) string {
 	switch i := hold.Instance(); {
 	case h.Drain.Forces(now):
 		return ""
@@ -113,14 +112,8 @@ func instanceBlocker(h *autoscaling.Host, hold disruption.Verdict, now autoscali
 		return "it is on standby, and is removed at " + formatTime(h.Drain.Deadline)
 	case i.State == autoscaling.Standby:
 		return "it is on standby; put it back into service, or remove it"
-	case hold.ByProtection() && h.Drain.Force:
-		return "it is protected until " + formatTime(autoscaling.Earliest(hold.End, h.Drain.Deadline))
-	case hold.ByProtection() && hold.End != autoscaling.Never:
-		return "it is protected until " + formatTime(hold.End)
-	case hold.ByProtection():
-		return "it is protected"
 	}
-	return ""
+	return describeHold(r, hold)
 }
 
 // groupBlocker words the obstacle of an instance on a drained host; "": there is none, or it only waits for its turn.

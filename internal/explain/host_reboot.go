@@ -102,7 +102,7 @@ func (d *RebootDrain) addInstances(
 				d.waits("Instance %s/%s cannot move, and %s.", g.ID, i.ID, hookBlocker(g, i))
 			}
 		} else if v := decider.Decide(i, disruption.Drain); v.End > now {
-			d.waits("Instance %s/%s is protected until %s.", g.ID, i.ID, formatTime(v.End))
+			d.waits("Instance %s/%s has not left yet: %s.", g.ID, i.ID, describeHold(r, v))
 		} else if delay := cmp.Or(hookBlocker(g, i), taskBlocker(g, i), groupBlocker(kept[i.ID])); delay != "" {
 			d.waits("Instance %s/%s has not left yet: %s.", g.ID, i.ID, delay)
 		} else {

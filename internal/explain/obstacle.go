@@ -30,7 +30,7 @@ func (t *explainer) obstacles() {
 		told |= o.Kind
 		if !t.hasSaid(o) {
 			i := t.Instance(t.group.UID, id)
-			text := fmt.Sprintf("instance %s %s, and is not replaced yet: %s", id, t.whyDue(i), o.Why)
+			text := fmt.Sprintf("instance %s %s, and is not replaced yet: %s", id, t.whyDue(i), whyKept(t.Reader, i, o, t.now))
 			t.add(topicOf(o), text, 0, t.instanceLink(id))
 		}
 	}
@@ -103,17 +103,17 @@ func (t *explainer) replacement(i *autoscaling.Instance) {
 	o := t.keptBy(i)
 	switch {
 	case o != nil:
-		t.add(topicOf(o), describeStay(o), 0)
+		t.add(topicOf(o), describeStay(o, whyKept(t.Reader, i, o, t.now)), 0)
 	case i.State == autoscaling.InService && i.Health == autoscaling.HealthUnhealthy:
 		t.add(Next, "the service is about to replace it", 0)
 	}
 }
 
-func describeStay(o *lifecycle.Obstacle) string {
+func describeStay(o *lifecycle.Obstacle, why string) string {
 	if topicOf(o) == Next {
-		return "it is not replaced yet: " + o.Why.String()
+		return "it is not replaced yet: " + why
 	}
-	return "it is not replaced: " + o.Why.String()
+	return "it is not replaced: " + why
 }
 
 // takesItsTurn reports whether the obstacle is only the pace of replacements that work.

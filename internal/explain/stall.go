@@ -9,6 +9,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/lifecycle"
 )
 
@@ -83,17 +84,6 @@ func remedyForOrder(g *autoscaling.Group, why note.Note) remedy {
 	if p := firstValue(why, note.ProcessHeld("", ""), note.TheProcessIsSuspended("")); p != "" {
 		return remedy{command: asctl(g.Namespace, "group resume-processes", g.ID, p)}
 	}
-	if values, _ := why.Find(note.RefreshWaitsForProtection("")); len(values) > 1 && values[1] != "" {
-		job := g.ID + "/" + values[1].String()
-		advice := fmt.Sprintf("let the job end, or cancel it with `%s`", asctl(g.Namespace, "job cancel", job))
-		return remedy{advice, asctl(g.Namespace, "job get", job)}
-	}
-	if id := firstValue(why, note.RefreshWaitsForProtection("")); id != "" {
-		advice := fmt.Sprintf("let the instance end its work, or remove it; "+
-			"`%s` helps unless it protects itself again, and `%s` ends the refresh",
-			asctl(g.Namespace, "instance unprotect", g.ID+"/"+id), asctl(g.Namespace, "group cancel-refresh", g.ID))
-		return remedy{advice, asctl(g.Namespace, "instance remove", g.ID+"/"+id)}
-	}
 	switch {
 	case mentions(why, note.GroupPaused("")):
 		return remedy{command: asctl(g.Namespace, "group resume", g.ID)}
@@ -114,8 +104,15 @@ func quotaCommand(g *autoscaling.Group) string {
 	return asctl("default", "namespace update", g.Namespace, "--quota", "instances=N")
 }
 
-// remedyForWait returns what ends the wait for an instance that starts or leaves, if that is the cause.
+// remedyForWait returns what ends the wait for an instance that starts, leaves or is held, if that is the cause.
 func (f *finder) remedyForWait(g *autoscaling.Group, why note.Note) remedy {
+	if i := f.Instance(g.UID, autoscaling.InstanceID(firstValue(why, note.RefreshWaitsForProtection("")))); i != nil {
+		r := remedyForHold(f.Reader, disruption.Decide(f.Reader, g, i, disruption.Deploy, f.now))
+		if r.command != "" {
+			r.advice += "; `" + asctl(g.Namespace, "group cancel-refresh", g.ID) + "` ends the refresh"
+			return r
+		}
+	}
 	id := firstValue(why, note.InstanceStarts("", ""), note.RefreshWaitsForLaunch("", ""))
 	if i := f.Instance(g.UID, autoscaling.InstanceID(id)); i != nil {
 		return cmp.Or(remedyForHook(g, i), remedy{

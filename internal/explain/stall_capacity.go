@@ -8,6 +8,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/upkeep"
 )
@@ -153,11 +154,14 @@ func (f *finder) withdrawn(g *autoscaling.Group) {
 		if i.WithdrawTime() == autoscaling.Never || !lifecycle.IsStaying(i) {
 			continue
 		}
+		v := disruption.Decide(f.Reader, g, i, disruption.Rollback, f.now)
+		if v.MayGo() {
+			continue
+		}
 		f.addStall(g, stall{
 			kind: KindRefreshHeld, resource: autoscaling.InstanceResource(g.Namespace, g.ID, i.ID),
 			problem: fmt.Sprintf("instance %s still runs a version that was withdrawn", i.ID),
-			since:   i.WithdrawTime(), why: note.ProtectsItsTask(), isSurprising: true,
-			fallback: remedy{"let it end its task, or remove it", asctl(g.Namespace, "instance remove", g.ID+"/"+string(i.ID))},
+			since:   i.WithdrawTime(), why: v.Why(), isSurprising: true, fallback: remedyForHold(f.Reader, v),
 		})
 	}
 }

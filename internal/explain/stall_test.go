@@ -111,7 +111,7 @@ func TestAHeldRuleIsTold(t *testing.T) {
 
 func TestARefreshThatDoesNotAdvanceIsTold(t *testing.T) {
 	for progress, want := range map[note.Note][]string{
-		note.RefreshWaitsForProtection("i-1"):                      {"WARNING REFRESH_HELD", "remove web/i-1", "unprotect", "cancel-refresh"},
+		note.RefreshWaitsForProtection(script.Long("i1")):          {"WARNING REFRESH_HELD", "remove web/" + script.Long("i1"), "cancel-refresh"},
 		note.TheProcessIsSuspended("REFRESH"):                      {"WARNING REFRESH_HELD", "resume-processes web REFRESH"},
 		note.RefreshWaitsForRoom(note.RefreshLacksSurge(100, 100)): {"WARNING REFRESH_HELD", "--max 11"},
 		note.RefreshWaitsForClients():                              nil,
@@ -123,11 +123,19 @@ func TestARefreshThatDoesNotAdvanceIsTold(t *testing.T) {
 			g.Refresh = new(*g.Refresh)
 			g.Refresh.Progress = progress
 			tx.PutGroup(&g)
+			protectForTask(tx, g.UID, "i1")
 		})
 		wantFinding(t, s, nil)
 		s.Advance(stallPatience)
 		wantFinding(t, s, nil, want...)
 	}
+}
+
+func protectForTask(tx *fsm.Tx, group autoscaling.UID, id string) {
+	tx.ChangeInstance(group, autoscaling.InstanceID(script.Long(id)), func(i *autoscaling.Instance) bool {
+		i.ProtectSelf(tx.Now().Add(time.Hour))
+		return true
+	})
 }
 
 func deployImage(s *script.Story, image string) {

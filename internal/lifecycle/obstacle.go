@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -15,6 +16,7 @@ type Obstacle struct {
 	Why      note.Note
 	Wake     autoscaling.Time       // when to check again; 0: when the group changes
 	Instance autoscaling.InstanceID // that it is about, if any
+	Cause    disruption.Cause       // that a hold keeps back, with ByProtection
 }
 
 // ObstacleKind is a kind of obstacle, or a set of them.

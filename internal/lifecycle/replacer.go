@@ -142,7 +142,7 @@ func (p *Replacer) UnderWay(i *autoscaling.Instance) *Obstacle {
 // HeldBy returns the obstacle of an instance that may not go. Instances with the same reason share one.
 func (p *Replacer) HeldBy(v disruption.Verdict) *Obstacle {
 	if p.held.Note() != v.Why() {
-		p.held = &Obstacle{Kind: ByProtection, Why: v.Why()}
+		p.held = &Obstacle{Kind: ByProtection, Why: v.Why(), Cause: p.cause}
 	}
 	return p.held
 }
