@@ -1,0 +1,254 @@
+package disruption_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/control/controltest"
+	"github.com/asctl/as/internal/disruption"
+	"github.com/asctl/as/internal/fsm"
+)
+
+const now = controltest.Start
+
+// scene is an instance in service on a host, whose check answers busy if its group has one.
+type scene struct {
+	level  int32
+	g      autoscaling.Group
+	i      autoscaling.Instance
+	h      autoscaling.Host
+	answer autoscaling.BusyAnswer
+	asked  int
+}
+
+type change func(*scene)
+
+func newScene(changes ...change) *scene {
+	s := &scene{level: fsm.StateLevel}
+	s.g.UID = "workers"
+	s.g.ID = "workers"
+	s.g.MaxInstanceLifetime = 6 * time.Hour
+	s.h = autoscaling.Host{Provider: "docker", ID: "h1", Drain: &autoscaling.HostDrain{StartTime: now}}
+	s.i = autoscaling.Instance{
+		InstanceSpec: &autoscaling.InstanceSpec{Group: s.g.UID, Provider: "docker"}, ID: "i-1", Host: "h1",
+		State: autoscaling.InService, Served: true, MachineRunning: true, CreateTime: now,
+	}
+	s.answer = autoscaling.BusyAnswer{State: autoscaling.Busy, Time: now, Since: now}
+	for _, c := range changes {
+		c(s)
+	}
+	return s
+}
+
+func (s *scene) answers(*autoscaling.Instance) autoscaling.BusyAnswer {
+	s.asked++
+	return s.answer
+}
+
+// read calls f with a state that has the scene's records. Nothing is committed, so they need not be complete.
+func (s *scene) read(t *testing.T, f func(fsm.Reader)) {
+	t.Helper()
+	w := controltest.NewAtLevel(s.level)
+	err := w.Machine.Begin(1, now, w.IDs()).Run(func(tx *fsm.Tx) error {
+		tx.PutGroup(&s.g)
+		tx.PutHost(&s.h)
+		f(tx.Reader)
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func (s *scene) decide(t *testing.T, cause disruption.Cause, after time.Duration) (v disruption.Verdict) {
+	t.Helper()
+	s.read(t, func(r fsm.Reader) { v = disruption.NewDecider(r, &s.g, now.Add(after), s.answers).Decide(&s.i, cause) })
+	return v
+}
+
+func protection(s *scene) { s.i.Protect(autoscaling.Never) }
+func job(s *scene)        { s.i.ProtectForJobs(now.Add(time.Minute)) }
+func task(s *scene)       { s.i.ProtectSelf(now.Add(time.Minute)) }
+func singleUse(s *scene)  { s.g.SingleUse = true }
+func busy(s *scene)       { s.g.BusyCheck = &autoscaling.BusyCheck{Metric: "busy", MaxBusyTime: time.Hour} }
+
+func staleTask(s *scene) {
+	task(s)
+	s.i.Stopped = true
+}
+
+func unchanged(*scene)    {}
+func canary(s *scene)     { s.i.Canary = true }
+func keeps(s *scene)      { s.g.KeepProtectedUnhealthy = true }
+func forcedOut(s *scene)  { s.i.ChangeTrouble(func(t *autoscaling.Trouble) { t.ForcedOut = true }) }
+func skipsHooks(s *scene) { s.g.SkipHooks = true }
+
+func forcedDrain(s *scene) {
+	s.h.Drain.Force = true
+	s.h.Drain.Deadline = now
+}
+
+func removedHost(s *scene) {
+	forcedDrain(s)
+	s.h.Bought.Group = s.g.UID
+	s.h.Bought.Leaving = true
+}
+
+func goneHost(s *scene) {
+	s.h.Fenced = true
+	s.h.Drain.Remove = true
+}
+
+var (
+	holds   = []change{protection, job, task, staleTask, singleUse, busy}
+	actions = []string{"go", "finish", "standby", "bounded", "wait", "skip"}
+)
+
+func TestEachCellOfTheTable(t *testing.T) {
+	rows := []struct {
+		name  string
+		cause disruption.Cause
+		scene change
+		want  string // for each of the holds
+	}{
+		{"scale-in", disruption.ScaleIn, unchanged, "skip wait wait wait wait bounded"},
+		{"scale-in of a canary", disruption.ScaleIn, canary, "go wait wait go wait bounded"},
+		{"warm-up", disruption.Warmup, unchanged, "skip skip skip skip go finish"},
+		{"sleep", disruption.Sleep, unchanged, "wait wait wait wait go finish"},
+		{"rebalance", disruption.Rebalance, unchanged, "skip skip skip skip skip wait"},
+		{"deploy", disruption.Deploy, unchanged, "skip wait wait wait skip finish"},
+		{"rollback", disruption.Rollback, unchanged, "go standby standby go standby finish"},
+		{"age", disruption.Age, unchanged, "go wait wait go go finish"},
+		{"health", disruption.Health, unchanged, "go go go go go finish"},
+		{"health with keepProtectedUnhealthy", disruption.Health, keeps, "wait wait wait wait go finish"},
+		{"optional repair", disruption.OptionalRepair, unchanged, "go wait wait go go finish"},
+		{"drain", disruption.Drain, unchanged, "skip wait wait wait wait finish"},
+		{"reboot", disruption.Reboot, unchanged, "go bounded bounded go bounded bounded"},
+		{"give back", disruption.GiveBack, unchanged, "wait wait wait wait wait wait"},
+		{"drain that a host group forces", disruption.Drain, removedHost, "go go go go bounded finish"},
+		{"stop of a writer", disruption.WriterStop, unchanged, "skip go skip skip wait wait"},
+		{"restore", disruption.Restore, unchanged, "go go go go go finish"},
+		{"relocation", disruption.Relocation, unchanged, "go go go go wait wait"},
+		{"unconfirmed start", disruption.UnconfirmedStart, unchanged, "go wait wait go bounded finish"},
+		{"unseen start", disruption.UnseenStart, unchanged, "wait wait wait wait bounded finish"},
+		{"request", disruption.Request, unchanged, "go go go go go finish"},
+		{"deletion", disruption.Deletion, unchanged, "go go go go go finish"},
+		{"end of a node", disruption.NodeEnd, unchanged, "go wait wait go wait finish"},
+		{"cleanup", disruption.Cleanup, unchanged, "go go go go go finish"},
+		{"drain of a host that is gone", disruption.Drain, goneHost, "go go go go go finish"},
+		{"forced drain", disruption.Drain, forcedDrain, "go go go go go go"},
+		{"forced request", disruption.Request, forcedOut, "go go go go go go"},
+		{"deletion without hooks", disruption.Deletion, skipsHooks, "go go go go go go"},
+	}
+	for _, row := range rows {
+		var got []string
+		for _, hold := range holds {
+			v := newScene(row.scene, hold).decide(t, row.cause, 0)
+			got = append(got, actions[v.Action])
+			if mayGo := v.Action <= disruption.Finish; v.MayGo() != mayGo || (v.Why() == "") != mayGo {
+				t.Errorf("%s: %s, but MayGo is %v and the reason %q", row.name, actions[v.Action], v.MayGo(), v.Why())
+			}
+		}
+		if strings.Join(got, " ") != row.want {
+			t.Errorf("%s: got %v, want %s", row.name, got, row.want)
+		}
+		if v := newScene(row.scene).decide(t, row.cause, 0); v.Action != disruption.Go || !v.MayGo() {
+			t.Errorf("%s: an instance without a hold gets %s", row.name, actions[v.Action])
+		}
+	}
+}
+
+func TestVerdictsOverTimeAndOfSeveralHolds(t *testing.T) {
+	idle := func(s *scene) { s.answer.State = autoscaling.Idle }
+	surplus := func(s *scene) { s.g.BusySurplusSince = now }
+	initial := func(s *scene) { s.i.State = autoscaling.Initial }
+	level5 := func(s *scene) { s.level = 5 }
+	failing := func(s *scene) {
+		s.answer.State = autoscaling.BusyUnknown
+		s.answer.Since = now.Add(-disruption.BusyFailureLimit)
+	}
+	forcedSoon := func(s *scene) {
+		forcedDrain(s)
+		s.h.Drain.Deadline = now.Add(time.Second)
+	}
+	for _, c := range []struct {
+		name  string
+		cause disruption.Cause
+		scene []change
+		after time.Duration
+		want  string
+		end   time.Duration // 0: none
+	}{
+		{"the strictest hold wins", disruption.Deploy, []change{protection, task, busy}, 0, "skip", 0},
+		{"a hold that the cause ignores hides no other", disruption.Age, []change{protection, task}, 0, "wait", time.Minute},
+		{"an idle instance goes", disruption.ScaleIn, []change{busy, idle}, 0, "go", 0},
+		{"an idle answer grows old", disruption.ScaleIn, []change{busy, idle}, time.Minute, "bounded", 0},
+		{"a scale-in waits for maxBusyTime", disruption.ScaleIn, []change{busy, surplus}, time.Minute, "bounded", time.Hour},
+		{"and no longer", disruption.ScaleIn, []change{busy, surplus}, time.Hour, "finish", time.Hour},
+		{"nor for a check that keeps failing", disruption.ScaleIn, []change{busy, failing}, 0, "finish", 0},
+		{"nothing holds a launch without a machine", disruption.ScaleIn, []change{protection, initial}, 0, "go", 0},
+		{"a reboot waits for maxBusyTime", disruption.Reboot, []change{busy}, 0, "bounded", time.Hour},
+		{"a reboot ends its wait", disruption.Reboot, []change{busy}, time.Hour, "go", 0},
+		{"a reboot still waits for the other hold", disruption.Reboot, []change{busy, task}, time.Hour, "bounded", 48 * time.Hour},
+		{"a removed host waits for the lifetime", disruption.Drain, []change{removedHost, singleUse}, 0, "bounded", 6 * time.Hour},
+		{"and no longer", disruption.Drain, []change{removedHost, singleUse}, 6 * time.Hour, "go", 0},
+		{"a forced drain ends a protection", disruption.Drain, []change{protection, forcedSoon}, 0, "skip", time.Second},
+		{"level 5 has no standby for tasks", disruption.Rollback, []change{task, level5}, 0, "wait", time.Minute},
+	} {
+		v := newScene(c.scene...).decide(t, c.cause, c.after)
+		end := autoscaling.Never
+		if c.end != 0 {
+			end = now.Add(c.end)
+		}
+		if actions[v.Action] != c.want || v.End != end {
+			t.Errorf("%s: got %s until %v, want %s until %v", c.name, actions[v.Action], v.End, c.want, end)
+		}
+	}
+}
+
+func TestAnAnswerIsReadOnlyByACauseThatWaitsForIt(t *testing.T) {
+	s := newScene(busy)
+	s.decide(t, disruption.Deploy, 0)
+	if s.asked != 0 {
+		t.Errorf("a deploy has read %d answers", s.asked)
+	}
+	s.decide(t, disruption.ScaleIn, 0)
+	if s.asked != 1 {
+		t.Errorf("a scale-in has read %d answers", s.asked)
+	}
+}
+
+func TestAChosenInstanceMayFinish(t *testing.T) {
+	s := newScene(busy)
+	s.read(t, func(r fsm.Reader) {
+		if v := disruption.Decide(r, &s.g, &s.i, disruption.ScaleIn, now); v.Action != disruption.Finish {
+			t.Errorf("got %s", actions[v.Action])
+		}
+	})
+}
+
+func TestNoCallerCanMakeAVerdictThatLetsAnInstanceGo(t *testing.T) {
+	changed := newScene(task).decide(t, disruption.ScaleIn, 0)
+	changed.Action = disruption.Go
+	if changed.MayGo() || (disruption.Verdict{}).MayGo() {
+		t.Error("the instance may go")
+	}
+}
+
+func TestDecidingAllocatesNothing(t *testing.T) {
+	for n, hold := range holds {
+		s := newScene(hold)
+		s.read(t, func(r fsm.Reader) {
+			d := disruption.NewDecider(r, &s.g, now, s.answers)
+			allocations := testing.AllocsPerRun(10, func() {
+				d.Decide(&s.i, disruption.ScaleIn)
+				d.Decide(&s.i, disruption.Deploy).Why()
+			})
+			if allocations > 0 {
+				t.Errorf("hold %d: %v allocations", n, allocations)
+			}
+		})
+	}
+}

@@ -1,0 +1,103 @@
+package internal_test
+
+import (
+	"go/ast"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// holdSelectors are the fields, methods, functions and constants that tell what holds an instance.
+var holdSelectors = []string{
+	"Protected", "ProtectedUntil", "SelfProtectedUntil", "OnlySelfProtected", "JobsUntil", "IsProtectedByOthers",
+	"HasProtectedTask", "ProtectionEnd", "NextProtectionExpiry",
+	"disruption.MayHaveTask", "disruption.MayBeBusy", "disruption.OutlastsForce", "disruption.JobIn",
+	"autoscaling.Busy", "autoscaling.Idle", "autoscaling.BusyUnknown",
+}
+
+// holdReaders are the files and functions beside package disruption that use them. None decides whether a removal begins.
+var holdReaders = map[string][]string{
+	"they set, store or end a protection": {
+		"autoscaling/instance_protection.go", "autoscaling/instance_trouble.go JobsUntil", "control/instance_protection.go",
+		"upkeep/protection.go", "upkeep/adapt_record.go", "upkeep/downtime.go", "fsm/warm.go",
+		"lifecycle/job_in_instance.go", "lifecycle/adoption.go", "lifecycle/launcher.go", "lifecycle/warm_out.go",
+	},
+	"they run the busy check, or delay the parking of a machine by it": {
+		"scheduler/busy.go record", "scheduler/busy_forms.go ask", "scheduler/finishing.go checkStillIdle",
+	},
+	"they record a start or a stop, so that an instance that leaves anyway may finish": {
+		"lifecycle/backup_stop.go AbandonBackupStop", "lifecycle/unanswered_start.go presumeStart",
+		"lifecycle/finishing.go LeavesUnstarted", "lifecycle/finishing.go yieldToSuccessor",
+		"lifecycle/finishing.go HasTasksToFinish",
+	},
+	"they count capacity, or judge a version or a change of the group": {
+		"lifecycle/comeback.go staysForOthers", "plan/demand_size.go", "upkeep/host_demand.go leavesSoon",
+		"upkeep/refresh_busy.go", "control/busy_check.go", "control/single_use.go hidesTasks",
+	},
+	"they show the state": {
+		"rpc/v1/instance_convert.go", "rpc/v1/list_fields.go", "lifecycle/busy_victims.go pick",
+		"explain/busy.go describeBusy", "explain/busy.go failingBusyCheck", "explain/state.go", "explain/single_use.go",
+		"explain/findings_service.go", "explain/host_reboot.go RebootDrainOf", "control/controltest/story/story.go",
+	},
+}
+
+func TestOnlyDisruptionDecidesByWhatHoldsAnInstance(t *testing.T) {
+	isUsed := map[string]bool{}
+	for _, readers := range holdReaders {
+		for _, reader := range readers {
+			isUsed[reader] = false
+		}
+	}
+	for _, f := range sources(t) {
+		file, isInternal := strings.CutPrefix(f.name, "internal/")
+		hasOnlyMessages := within(f.pkg, "internal/rpc/dialects")
+		if !isInternal || hasOnlyMessages || f.pkg == "internal/disruption" {
+			continue
+		}
+		for _, declaration := range f.file.Decls {
+			read := firstHoldSelector(declaration)
+			if read == nil {
+				continue
+			}
+			reader := file
+			if _, isListed := isUsed[file]; !isListed {
+				reader += " " + functionName(declaration)
+			}
+			if _, isListed := isUsed[reader]; !isListed {
+				t.Errorf("%s reads %s: ask disruption.Decide, or list %q in holdReaders if it decides no removal",
+					f.fset.Position(read.Pos()), read.Sel.Name, reader)
+			}
+			isUsed[reader] = true
+		}
+	}
+	for reader, used := range isUsed {
+		if !used {
+			t.Errorf("%s reads no hold: take it out of holdReaders", reader)
+		}
+	}
+}
+
+func functionName(declaration ast.Decl) string {
+	if function, ok := declaration.(*ast.FuncDecl); ok {
+		return function.Name.Name
+	}
+	return "(declaration)"
+}
+
+func firstHoldSelector(declaration ast.Decl) *ast.SelectorExpr {
+	for node := range ast.Preorder(declaration) {
+		selector, ok := node.(*ast.SelectorExpr)
+		if !ok {
+			continue
+		}
+		name := selector.Sel.Name
+		// The reason of an error and a note are called Protected, too.
+		if x, ok := selector.X.(*ast.Ident); ok && slices.Contains([]string{"autoscaling", "disruption", "note"}, x.Name) {
+			name = x.Name + "." + name
+		}
+		if slices.Contains(holdSelectors, name) {
+			return selector
+		}
+	}
+	return nil
+}
