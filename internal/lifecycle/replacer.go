@@ -29,8 +29,7 @@ type Verdict struct {
 	Replacement Replacement // with LaunchFirst
 }
 
-func waitFor(o *Obstacle) Verdict      { return Verdict{Order: Wait, Obstacle: o} }
-func leaveBecause(o *Obstacle) Verdict { return Verdict{Order: LeaveFirst, Obstacle: o} }
+func waitFor(o *Obstacle) Verdict { return Verdict{Order: Wait, Obstacle: o} }
 
 // Obstacles that are the same for all instances. A pass over thousands of them allocates nothing.
 var (
@@ -156,7 +155,7 @@ func (p *Replacer) Decide(i *autoscaling.Instance) Verdict {
 	why := p.whyNeverBeside(rule, i)
 	switch hold := disruption.Decide(p.r, p.g, i, p.cause, p.now); {
 	case why != nil && rule.isBroken:
-		return leaveBecause(why)
+		return p.leave(i, why)
 	case p.replaced[i.ID]:
 		return waitFor(ReplacementUnderWay)
 	case i.Canary && !rule.isRequested:
@@ -191,7 +190,7 @@ func (p *Replacer) Decide(i *autoscaling.Instance) Verdict {
 // isBrokenSurplus reports whether the instance is of little use, and its group has more than it wants. A sound instance
 // never leaves for a surplus, which may be dead or lighter.
 func (p *Replacer) isBrokenSurplus(rule *causeRule, i *autoscaling.Instance) bool {
-	return p.isOfNoUse(rule, i) && StandingCapacity(p.r, p.g.UID)-i.Capacity() >= p.g.Desired
+	return p.isOfNoUse(rule, i) && StandingCapacity(p.r, p.g.UID)-p.leaving-i.Capacity() >= p.g.Desired
 }
 
 // whyNeverBeside returns why no free capacity would let a replacement start beside the instance, or nil.
@@ -246,7 +245,7 @@ func (p *Replacer) leaveFirst(rule *causeRule, i *autoscaling.Instance, why *Obs
 		return waitFor(p.asWait(why))
 	}
 	if rule.isBroken {
-		return leaveBecause(why)
+		return p.leave(i, why)
 	}
 	if o := staysForOthers(p.r, p.g, i, p.now); o != nil && !rule.isRequested {
 		return waitFor(o)
@@ -268,8 +267,13 @@ func (p *Replacer) leaveFirst(rule *causeRule, i *autoscaling.Instance, why *Obs
 			p.planner.takeRoomOnHosts()
 		}
 	}
+	return p.leave(i, why)
+}
+
+// leave lets the instance leave first, and takes its capacity from the verdicts that follow.
+func (p *Replacer) leave(i *autoscaling.Instance, why *Obstacle) Verdict {
 	p.leaving += i.Capacity()
-	return leaveBecause(why)
+	return Verdict{Order: LeaveFirst, Obstacle: why}
 }
 
 // asWait returns the obstacle as the reason of a wait.

@@ -199,3 +199,14 @@ func TestAnUnhealthyInstanceThatOutweighsTheSurgeLeavesFirst(t *testing.T) {
 		}
 	}
 }
+
+func TestOneSurplusLetsOnlyOneUnhealthyInstanceLeaveFirst(t *testing.T) {
+	s := &story.Story{World: controltest.New()}
+	s.ExecAll("configuration web ports=80")
+	s.ExecAll("group web max=3 desired=3 configuration=web pools=edge/web min-healthy=100 max-healthy=101 cooldown=0s; drive")
+	s.ExecAll("protect web i1; protect web i2; protect web i3; set-desired web 2; drive")
+	s.ExecAll("health web i1 unhealthy; health web i2 unhealthy; step")
+	if serving := s.View().Counts(s.Group("web").UID).Serving; serving != 2 {
+		t.Fatalf("%d instances serve of the desired 2", serving)
+	}
+}
