@@ -115,6 +115,10 @@ type composeWorld struct {
 func worldOf(ts *testscript.TestScript) *composeWorld { return ts.Value("world").(*composeWorld) }
 
 func newComposeWorld(t testing.TB, hasRepository bool) *composeWorld {
+	return newComposeWorldAtLevel(t, fsm.StateLevel, hasRepository)
+}
+
+func newComposeWorldAtLevel(t testing.TB, level int32, hasRepository bool) *composeWorld {
 	w := &composeWorld{keys: &secret.Keyring{}, faults: map[string]string{}}
 	if err := w.keys.Set(secret.NewKey()); err != nil {
 		t.Fatal(err)
@@ -144,7 +148,7 @@ func newComposeWorld(t testing.TB, hasRepository bool) *composeWorld {
 		cfg.Auth = rpc.Auth{Enabled: true, Cluster: "main"}
 	})
 	w.Do(func(tx *fsm.Tx) error {
-		tx.RaiseStateLevel(fsm.StateLevel, "test")
+		tx.RaiseStateLevel(level, "test")
 		tx.PutHost(&autoscaling.Host{Provider: "sim", ID: "h1", Zone: autoscaling.DefaultZone, Store: "disk"})
 		return nil
 	})

@@ -104,6 +104,51 @@ func TestOrphansStayWhileOneHasAProtectedTask(t *testing.T) {
 	}
 }
 
+func TestAnOrphanStaysForATaskThatBeginsAfterTheCheck(t *testing.T) {
+	t.Parallel()
+	const web = "  web: {image: web}\n"
+	p := pipelineOf(t, taskProject+web+"  worker: {image: app}\n")
+	worker := strings.TrimSpace(p.must("instance list worker -n shop -o name", "1"))
+	p.must("rule create worker/office -n shop --cron @yearly --duration 1m --capacity 1", "1")
+	p.file = taskProject + web
+	code, output := p.asctl(t.Context(), "apply -f - --remove-orphans", "1", func(line string) {
+		if strings.Contains(line, "deleting service worker also deletes") { // the rule is named between check and deletion
+			p.must("instance protect --for 1h "+worker, "1")
+		}
+	})
+	checkCode, checkOutput := p.asctl(t.Context(), "apply -f - --remove-orphans", "1", func(string) {})
+	_, advice, hasAdvice := strings.Cut(checkOutput, "service worker stays, since instance")
+	if code != 4 || checkCode != 4 || !hasAdvice || !strings.HasSuffix(output, advice) {
+		t.Errorf("the server's refusal, exit code %d:\n%s\nasctl's own, exit code %d:\n%s", code, output, checkCode, checkOutput)
+	}
+	if activities := p.must("activity list worker -n shop", "1"); !strings.Contains(activities, "REJECTED") {
+		t.Errorf("the server has recorded no refusal:\n%s", activities)
+	}
+}
+
+func TestOrphansAreDeletedAtStateLevel6(t *testing.T) {
+	t.Parallel()
+	const web = "  web: {image: web}\n"
+	p := pipelineAtLevel(t, 6, taskProject+web+"  worker: {image: app}\n")
+	p.file = taskProject + web
+	if output := p.must("apply -f - --remove-orphans", "1"); !strings.Contains(output, "group/worker deleted") {
+		t.Errorf("the worker stays:\n%s", output)
+	}
+}
+
+func TestGroupDeleteCanHonourAProtectedTask(t *testing.T) {
+	t.Parallel()
+	const remove = "group delete worker -n shop --force --yes --unless-protected-task"
+	p := pipelineOf(t, taskProject+"  worker: {image: app}\n")
+	worker := strings.TrimSpace(p.must("instance list worker -n shop -o name", "1"))
+	p.must("instance protect --for 1h "+worker, "1")
+	if code, output := p.asctl(t.Context(), remove, "1", func(string) {}); code != 4 || !strings.Contains(output, "has a protected task") {
+		t.Errorf("exit code %d:\n%s", code, output)
+	}
+	p.must("instance unprotect "+worker, "1")
+	p.must(remove, "1")
+}
+
 func TestARenamedStoreStaysForAProtectedOrphanUntilTheAdviceIsFollowed(t *testing.T) {
 	t.Parallel()
 	p := pipelineOf(t, taskProject+taskStore+"  worker: {image: app}\n")

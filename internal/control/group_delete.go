@@ -3,6 +3,7 @@ package control
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/volumes/backups"
@@ -16,6 +17,8 @@ type DeleteGroupRequest struct {
 	Force bool // terminate the group's instances
 	// SkipHooks, only with Force, does not wait for terminate hooks.
 	SkipHooks bool
+	// UnlessProtectedTask refuses the deletion while an instance has a protected task, which Force would cut.
+	UnlessProtectedTask bool
 }
 
 // DeleteGroup opens the DELETE_GROUP activity. Without force the group must be empty
@@ -35,6 +38,11 @@ func (o Operations) DeleteGroup(tx *fsm.Tx, req DeleteGroupRequest) (*autoscalin
 	if req.SkipHooks && !req.Force {
 		return nil, autoscaling.FieldErrorf("skip_hooks", "requires force: without it nothing is terminated")
 	}
+	if req.UnlessProtectedTask {
+		if err := needLevel(tx.Reader, 7, "unless_protected_task"); err != nil {
+			return nil, err
+		}
+	}
 	if g.State == autoscaling.GroupDeleting && req.SkipHooks && !g.SkipHooks {
 		return skipHooks(tx, g, req.name()), nil
 	}
@@ -45,6 +53,11 @@ func (o Operations) DeleteGroup(tx *fsm.Tx, req DeleteGroupRequest) (*autoscalin
 	}
 	if r := refuseJobGroupDeletion(tx.Reader, g); r != nil && !req.SkipHooks {
 		return recordRefusal(tx, g, &a, r), nil
+	}
+	if req.UnlessProtectedTask {
+		if r := refuseProtectedTask(tx, g); r != nil {
+			return recordRefusal(tx, g, &a, r), nil
+		}
 	}
 	return o.deleteGroup(tx, *g, req, &a), nil
 }
@@ -94,6 +107,16 @@ func refuseDelete(tx *fsm.Tx, g *autoscaling.Group, force bool) *refusal {
 	for running := range tx.RunningActivities(g.UID) {
 		if running.Kind != autoscaling.ChangeWarmPool {
 			return refuse(autoscaling.InUse, note.ActivityRunning(running.ID, running.Kind, g.ID))
+		}
+	}
+	return nil
+}
+
+// refuseProtectedTask keeps a group in which a staying instance has a protected task.
+func refuseProtectedTask(tx *fsm.Tx, g *autoscaling.Group) *refusal {
+	for i := range tx.Instances(g.UID) {
+		if lifecycle.IsStaying(i) && !disruption.Confirm(tx, i, disruption.CarefulDeletion).MayGo() {
+			return refuse(autoscaling.InUse, note.TaskKeepsGroup(g.ID, i.ID))
 		}
 	}
 	return nil

@@ -54,6 +54,8 @@ const (
 	Request
 	// Deletion is the deletion of the group.
 	Deletion
+	// CarefulDeletion is a deletion with `--unless-protected-task`, or by `--remove-orphans`. It is refused if it would skip one.
+	CarefulDeletion
 	// NodeEnd is the end of a node with `--dev`, which then deletes the group.
 	NodeEnd
 	// Cleanup is an instance without work: one that has no machine yet, is warm, has done its one task, or is gone.

@@ -135,6 +135,7 @@ func TestEachCellOfTheTable(t *testing.T) {
 		{"unseen start", disruption.UnseenStart, unchanged, "wait wait wait wait bounded finish"},
 		{"request", disruption.Request, unchanged, "go go go go go finish"},
 		{"deletion", disruption.Deletion, unchanged, "go go go go go finish"},
+		{"careful deletion", disruption.CarefulDeletion, unchanged, "go skip skip go go finish"},
 		{"end of a node", disruption.NodeEnd, unchanged, "go wait wait go wait finish"},
 		{"cleanup", disruption.Cleanup, unchanged, "go go go go go finish"},
 		{"drain of a host that is gone", disruption.Drain, goneHost, "go go go go go finish"},

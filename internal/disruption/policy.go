@@ -44,6 +44,7 @@ var policy = [causeCount][holdCount]Action{
 	UnseenStart:      {Wait, Wait, Wait, Wait, Bounded, Finish},
 	Request:          {Go, Go, Go, Go, Go, Finish},
 	Deletion:         {Go, Go, Go, Go, Go, Finish},
+	CarefulDeletion:  {Go, Skip, Skip, Go, Go, Finish},
 	NodeEnd:          {Go, Wait, Wait, Go, Wait, Finish},
 	Cleanup:          {Go, Go, Go, Go, Go, Finish},
 	force:            {Go, Go, Go, Go, Go, Go},

@@ -87,6 +87,7 @@ func (p *project) readSurroundings(ctx context.Context) error {
 	c.ClusterID = state.ClusterId
 	c.HasLevel5 = state.StateLevel >= 5
 	c.HasLevel6 = state.StateLevel >= 6
+	c.HasLevel7 = state.StateLevel >= 7
 	c.Elsewhere = nil
 	c.Hosts = nil
 	everywhere := resource.Query{Parent: resource.NamespaceName(resource.AllNamespaces)}

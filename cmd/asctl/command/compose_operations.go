@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -163,9 +164,14 @@ func (p *project) deleteOrphan(ctx context.Context, s *translate.Service) error 
 	}
 	p.noteContents(ctx, s)
 	mustBeEmpty := apply.IsUnchecked(p.cluster.Groups[s.ID]) // without Force, the server checks that as it deletes
-	err := deleting.deleteService(ctx, s, resource.Deletion{Force: !mustBeEmpty})
-	if mustBeEmpty && client.Reason(err) == "IN_USE" {
-		p.Note("service %s stays, since it may just have taken a task: repeat the command when it has no instances", s.Name)
+	err := deleting.deleteService(ctx, s, resource.Deletion{Force: !mustBeEmpty, UnlessProtectedTask: p.cluster.HasLevel7})
+	if client.Reason(err) != "IN_USE" {
+		return err
 	}
-	return err
+	if mustBeEmpty {
+		p.Note("service %s stays, since it may just have taken a task: repeat the command when it has no instances", s.Name)
+		return err
+	}
+	// IN_USE has several causes. If it is a task that has begun since the last check, another check has the advice.
+	return cmp.Or(p.checkProtectedTasks(ctx, []string{s.ID}), err)
 }

@@ -11,7 +11,8 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// checkProtectedTasks refuses to delete orphans while an instance has a protection with an expiry, which a deletion ignores.
+// checkProtectedTasks refuses to delete orphans while an instance has a protection with an expiry. The server's own
+// check covers one group at a time, and needs state level 7.
 // Waiting would be no safer: a worker with a backlog is unprotected only for a moment, and then takes its next task.
 func (p *project) checkProtectedTasks(ctx context.Context, orphans []string) error {
 	for _, id := range orphans {

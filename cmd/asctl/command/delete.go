@@ -25,6 +25,8 @@ func deleteVerb(k *resource.Kind) verb {
 	if k == resource.Groups {
 		v.setup = func(c *call) {
 			addDeletion(c, &how, "delete groups with instances, too, and terminate the instances even if protected")
+			c.command.Flags().BoolVar(&how.UnlessProtectedTask, "unless-protected-task", false,
+				"with --force: refuse while an instance has a protection with an expiry")
 		}
 		v.check = func(*call) error { return checkDeletion(how) }
 	}

@@ -59,7 +59,7 @@ func (k *Kind) Update(ctx context.Context, conn grpc.ClientConnInterface, m prot
 }
 
 // Deletion has the options of deleting a group. Other kinds ignore them.
-type Deletion struct{ Force, SkipHooks bool }
+type Deletion struct{ Force, SkipHooks, UnlessProtectedTask bool }
 
 // Delete deletes a resource. For a group it returns the activity that does so.
 func (k *Kind) Delete(ctx context.Context, conn grpc.ClientConnInterface, name string, how Deletion) (proto.Message, error) {
@@ -67,6 +67,7 @@ func (k *Kind) Delete(ctx context.Context, conn grpc.ClientConnInterface, name s
 	values := fields{"name": name}
 	if _, ok := k.Message.(*pb.Group); ok {
 		values["force"], values["skip_hooks"] = how.Force, how.SkipHooks
+		values["unless_protected_task"] = how.UnlessProtectedTask
 	}
 	return client.Call(ctx, conn, method, newRequest(method, values))
 }

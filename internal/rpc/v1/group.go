@@ -149,6 +149,7 @@ func (s groupService) DeleteGroup(ctx context.Context, req *pb.DeleteGroupReques
 	warning := describeFormerJobsIn(s.node.View().Reader, groupName(req.GetName()))
 	activity, err := startActivity(ctx, s.api, req, s.operations.DeleteGroup, control.DeleteGroupRequest{
 		Caller: caller(ctx, req), Name: groupName(req.GetName()), Force: req.GetForce(), SkipHooks: req.GetSkipHooks(),
+		UnlessProtectedTask: req.GetUnlessProtectedTask(),
 	})
 	if err == nil && warning != "" {
 		rpc.Warn(ctx, warning)

@@ -1975,9 +1975,12 @@ type DeleteGroupRequest struct {
 	ValidateOnly bool `protobuf:"varint,4,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
 	// Only with `force`: terminate hooks are not run, and open ones end with CONTINUE. If the group is being deleted
 	// already, a repeated request ends them.
-	SkipHooks     bool `protobuf:"varint,5,opt,name=skip_hooks,json=skipHooks,proto3" json:"skip_hooks,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	SkipHooks bool `protobuf:"varint,5,opt,name=skip_hooks,json=skipHooks,proto3" json:"skip_hooks,omitempty"`
+	// Refuses the deletion with `IN_USE` while an instance that is not leaving has a protection with an expiry
+	// (`has_protected_task`), also with `force`. Needs state level 7.
+	UnlessProtectedTask bool `protobuf:"varint,6,opt,name=unless_protected_task,json=unlessProtectedTask,proto3" json:"unless_protected_task,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *DeleteGroupRequest) Reset() {
@@ -2041,6 +2044,13 @@ func (x *DeleteGroupRequest) GetValidateOnly() bool {
 func (x *DeleteGroupRequest) GetSkipHooks() bool {
 	if x != nil {
 		return x.SkipHooks
+	}
+	return false
+}
+
+func (x *DeleteGroupRequest) GetUnlessProtectedTask() bool {
+	if x != nil {
+		return x.UnlessProtectedTask
 	}
 	return false
 }
@@ -4340,7 +4350,7 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"request_id\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly:\x9d\x01\xbaH\x99\x01\x1a\x96\x01\n" +
 	"\n" +
-	"group.name\x128group.name must be namespaces/{namespace}/groups/{group}\x1aNthis.group.name.matches('^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$')\"\xed\x01\n" +
+	"group.name\x128group.name must be namespaces/{namespace}/groups/{group}\x1aNthis.group.name.matches('^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$')\"\xa1\x02\n" +
 	"\x12DeleteGroupRequest\x12T\n" +
 	"\x04name\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12\x14\n" +
 	"\x05force\x18\x02 \x01(\bR\x05force\x12'\n" +
@@ -4348,7 +4358,8 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"request_id\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly\x12\x1d\n" +
 	"\n" +
-	"skip_hooks\x18\x05 \x01(\bR\tskipHooks\"\xbb\x01\n" +
+	"skip_hooks\x18\x05 \x01(\bR\tskipHooks\x122\n" +
+	"\x15unless_protected_task\x18\x06 \x01(\bR\x13unlessProtectedTask\"\xbb\x01\n" +
 	"\x15ReconcileGroupRequest\x12T\n" +
 	"\x04name\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +

@@ -17,6 +17,8 @@ type Cluster struct {
 	HasLevel5 bool
 	// HasLevel6 reports that it also accepts backup.may_shrink.
 	HasLevel6 bool
+	// HasLevel7 reports that it can also refuse a deletion for a protected task.
+	HasLevel7 bool
 	// HasBuilt reports that this command has built and pushed the project's images.
 	HasBuilt bool
 	// Namespace is nil if it does not exist.
