@@ -48,6 +48,9 @@ func (v Verdict) Remedy(r fsm.Reader) (advice, command string) {
 		return "end its protection", "instance unprotect " + group + string(v.instance.ID)
 	case job != "":
 		return "let its job end, or end that with `job cancel`", "job get " + group + string(job)
+	case v.By(Task):
+		return "let its task end, since removing it or `instance unprotect` can cut the task; " +
+			"if it renews its protection without a gap, give the group a busyCheck instead", remove
 	case v.strictest == Busy:
 		return "wait, or remove it, after which it may still finish its task", remove
 	}

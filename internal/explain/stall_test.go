@@ -111,7 +111,7 @@ func TestAHeldRuleIsTold(t *testing.T) {
 
 func TestARefreshThatDoesNotAdvanceIsTold(t *testing.T) {
 	for progress, want := range map[note.Note][]string{
-		note.RefreshWaitsForProtection(script.Long("i1")):          {"WARNING REFRESH_HELD", "remove web/" + script.Long("i1"), "cancel-refresh"},
+		note.RefreshWaitsForProtection(script.Long("i1")):          {"WARNING REFRESH_HELD", "remove web/" + script.Long("i1"), "cancel-refresh", "busyCheck", "`instance unprotect` can cut"},
 		note.TheProcessIsSuspended("REFRESH"):                      {"WARNING REFRESH_HELD", "resume-processes web REFRESH"},
 		note.RefreshWaitsForRoom(note.RefreshLacksSurge(100, 100)): {"WARNING REFRESH_HELD", "--max 11"},
 		note.RefreshWaitsForClients():                              nil,
