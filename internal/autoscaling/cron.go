@@ -34,6 +34,10 @@ func ParseCron(expression, zone string) (Cron, error) {
 	if err != nil {
 		return Cron{}, err
 	}
+	return parseCronIn(expression, location)
+}
+
+func parseCronIn(expression string, location *time.Location) (Cron, error) {
 	written, err := cronFields(expression)
 	if err != nil {
 		return Cron{}, err
@@ -98,6 +102,30 @@ func (c Cron) Next(after Time) Time {
 		year, month, day = date.AddDate(0, 0, 1).Date()
 	}
 	return Never
+}
+
+// longestInterval returns the longest time, by the local clock, from the last run of a day to the next run.
+// It visits the days of 28 years, after which leap years and days of the week repeat.
+func (c Cron) longestInterval() time.Duration {
+	var minutes []int
+	for minute := range 24 * 60 {
+		if c.matchesMinute(minute) {
+			minutes = append(minutes, minute)
+		}
+	}
+	firstToLast := time.Duration(minutes[len(minutes)-1]-minutes[0]) * time.Minute
+	var longest time.Duration
+	var previous time.Time
+	for date := time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC); date.Year() <= 2028; date = date.Add(24 * time.Hour) {
+		if !c.matchesDay(date) {
+			continue
+		}
+		if !previous.IsZero() {
+			longest = max(longest, date.Sub(previous))
+		}
+		previous = date
+	}
+	return longest - firstToLast
 }
 
 func (c Cron) matchesDay(date time.Time) bool {

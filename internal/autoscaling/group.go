@@ -89,6 +89,8 @@ type GroupSpec struct {
 	SingleUse bool `cbor:"53,keyasint,omitempty" level:"6"`
 	// MaxLaunchesPerHour is a hard bound on the group's launches; 0: there is none.
 	MaxLaunchesPerHour int32 `cbor:"54,keyasint,omitempty" level:"6"`
+	// MaintenanceWindow is nil unless a caller has set it.
+	MaintenanceWindow *MaintenanceWindow `cbor:"55,keyasint,omitempty" level:"7"`
 }
 
 // GroupStatus is the part of a group that the service maintains. Keys from 60.

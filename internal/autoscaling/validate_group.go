@@ -69,6 +69,7 @@ func ValidateGroup(g *GroupSpec) error {
 		checkLaunchLimit(g),
 		checkPreDeploy(g),
 		checkLifetime(g.MaxInstanceLifetime),
+		Within("maintenance_window", checkMaintenanceWindow(g)),
 		checkUptime(g),
 		checkRebalanceDelay(g.RebalanceDelay),
 		checkRollout(g.Rollout),

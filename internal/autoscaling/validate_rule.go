@@ -120,16 +120,26 @@ func checkLoad(l *LoadRule) error {
 }
 
 func checkWindow(w *WindowRule) error {
-	if _, err := ParseZone(w.TimeZone); err != nil {
-		return FieldErrorf("time_zone", "%v", err)
-	}
-	if w.Cron == "" {
-		return FieldErrorf("cron", "is required")
-	}
-	if _, err := ParseCron(w.Cron, w.TimeZone); err != nil {
-		return FieldErrorf("cron", "%v", err)
+	if _, err := parseWindowStarts(w.Cron, w.TimeZone); err != nil {
+		return err
 	}
 	return first(checkRange("duration", w.Duration, time.Second, maxWindowDuration), checkRange("capacity", w.Capacity, 1, MaxSize))
+}
+
+// parseWindowStarts parses the fields cron and time_zone of a window. Its error names the one that is wrong.
+func parseWindowStarts(expression, zone string) (Cron, error) {
+	location, err := ParseZone(zone)
+	if err != nil {
+		return Cron{}, FieldErrorf("time_zone", "%v", err)
+	}
+	if expression == "" {
+		return Cron{}, FieldErrorf("cron", "is required")
+	}
+	starts, err := parseCronIn(expression, location)
+	if err != nil {
+		return Cron{}, FieldErrorf("cron", "%v", err)
+	}
+	return starts, nil
 }
 
 func checkPositive(field string, v float64) error {

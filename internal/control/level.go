@@ -42,6 +42,9 @@ func level6Field(g *autoscaling.GroupSpec) string {
 }
 
 func checkGroupLevel(r fsm.Reader, g *autoscaling.GroupSpec) error {
+	if g.MaintenanceWindow != nil {
+		return needLevel(r, 7, "maintenance_window")
+	}
 	if field := level6Field(g); field != "" {
 		return needLevel(r, 6, field)
 	}

@@ -78,6 +78,7 @@ spec:
   attachedLast: true
   maintenance: {minHealthyPercent: 100, maxHealthyPercent: 125}
   maxInstanceLifetime: 7d
+  maintenanceWindow: {cron: "0 3 * * *", timeZone: Europe/Berlin, duration: 2h}
   rollout:
     onChange: REFRESH
     canaries: 2

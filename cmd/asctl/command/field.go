@@ -71,6 +71,9 @@ func (c *call) pathOf(flag string) (string, error) {
 	if isGroup && slices.Contains(clearsBusyCheck, strings.TrimPrefix(flag, "--")) {
 		return "busy_check", nil
 	}
+	if isGroup && strings.TrimPrefix(flag, "--") == "maintenance-window" { // a window goes with its cron
+		return "maintenance_window", nil
+	}
 	for _, value := range c.values {
 		if value.Field.Flag == strings.TrimPrefix(flag, "--") {
 			return strings.TrimSuffix(value.Field.Path, ".command"), nil // a job goes with its command

@@ -21,6 +21,7 @@ var groupFlagSections = []struct{ title, flags string }{
 	{"Workers", "busy-command busy-http busy-port busy-metric max-busy-time single-use"},
 	{"Warm pool and scale to zero", "warm-pool-size warm-pool-mode warm-pool-reuse idle-time hold-timeout quiet-path"},
 	{"Zones and hosts", "zone zone-policy zone-rebalance rebalance-delay placement anti-affinity host-namespace"},
+	{"Maintenance window", "maintenance-window maintenance-duration maintenance-time-zone"},
 	{"Volumes", "exclusive allow-jobs shared-volume"},
 }
 

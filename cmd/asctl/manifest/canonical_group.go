@@ -10,7 +10,7 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// canonicalGroupOptions fills in the defaults of rollout, busy_check, warm_pool and scale_to_zero, as the server does. They
+// canonicalGroupOptions fills in the defaults of optional messages, such as rollout, as the server does. They
 // matter for an empty message, which is compared as a whole, and for zero values that stand for a default.
 func canonicalGroupOptions(m *pb.Group) {
 	if r := m.Rollout; r != nil {
@@ -24,6 +24,10 @@ func canonicalGroupOptions(m *pb.Group) {
 	}
 	if c := m.BusyCheck; c != nil {
 		c.MaxBusyTime = cmp.Or(c.MaxBusyTime, durationpb.New(autoscaling.DefaultMaxBusyTime))
+	}
+	if w := m.MaintenanceWindow; w != nil {
+		w.Cron = convert.Cron(w.Cron)
+		w.TimeZone = cmp.Or(w.TimeZone, "UTC")
 	}
 	if m.Exclusive {
 		m.ReplaceUnknown = new(false)

@@ -183,6 +183,9 @@ func describeGroup(d *output.Description, m proto.Message, images Images) {
 	if g.MaxInstanceLifetime.AsDuration() > 0 {
 		d.Fact("Max lifetime", output.Span(g.MaxInstanceLifetime))
 	}
+	if w := g.MaintenanceWindow; w != nil {
+		d.Fact("Maintenance window", fmt.Sprintf("%s (%s) for %s", w.Cron, w.TimeZone, output.Span(w.Duration)))
+	}
 	if g.DeletionProtection > pb.Group_DeletionProtection_NONE {
 		d.Fact("Deletion protection", g.DeletionProtection.String())
 	}

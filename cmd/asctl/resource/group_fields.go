@@ -58,6 +58,12 @@ var groupFields = []Field{
 		Usage: "percentage of desired capacity that may exist during replacements (default 110)"},
 	{Flag: "max-instance-lifetime", Path: "max_instance_lifetime",
 		Usage: "age at which instances are replaced, a few at a time (default 0s: never)"},
+	{Flag: "maintenance-window", Path: "maintenance_window.cron",
+		Usage: "cron `expression` for the starts of the window in which replacements for age and for the zones' balance begin; " +
+			"update --clear maintenance-window removes the window"},
+	{Flag: "maintenance-time-zone", Path: "maintenance_window.time_zone",
+		Usage: "IANA `name` of the time zone of --maintenance-window (default UTC)"},
+	{Flag: "maintenance-duration", Path: "maintenance_window.duration", Usage: "with --maintenance-window: how long the window lasts"},
 	{Flag: "rebalance-delay", Path: "rebalance_delay",
 		Usage: "how long no instances move between zones after a host has come back (default 5m)"},
 	{Flag: "min-uptime", Path: "min_uptime",

@@ -49,6 +49,7 @@ func GroupSpec(m *pb.Group, namespace string) (autoscaling.GroupSpec, error) {
 		EnumName[pb.Group_DeletionProtection_Level, autoscaling.Protection](m.GetDeletionProtection()), g.DeletionProtection)
 	g.PropagatedLabels = m.GetPropagatedLabels()
 	g.MaxInstanceLifetime = m.GetMaxInstanceLifetime().AsDuration()
+	g.MaintenanceWindow = readMaintenanceWindow(m.GetMaintenanceWindow())
 	if given := m.GetMinUptime(); given != nil {
 		least := given.AsDuration()
 		g.MinUptime = &least

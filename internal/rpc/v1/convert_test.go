@@ -79,8 +79,9 @@ func TestGroupSpecsComeBackAsTheyWere(t *testing.T) {
 		},
 		BusyCheck: &autoscaling.BusyCheck{Command: []string{"busy"}, HTTPPath: "/busy", Port: 81, Metric: "busy", MaxBusyTime: time.Minute},
 		SingleUse: true, MaxLaunchesPerHour: 9,
-		WarmPool:    &autoscaling.WarmPoolSpec{Size: 2, Mode: autoscaling.ParkSaved, Reuse: true},
-		ScaleToZero: &autoscaling.ScaleToZero{IdleTime: time.Hour, HoldTimeout: time.Second, QuietPaths: []string{"/up"}},
+		MaintenanceWindow: &autoscaling.MaintenanceWindow{Cron: "0 3 * * *", TimeZone: "Europe/Berlin", Duration: time.Hour},
+		WarmPool:          &autoscaling.WarmPoolSpec{Size: 2, Mode: autoscaling.ParkSaved, Reuse: true},
+		ScaleToZero:       &autoscaling.ScaleToZero{IdleTime: time.Hour, HoldTimeout: time.Second, QuietPaths: []string{"/up"}},
 		HostGroup: &autoscaling.HostGroup{
 			Provider: "containers", Labels: labels, Reserved: autoscaling.Reserved{CPUMillis: 1, MemoryMiB: 2},
 			Spare: autoscaling.Reserved{CPUMillis: 3, MemoryMiB: 4}, ScaleInAfter: time.Minute, AllowPublicAddress: true,

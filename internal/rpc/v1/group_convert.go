@@ -102,6 +102,7 @@ func groupSpecMessage(meta *autoscaling.Meta, g *autoscaling.GroupSpec) *pb.Grou
 		DeletionProtection:     enum[pb.Group_DeletionProtection_Level](pb.Group_DeletionProtection_Level_value, string(g.DeletionProtection)),
 		PropagatedLabels:       g.PropagatedLabels,
 		Maintenance:            &pb.Group_Maintenance{MinHealthyPercent: &healthyLow, MaxHealthyPercent: &healthyHigh},
+		MaintenanceWindow:      convert.MaintenanceWindowMessage(g.MaintenanceWindow),
 		Rollout:                rolloutMessage(g.Rollout),
 		WarmPool:               warmPoolMessage(g.WarmPool),
 		ScaleToZero:            scaleToZeroMessage(g.ScaleToZero),

@@ -40,6 +40,18 @@ func TestAHostGroupCountsForNoQuota(t *testing.T) {
 	expect("GET ~/groups/hosts/instances", "", `"totalSize":1`)
 }
 
+func TestAHostGroupTakesAMaintenanceWindow(t *testing.T) {
+	c, expect, _ := startHostGroup(t)
+	const update, window = "PATCH ~/groups/hosts", `{"maintenanceWindow": {"cron": "0 3 * * *", "duration": "7200s"}}`
+	expect(update, window, "needs state level 7")
+	c.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(7, "test"); return nil })
+	expect(update, window, `"maintenanceWindow":{"cron":"0 3 * * *","timeZone":"UTC","duration":"7200s"}`)
+	expect(update+"?updateMask=maintenanceWindow", `{}`, "<200>")
+	if w := c.Nodes[0].View().HostGroup("box").MaintenanceWindow; w != nil {
+		t.Errorf("the mask has left %+v", w)
+	}
+}
+
 func TestAHostGroupNamesTheReasonOfEachRefusal(t *testing.T) {
 	_, expect, id := startHostGroup(t)
 	const update, create, follows = "PATCH ~/groups/hosts", "POST ~/groups?groupId=more", "follows the need for hosts"

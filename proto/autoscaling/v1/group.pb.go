@@ -705,7 +705,7 @@ func (x HealthCheck_Type) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use HealthCheck_Type.Descriptor instead.
 func (HealthCheck_Type) EnumDescriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{3, 0}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{4, 0}
 }
 
 // Keeps `desired_capacity` instances made from a configuration, between `min_size` and `max_size`.
@@ -825,6 +825,9 @@ type Group struct {
 	// The group launches at most this many instances in any hour. A single-use group needs it on a provider that bills.
 	// Default 0: no bound. Needs state level 6.
 	MaxLaunchesPerHour int32 `protobuf:"varint,78,opt,name=max_launches_per_hour,json=maxLaunchesPerHour,proto3" json:"max_launches_per_hour,omitempty"`
+	// When replacements for age and by `zone_rebalance` may begin. Default: at any time. Not for a single-use group.
+	// Needs state level 7.
+	MaintenanceWindow *MaintenanceWindow `protobuf:"bytes,79,opt,name=maintenance_window,json=maintenanceWindow,proto3" json:"maintenance_window,omitempty"`
 	// Makes the instances hosts of a provider, and lets the service set the desired capacity. Needs `admin@*`. It cannot
 	// be added to a group or taken from it.
 	HostGroup *HostGroup `protobuf:"bytes,48,opt,name=host_group,json=hostGroup,proto3" json:"host_group,omitempty"`
@@ -1238,6 +1241,13 @@ func (x *Group) GetMaxLaunchesPerHour() int32 {
 	return 0
 }
 
+func (x *Group) GetMaintenanceWindow() *MaintenanceWindow {
+	if x != nil {
+		return x.MaintenanceWindow
+	}
+	return nil
+}
+
 func (x *Group) GetHostGroup() *HostGroup {
 	if x != nil {
 		return x.HostGroup
@@ -1505,6 +1515,70 @@ func (x *BusyCheck) GetMaxBusyTime() *durationpb.Duration {
 	return nil
 }
 
+// A period that recurs by the local clock.
+type MaintenanceWindow struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required. When the window opens, as `cron` of a scheduled task. It must not stay closed for over 32 days.
+	Cron string `protobuf:"bytes,1,opt,name=cron,proto3" json:"cron,omitempty"`
+	// The IANA name of the time zone of `cron`; default UTC.
+	TimeZone string `protobuf:"bytes,2,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
+	// Required. How long the window stays open; 1 minute to 31 days.
+	Duration      *durationpb.Duration `protobuf:"bytes,3,opt,name=duration,proto3" json:"duration,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MaintenanceWindow) Reset() {
+	*x = MaintenanceWindow{}
+	mi := &file_autoscaling_v1_group_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MaintenanceWindow) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MaintenanceWindow) ProtoMessage() {}
+
+func (x *MaintenanceWindow) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_group_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MaintenanceWindow.ProtoReflect.Descriptor instead.
+func (*MaintenanceWindow) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *MaintenanceWindow) GetCron() string {
+	if x != nil {
+		return x.Cron
+	}
+	return ""
+}
+
+func (x *MaintenanceWindow) GetTimeZone() string {
+	if x != nil {
+		return x.TimeZone
+	}
+	return ""
+}
+
+func (x *MaintenanceWindow) GetDuration() *durationpb.Duration {
+	if x != nil {
+		return x.Duration
+	}
+	return nil
+}
+
 // How unhealthy instances are detected.
 type HealthCheck struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1524,7 +1598,7 @@ type HealthCheck struct {
 
 func (x *HealthCheck) Reset() {
 	*x = HealthCheck{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[3]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1536,7 +1610,7 @@ func (x *HealthCheck) String() string {
 func (*HealthCheck) ProtoMessage() {}
 
 func (x *HealthCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[3]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1549,7 +1623,7 @@ func (x *HealthCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HealthCheck.ProtoReflect.Descriptor instead.
 func (*HealthCheck) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{3}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *HealthCheck) GetTypes() []HealthCheck_Type {
@@ -1599,7 +1673,7 @@ type CreateGroupRequest struct {
 
 func (x *CreateGroupRequest) Reset() {
 	*x = CreateGroupRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[4]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1611,7 +1685,7 @@ func (x *CreateGroupRequest) String() string {
 func (*CreateGroupRequest) ProtoMessage() {}
 
 func (x *CreateGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[4]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1624,7 +1698,7 @@ func (x *CreateGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateGroupRequest.ProtoReflect.Descriptor instead.
 func (*CreateGroupRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{4}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *CreateGroupRequest) GetParent() string {
@@ -1678,7 +1752,7 @@ type GetGroupRequest struct {
 
 func (x *GetGroupRequest) Reset() {
 	*x = GetGroupRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[5]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1690,7 +1764,7 @@ func (x *GetGroupRequest) String() string {
 func (*GetGroupRequest) ProtoMessage() {}
 
 func (x *GetGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[5]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1703,7 +1777,7 @@ func (x *GetGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetGroupRequest.ProtoReflect.Descriptor instead.
 func (*GetGroupRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{5}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *GetGroupRequest) GetName() string {
@@ -1749,7 +1823,7 @@ type ListGroupsRequest struct {
 
 func (x *ListGroupsRequest) Reset() {
 	*x = ListGroupsRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[6]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1761,7 +1835,7 @@ func (x *ListGroupsRequest) String() string {
 func (*ListGroupsRequest) ProtoMessage() {}
 
 func (x *ListGroupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[6]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1774,7 +1848,7 @@ func (x *ListGroupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListGroupsRequest.ProtoReflect.Descriptor instead.
 func (*ListGroupsRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{6}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListGroupsRequest) GetParent() string {
@@ -1839,7 +1913,7 @@ type ListGroupsResponse struct {
 
 func (x *ListGroupsResponse) Reset() {
 	*x = ListGroupsResponse{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[7]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1851,7 +1925,7 @@ func (x *ListGroupsResponse) String() string {
 func (*ListGroupsResponse) ProtoMessage() {}
 
 func (x *ListGroupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[7]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1864,7 +1938,7 @@ func (x *ListGroupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListGroupsResponse.ProtoReflect.Descriptor instead.
 func (*ListGroupsResponse) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{7}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ListGroupsResponse) GetGroups() []*Group {
@@ -1905,7 +1979,7 @@ type UpdateGroupRequest struct {
 
 func (x *UpdateGroupRequest) Reset() {
 	*x = UpdateGroupRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[8]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1917,7 +1991,7 @@ func (x *UpdateGroupRequest) String() string {
 func (*UpdateGroupRequest) ProtoMessage() {}
 
 func (x *UpdateGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[8]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1930,7 +2004,7 @@ func (x *UpdateGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateGroupRequest.ProtoReflect.Descriptor instead.
 func (*UpdateGroupRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{8}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *UpdateGroupRequest) GetGroup() *Group {
@@ -1985,7 +2059,7 @@ type DeleteGroupRequest struct {
 
 func (x *DeleteGroupRequest) Reset() {
 	*x = DeleteGroupRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[9]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1997,7 +2071,7 @@ func (x *DeleteGroupRequest) String() string {
 func (*DeleteGroupRequest) ProtoMessage() {}
 
 func (x *DeleteGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[9]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2010,7 +2084,7 @@ func (x *DeleteGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteGroupRequest.ProtoReflect.Descriptor instead.
 func (*DeleteGroupRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{9}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *DeleteGroupRequest) GetName() string {
@@ -2070,7 +2144,7 @@ type ReconcileGroupRequest struct {
 
 func (x *ReconcileGroupRequest) Reset() {
 	*x = ReconcileGroupRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[10]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2082,7 +2156,7 @@ func (x *ReconcileGroupRequest) String() string {
 func (*ReconcileGroupRequest) ProtoMessage() {}
 
 func (x *ReconcileGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[10]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2095,7 +2169,7 @@ func (x *ReconcileGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReconcileGroupRequest.ProtoReflect.Descriptor instead.
 func (*ReconcileGroupRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{10}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ReconcileGroupRequest) GetName() string {
@@ -2136,7 +2210,7 @@ type RebalanceGroupRequest struct {
 
 func (x *RebalanceGroupRequest) Reset() {
 	*x = RebalanceGroupRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[11]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2148,7 +2222,7 @@ func (x *RebalanceGroupRequest) String() string {
 func (*RebalanceGroupRequest) ProtoMessage() {}
 
 func (x *RebalanceGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[11]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2161,7 +2235,7 @@ func (x *RebalanceGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RebalanceGroupRequest.ProtoReflect.Descriptor instead.
 func (*RebalanceGroupRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{11}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RebalanceGroupRequest) GetName() string {
@@ -2211,7 +2285,7 @@ type SetDesiredCapacityRequest struct {
 
 func (x *SetDesiredCapacityRequest) Reset() {
 	*x = SetDesiredCapacityRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[12]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2223,7 +2297,7 @@ func (x *SetDesiredCapacityRequest) String() string {
 func (*SetDesiredCapacityRequest) ProtoMessage() {}
 
 func (x *SetDesiredCapacityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[12]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2236,7 +2310,7 @@ func (x *SetDesiredCapacityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDesiredCapacityRequest.ProtoReflect.Descriptor instead.
 func (*SetDesiredCapacityRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{12}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SetDesiredCapacityRequest) GetName() string {
@@ -2292,7 +2366,7 @@ type BatchSetDesiredCapacityRequest struct {
 
 func (x *BatchSetDesiredCapacityRequest) Reset() {
 	*x = BatchSetDesiredCapacityRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[13]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2304,7 +2378,7 @@ func (x *BatchSetDesiredCapacityRequest) String() string {
 func (*BatchSetDesiredCapacityRequest) ProtoMessage() {}
 
 func (x *BatchSetDesiredCapacityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[13]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2317,7 +2391,7 @@ func (x *BatchSetDesiredCapacityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BatchSetDesiredCapacityRequest.ProtoReflect.Descriptor instead.
 func (*BatchSetDesiredCapacityRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{13}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *BatchSetDesiredCapacityRequest) GetParent() string {
@@ -2358,7 +2432,7 @@ type BatchSetDesiredCapacityResponse struct {
 
 func (x *BatchSetDesiredCapacityResponse) Reset() {
 	*x = BatchSetDesiredCapacityResponse{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[14]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2370,7 +2444,7 @@ func (x *BatchSetDesiredCapacityResponse) String() string {
 func (*BatchSetDesiredCapacityResponse) ProtoMessage() {}
 
 func (x *BatchSetDesiredCapacityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[14]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2383,7 +2457,7 @@ func (x *BatchSetDesiredCapacityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BatchSetDesiredCapacityResponse.ProtoReflect.Descriptor instead.
 func (*BatchSetDesiredCapacityResponse) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{14}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *BatchSetDesiredCapacityResponse) GetResults() []*BatchSetDesiredCapacityResponse_Result {
@@ -2415,7 +2489,7 @@ type AdjustGroupRequest struct {
 
 func (x *AdjustGroupRequest) Reset() {
 	*x = AdjustGroupRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[15]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2427,7 +2501,7 @@ func (x *AdjustGroupRequest) String() string {
 func (*AdjustGroupRequest) ProtoMessage() {}
 
 func (x *AdjustGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[15]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2440,7 +2514,7 @@ func (x *AdjustGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdjustGroupRequest.ProtoReflect.Descriptor instead.
 func (*AdjustGroupRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{15}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *AdjustGroupRequest) GetName() string {
@@ -2507,7 +2581,7 @@ type PauseGroupRequest struct {
 
 func (x *PauseGroupRequest) Reset() {
 	*x = PauseGroupRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[16]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2519,7 +2593,7 @@ func (x *PauseGroupRequest) String() string {
 func (*PauseGroupRequest) ProtoMessage() {}
 
 func (x *PauseGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[16]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2532,7 +2606,7 @@ func (x *PauseGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseGroupRequest.ProtoReflect.Descriptor instead.
 func (*PauseGroupRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{16}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *PauseGroupRequest) GetName() string {
@@ -2571,7 +2645,7 @@ type ResumeGroupRequest struct {
 
 func (x *ResumeGroupRequest) Reset() {
 	*x = ResumeGroupRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[17]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2583,7 +2657,7 @@ func (x *ResumeGroupRequest) String() string {
 func (*ResumeGroupRequest) ProtoMessage() {}
 
 func (x *ResumeGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[17]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2596,7 +2670,7 @@ func (x *ResumeGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeGroupRequest.ProtoReflect.Descriptor instead.
 func (*ResumeGroupRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{17}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ResumeGroupRequest) GetName() string {
@@ -2637,7 +2711,7 @@ type SuspendProcessesRequest struct {
 
 func (x *SuspendProcessesRequest) Reset() {
 	*x = SuspendProcessesRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[18]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2649,7 +2723,7 @@ func (x *SuspendProcessesRequest) String() string {
 func (*SuspendProcessesRequest) ProtoMessage() {}
 
 func (x *SuspendProcessesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[18]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2662,7 +2736,7 @@ func (x *SuspendProcessesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendProcessesRequest.ProtoReflect.Descriptor instead.
 func (*SuspendProcessesRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{18}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SuspendProcessesRequest) GetName() string {
@@ -2710,7 +2784,7 @@ type ResumeProcessesRequest struct {
 
 func (x *ResumeProcessesRequest) Reset() {
 	*x = ResumeProcessesRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[19]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2722,7 +2796,7 @@ func (x *ResumeProcessesRequest) String() string {
 func (*ResumeProcessesRequest) ProtoMessage() {}
 
 func (x *ResumeProcessesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[19]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2735,7 +2809,7 @@ func (x *ResumeProcessesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeProcessesRequest.ProtoReflect.Descriptor instead.
 func (*ResumeProcessesRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{19}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ResumeProcessesRequest) GetName() string {
@@ -2788,7 +2862,7 @@ type RefreshGroupRequest struct {
 
 func (x *RefreshGroupRequest) Reset() {
 	*x = RefreshGroupRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[20]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2800,7 +2874,7 @@ func (x *RefreshGroupRequest) String() string {
 func (*RefreshGroupRequest) ProtoMessage() {}
 
 func (x *RefreshGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[20]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2813,7 +2887,7 @@ func (x *RefreshGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefreshGroupRequest.ProtoReflect.Descriptor instead.
 func (*RefreshGroupRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{20}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RefreshGroupRequest) GetName() string {
@@ -2873,7 +2947,7 @@ type ContinueRefreshRequest struct {
 
 func (x *ContinueRefreshRequest) Reset() {
 	*x = ContinueRefreshRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[21]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2885,7 +2959,7 @@ func (x *ContinueRefreshRequest) String() string {
 func (*ContinueRefreshRequest) ProtoMessage() {}
 
 func (x *ContinueRefreshRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[21]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2898,7 +2972,7 @@ func (x *ContinueRefreshRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContinueRefreshRequest.ProtoReflect.Descriptor instead.
 func (*ContinueRefreshRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{21}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ContinueRefreshRequest) GetName() string {
@@ -2937,7 +3011,7 @@ type CancelRefreshRequest struct {
 
 func (x *CancelRefreshRequest) Reset() {
 	*x = CancelRefreshRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[22]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2949,7 +3023,7 @@ func (x *CancelRefreshRequest) String() string {
 func (*CancelRefreshRequest) ProtoMessage() {}
 
 func (x *CancelRefreshRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[22]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2962,7 +3036,7 @@ func (x *CancelRefreshRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelRefreshRequest.ProtoReflect.Descriptor instead.
 func (*CancelRefreshRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{22}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *CancelRefreshRequest) GetName() string {
@@ -3001,7 +3075,7 @@ type RollbackGroupRequest struct {
 
 func (x *RollbackGroupRequest) Reset() {
 	*x = RollbackGroupRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[23]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3013,7 +3087,7 @@ func (x *RollbackGroupRequest) String() string {
 func (*RollbackGroupRequest) ProtoMessage() {}
 
 func (x *RollbackGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[23]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3026,7 +3100,7 @@ func (x *RollbackGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RollbackGroupRequest.ProtoReflect.Descriptor instead.
 func (*RollbackGroupRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{23}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *RollbackGroupRequest) GetName() string {
@@ -3062,7 +3136,7 @@ type ReleaseVolumeRequest struct {
 
 func (x *ReleaseVolumeRequest) Reset() {
 	*x = ReleaseVolumeRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[24]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3074,7 +3148,7 @@ func (x *ReleaseVolumeRequest) String() string {
 func (*ReleaseVolumeRequest) ProtoMessage() {}
 
 func (x *ReleaseVolumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[24]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3087,7 +3161,7 @@ func (x *ReleaseVolumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseVolumeRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseVolumeRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{24}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ReleaseVolumeRequest) GetName() string {
@@ -3120,7 +3194,7 @@ type Group_AntiAffinity struct {
 
 func (x *Group_AntiAffinity) Reset() {
 	*x = Group_AntiAffinity{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[25]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3132,7 +3206,7 @@ func (x *Group_AntiAffinity) String() string {
 func (*Group_AntiAffinity) ProtoMessage() {}
 
 func (x *Group_AntiAffinity) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[25]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3157,7 +3231,7 @@ type Group_DeletionProtection struct {
 
 func (x *Group_DeletionProtection) Reset() {
 	*x = Group_DeletionProtection{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[26]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3169,7 +3243,7 @@ func (x *Group_DeletionProtection) String() string {
 func (*Group_DeletionProtection) ProtoMessage() {}
 
 func (x *Group_DeletionProtection) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[26]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3198,7 +3272,7 @@ type Group_Zone struct {
 
 func (x *Group_Zone) Reset() {
 	*x = Group_Zone{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[27]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3210,7 +3284,7 @@ func (x *Group_Zone) String() string {
 func (*Group_Zone) ProtoMessage() {}
 
 func (x *Group_Zone) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[27]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3253,7 +3327,7 @@ type Group_ConfigurationReference struct {
 
 func (x *Group_ConfigurationReference) Reset() {
 	*x = Group_ConfigurationReference{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[28]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3265,7 +3339,7 @@ func (x *Group_ConfigurationReference) String() string {
 func (*Group_ConfigurationReference) ProtoMessage() {}
 
 func (x *Group_ConfigurationReference) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[28]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3343,7 +3417,7 @@ type Group_Balancer struct {
 
 func (x *Group_Balancer) Reset() {
 	*x = Group_Balancer{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[29]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3355,7 +3429,7 @@ func (x *Group_Balancer) String() string {
 func (*Group_Balancer) ProtoMessage() {}
 
 func (x *Group_Balancer) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[29]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3482,7 +3556,7 @@ type Group_AccessList struct {
 
 func (x *Group_AccessList) Reset() {
 	*x = Group_AccessList{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[30]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3494,7 +3568,7 @@ func (x *Group_AccessList) String() string {
 func (*Group_AccessList) ProtoMessage() {}
 
 func (x *Group_AccessList) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[30]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3541,7 +3615,7 @@ type Group_Maintenance struct {
 
 func (x *Group_Maintenance) Reset() {
 	*x = Group_Maintenance{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[31]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3553,7 +3627,7 @@ func (x *Group_Maintenance) String() string {
 func (*Group_Maintenance) ProtoMessage() {}
 
 func (x *Group_Maintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[31]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3601,7 +3675,7 @@ type Group_PreDeployStatus struct {
 
 func (x *Group_PreDeployStatus) Reset() {
 	*x = Group_PreDeployStatus{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[32]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3613,7 +3687,7 @@ func (x *Group_PreDeployStatus) String() string {
 func (*Group_PreDeployStatus) ProtoMessage() {}
 
 func (x *Group_PreDeployStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[32]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3697,7 +3771,7 @@ type Group_Counts struct {
 
 func (x *Group_Counts) Reset() {
 	*x = Group_Counts{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[33]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3709,7 +3783,7 @@ func (x *Group_Counts) String() string {
 func (*Group_Counts) ProtoMessage() {}
 
 func (x *Group_Counts) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[33]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3835,7 +3909,7 @@ type HealthCheck_Probe struct {
 
 func (x *HealthCheck_Probe) Reset() {
 	*x = HealthCheck_Probe{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[38]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3847,7 +3921,7 @@ func (x *HealthCheck_Probe) String() string {
 func (*HealthCheck_Probe) ProtoMessage() {}
 
 func (x *HealthCheck_Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[38]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3860,7 +3934,7 @@ func (x *HealthCheck_Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HealthCheck_Probe.ProtoReflect.Descriptor instead.
 func (*HealthCheck_Probe) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{3, 0}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{4, 0}
 }
 
 func (x *HealthCheck_Probe) GetCheck() isHealthCheck_Probe_Check {
@@ -3954,7 +4028,7 @@ type BatchSetDesiredCapacityResponse_Result struct {
 
 func (x *BatchSetDesiredCapacityResponse_Result) Reset() {
 	*x = BatchSetDesiredCapacityResponse_Result{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[39]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3966,7 +4040,7 @@ func (x *BatchSetDesiredCapacityResponse_Result) String() string {
 func (*BatchSetDesiredCapacityResponse_Result) ProtoMessage() {}
 
 func (x *BatchSetDesiredCapacityResponse_Result) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[39]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3979,7 +4053,7 @@ func (x *BatchSetDesiredCapacityResponse_Result) ProtoReflect() protoreflect.Mes
 
 // Deprecated: Use BatchSetDesiredCapacityResponse_Result.ProtoReflect.Descriptor instead.
 func (*BatchSetDesiredCapacityResponse_Result) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{14, 0}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{15, 0}
 }
 
 func (x *BatchSetDesiredCapacityResponse_Result) GetOutcome() isBatchSetDesiredCapacityResponse_Result_Outcome {
@@ -4032,7 +4106,7 @@ var File_autoscaling_v1_group_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\n" +
-	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\"autoscaling/v1/backup_policy.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/host.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\x8a=\n" +
+	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\"autoscaling/v1/backup_policy.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/host.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xdc=\n" +
 	"\x05Group\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -4093,7 +4167,8 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"busy_check\x18L \x01(\v2\x19.autoscaling.v1.BusyCheckR\tbusyCheck\x12\x1d\n" +
 	"\n" +
 	"single_use\x18M \x01(\bR\tsingleUse\x121\n" +
-	"\x15max_launches_per_hour\x18N \x01(\x05R\x12maxLaunchesPerHour\x128\n" +
+	"\x15max_launches_per_hour\x18N \x01(\x05R\x12maxLaunchesPerHour\x12P\n" +
+	"\x12maintenance_window\x18O \x01(\v2!.autoscaling.v1.MaintenanceWindowR\x11maintenanceWindow\x128\n" +
 	"\n" +
 	"host_group\x180 \x01(\v2\x19.autoscaling.v1.HostGroupR\thostGroup\x128\n" +
 	"\rservice_names\x18F \x03(\tB\x13\xbaH\x10\x92\x01\r\x10\x10\x18\x01\"\ar\x05\x10\x01\x18\xfd\x01R\fserviceNames\x12:\n" +
@@ -4292,7 +4367,11 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\x04http\x18\x02 \x01(\tR\x04http\x12\x12\n" +
 	"\x04port\x18\x03 \x01(\x05R\x04port\x12\x16\n" +
 	"\x06metric\x18\x04 \x01(\tR\x06metric\x12=\n" +
-	"\rmax_busy_time\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\vmaxBusyTime\"\xa7\x06\n" +
+	"\rmax_busy_time\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\vmaxBusyTime\"\x8f\x01\n" +
+	"\x11MaintenanceWindow\x12\x1c\n" +
+	"\x04cron\x18\x01 \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\x04cron\x12%\n" +
+	"\ttime_zone\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\btimeZone\x125\n" +
+	"\bduration\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\bduration\"\xa7\x06\n" +
 	"\vHealthCheck\x12K\n" +
 	"\x05types\x18\x01 \x03(\x0e2 .autoscaling.v1.HealthCheck.TypeB\x13\xbaH\x10\x92\x01\r\x10\b\x18\x01\"\a\x82\x01\x04\x10\x01 \x00R\x05types\x127\n" +
 	"\x05probe\x18\x02 \x01(\v2!.autoscaling.v1.HealthCheck.ProbeR\x05probe\x12L\n" +
@@ -4489,7 +4568,7 @@ func file_autoscaling_v1_group_proto_rawDescGZIP() []byte {
 }
 
 var file_autoscaling_v1_group_proto_enumTypes = make([]protoimpl.EnumInfo, 12)
-var file_autoscaling_v1_group_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
+var file_autoscaling_v1_group_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
 var file_autoscaling_v1_group_proto_goTypes = []any{
 	(Group_State)(0),                               // 0: autoscaling.v1.Group.State
 	(Group_DesiredMode)(0),                         // 1: autoscaling.v1.Group.DesiredMode
@@ -4506,174 +4585,177 @@ var file_autoscaling_v1_group_proto_goTypes = []any{
 	(*Group)(nil),                                  // 12: autoscaling.v1.Group
 	(*Cost)(nil),                                   // 13: autoscaling.v1.Cost
 	(*BusyCheck)(nil),                              // 14: autoscaling.v1.BusyCheck
-	(*HealthCheck)(nil),                            // 15: autoscaling.v1.HealthCheck
-	(*CreateGroupRequest)(nil),                     // 16: autoscaling.v1.CreateGroupRequest
-	(*GetGroupRequest)(nil),                        // 17: autoscaling.v1.GetGroupRequest
-	(*ListGroupsRequest)(nil),                      // 18: autoscaling.v1.ListGroupsRequest
-	(*ListGroupsResponse)(nil),                     // 19: autoscaling.v1.ListGroupsResponse
-	(*UpdateGroupRequest)(nil),                     // 20: autoscaling.v1.UpdateGroupRequest
-	(*DeleteGroupRequest)(nil),                     // 21: autoscaling.v1.DeleteGroupRequest
-	(*ReconcileGroupRequest)(nil),                  // 22: autoscaling.v1.ReconcileGroupRequest
-	(*RebalanceGroupRequest)(nil),                  // 23: autoscaling.v1.RebalanceGroupRequest
-	(*SetDesiredCapacityRequest)(nil),              // 24: autoscaling.v1.SetDesiredCapacityRequest
-	(*BatchSetDesiredCapacityRequest)(nil),         // 25: autoscaling.v1.BatchSetDesiredCapacityRequest
-	(*BatchSetDesiredCapacityResponse)(nil),        // 26: autoscaling.v1.BatchSetDesiredCapacityResponse
-	(*AdjustGroupRequest)(nil),                     // 27: autoscaling.v1.AdjustGroupRequest
-	(*PauseGroupRequest)(nil),                      // 28: autoscaling.v1.PauseGroupRequest
-	(*ResumeGroupRequest)(nil),                     // 29: autoscaling.v1.ResumeGroupRequest
-	(*SuspendProcessesRequest)(nil),                // 30: autoscaling.v1.SuspendProcessesRequest
-	(*ResumeProcessesRequest)(nil),                 // 31: autoscaling.v1.ResumeProcessesRequest
-	(*RefreshGroupRequest)(nil),                    // 32: autoscaling.v1.RefreshGroupRequest
-	(*ContinueRefreshRequest)(nil),                 // 33: autoscaling.v1.ContinueRefreshRequest
-	(*CancelRefreshRequest)(nil),                   // 34: autoscaling.v1.CancelRefreshRequest
-	(*RollbackGroupRequest)(nil),                   // 35: autoscaling.v1.RollbackGroupRequest
-	(*ReleaseVolumeRequest)(nil),                   // 36: autoscaling.v1.ReleaseVolumeRequest
-	(*Group_AntiAffinity)(nil),                     // 37: autoscaling.v1.Group.AntiAffinity
-	(*Group_DeletionProtection)(nil),               // 38: autoscaling.v1.Group.DeletionProtection
-	(*Group_Zone)(nil),                             // 39: autoscaling.v1.Group.Zone
-	(*Group_ConfigurationReference)(nil),           // 40: autoscaling.v1.Group.ConfigurationReference
-	(*Group_Balancer)(nil),                         // 41: autoscaling.v1.Group.Balancer
-	(*Group_AccessList)(nil),                       // 42: autoscaling.v1.Group.AccessList
-	(*Group_Maintenance)(nil),                      // 43: autoscaling.v1.Group.Maintenance
-	(*Group_PreDeployStatus)(nil),                  // 44: autoscaling.v1.Group.PreDeployStatus
-	(*Group_Counts)(nil),                           // 45: autoscaling.v1.Group.Counts
-	nil,                                            // 46: autoscaling.v1.Group.ExternalNamesEntry
-	nil,                                            // 47: autoscaling.v1.Group.LabelsEntry
-	nil,                                            // 48: autoscaling.v1.Group.DialectFieldsEntry
-	nil,                                            // 49: autoscaling.v1.Group.VolumeHostsEntry
-	(*HealthCheck_Probe)(nil),                      // 50: autoscaling.v1.HealthCheck.Probe
-	(*BatchSetDesiredCapacityResponse_Result)(nil), // 51: autoscaling.v1.BatchSetDesiredCapacityResponse.Result
-	(*timestamppb.Timestamp)(nil),                  // 52: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),                    // 53: google.protobuf.Duration
-	(*LifecycleHook)(nil),                          // 54: autoscaling.v1.LifecycleHook
-	(*Rollout)(nil),                                // 55: autoscaling.v1.Rollout
-	(*WarmPool)(nil),                               // 56: autoscaling.v1.WarmPool
-	(*ScaleToZero)(nil),                            // 57: autoscaling.v1.ScaleToZero
-	(*HostGroup)(nil),                              // 58: autoscaling.v1.HostGroup
-	(*BackupPolicy)(nil),                           // 59: autoscaling.v1.BackupPolicy
-	(*Condition)(nil),                              // 60: autoscaling.v1.Condition
-	(*VersionReference)(nil),                       // 61: autoscaling.v1.VersionReference
-	(*Refresh)(nil),                                // 62: autoscaling.v1.Refresh
-	(Consistency)(0),                               // 63: autoscaling.v1.Consistency
-	(*fieldmaskpb.FieldMask)(nil),                  // 64: google.protobuf.FieldMask
-	(Rule_AdjustmentType)(0),                       // 65: autoscaling.v1.Rule.AdjustmentType
-	(*structpb.Value)(nil),                         // 66: google.protobuf.Value
-	(*Activity)(nil),                               // 67: autoscaling.v1.Activity
-	(*status.Status)(nil),                          // 68: google.rpc.Status
+	(*MaintenanceWindow)(nil),                      // 15: autoscaling.v1.MaintenanceWindow
+	(*HealthCheck)(nil),                            // 16: autoscaling.v1.HealthCheck
+	(*CreateGroupRequest)(nil),                     // 17: autoscaling.v1.CreateGroupRequest
+	(*GetGroupRequest)(nil),                        // 18: autoscaling.v1.GetGroupRequest
+	(*ListGroupsRequest)(nil),                      // 19: autoscaling.v1.ListGroupsRequest
+	(*ListGroupsResponse)(nil),                     // 20: autoscaling.v1.ListGroupsResponse
+	(*UpdateGroupRequest)(nil),                     // 21: autoscaling.v1.UpdateGroupRequest
+	(*DeleteGroupRequest)(nil),                     // 22: autoscaling.v1.DeleteGroupRequest
+	(*ReconcileGroupRequest)(nil),                  // 23: autoscaling.v1.ReconcileGroupRequest
+	(*RebalanceGroupRequest)(nil),                  // 24: autoscaling.v1.RebalanceGroupRequest
+	(*SetDesiredCapacityRequest)(nil),              // 25: autoscaling.v1.SetDesiredCapacityRequest
+	(*BatchSetDesiredCapacityRequest)(nil),         // 26: autoscaling.v1.BatchSetDesiredCapacityRequest
+	(*BatchSetDesiredCapacityResponse)(nil),        // 27: autoscaling.v1.BatchSetDesiredCapacityResponse
+	(*AdjustGroupRequest)(nil),                     // 28: autoscaling.v1.AdjustGroupRequest
+	(*PauseGroupRequest)(nil),                      // 29: autoscaling.v1.PauseGroupRequest
+	(*ResumeGroupRequest)(nil),                     // 30: autoscaling.v1.ResumeGroupRequest
+	(*SuspendProcessesRequest)(nil),                // 31: autoscaling.v1.SuspendProcessesRequest
+	(*ResumeProcessesRequest)(nil),                 // 32: autoscaling.v1.ResumeProcessesRequest
+	(*RefreshGroupRequest)(nil),                    // 33: autoscaling.v1.RefreshGroupRequest
+	(*ContinueRefreshRequest)(nil),                 // 34: autoscaling.v1.ContinueRefreshRequest
+	(*CancelRefreshRequest)(nil),                   // 35: autoscaling.v1.CancelRefreshRequest
+	(*RollbackGroupRequest)(nil),                   // 36: autoscaling.v1.RollbackGroupRequest
+	(*ReleaseVolumeRequest)(nil),                   // 37: autoscaling.v1.ReleaseVolumeRequest
+	(*Group_AntiAffinity)(nil),                     // 38: autoscaling.v1.Group.AntiAffinity
+	(*Group_DeletionProtection)(nil),               // 39: autoscaling.v1.Group.DeletionProtection
+	(*Group_Zone)(nil),                             // 40: autoscaling.v1.Group.Zone
+	(*Group_ConfigurationReference)(nil),           // 41: autoscaling.v1.Group.ConfigurationReference
+	(*Group_Balancer)(nil),                         // 42: autoscaling.v1.Group.Balancer
+	(*Group_AccessList)(nil),                       // 43: autoscaling.v1.Group.AccessList
+	(*Group_Maintenance)(nil),                      // 44: autoscaling.v1.Group.Maintenance
+	(*Group_PreDeployStatus)(nil),                  // 45: autoscaling.v1.Group.PreDeployStatus
+	(*Group_Counts)(nil),                           // 46: autoscaling.v1.Group.Counts
+	nil,                                            // 47: autoscaling.v1.Group.ExternalNamesEntry
+	nil,                                            // 48: autoscaling.v1.Group.LabelsEntry
+	nil,                                            // 49: autoscaling.v1.Group.DialectFieldsEntry
+	nil,                                            // 50: autoscaling.v1.Group.VolumeHostsEntry
+	(*HealthCheck_Probe)(nil),                      // 51: autoscaling.v1.HealthCheck.Probe
+	(*BatchSetDesiredCapacityResponse_Result)(nil), // 52: autoscaling.v1.BatchSetDesiredCapacityResponse.Result
+	(*timestamppb.Timestamp)(nil),                  // 53: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),                    // 54: google.protobuf.Duration
+	(*LifecycleHook)(nil),                          // 55: autoscaling.v1.LifecycleHook
+	(*Rollout)(nil),                                // 56: autoscaling.v1.Rollout
+	(*WarmPool)(nil),                               // 57: autoscaling.v1.WarmPool
+	(*ScaleToZero)(nil),                            // 58: autoscaling.v1.ScaleToZero
+	(*HostGroup)(nil),                              // 59: autoscaling.v1.HostGroup
+	(*BackupPolicy)(nil),                           // 60: autoscaling.v1.BackupPolicy
+	(*Condition)(nil),                              // 61: autoscaling.v1.Condition
+	(*VersionReference)(nil),                       // 62: autoscaling.v1.VersionReference
+	(*Refresh)(nil),                                // 63: autoscaling.v1.Refresh
+	(Consistency)(0),                               // 64: autoscaling.v1.Consistency
+	(*fieldmaskpb.FieldMask)(nil),                  // 65: google.protobuf.FieldMask
+	(Rule_AdjustmentType)(0),                       // 66: autoscaling.v1.Rule.AdjustmentType
+	(*structpb.Value)(nil),                         // 67: google.protobuf.Value
+	(*Activity)(nil),                               // 68: autoscaling.v1.Activity
+	(*status.Status)(nil),                          // 69: google.rpc.Status
 }
 var file_autoscaling_v1_group_proto_depIdxs = []int32{
-	46, // 0: autoscaling.v1.Group.external_names:type_name -> autoscaling.v1.Group.ExternalNamesEntry
-	47, // 1: autoscaling.v1.Group.labels:type_name -> autoscaling.v1.Group.LabelsEntry
-	52, // 2: autoscaling.v1.Group.create_time:type_name -> google.protobuf.Timestamp
-	52, // 3: autoscaling.v1.Group.update_time:type_name -> google.protobuf.Timestamp
-	48, // 4: autoscaling.v1.Group.dialect_fields:type_name -> autoscaling.v1.Group.DialectFieldsEntry
+	47, // 0: autoscaling.v1.Group.external_names:type_name -> autoscaling.v1.Group.ExternalNamesEntry
+	48, // 1: autoscaling.v1.Group.labels:type_name -> autoscaling.v1.Group.LabelsEntry
+	53, // 2: autoscaling.v1.Group.create_time:type_name -> google.protobuf.Timestamp
+	53, // 3: autoscaling.v1.Group.update_time:type_name -> google.protobuf.Timestamp
+	49, // 4: autoscaling.v1.Group.dialect_fields:type_name -> autoscaling.v1.Group.DialectFieldsEntry
 	1,  // 5: autoscaling.v1.Group.desired_mode:type_name -> autoscaling.v1.Group.DesiredMode
-	40, // 6: autoscaling.v1.Group.configuration:type_name -> autoscaling.v1.Group.ConfigurationReference
-	39, // 7: autoscaling.v1.Group.zones:type_name -> autoscaling.v1.Group.Zone
+	41, // 6: autoscaling.v1.Group.configuration:type_name -> autoscaling.v1.Group.ConfigurationReference
+	40, // 7: autoscaling.v1.Group.zones:type_name -> autoscaling.v1.Group.Zone
 	2,  // 8: autoscaling.v1.Group.zone_policy:type_name -> autoscaling.v1.Group.ZonePolicy
 	3,  // 9: autoscaling.v1.Group.zone_rebalance:type_name -> autoscaling.v1.Group.ZoneRebalance
-	53, // 10: autoscaling.v1.Group.default_cooldown:type_name -> google.protobuf.Duration
+	54, // 10: autoscaling.v1.Group.default_cooldown:type_name -> google.protobuf.Duration
 	5,  // 11: autoscaling.v1.Group.cooldown_scope:type_name -> autoscaling.v1.Group.CooldownScope
-	53, // 12: autoscaling.v1.Group.default_warmup:type_name -> google.protobuf.Duration
-	15, // 13: autoscaling.v1.Group.health_check:type_name -> autoscaling.v1.HealthCheck
+	54, // 12: autoscaling.v1.Group.default_warmup:type_name -> google.protobuf.Duration
+	16, // 13: autoscaling.v1.Group.health_check:type_name -> autoscaling.v1.HealthCheck
 	6,  // 14: autoscaling.v1.Group.termination_policies:type_name -> autoscaling.v1.Group.TerminationPolicy
-	41, // 15: autoscaling.v1.Group.balancers:type_name -> autoscaling.v1.Group.Balancer
-	42, // 16: autoscaling.v1.Group.access_lists:type_name -> autoscaling.v1.Group.AccessList
-	53, // 17: autoscaling.v1.Group.launch_timeout:type_name -> google.protobuf.Duration
+	42, // 15: autoscaling.v1.Group.balancers:type_name -> autoscaling.v1.Group.Balancer
+	43, // 16: autoscaling.v1.Group.access_lists:type_name -> autoscaling.v1.Group.AccessList
+	54, // 17: autoscaling.v1.Group.launch_timeout:type_name -> google.protobuf.Duration
 	7,  // 18: autoscaling.v1.Group.suspended_processes:type_name -> autoscaling.v1.Group.Process
 	9,  // 19: autoscaling.v1.Group.deletion_protection:type_name -> autoscaling.v1.Group.DeletionProtection.Level
-	54, // 20: autoscaling.v1.Group.hooks:type_name -> autoscaling.v1.LifecycleHook
-	43, // 21: autoscaling.v1.Group.maintenance:type_name -> autoscaling.v1.Group.Maintenance
-	53, // 22: autoscaling.v1.Group.max_instance_lifetime:type_name -> google.protobuf.Duration
-	53, // 23: autoscaling.v1.Group.min_uptime:type_name -> google.protobuf.Duration
+	55, // 20: autoscaling.v1.Group.hooks:type_name -> autoscaling.v1.LifecycleHook
+	44, // 21: autoscaling.v1.Group.maintenance:type_name -> autoscaling.v1.Group.Maintenance
+	54, // 22: autoscaling.v1.Group.max_instance_lifetime:type_name -> google.protobuf.Duration
+	54, // 23: autoscaling.v1.Group.min_uptime:type_name -> google.protobuf.Duration
 	4,  // 24: autoscaling.v1.Group.placement:type_name -> autoscaling.v1.Group.Placement
 	8,  // 25: autoscaling.v1.Group.anti_affinity:type_name -> autoscaling.v1.Group.AntiAffinity.Scope
-	53, // 26: autoscaling.v1.Group.rebalance_delay:type_name -> google.protobuf.Duration
-	55, // 27: autoscaling.v1.Group.rollout:type_name -> autoscaling.v1.Rollout
-	56, // 28: autoscaling.v1.Group.warm_pool:type_name -> autoscaling.v1.WarmPool
-	57, // 29: autoscaling.v1.Group.scale_to_zero:type_name -> autoscaling.v1.ScaleToZero
+	54, // 26: autoscaling.v1.Group.rebalance_delay:type_name -> google.protobuf.Duration
+	56, // 27: autoscaling.v1.Group.rollout:type_name -> autoscaling.v1.Rollout
+	57, // 28: autoscaling.v1.Group.warm_pool:type_name -> autoscaling.v1.WarmPool
+	58, // 29: autoscaling.v1.Group.scale_to_zero:type_name -> autoscaling.v1.ScaleToZero
 	14, // 30: autoscaling.v1.Group.busy_check:type_name -> autoscaling.v1.BusyCheck
-	58, // 31: autoscaling.v1.Group.host_group:type_name -> autoscaling.v1.HostGroup
-	59, // 32: autoscaling.v1.Group.backup:type_name -> autoscaling.v1.BackupPolicy
-	0,  // 33: autoscaling.v1.Group.state:type_name -> autoscaling.v1.Group.State
-	60, // 34: autoscaling.v1.Group.conditions:type_name -> autoscaling.v1.Condition
-	45, // 35: autoscaling.v1.Group.counts:type_name -> autoscaling.v1.Group.Counts
-	52, // 36: autoscaling.v1.Group.cooldown_until:type_name -> google.protobuf.Timestamp
-	61, // 37: autoscaling.v1.Group.launch_configuration:type_name -> autoscaling.v1.VersionReference
-	62, // 38: autoscaling.v1.Group.refresh:type_name -> autoscaling.v1.Refresh
-	44, // 39: autoscaling.v1.Group.pre_deploy_status:type_name -> autoscaling.v1.Group.PreDeployStatus
-	49, // 40: autoscaling.v1.Group.volume_hosts:type_name -> autoscaling.v1.Group.VolumeHostsEntry
-	13, // 41: autoscaling.v1.Group.cost:type_name -> autoscaling.v1.Cost
-	53, // 42: autoscaling.v1.BusyCheck.max_busy_time:type_name -> google.protobuf.Duration
-	11, // 43: autoscaling.v1.HealthCheck.types:type_name -> autoscaling.v1.HealthCheck.Type
-	50, // 44: autoscaling.v1.HealthCheck.probe:type_name -> autoscaling.v1.HealthCheck.Probe
-	53, // 45: autoscaling.v1.HealthCheck.grace_period:type_name -> google.protobuf.Duration
-	12, // 46: autoscaling.v1.CreateGroupRequest.group:type_name -> autoscaling.v1.Group
-	63, // 47: autoscaling.v1.GetGroupRequest.consistency:type_name -> autoscaling.v1.Consistency
-	63, // 48: autoscaling.v1.ListGroupsRequest.consistency:type_name -> autoscaling.v1.Consistency
-	12, // 49: autoscaling.v1.ListGroupsResponse.groups:type_name -> autoscaling.v1.Group
-	12, // 50: autoscaling.v1.UpdateGroupRequest.group:type_name -> autoscaling.v1.Group
-	64, // 51: autoscaling.v1.UpdateGroupRequest.update_mask:type_name -> google.protobuf.FieldMask
-	24, // 52: autoscaling.v1.BatchSetDesiredCapacityRequest.requests:type_name -> autoscaling.v1.SetDesiredCapacityRequest
-	51, // 53: autoscaling.v1.BatchSetDesiredCapacityResponse.results:type_name -> autoscaling.v1.BatchSetDesiredCapacityResponse.Result
-	65, // 54: autoscaling.v1.AdjustGroupRequest.adjustment_type:type_name -> autoscaling.v1.Rule.AdjustmentType
-	7,  // 55: autoscaling.v1.SuspendProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
-	7,  // 56: autoscaling.v1.ResumeProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
-	53, // 57: autoscaling.v1.RefreshGroupRequest.warmup:type_name -> google.protobuf.Duration
-	66, // 58: autoscaling.v1.Group.ConfigurationReference.version:type_name -> google.protobuf.Value
-	53, // 59: autoscaling.v1.Group.Balancer.drain_timeout:type_name -> google.protobuf.Duration
-	53, // 60: autoscaling.v1.Group.Balancer.slow_start:type_name -> google.protobuf.Duration
-	66, // 61: autoscaling.v1.Group.Balancer.concurrency:type_name -> google.protobuf.Value
-	53, // 62: autoscaling.v1.Group.Balancer.queue_timeout:type_name -> google.protobuf.Duration
-	10, // 63: autoscaling.v1.Group.Balancer.affinity:type_name -> autoscaling.v1.Group.Balancer.Affinity
-	53, // 64: autoscaling.v1.Group.Balancer.health_timeout:type_name -> google.protobuf.Duration
-	53, // 65: autoscaling.v1.HealthCheck.Probe.interval:type_name -> google.protobuf.Duration
-	53, // 66: autoscaling.v1.HealthCheck.Probe.timeout:type_name -> google.protobuf.Duration
-	67, // 67: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.activity:type_name -> autoscaling.v1.Activity
-	68, // 68: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.error:type_name -> google.rpc.Status
-	16, // 69: autoscaling.v1.GroupService.CreateGroup:input_type -> autoscaling.v1.CreateGroupRequest
-	17, // 70: autoscaling.v1.GroupService.GetGroup:input_type -> autoscaling.v1.GetGroupRequest
-	18, // 71: autoscaling.v1.GroupService.ListGroups:input_type -> autoscaling.v1.ListGroupsRequest
-	20, // 72: autoscaling.v1.GroupService.UpdateGroup:input_type -> autoscaling.v1.UpdateGroupRequest
-	21, // 73: autoscaling.v1.GroupService.DeleteGroup:input_type -> autoscaling.v1.DeleteGroupRequest
-	24, // 74: autoscaling.v1.GroupService.SetDesiredCapacity:input_type -> autoscaling.v1.SetDesiredCapacityRequest
-	25, // 75: autoscaling.v1.GroupService.BatchSetDesiredCapacity:input_type -> autoscaling.v1.BatchSetDesiredCapacityRequest
-	27, // 76: autoscaling.v1.GroupService.AdjustGroup:input_type -> autoscaling.v1.AdjustGroupRequest
-	28, // 77: autoscaling.v1.GroupService.PauseGroup:input_type -> autoscaling.v1.PauseGroupRequest
-	29, // 78: autoscaling.v1.GroupService.ResumeGroup:input_type -> autoscaling.v1.ResumeGroupRequest
-	30, // 79: autoscaling.v1.GroupService.SuspendProcesses:input_type -> autoscaling.v1.SuspendProcessesRequest
-	31, // 80: autoscaling.v1.GroupService.ResumeProcesses:input_type -> autoscaling.v1.ResumeProcessesRequest
-	23, // 81: autoscaling.v1.GroupService.RebalanceGroup:input_type -> autoscaling.v1.RebalanceGroupRequest
-	22, // 82: autoscaling.v1.GroupService.ReconcileGroup:input_type -> autoscaling.v1.ReconcileGroupRequest
-	32, // 83: autoscaling.v1.GroupService.RefreshGroup:input_type -> autoscaling.v1.RefreshGroupRequest
-	33, // 84: autoscaling.v1.GroupService.ContinueRefresh:input_type -> autoscaling.v1.ContinueRefreshRequest
-	34, // 85: autoscaling.v1.GroupService.CancelRefresh:input_type -> autoscaling.v1.CancelRefreshRequest
-	36, // 86: autoscaling.v1.GroupService.ReleaseVolume:input_type -> autoscaling.v1.ReleaseVolumeRequest
-	35, // 87: autoscaling.v1.GroupService.RollbackGroup:input_type -> autoscaling.v1.RollbackGroupRequest
-	12, // 88: autoscaling.v1.GroupService.CreateGroup:output_type -> autoscaling.v1.Group
-	12, // 89: autoscaling.v1.GroupService.GetGroup:output_type -> autoscaling.v1.Group
-	19, // 90: autoscaling.v1.GroupService.ListGroups:output_type -> autoscaling.v1.ListGroupsResponse
-	12, // 91: autoscaling.v1.GroupService.UpdateGroup:output_type -> autoscaling.v1.Group
-	67, // 92: autoscaling.v1.GroupService.DeleteGroup:output_type -> autoscaling.v1.Activity
-	67, // 93: autoscaling.v1.GroupService.SetDesiredCapacity:output_type -> autoscaling.v1.Activity
-	26, // 94: autoscaling.v1.GroupService.BatchSetDesiredCapacity:output_type -> autoscaling.v1.BatchSetDesiredCapacityResponse
-	67, // 95: autoscaling.v1.GroupService.AdjustGroup:output_type -> autoscaling.v1.Activity
-	12, // 96: autoscaling.v1.GroupService.PauseGroup:output_type -> autoscaling.v1.Group
-	12, // 97: autoscaling.v1.GroupService.ResumeGroup:output_type -> autoscaling.v1.Group
-	12, // 98: autoscaling.v1.GroupService.SuspendProcesses:output_type -> autoscaling.v1.Group
-	12, // 99: autoscaling.v1.GroupService.ResumeProcesses:output_type -> autoscaling.v1.Group
-	67, // 100: autoscaling.v1.GroupService.RebalanceGroup:output_type -> autoscaling.v1.Activity
-	12, // 101: autoscaling.v1.GroupService.ReconcileGroup:output_type -> autoscaling.v1.Group
-	12, // 102: autoscaling.v1.GroupService.RefreshGroup:output_type -> autoscaling.v1.Group
-	12, // 103: autoscaling.v1.GroupService.ContinueRefresh:output_type -> autoscaling.v1.Group
-	12, // 104: autoscaling.v1.GroupService.CancelRefresh:output_type -> autoscaling.v1.Group
-	12, // 105: autoscaling.v1.GroupService.ReleaseVolume:output_type -> autoscaling.v1.Group
-	12, // 106: autoscaling.v1.GroupService.RollbackGroup:output_type -> autoscaling.v1.Group
-	88, // [88:107] is the sub-list for method output_type
-	69, // [69:88] is the sub-list for method input_type
-	69, // [69:69] is the sub-list for extension type_name
-	69, // [69:69] is the sub-list for extension extendee
-	0,  // [0:69] is the sub-list for field type_name
+	15, // 31: autoscaling.v1.Group.maintenance_window:type_name -> autoscaling.v1.MaintenanceWindow
+	59, // 32: autoscaling.v1.Group.host_group:type_name -> autoscaling.v1.HostGroup
+	60, // 33: autoscaling.v1.Group.backup:type_name -> autoscaling.v1.BackupPolicy
+	0,  // 34: autoscaling.v1.Group.state:type_name -> autoscaling.v1.Group.State
+	61, // 35: autoscaling.v1.Group.conditions:type_name -> autoscaling.v1.Condition
+	46, // 36: autoscaling.v1.Group.counts:type_name -> autoscaling.v1.Group.Counts
+	53, // 37: autoscaling.v1.Group.cooldown_until:type_name -> google.protobuf.Timestamp
+	62, // 38: autoscaling.v1.Group.launch_configuration:type_name -> autoscaling.v1.VersionReference
+	63, // 39: autoscaling.v1.Group.refresh:type_name -> autoscaling.v1.Refresh
+	45, // 40: autoscaling.v1.Group.pre_deploy_status:type_name -> autoscaling.v1.Group.PreDeployStatus
+	50, // 41: autoscaling.v1.Group.volume_hosts:type_name -> autoscaling.v1.Group.VolumeHostsEntry
+	13, // 42: autoscaling.v1.Group.cost:type_name -> autoscaling.v1.Cost
+	54, // 43: autoscaling.v1.BusyCheck.max_busy_time:type_name -> google.protobuf.Duration
+	54, // 44: autoscaling.v1.MaintenanceWindow.duration:type_name -> google.protobuf.Duration
+	11, // 45: autoscaling.v1.HealthCheck.types:type_name -> autoscaling.v1.HealthCheck.Type
+	51, // 46: autoscaling.v1.HealthCheck.probe:type_name -> autoscaling.v1.HealthCheck.Probe
+	54, // 47: autoscaling.v1.HealthCheck.grace_period:type_name -> google.protobuf.Duration
+	12, // 48: autoscaling.v1.CreateGroupRequest.group:type_name -> autoscaling.v1.Group
+	64, // 49: autoscaling.v1.GetGroupRequest.consistency:type_name -> autoscaling.v1.Consistency
+	64, // 50: autoscaling.v1.ListGroupsRequest.consistency:type_name -> autoscaling.v1.Consistency
+	12, // 51: autoscaling.v1.ListGroupsResponse.groups:type_name -> autoscaling.v1.Group
+	12, // 52: autoscaling.v1.UpdateGroupRequest.group:type_name -> autoscaling.v1.Group
+	65, // 53: autoscaling.v1.UpdateGroupRequest.update_mask:type_name -> google.protobuf.FieldMask
+	25, // 54: autoscaling.v1.BatchSetDesiredCapacityRequest.requests:type_name -> autoscaling.v1.SetDesiredCapacityRequest
+	52, // 55: autoscaling.v1.BatchSetDesiredCapacityResponse.results:type_name -> autoscaling.v1.BatchSetDesiredCapacityResponse.Result
+	66, // 56: autoscaling.v1.AdjustGroupRequest.adjustment_type:type_name -> autoscaling.v1.Rule.AdjustmentType
+	7,  // 57: autoscaling.v1.SuspendProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
+	7,  // 58: autoscaling.v1.ResumeProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
+	54, // 59: autoscaling.v1.RefreshGroupRequest.warmup:type_name -> google.protobuf.Duration
+	67, // 60: autoscaling.v1.Group.ConfigurationReference.version:type_name -> google.protobuf.Value
+	54, // 61: autoscaling.v1.Group.Balancer.drain_timeout:type_name -> google.protobuf.Duration
+	54, // 62: autoscaling.v1.Group.Balancer.slow_start:type_name -> google.protobuf.Duration
+	67, // 63: autoscaling.v1.Group.Balancer.concurrency:type_name -> google.protobuf.Value
+	54, // 64: autoscaling.v1.Group.Balancer.queue_timeout:type_name -> google.protobuf.Duration
+	10, // 65: autoscaling.v1.Group.Balancer.affinity:type_name -> autoscaling.v1.Group.Balancer.Affinity
+	54, // 66: autoscaling.v1.Group.Balancer.health_timeout:type_name -> google.protobuf.Duration
+	54, // 67: autoscaling.v1.HealthCheck.Probe.interval:type_name -> google.protobuf.Duration
+	54, // 68: autoscaling.v1.HealthCheck.Probe.timeout:type_name -> google.protobuf.Duration
+	68, // 69: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.activity:type_name -> autoscaling.v1.Activity
+	69, // 70: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.error:type_name -> google.rpc.Status
+	17, // 71: autoscaling.v1.GroupService.CreateGroup:input_type -> autoscaling.v1.CreateGroupRequest
+	18, // 72: autoscaling.v1.GroupService.GetGroup:input_type -> autoscaling.v1.GetGroupRequest
+	19, // 73: autoscaling.v1.GroupService.ListGroups:input_type -> autoscaling.v1.ListGroupsRequest
+	21, // 74: autoscaling.v1.GroupService.UpdateGroup:input_type -> autoscaling.v1.UpdateGroupRequest
+	22, // 75: autoscaling.v1.GroupService.DeleteGroup:input_type -> autoscaling.v1.DeleteGroupRequest
+	25, // 76: autoscaling.v1.GroupService.SetDesiredCapacity:input_type -> autoscaling.v1.SetDesiredCapacityRequest
+	26, // 77: autoscaling.v1.GroupService.BatchSetDesiredCapacity:input_type -> autoscaling.v1.BatchSetDesiredCapacityRequest
+	28, // 78: autoscaling.v1.GroupService.AdjustGroup:input_type -> autoscaling.v1.AdjustGroupRequest
+	29, // 79: autoscaling.v1.GroupService.PauseGroup:input_type -> autoscaling.v1.PauseGroupRequest
+	30, // 80: autoscaling.v1.GroupService.ResumeGroup:input_type -> autoscaling.v1.ResumeGroupRequest
+	31, // 81: autoscaling.v1.GroupService.SuspendProcesses:input_type -> autoscaling.v1.SuspendProcessesRequest
+	32, // 82: autoscaling.v1.GroupService.ResumeProcesses:input_type -> autoscaling.v1.ResumeProcessesRequest
+	24, // 83: autoscaling.v1.GroupService.RebalanceGroup:input_type -> autoscaling.v1.RebalanceGroupRequest
+	23, // 84: autoscaling.v1.GroupService.ReconcileGroup:input_type -> autoscaling.v1.ReconcileGroupRequest
+	33, // 85: autoscaling.v1.GroupService.RefreshGroup:input_type -> autoscaling.v1.RefreshGroupRequest
+	34, // 86: autoscaling.v1.GroupService.ContinueRefresh:input_type -> autoscaling.v1.ContinueRefreshRequest
+	35, // 87: autoscaling.v1.GroupService.CancelRefresh:input_type -> autoscaling.v1.CancelRefreshRequest
+	37, // 88: autoscaling.v1.GroupService.ReleaseVolume:input_type -> autoscaling.v1.ReleaseVolumeRequest
+	36, // 89: autoscaling.v1.GroupService.RollbackGroup:input_type -> autoscaling.v1.RollbackGroupRequest
+	12, // 90: autoscaling.v1.GroupService.CreateGroup:output_type -> autoscaling.v1.Group
+	12, // 91: autoscaling.v1.GroupService.GetGroup:output_type -> autoscaling.v1.Group
+	20, // 92: autoscaling.v1.GroupService.ListGroups:output_type -> autoscaling.v1.ListGroupsResponse
+	12, // 93: autoscaling.v1.GroupService.UpdateGroup:output_type -> autoscaling.v1.Group
+	68, // 94: autoscaling.v1.GroupService.DeleteGroup:output_type -> autoscaling.v1.Activity
+	68, // 95: autoscaling.v1.GroupService.SetDesiredCapacity:output_type -> autoscaling.v1.Activity
+	27, // 96: autoscaling.v1.GroupService.BatchSetDesiredCapacity:output_type -> autoscaling.v1.BatchSetDesiredCapacityResponse
+	68, // 97: autoscaling.v1.GroupService.AdjustGroup:output_type -> autoscaling.v1.Activity
+	12, // 98: autoscaling.v1.GroupService.PauseGroup:output_type -> autoscaling.v1.Group
+	12, // 99: autoscaling.v1.GroupService.ResumeGroup:output_type -> autoscaling.v1.Group
+	12, // 100: autoscaling.v1.GroupService.SuspendProcesses:output_type -> autoscaling.v1.Group
+	12, // 101: autoscaling.v1.GroupService.ResumeProcesses:output_type -> autoscaling.v1.Group
+	68, // 102: autoscaling.v1.GroupService.RebalanceGroup:output_type -> autoscaling.v1.Activity
+	12, // 103: autoscaling.v1.GroupService.ReconcileGroup:output_type -> autoscaling.v1.Group
+	12, // 104: autoscaling.v1.GroupService.RefreshGroup:output_type -> autoscaling.v1.Group
+	12, // 105: autoscaling.v1.GroupService.ContinueRefresh:output_type -> autoscaling.v1.Group
+	12, // 106: autoscaling.v1.GroupService.CancelRefresh:output_type -> autoscaling.v1.Group
+	12, // 107: autoscaling.v1.GroupService.ReleaseVolume:output_type -> autoscaling.v1.Group
+	12, // 108: autoscaling.v1.GroupService.RollbackGroup:output_type -> autoscaling.v1.Group
+	90, // [90:109] is the sub-list for method output_type
+	71, // [71:90] is the sub-list for method input_type
+	71, // [71:71] is the sub-list for extension type_name
+	71, // [71:71] is the sub-list for extension extendee
+	0,  // [0:71] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_group_proto_init() }
@@ -4692,18 +4774,18 @@ func file_autoscaling_v1_group_proto_init() {
 	file_autoscaling_v1_rollout_proto_init()
 	file_autoscaling_v1_rule_proto_init()
 	file_autoscaling_v1_group_proto_msgTypes[0].OneofWrappers = []any{}
-	file_autoscaling_v1_group_proto_msgTypes[3].OneofWrappers = []any{}
-	file_autoscaling_v1_group_proto_msgTypes[7].OneofWrappers = []any{}
-	file_autoscaling_v1_group_proto_msgTypes[12].OneofWrappers = []any{}
-	file_autoscaling_v1_group_proto_msgTypes[15].OneofWrappers = []any{}
-	file_autoscaling_v1_group_proto_msgTypes[29].OneofWrappers = []any{}
-	file_autoscaling_v1_group_proto_msgTypes[31].OneofWrappers = []any{}
-	file_autoscaling_v1_group_proto_msgTypes[33].OneofWrappers = []any{}
-	file_autoscaling_v1_group_proto_msgTypes[38].OneofWrappers = []any{
+	file_autoscaling_v1_group_proto_msgTypes[4].OneofWrappers = []any{}
+	file_autoscaling_v1_group_proto_msgTypes[8].OneofWrappers = []any{}
+	file_autoscaling_v1_group_proto_msgTypes[13].OneofWrappers = []any{}
+	file_autoscaling_v1_group_proto_msgTypes[16].OneofWrappers = []any{}
+	file_autoscaling_v1_group_proto_msgTypes[30].OneofWrappers = []any{}
+	file_autoscaling_v1_group_proto_msgTypes[32].OneofWrappers = []any{}
+	file_autoscaling_v1_group_proto_msgTypes[34].OneofWrappers = []any{}
+	file_autoscaling_v1_group_proto_msgTypes[39].OneofWrappers = []any{
 		(*HealthCheck_Probe_Http)(nil),
 		(*HealthCheck_Probe_Tcp)(nil),
 	}
-	file_autoscaling_v1_group_proto_msgTypes[39].OneofWrappers = []any{
+	file_autoscaling_v1_group_proto_msgTypes[40].OneofWrappers = []any{
 		(*BatchSetDesiredCapacityResponse_Result_Activity)(nil),
 		(*BatchSetDesiredCapacityResponse_Result_Error)(nil),
 	}
@@ -4713,7 +4795,7 @@ func file_autoscaling_v1_group_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_group_proto_rawDesc), len(file_autoscaling_v1_group_proto_rawDesc)),
 			NumEnums:      12,
-			NumMessages:   40,
+			NumMessages:   41,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
