@@ -38,7 +38,8 @@ func (o Operations) RebalanceGroup(tx *fsm.Tx, req RebalanceGroupRequest) (*auto
 	var moves []lifecycle.Replacement
 	if r == nil {
 		var why note.Note
-		if moves, why = z.Moves(tx.Reader, g, tx.Now(), o.Platform.Load, req.Answers); len(moves) == 0 {
+		moves, why = z.Moves(tx.Reader, g, disruption.Rebalance, tx.Now(), o.Platform.Load, req.Answers)
+		if len(moves) == 0 {
 			r = refuse(autoscaling.NoChange, note.ZonesStay(g.ID, z.Uneven(), why))
 		}
 	}

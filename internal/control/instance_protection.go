@@ -56,7 +56,7 @@ func (o Operations) SetInstanceProtection(tx *fsm.Tx, req SetInstanceProtectionR
 			return nil, instanceError(g, i, autoscaling.WrongState, "is about to be replaced, and should take no further task")
 		case startsTask && lifecycle.StopsForVolumes(tx.Reader, g, i):
 			return nil, instanceError(g, i, autoscaling.WrongState, "stops for a backup, a move or a restore, and should take no task")
-		case until != 0 && !startsTask && isPastRenewals(i, tx.Now()):
+		case until != 0 && !startsTask && disruption.NewDecider(tx.Reader, g, tx.Now(), nil).IsPastRenewals(i):
 			return nil, instanceError(g, i, autoscaling.WrongState,
 				"has been due to leave for 48 hours, and leaves when its present protection ends")
 		case req.BySelf && !req.Protected && i.IsProtectedByOthers() && i.SelfProtectedUntil == 0:
@@ -68,11 +68,6 @@ func (o Operations) SetInstanceProtection(tx *fsm.Tx, req SetInstanceProtectionR
 		}
 	}
 	return instances, nil
-}
-
-func isPastRenewals(i *autoscaling.Instance, now autoscaling.Time) bool {
-	end := disruption.RenewalEnd(i)
-	return end != autoscaling.Never && now >= end
 }
 
 // protectionEnd returns when the requested protection expires; 0: never, or none is requested.

@@ -18,8 +18,10 @@ const (
 	Warmup
 	// Sleep is a group that scales to zero and has had no requests. A scale-in follows.
 	Sleep
-	// Rebalance is a move to another zone.
+	// Rebalance is a move to another zone by `asctl group rebalance`.
 	Rebalance
+	// ZoneRebalance is such a move by the setting `zoneRebalance`.
+	ZoneRebalance
 	// Deploy is a wave of a deploy or of its rollback. A canary may start beside an instance that is held.
 	Deploy
 	// Rollback is a deploy that takes back its canaries and launches, or the single-use instances of its version.

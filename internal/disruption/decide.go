@@ -1,6 +1,8 @@
 package disruption
 
 import (
+	"math/bits"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
@@ -46,23 +48,28 @@ func Confirm(tx *fsm.Tx, i *autoscaling.Instance, cause Cause) Verdict {
 	return Decide(tx.Reader, tx.Group(i.Group), i, cause, tx.Now())
 }
 
-// Decider decides about instances of one group that have yet to be chosen, so it also waits for their answers.
+// Decider decides about instances of one group that have yet to be chosen, so it also waits for their answers,
+// and for the maintenance window.
 type Decider struct {
 	r        fsm.Reader
 	g        *autoscaling.Group
 	now      autoscaling.Time
 	answers  Answers
+	opening  autoscaling.Time // from when the maintenance window is open; Never if the instance is chosen
 	isChosen bool
 }
 
 // NewDecider starts the decisions of one pass. Without answers, no instance with a busy check is idle.
 func NewDecider(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, answers Answers) Decider {
-	return Decider{r: r, g: g, now: now, answers: answers}
+	return Decider{r: r, g: g, now: now, answers: answers, opening: g.MaintenanceWindow.OpenFrom(now)}
 }
 
 // Decide returns the verdict of the instance's strictest hold, and of the first one among equals.
 func (d Decider) Decide(i *autoscaling.Instance, cause Cause) Verdict {
 	holds := holdsOf(d.r, d.g, i)
+	if d.now < d.opening {
+		holds |= Window
+	}
 	if holds == 0 {
 		return Verdict{instance: i, mayGo: true}
 	}
@@ -71,7 +78,7 @@ func (d Decider) Decide(i *autoscaling.Instance, cause Cause) Verdict {
 	var minded Hold
 	for column, action := range policy[cause] {
 		hold := Hold(1) << column
-		if holds&hold == 0 {
+		if holds&hold == 0 || action == Go {
 			continue
 		}
 		v := d.apply(Verdict{Action: action, instance: i, cause: cause, strictest: hold})
@@ -93,6 +100,8 @@ func (d Decider) apply(v Verdict) Verdict {
 		v.End = max(i.ProtectedUntil, i.SelfProtectedUntil, i.JobsUntil())
 	}
 	switch {
+	case v.strictest == Window:
+		v.End = d.opening
 	case v.cause == Drain && v.strictest&protections != 0:
 		v.End = autoscaling.Earliest(v.End, d.forceTime(v.instance))
 	case v.strictest == Busy && v.Action > Finish:
@@ -137,9 +146,25 @@ func (d Decider) bound(v Verdict) Verdict {
 	return v
 }
 
-// IsExpired reports whether the instance is in service, and older than its group allows.
+// Opening returns from when the maintenance window lets the cause begin. That is not after now if it does.
+func (d Decider) Opening(cause Cause) autoscaling.Time {
+	if policy[cause][bits.TrailingZeros8(uint8(Window))] == Go {
+		return d.now
+	}
+	return d.opening
+}
+
+// Expiry returns from when an instance whose lifetime ends at the time is replaced for its age, as far as is known now.
+func (d Decider) Expiry(lifetimeEnd autoscaling.Time) autoscaling.Time {
+	if lifetimeEnd == autoscaling.Never {
+		return autoscaling.Never
+	}
+	return max(lifetimeEnd, d.Opening(Age))
+}
+
+// IsExpired reports whether the instance is in service, and its replacement for age may begin.
 func (d Decider) IsExpired(i *autoscaling.Instance) bool {
-	return i.State == autoscaling.InService && i.LifetimeUntil != autoscaling.Never && d.now >= i.LifetimeUntil
+	return i.State == autoscaling.InService && i.LifetimeUntil != autoscaling.Never && d.now >= d.Expiry(i.LifetimeUntil)
 }
 
 // Drains reports whether the instance's host is being drained, and no protection keeps it there. h may be nil.

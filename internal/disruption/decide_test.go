@@ -79,6 +79,11 @@ func staleTask(s *scene) {
 	s.i.Stopped = true
 }
 
+// closedWindow opens an hour from now.
+func closedWindow(s *scene) {
+	s.g.MaintenanceWindow = &autoscaling.MaintenanceWindow{Cron: "0 9 * * *", Duration: time.Hour}
+}
+
 func unchanged(*scene)    {}
 func canary(s *scene)     { s.i.Canary = true }
 func keeps(s *scene)      { s.g.KeepProtectedUnhealthy = true }
@@ -102,7 +107,7 @@ func goneHost(s *scene) {
 }
 
 var (
-	holds   = []change{protection, job, task, staleTask, singleUse, busy}
+	holds   = []change{protection, job, task, staleTask, singleUse, busy, closedWindow}
 	actions = []string{"go", "finish", "standby", "bounded", "wait", "skip"}
 )
 
@@ -113,35 +118,36 @@ func TestEachCellOfTheTable(t *testing.T) {
 		scene change
 		want  string // for each of the holds
 	}{
-		{"scale-in", disruption.ScaleIn, unchanged, "skip wait wait wait wait bounded"},
-		{"scale-in of a canary", disruption.ScaleIn, canary, "go wait wait go wait bounded"},
-		{"warm-up", disruption.Warmup, unchanged, "skip skip skip skip go finish"},
-		{"sleep", disruption.Sleep, unchanged, "wait wait wait wait go finish"},
-		{"rebalance", disruption.Rebalance, unchanged, "skip skip skip skip skip wait"},
-		{"deploy", disruption.Deploy, unchanged, "skip wait wait wait skip finish"},
-		{"rollback", disruption.Rollback, unchanged, "go standby standby go standby finish"},
-		{"age", disruption.Age, unchanged, "go wait wait go go finish"},
-		{"health", disruption.Health, unchanged, "go go go go go finish"},
-		{"health with keepProtectedUnhealthy", disruption.Health, keeps, "wait wait wait wait go finish"},
-		{"optional repair", disruption.OptionalRepair, unchanged, "go wait wait go go finish"},
-		{"drain", disruption.Drain, unchanged, "skip wait wait wait wait finish"},
-		{"reboot", disruption.Reboot, unchanged, "go bounded bounded go bounded bounded"},
-		{"give back", disruption.GiveBack, unchanged, "wait wait wait wait wait wait"},
-		{"drain that a host group forces", disruption.Drain, removedHost, "go go go go bounded finish"},
-		{"stop of a writer", disruption.WriterStop, unchanged, "skip go skip skip wait wait"},
-		{"restore", disruption.Restore, unchanged, "go go go go go finish"},
-		{"relocation", disruption.Relocation, unchanged, "go go go go wait wait"},
-		{"unconfirmed start", disruption.UnconfirmedStart, unchanged, "go wait wait go bounded finish"},
-		{"unseen start", disruption.UnseenStart, unchanged, "wait wait wait wait bounded finish"},
-		{"request", disruption.Request, unchanged, "go go go go go finish"},
-		{"deletion", disruption.Deletion, unchanged, "go go go go go finish"},
-		{"careful deletion", disruption.CarefulDeletion, unchanged, "go skip skip go go finish"},
-		{"end of a node", disruption.NodeEnd, unchanged, "go wait wait go wait finish"},
-		{"cleanup", disruption.Cleanup, unchanged, "go go go go go finish"},
-		{"drain of a host that is gone", disruption.Drain, goneHost, "go go go go go finish"},
-		{"forced drain", disruption.Drain, forcedDrain, "go go go go go go"},
-		{"forced request", disruption.Request, forcedOut, "go go go go go go"},
-		{"deletion without hooks", disruption.Deletion, skipsHooks, "go go go go go go"},
+		{"scale-in", disruption.ScaleIn, unchanged, "skip wait wait wait wait bounded go"},
+		{"scale-in of a canary", disruption.ScaleIn, canary, "go wait wait go wait bounded go"},
+		{"warm-up", disruption.Warmup, unchanged, "skip skip skip skip go finish go"},
+		{"sleep", disruption.Sleep, unchanged, "wait wait wait wait go finish go"},
+		{"rebalance", disruption.Rebalance, unchanged, "skip skip skip skip skip wait go"},
+		{"zone rebalance", disruption.ZoneRebalance, unchanged, "skip skip skip skip skip wait wait"},
+		{"deploy", disruption.Deploy, unchanged, "skip wait wait wait skip finish go"},
+		{"rollback", disruption.Rollback, unchanged, "go standby standby go standby finish go"},
+		{"age", disruption.Age, unchanged, "go wait wait go go finish wait"},
+		{"health", disruption.Health, unchanged, "go go go go go finish go"},
+		{"health with keepProtectedUnhealthy", disruption.Health, keeps, "wait wait wait wait go finish go"},
+		{"optional repair", disruption.OptionalRepair, unchanged, "go wait wait go go finish go"},
+		{"drain", disruption.Drain, unchanged, "skip wait wait wait wait finish go"},
+		{"reboot", disruption.Reboot, unchanged, "go bounded bounded go bounded bounded go"},
+		{"give back", disruption.GiveBack, unchanged, "wait wait wait wait wait wait go"},
+		{"drain that a host group forces", disruption.Drain, removedHost, "go go go go bounded finish go"},
+		{"stop of a writer", disruption.WriterStop, unchanged, "skip go skip skip wait wait go"},
+		{"restore", disruption.Restore, unchanged, "go go go go go finish go"},
+		{"relocation", disruption.Relocation, unchanged, "go go go go wait wait go"},
+		{"unconfirmed start", disruption.UnconfirmedStart, unchanged, "go wait wait go bounded finish go"},
+		{"unseen start", disruption.UnseenStart, unchanged, "wait wait wait wait bounded finish go"},
+		{"request", disruption.Request, unchanged, "go go go go go finish go"},
+		{"deletion", disruption.Deletion, unchanged, "go go go go go finish go"},
+		{"careful deletion", disruption.CarefulDeletion, unchanged, "go skip skip go go finish go"},
+		{"end of a node", disruption.NodeEnd, unchanged, "go wait wait go wait finish go"},
+		{"cleanup", disruption.Cleanup, unchanged, "go go go go go finish go"},
+		{"drain of a host that is gone", disruption.Drain, goneHost, "go go go go go finish go"},
+		{"forced drain", disruption.Drain, forcedDrain, "go go go go go go go"},
+		{"forced request", disruption.Request, forcedOut, "go go go go go go go"},
+		{"deletion without hooks", disruption.Deletion, skipsHooks, "go go go go go go go"},
 	}
 	for _, row := range rows {
 		var got []string
@@ -196,6 +202,8 @@ func TestVerdictsOverTimeAndOfSeveralHolds(t *testing.T) {
 		{"a removed host waits for the lifetime", disruption.Drain, []change{removedHost, singleUse}, 0, "bounded", 6 * time.Hour},
 		{"and no longer", disruption.Drain, []change{removedHost, singleUse}, 6 * time.Hour, "go", 0},
 		{"a forced drain ends a protection", disruption.Drain, []change{protection, forcedSoon}, 0, "skip", time.Second},
+		{"age waits for the window", disruption.Age, []change{closedWindow}, 0, "wait", time.Hour},
+		{"and goes once it is open", disruption.Age, []change{closedWindow}, time.Hour, "go", 0},
 		{"level 5 has no standby for tasks", disruption.Rollback, []change{task, level5}, 0, "wait", time.Minute},
 	} {
 		v := newScene(c.scene...).decide(t, c.cause, c.after)

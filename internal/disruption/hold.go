@@ -22,6 +22,8 @@ const (
 	SingleUse
 	// Busy is a busy check that has not just answered idle. It does not hold an unhealthy instance.
 	Busy
+	// Window is a `maintenanceWindow` that is closed. It holds only what has not begun.
+	Window
 
 	holdCount   = iota
 	protections = Protection | Job | Task | StaleTask
@@ -57,16 +59,14 @@ func protectionsOf(i *autoscaling.Instance) (holds Hold) {
 	return holds
 }
 
-// RenewalEnd returns from when the instance cannot renew its protection any more; Never: there is no such time.
-func RenewalEnd(i *autoscaling.Instance) autoscaling.Time {
+// IsPastRenewals reports whether the instance has been due to leave for so long that it cannot renew its protection.
+// An expired one is due from the first opening of the group's present window.
+func (d Decider) IsPastRenewals(i *autoscaling.Instance) bool {
 	due := i.WithdrawTime()
-	if i.State == autoscaling.InService {
-		due = autoscaling.Earliest(due, i.LifetimeUntil)
+	if d.IsExpired(i) {
+		due = autoscaling.Earliest(due, d.g.MaintenanceWindow.OpenFrom(max(i.LifetimeUntil, d.g.WindowChangeTime)))
 	}
-	if due == autoscaling.Never {
-		return autoscaling.Never
-	}
-	return due.Add(autoscaling.MaxProtection)
+	return due != autoscaling.Never && d.now >= due.Add(autoscaling.MaxProtection)
 }
 
 // JobIn returns an unfinished job that runs in the instance, or nil. A hook's job holds its instance by the hook.

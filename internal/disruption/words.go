@@ -12,6 +12,7 @@ var (
 	protectsItsTask = note.ProtectsItsTask()
 	keepsProtected  = note.KeepsProtected()
 	mayHaveTask     = note.MayHaveTask()
+	awaitsWindow    = note.AwaitsWindow()
 )
 
 // Why returns why the instance stays, or "".
@@ -19,6 +20,8 @@ func (v Verdict) Why() note.Note {
 	switch {
 	case v.MayGo():
 		return ""
+	case v.strictest == Window:
+		return awaitsWindow
 	case v.strictest == SingleUse:
 		return mayHaveTask
 	case v.strictest == Busy:
@@ -51,6 +54,8 @@ func (v Verdict) Remedy(r fsm.Reader) (advice, command string) {
 	case v.By(Task):
 		return "let its task end, since removing it or `instance unprotect` can cut the task; " +
 			"if it renews its protection without a gap, give the group a busyCheck instead", remove
+	case v.strictest == Window:
+		return "wait, or replace it now", remove
 	case v.strictest == Busy:
 		return "wait, or remove it, after which it may still finish its task", remove
 	}

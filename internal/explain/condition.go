@@ -89,6 +89,9 @@ func wordsOfCondition(r fsm.Reader, g *autoscaling.Group, c autoscaling.Conditio
 }
 
 func wordsZoneImbalance(message note.Note) conditionWords {
+	if mentions(message, note.AwaitsWindow()) {
+		return conditionWords{Notice, "instances are moved when the window opens, or now by the command", "group rebalance GROUP"}
+	}
 	if _, hasTasks := message.Find(note.ReplacedMayWork("")); hasTasks {
 		return conditionWords{Warning, "the zones even out as instances finish their tasks", "instance list GROUP"}
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/upkeep"
 )
@@ -19,6 +20,9 @@ func (t *explainer) obstacles() {
 	}
 	if t.group.State == autoscaling.GroupDeleting {
 		return
+	}
+	if opening := t.group.MaintenanceWindow.OpenFrom(t.now); t.now < opening {
+		t.add(Next, "its maintenance window opens at "+formatTime(opening)+"; replacements for age and by zoneRebalance wait for it", opening)
 	}
 	kept := upkeep.WhyKept(t.Reader, t.group, t.now)
 	var told lifecycle.ObstacleKind // one instance stands for all with that kind
@@ -82,7 +86,7 @@ func (t *explainer) whyDue(i *autoscaling.Instance) string {
 }
 
 func (t *explainer) isTooOld(i *autoscaling.Instance) bool {
-	return i.LifetimeUntil != 0 && t.now >= i.LifetimeUntil
+	return disruption.NewDecider(t.Reader, t.group, t.now, nil).IsExpired(i)
 }
 
 // keptBy returns why an instance that is to be replaced stays, or nil. Few instances need the decision about all.

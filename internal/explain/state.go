@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/upkeep"
 )
@@ -62,10 +63,16 @@ func (t *explainer) currentState(i *autoscaling.Instance) {
 	default:
 		t.add(Present, "it is protected from scale-in until "+formatTime(end), end)
 	}
-	switch {
+	switch opening := t.group.MaintenanceWindow.OpenFrom(i.LifetimeUntil); {
 	case i.LifetimeUntil == 0 || i.State != autoscaling.InService:
 	case t.isTooOld(i):
 		t.add(Present, "it has reached its maximum lifetime at "+formatTime(i.LifetimeUntil), i.LifetimeUntil)
+	case t.now >= i.LifetimeUntil:
+		v := disruption.NewDecider(t.Reader, t.group, t.now, nil).Decide(i, disruption.Age)
+		t.add(Next, "it has reached its maximum lifetime, and is not replaced yet: "+describeHold(t.Reader, v), v.End)
+	case opening > i.LifetimeUntil:
+		t.add(Next, "it reaches its maximum lifetime at "+formatTime(i.LifetimeUntil)+
+			" and is replaced in the maintenance window that opens at "+formatTime(opening), opening)
 	default:
 		t.add(Next, "it reaches its maximum lifetime at "+formatTime(i.LifetimeUntil)+" and is then replaced", i.LifetimeUntil)
 	}

@@ -74,7 +74,7 @@ func (z *ZoneBalance) Uneven() note.Note { return z.spread.Uneven() }
 
 // Moves returns the moves that can begin now and make the zones more even. If there
 // are none although the zones are uneven, obstacle says why.
-func (z *ZoneBalance) Moves(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
+func (z *ZoneBalance) Moves(r fsm.Reader, g *autoscaling.Group, cause disruption.Cause, now autoscaling.Time,
 	load func(autoscaling.InstanceID) (float64, bool), answers disruption.Answers) (moves []Replacement, obstacle note.Note) {
 	if z.Uneven() == "" {
 		return nil, ""
@@ -89,7 +89,7 @@ func (z *ZoneBalance) Moves(r fsm.Reader, g *autoscaling.Group, now autoscaling.
 	}
 	z.spread.Hosts = p.placements.hosts
 	d := disruption.NewDecider(r, g, now, answers)
-	rules.IsHeld = func(i *autoscaling.Instance) bool { return !d.Decide(i, disruption.Rebalance).MayGo() }
+	rules.IsHeld = func(i *autoscaling.Instance) bool { return !d.Decide(i, cause).MayGo() }
 	for _, m := range z.spread.Moves(rules, z.movable, p.placements.zones, MaxReplacementsPerActivity, p.room) {
 		if move, ok := p.Plan(m.Instance, m.To, m.Why); ok {
 			moves = append(moves, move)
@@ -101,5 +101,5 @@ func (z *ZoneBalance) Moves(r fsm.Reader, g *autoscaling.Group, now autoscaling.
 	if held := DescribeHeldZone(r, g, now); held != "" {
 		return nil, held
 	}
-	return nil, cmp.Or(answers.DescribeBusy(r, slices.Values(z.movable), disruption.Rebalance, now), note.NothingMovable())
+	return nil, cmp.Or(answers.DescribeBusy(r, slices.Values(z.movable), cause, now), note.NothingMovable())
 }

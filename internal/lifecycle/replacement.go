@@ -86,6 +86,7 @@ func removeReplaced(tx *fsm.Tx, i *autoscaling.Instance) {
 // causeOfReplacement returns why the instance is to leave now that its replacement serves. Of several causes it takes one
 // that would choose the instance again although it is held, or the replacements would never end.
 func causeOfReplacement(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, a *autoscaling.Activity) disruption.Cause {
+	isExpired := func(at autoscaling.Time) bool { return disruption.NewDecider(tx.Reader, g, at, nil).IsExpired(i) }
 	isRepair := a.Trigger.Kind == autoscaling.TriggerHealthCheck
 	switch h := tx.Host(i.Provider, i.Host); {
 	case a.Kind == autoscaling.Remove:
@@ -98,7 +99,7 @@ func causeOfReplacement(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instanc
 		return disruption.Health
 	case isRepair:
 		return disruption.OptionalRepair
-	case disruption.NewDecider(tx.Reader, g, tx.Now(), nil).IsExpired(i):
+	case isExpired(tx.Now()), isExpired(a.StartTime): // the maintenance window may have closed since
 		return disruption.Age
 	case a.Kind == autoscaling.Refresh:
 		return disruption.Deploy

@@ -6,6 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -42,11 +43,18 @@ type WarmFitness struct {
 	g       *autoscaling.Group // with the zones that it uses
 	version *autoscaling.ConfigurationVersion
 	now     autoscaling.Time
+	ages    disruption.Decider
 }
 
 // WarmFitnessOf returns the judge for the group.
 func WarmFitnessOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) WarmFitness {
-	return WarmFitness{r: r, g: WithZones(r, g), version: ConfigurationOf(r, g), now: now}
+	ages := disruption.NewDecider(r, g, now, nil)
+	return WarmFitness{r: r, g: WithZones(r, g), version: ConfigurationOf(r, g), now: now, ages: ages}
+}
+
+// Expiry returns from when the instance is too old for the pool, or Never.
+func (f WarmFitness) Expiry(i *autoscaling.Instance) autoscaling.Time {
+	return f.ages.Expiry(LifetimeEnd(f.g, i))
 }
 
 // Objection returns why the instance must not stay in the pool, or enter it; "" if it may.
@@ -65,7 +73,7 @@ func (f WarmFitness) Objection(i *autoscaling.Instance) note.Note {
 		return note.LeavesHost(h.ID, h.Drain.Reason)
 	case !f.g.HasZone(i.Zone):
 		return note.WarmOtherZone(i.Zone)
-	case end != autoscaling.Never && f.now >= end:
+	case end != autoscaling.Never && f.now >= f.Expiry(i):
 		return note.TooOld(f.g.MaxInstanceLifetime, end)
 	case i.Warm && f.g.HasWarmPool() && i.ParkMode != f.g.WarmPool.Mode:
 		return note.WarmOtherMode(string(i.ParkMode), string(f.g.WarmPool.Mode))

@@ -70,7 +70,7 @@ func (t *Tally) Add(i *autoscaling.Instance) {
 		if t.ages.IsExpired(i) {
 			t.isWorn = true
 		} else {
-			t.wake = autoscaling.Earliest(t.wake, i.LifetimeUntil)
+			t.wake = autoscaling.Earliest(t.wake, t.ages.Expiry(i.LifetimeUntil))
 		}
 	}
 	if t.drains.move(t.r, t.g, i, t.now) {
@@ -262,9 +262,16 @@ func (p *Maintenance) findMoves(r fsm.Reader, g *autoscaling.Group, now autoscal
 		return
 	}
 	why, settled := note.Note(""), hostsSettle(r, g)
-	switch {
+	cause := disruption.ZoneRebalance
+	if g.RebalanceAsked {
+		cause = disruption.Rebalance
+	}
+	switch opening := disruption.NewDecider(r, g, now, nil).Opening(cause); {
 	case !shouldRebalance(g):
 		p.wakeAt(lifecycle.NextBackoffEnd(g, now))
+	case now < opening:
+		p.wakeAt(opening)
+		why = note.AwaitsWindow(opening)
 	case g.HostGroup != nil && lifecycle.HostsAwaited(r, g, now) != nil:
 		why = note.WaitsForRemovals()
 	case now < g.RebalanceTime:
@@ -279,7 +286,7 @@ func (p *Maintenance) findMoves(r fsm.Reader, g *autoscaling.Group, now autoscal
 				return
 			}
 		}
-		if p.moves, why = z.Moves(r, g, now, load, answers); len(p.moves) > 0 {
+		if p.moves, why = z.Moves(r, g, cause, now, load, answers); len(p.moves) > 0 {
 			return
 		}
 		p.endsRequest = g.RebalanceAsked && !why.SameCode(note.StaysForTask(""))

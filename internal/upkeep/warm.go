@@ -93,10 +93,10 @@ func (p *warmPlan) findUseless(r fsm.Reader, g *autoscaling.Group, now autoscali
 			p.remove = append(p.remove, placement.Choice{Instance: i, Why: why})
 		case i.State == autoscaling.Warmed:
 			ready = append(ready, i)
-			p.wakeAt(lifecycle.LifetimeEnd(g, i))
+			p.wakeAt(fitness.Expiry(i))
 		default:
 			unready = append(unready, i)
-			p.wakeAt(lifecycle.LifetimeEnd(g, i))
+			p.wakeAt(fitness.Expiry(i))
 		}
 	}
 	// A group below desired is about to resume instances, so these are no surplus.

@@ -39,3 +39,6 @@ var (
 	RefreshWaitsForClients = define("REFRESH_WAITS_FOR_CLIENTS",
 		"waiting for the old instances to drain: clients with affinity stay with them, at most for drain_timeout")
 )
+
+// AwaitsWindow is why a replacement for age, or a move to another zone, does not begin.
+var AwaitsWindow = define("AWAITS_WINDOW", "the maintenance window is closed[ until {opening:time}]")
