@@ -34,8 +34,8 @@ func pausedGroup() *pb.Group {
 	return group
 }
 
-// measureLaunch measures the time from SetDesired until all instances are in service, with --before also of the
-// earlier server. The simulated provider has no latency, and each run has a new cluster.
+// measureLaunch measures the time from SetDesired until all instances are in service, and then until all are gone, with
+// --before also of the earlier server. The simulated provider has no latency, and each run has a new cluster.
 func measureLaunch(ctx context.Context, o options, dir string, r *report) error {
 	var l, before launches
 	for run := range o.repeat {
@@ -58,14 +58,18 @@ func measureLaunch(ctx context.Context, o options, dir string, r *report) error 
 	r.add(row{Goal: "LAUNCH", What: what + "live heap of the leader", Unit: "MiB", OurRuns: l.heap, Peers: before.heap})
 	r.add(row{Goal: "LAUNCH", What: what + "resident memory of the leader", Unit: "MiB",
 		OurRuns: l.resident, Peers: before.resident})
+	r.add(row{Goal: "LAUNCH", What: "then SetDesired(0): until all are gone", Unit: "s", OurRuns: l.gone, Peers: before.gone})
+	r.add(row{Goal: "LAUNCH", What: "then SetDesired(0): CPU of the leader for each", Unit: "µs",
+		OurRuns: l.removalCPU, Peers: before.removalCPU})
 	return nil
 }
 
 // launches has one element for each run.
 type launches struct {
-	all, first     []float64 // s, ms
-	cpu, entries   []float64 // µs and number for each instance
-	heap, resident []float64 // MiB after the launch
+	all, first       []float64 // s, ms
+	cpu, entries     []float64 // µs and number for each instance
+	heap, resident   []float64 // MiB after the launch
+	gone, removalCPU []float64 // s, and µs for each instance, of the scale-in that follows
 }
 
 func (l *launches) run(ctx context.Context, o options, dir string) error {
@@ -86,7 +90,7 @@ func (l *launches) run(ctx context.Context, o options, dir string) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
+	ctx, cancel := context.WithTimeout(ctx, 4*time.Minute)
 	defer cancel()
 	start := time.Now()
 	if _, err := t.groups.SetDesiredCapacity(ctx, &pb.SetDesiredCapacityRequest{
@@ -115,6 +119,30 @@ func (l *launches) run(ctx context.Context, o options, dir string) error {
 	entriesAfter, err := commitIndex(ctx, t.leader)
 	l.cpu = append(l.cpu, 1e6*(cpuAfter-cpu).Seconds()/float64(size))
 	l.entries = append(l.entries, float64(entriesAfter-entries)/float64(size))
+	if err != nil {
+		return err
+	}
+	return l.scaleIn(ctx, t, size)
+}
+
+// scaleIn measures the removal of all instances.
+func (l *launches) scaleIn(ctx context.Context, t *testbed, size int32) error {
+	cpu, err := cpuTime(t.leader.Pid())
+	if err != nil {
+		return err
+	}
+	start := time.Now()
+	if _, err := t.groups.SetDesiredCapacity(ctx, &pb.SetDesiredCapacityRequest{
+		Name: parent + "/groups/g0", DesiredCapacity: proto.Int32(0),
+	}); err != nil {
+		return err
+	}
+	if err := untilInService(ctx, t.groups, "g0", 0); err != nil {
+		return err
+	}
+	l.gone = append(l.gone, time.Since(start).Seconds())
+	cpuAfter, err := cpuTime(t.leader.Pid())
+	l.removalCPU = append(l.removalCPU, 1e6*(cpuAfter-cpu).Seconds()/float64(size))
 	return err
 }
 
