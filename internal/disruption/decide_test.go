@@ -149,11 +149,15 @@ func TestEachCellOfTheTable(t *testing.T) {
 		{"forced request", disruption.Request, forcedOut, "go go go go go go go"},
 		{"deletion without hooks", disruption.Deletion, skipsHooks, "go go go go go go go"},
 	}
+	seen := map[disruption.Cause]bool{}
 	for _, row := range rows {
 		var got []string
 		for _, hold := range holds {
 			v := newScene(row.scene, hold).decide(t, row.cause, 0)
 			got = append(got, actions[v.Action])
+			if cause, hasDecided := v.Row(); hasDecided {
+				seen[cause] = true
+			}
 			if mayGo := v.Action <= disruption.Finish; v.MayGo() != mayGo || (v.Why() == "") != mayGo {
 				t.Errorf("%s: %s, but MayGo is %v and the reason %q", row.name, actions[v.Action], v.MayGo(), v.Why())
 			}
@@ -164,6 +168,9 @@ func TestEachCellOfTheTable(t *testing.T) {
 		if v := newScene(row.scene).decide(t, row.cause, 0); v.Action != disruption.Go || !v.MayGo() {
 			t.Errorf("%s: an instance without a hold gets %s", row.name, actions[v.Action])
 		}
+	}
+	if want := disruption.CauseCount - 1; len(seen) != want { // no hold has an effect on force
+		t.Errorf("the cases reach %d rows of the table, want %d", len(seen), want)
 	}
 }
 
