@@ -55,7 +55,7 @@ func TestHostsAreCordonedDrainedAndForgotten(t *testing.T) {
 	}
 	drain := &pb.DrainHostRequest{Name: h1, Reason: "new disk", RequestId: "once"}
 	drained := host(api.DrainHost(ctx, drain))
-	if b := drained.GetDrain().GetBlockers(); drained.GetDrain().GetReason() != "new disk" || len(b) != 1 || !strings.HasSuffix(b[0], "stays: it is protected.") {
+	if b := drained.GetDrain().GetBlockers(); drained.GetDrain().GetReason() != "new disk" || len(b) != 1 || !strings.Contains(b[0], "stays: it is protected; end its protection (`asctl instance unprotect web/") {
 		t.Errorf("drained: %v", drained)
 	}
 	if again := host(api.DrainHost(ctx, drain)); !proto.Equal(again, drained) {
