@@ -18,7 +18,8 @@ const (
 	Task
 	// StaleTask is the protection of a task or a job whose machine has ended, or whose host is lost.
 	StaleTask
-	// SingleUse is an instance of a single-use group without a busy check, unless the group's metric shows no work.
+	// SingleUse is an instance of a single-use group without a busy check, unless it is unhealthy,
+	// or the metric of its queue shows no work.
 	SingleUse
 	// Busy is a busy check that has not just answered idle. It does not hold an unhealthy instance.
 	Busy
