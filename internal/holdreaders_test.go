@@ -20,6 +20,7 @@ var holdReaders = map[string][]string{
 	"they set, store or end a protection": {
 		"autoscaling/instance_protection.go", "autoscaling/instance_trouble.go JobsUntil", "control/instance_protection.go",
 		"upkeep/protection.go", "upkeep/adapt_record.go", "upkeep/downtime.go", "fsm/warm.go",
+		"lifecycle/protected_task.go RecordLateTask",
 		"lifecycle/job_in_instance.go", "lifecycle/adoption.go", "lifecycle/launcher.go", "lifecycle/warm_out.go",
 	},
 	"they run the busy check, or delay the parking of a machine by it": {

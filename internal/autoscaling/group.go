@@ -121,8 +121,6 @@ type GroupStatus struct {
 	ResumeTime Time `cbor:"119,keyasint,omitempty" time:"since" level:"6"`
 	// CheckChangeTime is when the group last got another probe, or another check by a pool.
 	CheckChangeTime Time `cbor:"124,keyasint,omitempty" time:"since" level:"6"`
-	// WindowChangeTime is when the group last got, changed or lost its maintenance window.
-	WindowChangeTime Time `cbor:"118,keyasint,omitempty" time:"since" level:"7"`
 	// FirstUse records when the group first used each configuration version.
 	// Termination policies compare these ages.
 	FirstUse []ConfigurationUse `cbor:"71,keyasint,omitempty"`

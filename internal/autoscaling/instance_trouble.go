@@ -28,6 +28,8 @@ type Trouble struct {
 	Revived bool `cbor:"116,keyasint,omitempty" level:"6"`
 
 	JobsUntil Time `cbor:"117,keyasint,omitempty" time:"deadline" level:"6"`
+
+	LateTaskTime Time `cbor:"118,keyasint,omitempty" time:"since" level:"7"`
 }
 
 // noTrouble is never written.
@@ -93,6 +95,9 @@ func (i *Instance) Revived() bool { return i.trouble().Revived }
 
 // JobsUntil returns until when jobs that run in the instance protect it, or Never.
 func (i *Instance) JobsUntil() Time { return i.trouble().JobsUntil }
+
+// LateTaskTime returns when the instance last began a protected task after the end of its lifetime, or Never.
+func (i *Instance) LateTaskTime() Time { return i.trouble().LateTaskTime }
 
 // FailingSince returns since when FailsCheck holds, if it does; 0: that is not known.
 func (i *Instance) FailingSince() Time { return i.trouble().FailingSince }

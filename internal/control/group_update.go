@@ -103,9 +103,6 @@ func (o Operations) applySpec(tx *fsm.Tx, was *autoscaling.Group, g autoscaling.
 	if !reflect.DeepEqual(g.WarmPool, was.WarmPool) {
 		g.WarmFailures, g.WarmError, g.WarmRetryTime = 0, "", 0
 	}
-	if !reflect.DeepEqual(g.MaintenanceWindow, was.MaintenanceWindow) {
-		g.WindowChangeTime = tx.Now()
-	}
 	if g.ZoneRebalance != was.ZoneRebalance || !slices.Equal(g.Zones, was.Zones) {
 		g.RebalanceTime = 0 // the attempt that failed was another one
 	}

@@ -94,6 +94,7 @@ func setOwnProtection(tx *fsm.Tx, was *autoscaling.Instance, until autoscaling.T
 		if until == 0 {
 			i.UnprotectSelf()
 		} else {
+			lifecycle.RecordLateTask(tx, i)
 			i.ProtectSelf(until)
 		}
 		return until != was.SelfProtectedUntil
@@ -115,6 +116,7 @@ func setProtection(tx *fsm.Tx, was *autoscaling.Instance, req SetInstanceProtect
 		i.Protect(until)
 		message = note.Protected(req.name())
 	default:
+		lifecycle.RecordLateTask(tx, &i)
 		i.Protect(until)
 		if (was.ProtectedUntil == 0 || until < was.ProtectedUntil) && i.AllowProtectionEvent(tx.Now()) {
 			message = note.ProtectedUntil(req.name(), until)

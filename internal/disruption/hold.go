@@ -61,11 +61,11 @@ func protectionsOf(i *autoscaling.Instance) (holds Hold) {
 }
 
 // IsPastRenewals reports whether the instance has been due to leave for so long that it cannot renew its protection.
-// An expired one is due from the first opening of the group's present window.
+// An expired one is due from the first opening of the window that its present task has met.
 func (d Decider) IsPastRenewals(i *autoscaling.Instance) bool {
 	due := i.WithdrawTime()
 	if d.IsExpired(i) {
-		due = autoscaling.Earliest(due, d.g.MaintenanceWindow.OpenFrom(max(i.LifetimeUntil, d.g.WindowChangeTime)))
+		due = autoscaling.Earliest(due, d.g.MaintenanceWindow.OpenFrom(max(i.LifetimeUntil, i.LateTaskTime())))
 	}
 	return due != autoscaling.Never && d.now >= due.Add(autoscaling.MaxProtection)
 }

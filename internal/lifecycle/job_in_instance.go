@@ -59,6 +59,7 @@ func protectForJob(tx *fsm.Tx, j *autoscaling.Instance) {
 	until := max(j.LaunchDeadline, tx.Now()).Add(j.Job.Spec.TimeoutOrDefault())
 	until = min(until, tx.Now().Add(autoscaling.MaxProtection))
 	tx.ChangeInstance(j.Group, j.Job.Instance, func(i *autoscaling.Instance) bool {
+		RecordLateTask(tx, i)
 		i.ProtectForJobs(max(until, i.JobsUntil()))
 		return true
 	})

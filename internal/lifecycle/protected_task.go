@@ -12,6 +12,15 @@ import (
 // A protection with an expiry guards a task, and the service never breaks one by itself. An instance that has to go is
 // refused its next protection instead. This file decides when, and keeps a withdrawn instance out of the group's way.
 
+// RecordLateTask gives a task that begins after the end of the instance's lifetime all the time for its renewals. Call it
+// before the instance gets a protection with an expiry. i is the caller's own copy.
+func RecordLateTask(tx *fsm.Tx, i *autoscaling.Instance) {
+	isLate := i.LifetimeUntil != autoscaling.Never && tx.Now() >= i.LifetimeUntil
+	if isLate && i.NextProtectionExpiry() == autoscaling.Never && tx.HasLevel(7) {
+		i.ChangeTrouble(func(t *autoscaling.Trouble) { t.LateTaskTime = tx.Now() })
+	}
+}
+
 // IsNextToLeave reports whether only a protection could keep the instance from being replaced now. A worker with a
 // backlog is unprotected for a moment between two tasks, which a pass would miss.
 func IsNextToLeave(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {

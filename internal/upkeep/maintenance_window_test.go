@@ -58,7 +58,10 @@ func TestAgeWaitsForTheWindowAndSaysWhenItOpens(t *testing.T) {
 	d.advanceTo(nextNight.Add(-time.Second))
 	d.wantState(autoscaling.InService, "i1", "i2")
 	d.wantWake(nextNight)
-	d.wantSaid(explain.Group(d.View().Reader, d.Group("web"), d.Now), "window opens at 2027-01-16T03:00:00Z")
+	e := explain.Group(d.View().Reader, d.Group("web"), d.Now)
+	d.wantSaid(e, "window opens at 2027-01-16T03:00:00Z")
+	e.AddFindings(d.Group("web"), nil)
+	d.wantSaid(explain.Explanation{Overview: e.Overview}, "window opens at 2027-01-16T03:00:00Z")
 	d.wantSaid(explain.Instance(d.View().Reader, d.InstanceNamed("i1"), d.Now), "closed until 2027-01-16T03:00:00Z")
 	d.advanceTo(nextNight)
 	d.wantState(autoscaling.Terminated, "i1", "i2")
@@ -109,19 +112,34 @@ func TestRenewalsCountFromTheFirstOpening(t *testing.T) {
 	d.wantReason(renewAt(nextNight.Add(50*time.Hour)), "") // nothing would replace it now
 }
 
-func TestAnEarlierWindowUsesUpNoRenewals(t *testing.T) {
-	d := newWindowed(t, 1)
-	d.setWindow("0 3 1 * *")
-	for range 4 {
-		d.wantReason(d.protectSelf("i1", 30*time.Hour), "")
-		d.run("advance 24h")
+func TestEachTaskOfAnOverdueWorkerGetsItsOwnTimeForRenewals(t *testing.T) {
+	const day = 24 * time.Hour
+	for name, next := range map[string]func(deployment){
+		"the next window opens": func(d deployment) { d.advanceTo(nextNight.Add(7 * day)) },
+		"the window is removed": func(d deployment) {
+			d.edit(func(g *autoscaling.GroupSpec) { g.MaintenanceWindow = nil })
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := newWindowed(t, 1)
+			d.setWindow("0 3 * * 6")
+			d.wantReason(d.protectSelf("i1", day), "") // it spans the first window
+			d.advanceTo(nextNight.Add(7*day - 10*time.Minute))
+			d.wantReason(d.protectSelf("i1", time.Hour), "")
+			next(d)
+			d.wantReason(d.protectSelf("i1", 48*time.Hour), "")
+			d.run("advance 47h")
+			d.wantReason(d.protectSelf("i1", 48*time.Hour), "")
+			d.wantState(autoscaling.InService, "i1")
+		})
 	}
-	d.edit(func(g *autoscaling.GroupSpec) { g.MaintenanceWindow = nil })
-	d.wantReason(d.protectSelf("i1", 48*time.Hour), "")
-	d.run("advance 47h")
-	d.wantReason(d.protectSelf("i1", 48*time.Hour), "")
-	d.run("advance 1h")
-	d.wantReason(d.protectSelf("i1", 48*time.Hour), autoscaling.WrongState)
+}
+
+func TestAnExplanationNamesTheHoldThatEndsLast(t *testing.T) {
+	d := newWindowed(t, 1)
+	d.run("advance 5h")
+	d.wantReason(d.protectSelf("i1", time.Hour), "")
+	d.wantSaid(explain.Instance(d.View().Reader, d.InstanceNamed("i1"), d.Now), "closed until 2027-01-16T03:00:00Z")
 }
 
 func TestOnlyAutomaticRebalancingWaitsForTheWindow(t *testing.T) {
