@@ -64,7 +64,7 @@ func NewDecider(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, answer
 	return Decider{r: r, g: g, now: now, answers: answers, opening: g.MaintenanceWindow.OpenFrom(now)}
 }
 
-// Decide returns the verdict of the instance's strictest hold, and of the first one among equals.
+// Decide returns the verdict of the instance's strictest hold, and among equals of the one that is known to end last.
 func (d Decider) Decide(i *autoscaling.Instance, cause Cause) Verdict {
 	holds := holdsOf(d.r, d.g, i)
 	if d.now < d.opening {
@@ -85,7 +85,8 @@ func (d Decider) Decide(i *autoscaling.Instance, cause Cause) Verdict {
 		if v.Action != Go {
 			minded |= hold
 		}
-		if v.Action > strictest.Action {
+		endsLater := v.Action == strictest.Action && strictest.End != autoscaling.Never && v.End > strictest.End
+		if v.Action > strictest.Action || endsLater {
 			strictest = v
 		}
 	}

@@ -21,9 +21,7 @@ func (t *explainer) obstacles() {
 	if t.group.State == autoscaling.GroupDeleting {
 		return
 	}
-	if opening := t.group.MaintenanceWindow.OpenFrom(t.now); t.now < opening {
-		t.add(Next, "its maintenance window opens at "+formatTime(opening)+"; replacements for age and by zoneRebalance wait for it", opening)
-	}
+	t.add(Next, t.describeWindow(), 0)
 	kept := upkeep.WhyKept(t.Reader, t.group, t.now)
 	var told lifecycle.ObstacleKind // one instance stands for all with that kind
 	for _, id := range slices.Sorted(maps.Keys(kept)) {
@@ -38,6 +36,15 @@ func (t *explainer) obstacles() {
 			t.add(topicOf(o), text, 0, t.instanceLink(id))
 		}
 	}
+}
+
+// describeWindow says when a maintenance window that is closed opens, or returns "".
+func (t *explainer) describeWindow() string {
+	opening := t.group.MaintenanceWindow.OpenFrom(t.now)
+	if opening <= t.now {
+		return ""
+	}
+	return "its maintenance window opens at " + formatTime(opening) + ", and replacements for age and by zoneRebalance wait for it"
 }
 
 func (t *explainer) hasSaid(o *lifecycle.Obstacle) bool {
