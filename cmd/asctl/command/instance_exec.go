@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -59,14 +60,11 @@ func (x *execution) checkUser(ctx context.Context, c *call) error {
 	if x.first.User == "" {
 		return nil
 	}
-	cluster, err := c.Call(ctx, "GetClusterStatus", &pb.GetClusterStatusRequest{})
+	conn, err := c.Connect()
 	if err != nil {
 		return err
 	}
-	if cluster.(*pb.ClusterStatus).StateLevel < execUserLevel {
-		return errors.New("--user needs a newer cluster: upgrade all nodes, then run `asctl cluster finalize-upgrade`")
-	}
-	return nil
+	return resource.NeedLevel(ctx, conn, execUserLevel, "--user")
 }
 
 func (x *execution) run(ctx context.Context, c *call) error {

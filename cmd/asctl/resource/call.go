@@ -39,6 +39,11 @@ func (k *Kind) Get(ctx context.Context, conn grpc.ClientConnInterface, name stri
 
 // Create creates a resource with a full name.
 func (k *Kind) Create(ctx context.Context, conn grpc.ClientConnInterface, name string, m proto.Message) (proto.Message, error) {
+	if g, ok := m.(*pb.Group); ok && g.MaintenanceWindow != nil { // an update names it in its mask, which a node checks
+		if err := NeedLevel(ctx, conn, 7, "a maintenance window"); err != nil {
+			return nil, err
+		}
+	}
 	parent, id := SplitName(name)
 	method := "Create" + k.messageName()
 	request := newRequest(method, fields{"parent": parent})
