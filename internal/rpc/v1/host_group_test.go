@@ -2,6 +2,7 @@ package v1_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
@@ -45,7 +46,11 @@ func TestAHostGroupTakesAMaintenanceWindow(t *testing.T) {
 	const update, window = "PATCH ~/groups/hosts", `{"maintenanceWindow": {"cron": "0 3 * * *", "duration": "7200s"}}`
 	expect(update, window, "needs state level 7")
 	c.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(7, "test"); return nil })
-	expect(update, window, `"maintenanceWindow":{"cron":"0 3 * * *","timeZone":"UTC","duration":"7200s"}`)
+	expect(update, window, "<200>")
+	want := autoscaling.MaintenanceWindow{Cron: "0 3 * * *", TimeZone: "UTC", Duration: 2 * time.Hour}
+	if w := c.Nodes[0].View().HostGroup("box").MaintenanceWindow; w == nil || *w != want {
+		t.Errorf("the window is %+v", w)
+	}
 	expect(update+"?updateMask=maintenanceWindow", `{}`, "<200>")
 	if w := c.Nodes[0].View().HostGroup("box").MaintenanceWindow; w != nil {
 		t.Errorf("the mask has left %+v", w)
