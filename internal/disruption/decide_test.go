@@ -236,6 +236,20 @@ func TestAnAnswerIsReadOnlyByACauseThatWaitsForIt(t *testing.T) {
 	}
 }
 
+func TestNoRemedyEndsAProtectionWithoutNamingTheTaskBehindIt(t *testing.T) {
+	for _, cause := range []disruption.Cause{disruption.ScaleIn, disruption.Drain, disruption.Deploy} {
+		for _, hold := range []change{task, job} {
+			s := newScene(protection, hold)
+			s.read(t, func(r fsm.Reader) {
+				advice, command := disruption.Decide(r, &s.g, &s.i, cause, now).Remedy(r)
+				if strings.Contains(command, "unprotect") || !strings.HasPrefix(advice, "let its ") {
+					t.Errorf("cause %d: %s: %s", cause, advice, command)
+				}
+			})
+		}
+	}
+}
+
 func TestAChosenInstanceMayFinish(t *testing.T) {
 	s := newScene(busy)
 	s.read(t, func(r fsm.Reader) {

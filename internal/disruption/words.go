@@ -47,13 +47,13 @@ func (v Verdict) Remedy(r fsm.Reader) (advice, command string) {
 	group := r.Group(v.instance.Group).ID + "/"
 	remove := "instance remove " + group + string(v.instance.ID)
 	switch job := v.Job(r); {
-	case v.strictest == Protection:
-		return "end its protection", "instance unprotect " + group + string(v.instance.ID)
 	case job != "":
 		return "let its job end, or end that with `job cancel`", "job get " + group + string(job)
-	case v.By(Task):
+	case v.By(Job | Task):
 		return "let its task end, since removing it or `instance unprotect` can cut the task; " +
 			"if it renews its protection without a gap, give the group a busyCheck instead", remove
+	case v.strictest == Protection: // after the tasks, since the command ends their protections too
+		return "end its protection", "instance unprotect " + group + string(v.instance.ID)
 	case v.strictest == Window:
 		return "wait, or replace it now", remove
 	case v.strictest == Busy:
