@@ -87,6 +87,15 @@ func TestAServicesMaintenanceWindowChangesWithoutADeploy(t *testing.T) {
 	}
 }
 
+func TestANewServiceGetsItsMaintenanceWindow(t *testing.T) {
+	t.Parallel()
+	p := pipelineOf(t, windowProject)
+	p.file = windowProject + "  jobs: {image: jobs, x-as: {group: {" + nightlyWindow + "}}}\n"
+	p.must("apply -f - --dry-run", "1")
+	p.must("apply -f -", "1")
+	p.wantWindow("jobs", "0 3 * * * (Europe/Berlin) for 2h0m0s")
+}
+
 func TestOnlyAManifestWithAMaintenanceWindowNeedsStateLevel7(t *testing.T) {
 	t.Parallel()
 	p := pipelineAtLevel(t, 6, windowProject)

@@ -2,6 +2,7 @@ package resource
 
 import (
 	"context"
+	"fmt"
 	"reflect"
 
 	"google.golang.org/grpc"
@@ -39,11 +40,6 @@ func (k *Kind) Get(ctx context.Context, conn grpc.ClientConnInterface, name stri
 
 // Create creates a resource with a full name.
 func (k *Kind) Create(ctx context.Context, conn grpc.ClientConnInterface, name string, m proto.Message) (proto.Message, error) {
-	if g, ok := m.(*pb.Group); ok && g.MaintenanceWindow != nil { // an update names it in its mask, which a node checks
-		if err := NeedLevel(ctx, conn, 7, "a maintenance window"); err != nil {
-			return nil, err
-		}
-	}
 	parent, id := SplitName(name)
 	method := "Create" + k.messageName()
 	request := newRequest(method, fields{"parent": parent})
@@ -51,7 +47,17 @@ func (k *Kind) Create(ctx context.Context, conn grpc.ClientConnInterface, name s
 	r := request.ProtoReflect()
 	r.Set(field, protoreflect.ValueOfMessage(m.ProtoReflect()))
 	r.Set(r.Descriptor().Fields().ByName(field.Name()+"_id"), protoreflect.ValueOfString(id))
-	return client.Call(ctx, conn, method, request)
+	created, err := client.Call(ctx, conn, method, request)
+	if err == nil && hasWindow(m) && !hasWindow(created) { // an update names it in its mask, which every node checks
+		return nil, fmt.Errorf("an older node has dropped the maintenance window of group %s: upgrade all nodes, "+
+			"run `asctl cluster finalize-upgrade`, and then set it", id)
+	}
+	return created, err
+}
+
+func hasWindow(m proto.Message) bool {
+	g, isGroup := m.(*pb.Group)
+	return isGroup && g.GetMaintenanceWindow() != nil
 }
 
 // Update changes the fields of a resource that the paths name. The resource has its full name.
