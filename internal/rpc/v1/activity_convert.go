@@ -50,6 +50,7 @@ func activitySummary(r fsm.Reader, a *autoscaling.Activity) *pb.Activity {
 		Reason:          string(a.Reason),
 		Message:         a.Message.String(),
 		Notes:           convertAll(a.Notes, note.Note.String),
+		NoteKinds:       convertAll(a.Notes, noteKindMessage),
 		IsRestore:       a.Move.IsRestore,
 		OtherGroups:     moves.OtherGroups(r, a),
 		LastTime:        timestamp(a.LastTime),
@@ -84,6 +85,10 @@ func activitySummary(r fsm.Reader, a *autoscaling.Activity) *pb.Activity {
 		}
 	}
 	return m
+}
+
+func noteKindMessage(n note.Note) *pb.Activity_NoteKind {
+	return &pb.Activity_NoteKind{Code: n.Code(), IsWarning: n.IsWarning()}
 }
 
 func ruleDecisionMessage(d *autoscaling.Decision) *pb.Activity_Decision {

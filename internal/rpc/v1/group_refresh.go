@@ -44,6 +44,7 @@ func refreshMessage(g *autoscaling.Group) *pb.Refresh {
 		Replaced: new(f.Replaced), Remaining: new(f.Remaining), Skipped: new(f.Skipped), Message: f.Message().String(),
 		StartTime: timestamp(f.StartTime), EndTime: timestamp(f.EndTime),
 		PreDeployJob: string(f.PreDeployJob), CancelRequested: f.CancelAsked, WatchWarning: f.WatchWarning.String(),
+		MessageCode: f.Message().Code(),
 	}
 	if f.FrozenTime == 0 && !f.Approved {
 		m.WaitEndTime = timestamp(g.RefreshWaitEnd())

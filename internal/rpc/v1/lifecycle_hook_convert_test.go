@@ -181,7 +181,7 @@ func TestActivitiesShowEverythingThatIsKnown(t *testing.T) {
 		Trigger: autoscaling.Trigger{Kind: autoscaling.TriggerManual, Source: "s", Rule: "r", Principal: "p", RequestID: "i"},
 		Cause:   "c", From: 1, To: 2, Balancers: []autoscaling.BalancerRef{{Provider: "edge", Pool: "web", Port: 80}},
 		AccessLists: []autoscaling.AccessListRef{{Provider: "files", List: "db"}},
-		Notes:       []note.Note{"n"}, Outcomes: []autoscaling.Outcome{{Instance: "i-0000000000000000a", Direction: autoscaling.DirectionDetach, Status: autoscaling.OutcomeFailed, StartTime: 1, EndTime: 2, Error: "e", Cause: "c"}},
+		Notes:       []note.Note{note.HookJobFailed("h", "i-1", "exit 1"), "n"}, Outcomes: []autoscaling.Outcome{{Instance: "i-0000000000000000a", Direction: autoscaling.DirectionDetach, Status: autoscaling.OutcomeFailed, StartTime: 1, EndTime: 2, Error: "e", Cause: "c"}},
 		Reason: autoscaling.WrongState, Message: "m", Repeats: 3, LastTime: 4, StartTime: 1, EndTime: 5, Move: autoscaling.MoveProgress{IsRestore: true},
 		Victims:    []autoscaling.Victim{{Instance: "i-1", Why: "the oldest"}},
 		Violations: []autoscaling.Violation{{Field: "instances[1]", Message: "i-1 is TERMINATING"}},
@@ -193,6 +193,9 @@ func TestActivitiesShowEverythingThatIsKnown(t *testing.T) {
 	wantFull(t, m, "external_names", "labels", "configuration", "other_groups", "attachments.balancers.state", "attachments.access_lists.state")
 	wantFull(t, m.GetInstances()[0])
 	wantFull(t, m.GetVictims()[0])
+	if k := m.GetNoteKinds(); len(k) != 2 || k[0].Code != "HOOK_JOB_FAILED" || !k[0].IsWarning || k[1].Code != "" || k[1].IsWarning {
+		t.Errorf("the kinds of the notes are %v", k)
+	}
 	wantFull(t, m.GetViolations()[0])
 	if m.GetVictims()[0].GetInstance() != web+"/instances/i-1" || m.GetViolations()[0].GetReason() != "WRONG_STATE" {
 		t.Error(m)

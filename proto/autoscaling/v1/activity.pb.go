@@ -368,7 +368,9 @@ type Activity struct {
 	// Set for a MOVE_VOLUME whose data comes from backups.
 	IsRestore bool `protobuf:"varint,32,opt,name=is_restore,json=isRestore,proto3" json:"is_restore,omitempty"`
 	// For the first activity of a move or a restore: the full names of the namespace's other groups that stop for it.
-	OtherGroups   []string `protobuf:"bytes,33,rep,name=other_groups,json=otherGroups,proto3" json:"other_groups,omitempty"`
+	OtherGroups []string `protobuf:"bytes,33,rep,name=other_groups,json=otherGroups,proto3" json:"other_groups,omitempty"`
+	// One for each of `notes`, in the same order.
+	NoteKinds     []*Activity_NoteKind `protobuf:"bytes,34,rep,name=note_kinds,json=noteKinds,proto3" json:"note_kinds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -623,6 +625,13 @@ func (x *Activity) GetIsRestore() bool {
 func (x *Activity) GetOtherGroups() []string {
 	if x != nil {
 		return x.OtherGroups
+	}
+	return nil
+}
+
+func (x *Activity) GetNoteKinds() []*Activity_NoteKind {
+	if x != nil {
+		return x.NoteKinds
 	}
 	return nil
 }
@@ -1226,6 +1235,61 @@ func (x *Activity_Victim) GetWhy() string {
 	return ""
 }
 
+// What a program needs to know of a note, whose wording may change.
+type Activity_NoteKind struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// E.g. `HOOK_JOB_FAILED`. Empty for a text from outside.
+	Code string `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
+	// The note deserves attention even if the activity has succeeded.
+	IsWarning     bool `protobuf:"varint,2,opt,name=is_warning,json=isWarning,proto3" json:"is_warning,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Activity_NoteKind) Reset() {
+	*x = Activity_NoteKind{}
+	mi := &file_autoscaling_v1_activity_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Activity_NoteKind) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Activity_NoteKind) ProtoMessage() {}
+
+func (x *Activity_NoteKind) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_activity_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Activity_NoteKind.ProtoReflect.Descriptor instead.
+func (*Activity_NoteKind) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_activity_proto_rawDescGZIP(), []int{0, 5}
+}
+
+func (x *Activity_NoteKind) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *Activity_NoteKind) GetIsWarning() bool {
+	if x != nil {
+		return x.IsWarning
+	}
+	return false
+}
+
 // See `Rule.Status`.
 type Activity_Decision_Recommendation struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1242,7 +1306,7 @@ type Activity_Decision_Recommendation struct {
 
 func (x *Activity_Decision_Recommendation) Reset() {
 	*x = Activity_Decision_Recommendation{}
-	mi := &file_autoscaling_v1_activity_proto_msgTypes[11]
+	mi := &file_autoscaling_v1_activity_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1254,7 +1318,7 @@ func (x *Activity_Decision_Recommendation) String() string {
 func (*Activity_Decision_Recommendation) ProtoMessage() {}
 
 func (x *Activity_Decision_Recommendation) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_activity_proto_msgTypes[11]
+	mi := &file_autoscaling_v1_activity_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1316,7 +1380,7 @@ var File_autoscaling_v1_activity_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_activity_proto_rawDesc = "" +
 	"\n" +
-	"\x1dautoscaling/v1/activity.proto\x12\x0eautoscaling.v1\x1a\x1fautoscaling/v1/attachment.proto\x1a\"autoscaling/v1/configuration.proto\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x81\x1c\n" +
+	"\x1dautoscaling/v1/activity.proto\x12\x0eautoscaling.v1\x1a\x1fautoscaling/v1/attachment.proto\x1a\"autoscaling/v1/configuration.proto\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x87\x1d\n" +
 	"\bActivity\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -1357,7 +1421,9 @@ const file_autoscaling_v1_activity_proto_rawDesc = "" +
 	"\bdecision\x18\x1f \x01(\v2!.autoscaling.v1.Activity.DecisionB\x03\xe0A\x03R\bdecision\x12\"\n" +
 	"\n" +
 	"is_restore\x18  \x01(\bB\x03\xe0A\x03R\tisRestore\x12&\n" +
-	"\fother_groups\x18! \x03(\tB\x03\xe0A\x03R\votherGroups\x1a\x9b\x03\n" +
+	"\fother_groups\x18! \x03(\tB\x03\xe0A\x03R\votherGroups\x12E\n" +
+	"\n" +
+	"note_kinds\x18\" \x03(\v2!.autoscaling.v1.Activity.NoteKindB\x03\xe0A\x03R\tnoteKinds\x1a\x9b\x03\n" +
 	"\bDecision\x12Z\n" +
 	"\x0frecommendations\x18\x01 \x03(\v20.autoscaling.v1.Activity.Decision.RecommendationR\x0frecommendations\x12\x16\n" +
 	"\x06winner\x18\x02 \x01(\tR\x06winner\x12\x14\n" +
@@ -1424,7 +1490,11 @@ const file_autoscaling_v1_activity_proto_rawDesc = "" +
 	"\amessage\x18\x03 \x01(\tR\amessage\x1a6\n" +
 	"\x06Victim\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\x12\x10\n" +
-	"\x03why\x18\x02 \x01(\tR\x03why\x1a@\n" +
+	"\x03why\x18\x02 \x01(\tR\x03why\x1a=\n" +
+	"\bNoteKind\x12\x12\n" +
+	"\x04code\x18\x01 \x01(\tR\x04code\x12\x1d\n" +
+	"\n" +
+	"is_warning\x18\x02 \x01(\bR\tisWarning\x1a@\n" +
 	"\x12ExternalNamesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a9\n" +
@@ -1503,7 +1573,7 @@ func file_autoscaling_v1_activity_proto_rawDescGZIP() []byte {
 }
 
 var file_autoscaling_v1_activity_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_autoscaling_v1_activity_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_autoscaling_v1_activity_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_autoscaling_v1_activity_proto_goTypes = []any{
 	(Activity_Kind)(0),                       // 0: autoscaling.v1.Activity.Kind
 	(Activity_Status)(0),                     // 1: autoscaling.v1.Activity.Status
@@ -1518,49 +1588,51 @@ var file_autoscaling_v1_activity_proto_goTypes = []any{
 	(*Activity_InstanceEntry)(nil),           // 10: autoscaling.v1.Activity.InstanceEntry
 	(*Activity_Violation)(nil),               // 11: autoscaling.v1.Activity.Violation
 	(*Activity_Victim)(nil),                  // 12: autoscaling.v1.Activity.Victim
-	nil,                                      // 13: autoscaling.v1.Activity.ExternalNamesEntry
-	nil,                                      // 14: autoscaling.v1.Activity.LabelsEntry
-	(*Activity_Decision_Recommendation)(nil), // 15: autoscaling.v1.Activity.Decision.Recommendation
-	(*timestamppb.Timestamp)(nil),            // 16: google.protobuf.Timestamp
-	(*ConfigurationVersion)(nil),             // 17: autoscaling.v1.ConfigurationVersion
-	(*Attachments)(nil),                      // 18: autoscaling.v1.Attachments
-	(Consistency)(0),                         // 19: autoscaling.v1.Consistency
+	(*Activity_NoteKind)(nil),                // 13: autoscaling.v1.Activity.NoteKind
+	nil,                                      // 14: autoscaling.v1.Activity.ExternalNamesEntry
+	nil,                                      // 15: autoscaling.v1.Activity.LabelsEntry
+	(*Activity_Decision_Recommendation)(nil), // 16: autoscaling.v1.Activity.Decision.Recommendation
+	(*timestamppb.Timestamp)(nil),            // 17: google.protobuf.Timestamp
+	(*ConfigurationVersion)(nil),             // 18: autoscaling.v1.ConfigurationVersion
+	(*Attachments)(nil),                      // 19: autoscaling.v1.Attachments
+	(Consistency)(0),                         // 20: autoscaling.v1.Consistency
 }
 var file_autoscaling_v1_activity_proto_depIdxs = []int32{
-	13, // 0: autoscaling.v1.Activity.external_names:type_name -> autoscaling.v1.Activity.ExternalNamesEntry
-	14, // 1: autoscaling.v1.Activity.labels:type_name -> autoscaling.v1.Activity.LabelsEntry
-	16, // 2: autoscaling.v1.Activity.create_time:type_name -> google.protobuf.Timestamp
-	16, // 3: autoscaling.v1.Activity.update_time:type_name -> google.protobuf.Timestamp
+	14, // 0: autoscaling.v1.Activity.external_names:type_name -> autoscaling.v1.Activity.ExternalNamesEntry
+	15, // 1: autoscaling.v1.Activity.labels:type_name -> autoscaling.v1.Activity.LabelsEntry
+	17, // 2: autoscaling.v1.Activity.create_time:type_name -> google.protobuf.Timestamp
+	17, // 3: autoscaling.v1.Activity.update_time:type_name -> google.protobuf.Timestamp
 	0,  // 4: autoscaling.v1.Activity.kind:type_name -> autoscaling.v1.Activity.Kind
 	1,  // 5: autoscaling.v1.Activity.status:type_name -> autoscaling.v1.Activity.Status
 	9,  // 6: autoscaling.v1.Activity.trigger:type_name -> autoscaling.v1.Activity.Trigger
-	17, // 7: autoscaling.v1.Activity.configuration:type_name -> autoscaling.v1.ConfigurationVersion
-	18, // 8: autoscaling.v1.Activity.attachments:type_name -> autoscaling.v1.Attachments
+	18, // 7: autoscaling.v1.Activity.configuration:type_name -> autoscaling.v1.ConfigurationVersion
+	19, // 8: autoscaling.v1.Activity.attachments:type_name -> autoscaling.v1.Attachments
 	10, // 9: autoscaling.v1.Activity.instances:type_name -> autoscaling.v1.Activity.InstanceEntry
-	16, // 10: autoscaling.v1.Activity.last_time:type_name -> google.protobuf.Timestamp
-	16, // 11: autoscaling.v1.Activity.start_time:type_name -> google.protobuf.Timestamp
-	16, // 12: autoscaling.v1.Activity.end_time:type_name -> google.protobuf.Timestamp
+	17, // 10: autoscaling.v1.Activity.last_time:type_name -> google.protobuf.Timestamp
+	17, // 11: autoscaling.v1.Activity.start_time:type_name -> google.protobuf.Timestamp
+	17, // 12: autoscaling.v1.Activity.end_time:type_name -> google.protobuf.Timestamp
 	12, // 13: autoscaling.v1.Activity.victims:type_name -> autoscaling.v1.Activity.Victim
 	11, // 14: autoscaling.v1.Activity.violations:type_name -> autoscaling.v1.Activity.Violation
 	8,  // 15: autoscaling.v1.Activity.decision:type_name -> autoscaling.v1.Activity.Decision
-	19, // 16: autoscaling.v1.GetActivityRequest.consistency:type_name -> autoscaling.v1.Consistency
-	19, // 17: autoscaling.v1.ListActivitiesRequest.consistency:type_name -> autoscaling.v1.Consistency
-	4,  // 18: autoscaling.v1.ListActivitiesResponse.activities:type_name -> autoscaling.v1.Activity
-	15, // 19: autoscaling.v1.Activity.Decision.recommendations:type_name -> autoscaling.v1.Activity.Decision.Recommendation
-	2,  // 20: autoscaling.v1.Activity.Trigger.kind:type_name -> autoscaling.v1.Activity.Trigger.Kind
-	3,  // 21: autoscaling.v1.Activity.InstanceEntry.direction:type_name -> autoscaling.v1.Activity.InstanceEntry.Direction
-	1,  // 22: autoscaling.v1.Activity.InstanceEntry.status:type_name -> autoscaling.v1.Activity.Status
-	16, // 23: autoscaling.v1.Activity.InstanceEntry.start_time:type_name -> google.protobuf.Timestamp
-	16, // 24: autoscaling.v1.Activity.InstanceEntry.end_time:type_name -> google.protobuf.Timestamp
-	5,  // 25: autoscaling.v1.ActivityService.GetActivity:input_type -> autoscaling.v1.GetActivityRequest
-	6,  // 26: autoscaling.v1.ActivityService.ListActivities:input_type -> autoscaling.v1.ListActivitiesRequest
-	4,  // 27: autoscaling.v1.ActivityService.GetActivity:output_type -> autoscaling.v1.Activity
-	7,  // 28: autoscaling.v1.ActivityService.ListActivities:output_type -> autoscaling.v1.ListActivitiesResponse
-	27, // [27:29] is the sub-list for method output_type
-	25, // [25:27] is the sub-list for method input_type
-	25, // [25:25] is the sub-list for extension type_name
-	25, // [25:25] is the sub-list for extension extendee
-	0,  // [0:25] is the sub-list for field type_name
+	13, // 16: autoscaling.v1.Activity.note_kinds:type_name -> autoscaling.v1.Activity.NoteKind
+	20, // 17: autoscaling.v1.GetActivityRequest.consistency:type_name -> autoscaling.v1.Consistency
+	20, // 18: autoscaling.v1.ListActivitiesRequest.consistency:type_name -> autoscaling.v1.Consistency
+	4,  // 19: autoscaling.v1.ListActivitiesResponse.activities:type_name -> autoscaling.v1.Activity
+	16, // 20: autoscaling.v1.Activity.Decision.recommendations:type_name -> autoscaling.v1.Activity.Decision.Recommendation
+	2,  // 21: autoscaling.v1.Activity.Trigger.kind:type_name -> autoscaling.v1.Activity.Trigger.Kind
+	3,  // 22: autoscaling.v1.Activity.InstanceEntry.direction:type_name -> autoscaling.v1.Activity.InstanceEntry.Direction
+	1,  // 23: autoscaling.v1.Activity.InstanceEntry.status:type_name -> autoscaling.v1.Activity.Status
+	17, // 24: autoscaling.v1.Activity.InstanceEntry.start_time:type_name -> google.protobuf.Timestamp
+	17, // 25: autoscaling.v1.Activity.InstanceEntry.end_time:type_name -> google.protobuf.Timestamp
+	5,  // 26: autoscaling.v1.ActivityService.GetActivity:input_type -> autoscaling.v1.GetActivityRequest
+	6,  // 27: autoscaling.v1.ActivityService.ListActivities:input_type -> autoscaling.v1.ListActivitiesRequest
+	4,  // 28: autoscaling.v1.ActivityService.GetActivity:output_type -> autoscaling.v1.Activity
+	7,  // 29: autoscaling.v1.ActivityService.ListActivities:output_type -> autoscaling.v1.ListActivitiesResponse
+	28, // [28:30] is the sub-list for method output_type
+	26, // [26:28] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_activity_proto_init() }
@@ -1575,14 +1647,14 @@ func file_autoscaling_v1_activity_proto_init() {
 	file_autoscaling_v1_activity_proto_msgTypes[0].OneofWrappers = []any{}
 	file_autoscaling_v1_activity_proto_msgTypes[3].OneofWrappers = []any{}
 	file_autoscaling_v1_activity_proto_msgTypes[6].OneofWrappers = []any{}
-	file_autoscaling_v1_activity_proto_msgTypes[11].OneofWrappers = []any{}
+	file_autoscaling_v1_activity_proto_msgTypes[12].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_activity_proto_rawDesc), len(file_autoscaling_v1_activity_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   12,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

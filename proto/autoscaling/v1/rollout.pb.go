@@ -495,7 +495,9 @@ type Refresh struct {
 	// The refresh is cancelled when the running job has ended.
 	CancelRequested bool `protobuf:"varint,14,opt,name=cancel_requested,json=cancelRequested,proto3" json:"cancel_requested,omitempty"`
 	// Why a SUCCESSFUL refresh was not judged by the groups of `rollout.watch`. Empty if it was, or if none is watched.
-	WatchWarning  string `protobuf:"bytes,15,opt,name=watch_warning,json=watchWarning,proto3" json:"watch_warning,omitempty"`
+	WatchWarning string `protobuf:"bytes,15,opt,name=watch_warning,json=watchWarning,proto3" json:"watch_warning,omitempty"`
+	// The code of `message`, e.g. `REFRESH_NOTHING_SERVES`. Empty for a text from outside.
+	MessageCode   string `protobuf:"bytes,16,opt,name=message_code,json=messageCode,proto3" json:"message_code,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -631,6 +633,13 @@ func (x *Refresh) GetCancelRequested() bool {
 func (x *Refresh) GetWatchWarning() string {
 	if x != nil {
 		return x.WatchWarning
+	}
+	return ""
+}
+
+func (x *Refresh) GetMessageCode() string {
+	if x != nil {
+		return x.MessageCode
 	}
 	return ""
 }
@@ -799,7 +808,7 @@ const file_autoscaling_v1_rollout_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"@\n" +
 	"\x10VersionReference\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
-	"\aversion\x18\x02 \x01(\x05R\aversion\"\xd8\b\n" +
+	"\aversion\x18\x02 \x01(\x05R\aversion\"\xfb\b\n" +
 	"\aRefresh\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x123\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x1d.autoscaling.v1.Refresh.StateR\x05state\x128\n" +
@@ -817,7 +826,8 @@ const file_autoscaling_v1_rollout_proto_rawDesc = "" +
 	"\bend_time\x18\f \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x12$\n" +
 	"\x0epre_deploy_job\x18\r \x01(\tR\fpreDeployJob\x12)\n" +
 	"\x10cancel_requested\x18\x0e \x01(\bR\x0fcancelRequested\x12#\n" +
-	"\rwatch_warning\x18\x0f \x01(\tR\fwatchWarning\x1ax\n" +
+	"\rwatch_warning\x18\x0f \x01(\tR\fwatchWarning\x12!\n" +
+	"\fmessage_code\x18\x10 \x01(\tR\vmessageCode\x1ax\n" +
 	"\x06Cohort\x12\x1a\n" +
 	"\brequests\x18\x01 \x01(\x03R\brequests\x12\x16\n" +
 	"\x06errors\x18\x02 \x01(\x03R\x06errors\x12:\n" +
