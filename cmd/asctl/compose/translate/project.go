@@ -175,7 +175,7 @@ const (
 	Completed Condition = "service_completed_successfully"
 )
 
-// Dependency is an entry of depends_on. It names an active service of the project.
+// Dependency is an entry of depends_on, or the Redis of x-as.queue. It names an active service of the project.
 type Dependency struct {
 	ID        string
 	Condition Condition

@@ -87,9 +87,9 @@ func (w *worker) addQueueSource() string {
 	case w.compose.Environment[queueVariable] != nil:
 		w.refuse(at("environment", queueVariable), "x-as.queue sets the variable %s itself: remove it", queueVariable)
 	default:
-		source := &pb.MetricSource{
-			Labels: w.labels(), External: w.t.isExternal(u.Hostname()), Kind: &pb.MetricSource_Redis{Redis: w.shareURL(text, u)},
-		}
+		w.redis = w.t.serviceAt(u.Hostname())
+		isExternal := w.redis == nil && strings.ContainsAny(u.Hostname(), ".:") // a plain name may be of another project
+		source := &pb.MetricSource{Labels: w.labels(), External: isExternal, Kind: &pb.MetricSource_Redis{Redis: w.shareURL(text, u)}}
 		w.Sources = append(w.Sources, Source{ID: id, Spec: source})
 		w.warnOfSharedDatabase(u)
 	}
@@ -106,12 +106,6 @@ func (w *worker) shareURL(written string, u *url.URL) *pb.RedisSource {
 	id := w.addSecret(Secret{Variable: queueVariable, Value: Value(u.String())})
 	w.Configuration.SecretEnv[queueVariable] = id
 	return &pb.RedisSource{UrlSecret: id}
-}
-
-// isExternal reports whether a host is no service name. One without a dot may be that of another project's service.
-func (t *translator) isExternal(host string) bool {
-	hasName := func(s *service) bool { return slices.Contains(s.Group.ServiceNames, strings.ToLower(host)) }
-	return strings.ContainsAny(host, ".:") && !slices.ContainsFunc(t.services, hasName)
 }
 
 func (w *worker) warnOfSharedDatabase(u *url.URL) {

@@ -44,6 +44,8 @@ type service struct {
 	givenPorts []int32
 	// database identifies the library and the Redis database of x-as.queue.
 	database string
+	// redis is the service of the project that has that database, or nil.
+	redis *service
 }
 
 // Translate returns the manifests of a project. The error is of type manifest.Problems and has all refusals.
@@ -89,6 +91,7 @@ func Translate(in *Input, options Options) (*Project, error) {
 	if len(t.problems) > 0 {
 		return nil, t.sortedProblems()
 	}
+	t.dependOnQueues()
 	t.project.Warnings = append(slices.Clone(in.Warnings), t.sortedWarnings()...)
 	return t.project, nil
 }
