@@ -1,7 +1,6 @@
 package apply
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/asctl/as/cmd/asctl/compose/data"
@@ -37,7 +36,9 @@ func (o Owner) isOrphan(g *pb.Group) bool {
 }
 
 // OrphanWarnings returns a warning for each service that stays although the files no longer have it.
-func (o Owner) OrphanWarnings(c *Cluster) (warnings []string) {
+func (o Owner) OrphanWarnings(c *Cluster) []string { return o.orphanWarnings(c, routesOf) }
+
+func (o Owner) orphanWarnings(c *Cluster, keptRoutes func(*pb.Group) []route) (warnings []string) {
 	for _, g := range c.groups() {
 		if !o.isOrphan(g) || g.State == pb.Group_DELETING {
 			continue
@@ -46,9 +47,23 @@ func (o Owner) OrphanWarnings(c *Cluster) (warnings []string) {
 		if configuration := c.Configurations[idOf(g)]; configuration != nil {
 			command += " && " + resource.CommandOn(configuration.Name, "configuration delete")
 		}
-		warnings = append(warnings, fmt.Sprintf("service %s is not in the files, and stays; to delete it: %s", idOf(g), command))
+		warning := "service " + idOf(g) + " is not in the files, and stays"
+		if routes := keptRoutes(g); len(routes) > 0 {
+			warning += "; it still gets the requests for " + hostnamesOf(routes)
+		}
+		warnings = append(warnings, warning+"; to delete it: "+command)
 	}
 	return warnings
+}
+
+// keptRoutes returns those that an orphan has after its handover.
+func (p *planner) keptRoutes(g *pb.Group) []route {
+	for _, o := range slices.Backward(p.Operations) {
+		if o.Action == Reroute && o.Service == idOf(g) {
+			return routesOf(o.Group)
+		}
+	}
+	return routesOf(p.beforeTurns(g))
 }
 
 func (p *planner) planOrphans() {
@@ -81,7 +96,7 @@ func (p *planner) planOrphans() {
 	p.checkRenames()
 	if !p.RemoveOrphans && len(p.Orphans) > 0 {
 		p.note("--remove-orphans deletes the services that are not in the files, and keeps their volumes")
-		p.Warnings = append(p.Warnings, p.owner().OrphanWarnings(p.Cluster)...)
+		p.Warnings = append(p.Warnings, p.owner().orphanWarnings(p.Cluster, p.keptRoutes)...)
 	}
 }
 

@@ -36,3 +36,18 @@ func TestAServiceThatReturnsToItsKeptVolumeNeedsTheDeletionOfItsSuccessor(t *tes
 	w.request.RemoveOrphans = true
 	w.want(w.plan(original).Deleted(apply.First), "[app]")
 }
+
+func TestTheWarningOfAnOrphanNamesTheRoutesThatItKeeps(t *testing.T) {
+	serving := func(service, hostnames string) string {
+		return service + ": {image: a, expose: [80], x-as: {hostnames: [" + hostnames + "]}}"
+	}
+	w := newWorld(t)
+	w.run(serving("web", "shop.test") + ", " + serving("app", "shop.test/api, api.test"))
+	for hostnames, want := range map[string]string{
+		"shop.test":                          "stays; it still gets the requests for shop.test/api, api.test; to delete it",
+		"shop.test, api.test":                "stays; it still gets the requests for shop.test/api; to delete it",
+		"shop.test, api.test, shop.test/api": "stays; to delete it",
+	} {
+		w.want(w.plan(serving("web", hostnames)).Warnings, want)
+	}
+}
