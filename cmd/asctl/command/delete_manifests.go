@@ -15,38 +15,6 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-func deleteManifestsVerb() verb {
-	var files []string
-	var how resource.Deletion
-	var compose composeFlags
-	return verb{
-		name: "delete", short: "Delete the resources that manifests or Compose files describe",
-		long: `Resources are deleted in the opposite order of apply. A group is deleted with its rules, tasks, hooks and notifications.
-Configurations, metric sources and notification targets are deleted after their groups, so delete waits for these groups.
-So is the jobGroup of a hook. A resource that does not exist is not an error.
-
-The services of a Compose file are deleted in the opposite order of depends_on, with their secrets. Their volumes and the
-namespace stay. The file's variables and bound files are not needed.`,
-		examples: []string{"delete -f web.yaml --force", "delete -f compose.yaml -p staging --force"},
-		args:     moreFiles(&files),
-		setup: func(c *call) {
-			addManifestFlags(c, &files)
-			addDeletion(c, &how, "delete groups with instances, too, and terminate the instances even if protected")
-			addComposeFlags(c, &compose)
-		},
-		check: func(*call) error { return checkDeletion(how) },
-		run: func(ctx context.Context, c *call) error {
-			switch in, err := composeInput(c, files, &compose); {
-			case err != nil:
-				return err
-			case in != nil:
-				return deleteCompose(ctx, c, in, &compose, how)
-			}
-			return deleteFiles(ctx, c, files, how)
-		},
-	}
-}
-
 func deleteFiles(ctx context.Context, c *call, files []string, how resource.Deletion) error {
 	documents, err := loadManifests(c, files)
 	if err != nil {

@@ -24,41 +24,6 @@ const (
 // errDiffers is not printed.
 var errDiffers = errors.New("")
 
-func diffVerb() verb {
-	var files []string
-	var prune bool
-	var compose composeFlags
-	return verb{
-		name: "diff", short: "Show what apply would change",
-		long: "Only the fields that the manifests set are compared, unless --prune is given. What the server would refuse is an error.\n" +
-			"Exit codes: 0 no differences, 1 differences, above 1 an error (the usual codes, with 2 in place of 1).\n" +
-			"Of Compose files, all fields are compared. A changed value of a secret shows as a changed name.",
-		examples: []string{"diff -f web.yaml", "diff -f compose.yaml --hostname web=shop.example.com"},
-		args:     moreFiles(&files),
-		setup: func(c *call) {
-			addManifestFlags(c, &files)
-			addPrune(c, &prune)
-			addComposeFlags(c, &compose)
-			addPlanFlags(c, &compose)
-		},
-		check: formatIgnored,
-		run: func(ctx context.Context, c *call) error {
-			in, err := composeInput(c, files, &compose)
-			switch {
-			case err != nil:
-			case in != nil:
-				err = diffCompose(ctx, c, in, &compose)
-			default:
-				err = diffFiles(ctx, c, files, prune, compose.restore)
-			}
-			if app.ExitCode(err) == app.ExitError && !errors.Is(err, errDiffers) {
-				return errors.Join(app.Exit{Code: exitDiffFailed}, err)
-			}
-			return err
-		},
-	}
-}
-
 func diffFiles(ctx context.Context, c *call, files []string, prune bool, restore apply.Restore) error {
 	documents, err := loadManifests(c, files)
 	if err != nil {

@@ -1,0 +1,140 @@
+package command
+
+import (
+	"context"
+	"errors"
+
+	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/resource"
+)
+
+func applyVerb() verb {
+	var files []string
+	var prune bool
+	var compose composeFlags
+	return verb{
+		name: "apply", short: "Create or update the resources that manifests or Compose files describe",
+		long: `Manifests are YAML documents with kind, metadata {name, namespace, group, labels} and spec, which has the API's fields.
+All documents are checked, also by a dry run on the server, before anything is changed. Their order does not matter. A group
+that is being deleted is refused; with --wait it is created again when it is gone.
+
+What the manifests omit stays as it is, with a warning. --prune resets omitted fields, and deletes the other rules, tasks and hooks
+of each group that has a document. It never resets the desired capacity, a pause, suspended processes or external names.
+
+--wait waits for each group that the manifests contain, or whose configuration they contain. The exit code is 1 unless its running
+refresh ends SUCCESSFUL and its desired capacity is in service, and also if it has the condition NOT_ROLLED_OUT. A version whose
+refresh has failed is not tried again by apply, but by asctl group refresh. Only a failed preDeploy job runs again.
+
+The hooks of a group that does not exist yet, in its spec.hooks or in documents of kind LifecycleHook, are created together with
+the group, so that they hold its first instances, too. For a group that exists, spec.hooks and spec.paused are ignored.
+A launch job that changes together with the group's version begins with the new version, so a rollback does not run it.
+
+The desired capacity of a group that exists is not changed, since scaling controls it, unless the document has
+
+  metadata:
+    annotations:
+      autoscaling/apply-desired: "true"
+
+A file with the key services is a Compose file. Each service becomes a configuration and a group, in the namespace that has
+the project's name unless you give -n. A service changes when those that it depends on are ready; --wait waits for all.
+What the files omit returns to its default, and a deploy that has failed or was rolled back is tried again. A service that
+the files no longer have stays, unless you give --remove-orphans. Give the same files and flags each time: --hostname SERVICE=,
+--port SERVICE= and --volume SERVICE:PATH= remove what they have added. asctl convert prints the manifests.
+A terminal shows one line for each service, and leaves out the notes that the last apply has shown.
+
+If the files need a volume that has a backup and that no host has, nothing is applied. --restore fills each such volume
+from its newest backup before its group starts, also one that was deleted or released. It waits for that, and then runs the
+tasks. It replaces no data of a host that responds. --timeout applies to each restore by itself. To start empty, run
+asctl group release-volume.`,
+		examples: []string{
+			"apply -f web.yaml", "apply -f *.yaml --prune --wait", "apply -R -f manifests/ --dry-run",
+			"apply -f compose.yaml --hostname web=shop.example.com --wait",
+			"apply -f compose.yaml -f compose.as.yaml -p staging --env-file staging.env",
+			"apply -f compose.yaml --restore --wait",
+		},
+		args: moreFiles(&files),
+		setup: func(c *call) {
+			addManifestFlags(c, &files)
+			addPrune(c, &prune)
+			addComposeFlags(c, &compose)
+			addPlanFlags(c, &compose)
+			c.command.Flags().Bool("verbose", false, "Compose: on a terminal too, print the build's output, each step and all notes")
+		},
+		run: func(ctx context.Context, c *call) error {
+			switch in, err := composeInput(c, files, &compose); {
+			case err != nil:
+				return err
+			case in != nil:
+				return applyCompose(ctx, c, in, &compose)
+			}
+			return applyFiles(ctx, c, files, prune, compose.restore)
+		},
+	}
+}
+
+func diffVerb() verb {
+	var files []string
+	var prune bool
+	var compose composeFlags
+	return verb{
+		name: "diff", short: "Show what apply would change",
+		long: "Only the fields that the manifests set are compared, unless --prune is given. What the server would refuse is an error.\n" +
+			"Exit codes: 0 no differences, 1 differences, above 1 an error (the usual codes, with 2 in place of 1).\n" +
+			"Of Compose files, all fields are compared. A changed value of a secret shows as a changed name.",
+		examples: []string{"diff -f web.yaml", "diff -f compose.yaml --hostname web=shop.example.com"},
+		args:     moreFiles(&files),
+		setup: func(c *call) {
+			addManifestFlags(c, &files)
+			addPrune(c, &prune)
+			addComposeFlags(c, &compose)
+			addPlanFlags(c, &compose)
+		},
+		check: formatIgnored,
+		run: func(ctx context.Context, c *call) error {
+			in, err := composeInput(c, files, &compose)
+			switch {
+			case err != nil:
+			case in != nil:
+				err = diffCompose(ctx, c, in, &compose)
+			default:
+				err = diffFiles(ctx, c, files, prune, compose.restore)
+			}
+			if app.ExitCode(err) == app.ExitError && !errors.Is(err, errDiffers) {
+				return errors.Join(app.Exit{Code: exitDiffFailed}, err)
+			}
+			return err
+		},
+	}
+}
+
+func deleteManifestsVerb() verb {
+	var files []string
+	var how resource.Deletion
+	var compose composeFlags
+	return verb{
+		name: "delete", short: "Delete the resources that manifests or Compose files describe",
+		long: `Resources are deleted in the opposite order of apply. A group is deleted with its rules, tasks, hooks and notifications.
+Configurations, metric sources and notification targets are deleted after their groups, so delete waits for these groups.
+So is the jobGroup of a hook. A resource that does not exist is not an error.
+
+The services of a Compose file are deleted in the opposite order of depends_on, with their secrets. Their volumes and the
+namespace stay. The file's variables and bound files are not needed.`,
+		examples: []string{"delete -f web.yaml --force", "delete -f compose.yaml -p staging --force"},
+		args:     moreFiles(&files),
+		setup: func(c *call) {
+			addManifestFlags(c, &files)
+			addDeletion(c, &how, "delete groups with instances, too, and terminate the instances even if protected")
+			addComposeFlags(c, &compose)
+		},
+		check: func(*call) error { return checkDeletion(how) },
+		run: func(ctx context.Context, c *call) error {
+			switch in, err := composeInput(c, files, &compose); {
+			case err != nil:
+				return err
+			case in != nil:
+				return deleteCompose(ctx, c, in, &compose, how)
+			}
+			return deleteFiles(ctx, c, files, how)
+		},
+	}
+}
