@@ -33,6 +33,9 @@ var (
 	decisions = append([]string{"internal/disruption", "internal/lifecycle", "internal/volumes/moves", "internal/volumes/backups", "internal/volumes/dumps", "internal/upkeep", "internal/reports", "internal/ownership", "internal/control", "internal/redact"}, state...)
 )
 
+// client is what the parts of asctl that call the API stand on.
+var client = []string{"cmd/asctl/app", "cmd/asctl/client", "cmd/asctl/manifest", "cmd/asctl/output", "cmd/asctl/resource", "internal/autoscaling", "proto"}
+
 var rules = []rule{
 	{"internal/autoscaling", nil, "the vocabulary stands on nothing"},
 	{"internal/volumes", []string{"internal/autoscaling"}, "where a group with volumes runs follows from records alone"},
@@ -98,6 +101,8 @@ var rules = []rule{
 	{"plugin", []string{"internal/certs", "proto/provider"}, "authors of plug-ins import it; they need nothing else of ours"},
 	{"cmd/asserver", []string{"internal/fsm", "internal/units", "internal/providers/configfile", "internal/webapp", "internal/heap", "internal/server", "internal/secret", "internal/version", "internal/providers/compute/process"}, "flags, environment, file and signals; nothing else (process: the starter is asserver itself)"},
 	{"cmd/asctl", []string{"deploy", "internal/secret", "internal/certs", "examples", "internal/autoscaling", "internal/volumes", "internal/volumes/dumps", "internal/simulate", "internal/rpc/convert", "internal/backup/archive", "internal/pki", "internal/units", "internal/version", "internal/violation", "proto", "internal/providers", "internal/providers/compute/plugin"}, "the CLI is a pure client of the API, and of plug-ins that it tests; certificates and their grants are made without a server"},
+	{"cmd/asctl/changeset", with(client, "cmd/asctl/compose/apply", "cmd/asctl/compose/data", "internal/rpc/convert", "internal/simulate"), "it takes the steps of documents; it knows no command, and no order of services"},
+	{"cmd/asctl/compose/driver", with(client, "cmd/asctl/changeset", "cmd/asctl/compose", "cmd/asctl/image", "internal/providers"), "it carries out a project's plan; it knows no command"},
 	{"deploy", nil, "it embeds files of the package"},
 	{"examples", nil, "it embeds manifests"},
 	{"examples/demo", []string{"proto", "internal/console", "test/cluster/nodes", "internal/providers/dockertest", "internal/providers/libvirttest", "internal/providers/lxdtest", "internal/providers/postgrestest"}, "it runs binaries and calls the API"},

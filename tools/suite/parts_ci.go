@@ -20,7 +20,7 @@ var (
 	// The tests of these packages run on one goroutine, or on one thread.
 	serial = words(`internal internal/access internal/autoscaling/... internal/control/... internal/explain internal/lifecycle
 		internal/plan internal/reports internal/simulate internal/upkeep cmd/asctl/command cmd/asctl/manifest cmd/asctl/resource
-		cmd/asctl/compose/load proto/... test/days test/removals tools/...`)
+		cmd/asctl/compose/driver cmd/asctl/compose/load proto/... test/days test/removals tools/...`)
 	// The tests of these packages run in virtual time, or without any.
 	virtual = words("test/cluster/virtual test/days internal/plan internal/scheduler internal/fsm bench/quality")
 )

@@ -177,3 +177,12 @@ func SecretIn(m proto.Message) string {
 	t, _ := m.(*pb.NotificationTarget)
 	return t.GetWebhook().GetSecret()
 }
+
+// Report says what was done to a resource that is not among the results of an output format.
+func (a *App) Report(k *resource.Kind, name, what string) {
+	if a.Flags.FormatGiven {
+		a.Note("%s/%s %s", k.Noun, resource.ShortName(name), what)
+		return
+	}
+	a.Done(k.Noun, name, what)
+}

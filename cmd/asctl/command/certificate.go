@@ -5,15 +5,10 @@ import (
 	"context"
 	"errors"
 	"os"
-	"slices"
-	"strings"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/resource"
-	"github.com/asctl/as/internal/providers"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -43,41 +38,4 @@ func certificateNoun() noun {
 	return noun{name: k.Noun, aliases: []string{k.Collection}, short: "Certificates for HTTPS", verbs: []verb{
 		listAs("list", k, "List the certificates, and the state of their orders", "certificate list"), set, deleteVerb(k),
 	}}
-}
-
-// awaitCertificates waits a minute for certificates for the groups' host names, and warns of those that are missing.
-// It reads findings, since a token for groups may not list certificates.
-func (c *call) awaitCertificates(ctx context.Context, groups []*pb.Group) error {
-	deadline := time.Now().Add(min(time.Minute, cmp.Or(c.Flags.Timeout, time.Minute)))
-	isTriedSoon := func(f *pb.Finding) bool { return time.Until(f.GetDeadline().AsTime()) < 2*time.Minute }
-	for _, g := range groups {
-		missing := c.missingCertificates(ctx, g)
-		if slices.ContainsFunc(missing, isTriedSoon) {
-			c.Note("waiting for the certificates of group %s", resource.ShortName(g.Name))
-		}
-		for slices.ContainsFunc(missing, isTriedSoon) && time.Now().Before(deadline) {
-			if providers.Pause(ctx, time.Second/2) != nil {
-				return app.Exit{Code: app.ExitInterrupted, Err: errors.New("detached; see asctl certificate list")}
-			}
-			missing = c.missingCertificates(ctx, g)
-		}
-		for _, f := range missing {
-			c.Note("warning: %s %s", strings.TrimSpace(f.Problem+" "+f.Cause), f.Next)
-		}
-	}
-	return nil
-}
-
-func (c *call) missingCertificates(ctx context.Context, g *pb.Group) []*pb.Finding {
-	if !slices.ContainsFunc(g.Balancers, func(b *pb.Group_Balancer) bool { return len(b.Hostnames) > 0 }) {
-		return nil
-	}
-	request := &pb.ListFindingsRequest{Filter: `kind = "CERTIFICATE_PENDING" OR kind = "CERTIFICATE_ORDER_FAILING"`}
-	request.Parent, request.Group = resource.SplitName(g.Name)
-	response, err := c.Call(ctx, "ListFindings", request)
-	if err != nil {
-		c.Note("warning: the certificates of group %s were not checked: %v", request.Group, err)
-		return nil
-	}
-	return response.(*pb.ListFindingsResponse).Findings
 }

@@ -2,8 +2,11 @@ package command
 
 import (
 	"slices"
+	"strings"
 
+	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/compose/apply"
+	"github.com/asctl/as/cmd/asctl/compose/driver"
 )
 
 var composeFlagNames = []string{
@@ -12,14 +15,14 @@ var composeFlagNames = []string{
 }
 
 // addComposeFlags adds the same flags to each verb that reads Compose files, so that one command line suits them all.
-func addComposeFlags(c *call, f *composeFlags) {
+func addComposeFlags(c *call, f *driver.Flags) {
 	flags := c.command.Flags()
-	o := &f.options
-	flags.StringVarP(&f.name, "project-name", "p", "",
+	o := &f.Options
+	flags.StringVarP(&f.Name, "project-name", "p", "",
 		"Compose: the project's `name`, which is the namespace and the prefix of its volumes (default: as in Compose)")
-	flags.StringArrayVar(&f.profiles, "profile", nil,
+	flags.StringArrayVar(&f.Profiles, "profile", nil,
 		"Compose: activate the services of the profile `name`; may be repeated")
-	flags.StringArrayVar(&f.envFiles, "env-file", nil,
+	flags.StringArrayVar(&f.EnvFiles, "env-file", nil,
 		"Compose: read variables from `file` instead of .env; may be repeated")
 	flags.StringArrayVar(&o.Hostnames, "hostname", nil,
 		"Compose: put a service behind the pool, as `SERVICE=NAME[:PORT][/PATH]`; may be repeated")
@@ -36,19 +39,34 @@ func addComposeFlags(c *call, f *composeFlags) {
 }
 
 // addPlanFlags adds the further flags of the verbs that compare Compose files with what runs.
-func addPlanFlags(c *call, f *composeFlags) {
+func addPlanFlags(c *call, f *driver.Flags) {
 	flags := c.command.Flags()
-	flags.StringVar(&f.renameFrom, "rename-from", "",
+	flags.StringVar(&f.RenameFrom, "rename-from", "",
 		"Compose: confirm that the groups from files with this `name` are of this project")
-	flags.BoolVar(&f.removeOrphans, "remove-orphans", false,
+	flags.BoolVar(&f.RemoveOrphans, "remove-orphans", false,
 		"Compose: delete the services that the files no longer have, and keep their volumes")
-	addRestoreFlags(c, &f.restore)
+	addRestoreFlags(c, &f.Restore)
 }
 
-// given returns the name of one of the flags that the command line has, or "".
-func (f *composeFlags) given(c *call) string {
+// givenComposeFlag returns the name of one of the flags that the command line has, or "".
+func givenComposeFlag(c *call) string {
 	if i := slices.IndexFunc(composeFlagNames, c.command.Flags().Changed); i >= 0 {
 		return composeFlagNames[i]
 	}
 	return ""
+}
+
+// composeInput returns the files if they are Compose files, and nil if they are manifests.
+func composeInput(c *call, files []string, flags *driver.Flags) (*driver.Files, error) {
+	if err := checkRestoreFlags(flags.Restore); err != nil {
+		return nil, app.Usage(err)
+	}
+	in, err := driver.ReadIfCompose(c.App, files)
+	if err != nil || in != nil {
+		return in, err
+	}
+	if flag := givenComposeFlag(c); flag != "" {
+		return nil, app.Usagef("--%s is only for Compose files, which have the key services", strings.TrimLeft(flag, "-"))
+	}
+	return nil, nil
 }

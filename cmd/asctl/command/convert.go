@@ -9,13 +9,14 @@ import (
 	"strings"
 
 	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/compose/driver"
 	"github.com/asctl/as/cmd/asctl/compose/translate"
 	"github.com/asctl/as/cmd/asctl/output"
 )
 
 func convertVerb() verb {
 	var files []string
-	var flags composeFlags
+	var flags driver.Flags
 	return verb{
 		name: "convert", short: "Print a Compose project as manifests",
 		long: `It needs no cluster. Variables, .env, env_file, extends, include, profiles and several -f mean the same as in
@@ -40,15 +41,15 @@ depends_on, and sets the secrets itself.`,
 	}
 }
 
-func convertCompose(ctx context.Context, c *call, files []string, flags *composeFlags) error {
+func convertCompose(ctx context.Context, c *call, files []string, flags *driver.Flags) error {
 	if len(files) == 0 {
 		return app.Usagef("-f FILE is required")
 	}
-	in, err := readComposeFiles(c, files)
+	in, err := driver.ReadFiles(c.App, files)
 	if err != nil {
 		return err
 	}
-	project, err := in.translate(ctx, c, flags)
+	project, err := in.Translate(ctx, c.App, flags)
 	if err != nil {
 		return err
 	}

@@ -43,7 +43,7 @@ func createVerb(k *resource.Kind) verb {
 				c.Note("warning: %s", warning)
 			}
 			if k == resource.ScheduledTasks { // a new group has no rules
-				c.noteGivenSize(ctx, named, c.request)
+				c.NoteGivenSize(ctx, named, c.request)
 			}
 			return nil
 		},

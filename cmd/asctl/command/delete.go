@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"google.golang.org/grpc"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -71,7 +70,7 @@ func deleteAll(ctx context.Context, c *call, k *resource.Kind, names []string, h
 			continue
 		}
 		word := "deleted"
-		if goesOn(response) {
+		if resource.GoesOn(response) {
 			word = "deleting"
 		}
 		c.Done(k.Noun, name, word)
@@ -104,10 +103,4 @@ func deletionQuestion(ctx context.Context, conn grpc.ClientConnInterface, k *res
 		question += fmt.Sprintf(" and terminate %d instances", instances)
 	}
 	return question + "?"
-}
-
-// goesOn reports whether the response is an activity that has not ended.
-func goesOn(response proto.Message) bool {
-	activity, ok := response.(*pb.Activity)
-	return ok && activity.Status == pb.Activity_IN_PROGRESS
 }

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/asctl/as/cmd/asctl/changeset"
 	"github.com/asctl/as/cmd/asctl/manifest"
 	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/cmd/asctl/resource"
@@ -128,7 +129,7 @@ func isSpent(t *pb.ScheduledTask, now time.Time) bool {
 
 // exportReferences writes the configuration, metric source or notification target that a resource refers to.
 func (e *exporter) exportReferences(ctx context.Context, m proto.Message) error {
-	if source := sourceReadBy(m); source != "" {
+	if source := resource.SourceReadBy(m); source != "" {
 		return e.exportSource(ctx, resource.NamespaceIn(resource.NameOf(m)), source)
 	}
 	k, reference := resource.NotificationTargets, ""
@@ -162,8 +163,8 @@ func (e *exporter) exportJobGroup(ctx context.Context, h *pb.LifecycleHook) erro
 }
 
 func (e *exporter) write(k *resource.Kind, m proto.Message) error {
-	i := slices.IndexFunc(manifestKinds, func(mk manifest.Kind) bool { return mk.Name == k.Manifest })
-	text, err := manifest.Write(manifestKinds[i], m)
+	i := slices.IndexFunc(changeset.ManifestKinds, func(mk manifest.Kind) bool { return mk.Name == k.Manifest })
+	text, err := manifest.Write(changeset.ManifestKinds[i], m)
 	if err != nil {
 		return err
 	}

@@ -5,13 +5,16 @@ import (
 	"errors"
 
 	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/changeset"
+	"github.com/asctl/as/cmd/asctl/compose/apply"
+	"github.com/asctl/as/cmd/asctl/compose/driver"
 	"github.com/asctl/as/cmd/asctl/resource"
 )
 
 func applyVerb() verb {
 	var files []string
 	var prune bool
-	var compose composeFlags
+	var compose driver.Flags
 	return verb{
 		name: "apply", short: "Create or update the resources that manifests or Compose files describe",
 		long: `Manifests are YAML documents with kind, metadata {name, namespace, group, labels} and spec, which has the API's fields.
@@ -58,24 +61,48 @@ asctl group release-volume.`,
 			addPrune(c, &prune)
 			addComposeFlags(c, &compose)
 			addPlanFlags(c, &compose)
-			c.command.Flags().Bool("verbose", false, "Compose: on a terminal too, print the build's output, each step and all notes")
+			c.command.Flags().BoolVar(&compose.Verbose, "verbose", false, "Compose: on a terminal too, print the build's output, each step and all notes")
 		},
 		run: func(ctx context.Context, c *call) error {
 			switch in, err := composeInput(c, files, &compose); {
 			case err != nil:
 				return err
 			case in != nil:
-				return applyCompose(ctx, c, in, &compose)
+				compose.Prune = c.command.Flags().Changed("prune")
+				return driver.Apply(ctx, c.App, in, &compose)
 			}
-			return applyFiles(ctx, c, files, prune, compose.restore)
+			documents, err := loadManifests(c, files)
+			if err != nil {
+				return err
+			}
+			return changeset.Apply(ctx, c.App, documents, prune, compose.Restore)
 		},
 	}
+}
+
+// addPrune adds the flag --prune.
+func addPrune(c *call, prune *bool) {
+	c.command.Flags().BoolVar(prune, "prune", false,
+		"reset the fields that the manifests omit, and delete the other rules, tasks and hooks of their groups")
+}
+
+func addRestoreFlags(c *call, r *apply.Restore) {
+	flags := c.command.Flags()
+	flags.BoolVar(&r.IsWanted, "restore", false, "restore each volume that no host has, before its group starts")
+	flags.StringVar(&r.FromCluster, "from-cluster", "", "with --restore, take only backups of the cluster with this `id`")
+}
+
+func checkRestoreFlags(r apply.Restore) error {
+	if r.FromCluster != "" && !r.IsWanted {
+		return errors.New("--from-cluster needs --restore")
+	}
+	return nil
 }
 
 func diffVerb() verb {
 	var files []string
 	var prune bool
-	var compose composeFlags
+	var compose driver.Flags
 	return verb{
 		name: "diff", short: "Show what apply would change",
 		long: "Only the fields that the manifests set are compared, unless --prune is given. What the server would refuse is an error.\n" +
@@ -95,22 +122,30 @@ func diffVerb() verb {
 			switch {
 			case err != nil:
 			case in != nil:
-				err = diffCompose(ctx, c, in, &compose)
+				err = driver.Diff(ctx, c.App, in, &compose)
 			default:
-				err = diffFiles(ctx, c, files, prune, compose.restore)
+				err = diffManifests(ctx, c, files, prune, compose.Restore)
 			}
-			if app.ExitCode(err) == app.ExitError && !errors.Is(err, errDiffers) {
-				return errors.Join(app.Exit{Code: exitDiffFailed}, err)
+			if app.ExitCode(err) == app.ExitError && !errors.Is(err, changeset.ErrDiffers) {
+				return errors.Join(app.Exit{Code: changeset.ExitDiffFailed}, err)
 			}
 			return err
 		},
 	}
 }
 
+func diffManifests(ctx context.Context, c *call, files []string, prune bool, restore apply.Restore) error {
+	documents, err := loadManifests(c, files)
+	if err != nil {
+		return err
+	}
+	return changeset.Diff(ctx, c.App, documents, prune, restore)
+}
+
 func deleteManifestsVerb() verb {
 	var files []string
 	var how resource.Deletion
-	var compose composeFlags
+	var compose driver.Flags
 	return verb{
 		name: "delete", short: "Delete the resources that manifests or Compose files describe",
 		long: `Resources are deleted in the opposite order of apply. A group is deleted with its rules, tasks, hooks and notifications.
@@ -132,9 +167,13 @@ namespace stay. The file's variables and bound files are not needed.`,
 			case err != nil:
 				return err
 			case in != nil:
-				return deleteCompose(ctx, c, in, &compose, how)
+				return driver.Delete(ctx, c.App, in, &compose, how)
 			}
-			return deleteFiles(ctx, c, files, how)
+			documents, err := loadManifests(c, files)
+			if err != nil {
+				return err
+			}
+			return changeset.Delete(ctx, c.App, documents, how)
 		},
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/asctl/as/cmd/asctl/changeset"
 	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -40,7 +41,7 @@ func getVerb(k *resource.Kind) verb {
 					g, err = c.WaitForRefresh(ctx, g, goalOf(g.Refresh))
 				}
 				if err == nil {
-					err = notRolledOut(g) // the same verdict, however late the wait has started
+					err = changeset.NotRolledOut(g) // the same verdict, however late the wait has started
 				}
 				if err != nil {
 					return err

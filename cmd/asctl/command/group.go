@@ -167,3 +167,13 @@ func showReleased(ctx context.Context, c *call, g proto.Message) error {
 	c.Flags.Wait = c.Flags.Wait && exists
 	return c.ShowChanged(ctx, resource.Groups, g, "released from its volumes")
 }
+
+// showResized shows the activity of a verb that sets the desired capacity.
+func showResized(ctx context.Context, c *call, m proto.Message) error {
+	activity := m.(*pb.Activity)
+	if err := c.ShowStarted(ctx, activity); err != nil {
+		return err
+	}
+	c.NoteSizeIsTemporary(ctx, activity.Group)
+	return nil
+}

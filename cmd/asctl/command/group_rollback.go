@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/asctl/as/cmd/asctl/changeset"
 	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -30,12 +31,12 @@ func warnOfNewQueue(ctx context.Context, c *call, g *pb.Group) {
 		return
 	}
 	namespace, _ := resource.SplitName(g.Name)
-	sources, _ := listByID[*pb.MetricSource](ctx, conn, resource.MetricSources, namespace)
+	sources, _ := changeset.ListByID[*pb.MetricSource](ctx, conn, resource.MetricSources, namespace)
 	_, rules, _ := resource.Rules.List(ctx, conn, resource.Query{Parent: g.Name}, 0)
 	start := g.Refresh.GetStartTime().AsTime()
 	for _, m := range rules {
 		rule := m.(*pb.Rule)
-		source := sources[sourceReadBy(rule)]
+		source := sources[resource.SourceReadBy(rule)]
 		hasChanged := isEditedWithDeploy(rule, start) || isEditedWithDeploy(source, start)
 		isNew := rule.GetCreateTime().AsTime().After(firstOfDeploy(g, start))
 		isRecent := hasChanged || isNew

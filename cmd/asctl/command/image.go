@@ -10,15 +10,12 @@ import (
 	"strings"
 
 	"github.com/distribution/reference"
-	"google.golang.org/grpc/status"
 
 	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/compose/translate"
 	"github.com/asctl/as/cmd/asctl/image"
-	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/cmd/asctl/resource"
 	"github.com/asctl/as/internal/autoscaling"
-	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
 // pushOptions are the command line of image push.
@@ -72,7 +69,7 @@ func pushImage(ctx context.Context, c *call, o pushOptions) error {
 	if err != nil {
 		return err
 	}
-	pushed, err := c.push(ctx, c.Namespace(), name, found)
+	pushed, err := c.Push(ctx, c.Namespace(), name, found)
 	if err != nil {
 		return err
 	}
@@ -85,7 +82,7 @@ func pushImage(ctx context.Context, c *call, o pushOptions) error {
 
 func (o pushOptions) open(ctx context.Context, c *call) (*image.Archive, error) {
 	if o.archive == "" {
-		return c.docker().Save(ctx, o.image)
+		return c.Docker().Save(ctx, o.image)
 	}
 	from := io.Reader(struct{ io.Reader }{c.In}) // it is not the archive's to close
 	if o.archive != "-" {
@@ -123,54 +120,4 @@ func (o pushOptions) repository(archive *image.Archive) (string, error) {
 		return "", app.Usagef("--name%s", strings.TrimPrefix(err.Error(), "repository"))
 	}
 	return name, nil
-}
-
-func (c *call) docker() image.Docker {
-	d := image.Docker{Directory: c.Dir, Environment: os.Environ()}
-	if c.Environ != nil {
-		d.Environment = c.Environ()
-	}
-	return d
-}
-
-// push sends an image to the namespace with that full name, and shows its progress.
-func (c *call) push(ctx context.Context, namespace, name string, found *image.Image) (*pb.Image, error) {
-	conn, err := c.Connect()
-	if err != nil {
-		return nil, err
-	}
-	line := &output.Progress{Out: c.Err, Terminal: c.ErrTerminal, Width: 80}
-	if c.ErrTerminal {
-		line.Width = c.Width()
-	}
-	push := image.Push{Namespace: namespace, Repository: name, DryRun: c.Flags.DryRun}
-	push.Progress = func(p image.Progress) {
-		text := fmt.Sprintf("%s: sending layer %d of %d", name, p.Sent+1, p.Missing)
-		switch {
-		case p.Missing == 0:
-			return
-		case p.Sent == p.Missing:
-			text = name + ": the nodes copy the layers"
-		case c.ErrTerminal:
-			text += ", " + resource.ByteSize(p.Bytes) + " so far"
-		}
-		line.ShowText(text)
-	}
-	push.Retrying = func(err error) {
-		line.Done()
-		c.Note("%s: %s; trying again", name, status.Convert(err).Message())
-	}
-	pushed, progress, err := push.Run(ctx, conn, found)
-	line.Done()
-	switch {
-	case err != nil:
-		return nil, fmt.Errorf("push %s: %w", name, err)
-	case c.Flags.DryRun:
-		c.Note("%s: the cluster lacks %d of its layers", name, progress.Missing)
-	case progress.Bytes == 0:
-		c.Note("%s: the cluster has all layers of %s", name, pushed.Reference)
-	default:
-		c.Note("%s: sent %s of %s", name, resource.ByteSize(progress.Bytes), pushed.Reference)
-	}
-	return pushed, nil
 }

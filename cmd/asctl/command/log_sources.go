@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/compose/driver"
 	"github.com/asctl/as/cmd/asctl/resource"
 )
 
@@ -18,7 +19,7 @@ import (
 type logSources struct {
 	words   []string
 	files   []string
-	compose composeFlags
+	compose driver.Flags
 	// groups has full names. It is empty for one instance, which the request names.
 	groups []string
 	// tasks has the groups of a project whose output is that of a job.
@@ -76,8 +77,8 @@ func (s *logSources) check(c *call) error {
 		return errors.New("expected GROUP[/INSTANCE] or -f FILE, got nothing")
 	case slices.ContainsFunc(s.words, isFileName):
 		return errors.New("expected -f directly before the name of a Compose file")
-	case s.compose.given(c) != "":
-		return fmt.Errorf("--%s is only for Compose files: add -f FILE", s.compose.given(c))
+	case givenComposeFlag(c) != "":
+		return fmt.Errorf("--%s is only for Compose files: add -f FILE", givenComposeFlag(c))
 	}
 	for _, word := range s.words {
 		group := ""
@@ -104,14 +105,14 @@ func (s *logSources) readProject(ctx context.Context, c *call) error {
 	if !s.isProject() {
 		return nil
 	}
-	in, err := readComposeFiles(c, s.files)
+	in, err := driver.ReadFiles(c.App, s.files)
 	if err != nil {
 		return err
 	}
-	for n, f := range in.files { // who reads logs need not have the passwords
-		in.files[n].Content = withoutRequirements(f.Content)
+	for n, f := range in.Files { // who reads logs need not have the passwords
+		in.Files[n].Content = driver.WithoutRequirements(f.Content)
 	}
-	model, err := in.outline(ctx, c, &s.compose)
+	model, err := in.Outline(ctx, c.App, &s.compose)
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/changeset"
 	"github.com/asctl/as/cmd/asctl/manifest"
 )
 
@@ -122,7 +123,7 @@ func parseManifest(c *call, path string, content []byte) *manifestFile {
 		read = func(name string) (string, error) { return m.readSource(filepath.Dir(c.Path(path)), name) }
 	}
 	var err error
-	m.documents, err = manifest.ParseWith(cmp.Or(strings.TrimPrefix(path, "-"), "stdin"), content, manifestKinds, read)
+	m.documents, err = manifest.ParseWith(cmp.Or(strings.TrimPrefix(path, "-"), "stdin"), content, changeset.ManifestKinds, read)
 	m.problems, _ = errors.AsType[manifest.Problems](err)
 	return m
 }

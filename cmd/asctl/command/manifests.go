@@ -7,30 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"google.golang.org/genproto/googleapis/rpc/errdetails"
-
 	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/changeset"
 	"github.com/asctl/as/cmd/asctl/manifest"
-	"github.com/asctl/as/cmd/asctl/resource"
-	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
-
-// manifestKinds are the kinds of manifests in the order of apply: a resource comes after those that it refers to.
-var manifestKinds = []manifest.Kind{
-	manifestKind(resource.NotificationTargets, "kind"),
-	manifestKind(resource.MetricSources, "kind"),
-	manifestKind(resource.Configurations, ""),
-	manifestKind(resource.Groups, ""),
-	manifestKind(resource.Hooks, ""),
-	manifestKind(resource.Rules, "kind"),
-	manifestKind(resource.AlarmTasks, ""),
-	manifestKind(resource.ScheduledTasks, "action"),
-	manifestKind(resource.Notifications, ""),
-}
-
-func manifestKind(k *resource.Kind, oneOf string) manifest.Kind {
-	return manifest.Kind{Name: k.Manifest, Empty: k.Message, InGroup: k.Parent == resource.Groups, OneOf: oneOf}
-}
 
 // maxManifest bounds the size of a file. The server accepts 4 MiB per request.
 const maxManifest = manifest.MaxSize
@@ -87,29 +67,8 @@ func loadManifests(c *call, files []string) ([]*manifest.Document, error) {
 		}
 		c.noteReferences(d.Spec)
 	}
-	sortDocuments(documents)
+	changeset.SortDocuments(documents)
 	return documents, nil
-}
-
-// sortDocuments sorts by kind. Groups with service names, and their configurations, come before the other
-// configurations, whose changes start containers that need the names.
-func sortDocuments(documents []*manifest.Document) {
-	isEarly := map[string]bool{}
-	for _, d := range documents {
-		if g, _ := d.Spec.(*pb.Group); len(g.GetServiceNames()) > 0 {
-			isEarly[documentName(d)] = true
-			isEarly[references(d, g)[0]] = true
-		}
-	}
-	order := func(d *manifest.Document) int {
-		n := slices.IndexFunc(manifestKinds, func(k manifest.Kind) bool { return k.Name == d.Kind.Name })
-		needsNothing := d.Kind.Name == resource.NotificationTargets.Manifest || d.Kind.Name == resource.MetricSources.Manifest
-		if isEarly[documentName(d)] || needsNothing {
-			return n - len(manifestKinds)
-		}
-		return n
-	}
-	slices.SortStableFunc(documents, func(x, y *manifest.Document) int { return order(x) - order(y) })
 }
 
 // setNamespaces sets the namespace of each document that has none, and returns the documents that contradict --namespace
@@ -127,7 +86,7 @@ func setNamespaces(c *call, documents []*manifest.Document) manifest.Problems {
 		case c.Flags.NamespaceGiven && d.Namespace != c.Flags.Namespace:
 			problem("%s has namespace %s, but --namespace is %s", d, d.Namespace, c.Flags.Namespace)
 		}
-		name := documentName(d)
+		name := changeset.DocumentName(d)
 		if other := first[name]; other != nil {
 			problem("%s is described twice, first at %s", d, other.Position(""))
 		}
@@ -154,28 +113,4 @@ func readManifest(c *call, path string) ([]byte, error) {
 		return nil, fmt.Errorf("%s: the file is larger than %d MiB", path, maxManifest>>20)
 	}
 	return content, nil
-}
-
-// documentName returns the full name of the resource that a document describes.
-func documentName(d *manifest.Document) string {
-	k := resource.OfManifest(d.Kind.Name)
-	name := resource.NamespaceName(d.Namespace)
-	if d.Kind.InGroup {
-		name += "/groups/" + d.Group
-	}
-	return name + "/" + k.Collection + "/" + d.Name
-}
-
-// atDocument adds the place of a mistake to an error: the field that the server names, or the document's first line.
-func atDocument(d *manifest.Document, err error) error {
-	where := d.Position("")
-	if s, ok := app.APIStatus(err); ok {
-		for _, detail := range s.Details() {
-			if bad, ok := detail.(*errdetails.BadRequest); ok && len(bad.FieldViolations) > 0 {
-				where = d.Position(bad.FieldViolations[0].Field)
-				break
-			}
-		}
-	}
-	return fmt.Errorf("%s: %s: %w", where, d, err)
 }

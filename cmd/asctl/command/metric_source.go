@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -61,17 +60,6 @@ func checkOneSourceType(c *call) error {
 		}
 	}
 	return nil
-}
-
-// sourceReadBy returns the id of the source that a rule or an alarm reads, or "" if that cannot be a resource.
-func sourceReadBy(m proto.Message) string {
-	alarm, _ := m.(*pb.AlarmTask)
-	rule, _ := m.(*pb.Rule)
-	source := cmp.Or(alarm.GetMetric(), rule.GetTargetTracking().GetMetric(), rule.GetLoad().GetMetric()).GetSource()
-	if autoscaling.HasNames(source) {
-		return ""
-	}
-	return source
 }
 
 // exportSource writes a source unless it is in the nodes' settings, as all are with an older server or leader.

@@ -5,11 +5,12 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/asctl/as/cmd/asctl/changeset"
 	"github.com/asctl/as/cmd/asctl/manifest"
 )
 
 // ManifestKinds returns the kinds that manifests may have, in the order of apply.
-func ManifestKinds() []manifest.Kind { return slices.Clone(manifestKinds) }
+func ManifestKinds() []manifest.Kind { return slices.Clone(changeset.ManifestKinds) }
 
 func schemaVerb() verb {
 	return verb{
@@ -22,7 +23,7 @@ The command needs no server.`,
 		examples: []string{"schema"},
 		check:    plainOnly,
 		run: func(_ context.Context, c *call) error {
-			schema, err := manifest.Schema(manifestKinds)
+			schema, err := manifest.Schema(changeset.ManifestKinds)
 			if err != nil {
 				return err
 			}

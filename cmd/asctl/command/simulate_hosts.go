@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/asctl/as/cmd/asctl/changeset"
 	"github.com/asctl/as/cmd/asctl/manifest"
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/simulate"
@@ -47,7 +48,7 @@ func isHostGroup(d *manifest.Document) bool {
 // addHostGroup adds a host group, and what the instances of the candidate's group need of a host.
 func addHostGroup(c *simulate.Candidate, hosts *manifest.Document, namespace string, all []*manifest.Document) error {
 	var converted simulate.Candidate
-	if err := addToCandidate(&converted, hosts); err != nil {
+	if err := changeset.AddToCandidate(&converted, hosts); err != nil {
 		return err
 	}
 	var m *pb.Configuration

@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/asctl/as/cmd/asctl/changeset"
 	"github.com/asctl/as/cmd/asctl/client"
 	"github.com/asctl/as/cmd/asctl/manifest"
 	"github.com/asctl/as/cmd/asctl/resource"
@@ -32,7 +33,7 @@ func updateVerb(k *resource.Kind) verb {
 		},
 		check: u.check,
 		run: func(ctx context.Context, c *call) error {
-			refreshes, err := newRollout(ctx, c, u.mayRefresh()...)
+			refreshes, err := changeset.NewRollout(ctx, c.App, u.mayRefresh()...)
 			if err != nil {
 				return err
 			}
@@ -44,15 +45,15 @@ func updateVerb(k *resource.Kind) verb {
 			if err != nil {
 				return err
 			}
-			c.noteGivenSize(ctx, u.name, c.request)
+			c.NoteGivenSize(ctx, u.name, c.request)
 			if !c.Flags.Wait {
-				return errors.Join(c.ShowChanged(ctx, k, m, what), refreshes.finish(ctx))
+				return errors.Join(c.ShowChanged(ctx, k, m, what), refreshes.Finish(ctx))
 			}
-			if err := refreshes.finish(ctx); err != nil {
+			if err := refreshes.Finish(ctx); err != nil {
 				return err
 			}
 			if k == resource.Configurations {
-				if err := refreshes.awaitGroups(ctx, nil); err != nil {
+				if err := refreshes.AwaitGroups(ctx, nil); err != nil {
 					return err
 				}
 			}

@@ -86,7 +86,7 @@ func restoreVolumes(ctx context.Context, c *call) error {
 	}
 	response := m.(*pb.RestoreVolumesResponse)
 	if !asks {
-		noteRestores(c, response)
+		c.NoteRestores(response)
 	}
 	if len(response.Restores)+len(response.Activities) == 0 {
 		c.Note("nothing to restore: no group of namespace %s lacks a volume that has a backup", c.Flags.Namespace)
@@ -95,7 +95,7 @@ func restoreVolumes(ctx context.Context, c *call) error {
 	if c.Flags.DryRun {
 		response.Activities = nil
 	} else if c.Flags.Wait || request.KeepGoing {
-		failure = awaitRestores(ctx, c, response)
+		failure = c.AwaitRestores(ctx, response)
 	}
 	if request.KeepGoing {
 		showNotes(c, response)
@@ -119,7 +119,7 @@ func confirmVolumeRestore(ctx context.Context, c *call, request *pb.RestoreVolum
 	if len(found.Restores) == 0 {
 		return nil
 	}
-	noteRestores(c, found)
+	c.NoteRestores(found)
 	var names []string
 	request.Time = nil
 	for _, r := range found.Restores {
@@ -129,41 +129,6 @@ func confirmVolumeRestore(ctx context.Context, c *call, request *pb.RestoreVolum
 		}
 	}
 	return c.Confirm(ctx, fmt.Sprintf("Stop the groups that use %s, and restore the data?", strings.Join(names, ", ")))
-}
-
-// noteRestores says which backup each volume gets, and what that replaces.
-func noteRestores(c *call, response *pb.RestoreVolumesResponse) {
-	for _, r := range response.Restores {
-		c.Note("volume %s on host %s gets %s", r.Volume, r.Host, resource.DescribeBackup(r.Backup))
-		if r.ReplacedHost != "" {
-			c.Note("  this replaces its data on host %s, which stays there until you delete it", r.ReplacedHost)
-		}
-		warnIfShrunk(c, r.Backup)
-	}
-	for _, warning := range response.Warnings {
-		c.Note("warning: %s", warning)
-	}
-}
-
-func warnIfShrunk(c *call, b *pb.Backup) {
-	if b.GetShrank() {
-		c.Note("warning: that backup of %s shrank to less than half; asctl volume backups lists the earlier ones, "+
-			"and asctl volume restore --at takes one", b.Volume)
-	}
-}
-
-// awaitRestores replaces the activities by the ended ones. A failure does not end the wait for the others.
-func awaitRestores(ctx context.Context, c *call, response *pb.RestoreVolumesResponse) error {
-	var failures []error
-	for n, activity := range response.Activities {
-		ended, err := c.WaitForRestore(ctx, activity)
-		failures = append(failures, err)
-		if ended == nil {
-			break
-		}
-		response.Activities[n] = ended
-	}
-	return errors.Join(failures...)
 }
 
 // showNotes prints what was not loaded, and where the old data is.

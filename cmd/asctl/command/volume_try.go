@@ -28,7 +28,7 @@ func showTrials(ctx context.Context, c *call, m proto.Message) error {
 	results := &pb.BackupStatus{}
 	for _, name := range m.(*pb.TryBackupResponse).Volumes {
 		if c.Flags.DryRun {
-			c.report(resource.Volumes, namespace+"/volumes/"+name, "tried")
+			c.Report(resource.Volumes, namespace+"/volumes/"+name, "tried")
 			continue
 		}
 		trial, err := c.WaitForTrial(ctx, namespace, name)
@@ -43,7 +43,7 @@ func showTrials(ctx context.Context, c *call, m proto.Message) error {
 		case trial.Failure != "":
 			failures = append(failures, fmt.Errorf("volume %s: %s does not restore: %s", name, backup, trial.Failure))
 		default:
-			c.report(resource.Volumes, namespace+"/volumes/"+name, "tried: "+backup+" restores")
+			c.Report(resource.Volumes, namespace+"/volumes/"+name, "tried: "+backup+" restores")
 		}
 	}
 	if c.AsDocument() {

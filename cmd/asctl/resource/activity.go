@@ -112,3 +112,9 @@ func describeDecision(d *output.Description, decision *pb.Activity_Decision) {
 	}
 	d.Table("Recommendations", rows)
 }
+
+// GoesOn reports whether the response is an activity that has not ended.
+func GoesOn(response proto.Message) bool {
+	activity, ok := response.(*pb.Activity)
+	return ok && activity.Status == pb.Activity_IN_PROGRESS
+}

@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"github.com/asctl/as/cmd/asctl/output"
+	"github.com/asctl/as/internal/autoscaling"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
+	"google.golang.org/protobuf/proto"
 )
 
 // MetricSources are the programs whose numbers the rules and alarms of a namespace read.
@@ -74,4 +76,15 @@ func sourceAddress(s *pb.MetricSource) string {
 		return "secret:" + secret
 	}
 	return cmp.Or(s.GetRedis().GetUrl(), s.GetHttpJson().GetUrl(), s.GetPrometheus().GetUrl())
+}
+
+// SourceReadBy returns the id of the source that a rule or an alarm reads, or "" if that cannot be a resource.
+func SourceReadBy(m proto.Message) string {
+	alarm, _ := m.(*pb.AlarmTask)
+	rule, _ := m.(*pb.Rule)
+	source := cmp.Or(alarm.GetMetric(), rule.GetTargetTracking().GetMetric(), rule.GetLoad().GetMetric()).GetSource()
+	if autoscaling.HasNames(source) {
+		return ""
+	}
+	return source
 }
