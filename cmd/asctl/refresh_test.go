@@ -172,6 +172,7 @@ func TestApplyReportsTheRefreshesOfGroupsThatUseItsConfigurations(t *testing.T) 
 	canary, failed := refreshing(pb.Refresh_CANARY, 0, ""), refreshing(pb.Refresh_ROLLED_BACK, 4, "exit status 3", heldBack)
 	successful := refreshing(pb.Refresh_SUCCESSFUL, 4, "")
 	other := refreshing(pb.Refresh_CANARY, 0, "", func(g *pb.Group) { g.Configuration.Name += "2" })
+	const target = "namespace default, at 127.0.0.1:7400\n"
 	const again = "group web launches web@1, not the version that it names (NOT_ROLLED_OUT)\n" +
 		"  refresh 2 ended ROLLED_BACK: exit status 3\n  to try again: asctl group refresh web\n"
 	for _, test := range []struct {
@@ -196,13 +197,13 @@ func TestApplyReportsTheRefreshesOfGroupsThatUseItsConfigurations(t *testing.T) 
 			f := inTurn(newFake().answer("GetGroup", test.last, nil), "ListGroups",
 				&pb.ListGroupsResponse{Groups: []*pb.Group{test.before}}, &pb.ListGroupsResponse{Groups: []*pb.Group{test.after}})
 			r := run(t, f, configuration, "apply", "-f", "-", test.flag)
-			if got := r.err.String(); r.code != test.code || !strings.HasSuffix(got, test.err) || test.err == "" && got != "" {
+			if got := r.err.String(); r.code != test.code || !strings.HasSuffix(got, test.err) || test.err == "" && got != target {
 				t.Errorf("exit code %d, stderr:\n%s", r.code, got)
 			}
 		})
 	}
 	old := newFake().answer("ListGroups", nil, status.Error(codes.InvalidArgument, "unknown field refresh"))
-	if r := run(t, old, configuration, "apply", "-f", "-", "--wait"); r.code != 0 || r.err.Len() > 0 {
+	if r := run(t, old, configuration, "apply", "-f", "-", "--wait"); r.code != 0 || r.err.String() != target {
 		t.Errorf("with a server that has no refreshes: exit code %d, stderr %q", r.code, r.err.String())
 	}
 }

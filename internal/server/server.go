@@ -230,7 +230,7 @@ func (n *Node) buildAPI(node rpc.Node, operations control.Operations) (err error
 		TagHasMoved: n.newTagLookup(), MissingKeys: n.scheduler.MissingKeys, GroupWarnings: n.config.Providers.groupWarnings,
 		Uncovered: n.uncovered(false), Awaited: n.uncovered(true), Repository: n.scheduler.Repository(), Busy: n.scheduler,
 		PollSource:   n.pollSource,
-		InspectImage: images.inspect, ContainerProviders: images.providerNames(),
+		InspectImage: images.inspect, ContainerProviders: images.providerNames(), IsDev: n.config.Dev,
 		HasEnded: n.outside.hasEnded, Recheck: n.outside.recheck, UnpassedChecks: n.scheduler.UnpassedChecks,
 		CloudsWithCPU: n.cloudsWithCPU(), NodeID: n.config.NodeID, Requests: n.outside.requests, Layers: n.layers,
 	})
@@ -350,6 +350,8 @@ func (n *Node) Run(ctx context.Context) (err error) {
 	n.log.Info("listening", "node", n.config.NodeID, "grpc", grpcListener.Addr().String(), "http", httpListener.Addr().String(), "version", version.String())
 	if n.config.Dev {
 		n.log.Info("web console", "url", n.consoleURL(httpListener.Addr()))
+		n.log.Info("to address this node", "once", "asctl context set laptop --addr "+grpcListener.Addr().String(),
+			"then", "asctl --context laptop ...")
 	}
 
 	if underSystemd() {

@@ -15,8 +15,11 @@ func TestComposeWithoutHosts(t *testing.T) {
 	s.prepareNotes(s.buildNotes(), s.You)
 	section := between(s.page("docs/"+composePage), "\n## Try it without hosts\n", "\n## ")
 	server := strings.TrimSpace(between(section, "```sh\n", "```"))
-	apply := pageCommand.FindStringSubmatch(section)[1]
-	s.match(s.page("README.md"), server, apply)
+	commands := pageCommand.FindAllStringSubmatch(section, 2)
+	address := commands[0][1]
+	apply := commands[1][1]
+	s.match(s.page("README.md"), server, address, apply)
+	s.you(address)
 	const notesURL = "http://notes.localhost:7500/notes"
 	const applyUnnamed = `echo '{name: unnamed, services: {redis: {image: "redis:7"}}}' | asctl apply -f - --wait`
 

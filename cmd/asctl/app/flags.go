@@ -37,6 +37,8 @@ type Flags struct {
 	env        func(string) string
 	registered *pflag.FlagSet
 	contextErr error // why the context cannot be used
+	// target names the context that has given the address, or is empty.
+	target string
 	// contextWarnings are shown when the command connects.
 	contextWarnings []string
 }

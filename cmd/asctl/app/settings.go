@@ -54,6 +54,17 @@ func (f *Flags) readSettings() {
 			_ = flag.Value.Set(value)
 		}
 	}
+	if strings.Join(f.Addresses, ",") != cmp.Or(context["addr"], defaultAddress) {
+		f.target = ""
+	}
+}
+
+// NoteTarget prints the first line of a command that applies files: where they go. It names the context only if no
+// flag or variable has replaced its address.
+func (a *App) NoteTarget(place string) {
+	if a.Flags.contextErr == nil {
+		a.Note("%s, %s", place, cmp.Or(a.Flags.target, "at "+strings.Join(a.Flags.Addresses, ",")))
+	}
 }
 
 // chosenEnv returns a variable, unless the docker provider has set it and the user has chosen another address.
@@ -83,6 +94,7 @@ func (f *Flags) context() (contexts.Context, error) {
 	if name == "" {
 		return nil, nil
 	}
+	f.target = "context " + name
 	context, err := file.Get(name)
 	if err = cmp.Or(err, checkContext(name, context)); err != nil {
 		return nil, err

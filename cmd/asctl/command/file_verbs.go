@@ -18,7 +18,8 @@ func applyVerb() verb {
 	return verb{
 		name: "apply", short: "Create or update the resources that manifests or Compose files describe",
 		long: `Manifests are YAML documents with kind, metadata {name, namespace, group, labels} and spec, which has the API's fields.
-All documents are checked, also by a dry run on the server, before anything is changed. Their order does not matter. A group
+Their order does not matter. Before the first change, asctl checks the files, and the server each change by itself. It cannot
+check all that depends on an earlier change, so an apply may fail halfway; it then names what it has not applied. A group
 that is being deleted is refused; with --wait it is created again when it is gone.
 
 What the manifests omit stays as it is, with a warning. --prune resets omitted fields, and deletes the other rules, tasks and hooks
@@ -44,6 +45,8 @@ What the files omit returns to its default, and a deploy that has failed or was 
 the files no longer have stays, unless you give --remove-orphans. Give the same files and flags each time: --hostname SERVICE=,
 --port SERVICE= and --volume SERVICE:PATH= remove what they have added. asctl convert prints the manifests.
 A terminal shows one line for each service, and leaves out the notes that the last apply has shown.
+After a failure, no further deploy begins. asctl follows those that it was waiting for, for at most five minutes or --timeout,
+and ends with the version of each service.
 
 If the files need a volume that has a backup and that no host has, nothing is applied. --restore fills each such volume
 from its newest backup before its group starts, also one that was deleted or released. It waits for that, and then runs the
@@ -71,7 +74,7 @@ asctl group release-volume.`,
 				compose.Prune = c.command.Flags().Changed("prune")
 				return driver.Apply(ctx, c.App, in, &compose)
 			}
-			documents, err := loadManifests(c, files)
+			documents, err := loadManifests(c, files, true)
 			if err != nil {
 				return err
 			}
@@ -135,7 +138,7 @@ func diffVerb() verb {
 }
 
 func diffManifests(ctx context.Context, c *call, files []string, prune bool, restore apply.Restore) error {
-	documents, err := loadManifests(c, files)
+	documents, err := loadManifests(c, files, true)
 	if err != nil {
 		return err
 	}
@@ -169,7 +172,7 @@ namespace stay. The file's variables and bound files are not needed.`,
 			case in != nil:
 				return driver.Delete(ctx, c.App, in, &compose, how)
 			}
-			documents, err := loadManifests(c, files)
+			documents, err := loadManifests(c, files, true)
 			if err != nil {
 				return err
 			}

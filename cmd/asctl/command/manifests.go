@@ -23,13 +23,13 @@ func addFiles(c *call, files *[]string) {
 }
 
 // loadManifests reads all documents of all files in the order to apply them. It returns all mistakes in them: nothing
-// has been sent at this point.
-func loadManifests(c *call, files []string) ([]*manifest.Document, error) {
+// has been sent at this point. If they are for the cluster, it names that before any warning.
+func loadManifests(c *call, files []string, isForCluster bool) ([]*manifest.Document, error) {
 	if len(files) == 0 {
 		return nil, app.Usagef("-f FILE is required")
 	}
 	if hidden := onlyHidden(c, files); len(hidden) > 0 {
-		c.Note("warning: hidden files are read only while there are no others; name them with -f: %s",
+		defer c.Note("warning: hidden files are read only while there are no others; name them with -f: %s",
 			strings.Join(hidden, ", "))
 		files = hidden
 	}
@@ -61,6 +61,9 @@ func loadManifests(c *call, files []string) ([]*manifest.Document, error) {
 	if len(documents) == 0 {
 		return nil, fmt.Errorf("no manifests in %s", strings.Join(files, ", "))
 	}
+	if isForCluster {
+		c.NoteTarget("namespace " + strings.Join(namespacesOf(documents), " and "))
+	}
 	for _, d := range documents {
 		for _, note := range d.Notes {
 			c.Note("warning: %s", note)
@@ -69,6 +72,14 @@ func loadManifests(c *call, files []string) ([]*manifest.Document, error) {
 	}
 	changeset.SortDocuments(documents)
 	return documents, nil
+}
+
+func namespacesOf(documents []*manifest.Document) (ids []string) {
+	for _, d := range documents {
+		ids = append(ids, d.Namespace)
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
 }
 
 // setNamespaces sets the namespace of each document that has none, and returns the documents that contradict --namespace

@@ -19,7 +19,7 @@ import (
 // ignores the kinds that do not scale.
 func (s *simulation) loadCandidate(c *call, file string) (simulate.Candidate, error) {
 	candidate := simulate.Candidate{Name: cmp.Or(strings.TrimPrefix(file, "-"), "stdin")}
-	all, err := loadManifests(c, []string{file})
+	all, err := loadManifests(c, []string{file}, false)
 	if err != nil {
 		return candidate, err
 	}

@@ -18,6 +18,7 @@ import (
 type clusterService struct {
 	pb.UnimplementedClusterServiceServer
 	*api
+	isDev bool
 }
 
 // GetClusterStatus returns what the node that was called knows.

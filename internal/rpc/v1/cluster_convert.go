@@ -13,6 +13,7 @@ import (
 func (s clusterService) status() *pb.ClusterStatus {
 	m := clusterMessage(s.node.Status())
 	m.Autopilot = autopilotMessage(s.server.LastKnownView().Cluster().GetAutopilot())
+	m.Dev = new(s.isDev)
 	return m
 }
 

@@ -82,6 +82,8 @@ type Config struct {
 	UnpassedChecks explain.UnpassedChecks
 	// ContainerProviders are the names of the providers that run containers, in order.
 	ContainerProviders []string
+	// IsDev reports that the node runs with --dev.
+	IsDev bool
 	// Diagnose collects the diagnostics of this node. Nil: there are none.
 	Diagnose   Diagnose
 	Registerer prometheus.Registerer // nil: none
@@ -188,7 +190,7 @@ func Register(server *rpc.Server, cfg Config) alerting.Source {
 		{pb.ImageService_ServiceDesc, imageService{api: a, layers: cfg.Layers}},
 		{pb.CertificateService_ServiceDesc, certService{api: a}},
 		{pb.TokenService_ServiceDesc, tokenService{api: a}},
-		{pb.ClusterService_ServiceDesc, clusterService{api: a}},
+		{pb.ClusterService_ServiceDesc, clusterService{api: a, isDev: cfg.IsDev}},
 	} {
 		server.Register(s.desc, s.service)
 	}

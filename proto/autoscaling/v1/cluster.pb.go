@@ -608,7 +608,9 @@ type ClusterStatus struct {
 	StateLevel int32 `protobuf:"varint,13,opt,name=state_level,json=stateLevel,proto3" json:"state_level,omitempty"`
 	// The held state beside what the providers list, for each group with instances or machines. Only in the responses of
 	// `RestoreSnapshot`, and of `ConfirmRestore` with `ADOPT`. `warnings` names the hosts that could not be listed.
-	Comparisons   []*GroupComparison `protobuf:"bytes,14,rep,name=comparisons,proto3" json:"comparisons,omitempty"`
+	Comparisons []*GroupComparison `protobuf:"bytes,14,rep,name=comparisons,proto3" json:"comparisons,omitempty"`
+	// Whether the node that was asked runs with `--dev`. Nodes of earlier releases leave it unset.
+	Dev           *bool `protobuf:"varint,15,opt,name=dev,proto3,oneof" json:"dev,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -725,6 +727,13 @@ func (x *ClusterStatus) GetComparisons() []*GroupComparison {
 		return x.Comparisons
 	}
 	return nil
+}
+
+func (x *ClusterStatus) GetDev() bool {
+	if x != nil && x.Dev != nil {
+		return *x.Dev
+	}
+	return false
 }
 
 // How the instances of a group in a restored state compare with the machines that run.
@@ -1827,7 +1836,7 @@ const file_autoscaling_v1_cluster_proto_rawDesc = "" +
 	"\tinstances\x18\x02 \x01(\x05R\tinstances\x12\x1e\n" +
 	"\n" +
 	"configured\x18\x03 \x01(\bR\n" +
-	"configured\"\x87\t\n" +
+	"configured\"\xa6\t\n" +
 	"\rClusterStatus\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x16\n" +
@@ -1845,7 +1854,8 @@ const file_autoscaling_v1_cluster_proto_rawDesc = "" +
 	"time_ahead\x18\f \x01(\v2\x19.google.protobuf.DurationR\ttimeAhead\x12\x1f\n" +
 	"\vstate_level\x18\r \x01(\x05R\n" +
 	"stateLevel\x12A\n" +
-	"\vcomparisons\x18\x0e \x03(\v2\x1f.autoscaling.v1.GroupComparisonR\vcomparisons\x1a\x84\x05\n" +
+	"\vcomparisons\x18\x0e \x03(\v2\x1f.autoscaling.v1.GroupComparisonR\vcomparisons\x12\x15\n" +
+	"\x03dev\x18\x0f \x01(\bH\x00R\x03dev\x88\x01\x01\x1a\x84\x05\n" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12;\n" +
 	"\x04role\x18\x02 \x01(\x0e2'.autoscaling.v1.ClusterStatus.Node.RoleR\x04role\x12A\n" +
@@ -1873,7 +1883,8 @@ const file_autoscaling_v1_cluster_proto_rawDesc = "" +
 	"\x12HEALTH_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aHEALTHY\x10\x01\x12\r\n" +
 	"\tUNHEALTHY\x10\x02\x12\v\n" +
-	"\aUNKNOWN\x10\x03\"\xce\x01\n" +
+	"\aUNKNOWN\x10\x03B\x06\n" +
+	"\x04_dev\"\xce\x01\n" +
 	"\x0fGroupComparison\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x14\n" +
 	"\x05found\x18\x02 \x01(\x05R\x05found\x12\x12\n" +
@@ -2071,6 +2082,7 @@ func file_autoscaling_v1_cluster_proto_init() {
 	file_autoscaling_v1_condition_proto_init()
 	file_autoscaling_v1_consistency_proto_init()
 	file_autoscaling_v1_permission_proto_init()
+	file_autoscaling_v1_cluster_proto_msgTypes[7].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -13,6 +13,8 @@ import (
 type Cluster struct {
 	// ClusterID is that of the backups which the cluster makes and removes.
 	ClusterID string
+	// IsDev reports that the node runs with --dev. It is nil if the node is too old to say.
+	IsDev *bool
 	// HasLevel5 reports that the cluster has that state level, and so records of kept volumes and the newer fields.
 	HasLevel5 bool
 	// HasLevel6 reports that it also accepts backup.may_shrink.

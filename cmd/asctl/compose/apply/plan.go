@@ -116,6 +116,7 @@ func Make(project *translate.Project, r Request, c *Cluster) (*Plan, error) {
 		d := p.decideData(t)
 		p.addDefaults(t, d, public)
 		p.checkLosses(t)
+		p.checkLocalhost(t)
 		p.checkBuild(t)
 		p.checkWorker(t)
 		p.checkHostnames(t)

@@ -72,6 +72,7 @@ func (p *project) readSurroundings(ctx context.Context) error {
 		return err
 	}
 	c.ClusterID = state.ClusterId
+	c.IsDev = state.Dev
 	c.HasLevel5 = state.StateLevel >= 5
 	c.HasLevel6 = state.StateLevel >= 6
 	c.HasLevel7 = state.StateLevel >= 7

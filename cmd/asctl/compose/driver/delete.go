@@ -32,7 +32,7 @@ func Delete(ctx context.Context, c *app.App, in *Files, flags *Flags, how resour
 	if err := p.begin(ctx); err != nil {
 		return err
 	}
-	p.noteNamespace()
+	p.warnOfPreset()
 	if err := p.checkWhichCopy(ctx); err != nil {
 		return err
 	}

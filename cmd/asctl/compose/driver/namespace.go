@@ -22,9 +22,8 @@ func (p *project) ignoresPreset() bool {
 	return p.Flags.NamespacePreset() != "" && !p.request.HasProjectName && p.Flags.Namespace != p.model.Namespace
 }
 
-// noteNamespace says where the command works. That follows from the project's name, unlike for all other commands.
-func (p *project) noteNamespace() {
-	p.Note("project %s, namespace %s", p.model.Name, p.model.Namespace)
+// warnOfPreset says that the namespace follows from the project's name, unlike for all other commands.
+func (p *project) warnOfPreset() {
 	if p.ignoresPreset() {
 		p.Note("warning: %s names namespace %s, which Compose files do not follow: add -n %[2]s to work there, or -p %s to stay in %s",
 			p.Flags.NamespacePreset(), p.Flags.Namespace, p.model.Name, p.model.Namespace)

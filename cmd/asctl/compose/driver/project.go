@@ -52,13 +52,12 @@ func newProject(ctx context.Context, c *app.App, in *Files, flags *Flags) (*proj
 	if err != nil {
 		return nil, err
 	}
+	p := &project{App: c, model: outline, namespace: resource.NamespaceName(outline.Namespace), request: in.request(flags)}
+	c.NoteTarget("project " + outline.Name + ", namespace " + outline.Namespace)
 	c.Converges = true
-	conn, err := c.Connect()
+	p.conn, err = c.Connect()
 	if err != nil {
 		return nil, err
-	}
-	p := &project{
-		App: c, conn: conn, model: outline, namespace: resource.NamespaceName(outline.Namespace), request: in.request(flags),
 	}
 	return p, p.readNamespace(ctx)
 }
@@ -91,7 +90,7 @@ func openProject(ctx context.Context, c *app.App, in *Files, typed *Flags, isApp
 		err = p.begin(ctx)
 	}
 	if err == nil {
-		p.noteNamespace()
+		p.warnOfPreset()
 		err = p.readSurroundings(ctx)
 	}
 	if err == nil {

@@ -1,0 +1,36 @@
+package apply
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/asctl/as/internal/autoscaling"
+)
+
+// checkLocalhost refuses to leave a site only with names that no visitor reaches. A command line for a try on the
+// user's computer does that, if it goes to production.
+func (p *planner) checkLocalhost(t *Turn) {
+	wanted := routesOf(t.Group)
+	if len(wanted) == 0 || slices.ContainsFunc(wanted, isReachable) {
+		return
+	}
+	lost := p.lostRoutes(t.had)
+	isConfirmed := slices.Contains(valuesFor(t.Service, "=", p.Flags.Hostnames), "")
+	if isConfirmed || !slices.ContainsFunc(lost, isReachable) {
+		return
+	}
+	switch {
+	case p.IsDev == nil:
+		p.warn("service %s keeps only %s, which no visitor reaches: check that this node is one of asserver --dev",
+			t.Name, hostnamesOf(wanted))
+	case !*p.IsDev:
+		p.refuse("service %s would lose %s, and no visitor reaches %s: this node is not one of asserver --dev, "+
+			"so choose that with --context; to do it here, add --hostname %[1]s=",
+			t.Name, hostnamesOf(lost), hostnamesOf(wanted))
+	}
+}
+
+// isReachable reports whether the name can lead to another computer than the visitor's own.
+func isReachable(r route) bool {
+	return !strings.HasSuffix("."+autoscaling.HostOf(r.hostname), ".localhost")
+}
