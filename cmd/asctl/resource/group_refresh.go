@@ -26,7 +26,7 @@ func RefreshRuns(f *pb.Refresh) bool {
 
 // AwaitsApproval reports whether only continue-refresh ends the present wait of the group's refresh.
 func AwaitsApproval(g *pb.Group) bool {
-	f := g.Refresh
+	f := g.GetRefresh()
 	return g.GetRollout().GetRequireApproval() && f.GetWaitEndTime() != nil &&
 		(f.State == pb.Refresh_CANARY || f.State == pb.Refresh_CHECKPOINT)
 }

@@ -59,8 +59,7 @@ func (p *project) carryOut(ctx context.Context, whole *changeset.Applier) error 
 	q.showQueued()
 	err = q.run(ctx)
 	if err != nil {
-		q.retreat(ctx)
-		q.restoreQueues(ctx)
+		err = q.fail(ctx, err)
 	} else {
 		err = p.deleteSources(ctx, p.plan.PrunedSources, "pruned")
 	}

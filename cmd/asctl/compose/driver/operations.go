@@ -92,8 +92,8 @@ func (q *sequence) perform(ctx context.Context, o apply.Operation) (err error) {
 }
 
 // retreat follows a failed walk. It takes from each service whose deploy has failed the routes that it was to take over.
-func (q *sequence) retreat(ctx context.Context) {
-	for _, t := range q.turns {
+func (q *sequence) retreat(ctx context.Context, turns []*turn) {
+	for _, t := range turns {
 		if !t.isWritten || !t.MayRetreat() || t.progress.Ready {
 			continue
 		}

@@ -162,6 +162,13 @@ func (q *sequence) follow(ctx context.Context) error {
 
 // advance checks the services that are awaited, and performs the operations that are due.
 func (q *sequence) advance(ctx context.Context) error {
+	if err := q.checkAll(ctx); err != nil {
+		return err
+	}
+	return q.takeOperations(ctx)
+}
+
+func (q *sequence) checkAll(ctx context.Context) error {
 	for _, t := range q.turns {
 		if err := q.check(ctx, t); err != nil {
 			return err
@@ -171,7 +178,7 @@ func (q *sequence) advance(ctx context.Context) error {
 			t.readiness.Excuse() // many files lack depends_on, and rely on restarts
 		}
 	}
-	return q.takeOperations(ctx)
+	return nil
 }
 
 // takeTurn changes a service, and begins to follow it.

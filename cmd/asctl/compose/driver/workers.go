@@ -94,8 +94,8 @@ func (p *project) poll(ctx context.Context, source, query string) (*pb.TestMetri
 }
 
 // restoreQueues follows a failed walk. A worker that keeps its old version must be sized as that version was.
-func (q *sequence) restoreQueues(ctx context.Context) {
-	for _, t := range q.turns {
+func (q *sequence) restoreQueues(ctx context.Context, turns []*turn) {
+	for _, t := range turns {
 		steps := slices.DeleteFunc(slices.Clone(t.planned), func(s *changeset.Step) bool { return !q.changesQueue(s) })
 		had := q.cluster.Groups[t.ID]
 		keepsBounds := had.GetMinSize() == t.Group.GetMinSize() && had.GetMaxSize() == t.Group.GetMaxSize()
