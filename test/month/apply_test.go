@@ -64,11 +64,13 @@ func (m *month) applyOnce(p project) result {
 	}
 	dryRun := m.query(p.command("apply", "--dry-run")...)
 	served := m.servedPaths(p)
+	before := m.containers()
 	r := m.applyFor(uninterrupted, p)
 	m.checkDryRun(p, dryRun, r)
 	m.checkBuilds(p, r)
 	m.checkMissing(r)
 	if r.failed() {
+		m.checkOutcome(p, r, before)
 		m.checkStillServed(served, "a failed apply")
 		m.check()
 		m.checkDiagnoses(p)

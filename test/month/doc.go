@@ -8,6 +8,7 @@
 //	P1  Data       A service runs with all that it has written, or does not run and says why. Nothing deletes that.
 //	P2  Visitors   A host name leads only to its current service, and a service name never to another namespace.
 //	P3  Ready      After "apply --wait", each service and task has the file's version, and each name connects.
+//	               The table that ends a failed one says which services have a new version.
 //	P4  One apply  After it, diff is empty and a second one changes nothing. A dry run refuses what it refuses.
 //	P5  Recovery   Once a dead host is lost, each service without data runs again.
 //	P6  Secrets    No output and no alert has a credential from .env, or of the repository.
