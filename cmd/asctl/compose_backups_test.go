@@ -63,10 +63,15 @@ func addBackup(ts *testscript.TestScript, _ bool, args []string) {
 	failure := errors.New("the bucket does not respond")
 	if len(args) > 0 {
 		failure = nil
-		tags := []string{
-			"good", "cluster=old", "namespace=" + args[0], "volume=" + args[1], "group=" + args[2], "method=" + args[3],
+		cluster := "old"
+		if n := slices.Index(args, "by"); n >= 0 {
+			cluster = args[n+1]
 		}
-		w.backups.catalog = append(w.backups.catalog, backups.ParseSnapshot(args[1], 1, 1<<20, tags))
+		tags := []string{
+			"good", "cluster=" + cluster, "namespace=" + args[0], "volume=" + args[1], "group=" + args[2], "method=" + args[3],
+		}
+		at := autoscaling.Time(len(w.backups.catalog) + 1)
+		w.backups.catalog = append(w.backups.catalog, backups.ParseSnapshot(args[1], at, 1<<20, tags))
 	}
 	w.backups.isBehind = slices.Contains(args, "unlisted")
 	if w.backups.isBehind {

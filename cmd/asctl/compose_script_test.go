@@ -64,6 +64,7 @@ import (
 // The scripts backups_* have a repository, and a restored volume counts as started:
 //
 //	backup [NAMESPACE VOLUME GROUP METHOD]   add a backup, and list the repository; without arguments, fail to
+//	backup ... by CLUSTER                    add it under that cluster's id
 //	backup ... unlisted                      only add it, as another cluster does
 func TestComposeScripts(t *testing.T) {
 	fault := func(kind string) func(*testscript.TestScript, bool, []string) {

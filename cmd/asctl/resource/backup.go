@@ -42,7 +42,8 @@ func ActivityKind(a *pb.Activity) string {
 
 // DescribeBackup names a backup in a sentence.
 func DescribeBackup(b *pb.Backup) string {
-	return fmt.Sprintf("the backup of %s, %s, %s", output.Time(b.GetTime()), ByteSize(b.GetSizeBytes()), backupMethod(b))
+	return fmt.Sprintf("the backup of %s, %s, %s, saved by cluster %s",
+		output.Time(b.GetTime()), ByteSize(b.GetSizeBytes()), backupMethod(b), b.GetCluster())
 }
 
 func backupMethod(b *pb.Backup) string {

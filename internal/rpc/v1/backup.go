@@ -113,14 +113,16 @@ func (s backupService) FindBackups(ctx context.Context, req *pb.FindBackupsReque
 	}
 	r := s.node.View().Reader
 	namespace := namespaceOf(req.GetParent())
-	found := catalog.Filed(r, s.node.Now()).In(namespace)
+	catalog = catalog.Filed(r, s.node.Now())
 	if !isClusterAdmin(ctx) {
-		found = found.Current()
+		catalog = catalog.Current()
 	}
+	found := catalog.In(namespace)
 	if req.GetVolume() != "" {
 		found = found.History(r, namespace, req.GetVolume())
 	}
-	return &pb.FindBackupsResponse{Backups: convertAll(found, func(b backups.Snapshot) *pb.Backup { return backupMessage(r, b) })}, nil
+	messages := convertAll(found, func(b backups.Snapshot) *pb.Backup { return backupMessage(r, b) })
+	return &pb.FindBackupsResponse{Backups: messages, ClustersInLine: catalog.HasLine(r, namespace)}, nil
 }
 
 func (s backupService) ReclaimBackups(ctx context.Context, req *pb.ReclaimBackupsRequest) (*pb.ReclaimBackupsResponse, error) {

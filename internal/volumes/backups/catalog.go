@@ -127,9 +127,11 @@ func (c Catalog) Parent(next Snapshot) string {
 type Choice struct {
 	NotAfter autoscaling.Time
 	Cluster  string
+	// inLine is the result of Catalog.HasLine.
+	inLine bool
 }
 
-// Choose returns one of a volume's backups, or why there is none. Between clusters, a person chooses.
+// Choose returns one of a volume's backups, or why there is none. Between clusters that form no line, a person chooses.
 func (c Catalog) Choose(volume fmt.Stringer, choice Choice) (Snapshot, error) {
 	all := c.Backups()
 	if len(all) == 0 {
@@ -142,11 +144,11 @@ func (c Catalog) Choose(volume fmt.Stringer, choice Choice) (Snapshot, error) {
 	if choice.NotAfter != 0 {
 		candidates = candidates.until(choice.NotAfter)
 	}
-	switch clusters := candidates.describeClusters(); len(clusters) {
-	case 0:
+	switch clusters := candidates.describeClusters(); {
+	case len(clusters) == 0:
 		return Snapshot{}, autoscaling.Errorf(autoscaling.NotFound, "the repository has no such backup of %s, "+
 			"only those of cluster %s", volume, strings.Join(all.describeClusters(), ", "))
-	case 1:
+	case len(clusters) == 1, choice.inLine:
 		return candidates.Newest(), nil
 	default:
 		return Snapshot{}, autoscaling.Errorf(autoscaling.WrongState, "several clusters have a backup of %s: %s; "+

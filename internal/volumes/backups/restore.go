@@ -142,7 +142,9 @@ func (c Catalog) inside(outer Snapshot, v Volume) Catalog {
 
 // complete gives the restore one of the backups, and what reads it. source names their volume.
 func (p Restorer) complete(r fsm.Reader, restore *Restore, candidates Catalog, source fmt.Stringer) (err error) {
-	restore.Backup, err = candidates.Choose(source, p.Choice)
+	choice := p.Choice
+	choice.inLine = p.Catalog.HasLine(r, candidates.Newest().Key.Namespace)
+	restore.Backup, err = candidates.Choose(source, choice)
 	if err != nil {
 		return err
 	}

@@ -487,10 +487,13 @@ func (x *FindBackupsRequest) GetVolume() string {
 }
 
 type FindBackupsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Backups       []*Backup              `protobuf:"bytes,1,rep,name=backups,proto3" json:"backups,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Backups []*Backup              `protobuf:"bytes,1,rep,name=backups,proto3" json:"backups,omitempty"`
+	// The clusters that have saved the namespace form a line: each saved nothing after its successor's first backup. A
+	// restore then needs no `from_cluster`, and gives each volume its newest backup.
+	ClustersInLine bool `protobuf:"varint,2,opt,name=clusters_in_line,json=clustersInLine,proto3" json:"clusters_in_line,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *FindBackupsResponse) Reset() {
@@ -528,6 +531,13 @@ func (x *FindBackupsResponse) GetBackups() []*Backup {
 		return x.Backups
 	}
 	return nil
+}
+
+func (x *FindBackupsResponse) GetClustersInLine() bool {
+	if x != nil {
+		return x.ClustersInLine
+	}
+	return false
 }
 
 type BackUpVolumeRequest struct {
@@ -1355,9 +1365,10 @@ const file_autoscaling_v1_backup_proto_rawDesc = "" +
 	"\x06trials\x18\a \x03(\v2\x1b.autoscaling.v1.BackupTrialB\x03\xe0A\x03R\x06trials\"\x81\x01\n" +
 	"\x12FindBackupsRequest\x12I\n" +
 	"\x06parent\x18\x01 \x01(\tB1\xe0A\x02\xbaH+\xc8\x01\x01r&2$^namespaces/[a-z0-9][a-z0-9-]{0,62}$R\x06parent\x12 \n" +
-	"\x06volume\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\x06volume\"G\n" +
+	"\x06volume\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\x06volume\"q\n" +
 	"\x13FindBackupsResponse\x120\n" +
-	"\abackups\x18\x01 \x03(\v2\x16.autoscaling.v1.BackupR\abackups\"\xe3\x01\n" +
+	"\abackups\x18\x01 \x03(\v2\x16.autoscaling.v1.BackupR\abackups\x12(\n" +
+	"\x10clusters_in_line\x18\x02 \x01(\bR\x0eclustersInLine\"\xe3\x01\n" +
 	"\x13BackUpVolumeRequest\x12f\n" +
 	"\x04name\x18\x01 \x01(\tBR\xe0A\x02\xbaHL\xc8\x01\x01rG2E^namespaces/[a-z0-9-]{1,63}/volumes/[a-zA-Z0-9][a-zA-Z0-9_.-]{0,254}$R\x04name\x12'\n" +
 	"\n" +

@@ -24,6 +24,8 @@ type Backups struct {
 	Status *pb.BackupStatus
 	// Found has the repository's backups, the oldest first. It is nil unless --restore or the plan needs it.
 	Found []*pb.Backup
+	// InLine reports that the server gives each volume its newest backup, whichever cluster has saved it.
+	InLine bool
 }
 
 // BackupCheck compares the groups of Compose files or manifests with the backups of their namespace.
@@ -181,10 +183,13 @@ func (c BackupCheck) chooseBackup(p *BackupPlan, missing *pb.Backup) {
 			c.Restore.FromCluster, v, strings.Join(choices, ", "))
 	case newest == nil:
 		p.refuse("cluster %s has no backup of %s; these have: %s", c.Restore.FromCluster, v, strings.Join(choices, ", "))
-	case len(clusters) > 1 && c.Restore.FromCluster == "":
+	case len(clusters) > 1 && c.Restore.FromCluster == "" && !c.InLine:
 		p.refuse("several clusters have backups of %s; choose one with --from-cluster: %s", v, strings.Join(choices, ", "))
 	default:
 		p.Restores = append(p.Restores, newest)
+		if c.InLine && newest.Cluster != clusters[0] {
+			p.warn("cluster %s has a newer backup of %s; without --from-cluster, each volume gets its newest", clusters[0], v)
+		}
 	}
 }
 
