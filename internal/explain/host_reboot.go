@@ -113,7 +113,7 @@ func (d *RebootDrain) addInstances(
 		d.addStopped(r, h, g, now)
 		return false
 	}
-	if g.BusyCheck != nil || g.SingleUse {
+	if takesTasks(g) {
 		reason += ". It can still take tasks here, which the reboot cuts"
 	}
 	for i := range r.Instances(g.UID) {
@@ -122,22 +122,42 @@ func (d *RebootDrain) addInstances(
 			return true
 		}
 	}
+	if workers := workersUsing(r, h, g, now); len(workers) > 0 {
+		reason += ". The tasks of " + strings.Join(workers, ", ") + " may use it, and fail"
+	}
 	d.stays(g, "will be down", reason)
 	return true
 }
 
+// workersUsing returns the ids of the workers that may use the group, and that take tasks during the reboot.
+func workersUsing(r fsm.Reader, h *autoscaling.Host, g *autoscaling.Group, now autoscaling.Time) (ids []string) {
+	for _, user := range UsersOf(r, g) {
+		if takesTasks(user) && whyAllStop(r, h, user, now) == nil {
+			ids = append(ids, user.ID)
+		}
+	}
+	return ids
+}
+
 // addStopped adds a group whose workers the drain removes, and that has none on other hosts.
 func (d *RebootDrain) addStopped(r fsm.Reader, h *autoscaling.Host, g *autoscaling.Group, now autoscaling.Time) {
+	if o := whyAllStop(r, h, g, now); o != nil && g.Desired > 0 {
+		d.stays(g, "will be down", groupBlocker(o))
+	}
+}
+
+// whyAllStop returns why the drain leaves the group without any worker, or nil.
+func whyAllStop(r fsm.Reader, h *autoscaling.Host, g *autoscaling.Group, now autoscaling.Time) *lifecycle.Obstacle {
 	o := upkeep.StopsForReboot(r, g, h, now)
-	if o == nil || g.Desired == 0 || lifecycle.ProviderOf(r, g) != h.Provider {
-		return
+	if o == nil || lifecycle.ProviderOf(r, g) != h.Provider {
+		return nil
 	}
 	for i := range r.Instances(g.UID) {
 		if i.State.Counted() && i.Host != h.ID {
-			return
+			return nil
 		}
 	}
-	d.stays(g, "will be down", groupBlocker(o))
+	return o
 }
 
 // whyImmovable returns why waiting does not get the instance off its host, or "". o keeps its replacement back.
@@ -148,9 +168,9 @@ func whyImmovable(
 	home := lifecycle.VolumeHolding(r, g, i)
 	v := disruption.Decide(r, g, i, disruption.Drain, now)
 	isAtWork := i.State == autoscaling.InService && v.By(disruption.Busy)
-	takesTasks := i.State.Launching() || isAtWork
+	mayTakeTask := i.State.Launching() || isAtWork
 	switch {
-	case !lifecycle.IsStaying(i), takesTasks && !v.ByProtection() && upkeep.StopsForReboot(r, g, h, now) != nil:
+	case !lifecycle.IsStaying(i), mayTakeTask && !v.ByProtection() && upkeep.StopsForReboot(r, g, h, now) != nil:
 		return ""
 	case home != nil:
 		return volumeIsHere(home)

@@ -185,6 +185,38 @@ func TestBusyInstanceWithoutAnotherHostFinishesBeforeAReboot(t *testing.T) {
 	})
 }
 
+func TestADrainForARebootNamesTheWorkersThatGoOnWithoutTheirDatabase(t *testing.T) {
+	for zone, want := range map[string]string{
+		"b": "is protected. The tasks of work may use it, and fail.",
+		"a": "is protected. Group work will be down",
+	} {
+		withTaskGroupOn(t, taskHosts, 1, inZones(zone), func(_ *testing.T, w *taskGroup) {
+			w.must(func(tx *fsm.Tx) error {
+				worker := *tx.Group(w.uid)
+				worker.Labels = map[string]string{autoscaling.DependsOnLabel: "db"}
+				tx.PutGroup(&worker)
+				_, _, err := w.ops.CreateConfiguration(tx, control.CreateConfigurationRequest{
+					Namespace: "default", NewMeta: control.NewMeta{ID: "db"},
+					Template: autoscaling.Template{Provider: "sim", Image: "db", Ports: []int32{5432}},
+				})
+				return err
+			})
+			w.group("db", 1, func(s *autoscaling.GroupSpec) {
+				inZones("a")(s)
+				s.Configuration.ID = "db"
+				s.Max = 1
+				s.Exclusive = true
+				s.ServiceNames = []string{"db"}
+				s.NewInstancesProtected = true
+			})
+			time.Sleep(2 * time.Minute)
+			w.drain("h1", forReboot)
+			time.Sleep(2 * time.Minute)
+			w.wantReboot(true, want)
+		})
+	}
+}
+
 func TestBusyInstanceThatHasToStayDelaysAReboot(t *testing.T) {
 	protected := func(s *autoscaling.GroupSpec) {
 		inZones("a")(s)

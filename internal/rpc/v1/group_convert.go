@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"strings"
 
 	"google.golang.org/protobuf/types/known/structpb"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/rpc/convert"
@@ -28,6 +30,7 @@ type shownGroup struct {
 	launch    autoscaling.VersionRef
 	coolsDown bool
 	cost      groupCost
+	users     string // ids, with spaces
 	// Groups that have one of these never hit the cache.
 	preDeploy *pb.Group_PreDeployStatus
 	volumes   *map[string]string
@@ -38,6 +41,7 @@ func showGroup(r fsm.Reader, now autoscaling.Time, g *autoscaling.Group) shownGr
 		record: g, cluster: r.ClusterName(), counts: r.Counts(g.UID), outdated: lifecycle.OutdatedCount(r, g),
 		launch: lifecycle.RefOf(r, lifecycle.ConfigurationOf(r, g)), coolsDown: g.CooldownUntil > now,
 		preDeploy: preDeployMessage(r, g), volumes: volumeHosts(r, g), cost: costOf(r, g),
+		users: strings.Join(convertAll(explain.UsersOf(r, g), func(user *autoscaling.Group) string { return user.ID }), " "),
 	}
 }
 
@@ -58,6 +62,7 @@ func (s shownGroup) message() *pb.Group {
 	m.LaunchConfiguration, m.Refresh = versionReference(s.launch), refreshMessage(g)
 	m.ImageDigest = g.PinOf(s.launch.Digest).ImageDigest
 	m.PreDeployStatus, m.VolumeHosts = s.preDeploy, valueOr(s.volumes, nil)
+	m.UsedBy = strings.Fields(s.users)
 	m.Generation = int32(min(g.Generation, math.MaxInt32))
 	return m
 }

@@ -863,7 +863,10 @@ type Group struct {
 	Cost *Cost `protobuf:"bytes,59,opt,name=cost,proto3" json:"cost,omitempty"`
 	// What the image's tag of `launch_configuration` resolved to at its first launch, or at the last refresh of all
 	// instances. Launches use it. Empty: they follow the tag.
-	ImageDigest   string `protobuf:"bytes,60,opt,name=image_digest,json=imageDigest,proto3" json:"image_digest,omitempty"`
+	ImageDigest string `protobuf:"bytes,60,opt,name=image_digest,json=imageDigest,proto3" json:"image_digest,omitempty"`
+	// For a backing service, such as a database or a broker: the ids of the groups that may use it. AS infers them from
+	// Compose's `depends_on` and from the group's volumes.
+	UsedBy        []string `protobuf:"bytes,61,rep,name=used_by,json=usedBy,proto3" json:"used_by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1365,6 +1368,13 @@ func (x *Group) GetImageDigest() string {
 		return x.ImageDigest
 	}
 	return ""
+}
+
+func (x *Group) GetUsedBy() []string {
+	if x != nil {
+		return x.UsedBy
+	}
+	return nil
 }
 
 // What machines cost, including those that launch, wait or leave.
@@ -4106,7 +4116,7 @@ var File_autoscaling_v1_group_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\n" +
-	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\"autoscaling/v1/backup_policy.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/host.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xdc=\n" +
+	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\"autoscaling/v1/backup_policy.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/host.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xfa=\n" +
 	"\x05Group\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -4190,7 +4200,8 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\x11pre_deploy_status\x189 \x01(\v2%.autoscaling.v1.Group.PreDeployStatusB\x03\xe0A\x03R\x0fpreDeployStatus\x12N\n" +
 	"\fvolume_hosts\x18: \x03(\v2&.autoscaling.v1.Group.VolumeHostsEntryB\x03\xe0A\x03R\vvolumeHosts\x12-\n" +
 	"\x04cost\x18; \x01(\v2\x14.autoscaling.v1.CostB\x03\xe0A\x03R\x04cost\x12&\n" +
-	"\fimage_digest\x18< \x01(\tB\x03\xe0A\x03R\vimageDigest\x1aB\n" +
+	"\fimage_digest\x18< \x01(\tB\x03\xe0A\x03R\vimageDigest\x12\x1c\n" +
+	"\aused_by\x18= \x03(\tB\x03\xe0A\x03R\x06usedBy\x1aB\n" +
 	"\fAntiAffinity\"2\n" +
 	"\x05Scope\x12\x15\n" +
 	"\x11SCOPE_UNSPECIFIED\x10\x00\x12\b\n" +

@@ -137,6 +137,7 @@ func Make(project *translate.Project, r Request, c *Cluster) (*Plan, error) {
 	p.awaitStores()
 	p.orderOperations()
 	p.spareTasks()
+	p.warnOfStops()
 	p.checkSettings()
 	p.checkLimits()
 	p.checkSecretCount()
