@@ -223,9 +223,21 @@ func TestPlainHTTPIsRedirected(t *testing.T) {
 	if to := response.Header.Get("Location"); response.StatusCode != http.StatusPermanentRedirect || to != "https://shop.example.com:7500/a%2Fb?c=d" {
 		t.Errorf("%s to %s", response.Status, to)
 	}
-	w := httptest.NewRecorder()
-	if limitedPool(0).redirect("443")(w, httptest.NewRequest(http.MethodGet, "http://[::1]//other.example", nil)); w.Header().Get("Location") != "https://[::1]//other.example" {
-		t.Errorf("to %s", w.Header().Get("Location"))
+}
+
+func TestARedirectNamesThePortThatTheClientCanReach(t *testing.T) {
+	for _, c := range []struct{ plainPort, port, asked, want string }{
+		{"80", "443", "http://[::1]//other.example", "https://[::1]//other.example"},
+		{"80", "8443", "http://shop.test/", "https://shop.test:8443/"},
+		{"8080", "8443", "http://shop.test:8080/", "https://shop.test:8443/"},
+		{"8080", "8443", "http://shop.test/", "https://shop.test/"},
+		{"8080", "8443", "http://[::1]/", "https://[::1]/"},
+	} {
+		w := httptest.NewRecorder()
+		limitedPool(0).redirect(c.plainPort, c.port)(w, httptest.NewRequest(http.MethodGet, c.asked, nil))
+		if got := w.Header().Get("Location"); got != c.want {
+			t.Errorf("%+v: to %s", c, got)
+		}
 	}
 }
 

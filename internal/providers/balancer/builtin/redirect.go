@@ -21,11 +21,12 @@ const maxRedirectedBody = 32 << 20
 // redirectCaching bounds how long a browser loops after a redirect has been turned around. It would keep a 308 forever.
 const redirectCaching = "max-age=300"
 
-// newRedirectFront returns the front of redirect-from. to is the address of the pool's HTTPS.
-func newRedirectFront(p *pool, to net.Addr, logger hclog.Logger) *httpFront {
-	_, port, _ := net.SplitHostPort(to.String()) // that of a listener
+// newRedirectFront returns the front of redirect-from. from is its address, and to that of the pool's HTTPS.
+func newRedirectFront(p *pool, from, to net.Addr, logger hclog.Logger) *httpFront {
+	_, plainPort, _ := net.SplitHostPort(from.String()) // both are those of listeners
+	_, port, _ := net.SplitHostPort(to.String())
 	f := newHTTPFront(p, logger)
-	f.redirect = p.redirect(port)
+	f.redirect = p.redirect(plainPort, port)
 	return f
 }
 
@@ -44,19 +45,24 @@ func (f *httpFront) answerPlain(w http.ResponseWriter, r *http.Request) (answere
 
 // redirect sends clients to the same URL with HTTPS at the port, and those of a redirected name on to the other name in
 // the same hop. Status 308 keeps the method and the body.
-func (p *pool) redirect(port string) http.HandlerFunc {
+func (p *pool) redirect(plainPort, port string) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		asksAboutServer := r.Method == http.MethodOptions && r.RequestURI == "*"
 		if asksAboutServer || p.answerChallenge(w, r) {
 			return
 		}
-		host := (&url.URL{Host: r.Host}).Hostname()
+		asked := url.URL{Host: r.Host}
+		host := asked.Hostname()
 		if host == "" || r.URL.Path == "*" || r.Method == http.MethodConnect {
 			http.Error(w, "this port only redirects to HTTPS, which needs a host and a path", http.StatusBadRequest)
 			return
 		}
 		host = cmp.Or(p.table.Load().findRedirect(host), host)
-		writeRedirect(w, r, "https://"+strings.TrimSuffix(net.JoinHostPort(host, port), ":443"))
+		publicPort := port
+		if asked.Port() == "" && plainPort != "80" { // a router forwards port 80 to this one, and so 443 to the other
+			publicPort = "443"
+		}
+		writeRedirect(w, r, "https://"+strings.TrimSuffix(net.JoinHostPort(host, publicPort), ":443"))
 	}
 }
 

@@ -157,7 +157,8 @@ func (s *Server) serveOnce(ctx context.Context, p *pool) error {
 		}
 		plain := p.openPort(barePlain, plainLimits, logger)
 		defer plain.Close()
-		serving.Go(func() error { return plain.serve(ctx, newRedirectFront(p, bare.Addr(), logger), s.config.StopGrace) })
+		front := newRedirectFront(p, barePlain.Addr(), bare.Addr(), logger)
+		serving.Go(func() error { return plain.serve(ctx, front, s.config.StopGrace) })
 	}
 	main := p.openPort(bare, mainLimits, logger)
 	defer main.Close()
