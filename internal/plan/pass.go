@@ -52,6 +52,8 @@ type Pass struct {
 	Shares []Share
 	// Probes are the instances that the service checks itself.
 	Probes []*autoscaling.Instance
+	// Unseen are the instances for whose listing a refresh waits.
+	Unseen []*autoscaling.Instance
 	// Overdue are the instances past their deadlines, by state.
 	Overdue [autoscaling.StateCount]int32
 	// Wake is the time of the next pass if nothing changes before; 0: never.
@@ -107,6 +109,7 @@ func Look(r fsm.Reader, group autoscaling.UID, now autoscaling.Time, outside Out
 	p.Portions = upkeep.PortionsDue(r, group, now)
 	l.shares.addStandIns(g)
 	p.Shares = l.shares.all()
+	p.Unseen = l.refresh.Unseen
 	return p
 }
 

@@ -38,7 +38,7 @@ type ProblemReporter interface {
 }
 
 // Sighter is implemented by compute providers whose listings may be old, or may succeed without showing that a
-// machine runs. Of other providers, the last listing stands for the present unless it has failed.
+// machine runs. Of other providers, a good listing stands for the time at which it began.
 type Sighter interface {
 	// LastSighting returns what the last listing shows of the machine. It makes no request.
 	LastSighting(machineID string) Sighting

@@ -10,7 +10,8 @@ import (
 // the term, and after each listing, also one that has failed.
 func (o *observer) reportContact() {
 	reporter, isReporter := o.compute.(providers.ProblemReporter)
-	if !isReporter || !providers.Revives(o.compute) {
+	sighter, isSighter := o.compute.(providers.Sighter)
+	if !isReporter || !isSighter || !providers.Revives(o.compute) {
 		return
 	}
 	r := o.t.State.View().Reader
@@ -24,7 +25,7 @@ func (o *observer) reportContact() {
 				Group:    g.UID,
 				Instance: i.ID,
 				IsLost:   reporter.IsUnreachable(i.MachineID),
-				SeenTime: o.t.sighting(i, o.t.Now()).Until,
+				SeenTime: clusterTime(sighter.LastSighting(i.MachineID).Until, o.t.Now()),
 			}
 			if contact.IsNews(r, platform, i) {
 				o.t.reporter.report(fact{apply: func(tx *fsm.Tx) { reports.RecordContact(tx, platform, contact) }})

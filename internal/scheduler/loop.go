@@ -47,12 +47,13 @@ type groupState struct {
 	failures   int
 	degraded   bool // DEGRADED was reported
 	overdue    [autoscaling.StateCount]int32
+	listings   map[laneKey]askedListing // for its refresh, by provider and host
 }
 
 func (t *term) group(uid autoscaling.UID) *groupState {
 	g := t.groups[uid]
 	if g == nil {
-		g = &groupState{uid: uid, place: -1}
+		g = &groupState{uid: uid, place: -1, listings: map[laneKey]askedListing{}}
 		t.groups[uid] = g
 	}
 	return g
@@ -217,8 +218,9 @@ func (t *term) look(g *groupState, now autoscaling.Time) (p *plan.Pass, err erro
 		Forecast:  t.rules.forecast,
 		Images:    t.images.status,
 		Answers:   t.answers.read,
-		Contact:   t.contact(now),
+		Contact:   t.contact(g, now),
 	})
+	t.askForListings(g, p.Unseen, now)
 	if p.Held {
 		p.Wake = autoscaling.Earliest(p.Wake, now.Add(t.Limits.TakeoverGrace-time.Since(t.began)))
 	}

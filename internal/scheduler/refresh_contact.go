@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"context"
 	"slices"
 	"time"
 
@@ -11,10 +12,10 @@ import (
 )
 
 // contact returns what this leader sees of machines.
-func (t *term) contact(now autoscaling.Time) upkeep.Contact {
+func (t *term) contact(g *groupState, now autoscaling.Time) upkeep.Contact {
 	return upkeep.Contact{
 		Since:       now.Add(-time.Since(t.began)),
-		Sighting:    func(i *autoscaling.Instance) upkeep.Sighting { return t.sighting(i, now) },
+		Sighting:    func(i *autoscaling.Instance) upkeep.Sighting { return t.sighting(g, i, now) },
 		PassesCheck: t.passesCheck,
 	}
 }
@@ -30,7 +31,34 @@ func (t *term) passesCheck(i *autoscaling.Instance) bool {
 	return upkeep.PassesCheck(t.State.View().Reader, t.Operations.Platform, &checked)
 }
 
-func (t *term) sighting(i *autoscaling.Instance, now autoscaling.Time) upkeep.Sighting {
+// askedListing is the listing of a host that a refresh has asked for.
+type askedListing struct {
+	pending bool
+	after   autoscaling.Time // the last good one began after that time, and what it showed is in the state
+}
+
+// askForListings has the hosts of the instances listed, and then makes a pass over the group. A Sighter keeps its own pace.
+func (t *term) askForListings(g *groupState, unseen []*autoscaling.Instance, now autoscaling.Time) {
+	for _, i := range unseen {
+		o := t.observed[i.Provider]
+		key := laneKey{provider: i.Provider, host: i.Host}
+		if o == nil || g.listings[key].pending {
+			continue
+		}
+		if _, ok := o.compute.(providers.Sighter); ok {
+			continue
+		}
+		g.listings[key] = askedListing{pending: true, after: g.listings[key].after}
+		o.afterListing(i.Host, func() {
+			t.post(func(context.Context) {
+				g.listings[key] = askedListing{after: now}
+				t.mark(g)
+			})
+		})
+	}
+}
+
+func (t *term) sighting(g *groupState, i *autoscaling.Instance, now autoscaling.Time) upkeep.Sighting {
 	o := t.observed[i.Provider]
 	if o == nil {
 		return upkeep.Sighting{}
@@ -40,7 +68,7 @@ func (t *term) sighting(i *autoscaling.Instance, now autoscaling.Time) upkeep.Si
 		return upkeep.Sighting{Until: clusterTime(seen.Until, now), Since: clusterTime(seen.Since, now)}
 	}
 	if h := o.host(i.Host); h.responds() {
-		return upkeep.Sighting{Until: now}
+		return upkeep.Sighting{Until: g.listings[laneKey{provider: i.Provider, host: i.Host}].after}
 	}
 	return upkeep.Sighting{}
 }

@@ -70,6 +70,14 @@ func (t *RefreshTally) addContact(i *autoscaling.Instance) {
 		return
 	}
 	t.unreachable = append(t.unreachable, i.ID)
+	t.needSighting(i)
+}
+
+// needSighting adds the instance to Unseen if the wait is over. An earlier listing would prove nothing.
+func (t *RefreshTally) needSighting(i *autoscaling.Instance) {
+	if end := t.g.RefreshWaitEnd(); end != autoscaling.Never && t.now >= end {
+		t.Unseen = append(t.Unseen, i)
+	}
 }
 
 // contactWaitStart returns from when the refresh waits only to see its machines. Nobody has looked for them while there

@@ -22,6 +22,8 @@ type RefreshTally struct {
 	Answers   disruption.Answers
 	// Contact is set before the first Add.
 	Contact Contact
+	// Unseen are the instances whose machines a listing has to show before the wait can end. Add collects them.
+	Unseen []*autoscaling.Instance
 
 	r            fsm.Reader
 	g            *autoscaling.Group

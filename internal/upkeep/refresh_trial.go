@@ -49,6 +49,7 @@ func (t *RefreshTally) addCarried(i *autoscaling.Instance) {
 	isVouchedFor := t.isUnseenFor(i, outageTimeout) && t.Contact.PassesCheck(i)
 	if t.Contact.Sighting(i).Until < t.contactWaitStart() && !isVouchedFor {
 		t.carriedUnseen = append(t.carriedUnseen, i.ID)
+		t.needSighting(i)
 	}
 }
 
