@@ -179,6 +179,11 @@ func (g *GroupSpec) PreDeploy() *JobSpec {
 	return g.Rollout.PreDeploy
 }
 
+// IsTask reports whether the group runs only during deploys.
+func (g *GroupSpec) IsTask() bool {
+	return g.Desired == 0 && g.PreDeploy() != nil && g.PreDeploy().OwnCommand
+}
+
 // RepeatsPreDeploy reports whether the group has a preDeploy job with EachChange.
 func (g *GroupSpec) RepeatsPreDeploy() bool { return g.PreDeploy() != nil && g.PreDeploy().EachChange }
 

@@ -61,8 +61,7 @@ func followPreDeploy(r fsm.Reader, was, g *autoscaling.Group) {
 // its end. g is the caller's own copy, which does not have the new desired capacity yet.
 func followStop(was, g *autoscaling.Group, desired int32) {
 	isTask := g.RepeatsPreDeploy() && g.PreDeploy().OwnCommand
-	wasTask := was.Desired == 0 && was.PreDeploy() != nil && was.PreDeploy().OwnCommand
-	if isTask && !wasTask && desired == 0 {
+	if isTask && !was.IsTask() && desired == 0 {
 		g.PreDeploys.Passed = nil
 	}
 }

@@ -110,9 +110,7 @@ func (s succession) defersToOuter(g *autoscaling.Group) bool {
 }
 
 // IsTask reports whether the group runs only during deploys.
-func IsTask(g *autoscaling.Group) bool {
-	return g.Desired == 0 && g.PreDeploy() != nil && g.PreDeploy().OwnCommand
-}
+func IsTask(g *autoscaling.Group) bool { return g.IsTask() }
 
 // follows reports whether the group has come in the place of the one that had the first free name, and of no other.
 func (s succession) follows(g *autoscaling.Group, free []string) bool {

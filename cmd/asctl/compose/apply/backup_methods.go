@@ -45,9 +45,12 @@ func (c BackupCheck) methodOf(v dataVolume) autoscaling.BackupMethod {
 }
 
 func (u VolumeUser) describe(m data.Mount) volumes.Mount {
-	isTask := u.Group.GetRollout().GetPreDeploy().GetOwnCommand() && u.Group.GetMinSize() == 0
+	g := autoscaling.GroupSpec{
+		Desired: max(u.Group.GetDesiredCapacity(), u.Group.GetMinSize()),
+		Rollout: &autoscaling.Rollout{PreDeploy: convert.JobSpec(u.Group.GetRollout().GetPreDeploy())},
+	}
 	described := volumes.Mount{
-		Group: u.ID, Path: m.Path, Writes: u.writes(m) && !isTask,
+		Group: u.ID, Path: m.Path, Writes: u.writes(m) && !g.IsTask(),
 		Exclusive: u.Group.Exclusive, Policy: convert.BackupPolicy(u.Group.Backup),
 	}
 	for _, other := range u.mounts() {
