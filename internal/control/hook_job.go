@@ -116,8 +116,10 @@ func (o Operations) checkRunsHookJob(r fsm.Reader, runner *autoscaling.Group, h 
 	if why == "" {
 		return nil
 	}
-	return autoscaling.Errorf(autoscaling.WrongState,
+	err := autoscaling.Errorf(autoscaling.WrongState,
 		"the job of hook %s cannot run: %s; `jobGroup` can name a group of containers or processes, also of size 0", h.ID, why)
+	err.Metadata = map[string]string{"hook": h.ID}
+	return err
 }
 
 // checkKeepsHookJobs checks the jobs that hooks run in a group which gets another configuration or becomes exclusive.

@@ -2,6 +2,7 @@ package control
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -79,6 +80,9 @@ func RefusalError(a *autoscaling.Activity) *autoscaling.Error {
 	err.Resource = autoscaling.GroupResource(a.Namespace, a.GroupID)
 	err.Violations = a.Violations
 	err.Metadata = map[string]string{"activity": autoscaling.ActivityResource(a.Namespace, a.GroupID, a.ID)}
+	if values, found := a.Message.Find(note.JobGroupInUse()); found {
+		err.Metadata["hook"] = values[1].String()
+	}
 	if a.RetryTime > a.LastTime {
 		err.RetryAfter = a.RetryTime.Sub(a.LastTime)
 	}

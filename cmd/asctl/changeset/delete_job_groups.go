@@ -3,17 +3,16 @@ package changeset
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/client"
 	"github.com/asctl/as/cmd/asctl/manifest"
 	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/cmd/asctl/resource"
-	"github.com/asctl/as/internal/autoscaling/note"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -66,8 +65,7 @@ func IsFreedBy(gone []string, hooks []*pb.LifecycleHook, runner string, err erro
 		if !slices.Contains(gone, user) && !slices.Contains(gone, h.Name) {
 			return false
 		}
-		refusal := note.JobGroupInUse(output.Last(user), output.Last(h.Name), output.Last(runner))
-		isFreed = isFreed || strings.Contains(err.Error(), refusal.String())
+		isFreed = isFreed || app.RefusingHook(err) == output.Last(h.Name)
 	}
 	return isFreed
 }

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/asctl/as/cmd/asctl/app"
@@ -105,7 +103,7 @@ func (a *Applier) changesRunner(name string) bool {
 
 // isMisfit reports whether the server has found that the job of the hook and its runner do not suit each other.
 func isMisfit(err error, hook string) bool {
-	return status.Code(err) == codes.FailedPrecondition && strings.Contains(err.Error(), "the job of hook "+output.Last(hook)+" cannot run")
+	return client.Reason(err) == "WRONG_STATE" && app.RefusingHook(err) == output.Last(hook)
 }
 
 // IsCuredByOthers reports whether a step is refused only for the present state of a hook or a runner that the steps change.

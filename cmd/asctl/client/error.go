@@ -28,11 +28,14 @@ func withoutFraming(err error) error {
 }
 
 // Reason returns the reason of an API error, or "" if the error has none.
-func Reason(err error) string {
+func Reason(err error) string { return Info(err).GetReason() }
+
+// Info returns the reason and the metadata of an API error, or nil.
+func Info(err error) *errdetails.ErrorInfo {
 	for _, detail := range status.Convert(err).Details() {
 		if info, ok := detail.(*errdetails.ErrorInfo); ok {
-			return info.Reason
+			return info
 		}
 	}
-	return ""
+	return nil
 }
