@@ -39,6 +39,8 @@ type LifecycleHook struct {
 	Causes []HookCause `cbor:"18,keyasint,omitempty" level:"6"`
 	// NextVersion is set while a launch job waits for its group to name another version.
 	NextVersion bool `cbor:"19,keyasint,omitempty" level:"6"`
+	// OptionalInRepair lets an exclusive group launch a version that has served before, although the job fails.
+	OptionalInRepair bool `cbor:"20,keyasint,omitempty" level:"7"`
 
 	// Former has the launch jobs of earlier versions, the oldest first.
 	Former []FormerJob `cbor:"30,keyasint,omitempty" level:"6"`

@@ -21,6 +21,11 @@ func (o Operations) checkHookJob(tx *fsm.Tx, g *autoscaling.Group, h, was *autos
 			return err
 		}
 	}
+	if h.OptionalInRepair {
+		if err := needLevel(tx.Reader, 7, "optional_in_repair"); err != nil {
+			return err
+		}
+	}
 	was = cmp.Or(was, retiredHook(tx.Reader, g.UID, h.ID), &autoscaling.LifecycleHook{})
 	h.NextVersion = h.NextVersion && hasLaunchJob(h)
 	isSameJob := reflect.DeepEqual(h.Job, was.Job) && h.JobGroup == was.JobGroup && h.Transition == was.Transition

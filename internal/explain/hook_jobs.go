@@ -27,6 +27,9 @@ func (f *finder) failedHookJob(g *autoscaling.Group, h *autoscaling.LifecycleHoo
 		Next:    "it is not repeated for that instance; this finding ends after a day, or when the hook's job changes",
 		Command: asctl(g.Namespace, "hook get", g.ID+"/"+h.ID),
 	}
+	if i := f.Instance(g.UID, failure.Instance); h.OptionalInRepair && i != nil && i.State == autoscaling.InService {
+		found.Problem += ", which serves without it"
+	}
 	if j := f.FindInstance(failure.Job); j != nil && j.RunningSince != 0 {
 		found.Command = asctl(g.Namespace, "job logs", failure.JobGroup+"/"+string(j.ID))
 	}

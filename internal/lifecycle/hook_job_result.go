@@ -21,7 +21,11 @@ func JudgeJobWait(r fsm.Reader, i *autoscaling.Instance) JobVerdict {
 	j := JobOfWait(r, w)
 	switch {
 	case j != nil && j.Job.Result != "" && j.State != autoscaling.InService: // after a restore, the command runs on
-		return judgeEndedJob(w, j)
+		verdict := judgeEndedJob(w, j)
+		if !verdict.IsAccident && isRepairedWithout(r, i, w.Hook) {
+			verdict.Result = autoscaling.ResultContinue
+		}
+		return verdict
 	case j != nil && JobMayHaveStarted(j) && i.Stopped: // the command may have stopped the machine, with success
 	case w.Job.InInstance && !isReachable(i):
 		return JobVerdict{Result: w.DefaultResult, Why: note.HookMachineIsDown(), IsAccident: true}
@@ -45,6 +49,25 @@ func judgeEndedJob(w *autoscaling.HookWait, j *autoscaling.Instance) JobVerdict 
 		verdict.IsAccident = true
 	}
 	return verdict
+}
+
+// isRepairedWithout reports whether the instance may serve although the hook's job has failed. Its group has no other
+// instance, and a job that works only once would keep it down.
+func isRepairedWithout(r fsm.Reader, i *autoscaling.Instance, hook string) bool {
+	g := r.Group(i.Group)
+	v := r.ConfigurationVersion(i.Configuration, i.Version)
+	if !g.Exclusive || v == nil {
+		return false
+	}
+	if isDeployed := g.Refresh.Advances() && g.Refresh.Target.Digest == v.Digest; isDeployed {
+		return false
+	}
+	for h := range r.HooksWithRetired(g.UID) {
+		if h.ID == hook && h.OptionalInRepair {
+			return HasServed(r, g.UID, MatchVersion(r, v.Digest), 0)
+		}
+	}
+	return false
 }
 
 // EndJobWait ends the instance's next wait for a job. A terminating job ends no other hook, whatever its result.

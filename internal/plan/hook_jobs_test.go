@@ -49,6 +49,24 @@ func TestLaunchJobs(t *testing.T) {
 	})
 }
 
+func TestAnExclusiveGroupIsRepairedWithoutAnOptionalLaunchJob(t *testing.T) {
+	tier.Long(t)
+	const failsLater = "hook up1 inside optional; desired 1; 2m; ? serving [v1]; exit 3;"
+	const opening = withJobGroup + "create empty exclusive;"
+	playAll(t, 7, opening+failsLater+"0s", map[string]string{
+		"after a crash":        "crash; 3m; ? serving [v1], exit status 3",
+		"with its later jobs":  "hook up2 inside optional; crash; 3m; ? serving [v1], up2:UNHEALTHY",
+		"after a deploy":       "deploy; 8m; ? ROLLED_BACK, serving [v1]",
+		"after a prune":        "hook up2 inside next; prune-hook up1 next; deploy; 8m; ? ROLLED_BACK, serving [v1]",
+		"not with another job": "hook up2 inside; crash; 3m; ? pool 0",
+	})
+	playAll(t, 7, withJobGroup+"0s", map[string]string{
+		"not at its first start": "create empty exclusive; hook up1 inside optional; exit 3; desired 1; 3m; ? pool 0",
+		"nor another group":      "create; 1m; hook up1 inside optional; exit 3; crash; 3m; ? pool 0",
+	})
+	playAll(t, 6, opening+"0s", map[string]string{"nor at level 6": "hook up1 inside optional; ! level 7"})
+}
+
 func TestARollbackHasTheLaunchJobsOfItsContent(t *testing.T) {
 	tier.Long(t)
 	const rollsBack = "; 1m; deploy; 3m; rollback; 3m; ? serving [v1]"

@@ -159,6 +159,8 @@ func setHookTraits(h *autoscaling.LifecycleHook, id, traits string) {
 			h.Job.Timeout = 3 * time.Hour
 		case "next":
 			h.NextVersion = true
+		case "optional":
+			h.OptionalInRepair = true
 		case "plain":
 			h.Job = nil
 		case "unhurried":

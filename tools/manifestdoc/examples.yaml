@@ -308,6 +308,7 @@ spec:
     workingDir: /srv
     env: {PAGES: "100"}
     secretEnv: {CACHE_KEY: shop-key}
+  optionalInRepair: true
 ---
 kind: LifecycleHook
 metadata: {name: deregister, group: web}

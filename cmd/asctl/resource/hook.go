@@ -42,6 +42,7 @@ var Hooks = &Kind{
 		{Flag: "job-env", Path: "job.env", Usage: "variable of a job with --in-instance; may be repeated"},
 		{Flag: "job-secret-env", Path: "job.secret_env", Usage: "the same, with the id of a secret as the value"},
 		{Flag: "next-version", Path: "next_version", Usage: "let a launch job begin with the group's next version"},
+		{Flag: "optional-in-repair", Path: "optional_in_repair", Usage: "repair an exclusive group even if the launch job fails"},
 		{Flag: "cause", Path: "causes", Usage: "removals for which a TERMINATING hook holds instances (default all)"},
 		labelsField,
 	},

@@ -101,6 +101,7 @@ func lifecycleHookSpec(h *autoscaling.LifecycleHook) *pb.LifecycleHook {
 		JobGroup:           h.JobGroup,
 		Causes:             convertAll(h.Causes, hookCause),
 		NextVersion:        h.NextVersion,
+		OptionalInRepair:   h.OptionalInRepair,
 	}
 }
 

@@ -40,7 +40,7 @@ func TestLifecycleHooksComeBackAsTheyWere(t *testing.T) {
 			want := autoscaling.LifecycleHook{
 				Meta: autoscaling.Meta{Labels: labels, ExternalNames: labels, DialectFields: labels}, Transition: transition,
 				HeartbeatTimeout: 45 * time.Second, DefaultResult: result, NotificationTarget: "ops", Metadata: "m",
-				Job: &autoscaling.JobSpec{Command: []string{"save"}}, JobGroup: "tools", NextVersion: true,
+				Job: &autoscaling.JobSpec{Command: []string{"save"}}, JobGroup: "tools", NextVersion: true, OptionalInRepair: true,
 				Causes: []autoscaling.HookCause{autoscaling.CauseDeploy, autoscaling.CauseOther},
 			}
 			var got autoscaling.LifecycleHook
@@ -66,6 +66,7 @@ func TestLifecycleHooksComeBackAsTheyWere(t *testing.T) {
 			CreateTime: 1, UpdateTime: 2, Revision: 3,
 		},
 		Transition: autoscaling.TransitionLaunching, HeartbeatTimeout: 1, DefaultResult: autoscaling.ResultAbandon, NotificationTarget: "ops", Metadata: "m",
+		OptionalInRepair: true,
 	}
 	wantFull(t, lifecycleHookMessage(emptyReader, webGroup(), &full), "job", "job_group", "causes", "next_version", "first_version")
 }

@@ -19,6 +19,7 @@ import (
 func readHookJob(m *pb.LifecycleHook, group control.GroupName, h *autoscaling.LifecycleHook) (err error) {
 	h.Job = convert.JobSpec(m.GetJob())
 	h.NextVersion = m.GetNextVersion()
+	h.OptionalInRepair = m.GetOptionalInRepair()
 	h.Causes = nil
 	for _, cause := range m.GetCauses() {
 		h.Causes = append(h.Causes, autoscaling.HookCause(cause.String()))

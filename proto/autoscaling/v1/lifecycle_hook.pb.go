@@ -252,9 +252,12 @@ type LifecycleHook struct {
 	NextVersion bool `protobuf:"varint,18,opt,name=next_version,json=nextVersion,proto3" json:"next_version,omitempty"`
 	// The first version of the group's configuration that runs the launch job; 0: all do. An earlier version keeps the job
 	// that it had, if any.
-	FirstVersion  int32 `protobuf:"varint,19,opt,name=first_version,json=firstVersion,proto3" json:"first_version,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	FirstVersion int32 `protobuf:"varint,19,opt,name=first_version,json=firstVersion,proto3" json:"first_version,omitempty"`
+	// Lets the instance of an exclusive group serve although its launch job has failed, if its version has served before
+	// and is not being deployed. A finding reports that. Default false. Needs state level 7.
+	OptionalInRepair bool `protobuf:"varint,20,opt,name=optional_in_repair,json=optionalInRepair,proto3" json:"optional_in_repair,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *LifecycleHook) Reset() {
@@ -418,6 +421,13 @@ func (x *LifecycleHook) GetFirstVersion() int32 {
 		return x.FirstVersion
 	}
 	return 0
+}
+
+func (x *LifecycleHook) GetOptionalInRepair() bool {
+	if x != nil {
+		return x.OptionalInRepair
+	}
+	return false
 }
 
 // The wait of one instance for one hook. It keeps the values of its notice, even if the hook is changed or deleted.
@@ -1713,7 +1723,7 @@ var File_autoscaling_v1_lifecycle_hook_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_lifecycle_hook_proto_rawDesc = "" +
 	"\n" +
-	"#autoscaling/v1/lifecycle_hook.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\x91\r\n" +
+	"#autoscaling/v1/lifecycle_hook.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xbf\r\n" +
 	"\rLifecycleHook\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -1741,7 +1751,8 @@ const file_autoscaling_v1_lifecycle_hook_proto_rawDesc = "" +
 	"\x06causes\x18\x11 \x03(\x0e2#.autoscaling.v1.LifecycleHook.CauseB\r\xbaH\n" +
 	"\x92\x01\a\"\x05\x82\x01\x02\x10\x01R\x06causes\x12!\n" +
 	"\fnext_version\x18\x12 \x01(\bR\vnextVersion\x12(\n" +
-	"\rfirst_version\x18\x13 \x01(\x05B\x03\xe0A\x03R\ffirstVersion\x1a@\n" +
+	"\rfirst_version\x18\x13 \x01(\x05B\x03\xe0A\x03R\ffirstVersion\x12,\n" +
+	"\x12optional_in_repair\x18\x14 \x01(\bR\x10optionalInRepair\x1a@\n" +
 	"\x12ExternalNamesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a9\n" +

@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/asctl/as/cmd/asctl/compose/data"
+	"github.com/asctl/as/cmd/asctl/compose/translate"
+	"github.com/asctl/as/cmd/asctl/resource"
 	"github.com/asctl/as/internal/autoscaling"
 )
 
@@ -28,6 +30,11 @@ func (p *planner) addDefaults(t *Turn, d data.Decision, public []string) {
 	}
 	if p.HasLevel6 && staysExclusive {
 		t.AllowUsualShrinking()
+	}
+	for _, h := range t.Hooks {
+		if translate.IsKeyHook(h.ID) && resource.HasLaunchJob(h.Spec) {
+			h.Spec.OptionalInRepair = p.HasLevel7 && staysExclusive
+		}
 	}
 	g := t.Group
 	sets := func(paths ...string) bool { return len(common(paths, t.GroupPaths)) > 0 }

@@ -1,9 +1,11 @@
 package apply_test
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/asctl/as/cmd/asctl/compose/apply"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
 func TestAServiceRunsWithoutTheHooksThatTheClusterCannotTake(t *testing.T) {
@@ -25,5 +27,30 @@ func TestAServiceRunsWithoutTheHooksThatTheClusterCannotTake(t *testing.T) {
 				t.Errorf("the turn has %v and %v", web.Documents, web.Secrets)
 			}
 		})
+	}
+}
+
+func TestOnlyThePostStartOfAnExclusiveServiceIsOptionalInARepair(t *testing.T) {
+	const hooks = `post_start: [{command: createdb}], pre_stop: [{command: save}],
+		x-as: {hooks: [{name: own, transition: LAUNCHING, job: {inInstance: true, command: [a]}}]}`
+	for _, hasLevel7 := range []bool{false, true} {
+		w := newWorld(t)
+		w.HasLevel6 = true
+		w.HasLevel7 = hasLevel7
+		p := w.plan(`db: {image: db, volumes: ["rows:/rows"], ` + hooks + `}, app: {image: app, scale: 2, ` + hooks + `}`)
+		var optional, want []string
+		for _, turn := range p.Turns {
+			for _, d := range turn.Documents {
+				if h, _ := d.Spec.(*pb.LifecycleHook); h.GetOptionalInRepair() {
+					optional = append(optional, turn.ID+"/"+d.Name)
+				}
+			}
+		}
+		if hasLevel7 {
+			want = []string{"db/post-start-01"}
+		}
+		if !slices.Equal(optional, want) {
+			t.Errorf("at level 7: %t, the optional hooks are %v", hasLevel7, optional)
+		}
 	}
 }
