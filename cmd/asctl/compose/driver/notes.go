@@ -61,7 +61,7 @@ func (p *project) warnOfEmptyService(g *pb.Group, refreshes *changeset.Rollout) 
 		return
 	}
 	isEmpty := g.GetDesiredCapacity() == 0
-	hasHadNoCanary := g.Refresh.GetMessage() == note.RefreshNothingServes().String() && refreshes.Started(g)
+	hasHadNoCanary := g.Refresh.GetMessageCode() == note.RefreshNothingServes().Code() && refreshes.Started(g)
 	switch {
 	case !isEmpty && hasHadNoCanary:
 		p.Note("warning: service %s had no container, so this version starts without a canary, and is not rolled back if it fails", s.Name)
