@@ -64,7 +64,8 @@ asctl group release-volume.`,
 			addPrune(c, &prune)
 			addComposeFlags(c, &compose)
 			addPlanFlags(c, &compose)
-			c.command.Flags().BoolVar(&compose.Verbose, "verbose", false, "Compose: on a terminal too, print the build's output, each step and all notes")
+			c.command.Flags().BoolVar(&compose.Verbose, "verbose", false,
+				"Compose: on a terminal too, print the build's output, each step and all notes")
 		},
 		run: func(ctx context.Context, c *call) error {
 			switch in, err := composeInput(c, files, &compose); {
