@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -8,18 +9,13 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/disruption"
+	"github.com/asctl/as/internal/explain/readiness"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
 
-// Doubt is a reason not to call a group ready. The message Readiness of the API lists the codes.
-type Doubt struct {
-	Code     string
-	Reason   string
-	Advice   string
-	Command  string
-	Instance autoscaling.InstanceID // the last of a loop
-}
+// Doubt is a reason not to call a group ready.
+type Doubt = readiness.Doubt
 
 // How long a group with service names counts as starting, from when its first instance entered service. Nothing says
 // whether a program will listen: a worker may have the image of a server.
@@ -82,6 +78,7 @@ func (t *explainer) capacityDoubts(ended map[string]bool) (doubts []Doubt) {
 			continue // its instances are being replaced
 		}
 		d := Doubt{Code: "HOST_SILENT", Reason: "host " + h.ID + " does not respond: " + t.describeRecovery(h, waiting)}
+		d.Since = cmp.Or(h.UnreachableSince, h.LostSince)
 		if len(waiting) > 0 {
 			d.Code = "HOST_NEEDED"
 		}
@@ -114,7 +111,7 @@ func (t *explainer) versionDoubts() []Doubt {
 		if v == nil || v.Digest == named.Digest || i.Warm || i.IsSetAside() || !lifecycle.IsStaying(i) {
 			continue
 		}
-		d := Doubt{Code: "OUTDATED", Command: asctl(g.Namespace, "group", "refresh", g.ID, "--wait")}
+		d := Doubt{Code: "OUTDATED", Command: asctl(g.Namespace, "group", "refresh", g.ID, "--wait"), Since: named.CreateTime}
 		d.Reason = fmt.Sprintf("instance %s runs %s, not %s",
 			i.ID, lifecycle.RefOf(t.Reader, v), lifecycle.RefOf(t.Reader, named))
 		var causes []string

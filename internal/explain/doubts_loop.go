@@ -45,7 +45,7 @@ func (t *explainer) loopDoubts() []Doubt {
 		}
 		return []Doubt{{Code: "STARTING", Reason: what + ", and starts again: " + c.sentence}}
 	}
-	d := Doubt{Code: "CRASH_LOOP", Advice: c.advice, Command: c.command, Instance: last.ID}
+	d := Doubt{Code: "CRASH_LOOP", Advice: c.advice, Command: c.command, Instance: last.ID, Since: firstEnd, LastEnd: last.UnhealthySince()}
 	d.Reason = "its instances end soon after they start: " + c.sentence
 	if lifecycle.HasFinished(last.UnhealthyReason()) && lifecycle.IsWorker(g, last) {
 		d.Code = "EXIT_LOOP"

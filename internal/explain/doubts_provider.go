@@ -20,6 +20,7 @@ func ProviderDoubts(r fsm.Reader, g *autoscaling.Group, platform lifecycle.Platf
 				Code:   "HOST_NEEDED",
 				Reason: fmt.Sprintf("provider %s is not in the node's settings, so instance %s may have ended", i.Provider, i.ID),
 				Advice: "put the provider back under that name; a --dev node gets the provider containers from --docker",
+				Since:  i.StateTime,
 			}}
 		case platform.IsUnreachable(i) && !upkeep.PassesCheck(r, platform, i):
 			return []Doubt{{

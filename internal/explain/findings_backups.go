@@ -224,10 +224,10 @@ func (t *explainer) backupDoubts() []Doubt {
 		}
 		why := strings.TrimPrefix(i.StatusReason.String(), "waiting: ")
 		if _, found := i.StatusReason.Find(note.VolumeHasBackup("", "", "")); found {
-			return []Doubt{{Code: "VOLUME_HAS_BACKUP", Reason: why, Command: restoreCommand(t.group)}}
+			return []Doubt{{Code: "VOLUME_HAS_BACKUP", Reason: why, Command: restoreCommand(t.group), Since: i.CreateTime}}
 		}
 		if _, found := i.StatusReason.Find(note.BackupsNotListed("", "", "")); found && !t.BackupRepository().Listed {
-			return []Doubt{{Code: "BACKUPS_NOT_LISTED", Reason: why, Command: "asctl cluster test-backups"}}
+			return []Doubt{{Code: "BACKUPS_NOT_LISTED", Reason: why, Command: "asctl cluster test-backups", Since: i.CreateTime}}
 		}
 	}
 	return nil

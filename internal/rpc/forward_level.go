@@ -181,6 +181,8 @@ func mayBeIgnored(m protoreflect.Message, f protoreflect.FieldDescriptor) bool {
 		return f.Name() == "default_version" // it counts only in a mask
 	case *pb.DeleteConfigurationRequest:
 		return f.Name() == "deferred" // an older leader refuses what it would have to defer
+	case *pb.ExplainGroupRequest:
+		return true // an older leader gives no verdict, and the response shows that
 	case *pb.Host:
 		return f.Name() == "zone" // callers send it back in updates, which never change it
 	case *pb.ListHostsRequest:

@@ -24,6 +24,7 @@ type decisionService struct {
 	objection   func(fsm.Reader, *autoscaling.Group) note.Note
 	recheck     func(context.Context, *explain.Recheck) error
 	unpassed    explain.UnpassedChecks
+	poll        func(context.Context, fsm.Reader, *autoscaling.MetricSource, string) (float64, []string, error)
 	// isImageMissing may be nil.
 	isImageMissing func(*autoscaling.PushedImage) bool
 }
@@ -56,8 +57,7 @@ func (s decisionService) ExplainGroup(ctx context.Context, req *pb.ExplainGroupR
 	}
 	e.HideGroups(rpc.CallOf(ctx).Sees)
 	m := explanationMessage(e, now)
-	doubts := append(s.readinessDoubts(ctx, v.Reader, g, now), explain.KeptDoubts(v.Reader, g)...)
-	m.Readiness = &pb.Readiness{Doubts: convertAll(doubts, doubtMessage)}
+	m.Readiness = s.readiness(ctx, v.Reader, g, req, findings, now)
 	return s.redactExplanation(v.Reader, g.Namespace, m), nil
 }
 

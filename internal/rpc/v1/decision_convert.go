@@ -1,6 +1,8 @@
 package v1
 
 import (
+	"google.golang.org/protobuf/types/known/durationpb"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/explain"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -23,9 +25,14 @@ func explanationMessage(e explain.Explanation, now autoscaling.Time) *pb.Explana
 }
 
 func doubtMessage(d explain.Doubt) *pb.Readiness_Doubt {
-	return &pb.Readiness_Doubt{
+	m := &pb.Readiness_Doubt{
 		Code: d.Code, Reason: d.Reason, Advice: d.Advice, Command: d.Command, Instance: string(d.Instance),
+		State: pb.Readiness_State(d.State), // the same numbers
 	}
+	if d.Grace > 0 {
+		m.GraceTime = durationpb.New(d.Grace)
+	}
+	return m
 }
 
 // findingMessage shows a problem.

@@ -13,7 +13,7 @@ func TestExplanationsAndFindingsShowEverythingThatIsSaid(t *testing.T) {
 		Statements: []explain.Statement{{Topic: explain.Next, Text: "t", Time: 3, Links: []explain.Link{{Kind: "rule", Name: "n", ARI: "a"}}}},
 	}, 7)
 	wantFull(t, e, "readiness") // only groups have it
-	wantFull(t, doubtMessage(explain.Doubt{Code: "C", Reason: "r", Advice: "a", Command: "c", Instance: "i"}))
+	wantFull(t, doubtMessage(explain.Doubt{Code: "C", Reason: "r", Advice: "a", Command: "c", Instance: "i", State: 1, Grace: 1}))
 	wantFull(t, e.GetStatements()[0])
 	wantFull(t, e.GetStatements()[0].GetLinks()[0])
 	f := findingMessage(explain.Finding{

@@ -8,11 +8,51 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/explain"
+	"github.com/asctl/as/internal/explain/readiness"
 	"github.com/asctl/as/internal/fsm"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
 // confirmTimeout bounds the wait for the engines. Docker delays an inspection while it cleans up after the container's exit.
 const confirmTimeout = 2 * time.Second
+
+// readiness gives the verdict. Without a demand it has only the doubts that clients of earlier releases weigh themselves.
+func (s decisionService) readiness(
+	ctx context.Context, r fsm.Reader, g *autoscaling.Group, req *pb.ExplainGroupRequest, findings []explain.Finding, now autoscaling.Time,
+) *pb.Readiness {
+	if req.GetDemand() == pb.Readiness_DEMAND_UNSPECIFIED {
+		doubts := append(s.readinessDoubts(ctx, r, g, now), explain.KeptDoubts(r, g)...)
+		return &pb.Readiness{Doubts: convertAll(doubts, doubtMessage)}
+	}
+	q := readiness.Request{Demand: readiness.Demand(req.GetDemand()), IsApplied: req.GetApplied()} // the same numbers
+	if start := req.GetGraceStartTime(); start != nil {
+		q.GraceStart = min(now, autoscaling.Time(start.AsTime().UnixMicro()))
+	}
+	needed, growth := explain.NeededOf(r, g, req.GetSize(), now)
+	doubts := slices.Concat(s.readinessDoubts(ctx, r, needed, now), s.sourceDoubts(ctx, r, g, req.GetRule()),
+		growth, explain.KeptDoubts(r, g), explain.BlindDoubts(findings))
+	v := readiness.Judge(explain.ReadinessOf(r, needed, now), doubts, q, now)
+	return &pb.Readiness{State: pb.Readiness_State(v.State), Usable: v.IsUsable, Doubts: convertAll(v.Doubts, doubtMessage)}
+}
+
+// sourceDoubts polls the source that the rule reads, if it is one of the namespace. The rule's status may be a period old.
+func (s decisionService) sourceDoubts(ctx context.Context, r fsm.Reader, g *autoscaling.Group, id string) []explain.Doubt {
+	rule := r.Rule(g.UID, id)
+	if rule == nil || !rule.IsActive() || s.poll == nil {
+		return nil
+	}
+	metric, _ := rule.Measures()
+	if metric == nil || r.MetricSource(g.Namespace, metric.Source) == nil {
+		return nil
+	}
+	source := r.MetricSource(g.Namespace, metric.Source)
+	if _, _, err := s.poll(ctx, r, source, metric.Query); err != nil {
+		d := readiness.SourceDoubt(id, source.ID, err.Error())
+		d.Since = max(rule.UpdateTime, source.UpdateTime)
+		return []explain.Doubt{d}
+	}
+	return nil
+}
 
 // readinessDoubts returns what the state and the instances' hosts have against the group.
 func (s decisionService) readinessDoubts(

@@ -153,7 +153,7 @@ func Register(server *rpc.Server, cfg Config) alerting.Source {
 	server.Background("feed", events.feed.run)
 	decisions := decisionService{
 		api: a, shortages: cfg.Shortages, objection: cfg.Objection, missingKeys: cfg.MissingKeys,
-		recheck: cfg.Recheck, unpassed: cfg.UnpassedChecks,
+		recheck: cfg.Recheck, unpassed: cfg.UnpassedChecks, poll: cfg.PollSource,
 	}
 	if cfg.Layers != nil {
 		decisions.isImageMissing = cfg.Layers.IsMissing

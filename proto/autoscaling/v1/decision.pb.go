@@ -11,6 +11,7 @@ import (
 	_ "google.golang.org/genproto/googleapis/api/annotations"
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	durationpb "google.golang.org/protobuf/types/known/durationpb"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
@@ -23,6 +24,120 @@ const (
 	// Verify that runtime/protoimpl is sufficiently up-to-date.
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
+
+// How much a caller asks of a group. Each includes those before it.
+type Readiness_Demand int32
+
+const (
+	Readiness_DEMAND_UNSPECIFIED Readiness_Demand = 0
+	// It does not wait for a decision about a backup.
+	Readiness_VOLUMES Readiness_Demand = 1
+	// Its capacity serves on hosts that respond, and does not crash in a loop.
+	Readiness_CAPACITY Readiness_Demand = 2
+	// Other services can start, and connect to it.
+	Readiness_NAMES Readiness_Demand = 3
+	// It runs only the version that it names.
+	Readiness_VERSION Readiness_Demand = 4
+)
+
+// Enum value maps for Readiness_Demand.
+var (
+	Readiness_Demand_name = map[int32]string{
+		0: "DEMAND_UNSPECIFIED",
+		1: "VOLUMES",
+		2: "CAPACITY",
+		3: "NAMES",
+		4: "VERSION",
+	}
+	Readiness_Demand_value = map[string]int32{
+		"DEMAND_UNSPECIFIED": 0,
+		"VOLUMES":            1,
+		"CAPACITY":           2,
+		"NAMES":              3,
+		"VERSION":            4,
+	}
+)
+
+func (x Readiness_Demand) Enum() *Readiness_Demand {
+	p := new(Readiness_Demand)
+	*p = x
+	return p
+}
+
+func (x Readiness_Demand) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Readiness_Demand) Descriptor() protoreflect.EnumDescriptor {
+	return file_autoscaling_v1_decision_proto_enumTypes[0].Descriptor()
+}
+
+func (Readiness_Demand) Type() protoreflect.EnumType {
+	return &file_autoscaling_v1_decision_proto_enumTypes[0]
+}
+
+func (x Readiness_Demand) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Readiness_Demand.Descriptor instead.
+func (Readiness_Demand) EnumDescriptor() ([]byte, []int) {
+	return file_autoscaling_v1_decision_proto_rawDescGZIP(), []int{1, 0}
+}
+
+type Readiness_State int32
+
+const (
+	Readiness_STATE_UNSPECIFIED Readiness_State = 0
+	Readiness_READY             Readiness_State = 1
+	// It may become ready without intervention.
+	Readiness_WAITING Readiness_State = 2
+	// A person is needed.
+	Readiness_FAILED Readiness_State = 3
+)
+
+// Enum value maps for Readiness_State.
+var (
+	Readiness_State_name = map[int32]string{
+		0: "STATE_UNSPECIFIED",
+		1: "READY",
+		2: "WAITING",
+		3: "FAILED",
+	}
+	Readiness_State_value = map[string]int32{
+		"STATE_UNSPECIFIED": 0,
+		"READY":             1,
+		"WAITING":           2,
+		"FAILED":            3,
+	}
+)
+
+func (x Readiness_State) Enum() *Readiness_State {
+	p := new(Readiness_State)
+	*p = x
+	return p
+}
+
+func (x Readiness_State) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Readiness_State) Descriptor() protoreflect.EnumDescriptor {
+	return file_autoscaling_v1_decision_proto_enumTypes[1].Descriptor()
+}
+
+func (Readiness_State) Type() protoreflect.EnumType {
+	return &file_autoscaling_v1_decision_proto_enumTypes[1]
+}
+
+func (x Readiness_State) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Readiness_State.Descriptor instead.
+func (Readiness_State) EnumDescriptor() ([]byte, []int) {
+	return file_autoscaling_v1_decision_proto_rawDescGZIP(), []int{1, 1}
+}
 
 // The question that the statement answers.
 type Statement_Topic int32
@@ -76,11 +191,11 @@ func (x Statement_Topic) String() string {
 }
 
 func (Statement_Topic) Descriptor() protoreflect.EnumDescriptor {
-	return file_autoscaling_v1_decision_proto_enumTypes[0].Descriptor()
+	return file_autoscaling_v1_decision_proto_enumTypes[2].Descriptor()
 }
 
 func (Statement_Topic) Type() protoreflect.EnumType {
-	return &file_autoscaling_v1_decision_proto_enumTypes[0]
+	return &file_autoscaling_v1_decision_proto_enumTypes[2]
 }
 
 func (x Statement_Topic) Number() protoreflect.EnumNumber {
@@ -131,11 +246,11 @@ func (x Finding_Severity) String() string {
 }
 
 func (Finding_Severity) Descriptor() protoreflect.EnumDescriptor {
-	return file_autoscaling_v1_decision_proto_enumTypes[1].Descriptor()
+	return file_autoscaling_v1_decision_proto_enumTypes[3].Descriptor()
 }
 
 func (Finding_Severity) Type() protoreflect.EnumType {
-	return &file_autoscaling_v1_decision_proto_enumTypes[1]
+	return &file_autoscaling_v1_decision_proto_enumTypes[3]
 }
 
 func (x Finding_Severity) Number() protoreflect.EnumNumber {
@@ -257,11 +372,15 @@ func (x *Explanation) GetReadiness() *Readiness {
 	return nil
 }
 
-// What speaks against calling a group ready, for programs that wait for it.
+// Whether a group is ready, and what speaks against it, for programs that wait for it.
 type Readiness struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The most serious one first.
-	Doubts        []*Readiness_Doubt `protobuf:"bytes,1,rep,name=doubts,proto3" json:"doubts,omitempty"`
+	// The most serious one first. With a demand, only those that matter for it.
+	Doubts []*Readiness_Doubt `protobuf:"bytes,1,rep,name=doubts,proto3" json:"doubts,omitempty"`
+	// The verdict. Unset if the request has no demand, or the leader runs an earlier release.
+	State Readiness_State `protobuf:"varint,2,opt,name=state,proto3,enum=autoscaling.v1.Readiness_State" json:"state,omitempty"`
+	// The groups that depend on this one may start. That may be before it is ready.
+	Usable        bool `protobuf:"varint,3,opt,name=usable,proto3" json:"usable,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -301,6 +420,20 @@ func (x *Readiness) GetDoubts() []*Readiness_Doubt {
 		return x.Doubts
 	}
 	return nil
+}
+
+func (x *Readiness) GetState() Readiness_State {
+	if x != nil {
+		return x.State
+	}
+	return Readiness_STATE_UNSPECIFIED
+}
+
+func (x *Readiness) GetUsable() bool {
+	if x != nil {
+		return x.Usable
+	}
+	return false
 }
 
 // One sentence, with links to the resources that it names.
@@ -516,9 +649,20 @@ type ExplainGroupRequest struct {
 	// `namespaces/{namespace}/groups/{group}`.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// How fresh the answer must be; default `LINEARIZABLE`.
-	Consistency   Consistency `protobuf:"varint,2,opt,name=consistency,proto3,enum=autoscaling.v1.Consistency" json:"consistency,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Consistency Consistency `protobuf:"varint,2,opt,name=consistency,proto3,enum=autoscaling.v1.Consistency" json:"consistency,omitempty"`
+	// Asks for a verdict in `readiness`. The fields below count only with it.
+	Demand Readiness_Demand `protobuf:"varint,3,opt,name=demand,proto3,enum=autoscaling.v1.Readiness_Demand" json:"demand,omitempty"`
+	// The capacity that the caller has set. Without it, a group that rules scale is ready when its minimum serves.
+	Size int32 `protobuf:"varint,4,opt,name=size,proto3" json:"size,omitempty"`
+	// The caller has applied the group. So its deploy must succeed, and no pause may hold it back.
+	Applied bool `protobuf:"varint,5,opt,name=applied,proto3" json:"applied,omitempty"`
+	// Id of a rule that the caller has applied. If it reads a metric source of the namespace, that is polled, and must have
+	// a number.
+	Rule string `protobuf:"bytes,6,opt,name=rule,proto3" json:"rule,omitempty"`
+	// No grace time begins earlier, so that a change gets its chance against an old failure. A future time means now.
+	GraceStartTime *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=grace_start_time,json=graceStartTime,proto3" json:"grace_start_time,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ExplainGroupRequest) Reset() {
@@ -563,6 +707,41 @@ func (x *ExplainGroupRequest) GetConsistency() Consistency {
 		return x.Consistency
 	}
 	return Consistency_CONSISTENCY_UNSPECIFIED
+}
+
+func (x *ExplainGroupRequest) GetDemand() Readiness_Demand {
+	if x != nil {
+		return x.Demand
+	}
+	return Readiness_DEMAND_UNSPECIFIED
+}
+
+func (x *ExplainGroupRequest) GetSize() int32 {
+	if x != nil {
+		return x.Size
+	}
+	return 0
+}
+
+func (x *ExplainGroupRequest) GetApplied() bool {
+	if x != nil {
+		return x.Applied
+	}
+	return false
+}
+
+func (x *ExplainGroupRequest) GetRule() string {
+	if x != nil {
+		return x.Rule
+	}
+	return ""
+}
+
+func (x *ExplainGroupRequest) GetGraceStartTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.GraceStartTime
+	}
+	return nil
 }
 
 type ExplainInstanceRequest struct {
@@ -806,6 +985,19 @@ type Readiness_Doubt struct {
 	//   - `KEPT_SETTINGS`: a version to which the group has gone back keeps earlier settings. Waiting does not end this warning.
 	//   - `VOLUME_HAS_BACKUP`, `BACKUPS_NOT_LISTED`: a launch does not create a volume that has a backup, or may have one.
 	//
+	// Only if the request has a demand:
+	//
+	//   - `DELETING`: the group is being deleted.
+	//   - `HALTED`, `DEPLOY_HALTED`: a pause or a suspended process holds back capacity or a task, or only a deploy.
+	//   - `DEPLOYING`, `PRE_DEPLOY`: a refresh runs, or the group waits for its `preDeploy` job without one.
+	//   - `PRE_DEPLOY_FAILED`, `ROLLED_BACK`: the deploy has failed.
+	//   - `LAUNCH_WAITS`: launches wait for a predecessor, a job or a host.
+	//   - `LAUNCH_FAILED`, `LAUNCH_BLOCKED`, `LAUNCH_DELAYED`, `STALLED`: capacity is missing, and launches fail, or a
+	//     condition prevents them, or they pause after a loop, or nothing is launched, as on full hosts.
+	//   - `GROWING`: the minimum serves, but not yet all that the rules ask for.
+	//   - `RELAY_FAILING`: a host does not take the service names.
+	//   - `SOURCE_FAILING`, `RULE_BLIND`: the request's `rule` gets no number, or any rule has no data.
+	//
 	// More may be added.
 	Code string `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
 	// The cause, for people.
@@ -815,7 +1007,11 @@ type Readiness_Doubt struct {
 	// The command that helps. May be empty.
 	Command string `protobuf:"bytes,4,opt,name=command,proto3" json:"command,omitempty"`
 	// For a loop, the id of the instance that ended last.
-	Instance      string `protobuf:"bytes,5,opt,name=instance,proto3" json:"instance,omitempty"`
+	Instance string `protobuf:"bytes,5,opt,name=instance,proto3" json:"instance,omitempty"`
+	// The state that this doubt alone gives the group. With `READY`, it is a warning.
+	State Readiness_State `protobuf:"varint,6,opt,name=state,proto3,enum=autoscaling.v1.Readiness_State" json:"state,omitempty"`
+	// How long it may last before it fails or, for `HOST_LATE`, becomes a warning. Unset if there is no limit.
+	GraceTime     *durationpb.Duration `protobuf:"bytes,7,opt,name=grace_time,json=graceTime,proto3" json:"grace_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -883,6 +1079,20 @@ func (x *Readiness_Doubt) GetInstance() string {
 		return x.Instance
 	}
 	return ""
+}
+
+func (x *Readiness_Doubt) GetState() Readiness_State {
+	if x != nil {
+		return x.State
+	}
+	return Readiness_STATE_UNSPECIFIED
+}
+
+func (x *Readiness_Doubt) GetGraceTime() *durationpb.Duration {
+	if x != nil {
+		return x.GraceTime
+	}
+	return nil
 }
 
 // A resource or caller that the sentence names.
@@ -954,7 +1164,7 @@ var File_autoscaling_v1_decision_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_decision_proto_rawDesc = "" +
 	"\n" +
-	"\x1dautoscaling/v1/decision.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xdd\x02\n" +
+	"\x1dautoscaling/v1/decision.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xdd\x02\n" +
 	"\vExplanation\x12\x1f\n" +
 	"\bresource\x18\x01 \x01(\tB\x03\xe0A\x03R\bresource\x123\n" +
 	"\x04time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\x04time\x12\x1d\n" +
@@ -965,15 +1175,32 @@ const file_autoscaling_v1_decision_proto_rawDesc = "" +
 	"\boverview\x18\x05 \x03(\tB\x03\xe0A\x03R\boverview\x12\x1b\n" +
 	"\x06advice\x18\x06 \x01(\tB\x03\xe0A\x03R\x06advice\x12\x1d\n" +
 	"\acommand\x18\a \x01(\tB\x03\xe0A\x03R\acommand\x12<\n" +
-	"\treadiness\x18\b \x01(\v2\x19.autoscaling.v1.ReadinessB\x03\xe0A\x03R\treadiness\"\xe6\x01\n" +
+	"\treadiness\x18\b \x01(\v2\x19.autoscaling.v1.ReadinessB\x03\xe0A\x03R\treadiness\"\xd3\x04\n" +
 	"\tReadiness\x12<\n" +
-	"\x06doubts\x18\x01 \x03(\v2\x1f.autoscaling.v1.Readiness.DoubtB\x03\xe0A\x03R\x06doubts\x1a\x9a\x01\n" +
+	"\x06doubts\x18\x01 \x03(\v2\x1f.autoscaling.v1.Readiness.DoubtB\x03\xe0A\x03R\x06doubts\x12:\n" +
+	"\x05state\x18\x02 \x01(\x0e2\x1f.autoscaling.v1.Readiness.StateB\x03\xe0A\x03R\x05state\x12\x1b\n" +
+	"\x06usable\x18\x03 \x01(\bB\x03\xe0A\x03R\x06usable\x1a\x95\x02\n" +
 	"\x05Doubt\x12\x17\n" +
 	"\x04code\x18\x01 \x01(\tB\x03\xe0A\x03R\x04code\x12\x1b\n" +
 	"\x06reason\x18\x02 \x01(\tB\x03\xe0A\x03R\x06reason\x12\x1b\n" +
 	"\x06advice\x18\x03 \x01(\tB\x03\xe0A\x03R\x06advice\x12\x1d\n" +
 	"\acommand\x18\x04 \x01(\tB\x03\xe0A\x03R\acommand\x12\x1f\n" +
-	"\binstance\x18\x05 \x01(\tB\x03\xe0A\x03R\binstance\"\xe4\x02\n" +
+	"\binstance\x18\x05 \x01(\tB\x03\xe0A\x03R\binstance\x12:\n" +
+	"\x05state\x18\x06 \x01(\x0e2\x1f.autoscaling.v1.Readiness.StateB\x03\xe0A\x03R\x05state\x12=\n" +
+	"\n" +
+	"grace_time\x18\a \x01(\v2\x19.google.protobuf.DurationB\x03\xe0A\x03R\tgraceTime\"S\n" +
+	"\x06Demand\x12\x16\n" +
+	"\x12DEMAND_UNSPECIFIED\x10\x00\x12\v\n" +
+	"\aVOLUMES\x10\x01\x12\f\n" +
+	"\bCAPACITY\x10\x02\x12\t\n" +
+	"\x05NAMES\x10\x03\x12\v\n" +
+	"\aVERSION\x10\x04\"B\n" +
+	"\x05State\x12\x15\n" +
+	"\x11STATE_UNSPECIFIED\x10\x00\x12\t\n" +
+	"\x05READY\x10\x01\x12\v\n" +
+	"\aWAITING\x10\x02\x12\n" +
+	"\n" +
+	"\x06FAILED\x10\x03\"\xe4\x02\n" +
 	"\tStatement\x125\n" +
 	"\x05topic\x18\x01 \x01(\x0e2\x1f.autoscaling.v1.Statement.TopicR\x05topic\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12.\n" +
@@ -1010,10 +1237,15 @@ const file_autoscaling_v1_decision_proto_rawDesc = "" +
 	"\n" +
 	"\x06NOTICE\x10\x01\x12\v\n" +
 	"\aWARNING\x10\x02\x12\t\n" +
-	"\x05ERROR\x10\x03\"\xb4\x01\n" +
+	"\x05ERROR\x10\x03\"\x92\x03\n" +
 	"\x13ExplainGroupRequest\x12T\n" +
 	"\x04name\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
-	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xd1\x01\n" +
+	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\x12B\n" +
+	"\x06demand\x18\x03 \x01(\x0e2 .autoscaling.v1.Readiness.DemandB\b\xbaH\x05\x82\x01\x02\x10\x01R\x06demand\x12\x1b\n" +
+	"\x04size\x18\x04 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\x04size\x12\x18\n" +
+	"\aapplied\x18\x05 \x01(\bR\aapplied\x12\x1b\n" +
+	"\x04rule\x18\x06 \x01(\tB\a\xbaH\x04r\x02\x18?R\x04rule\x12D\n" +
+	"\x10grace_start_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\x0egraceStartTime\"\xd1\x01\n" +
 	"\x16ExplainInstanceRequest\x12n\n" +
 	"\x04name\x18\x01 \x01(\tBZ\xe0A\x02\xbaHT\xc8\x01\x01rO2M^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/instances/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
 	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\x87\x03\n" +
@@ -1050,50 +1282,58 @@ func file_autoscaling_v1_decision_proto_rawDescGZIP() []byte {
 	return file_autoscaling_v1_decision_proto_rawDescData
 }
 
-var file_autoscaling_v1_decision_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_autoscaling_v1_decision_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
 var file_autoscaling_v1_decision_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_autoscaling_v1_decision_proto_goTypes = []any{
-	(Statement_Topic)(0),           // 0: autoscaling.v1.Statement.Topic
-	(Finding_Severity)(0),          // 1: autoscaling.v1.Finding.Severity
-	(*Explanation)(nil),            // 2: autoscaling.v1.Explanation
-	(*Readiness)(nil),              // 3: autoscaling.v1.Readiness
-	(*Statement)(nil),              // 4: autoscaling.v1.Statement
-	(*Finding)(nil),                // 5: autoscaling.v1.Finding
-	(*ExplainGroupRequest)(nil),    // 6: autoscaling.v1.ExplainGroupRequest
-	(*ExplainInstanceRequest)(nil), // 7: autoscaling.v1.ExplainInstanceRequest
-	(*ListFindingsRequest)(nil),    // 8: autoscaling.v1.ListFindingsRequest
-	(*ListFindingsResponse)(nil),   // 9: autoscaling.v1.ListFindingsResponse
-	(*Readiness_Doubt)(nil),        // 10: autoscaling.v1.Readiness.Doubt
-	(*Statement_Link)(nil),         // 11: autoscaling.v1.Statement.Link
-	(*timestamppb.Timestamp)(nil),  // 12: google.protobuf.Timestamp
-	(Consistency)(0),               // 13: autoscaling.v1.Consistency
+	(Readiness_Demand)(0),          // 0: autoscaling.v1.Readiness.Demand
+	(Readiness_State)(0),           // 1: autoscaling.v1.Readiness.State
+	(Statement_Topic)(0),           // 2: autoscaling.v1.Statement.Topic
+	(Finding_Severity)(0),          // 3: autoscaling.v1.Finding.Severity
+	(*Explanation)(nil),            // 4: autoscaling.v1.Explanation
+	(*Readiness)(nil),              // 5: autoscaling.v1.Readiness
+	(*Statement)(nil),              // 6: autoscaling.v1.Statement
+	(*Finding)(nil),                // 7: autoscaling.v1.Finding
+	(*ExplainGroupRequest)(nil),    // 8: autoscaling.v1.ExplainGroupRequest
+	(*ExplainInstanceRequest)(nil), // 9: autoscaling.v1.ExplainInstanceRequest
+	(*ListFindingsRequest)(nil),    // 10: autoscaling.v1.ListFindingsRequest
+	(*ListFindingsResponse)(nil),   // 11: autoscaling.v1.ListFindingsResponse
+	(*Readiness_Doubt)(nil),        // 12: autoscaling.v1.Readiness.Doubt
+	(*Statement_Link)(nil),         // 13: autoscaling.v1.Statement.Link
+	(*timestamppb.Timestamp)(nil),  // 14: google.protobuf.Timestamp
+	(Consistency)(0),               // 15: autoscaling.v1.Consistency
+	(*durationpb.Duration)(nil),    // 16: google.protobuf.Duration
 }
 var file_autoscaling_v1_decision_proto_depIdxs = []int32{
-	12, // 0: autoscaling.v1.Explanation.time:type_name -> google.protobuf.Timestamp
-	4,  // 1: autoscaling.v1.Explanation.statements:type_name -> autoscaling.v1.Statement
-	3,  // 2: autoscaling.v1.Explanation.readiness:type_name -> autoscaling.v1.Readiness
-	10, // 3: autoscaling.v1.Readiness.doubts:type_name -> autoscaling.v1.Readiness.Doubt
-	0,  // 4: autoscaling.v1.Statement.topic:type_name -> autoscaling.v1.Statement.Topic
-	12, // 5: autoscaling.v1.Statement.time:type_name -> google.protobuf.Timestamp
-	11, // 6: autoscaling.v1.Statement.links:type_name -> autoscaling.v1.Statement.Link
-	1,  // 7: autoscaling.v1.Finding.severity:type_name -> autoscaling.v1.Finding.Severity
-	12, // 8: autoscaling.v1.Finding.since:type_name -> google.protobuf.Timestamp
-	12, // 9: autoscaling.v1.Finding.deadline:type_name -> google.protobuf.Timestamp
-	13, // 10: autoscaling.v1.ExplainGroupRequest.consistency:type_name -> autoscaling.v1.Consistency
-	13, // 11: autoscaling.v1.ExplainInstanceRequest.consistency:type_name -> autoscaling.v1.Consistency
-	13, // 12: autoscaling.v1.ListFindingsRequest.consistency:type_name -> autoscaling.v1.Consistency
-	5,  // 13: autoscaling.v1.ListFindingsResponse.findings:type_name -> autoscaling.v1.Finding
-	6,  // 14: autoscaling.v1.DecisionService.ExplainGroup:input_type -> autoscaling.v1.ExplainGroupRequest
-	7,  // 15: autoscaling.v1.DecisionService.ExplainInstance:input_type -> autoscaling.v1.ExplainInstanceRequest
-	8,  // 16: autoscaling.v1.DecisionService.ListFindings:input_type -> autoscaling.v1.ListFindingsRequest
-	2,  // 17: autoscaling.v1.DecisionService.ExplainGroup:output_type -> autoscaling.v1.Explanation
-	2,  // 18: autoscaling.v1.DecisionService.ExplainInstance:output_type -> autoscaling.v1.Explanation
-	9,  // 19: autoscaling.v1.DecisionService.ListFindings:output_type -> autoscaling.v1.ListFindingsResponse
-	17, // [17:20] is the sub-list for method output_type
-	14, // [14:17] is the sub-list for method input_type
-	14, // [14:14] is the sub-list for extension type_name
-	14, // [14:14] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	14, // 0: autoscaling.v1.Explanation.time:type_name -> google.protobuf.Timestamp
+	6,  // 1: autoscaling.v1.Explanation.statements:type_name -> autoscaling.v1.Statement
+	5,  // 2: autoscaling.v1.Explanation.readiness:type_name -> autoscaling.v1.Readiness
+	12, // 3: autoscaling.v1.Readiness.doubts:type_name -> autoscaling.v1.Readiness.Doubt
+	1,  // 4: autoscaling.v1.Readiness.state:type_name -> autoscaling.v1.Readiness.State
+	2,  // 5: autoscaling.v1.Statement.topic:type_name -> autoscaling.v1.Statement.Topic
+	14, // 6: autoscaling.v1.Statement.time:type_name -> google.protobuf.Timestamp
+	13, // 7: autoscaling.v1.Statement.links:type_name -> autoscaling.v1.Statement.Link
+	3,  // 8: autoscaling.v1.Finding.severity:type_name -> autoscaling.v1.Finding.Severity
+	14, // 9: autoscaling.v1.Finding.since:type_name -> google.protobuf.Timestamp
+	14, // 10: autoscaling.v1.Finding.deadline:type_name -> google.protobuf.Timestamp
+	15, // 11: autoscaling.v1.ExplainGroupRequest.consistency:type_name -> autoscaling.v1.Consistency
+	0,  // 12: autoscaling.v1.ExplainGroupRequest.demand:type_name -> autoscaling.v1.Readiness.Demand
+	14, // 13: autoscaling.v1.ExplainGroupRequest.grace_start_time:type_name -> google.protobuf.Timestamp
+	15, // 14: autoscaling.v1.ExplainInstanceRequest.consistency:type_name -> autoscaling.v1.Consistency
+	15, // 15: autoscaling.v1.ListFindingsRequest.consistency:type_name -> autoscaling.v1.Consistency
+	7,  // 16: autoscaling.v1.ListFindingsResponse.findings:type_name -> autoscaling.v1.Finding
+	1,  // 17: autoscaling.v1.Readiness.Doubt.state:type_name -> autoscaling.v1.Readiness.State
+	16, // 18: autoscaling.v1.Readiness.Doubt.grace_time:type_name -> google.protobuf.Duration
+	8,  // 19: autoscaling.v1.DecisionService.ExplainGroup:input_type -> autoscaling.v1.ExplainGroupRequest
+	9,  // 20: autoscaling.v1.DecisionService.ExplainInstance:input_type -> autoscaling.v1.ExplainInstanceRequest
+	10, // 21: autoscaling.v1.DecisionService.ListFindings:input_type -> autoscaling.v1.ListFindingsRequest
+	4,  // 22: autoscaling.v1.DecisionService.ExplainGroup:output_type -> autoscaling.v1.Explanation
+	4,  // 23: autoscaling.v1.DecisionService.ExplainInstance:output_type -> autoscaling.v1.Explanation
+	11, // 24: autoscaling.v1.DecisionService.ListFindings:output_type -> autoscaling.v1.ListFindingsResponse
+	22, // [22:25] is the sub-list for method output_type
+	19, // [19:22] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_decision_proto_init() }
@@ -1109,7 +1349,7 @@ func file_autoscaling_v1_decision_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_decision_proto_rawDesc), len(file_autoscaling_v1_decision_proto_rawDesc)),
-			NumEnums:      2,
+			NumEnums:      4,
 			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   1,

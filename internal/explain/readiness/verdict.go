@@ -1,0 +1,104 @@
+// Package readiness decides whether a group is ready. It owns the effect of each doubt for each demand, and never reads the
+// state: the server passes in what it knows, and asctl what a node of an earlier release has sent.
+package readiness
+
+import (
+	"slices"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+)
+
+// Demand is how much a caller asks of a group. The message Readiness of the API describes the values, with the same numbers.
+type Demand int
+
+// Each demand includes those before it.
+const (
+	Volumes Demand = iota + 1
+	Capacity
+	Names
+	Version
+)
+
+// State is a verdict. The API has the same numbers.
+type State int
+
+// The states, from the best to the worst.
+const (
+	Ready State = iota + 1
+	Waiting
+	Failed
+)
+
+// Doubt is a reason not to call a group ready. The message Readiness of the API lists the codes.
+type Doubt struct {
+	Code     string
+	Reason   string
+	Advice   string
+	Command  string
+	Instance autoscaling.InstanceID // that has failed last
+	// Since is when it began; 0: unknown. LastEnd is when the last instance of a loop ended.
+	Since, LastEnd autoscaling.Time
+	// IsRetrying reports that another attempt is under way, so that the doubt cannot fail yet.
+	IsRetrying bool
+
+	// Judge fills in these.
+	State State
+	Grace time.Duration
+}
+
+// Request is what a caller asks.
+type Request struct {
+	Demand Demand
+	// IsApplied reports that the caller has applied the group.
+	IsApplied bool
+	// GraceStart is the earliest start of a grace time, or 0.
+	GraceStart autoscaling.Time
+}
+
+func (q Request) followsDeploy() bool { return q.IsApplied || q.Demand == Version }
+
+// Verdict is the state of a group, with the doubts that matter for the demand. Those that are Ready are warnings.
+type Verdict struct {
+	State    State
+	IsUsable bool
+	Doubts   []Doubt
+}
+
+// Judge gives the verdict on a group. doubts are those about its instances, hosts and rules.
+func Judge(g Group, doubts []Doubt, q Request, now autoscaling.Time) Verdict {
+	v := Verdict{State: Ready, IsUsable: true}
+	exits := slices.ContainsFunc(doubts, func(d Doubt) bool { return d.Code == "EXIT_LOOP" })
+	onlyWarns := g.State == autoscaling.GroupPaused && !q.IsApplied
+	for _, d := range slices.Concat(g.deployDoubts(q), doubts, g.relayDoubts(), g.launchDoubts(q)) {
+		row := effects[d.Code]
+		e := row[q.Demand-1]
+		isYoung := d.Code == "STARTING" || d.Code == "UNPROVEN"
+		if e == ignored || exits && isYoung { // a worker that exits after each round may always be starting
+			continue
+		}
+		if onlyWarns {
+			e = warns
+		}
+		d.State = e.stateOf(d, q, now)
+		d.Grace = e.grace
+		if d.State == Ready {
+			d.Reason += hints[d.Code]
+		}
+		onlyLacksProof := d.Code == "UNPROVEN"
+		v.IsUsable = v.IsUsable && (d.State == Ready || onlyLacksProof)
+		v.State = max(v.State, d.State)
+		v.Doubts = append(v.Doubts, d)
+	}
+	return v
+}
+
+func (e effect) stateOf(d Doubt, q Request, now autoscaling.Time) State {
+	start := max(d.Since, q.GraceStart)
+	isOver := e.grace > 0 && start != 0 && now.Sub(start) > e.grace
+	mayBeMended := d.LastEnd != 0 && d.LastEnd <= q.GraceStart // a loop fails only after one more end
+	if !isOver || mayBeMended || d.IsRetrying {
+		return e.first
+	}
+	return e.then
+}
