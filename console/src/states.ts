@@ -90,36 +90,27 @@ export function hasCapacity({ counts: c = {}, desiredCapacity = 0 }: Group): boo
   return inService - failing >= desiredCapacity || (isSettled && counted >= desiredCapacity);
 }
 
-/** The doubts with which a group lacks capacity. */
-const obstacles = [
-  "SHORT",
-  "MACHINE_DOWN",
-  "HOST_LATE",
-  "HOST_SILENT",
-  "HOST_NEEDED",
-  "CRASH_LOOP",
-  "VOLUME_HAS_BACKUP",
-  "BACKUPS_NOT_LISTED",
-];
-
-/** obstacleOf returns why a group is not ready, if it is not. */
-export function obstacleOf(g: Group, { readiness }: Explanation): string | undefined {
-  const doubt = readiness?.doubts?.find((d) => obstacles.includes(d.code ?? ""));
-  if (!doubt && hasCapacity(g)) return undefined;
-  return doubt?.reason || "it has fewer healthy instances than desired";
+/** readinessPath asks for the server's verdict on a group. Single-use instances may always be starting. */
+export function readinessPath(g: Group, params: Record<string, string>): string {
+  return `${g.name}:explain?${new URLSearchParams({ demand: g.singleUse ? "CAPACITY" : "NAMES", ...params })}`;
 }
 
-/** unfinishedStartOf returns why a group with its capacity may not work yet. Workers that exit may always be starting. */
-export function unfinishedStartOf(g: Group, { readiness }: Explanation): string | undefined {
-  const doubts = readiness?.doubts ?? [];
-  const restarts = g.singleUse || doubts.some((d) => d.code === "EXIT_LOOP");
-  const codes = ["NAMES_LATE", ...(restarts ? [] : ["STARTING", "UNPROVEN"])];
-  const doubt = doubts.find((d) => codes.includes(d.code ?? ""));
-  return doubt && (doubt.reason || "it has only just started");
-}
+/** Words for the doubts that say more than their verdict. */
+const doubtWords: Record<string, string> = {
+  DEPLOYING: "deploying",
+  PRE_DEPLOY: "waits for its job",
+  PRE_DEPLOY_FAILED: "job failed",
+  ROLLED_BACK: "rolled back",
+  STARTING: "starting",
+  UNPROVEN: "starting",
+};
 
-/** warningsOf returns what may be wrong with a group that counts as ready. asctl's --wait warns of the same. */
-export function warningsOf({ readiness }: Explanation): string[] {
-  const doubts = readiness?.doubts?.filter((d) => d.code === "PORT_CLOSED" || d.code === "EXIT_LOOP") ?? [];
-  return doubts.flatMap((d) => d.reason ?? []);
+/** verdictOf shows the server's verdict, with the reason for it. A ready group's reason is a warning. */
+export function verdictOf({ readiness: { state, doubts = [] } = {} }: Explanation): Shown & { reason?: string } {
+  const causes = doubts.filter((d) => d.state === state);
+  const { code = "", reason } = causes.find((d) => d.reason && d.code !== "SHORT") ?? causes[0] ?? {};
+  if (state === "FAILED") return { tone: "failing", text: doubtWords[code] ?? "failed", reason };
+  if (state === "WAITING") return { tone: "waiting", text: doubtWords[code] ?? "not ready", reason };
+  if (state === "READY") return { tone: "serving", text: "healthy", reason };
+  return { tone: "resting", text: "unknown", reason: "the leader runs an earlier release, which gives no verdict" };
 }

@@ -5,9 +5,9 @@ import { backupWork, type Get, restoreWork, rollbackWork } from "./work";
 const cluster =
   (resources: Record<string, object>): Get =>
   async <T>(path: string) =>
-    (resources[path] ?? {}) as T;
+    (resources[path.replace(/\?.*/, "")] ?? {}) as T;
 const endTime = "2026-01-02T03:04:05Z";
-const ready: Group = { uid: "u", state: "ACTIVE", desiredCapacity: 1, counts: { inService: 1, total: 1, counted: 1 } };
+const verdict = (state: string, ...doubts: object[]) => ({ readiness: { state, doubts } });
 
 test.for<[Job, string]>([
   [{ state: "RUNNING" }, "running"],
@@ -18,40 +18,28 @@ test.for<[Job, string]>([
   expect(await backupWork("data").follow({ name: "job" }, cluster({ job }))).toMatchObject({ state });
 });
 
-test.for<[Activity["status"], Group, string, string]>([
-  ["IN_PROGRESS", {}, "", "running"],
-  ["CANCELLED", {}, "", "failed"],
-  ["FAILED", {}, "", "failed"],
-  ["SUCCESSFUL", { counts: { pending: 1, counted: 1 } }, "", "running"],
-  ["SUCCESSFUL", { counts: { ...ready.counts, unhealthy: 1 } }, "", "running"],
-  ["SUCCESSFUL", {}, "CRASH_LOOP", "running"],
-  ["SUCCESSFUL", {}, "PORT_CLOSED", "succeeded"],
-  ["SUCCESSFUL", {}, "STARTING", "running"],
-  ["SUCCESSFUL", {}, "UNPROVEN", "running"],
-  ["SUCCESSFUL", { singleUse: true }, "STARTING", "succeeded"],
-  ["SUCCESSFUL", { state: "PAUSED", counts: {} }, "SHORT", "succeeded"],
-])(
-  "a restore whose last part is %s, with the group %j and the doubt %j, is %s",
-  async ([status, group, code, state]) => {
-    const get = cluster({
-      first: { status: "SUCCESSFUL", group: "files" },
-      last: { status, group: "db" },
-      files: ready,
-      db: { ...ready, ...group },
-      "db:explain": { readiness: { doubts: [{ code }] } },
-    });
-    expect(await restoreWork.follow({ activities: [{ name: "first" }, { name: "last" }] }, get)).toMatchObject({
-      state,
-    });
-  },
-);
+test.for<[Activity["status"], string, string]>([
+  ["IN_PROGRESS", "READY", "running"],
+  ["CANCELLED", "READY", "failed"],
+  ["FAILED", "READY", "failed"],
+  ["SUCCESSFUL", "WAITING", "running"],
+  ["SUCCESSFUL", "", "running"],
+  ["SUCCESSFUL", "FAILED", "failed"],
+  ["SUCCESSFUL", "READY", "succeeded"],
+])("a restore whose last part is %s, with the verdict %j, is %s", async ([status, readiness, state]) => {
+  const get = cluster({
+    first: { status: "SUCCESSFUL", group: "files" },
+    last: { status, group: "db" },
+    "files:explain": verdict("READY"),
+    "db:explain": verdict(readiness),
+  });
+  expect(await restoreWork.follow({ activities: [{ name: "first" }, { name: "last" }] }, get)).toMatchObject({ state });
+});
 
-test.for(["PORT_CLOSED", "EXIT_LOOP"])("a restore that succeeds with the doubt %s warns of it", async (code) => {
-  const doubts = [{ code, reason: "it may not work" }];
+test("a restore that succeeds with a doubt warns of it", async () => {
   const get = cluster({
     restore: { status: "SUCCESSFUL", group: "db" },
-    db: ready,
-    "db:explain": { readiness: { doubts } },
+    "db:explain": verdict("READY", { code: "PORT_CLOSED", state: "READY", reason: "it may not work" }),
   });
   expect(await restoreWork.follow({ activities: [{ name: "restore" }] }, get)).toEqual({
     state: "succeeded",
@@ -61,7 +49,7 @@ test.for(["PORT_CLOSED", "EXIT_LOOP"])("a restore that succeeds with the doubt %
 
 test("a restore waits for each group that shares the volume", async () => {
   const restore = { status: "SUCCESSFUL", group: "celery", otherGroups: ["web"] };
-  const get = cluster({ restore, celery: ready, web: { ...ready, counts: {} } });
+  const get = cluster({ restore, "celery:explain": verdict("READY"), "web:explain": verdict("WAITING") });
   expect(await restoreWork.follow({ activities: [{ name: "restore" }] }, get)).toMatchObject({ state: "running" });
 });
 
@@ -81,11 +69,10 @@ test("a restore is limited to the newest backup of its dry run, and passes on ea
 test.for<[Refresh, Group, string]>([
   [{ id: 1, state: "ROLLING_BACK" }, {}, "running"],
   [{ id: 1, state: "ROLLED_BACK", endTime }, {}, "succeeded"],
-  [{ id: 1, state: "ROLLED_BACK", endTime }, { counts: {} }, "running"],
   [{ id: 1, state: "ROLLED_BACK", endTime }, { uid: "another" }, "failed"],
   [{ id: 2, state: "ROLLED_BACK", endTime }, {}, "failed"],
   [{ id: 1, state: "FAILED", endTime }, {}, "failed"],
 ])("the rollback of refresh 1, with %j in the group %j, is %s", async ([refresh, group, state]) => {
-  const get = cluster({ web: { ...ready, ...group, refresh } });
+  const get = cluster({ web: { uid: "u", ...group, refresh }, "web:explain": verdict("READY") });
   expect(await rollbackWork.follow({ name: "web", uid: "u", refresh: { id: 1 } }, get)).toMatchObject({ state });
 });

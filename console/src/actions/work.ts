@@ -1,7 +1,7 @@
 // Backups, restores and rollbacks go on after their response. Each is followed to its end, as by asctl's --wait.
 import type { Activity, Explanation, Group, Job, Restores } from "../api/types";
 import { backupMethod, bytes, count, exactTime, last, list, version, words } from "../format";
-import { obstacleOf, unfinishedStartOf, warningsOf } from "../states";
+import { readinessPath, verdictOf } from "../states";
 
 /** Report is what the dialog says of a dry run, or of the work. */
 export interface Report {
@@ -26,21 +26,19 @@ export interface Work<R = object> {
   follow(started: R, get: Get): Promise<Progress>;
 }
 
-/** served ends work whose own part is `done` once its groups are ready. Nobody waits for a paused group. */
-async function served(groups: string[], done: string, get: Get): Promise<Progress> {
+/** served ends work whose own part is `done` since `endTime`, once its groups are ready. */
+async function served(groups: string[], done: string, endTime: string | undefined, get: Get): Promise<Progress> {
   const lines = [`${done}.`];
   for (const name of groups) {
-    const group = await get<Group>(name);
-    if (group.state !== "ACTIVE") {
-      lines.push(`Group ${last(name)} is ${words(group.state)}, so it starts no instance.`);
-      continue;
+    const group = { ...(await get<Group>(name)), name };
+    const explanation = await get<Explanation>(readinessPath(group, endTime ? { graceStartTime: endTime } : {}));
+    const { state, doubts = [] } = explanation.readiness ?? {};
+    if (state !== "READY") {
+      const why = verdictOf(explanation).reason || "it has only just started";
+      const line = `${done}, but group ${last(name)} is not ready: ${why}`;
+      return { state: state === "FAILED" ? "failed" : "running", lines: [line], details: name };
     }
-    const explanation = await get<Explanation>(`${name}:explain`);
-    const obstacle = obstacleOf(group, explanation) ?? unfinishedStartOf(group, explanation);
-    if (obstacle) {
-      return { state: "running", lines: [`${done}, but group ${last(name)} is not ready: ${obstacle}`], details: name };
-    }
-    lines.push(...warningsOf(explanation).map((reason) => `Warning: ${reason}`));
+    lines.push(...doubts.flatMap((d) => (d.reason ? `Warning: ${d.reason}` : [])));
   }
   return { state: "succeeded", lines };
 }
@@ -99,7 +97,7 @@ export const restoreWork: Work<Restores> = {
       return { state: "failed", lines: [...lines, ...notes], details: failed[0]?.name };
     }
     const groups = all.flatMap((a) => [a.group ?? "", ...(a.otherGroups ?? [])]);
-    const progress = await served(groups, "The data is restored", get);
+    const progress = await served(groups, "The data is restored", all.at(-1)?.endTime, get);
     return { ...progress, lines: [...progress.lines, ...notes] };
   },
 };
@@ -130,7 +128,7 @@ export const rollbackWork: Work<Group> = {
     }
     if (state !== "ROLLED_BACK") return failure(list([`The rollback ended as ${words(state)}`, message], ": "));
     const result = skipped > 0 ? "only launches new instances from" : "is back at";
-    const progress = await served([name], `Group ${last(name)} ${result} ${version(source)}`, get);
+    const progress = await served([name], `Group ${last(name)} ${result} ${version(source)}`, endTime, get);
     const kept = `${count(skipped, "instance was", "instances were")} not replaced: protected, on standby or attached.`;
     return { ...progress, warnings: skipped > 0 ? [kept] : [] };
   },

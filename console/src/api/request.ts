@@ -48,7 +48,8 @@ interface Options {
 export async function send(path: string, { params = {}, body, signal, timeout = 15_000 }: Options = {}) {
   const { token, locked } = session.value;
   if (locked) throw new ApiError("UNAUTHENTICATED", "You are signed out.");
-  const query = new URLSearchParams();
+  const [resource, given] = path.split("?");
+  const query = new URLSearchParams(given);
   for (const [name, value] of Object.entries(params)) {
     if (value !== undefined && value !== "") query.set(name, String(value));
   }
@@ -57,7 +58,7 @@ export async function send(path: string, { params = {}, body, signal, timeout = 
   const signals = [signal, timeout > 0 ? AbortSignal.timeout(timeout) : undefined].filter((s) => s !== undefined);
   let response: Response;
   try {
-    response = await fetch(`/v1/${path}${query.size > 0 ? `?${query}` : ""}`, {
+    response = await fetch(`/v1/${resource}${query.size > 0 ? `?${query}` : ""}`, {
       method: body ? "POST" : "GET",
       headers,
       body: body && JSON.stringify(body),
