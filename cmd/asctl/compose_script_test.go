@@ -120,11 +120,17 @@ func newComposeWorld(t testing.TB, hasRepository bool) *composeWorld {
 }
 
 func newComposeWorldAtLevel(t testing.TB, level int32, hasRepository bool) *composeWorld {
+	return startComposeWorld(t, rpctest.Start, level, hasRepository)
+}
+
+type clusterStarter = func(testing.TB, int, ...func(*rpctest.Config)) *rpctest.Cluster
+
+func startComposeWorld(t testing.TB, start clusterStarter, level int32, hasRepository bool) *composeWorld {
 	w := &composeWorld{keys: &secret.Keyring{}, faults: map[string]string{}}
 	if err := w.keys.Set(secret.NewKey()); err != nil {
 		t.Fatal(err)
 	}
-	w.Cluster = rpctest.Start(t, 1, func(cfg *rpctest.Config) {
+	w.Cluster = start(t, 1, func(cfg *rpctest.Config) {
 		cfg.V1.Keys = w.keys
 		cfg.V1.InspectImage = factsByName
 		cfg.V1.HasEnded = w.hasEnded

@@ -3,20 +3,14 @@ package app
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
-
-// retryTimeout is how long the launches of a group may fail. A program often exits while its database still starts,
-// and the group's next attempts come after 5, 10 and 20 s.
-const retryTimeout = 30 * time.Second
 
 // Readiness follows a group until others can use it and, with --wait, it runs only the version that it names. No check
 // blocks, so that one loop can follow several groups.
@@ -31,12 +25,8 @@ type Readiness struct {
 	// start is when the wait began, and read when the cluster last responded.
 	start, read time.Time
 	// deployed is when a refresh or a preDeploy job was last seen. They have time limits of their own.
-	deployed time.Time
-	// stalled is when the group first lacked instances and launched none.
-	stalled time.Time
-	// failed is the newest activity that has failed, and excused the one that had when Excuse was last called.
-	failed, excused string
-	hasStalled      bool
+	deployed   time.Time
+	hasStalled bool
 	// old has the activities that had ended at the first check. It is nil before that.
 	old map[string]bool
 	// refresh is the one that is waited for, or nil.
@@ -68,9 +58,9 @@ type Progress struct {
 // FollowReadiness begins to follow the group with the full name.
 func (a *App) FollowReadiness(group string) *Readiness {
 	now := a.Now()
-	ready := readyCheck{app: a, demand: demandNames}
+	ready := readyCheck{app: a, goal: Goal{Demand: pb.Readiness_NAMES, Applied: true}}
 	if a.Flags.Wait {
-		ready.demand = demandVersion
+		ready.goal.Demand = pb.Readiness_VERSION
 	}
 	return &Readiness{app: a, group: group, ready: ready, start: now, read: now, deployed: now, warned: map[string]bool{}}
 }
@@ -90,10 +80,7 @@ func (r *Readiness) HasStalled() bool { return r.hasStalled }
 // Excuse disregards the failed launches until now, since something that they may need was not there yet. The group
 // gets its time again, and at least one more attempt.
 func (r *Readiness) Excuse() {
-	loops := r.ready.excuse()
-	if loops || r.failed != "" {
-		r.excused = r.failed
-		r.stalled = time.Time{}
+	if r.ready.excuse() {
 		r.deployed = r.app.Now()
 	}
 }
@@ -104,14 +91,17 @@ func (r *Readiness) Restart() {
 	r.start = r.app.Now()
 	r.read = r.start
 	r.deployed = r.start
-	r.stalled = time.Time{}
-	clear(r.ready.seen)
+	r.ready.troubled = nil
 }
 
 // Check reads the group. An error means that the group will not be ready, or has not been in time. A group that was
 // ready may be checked again, which starts another wait.
 func (r *Readiness) Check(ctx context.Context) (Progress, error) {
+	isFirst := r.old == nil
 	p, err := r.check(ctx)
+	if isFirst { // the caller may start other services next, and could not excuse this one meanwhile
+		r.ready.troubled = nil
+	}
 	now := r.app.Now()
 	if r.wasReady {
 		r.read = now
@@ -152,38 +142,44 @@ func (r *Readiness) check(ctx context.Context) (Progress, error) {
 	if err != nil {
 		return Progress{}, err
 	}
-	if g.State == pb.Group_DELETING {
-		return Progress{}, errors.New("its group is being deleted")
-	}
-	deploys := resource.RefreshRuns(g.Refresh) || g.PreDeployStatus.GetWaitReason() != ""
-	switch {
-	case deploys:
-	case g.PreDeployStatus.GetFailure() != "":
-		return Progress{}, r.jobFailure(ctx, g)
-	case hasFailedDeploy(g):
-		return Progress{}, (&refreshView{goal: pb.Refresh_SUCCESSFUL}).outcome(g)
-	}
-	halt := haltOf(g)
-	oldVersionWillDo := r.ready.demand < demandVersion && hasCapacity(g) && !isTask(g)
-	if halt != nil && !oldVersionWillDo {
-		return Progress{}, halt
-	}
 	v, err := r.ready.judge(ctx, g)
+	if err == nil && (v.ready || v.failure != nil) { // its deploy may have ended since it was read
+		g, err = pb.NewGroupServiceClient(conn).GetGroup(ctx, &pb.GetGroupRequest{Name: r.group})
+	}
 	if err != nil {
 		return Progress{}, err
 	}
 	r.hasStalled = r.hasStalled || v.isTroubled
-	if deploys && halt == nil {
-		return r.checkDeploy(ctx, g), nil
+	if v.failure != nil {
+		return Progress{}, r.describeFailure(ctx, g, v, activities)
+	}
+	if v.holds("DEPLOYING", "PRE_DEPLOY") {
+		return r.describeDeploy(ctx, g, v), nil
 	}
 	for _, warning := range v.warnings {
 		r.warn("warning: service " + output.Last(g.Name) + ": " + warning)
 	}
-	if v.isShort {
-		return r.checkLaunches(ctx, g, v, activities)
+	reason := cmp.Or(v.reason, v.launch.GetReason())
+	if v.holds("SHORT") && !v.holds("LAUNCH_WAITS") {
+		reason = cmp.Or(r.launchDelay(ctx, g), reason)
 	}
-	r.stalled = time.Time{}
-	return Progress{Ready: v.ready, Version: g.LaunchConfiguration, Usable: v.isUsable, Reason: v.reason}, nil
+	return Progress{Ready: v.ready, Version: g.LaunchConfiguration, Usable: v.GetUsable(), Reason: reason}, nil
+}
+
+// describeFailure adds what asctl has read to the server's reason.
+func (r *Readiness) describeFailure(ctx context.Context, g *pb.Group, v verdict, activities []*pb.Activity) error {
+	failed := slices.IndexFunc(activities, func(a *pb.Activity) bool { return a.Status == pb.Activity_FAILED })
+	switch d := v.failure; {
+	case d.Code == "PRE_DEPLOY_FAILED":
+		return r.jobFailure(ctx, g, failureOf(d))
+	case d.Code == "ROLLED_BACK":
+		return cmp.Or((&refreshView{goal: pb.Refresh_SUCCESSFUL}).outcome(g), failureOf(d))
+	case d.Code == "LAUNCH_FAILED" && failed >= 0:
+		return stallOf(g, v, outcome(activities[failed]).Error())
+	case d == v.launch:
+		return stallOf(g, v, d.Reason)
+	}
+	return failureOf(v.failure)
 }
 
 func (r *Readiness) warn(text string) {
@@ -194,10 +190,9 @@ func (r *Readiness) warn(text string) {
 }
 
 // IsHeldBack reports whether the group needs another refresh to go to the version that it names, or to run its task.
-func IsHeldBack(g *pb.Group) bool { return hasFailedDeploy(g) || g.GetPreDeployStatus().GetStale() }
-
-func hasFailedDeploy(g *pb.Group) bool {
-	return IsRolledBack(g) || g.GetPreDeployStatus().GetFailure() != ""
+func IsHeldBack(g *pb.Group) bool {
+	job := g.GetPreDeployStatus()
+	return IsRolledBack(g) || job.GetFailure() != "" || job.GetStale()
 }
 
 // IsRolledBack reports whether the group launches the source of its last refresh in place of the version that it names.
@@ -207,10 +202,6 @@ func IsRolledBack(g *pb.Group) bool {
 	})
 	rollsBack := g.GetRefresh().GetState() == pb.Refresh_ROLLING_BACK
 	return notRolledOut || rollsBack
-}
-
-func describeRefresh(f *pb.Refresh) string {
-	return strings.TrimSuffix(fmt.Sprintf("refresh %d is %s: %s", f.GetId(), f.GetState(), f.GetMessage()), ": ")
 }
 
 // activities returns the activities that have run during the wait, the newest first, and prints their warnings.
@@ -235,8 +226,8 @@ func (r *Readiness) activities(ctx context.Context) ([]*pb.Activity, error) {
 			continue
 		}
 		activities = append(activities, activity)
-		for _, note := range activity.Notes {
-			if warning := warningIn(note); warning != "" {
+		for n := range activity.Notes {
+			if warning := warningIn(activity, n); warning != "" {
 				r.warn(warning)
 			}
 		}
@@ -250,46 +241,11 @@ func (r *Readiness) warnOfEarlierJobs(a *pb.Activity) {
 	if r.refresh == nil || a.Kind != pb.Activity_REFRESH || a.StartTime.AsTime().Before(r.refresh.StartTime.AsTime()) {
 		return
 	}
-	for _, note := range a.Notes {
-		if isOfFailedJob(note) {
-			r.warn(warningIn(note))
+	for n := range a.Notes {
+		if kindOfNote(a, n).Code == "HOOK_JOB_FAILED" {
+			r.warn(warningIn(a, n))
 		}
 	}
-}
-
-// checkLaunches judges a group that lacks instances.
-func (r *Readiness) checkLaunches(
-	ctx context.Context, g *pb.Group, v verdict, activities []*pb.Activity,
-) (Progress, error) {
-	if n := slices.IndexFunc(g.Conditions, isWait); n >= 0 {
-		if r.failed != "" && g.Conditions[n].Reason == "EXCLUSIVE" { // the failed instance is being removed
-			return Progress{Reason: v.reason}, nil
-		}
-		return Progress{Reason: cmp.Or(v.reason, g.Conditions[n].Message)}, nil
-	}
-	launches := slices.ContainsFunc(activities, func(a *pb.Activity) bool { return mayLaunch(a, g) })
-	if launches {
-		return Progress{Reason: cmp.Or(r.launchDelay(ctx, g), v.reason)}, nil
-	}
-	reasons, _ := blockedBy(g)
-	progress := Progress{Reason: cmp.Or(v.reason, strings.Join(reasons, "; "))}
-	if n := slices.IndexFunc(activities, func(a *pb.Activity) bool { return a.Status == pb.Activity_FAILED }); n >= 0 {
-		r.failed = activities[n].Name
-		failure := outcome(activities[n]).Error()
-		reasons = slices.Insert(reasons, 0, failure)
-		progress.Reason = "has failed, and starts again: " + cmp.Or(activities[n].Message, failure)
-	}
-	now := r.app.Now()
-	if r.stalled.IsZero() {
-		r.stalled = now
-	}
-	r.hasStalled = true
-	awaitsAttempt := r.failed != "" && r.failed == r.excused
-	if now.Sub(r.stalled) > retryTimeout && !awaitsAttempt {
-		more := "to see more: " + resource.CommandOn(g.Name, "explain group")
-		return Progress{}, errors.New(strings.Join(slices.Concat([]string{describeUnready(g, v)}, reasons, []string{more}), "\n  "))
-	}
-	return progress, nil
 }
 
 // launchDelay returns why an instance is late, or "". It never fails: waiting works without it.

@@ -1,74 +1,30 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// demand is how much a wait asks of a group. Each includes those before it.
-type demand int
-
-const (
-	// demandVolumes: it does not wait for a decision about a backup.
-	demandVolumes demand = iota + 1
-	// demandCapacity: the desired capacity serves on hosts that respond, and does not crash in a loop.
-	demandCapacity
-	// demandNames: other services can start, and connect to it.
-	demandNames
-	// demandVersion: it runs only the version that it names.
-	demandVersion
-	// demandNever is above that of any wait.
-	demandNever
-)
-
-// doubtRule is what follows from a doubt of the server.
-type doubtRule struct {
-	// A wait with at least this demand goes on; one with at least warnsFrom only prints a warning.
-	holdsFrom, warnsFrom demand
-	// timeout is how long the doubt may last before the wait fails; 0: as long as the wait.
-	timeout time.Duration
-	// lapsesAfter is how long the doubt holds the wait before it is only a warning; 0: as long as it lasts.
-	lapsesAfter time.Duration
-	// isLoop makes the failure also wait for one more instance to end, since the cause may be gone.
-	isLoop bool
-	// hint ends the warning.
-	hint string
-}
-
-// lateHostTimeout is twice the time in which a host that hangs is recorded as silent. One that stays late for longer
-// answers the leader's listings, which the state follows.
-const lateHostTimeout = 2 * time.Minute
-
-// doubtRules has the rules by code. Other codes are ignored.
-var doubtRules = map[string]doubtRule{
-	"SHORT":         {holdsFrom: demandCapacity},
-	"HOST_SILENT":   {holdsFrom: demandCapacity},
-	"HOST_NEEDED":   {holdsFrom: demandCapacity, timeout: retryTimeout},
-	"CRASH_LOOP":    {holdsFrom: demandCapacity, timeout: retryTimeout, isLoop: true},
-	"STARTING":      {holdsFrom: demandNames},
-	"UNPROVEN":      {holdsFrom: demandNames},
-	"EXIT_LOOP":     {holdsFrom: demandNever, warnsFrom: demandNames, hint: "; if it is a task, add x-as: {once: true}"},
-	"OUTDATED":      {holdsFrom: demandVersion, timeout: idleTimeout},
-	"RELAY_FAILING": {holdsFrom: demandVersion, timeout: retryTimeout},
-	"NAMES_LATE":    {holdsFrom: demandVersion},
-	"PORT_CLOSED":   {holdsFrom: demandNever, warnsFrom: demandNames},
-	"KEPT_SETTINGS": {holdsFrom: demandNever, warnsFrom: demandCapacity},
-	"MACHINE_DOWN":  {holdsFrom: demandCapacity},
-	"HOST_LATE":     {holdsFrom: demandCapacity, lapsesAfter: lateHostTimeout, hint: "; going on without its answer"},
-	// A launch takes a moment to notice a restore or a release.
-	"VOLUME_HAS_BACKUP":  {holdsFrom: demandVolumes, timeout: 2 * idleTimeout},
-	"BACKUPS_NOT_LISTED": {holdsFrom: demandVolumes, timeout: 2 * idleTimeout},
-	// An older server takes a minute to see that a loop has ended.
-	"INSTANCES_CRASHING": {holdsFrom: demandCapacity, timeout: time.Minute + retryTimeout},
+// Goal is what a command asks of a group. The fields are those of ExplainGroupRequest.
+type Goal struct {
+	// Demand follows from the group if it is unset.
+	Demand  pb.Readiness_Demand
+	Size    int32
+	Applied bool
+	Rule    string
 }
 
 // An explanation reads all instances of a group. So a wait pauses for a multiple of the time that the last one took.
@@ -77,149 +33,132 @@ const (
 	maxExplainPause    = 5 * time.Second
 )
 
-// readyCheck decides whether a group is ready, for all commands that wait for that.
+// future stands for the server's present time, which asctl does not know.
+var future = &timestamppb.Timestamp{Seconds: math.MaxUint32}
+
+// readyCheck reads the server's verdict on a group, for all commands that wait for one.
 type readyCheck struct {
-	app    *App
-	demand demand
-	// seen has the doubts that hold the wait or have lapsed, by code, as they were first seen.
-	seen map[string]sighting
-	// last is the newest verdict, which stands until next unless the group has got its capacity meanwhile.
-	last verdict
-	next time.Time
+	app  *App
+	goal Goal
+	// troubled is when the present trouble was first seen, by the server's clock. It is nil without trouble.
+	troubled *timestamppb.Timestamp
+	// failed is the instance whose launch has failed last, and excused the one that had when excuse was last called.
+	failed, excused string
+	// last is the newest verdict, which stands until next unless the group's outline changes.
+	last    verdict
+	next    time.Time
+	outline string
+	older   olderServer
 }
 
-type sighting struct {
-	time     time.Time // by the server's clock
-	instance string
-}
-
-// verdict is the result of a readyCheck.
+// verdict is a Readiness as a wait needs it.
 type verdict struct {
+	*pb.Readiness
 	ready bool
-	// isUsable reports that it is ready, or only has to stay up for that.
-	isUsable bool
-	// isShort reports that capacity is missing, which the group's launches explain.
-	isShort bool
 	// isTroubled reports a doubt that ends in a failure if it lasts.
 	isTroubled bool
-	// reason is what the group waits for. It may be empty.
-	reason   string
-	warnings []string
+	// reason is what the group waits for, apart from launches. It may be empty.
+	reason string
+	// launch says why missing instances do not come, and failure why the group will not be ready. Both may be nil.
+	launch, failure *pb.Readiness_Doubt
+	warnings        []string
 }
 
-// judge returns whether the group, which was just read, is ready. An error means that it will not be.
+// holds reports whether a doubt with one of the codes keeps the group from being ready.
+func (v verdict) holds(codes ...string) bool {
+	return slices.ContainsFunc(v.GetDoubts(), func(d *pb.Readiness_Doubt) bool {
+		return d.State != pb.Readiness_READY && slices.Contains(codes, d.Code)
+	})
+}
+
+var launchCodes = []string{"LAUNCH_WAITS", "LAUNCH_FAILED", "LAUNCH_BLOCKED", "LAUNCH_DELAYED", "STALLED"}
+
+// judge returns the verdict on the group, which was just read.
 func (c *readyCheck) judge(ctx context.Context, g *pb.Group) (verdict, error) {
-	isShort := !hasCapacity(g)
-	isUnchanged := !c.last.ready && c.last.isShort == isShort
+	outline := fmt.Sprint(hasCapacity(g), g.GetRefresh().GetState(), g.GetPreDeployStatus().GetWaitReason())
 	start := time.Now()
-	if isUnchanged && start.Before(c.next) {
+	if !c.last.ready && outline == c.outline && start.Before(c.next) {
 		return c.last, nil
 	}
-	doubts, now, err := c.app.readDoubts(ctx, g)
+	e, err := c.read(ctx, g)
 	c.next = time.Now().Add(min(explainPauseFactor*time.Since(start), maxExplainPause))
 	switch {
 	case ctx.Err() != nil, ExitCode(err) == ExitUnavailable: // the next read of the group deals with both
-		return verdict{isShort: isShort, reason: "waiting for the cluster to respond"}, nil //nolint:nilerr // see above
+		return verdict{reason: "waiting for the cluster to respond"}, nil //nolint:nilerr // see above
 	case err != nil:
 		return verdict{}, err
 	}
-	c.last, err = c.weigh(doubts, now)
-	c.last.isShort = c.last.isShort || isShort
-	c.last.ready = c.last.ready && !isShort
-	return c.last, err
-}
-
-// weigh applies doubtRules.
-func (c *readyCheck) weigh(doubts []*pb.Readiness_Doubt, now time.Time) (v verdict, err error) {
-	before := c.seen
-	c.seen = map[string]sighting{}
-	exits := slices.ContainsFunc(doubts, func(d *pb.Readiness_Doubt) bool { return d.Code == "EXIT_LOOP" })
-	var holding []string
-	for _, d := range doubts {
-		isYoung := d.Code == "STARTING" || d.Code == "UNPROVEN"
-		if exits && isYoung {
-			continue // a worker that exits after each round may always be starting
-		}
-		rule, isKnown := doubtRules[d.Code]
-		if !isKnown || c.demand < rule.holdsFrom {
-			if rule.warnsFrom != 0 && c.demand >= rule.warnsFrom {
-				v.warnings = append(v.warnings, d.Reason+rule.hint)
-			}
-			continue
-		}
-		first, wasSeen := before[d.Code]
-		if !wasSeen {
-			first = sighting{time: now, instance: d.Instance}
-		}
-		c.seen[d.Code] = first
-		hasLapsed := rule.lapsesAfter > 0 && now.Sub(first.time) > rule.lapsesAfter
-		if hasLapsed {
-			v.warnings = append(v.warnings, d.Reason+rule.hint)
-			continue
-		}
-		holding = append(holding, d.Code)
-		isOverdue := rule.timeout > 0 && now.Sub(first.time) > rule.timeout
-		mayBeMended := rule.isLoop && d.Instance == first.instance
-		if isOverdue && !mayBeMended {
-			return verdict{}, failureOf(d)
-		}
-		v.isTroubled = v.isTroubled || rule.timeout > 0
-		if d.Code == "SHORT" {
-			v.isShort = true
-		} else if v.reason == "" {
-			v.reason = d.Reason
-		}
+	v := c.sort(e)
+	if c.last.holds("STARTING") { // the relays get a port just after it has opened, so a start ends one check later
+		v.ready = false
+		v.Usable = false
 	}
-	// The relays get a port just after it has opened, so a start ends one check later.
-	_, wasStarting := before["STARTING"]
-	v.ready = len(holding) == 0 && !wasStarting
-	onlyLacksProof := slices.Equal(holding, []string{"UNPROVEN"}) && !wasStarting
-	v.isUsable = v.ready || onlyLacksProof
+	c.last = v
+	c.outline = outline
 	return v, nil
 }
 
-// excuse gives a loop its time again, and reports whether there is one.
-func (c *readyCheck) excuse() (loops bool) {
-	for code := range c.seen {
-		if doubtRules[code].isLoop {
-			delete(c.seen, code)
-			loops = true
-		}
+// read returns an explanation that has a verdict.
+func (c *readyCheck) read(ctx context.Context, g *pb.Group) (*pb.Explanation, error) {
+	request := &pb.ExplainGroupRequest{
+		Name: g.Name, Demand: c.goal.Demand, Size: c.goal.Size, Applied: c.goal.Applied, Rule: c.goal.Rule,
+		GraceStartTime: cmp.Or(c.troubled, future),
 	}
-	return loops
+	e, err := pb.NewDecisionServiceClient(c.app.conn).ExplainGroup(ctx, request)
+	if err != nil && status.Code(err) != codes.Unimplemented {
+		return nil, err
+	}
+	if e.GetReadiness().GetState() == pb.Readiness_STATE_UNSPECIFIED {
+		return c.older.judge(ctx, c.app, g, request, e)
+	}
+	return e, nil
 }
 
-func failureOf(d *pb.Readiness_Doubt) error {
-	lines := []string{d.Reason, d.Advice, d.Command}
+// sort files the doubts by what a wait prints of them.
+func (c *readyCheck) sort(e *pb.Explanation) verdict {
+	v := verdict{Readiness: e.Readiness, ready: e.Readiness.State == pb.Readiness_READY}
+	hasGrace := false
+	for _, d := range v.Doubts {
+		hasGrace = hasGrace || d.GraceTime != nil
+		switch {
+		case d.State == pb.Readiness_READY && d.Reason != "":
+			v.warnings = append(v.warnings, d.Reason)
+		case slices.Contains(launchCodes, d.Code):
+			v.launch = d
+			c.failed = cmp.Or(d.Instance, c.failed)
+		case d.Code != "SHORT":
+			v.reason = cmp.Or(v.reason, d.Reason)
+		}
+		v.isTroubled = v.isTroubled || d.GraceTime != nil && d.Code != "HOST_LATE"
+		awaitsAttempt := d == v.launch && d.Instance != "" && d.Instance == c.excused
+		if d.State == pb.Readiness_FAILED && !awaitsAttempt {
+			v.failure = cmp.Or(v.failure, d)
+		}
+	}
+	c.troubled = cmp.Or(c.troubled, e.Time)
+	if !hasGrace {
+		c.troubled = nil
+	}
+	return v
+}
+
+// excuse gives failing launches and loops their time again, and reports whether there are any.
+func (c *readyCheck) excuse() bool {
+	if !c.last.holds("LAUNCH_FAILED", "CRASH_LOOP") {
+		return false
+	}
+	c.excused = c.failed
+	c.troubled = nil
+	return true
+}
+
+func failureOf(d *pb.Readiness_Doubt) error { return errorOfLines(d.Reason, d.Advice, d.Command) }
+
+// stallOf returns the error of a group whose launches fail, or do not happen, for the reason.
+func stallOf(g *pb.Group, v verdict, reason string) error {
+	return errorOfLines(describeUnready(g, v), reason, v.launch.Advice, "to see more: "+resource.CommandOn(g.Name, "explain group"))
+}
+
+func errorOfLines(lines ...string) error {
 	return errors.New(strings.Join(slices.DeleteFunc(lines, func(line string) bool { return line == "" }), "\n  "))
-}
-
-// readDoubts returns what the server has against the group, and its time.
-func (a *App) readDoubts(ctx context.Context, g *pb.Group) ([]*pb.Readiness_Doubt, time.Time, error) {
-	e, err := pb.NewDecisionServiceClient(a.conn).ExplainGroup(ctx, &pb.ExplainGroupRequest{Name: g.Name})
-	switch {
-	case status.Code(err) == codes.Unimplemented:
-		return nil, time.Time{}, nil
-	case err != nil:
-		return nil, time.Time{}, err
-	}
-	doubts := e.Readiness.GetDoubts()
-	if e.Readiness == nil {
-		doubts, err = a.doubtsOfOlderServer(ctx, g, e)
-	}
-	for _, c := range g.Conditions {
-		if c.Type == "RELAY_FAILING" && c.Status == pb.Condition_TRUE {
-			doubts = append(doubts, relayDoubt(g, c))
-		}
-	}
-	return doubts, e.Time.AsTime(), err
-}
-
-// relayDoubt turns the condition RELAY_FAILING into a doubt. A host that is only late gets as long as the wait.
-func relayDoubt(g *pb.Group, c *pb.Condition) *pb.Readiness_Doubt {
-	doubt := &pb.Readiness_Doubt{Code: c.Type, Reason: c.Message, Command: resource.CommandOn(g.Name, "explain group")}
-	if c.Reason == "NAMES_LATE" {
-		doubt.Code = c.Reason
-	}
-	return doubt
 }

@@ -69,7 +69,7 @@ func (a *App) showTimeline(i *pb.Instance) error {
 // says what was done. With --wait it first waits for the activity that the change started.
 func (a *App) ShowChanged(ctx context.Context, k *resource.Kind, m proto.Message, what string) error {
 	if g, ok := m.(*pb.Group); ok && a.Flags.Wait && !a.Flags.DryRun {
-		settled, err := a.WaitForGroup(ctx, g)
+		settled, err := a.WaitForGroup(ctx, g, Goal{Size: g.GetDesiredCapacity()})
 		if err != nil {
 			return err
 		}
@@ -119,8 +119,8 @@ func (a *App) showActivity(ctx context.Context, activity *pb.Activity, confirm f
 		return err
 	}
 	if !a.Flags.FormatGiven {
-		for _, note := range activity.Notes {
-			wasShown := a.Flags.Wait && warningIn(note) != ""
+		for n, note := range activity.Notes {
+			wasShown := a.Flags.Wait && warningIn(activity, n) != ""
 			if !wasShown {
 				a.Note("note: %s", note)
 			}

@@ -95,24 +95,19 @@ func (a *App) followActivity(ctx context.Context, activity *pb.Activity, goal ac
 
 // showWarnings prints the notes that a user must see even if the activity has succeeded, such as that of an empty volume.
 func (a *App) showWarnings(activity *pb.Activity) {
-	for _, note := range activity.Notes {
-		if warning := warningIn(note); warning != "" {
+	for n := range activity.Notes {
+		if warning := warningIn(activity, n); warning != "" {
 			a.Note("%s", warning)
 		}
 	}
 }
 
-func isOfFailedJob(note string) bool { return strings.HasPrefix(note, "the job of hook ") }
-
-// warningIn returns the note of an activity as a warning, or "" if it is none.
-func warningIn(note string) string {
-	switch {
-	case strings.HasPrefix(note, "warning: "):
-		return note
-	case isOfFailedJob(note):
-		return "warning: " + note
+// warningIn returns the activity's nth note as a warning, or "" if it is none.
+func warningIn(activity *pb.Activity, n int) string {
+	if !kindOfNote(activity, n).IsWarning {
+		return ""
 	}
-	return ""
+	return "warning: " + strings.TrimPrefix(activity.Notes[n], "warning: ")
 }
 
 func (a *App) newProgress() *output.Progress {
@@ -130,7 +125,7 @@ func readActivity(ctx context.Context, conn grpc.ClientConnInterface, name strin
 // WaitForGroup waits for the activity that the group runs, if there is one, and then until the group serves. It returns the
 // group as it is then. The waves of a refresh are left to WaitForRefresh. If a scale-in cancels the activity, the wait passes
 // to the next one.
-func (a *App) WaitForGroup(ctx context.Context, asked *pb.Group) (*pb.Group, error) {
+func (a *App) WaitForGroup(ctx context.Context, asked *pb.Group, goal Goal) (*pb.Group, error) {
 	name := asked.Name
 	conn, err := a.Connect()
 	if err == nil {
@@ -148,8 +143,7 @@ func (a *App) WaitForGroup(ctx context.Context, asked *pb.Group) (*pb.Group, err
 		}
 		next := slices.IndexFunc(running, func(m proto.Message) bool {
 			activity := m.(*pb.Activity)
-			isFollowed := activity.Kind != pb.Activity_REFRESH && !mayLinger(activity, asked)
-			return isFollowed && !slices.Contains(cancelled, activity.Name) && !a.onlyAwaitsTasks(ctx, asked, activity)
+			return !slices.Contains(cancelled, activity.Name) && a.isFollowed(ctx, asked, activity)
 		})
 		if next < 0 {
 			break
@@ -171,7 +165,7 @@ func (a *App) WaitForGroup(ctx context.Context, asked *pb.Group) (*pb.Group, err
 	if err != nil {
 		return nil, cmp.Or(failure, err) // a deletion has cancelled the activity
 	}
-	served, err := a.WaitUntilServing(ctx, g.(*pb.Group))
+	served, err := a.WaitUntilServing(ctx, g.(*pb.Group), goal)
 	if err != nil {
 		return nil, err
 	}

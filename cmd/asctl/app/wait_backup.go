@@ -99,7 +99,7 @@ type backupHold struct {
 }
 
 func (a *App) watchBackupHold(group string) *backupHold {
-	ready := readyCheck{app: a, demand: demandVolumes}
+	ready := readyCheck{app: a, goal: Goal{Demand: pb.Readiness_VOLUMES, Applied: true}}
 	return &backupHold{ready: ready, group: group, next: time.Now().Add(backupHoldInterval)}
 }
 
@@ -108,11 +108,10 @@ func (h *backupHold) check(ctx context.Context, mayBeHeld bool) error {
 	if !mayBeHeld || time.Now().Before(h.next) {
 		return nil
 	}
-	request := &pb.ExplainGroupRequest{Name: h.group}
-	e, _ := pb.NewDecisionServiceClient(h.ready.app.conn).ExplainGroup(ctx, request) // waiting works without it
+	v, _ := h.ready.judge(ctx, &pb.Group{Name: h.group}) // waiting works without it
 	h.next = time.Now().Add(backupHoldInterval)
-	if _, err := h.ready.weigh(e.GetReadiness().GetDoubts(), e.GetTime().AsTime()); err != nil {
-		return fmt.Errorf("group %s: %w", resource.ShortName(h.group), err)
+	if v.failure != nil {
+		return fmt.Errorf("group %s: %w", resource.ShortName(h.group), failureOf(v.failure))
 	}
 	return nil
 }

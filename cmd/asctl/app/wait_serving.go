@@ -5,32 +5,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/protobuf/proto"
 
+	"github.com/asctl/as/cmd/asctl/client"
 	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// A group that lacks instances and runs no activity has failed after these times. Its conditions may be older than the
-// change that is waited for, until the leader checks it again: immediately, or within 5 s if it waits for free space.
-const (
-	blockedTimeout = time.Second
-	idleTimeout    = 6 * time.Second
-)
-
-// launchBlockers are the conditions that say why a group lacks instances.
-var launchBlockers = []string{
-	"BELOW_DESIRED", "NO_CAPACITY", "NO_CONFIGURATION", "DEPENDENCY_MISSING", "PROVIDER_UNREACHABLE", "HEALTH_STORM", "RESTORED",
-}
-
-// WaitUntilServing waits until the group, which was just read, is ready, and returns it. It fails at the first activity
-// that fails, or if nothing is launched. A paused group is not waited for.
-func (a *App) WaitUntilServing(ctx context.Context, g *pb.Group) (*pb.Group, error) {
+// WaitUntilServing waits until the group, which was just read, is ready, and returns it. It also fails at the first launch
+// that it sees fail.
+func (a *App) WaitUntilServing(ctx context.Context, g *pb.Group, goal Goal) (*pb.Group, error) {
 	conn, err := a.Connect()
 	if err == nil {
 		g, err = a.awaitPreDeploy(ctx, g)
@@ -38,10 +25,11 @@ func (a *App) WaitUntilServing(ctx context.Context, g *pb.Group) (*pb.Group, err
 	if err != nil {
 		return nil, err
 	}
-	w := servingWait{app: a, timeout: cmp.Or(a.Flags.Timeout, waitPatience), start: time.Now(), busy: time.Now()}
-	check := readyCheck{app: a, demand: demandOf(g)}
+	w := servingWait{app: a, timeout: cmp.Or(a.Flags.Timeout, waitPatience), start: time.Now()}
+	goal.Demand = cmp.Or(goal.Demand, demandOf(g))
+	check := readyCheck{app: a, goal: goal}
 	desired := g.GetDesiredCapacity()
-	for g.Counts != nil && g.State == pb.Group_ACTIVE { // ends with the timeout
+	for g.Counts != nil { // ends with the timeout
 		v, err := check.judge(ctx, g)
 		if err != nil {
 			return nil, fmt.Errorf("group %s: %w", resource.ShortName(g.Name), err)
@@ -69,62 +57,68 @@ func (a *App) WaitUntilServing(ctx context.Context, g *pb.Group) (*pb.Group, err
 	return g, gaveUp(ctx, conn, g, desired)
 }
 
+// WaitForRule waits until the source of the group's rule has a number. --timeout replaces the grace time.
+func (a *App) WaitForRule(ctx context.Context, group, id string) error {
+	check := readyCheck{app: a, goal: Goal{Demand: pb.Readiness_VOLUMES, Applied: true, Rule: id}}
+	start := a.Now()
+	for { // ends with the timeout
+		v, err := check.judge(ctx, &pb.Group{Name: group})
+		switch {
+		case err != nil, v.ready:
+			return err
+		case v.failure != nil && a.Flags.Timeout == 0, a.Now().Sub(start) > cmp.Or(a.Flags.Timeout, outageTimeout):
+			return errors.New(v.reason)
+		}
+		if client.Sleep(ctx, 2*PollInterval) != nil {
+			return Exit{ExitInterrupted, errors.New("detached; see asctl doctor")}
+		}
+	}
+}
+
 // demandOf asks for a completed start if others connect to the group, or if no bake time has watched its old version or
 // its restored data. Single-use instances may always be starting.
-func demandOf(g *pb.Group) demand {
+func demandOf(g *pb.Group) pb.Readiness_Demand {
 	mayBeUnwatched := g.Refresh.GetState() == pb.Refresh_ROLLED_BACK || followsVolumes(g)
 	needsStart := len(g.ServiceNames) > 0 || mayBeUnwatched
 	if needsStart && !g.GetSingleUse() {
-		return demandNames
+		return pb.Readiness_NAMES
 	}
-	return demandCapacity
+	return pb.Readiness_CAPACITY
 }
 
 // servingWait is the state of WaitUntilServing.
 type servingWait struct {
 	app     *App
 	timeout time.Duration
-	// busy is when the group last launched, or had a reason to wait.
-	start, busy time.Time
+	start   time.Time
 	// told identifies the reason that was printed last.
 	told string
 }
 
 // follow waits for a launch of a group that is not ready, if it has one. An error ends the wait.
 func (w *servingWait) follow(ctx context.Context, g *pb.Group, v verdict) error {
-	wait := slices.IndexFunc(g.Conditions, isWait)
-	if wait >= 0 {
-		w.tell(g, g.Conditions[wait].Reason, g.Conditions[wait].Message)
-	} else if v.reason != "" {
-		w.tell(g, v.reason, v.reason)
-	}
-	query := resource.Query{Parent: g.Name, Filter: "status = IN_PROGRESS"}
-	_, running, err := resource.Activities.List(ctx, w.app.conn, query, activitiesFollowed)
-	if err != nil {
-		return err
-	}
-	running = slices.DeleteFunc(running, func(m proto.Message) bool {
-		activity := m.(*pb.Activity)
-		return !mayLaunch(activity, g) || w.app.onlyAwaitsTasks(ctx, g, activity)
-	})
-	launches := len(running) > 0 && !slices.ContainsFunc(g.Conditions, isLoop)
-	isStalled := v.isShort && !launches && wait < 0
-	reasons, limit := blockedBy(g)
 	isLate := time.Since(w.start) > w.timeout
+	blockers := v.launch.GetAdvice() // of failed launches
+	if v.holds("LAUNCH_BLOCKED", "LAUNCH_DELAYED", "STALLED") {
+		blockers = v.launch.Reason
+	}
 	switch {
-	case isStalled && time.Since(w.busy) > limit, isStalled && isLate && len(reasons) > 0:
-		return errors.New(strings.Join(append([]string{describeUnready(g, v)}, reasons...), "\n  "))
+	case v.failure != nil && v.failure != v.launch:
+		return fmt.Errorf("group %s: %w", resource.ShortName(g.Name), failureOf(v.failure))
+	case v.failure != nil, isLate && blockers != "":
+		return stallOf(g, v, v.launch.Reason)
 	case isLate:
 		follow := resource.CommandOn(g.Name, "group get", "--wait")
 		return Exit{ExitTimedOut, fmt.Errorf("%s after %s; it goes on: %s", describeUnready(g, v), w.timeout, follow)}
-	case isStalled:
+	case v.holds("LAUNCH_WAITS"):
+		w.tell(g, v.launch.Code, v.launch.Reason)
+	case v.reason != "":
+		w.tell(g, v.reason, v.reason)
+	}
+	if !v.holds("SHORT") || v.isTroubled { // the next checks decide, and an activity may wait as long as the trouble lasts
 		return nil
 	}
-	w.busy = time.Now()
-	if !v.isShort || v.isTroubled { // the next checks decide, and an activity may wait as long as the trouble lasts
-		return nil
-	}
-	return w.app.followLaunches(ctx, g, running)
+	return w.app.followLaunches(ctx, g)
 }
 
 func (w *servingWait) tell(g *pb.Group, key, text string) {
@@ -136,7 +130,7 @@ func (w *servingWait) tell(g *pb.Group, key, text string) {
 
 func describeUnready(g *pb.Group, v verdict) string {
 	switch {
-	case v.reason == "" && !v.isShort:
+	case v.reason == "" && !v.holds("SHORT"):
 		return fmt.Sprintf("group %s is still starting", resource.ShortName(g.Name))
 	case v.reason == "":
 		return shortage(g)
@@ -148,9 +142,11 @@ func describeUnready(g *pb.Group, v verdict) string {
 
 // followLaunches waits for the first running activity that is not a wave of a refresh. Its failure counts unless it was
 // cancelled or launched a version that the group has left behind.
-func (a *App) followLaunches(ctx context.Context, g *pb.Group, running []proto.Message) error {
+func (a *App) followLaunches(ctx context.Context, g *pb.Group) error {
+	query := resource.Query{Parent: g.Name, Filter: "status = IN_PROGRESS"}
+	_, running, err := resource.Activities.List(ctx, a.conn, query, activitiesFollowed)
 	for _, m := range running {
-		if activity := m.(*pb.Activity); activity.Kind != pb.Activity_REFRESH && !mayLinger(activity, g) {
+		if activity := m.(*pb.Activity); activity.Kind != pb.Activity_WARM_POOL && a.isFollowed(ctx, g, activity) {
 			ended, err := a.followActivity(ctx, activity, untilFinishing)
 			if ended.GetStatus() == pb.Activity_CANCELLED || isOutdated(ended, g) {
 				return nil
@@ -158,19 +154,17 @@ func (a *App) followLaunches(ctx context.Context, g *pb.Group, running []proto.M
 			return err
 		}
 	}
-	return nil
+	return err
+}
+
+// isFollowed reports whether a wait for the group shows the running activity until it ends.
+func (a *App) isFollowed(ctx context.Context, g *pb.Group, activity *pb.Activity) bool {
+	return activity.Kind != pb.Activity_REFRESH && !mayLinger(activity, g) && !a.onlyAwaitsTasks(ctx, g, activity)
 }
 
 // mayLinger reports whether the activity may be a failover, which ends only when the lost host returns.
 func mayLinger(activity *pb.Activity, g *pb.Group) bool {
 	return g.GetFailover() && activity.Kind == pb.Activity_REPLACE
-}
-
-// mayLaunch reports whether the activity may still add to the group's capacity.
-func mayLaunch(activity *pb.Activity, g *pb.Group) bool {
-	hasNewInstance := g.Counts.GetInitial()+g.Counts.GetPending()+g.Counts.GetWaiting() > 0
-	lingers := mayLinger(activity, g) && !hasNewInstance
-	return activity.Status == pb.Activity_IN_PROGRESS && activity.Kind != pb.Activity_WARM_POOL && !lingers
 }
 
 // isOutdated reports whether the activity launches another version than the group does.
@@ -197,28 +191,6 @@ func healthy(c *pb.Group_Counts) int32 {
 func shortage(g *pb.Group) string {
 	return fmt.Sprintf("group %s has %d healthy instances in service, and its desired capacity is %d",
 		resource.ShortName(g.Name), healthy(g.Counts), g.GetDesiredCapacity())
-}
-
-// isLoop reports whether the condition says that instances fail soon after they enter service.
-func isLoop(c *pb.Condition) bool { return c.Reason == "CRASH_LOOP" || c.Reason == "UNHEALTHY_LOOP" }
-
-// isWait reports whether the condition says that launches wait for a predecessor, a job or a host.
-func isWait(c *pb.Condition) bool {
-	return c.Reason == "EXCLUSIVE" || c.Reason == "PRE_DEPLOY" || c.Reason == "HOST_ON_ITS_WAY"
-}
-
-// blockedBy returns why the group launches nothing, and how long that may last before it is a failure.
-func blockedBy(g *pb.Group) (reasons []string, limit time.Duration) {
-	limit = idleTimeout
-	for _, c := range g.Conditions {
-		if c.Status == pb.Condition_TRUE && slices.Contains(launchBlockers, c.Type) {
-			reasons = append(reasons, c.Type+": "+c.Message)
-			if c.Type != "NO_CAPACITY" && c.Reason != "QUOTA_REACHED" {
-				limit = blockedTimeout
-			}
-		}
-	}
-	return reasons, limit
 }
 
 // gaveUp returns an error if a group whose desired capacity follows its launches has lowered it from the one asked for.
@@ -252,7 +224,7 @@ func (a *App) waitForCapacity(ctx context.Context, activity *pb.Activity) error 
 		return launchedNothing(activity)
 	}
 	if err == nil {
-		g, err = a.WaitUntilServing(ctx, g)
+		g, err = a.WaitUntilServing(ctx, g, Goal{Size: activity.GetToCapacity()})
 	}
 	if err == nil {
 		err = a.WaitForGroups(ctx, activity.OtherGroups)
@@ -268,7 +240,7 @@ func (a *App) WaitForGroups(ctx context.Context, names []string) error {
 	for _, name := range names {
 		g, err := pb.NewGroupServiceClient(a.conn).GetGroup(ctx, &pb.GetGroupRequest{Name: name})
 		if err == nil {
-			_, err = a.WaitUntilServing(ctx, g)
+			_, err = a.WaitUntilServing(ctx, g, Goal{})
 		}
 		if err != nil {
 			return fmt.Errorf("group %s is not ready: %w", resource.ShortName(name), err)

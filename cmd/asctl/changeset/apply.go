@@ -74,11 +74,15 @@ func Apply(ctx context.Context, c *app.App, documents []*manifest.Document, prun
 			return err
 		}
 	}
+	refreshes.steps = a.Steps
 	refreshes.CheckImages(ctx, a.Steps)
 	if err := refreshes.Finish(ctx); err != nil || !c.Flags.Wait || c.Flags.DryRun {
 		return err
 	}
-	return refreshes.AwaitGroups(ctx, a.Changed)
+	if err := refreshes.AwaitGroups(ctx, a.Changed); err != nil {
+		return err
+	}
+	return a.awaitRules(ctx)
 }
 
 // Applier applies documents one after another.

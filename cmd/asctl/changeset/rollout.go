@@ -26,6 +26,8 @@ type Rollout struct {
 	namespaces []string
 	// before has the id of each group's newest refresh, by the group's uid.
 	before map[string]int32
+	// steps are those of an apply, or nil.
+	steps []*Step
 }
 
 // NewRollout is called before the resources are changed. Those that are neither groups nor configurations are ignored.
@@ -98,6 +100,9 @@ func (r *Rollout) Finish(ctx context.Context) error {
 		switch {
 		case !r.Flags.Wait:
 			r.report(g)
+		case r.steps != nil && g.State == pb.Group_PAUSED && resource.RefreshRuns(g.Refresh):
+			_, err := r.WaitUntilServing(ctx, g, app.Goal{Demand: pb.Readiness_VERSION, Applied: true})
+			failures = append(failures, err)
 		case r.Started(g) || resource.RefreshRuns(g.Refresh):
 			ended, err := r.WaitForRefresh(ctx, g, pb.Refresh_SUCCESSFUL)
 			if err == nil {
@@ -123,9 +128,9 @@ func (r *Rollout) AwaitGroups(ctx context.Context, updated map[string]*pb.Group)
 	var failures []error
 	for _, g := range groups {
 		if response := updated[g.Name]; response != nil {
-			g, err = r.WaitForGroup(ctx, response)
+			g, err = r.WaitForGroup(ctx, response, r.goalOf(g))
 		} else if r.changed[g.Name] || g.Configuration.GetVersion().GetNumberValue() == 0 { // else it is pinned
-			g, err = r.WaitUntilServing(ctx, g)
+			g, err = r.WaitUntilServing(ctx, g, r.goalOf(g))
 		} else {
 			continue
 		}

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/changeset"
 	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/cmd/asctl/resource"
@@ -46,7 +47,7 @@ func getVerb(k *resource.Kind) verb {
 				if err != nil {
 					return err
 				}
-				if items[i], err = c.WaitForGroup(ctx, g); err != nil {
+				if items[i], err = c.WaitForGroup(ctx, g, app.Goal{}); err != nil {
 					return err
 				}
 			}

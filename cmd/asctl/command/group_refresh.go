@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -58,7 +59,7 @@ func showRefresh(done string, goal pb.Refresh_State) func(context.Context, *call
 			if g, err = c.WaitForRefresh(ctx, g, goal); err != nil {
 				return err
 			}
-			if _, err := c.WaitUntilServing(ctx, g); err != nil {
+			if _, err := c.WaitUntilServing(ctx, g, app.Goal{}); err != nil {
 				return err
 			}
 		}

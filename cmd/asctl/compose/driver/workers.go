@@ -1,13 +1,11 @@
 package driver
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -42,9 +40,6 @@ func (p *project) deleteSources(ctx context.Context, ids []string, word string) 
 	return nil
 }
 
-// sourcePatience is how long a queue that has just started may take to answer.
-const sourcePatience = 30 * time.Second
-
 // checkSources polls for each rule that reads a source of the namespace. A group of size 0 is ready without a number, and
 // would stay empty.
 func (q *sequence) checkSources(ctx context.Context) (failures error) {
@@ -53,9 +48,8 @@ func (q *sequence) checkSources(ctx context.Context) (failures error) {
 			if !q.verifies(t) || !q.readsOwnSource(rule.Spec) {
 				continue
 			}
-			if err := q.awaitNumber(ctx, rule.Spec); err != nil {
-				failures = errors.Join(failures, fmt.Errorf("service %s is applied, but rule %s starts no instance until source %s "+
-					"has a number: %w", t.Name, rule.ID, resource.SourceReadBy(rule.Spec), err))
+			if err := q.WaitForRule(ctx, q.groupName(t.ID), rule.ID); err != nil {
+				failures = errors.Join(failures, fmt.Errorf("service %s is applied, but %w", t.Name, err))
 			}
 		}
 	}
@@ -69,23 +63,6 @@ func (q *sequence) readsOwnSource(rule proto.Message) bool {
 		return slices.ContainsFunc(t.Sources, func(s translate.Source) bool { return s.ID == id })
 	}
 	return q.cluster.Sources[id] != nil || slices.ContainsFunc(q.turns, declares)
-}
-
-func (p *project) awaitNumber(ctx context.Context, rule *pb.Rule) error {
-	deadline := p.Now().Add(cmp.Or(p.Flags.Timeout, sourcePatience))
-	metric := cmp.Or(rule.GetLoad().GetMetric(), rule.GetTargetTracking().GetMetric())
-	for {
-		poll, err := p.poll(ctx, resource.SourceReadBy(rule), metric.GetQuery())
-		if err != nil || poll.Failure == "" {
-			return err
-		}
-		if p.Now().After(deadline) {
-			return errors.New(poll.Failure)
-		}
-		if client.Sleep(ctx, 2*app.PollInterval) != nil {
-			return app.Exit{Code: app.ExitInterrupted, Err: errors.New("detached; see asctl doctor")}
-		}
-	}
 }
 
 func (p *project) poll(ctx context.Context, source, query string) (*pb.TestMetricSourceResponse, error) {
