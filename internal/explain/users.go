@@ -18,7 +18,7 @@ func UsersOf(r fsm.Reader, g *autoscaling.Group) (users []*autoscaling.Group) {
 	for other := range r.Groups(g.Namespace) {
 		var uses bool
 		switch {
-		case other.Max == 0, lifecycle.IsTask(other), haveOneImage(version, lifecycle.ConfigurationOf(r, other)):
+		case other.Max == 0, other.IsTask(), haveOneImage(version, lifecycle.ConfigurationOf(r, other)):
 		case takesTasks(other):
 			uses = other.DependsOn(g.ID) || hasData // many files lack depends_on
 		default:

@@ -88,7 +88,7 @@ func (s succession) choose(g *autoscaling.Group) (name string, isInDoubt bool) {
 	for _, other := range fellowWriters(s.r, g, s.home) {
 		taken := s.claim(other)
 		free = slices.DeleteFunc(free, func(name string) bool { return name == taken })
-		needsName := taken == "" && configuredHostname(s.r, other) == "" && !IsTask(other)
+		needsName := taken == "" && configuredHostname(s.r, other) == "" && !other.IsTask()
 		hasRival = hasRival || needsName
 	}
 	if len(free) == 0 || hasRival {
@@ -108,9 +108,6 @@ func (s succession) defersToOuter(g *autoscaling.Group) bool {
 	outer := s.r.VolumeHome(s.home.Provider, s.home.Below)
 	return outer != nil && len(outer.Hostnames.Names()) > 1 && mayWrite(s.r, g, outer.Name)
 }
-
-// IsTask reports whether the group runs only during deploys.
-func IsTask(g *autoscaling.Group) bool { return g.IsTask() }
 
 // follows reports whether the group has come in the place of the one that had the first free name, and of no other.
 func (s succession) follows(g *autoscaling.Group, free []string) bool {

@@ -8,7 +8,7 @@ import (
 // HasRunTask reports whether the group is a task that has run with the version's content, and so does not run again for
 // another image under its tag.
 func HasRunTask(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) bool {
-	return IsTask(g) && !g.NeedsPreDeploy(v.Digest)
+	return g.IsTask() && !g.NeedsPreDeploy(v.Digest)
 }
 
 // RecordPreDeployImage notes the image of a machine that has just been created, if that is for its group's preDeploy job.

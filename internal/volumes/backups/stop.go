@@ -126,7 +126,7 @@ func (run Run) Resume(tx *fsm.Tx, cold []Volume) error {
 // with the one around it.
 func (v Volume) taskSince(r fsm.Reader, since autoscaling.Time) *autoscaling.Instance {
 	for g := range r.Groups(v.Group.Namespace) {
-		if !lifecycle.IsTask(g) {
+		if !g.IsTask() {
 			continue
 		}
 		for _, j := range slices.AppendSeq(slices.Collect(r.Jobs(g.UID)), r.FinalJobs(g.UID)) {

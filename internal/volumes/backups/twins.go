@@ -51,7 +51,7 @@ func (m mountReader) twinsIn(outer Volume) (ids []string) {
 // mayBeRenamed reports whether the group may be any twin's under another name. It gets none, or it would save and restore
 // that one as its own.
 func mayBeRenamed(r fsm.Reader, g *autoscaling.Group) bool {
-	return g.Exclusive && !lifecycle.IsTask(g) && lifecycle.LastServed(r, g) == nil
+	return g.Exclusive && !g.IsTask() && lifecycle.LastServed(r, g) == nil
 }
 
 // hasSavedTwin reports whether the volume's group has saved a twin at its path.

@@ -91,7 +91,7 @@ func chooseSaver(mounts []Volume) Volume {
 	var described []volumes.Mount
 	for _, v := range mounts {
 		described = append(described, volumes.Mount{
-			Group: v.Group.ID, Path: v.Path, Writes: v.writes && !lifecycle.IsTask(v.Group),
+			Group: v.Group.ID, Path: v.Path, Writes: v.writes && !v.Group.IsTask(),
 			Exclusive: v.Group.Exclusive, Policy: v.Group.Backup, WrittenPaths: v.writtenPaths,
 		})
 	}
