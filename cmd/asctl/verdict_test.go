@@ -10,7 +10,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"google.golang.org/protobuf/encoding/protojson"
@@ -18,6 +17,7 @@ import (
 	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/command"
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/rpc/rpctest"
@@ -169,7 +169,7 @@ type verdictWorld struct {
 func (s situation) run(t *testing.T, way string, test func(*verdictWorld)) {
 	t.Run(s.name+"/"+way, func(t *testing.T) {
 		t.Parallel()
-		synctest.Test(t, func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) {
 			w := &verdictWorld{composeWorld: startComposeWorld(t, rpctest.StartInBubble, fsm.StateLevel, false), t: t}
 			w.variables = map[string]string{"AS_NAMESPACE": "default"}
 			if err := w.useToken(func(name, value string) { w.variables[name] = value }, "admin", "*"); err != nil {
