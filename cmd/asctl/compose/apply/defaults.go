@@ -31,11 +31,7 @@ func (p *planner) addDefaults(t *Turn, d data.Decision, public []string) {
 	if p.HasLevel6 && staysExclusive {
 		t.AllowUsualShrinking()
 	}
-	for _, h := range t.Hooks {
-		if translate.IsKeyHook(h.ID) && resource.HasLaunchJob(h.Spec) {
-			h.Spec.OptionalInRepair = p.HasLevel7 && staysExclusive
-		}
-	}
+	setOptionalInRepair(t, p.HasLevel7 && staysExclusive)
 	g := t.Group
 	sets := func(paths ...string) bool { return len(common(paths, t.GroupPaths)) > 0 }
 	if t.Once {
@@ -73,5 +69,14 @@ func (p *planner) addDefaults(t *Turn, d data.Decision, public []string) {
 		g.Rollout.Watch = t.had.GetRollout().GetWatch()
 	default:
 		g.Rollout.Watch = public
+	}
+}
+
+// setOptionalInRepair decides whether a failure of the service's post_start lets a repair go on.
+func setOptionalInRepair(t *Turn, isOptional bool) {
+	for _, h := range t.Hooks {
+		if translate.IsKeyHook(h.ID) && resource.HasLaunchJob(h.Spec) {
+			h.Spec.OptionalInRepair = isOptional
+		}
 	}
 }
