@@ -80,7 +80,7 @@ func RefusalError(a *autoscaling.Activity) *autoscaling.Error {
 	err.Resource = autoscaling.GroupResource(a.Namespace, a.GroupID)
 	err.Violations = a.Violations
 	err.Metadata = map[string]string{"activity": autoscaling.ActivityResource(a.Namespace, a.GroupID, a.ID)}
-	if values, found := a.Message.Find(note.JobGroupInUse()); found {
+	if values, found := a.Message.Find(note.JobGroupInUse("", "", "")); found {
 		err.Metadata["hook"] = values[1].String()
 	}
 	if a.RetryTime > a.LastTime {
