@@ -3,6 +3,7 @@ package explain
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -80,6 +81,9 @@ func (t *explainer) isLaunching() bool {
 // launchFailure describes the launches that have failed in a row, or returns nil.
 func (t *explainer) launchFailure() *Doubt {
 	left := t.group.LaunchFailures
+	if len(t.quickExitDoubts()) > 0 { // the group does not count these
+		left = math.MaxInt32
+	}
 	if left == 0 {
 		return nil
 	}
