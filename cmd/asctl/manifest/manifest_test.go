@@ -22,6 +22,7 @@ var kinds = []Kind{
 	{Name: "LifecycleHook", Empty: &pb.LifecycleHook{}, InGroup: true},
 	{Name: "Notification", Empty: &pb.Notification{}, InGroup: true},
 	{Name: "NotificationTarget", Empty: &pb.NotificationTarget{}, OneOf: "kind"},
+	{Name: "MetricSource", Empty: &pb.MetricSource{}, OneOf: "kind"},
 }
 
 func parseOne(t *testing.T, text string) *Document {
