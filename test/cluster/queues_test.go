@@ -108,10 +108,9 @@ func startQueue(t *testing.T, library string) *taskQueue {
 	return q
 }
 
-// followReadme applies the README's manifest of workers, with processes in place of containers.
+// followReadme applies the manifest of workers that the README links to, with processes in place of containers.
 func (q *taskQueue) followReadme() {
-	_, manifest, _ := strings.Cut(page(q.T, "README.md"), "```yaml\n")
-	manifest, _, _ = strings.Cut(manifest, "```")
+	manifest := page(q.T, "examples/redis-workers.yaml")
 	env := fmt.Sprintf(`env: {PATH: /usr/bin, PYTHONDONTWRITEBYTECODE: "1", PYTHONPATH: %q}`, q.modules)
 	asProcesses := strings.NewReplacer("containers", "local", "image: registry.example.com/shop:1", env, "args:", "command:")
 	q.expectDone("secret", "set", "redis-url", "--from-file", q.file("url", q.url))
