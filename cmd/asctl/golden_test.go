@@ -9,6 +9,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -71,6 +72,10 @@ func runApp(ctx context.Context, t *testing.T, f *fake, stdin string, env map[st
 			}
 			return listener.DialContext(ctx)
 		},
+	}
+	if slices.Contains(args, "--timeout") { // it needs a clock that runs
+		start := time.Now()
+		a.Now = func() time.Time { return now.Add(time.Since(start)) }
 	}
 	r.code = command.Run(ctx, a, args)
 	return r

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/cmd/asctl/resource"
@@ -15,17 +14,9 @@ import (
 // Readiness follows a group until others can use it and, with --wait, it runs only the version that it names. No check
 // blocks, so that one loop can follow several groups.
 type Readiness struct {
-	app   *App
-	group string
-	ready readyCheck
-	// wasReady is the result of the last check.
-	wasReady bool
+	*readyCheck
 	// job is the last preDeploy job that was seen unfinished.
 	job string
-	// start is when the wait began, and read when the cluster last responded.
-	start, read time.Time
-	// deployed is when a refresh or a preDeploy job was last seen. They have time limits of their own.
-	deployed   time.Time
 	hasStalled bool
 	// old has the activities that had ended at the first check. It is nil before that.
 	old map[string]bool
@@ -57,19 +48,18 @@ type Progress struct {
 
 // FollowReadiness begins to follow the group with the full name.
 func (a *App) FollowReadiness(group string) *Readiness {
-	now := a.Now()
-	ready := readyCheck{app: a, goal: Goal{Demand: pb.Readiness_NAMES, Applied: true}}
+	goal := Goal{Demand: pb.Readiness_NAMES, Applied: true}
 	if a.Flags.Wait {
-		ready.goal.Demand = pb.Readiness_VERSION
+		goal.Demand = pb.Readiness_VERSION
 	}
-	return &Readiness{app: a, group: group, ready: ready, start: now, read: now, deployed: now, warned: map[string]bool{}}
+	return &Readiness{readyCheck: a.checkOf(group, goal), warned: map[string]bool{}}
 }
 
 // FollowWarnings returns a function that prints the warnings of the group's activities that had not ended before this call.
 // It is for a wait that reads only the group, which works without them.
 func (a *App) FollowWarnings(ctx context.Context, group string) (show func()) {
 	r := a.FollowReadiness(group)
-	show = func() { _, _ = r.activities(ctx) }
+	show = func() { r.activities(ctx) }
 	show()
 	return show
 }
@@ -80,7 +70,9 @@ func (r *Readiness) HasStalled() bool { return r.hasStalled }
 // Excuse disregards the failed launches until now, since something that they may need was not there yet. The group
 // gets its time again, and at least one more attempt.
 func (r *Readiness) Excuse() {
-	if r.ready.excuse() {
+	if r.last.holds("LAUNCH_FAILED", "CRASH_LOOP") {
+		r.excused = r.failed
+		r.troubled = nil
 		r.deployed = r.app.Now()
 	}
 }
@@ -89,72 +81,40 @@ func (r *Readiness) Excuse() {
 func (r *Readiness) Restart() {
 	r.Excuse()
 	r.start = r.app.Now()
-	r.read = r.start
 	r.deployed = r.start
-	r.ready.troubled = nil
+	r.troubled = nil
 }
 
 // Check reads the group. An error means that the group will not be ready, or has not been in time. A group that was
 // ready may be checked again, which starts another wait.
 func (r *Readiness) Check(ctx context.Context) (Progress, error) {
-	isFirst := r.old == nil
-	p, err := r.check(ctx)
-	if isFirst { // the caller may start other services next, and could not excuse this one meanwhile
-		r.ready.troubled = nil
+	v, err := r.poll(ctx)
+	if err != nil || v.group == nil {
+		return Progress{Reason: v.reason}, err
 	}
-	now := r.app.Now()
-	if r.wasReady {
-		r.read = now
-		r.deployed = now
+	if r.old == nil { // after the first check, the caller may start other services, and could not excuse this one meanwhile
+		r.troubled = nil
 	}
-	r.wasReady = p.Ready
-	switch {
-	case ExitCode(err) == ExitUnavailable && now.Sub(r.read) < outageTimeout:
-		return Progress{Reason: "waiting for the cluster to respond"}, nil
-	case err != nil, p.Ready:
-		return p, err
+	if resource.RefreshRuns(v.group.Refresh) {
+		r.refresh = v.group.Refresh
 	}
-	r.read = now
-	since := r.deployed
-	if r.app.Flags.Timeout > 0 {
-		since = r.start
+	activities := r.activities(ctx)
+	r.hasStalled = r.hasStalled || v.isTroubled
+	if v.failure != nil {
+		return Progress{}, r.describeFailure(ctx, v, activities)
 	}
-	if timeout := cmp.Or(r.app.Flags.Timeout, waitPatience); now.Sub(since) > timeout {
+	p := r.describe(ctx, v)
+	if v.isLate && !v.ready {
 		why := cmp.Or(p.Reason, "see "+resource.CommandOn(r.group, "explain group"))
-		return p, Exit{ExitTimedOut, fmt.Errorf("not ready after %s: %s", timeout, why)}
+		return p, Exit{ExitTimedOut, fmt.Errorf("not ready after %s: %s", r.timeout(), why)}
 	}
 	return p, nil
 }
 
-func (r *Readiness) check(ctx context.Context) (Progress, error) {
-	conn, err := r.app.Connect()
-	if err != nil {
-		return Progress{}, err
-	}
-	g, err := pb.NewGroupServiceClient(conn).GetGroup(ctx, &pb.GetGroupRequest{Name: r.group})
-	if err != nil {
-		return Progress{}, err
-	}
-	if resource.RefreshRuns(g.Refresh) {
-		r.refresh = g.Refresh
-	}
-	activities, err := r.activities(ctx)
-	if err != nil {
-		return Progress{}, err
-	}
-	v, err := r.ready.judge(ctx, g)
-	if err == nil && (v.ready || v.failure != nil) { // its deploy may have ended since it was read
-		g, err = pb.NewGroupServiceClient(conn).GetGroup(ctx, &pb.GetGroupRequest{Name: r.group})
-	}
-	if err != nil {
-		return Progress{}, err
-	}
-	r.hasStalled = r.hasStalled || v.isTroubled
-	if v.failure != nil {
-		return Progress{}, r.describeFailure(ctx, g, v, activities)
-	}
+func (r *Readiness) describe(ctx context.Context, v verdict) Progress {
+	g := v.group
 	if v.holds("DEPLOYING", "PRE_DEPLOY") {
-		return r.describeDeploy(ctx, g, v), nil
+		return r.describeDeploy(ctx, g, v)
 	}
 	for _, warning := range v.warnings {
 		r.warn("warning: service " + output.Last(g.Name) + ": " + warning)
@@ -163,11 +123,12 @@ func (r *Readiness) check(ctx context.Context) (Progress, error) {
 	if v.holds("SHORT") && !v.holds("LAUNCH_WAITS") {
 		reason = cmp.Or(r.launchDelay(ctx, g), reason)
 	}
-	return Progress{Ready: v.ready, Version: g.LaunchConfiguration, Usable: v.GetUsable(), Reason: reason}, nil
+	return Progress{Ready: v.ready, Version: g.LaunchConfiguration, Usable: v.GetUsable(), Reason: reason}
 }
 
 // describeFailure adds what asctl has read to the server's reason.
-func (r *Readiness) describeFailure(ctx context.Context, g *pb.Group, v verdict, activities []*pb.Activity) error {
+func (r *Readiness) describeFailure(ctx context.Context, v verdict, activities []*pb.Activity) error {
+	g := v.group
 	failed := slices.IndexFunc(activities, func(a *pb.Activity) bool { return a.Status == pb.Activity_FAILED })
 	switch d := v.failure; {
 	case d.Code == "PRE_DEPLOY_FAILED":
@@ -175,9 +136,9 @@ func (r *Readiness) describeFailure(ctx context.Context, g *pb.Group, v verdict,
 	case d.Code == "ROLLED_BACK":
 		return cmp.Or((&refreshView{goal: pb.Refresh_SUCCESSFUL}).outcome(g), failureOf(d))
 	case d.Code == "LAUNCH_FAILED" && failed >= 0:
-		return stallOf(g, v, outcome(activities[failed]).Error())
+		return stallOf(v, outcome(activities[failed]).Error())
 	case d == v.launch:
-		return stallOf(g, v, d.Reason)
+		return stallOf(v, d.Reason)
 	}
 	return failureOf(v.failure)
 }
@@ -204,12 +165,13 @@ func IsRolledBack(g *pb.Group) bool {
 	return notRolledOut || rollsBack
 }
 
-// activities returns the activities that have run during the wait, the newest first, and prints their warnings.
-func (r *Readiness) activities(ctx context.Context) ([]*pb.Activity, error) {
+// activities returns the activities that have run during the wait, the newest first, and prints their warnings. It never
+// fails: waiting works without them.
+func (r *Readiness) activities(ctx context.Context) []*pb.Activity {
 	query := resource.Query{Parent: r.group, Filter: "status != REJECTED"}
 	_, items, err := resource.Activities.List(ctx, r.app.conn, query, activitiesFollowed)
 	if err != nil {
-		return nil, err
+		return nil
 	}
 	isFirst := r.old == nil
 	if isFirst {
@@ -232,7 +194,7 @@ func (r *Readiness) activities(ctx context.Context) ([]*pb.Activity, error) {
 			}
 		}
 	}
-	return activities, nil
+	return activities
 }
 
 // warnOfEarlierJobs prints the failed hook jobs of a wave that has ended before the wait for its refresh began, as while the

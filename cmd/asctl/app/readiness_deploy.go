@@ -12,7 +12,6 @@ import (
 
 // describeDeploy describes a group that runs a refresh or waits for its preDeploy job.
 func (r *Readiness) describeDeploy(ctx context.Context, g *pb.Group, v verdict) Progress {
-	r.deployed = r.app.Now()
 	awaited := g.PreDeployStatus.GetWaitReason()
 	p := Progress{
 		Reason:    cmp.Or(awaited, r.launchDelay(ctx, g), v.reason),

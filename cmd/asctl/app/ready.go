@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/asctl/as/cmd/asctl/client"
 	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -36,10 +37,15 @@ const (
 // future stands for the server's present time, which asctl does not know.
 var future = &timestamppb.Timestamp{Seconds: math.MaxUint32}
 
-// readyCheck reads the server's verdict on a group, for all commands that wait for one.
+// readyCheck reads the server's verdict on a group, for all commands that wait for one. It owns their time limits.
 type readyCheck struct {
-	app  *App
-	goal Goal
+	app   *App
+	group string
+	goal  Goal
+	// start is when the wait began, and outage when the cluster ceased to respond.
+	start, outage time.Time
+	// deployed is when a refresh or a preDeploy job was last seen. They have time limits of their own.
+	deployed time.Time
 	// troubled is when the present trouble was first seen, by the server's clock. It is nil without trouble.
 	troubled *timestamppb.Timestamp
 	// failed is the instance whose launch has failed last, and excused the one that had when excuse was last called.
@@ -54,7 +60,11 @@ type readyCheck struct {
 // verdict is a Readiness as a wait needs it.
 type verdict struct {
 	*pb.Readiness
+	// group is nil while the cluster does not respond.
+	group *pb.Group
 	ready bool
+	// isLate reports that the wait has used up its time.
+	isLate bool
 	// isTroubled reports a doubt that ends in a failure if it lasts.
 	isTroubled bool
 	// reason is what the group waits for, apart from launches. It may be empty.
@@ -73,6 +83,73 @@ func (v verdict) holds(codes ...string) bool {
 
 var launchCodes = []string{"LAUNCH_WAITS", "LAUNCH_FAILED", "LAUNCH_BLOCKED", "LAUNCH_DELAYED", "STALLED"}
 
+func (a *App) checkOf(group string, goal Goal) *readyCheck {
+	now := a.Now()
+	return &readyCheck{app: a, group: group, goal: goal, start: now, deployed: now}
+}
+
+func (c *readyCheck) timeout() time.Duration { return cmp.Or(c.app.Flags.Timeout, waitPatience) }
+
+// await polls until the group is ready. follow gets each other verdict, and its error ends the wait.
+func (c *readyCheck) await(ctx context.Context, follow func(verdict) error) (verdict, error) {
+	for { // follow ends a wait that is late
+		v, err := c.poll(ctx)
+		if err != nil || v.ready {
+			return v, err
+		}
+		if v.group != nil {
+			err = follow(v)
+		}
+		if err == nil {
+			err = client.Sleep(ctx, PollInterval)
+		}
+		if err != nil {
+			return v, err
+		}
+	}
+}
+
+// poll returns the group with its verdict. It outlasts elections and restarts that take longer than a call may.
+func (c *readyCheck) poll(ctx context.Context) (verdict, error) {
+	isNewWait := c.last.ready
+	v, err := c.readGroup(ctx)
+	now := c.app.Now()
+	if ExitCode(err) == ExitUnavailable {
+		c.outage = cmp.Or(c.outage, now)
+		if now.Sub(c.outage) < outageTimeout {
+			return verdict{reason: "waiting for the cluster to respond"}, nil
+		}
+	}
+	c.outage = time.Time{}
+	if isNewWait || v.holds("DEPLOYING", "PRE_DEPLOY") {
+		c.deployed = now
+	}
+	since := c.deployed
+	if c.app.Flags.Timeout > 0 {
+		since = c.start
+	}
+	v.isLate = now.Sub(since) > c.timeout()
+	return v, err
+}
+
+func (c *readyCheck) readGroup(ctx context.Context) (verdict, error) {
+	conn, err := c.app.Connect()
+	if err != nil {
+		return verdict{}, err
+	}
+	groups := pb.NewGroupServiceClient(conn)
+	g, err := groups.GetGroup(ctx, &pb.GetGroupRequest{Name: c.group})
+	if err != nil {
+		return verdict{}, err
+	}
+	v, err := c.judge(ctx, g)
+	if err == nil && (v.ready || v.failure != nil) { // its deploy may have ended since it was read
+		g, err = groups.GetGroup(ctx, &pb.GetGroupRequest{Name: c.group})
+	}
+	v.group = g
+	return v, err
+}
+
 // judge returns the verdict on the group, which was just read.
 func (c *readyCheck) judge(ctx context.Context, g *pb.Group) (verdict, error) {
 	outline := fmt.Sprint(hasCapacity(g), g.GetRefresh().GetState(), g.GetPreDeployStatus().GetWaitReason())
@@ -82,10 +159,7 @@ func (c *readyCheck) judge(ctx context.Context, g *pb.Group) (verdict, error) {
 	}
 	e, err := c.read(ctx, g)
 	c.next = time.Now().Add(min(explainPauseFactor*time.Since(start), maxExplainPause))
-	switch {
-	case ctx.Err() != nil, ExitCode(err) == ExitUnavailable: // the next read of the group deals with both
-		return verdict{reason: "waiting for the cluster to respond"}, nil //nolint:nilerr // see above
-	case err != nil:
+	if err != nil {
 		return verdict{}, err
 	}
 	v := c.sort(e)
@@ -142,21 +216,11 @@ func (c *readyCheck) sort(e *pb.Explanation) verdict {
 	return v
 }
 
-// excuse gives failing launches and loops their time again, and reports whether there are any.
-func (c *readyCheck) excuse() bool {
-	if !c.last.holds("LAUNCH_FAILED", "CRASH_LOOP") {
-		return false
-	}
-	c.excused = c.failed
-	c.troubled = nil
-	return true
-}
-
 func failureOf(d *pb.Readiness_Doubt) error { return errorOfLines(d.Reason, d.Advice, d.Command) }
 
 // stallOf returns the error of a group whose launches fail, or do not happen, for the reason.
-func stallOf(g *pb.Group, v verdict, reason string) error {
-	return errorOfLines(describeUnready(g, v), reason, v.launch.Advice, "to see more: "+resource.CommandOn(g.Name, "explain group"))
+func stallOf(v verdict, reason string) error {
+	return errorOfLines(describeUnready(v), reason, v.launch.Advice, "to see more: "+resource.CommandOn(v.group.Name, "explain group"))
 }
 
 func errorOfLines(lines ...string) error {

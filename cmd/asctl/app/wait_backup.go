@@ -93,23 +93,21 @@ const backupHoldInterval = 5 * time.Second
 
 // backupHold ends the wait for a launch, a job or a refresh that the server holds because of a backup.
 type backupHold struct {
-	ready readyCheck
-	group string
-	next  time.Time
+	*readyCheck
+	due time.Time
 }
 
 func (a *App) watchBackupHold(group string) *backupHold {
-	ready := readyCheck{app: a, goal: Goal{Demand: pb.Readiness_VOLUMES, Applied: true}}
-	return &backupHold{ready: ready, group: group, next: time.Now().Add(backupHoldInterval)}
+	return &backupHold{a.checkOf(group, Goal{Demand: pb.Readiness_VOLUMES, Applied: true}), time.Now().Add(backupHoldInterval)}
 }
 
 // check returns an error once the group has been held for some time. It asks the server only if mayBeHeld.
 func (h *backupHold) check(ctx context.Context, mayBeHeld bool) error {
-	if !mayBeHeld || time.Now().Before(h.next) {
+	if !mayBeHeld || time.Now().Before(h.due) {
 		return nil
 	}
-	v, _ := h.ready.judge(ctx, &pb.Group{Name: h.group}) // waiting works without it
-	h.next = time.Now().Add(backupHoldInterval)
+	v, _ := h.judge(ctx, &pb.Group{Name: h.group}) // waiting works without it
+	h.due = time.Now().Add(backupHoldInterval)
 	if v.failure != nil {
 		return fmt.Errorf("group %s: %w", resource.ShortName(h.group), failureOf(v.failure))
 	}

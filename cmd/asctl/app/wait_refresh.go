@@ -36,7 +36,7 @@ func (a *App) WaitForRefresh(ctx context.Context, g *pb.Group, goal pb.Refresh_S
 	name, follow := RefreshName(g), resource.CommandOn(g.Name, "group get", "--wait")
 	launches := a.FollowReadiness(g.Name)
 	launches.refresh = g.Refresh
-	_, _ = launches.activities(waiting) // for their warnings; waiting works without them
+	launches.activities(waiting) // for their warnings
 	hold := a.watchBackupHold(g.Name)
 	read := g.Refresh.GetReplaced()
 	for {
@@ -44,11 +44,11 @@ func (a *App) WaitForRefresh(ctx context.Context, g *pb.Group, goal pb.Refresh_S
 		if replaced := g.Refresh.GetReplaced(); replaced >= read+activitiesFollowed/2 { // before later waves hide a warning
 			read = replaced
 			v.bar.Done()
-			_, _ = launches.activities(waiting)
+			launches.activities(waiting)
 		}
 		if !resource.RefreshRuns(g.Refresh) {
 			v.bar.Done()
-			_, _ = launches.activities(waiting)
+			launches.activities(waiting)
 			if warning := g.Refresh.GetWatchWarning(); warning != "" {
 				a.Note("warning: %s: %s", name, warning)
 			}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"time"
 
 	"google.golang.org/grpc"
 
@@ -25,54 +24,39 @@ func (a *App) WaitUntilServing(ctx context.Context, g *pb.Group, goal Goal) (*pb
 	if err != nil {
 		return nil, err
 	}
-	w := servingWait{app: a, timeout: cmp.Or(a.Flags.Timeout, waitPatience), start: time.Now()}
-	goal.Demand = cmp.Or(goal.Demand, demandOf(g))
-	check := readyCheck{app: a, goal: goal}
-	desired := g.GetDesiredCapacity()
-	for g.Counts != nil { // ends with the timeout
-		v, err := check.judge(ctx, g)
-		if err != nil {
-			return nil, fmt.Errorf("group %s: %w", resource.ShortName(g.Name), err)
-		}
-		if v.ready {
-			for _, warning := range v.warnings {
-				a.Note("warning: group %s: %s", resource.ShortName(g.Name), warning)
-			}
-			break
-		}
-		if err := w.follow(ctx, g, v); err != nil {
-			return nil, err
-		}
-		next, err := pollGroup(ctx, conn, g.Name)
-		if ctx.Err() != nil {
-			follow := resource.CommandOn(g.Name, "group get", "--wait")
-			return nil, Exit{ExitInterrupted, fmt.Errorf("detached; %s: %s", describeUnready(g, v), follow)}
-		}
-		if err != nil {
-			return nil, err
-		}
-		g = next
+	if g.Counts == nil { // the first release has none
+		return g, nil
 	}
-	a.NameFinishing(ctx, g)
-	return g, gaveUp(ctx, conn, g, desired)
+	goal.Demand = cmp.Or(goal.Demand, demandOf(g))
+	w := servingWait{readyCheck: a.checkOf(g.Name, goal)}
+	v, err := w.await(ctx, func(v verdict) error { return w.follow(ctx, v) })
+	if ctx.Err() != nil && ExitCode(err) != ExitInterrupted {
+		v.group = cmp.Or(v.group, g)
+		return nil, Exit{ExitInterrupted, fmt.Errorf("detached; %s: %s", describeUnready(v), resource.CommandOn(g.Name, "group get", "--wait"))}
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, warning := range v.warnings {
+		a.Note("warning: group %s: %s", resource.ShortName(g.Name), warning)
+	}
+	a.NameFinishing(ctx, v.group)
+	return v.group, gaveUp(ctx, conn, v.group, g.GetDesiredCapacity())
 }
 
 // WaitForRule waits until the source of the group's rule has a number. --timeout replaces the grace time.
 func (a *App) WaitForRule(ctx context.Context, group, id string) error {
-	check := readyCheck{app: a, goal: Goal{Demand: pb.Readiness_VOLUMES, Applied: true, Rule: id}}
-	start := a.Now()
-	for { // ends with the timeout
-		v, err := check.judge(ctx, &pb.Group{Name: group})
-		switch {
-		case err != nil, v.ready:
-			return err
-		case v.failure != nil && a.Flags.Timeout == 0, a.Now().Sub(start) > cmp.Or(a.Flags.Timeout, outageTimeout):
+	check := a.checkOf(group, Goal{Demand: pb.Readiness_VOLUMES, Applied: true, Rule: id})
+	_, err := check.await(ctx, func(v verdict) error {
+		if v.isLate || v.failure != nil && a.Flags.Timeout == 0 {
 			return errors.New(v.reason)
 		}
-		if client.Sleep(ctx, 2*PollInterval) != nil {
-			return Exit{ExitInterrupted, errors.New("detached; see asctl doctor")}
-		}
+		return client.Sleep(ctx, PollInterval) // each verdict polls the source
+	})
+	if ctx.Err() != nil {
+		return Exit{ExitInterrupted, errors.New("detached; see asctl doctor")}
 	}
+	return err
 }
 
 // demandOf asks for a completed start if others connect to the group, or if no bake time has watched its old version or
@@ -88,16 +72,14 @@ func demandOf(g *pb.Group) pb.Readiness_Demand {
 
 // servingWait is the state of WaitUntilServing.
 type servingWait struct {
-	app     *App
-	timeout time.Duration
-	start   time.Time
+	*readyCheck
 	// told identifies the reason that was printed last.
 	told string
 }
 
 // follow waits for a launch of a group that is not ready, if it has one. An error ends the wait.
-func (w *servingWait) follow(ctx context.Context, g *pb.Group, v verdict) error {
-	isLate := time.Since(w.start) > w.timeout
+func (w *servingWait) follow(ctx context.Context, v verdict) error {
+	g := v.group
 	blockers := v.launch.GetAdvice() // of failed launches
 	if v.holds("LAUNCH_BLOCKED", "LAUNCH_DELAYED", "STALLED") {
 		blockers = v.launch.Reason
@@ -105,11 +87,11 @@ func (w *servingWait) follow(ctx context.Context, g *pb.Group, v verdict) error 
 	switch {
 	case v.failure != nil && v.failure != v.launch:
 		return fmt.Errorf("group %s: %w", resource.ShortName(g.Name), failureOf(v.failure))
-	case v.failure != nil, isLate && blockers != "":
-		return stallOf(g, v, v.launch.Reason)
-	case isLate:
+	case v.failure != nil, v.isLate && blockers != "":
+		return stallOf(v, v.launch.Reason)
+	case v.isLate:
 		follow := resource.CommandOn(g.Name, "group get", "--wait")
-		return Exit{ExitTimedOut, fmt.Errorf("%s after %s; it goes on: %s", describeUnready(g, v), w.timeout, follow)}
+		return Exit{ExitTimedOut, fmt.Errorf("%s after %s; it goes on: %s", describeUnready(v), w.timeout(), follow)}
 	case v.holds("LAUNCH_WAITS"):
 		w.tell(g, v.launch.Code, v.launch.Reason)
 	case v.reason != "":
@@ -128,7 +110,8 @@ func (w *servingWait) tell(g *pb.Group, key, text string) {
 	}
 }
 
-func describeUnready(g *pb.Group, v verdict) string {
+func describeUnready(v verdict) string {
+	g := v.group
 	switch {
 	case v.reason == "" && !v.holds("SHORT"):
 		return fmt.Sprintf("group %s is still starting", resource.ShortName(g.Name))
