@@ -5,18 +5,27 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
 // checkLocalhost refuses to leave a site only with names that no visitor reaches. A command line for a try on the
 // user's computer does that, if it goes to production.
 func (p *planner) checkLocalhost(t *Turn) {
-	wanted := routesOf(t.Group)
+	wanted := servedBy(t.Group)
 	if len(wanted) == 0 || slices.ContainsFunc(wanted, isReachable) {
 		return
 	}
 	lost := p.lostRoutes(t.had)
+	loss := hostnamesOf(lost)
+	losesPool := slices.ContainsFunc(t.had.GetBalancers(), func(b *pb.Group_Balancer) bool {
+		return len(b.Hostnames) == 0 && slices.ContainsFunc(wanted, func(r route) bool { return r.pool == poolOf(b) })
+	})
+	if losesPool {
+		loss = "the requests of its pool"
+	}
 	isConfirmed := slices.Contains(valuesFor(t.Service, "=", p.Flags.Hostnames), "")
-	if isConfirmed || !slices.ContainsFunc(lost, isReachable) {
+	losesVisitors := losesPool || slices.ContainsFunc(lost, isReachable)
+	if isConfirmed || !losesVisitors {
 		return
 	}
 	switch {
@@ -26,7 +35,7 @@ func (p *planner) checkLocalhost(t *Turn) {
 	case !*p.IsDev:
 		p.refuse("service %s would lose %s, and no visitor reaches %s: this node is not one of asserver --dev, "+
 			"so choose that with --context; to do it here, add --hostname %[1]s=",
-			t.Name, hostnamesOf(lost), hostnamesOf(wanted))
+			t.Name, loss, hostnamesOf(wanted))
 	}
 }
 
