@@ -95,7 +95,9 @@ func (q *sequence) showOutcome(ctx context.Context) {
 	back := "run asctl delete with the same files"
 	for _, t := range q.turns {
 		rows = append(rows, t.outcome(q.cluster.Groups[t.ID], groups[t.ID]))
-		if !t.IsNew() {
+	}
+	for id, g := range q.cluster.Groups {
+		if !q.cluster.IsNew(id) && q.owner().Owns(g.Labels) {
 			back = "apply the earlier files"
 		}
 	}
@@ -135,7 +137,7 @@ func (t *turn) outcome(had, g *pb.Group) []string {
 		state += ", some with another version"
 	}
 	isNew := "yes"
-	if resource.VersionName(version) == resource.VersionName(before) {
+	if resource.VersionName(version) == resource.VersionName(before) || app.IsRolledBack(g) {
 		isNew = "no"
 	}
 	return []string{t.Name, resource.VersionName(version), isNew, state}
