@@ -31,11 +31,15 @@ func UsersOf(r fsm.Reader, g *autoscaling.Group) (users []*autoscaling.Group) {
 	return users
 }
 
-// isBackingService reports whether the group is a single server that others reach by a name, and that needs none itself.
+// isBackingService reports whether the group is a single server that others reach by a name, and is a database or needs
+// no server itself.
 func isBackingService(r fsm.Reader, g *autoscaling.Group) bool {
 	isApplication := len(g.Balancers) > 0 || takesTasks(g) || g.PreDeploy() != nil
 	if isApplication || !g.Exclusive || len(g.ServiceNames) == 0 {
 		return false
+	}
+	if g.MaxConnections > 0 {
+		return true
 	}
 	for other := range r.Groups(g.Namespace) {
 		if len(other.ServiceNames) > 0 && g.DependsOn(other.ID) {
