@@ -36,7 +36,7 @@ func ReadinessOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) readi
 	t := newExplainer(r, g, now)
 	facts := readiness.Group{
 		State: g.State, Suspended: g.Suspended, Conditions: g.Conditions,
-		IsTask: g.IsTask(), HasRunJob: g.PreDeploys.Job != "", IsEmpty: r.Counts(g.UID).Live == 0,
+		IsTask: g.IsTask(), HasRunJob: g.PreDeploys.Job != "", IsEmpty: r.Counts(g.UID).Live == 0, HasMaxOfZero: g.Max == 0,
 		IsShort: t.lacksInstances(), Launches: t.isLaunching(), Failure: t.launchFailure(),
 		Command: func(words string, rest ...string) string {
 			return asctl(g.Namespace, slices.Concat([]string{words, g.ID}, rest)...)

@@ -83,7 +83,7 @@ func factsOf(g *pb.Group, sent []*pb.Readiness_Doubt) readiness.Group {
 	facts := readiness.Group{
 		State: autoscaling.GroupState(g.State.String()), JobWait: job.GetWaitReason(), JobFailure: job.GetFailure(),
 		IsTask: g.Rollout.GetPreDeploy().GetOwnCommand() && g.GetDesiredCapacity() == 0, HasRunJob: job.GetJob() != "",
-		IsEmpty: g.Counts.GetTotal() == 0,
+		IsEmpty: g.Counts.GetTotal() == 0, HasMaxOfZero: g.MaxSize != nil && g.GetMaxSize() == 0,
 		IsShort: !hasCapacity(g) || slices.ContainsFunc(sent, func(d *pb.Readiness_Doubt) bool { return d.Code == "SHORT" }),
 		Command: func(words string, rest ...string) string { return resource.CommandOn(g.Name, words, rest...) },
 	}

@@ -16,7 +16,7 @@ import (
 type Readiness struct {
 	*readyCheck
 	// job is the last preDeploy job that was seen unfinished.
-	job string
+	job        string
 	hasStalled bool
 	// old has the activities that had ended at the first check. It is nil before that.
 	old map[string]bool
@@ -54,6 +54,9 @@ func (a *App) FollowReadiness(group string) *Readiness {
 	}
 	return &Readiness{readyCheck: a.checkOf(group, goal), warned: map[string]bool{}}
 }
+
+// AskFor says that the command has set the group's size, so that its minimum will not do.
+func (r *Readiness) AskFor(size int32) { r.goal.Size = size }
 
 // FollowWarnings returns a function that prints the warnings of the group's activities that had not ended before this call.
 // It is for a wait that reads only the group, which works without them.

@@ -21,6 +21,8 @@ type Group struct {
 	Refresh, JobWait, JobFailure string
 	// IsTask reports that the group exists to run that job.
 	IsTask, HasRunJob, IsEmpty bool
+	// HasMaxOfZero reports that it may have no instance.
+	HasMaxOfZero bool
 
 	// IsShort reports that it lacks instances, and Launches that some are on their way.
 	IsShort, Launches bool

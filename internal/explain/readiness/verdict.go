@@ -70,6 +70,7 @@ func Judge(g Group, doubts []Doubt, q Request, now autoscaling.Time) Verdict {
 	v := Verdict{State: Ready, IsUsable: true}
 	exits := slices.ContainsFunc(doubts, func(d Doubt) bool { return d.Code == "EXIT_LOOP" })
 	onlyWarns := g.State == autoscaling.GroupPaused && !q.IsApplied
+	isOff := g.State == autoscaling.GroupPaused || g.HasMaxOfZero
 	for _, d := range slices.Concat(g.deployDoubts(q), doubts, g.relayDoubts(), g.launchDoubts(q)) {
 		row := effects[d.Code]
 		e := row[q.Demand-1]
@@ -77,7 +78,8 @@ func Judge(g Group, doubts []Doubt, q Request, now autoscaling.Time) Verdict {
 		if e == ignored || exits && isYoung { // a worker that exits after each round may always be starting
 			continue
 		}
-		if onlyWarns {
+		needsNoNumber := d.Code == "SOURCE_FAILING" && isOff
+		if onlyWarns || needsNoNumber {
 			e = warns
 		}
 		d.State = e.stateOf(d, q, now)

@@ -194,6 +194,9 @@ func (q *sequence) takeTurn(ctx context.Context, t *turn) error {
 	t.ended = !t.isAwaited
 	t.readiness = q.FollowReadiness(q.groupName(t.ID))
 	q.beginTrial(t)
+	if t.IsNew() {
+		t.readiness.AskFor(t.Group.GetDesiredCapacity())
+	}
 	return q.check(ctx, t)
 }
 
