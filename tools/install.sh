@@ -49,6 +49,7 @@ other_source() {
 	postgres-17) echo "PostgreSQL 17 from conda-forge, with micromamba, into /opt/$1 and /usr/local/bin" ;;
 	# In Debian 12, rclone cannot serve S3, and restic cannot read from a command.
 	rclone | restic) echo "$1 from conda-forge, with micromamba, into /opt/$1 and /usr/local/bin" ;;
+	valkey-server) echo "Valkey 9 from conda-forge, with micromamba, into /opt/$1 and /usr/local/bin" ;;
 	esac
 }
 
@@ -166,6 +167,10 @@ install_other() {
 	pebble) GOBIN=/usr/local/bin go install github.com/letsencrypt/pebble/v2/cmd/pebble@$pebble_release ;;
 	rclone) install_conda rclone 'rclone>=1.68' ;;
 	restic) install_conda restic restic=0.18.1 ;;
+	valkey-server)
+		install_conda valkey-server valkey-server=9
+		ln -sf /opt/valkey-server/bin/valkey-cli /usr/local/bin
+		;;
 	esac
 }
 
@@ -204,6 +209,13 @@ for program in $missing; do
 	other_source "$program" | sed 's/^/  /'
 done
 ! $dry_run || exit 0
+
+for program in $missing; do
+	if other_source "$program" | grep -q micromamba && ! command -v micromamba >/dev/null; then
+		echo "$program needs micromamba, which Debian lacks: put bin/micromamba of conda-forge's package micromamba into /usr/local/bin" >&2
+		exit 1
+	fi
+done
 
 # shellcheck disable=SC2086 # these are several words
 [ -z "$packages" ] || install_debian $packages 9<&-
