@@ -20,6 +20,8 @@ type BusyCheck struct {
 	Metric   string   `cbor:"4,keyasint,omitempty"`
 	// MaxBusyTime bounds a scale-in's wait for idle instances, and the time from the stop signal to the kill.
 	MaxBusyTime time.Duration `cbor:"5,keyasint,omitempty"`
+	// ReplaceSilent says that only a working worker answers the check, so that one which stops answering is replaced.
+	ReplaceSilent bool `cbor:"6,keyasint,omitempty" level:"7"`
 }
 
 // BusyCheckOf returns the check that the instance's version answers, or nil. g may be nil.
@@ -27,7 +29,11 @@ func (g *Group) BusyCheckOf(i *Instance) *BusyCheck {
 	if g == nil {
 		return nil
 	}
-	if kept := g.KeptBy(i.Configuration, i.Version); kept != nil {
+	return g.busyCheckAt(i.Configuration, i.Version)
+}
+
+func (g *Group) busyCheckAt(configuration UID, version int32) *BusyCheck {
+	if kept := g.KeptBy(configuration, version); kept != nil {
 		return cmp.Or(kept.BusyCheck, g.BusyCheck)
 	}
 	return g.BusyCheck
@@ -60,6 +66,8 @@ type BusyAnswer struct {
 	AskTime, Time, Since Time
 	// Message is why the check has failed, without credentials.
 	Message string
+	// Check is the one that was asked.
+	Check CheckID
 }
 
 // Finish is the stop of a machine that may end its task first. The signal and the kill are separate calls.

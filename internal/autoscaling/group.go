@@ -184,6 +184,10 @@ type GroupStatus struct {
 	LaunchLog LaunchLog `cbor:"126,keyasint,omitempty" level:"6"`
 	// ListeningDigest is that of the last version of which a port has accepted a connection for the service names.
 	ListeningDigest string `cbor:"127,keyasint,omitempty" level:"6"`
+	// AnsweredChecks has an entry for each version in use of which an instance has answered. Read it with Answered.
+	AnsweredChecks []AnsweredCheck `cbor:"100,keyasint,omitempty" level:"7"`
+	// SilentReplacement is nil until a silent worker is replaced.
+	SilentReplacement *SilentReplacement `cbor:"101,keyasint,omitempty" level:"7"`
 }
 
 // Maintenance bounds the effect of the service's own replacements (health,

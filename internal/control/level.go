@@ -45,6 +45,9 @@ func checkGroupLevel(r fsm.Reader, g *autoscaling.GroupSpec) error {
 	if g.MaintenanceWindow != nil {
 		return needLevel(r, 7, "maintenance_window")
 	}
+	if g.BusyCheck != nil && g.BusyCheck.ReplaceSilent {
+		return needLevel(r, 7, "busy_check.replace_silent")
+	}
 	if field := level6Field(g); field != "" {
 		return needLevel(r, 6, field)
 	}

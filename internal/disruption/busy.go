@@ -18,8 +18,8 @@ const (
 	BusyFailureLimit = 5 * time.Minute
 	// idleLifetime is how long an idle answer holds.
 	idleLifetime = 2 * BusyInterval
-	// firstAnswerTimeout is how long a scale-in waits for all answers, so that its policies choose among all idle instances.
-	firstAnswerTimeout = 10 * time.Second
+	// FirstAnswerTimeout is how long a scale-in waits for all answers, so that its policies choose among all idle instances.
+	FirstAnswerTimeout = 10 * time.Second
 )
 
 // Answers returns an instance's last answer to its busy check, and never waits. Reading an answer is what makes the
@@ -67,6 +67,11 @@ func isIdle(answer autoscaling.BusyAnswer, now autoscaling.Time) bool {
 	return answer.State == autoscaling.Idle && now.Sub(answer.Time) < idleLifetime
 }
 
+// IsSilent reports whether the check has failed for BusyFailureLimit.
+func IsSilent(answer autoscaling.BusyAnswer) bool {
+	return answer.State == autoscaling.BusyUnknown && answer.Time.Sub(answer.Since) >= BusyFailureLimit
+}
+
 // awaitIdle applies a cell that waits for the instance to be idle.
 func (d Decider) awaitIdle(v Verdict) Verdict {
 	if d.isChosen {
@@ -91,9 +96,9 @@ func (d Decider) boundScaleIn(v Verdict, answer autoscaling.BusyAnswer) Verdict 
 		v.End = since.Add(limit)
 	}
 	switch {
-	case answer.State == "" && d.now < answer.AskTime.Add(firstAnswerTimeout):
+	case answer.State == "" && d.now < answer.AskTime.Add(FirstAnswerTimeout):
 		v.AwaitsAnswer = true
-	case answer.State == autoscaling.BusyUnknown && answer.Time.Sub(answer.Since) >= BusyFailureLimit:
+	case IsSilent(answer):
 		v.Action = Finish
 		v.Overruled = note.Because(note.BusyFails(BusyFailureLimit), note.Text(answer.Message))
 	case v.End != autoscaling.Never && d.now >= v.End:

@@ -91,7 +91,7 @@ func (f *finder) failingBusyCheck(g *autoscaling.Group, last disruption.Answers)
 		case i.State == autoscaling.InService && answer.Time > oldest && found.Severity == Notice:
 			found.Since = answer.Since
 			found.Cause = fmt.Sprintf("instance %s: %s", i.ID, answer.Message)
-			if answer.Time.Sub(answer.Since) >= disruption.BusyFailureLimit {
+			if disruption.IsSilent(answer) {
 				found.Severity = Warning
 			}
 		}

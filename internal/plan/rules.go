@@ -47,6 +47,8 @@ type Rules struct {
 	slot   runningSlot
 	watch  backlogWatch
 
+	progress autoscaling.Progress
+
 	launchTime time.Duration
 	timedAt    *fsm.Counts // the group's when launchTime was measured; it takes a launch to change that
 
@@ -84,6 +86,7 @@ func (s *Rules) Evaluate(r fsm.Reader, g *autoscaling.Group, now autoscaling.Tim
 	if s.setRules(r, g, now); len(s.rules) == 0 {
 		return outcome
 	}
+	s.progress = s.nextProgress(r, g, now, in.AlarmInputs)
 	outcome.WasDue = now >= s.scaler.Next()
 	to := s.decide(r, g, now, in, outcome.WasDue)
 	if outcome.WasDue || to != g.Desired {

@@ -20,6 +20,8 @@ const (
 	repeatPause = 400 * time.Millisecond
 	// busyRepeatAge is the age from which reading an answer asks for the next.
 	busyRepeatAge = disruption.BusyInterval / 2
+	// busyReadAge is how long after a decision has read an answer it counts as waiting for the next.
+	busyReadAge = 2 * disruption.BusyInterval
 	// busyGap is the longest time without a check after which equal answers still count as a row.
 	busyGap = 90 * time.Second
 	// busySweepInterval is how often the answers of ended instances are dropped.
@@ -27,7 +29,7 @@ const (
 )
 
 // busyChecks has the answers of instances to their busy checks. It asks an instance only for as long as decisions read
-// its answer.
+// its answer, or watch wants it.
 type busyChecks struct {
 	t     *term
 	slots chan struct{}
@@ -36,6 +38,8 @@ type busyChecks struct {
 	instances map[autoscaling.InstanceID]*askedInstance
 	queues    map[autoscaling.UID]*checkQueue
 	sweepTime autoscaling.Time
+	// busyTimes has the groups whose workers are watched, each with the time at which one was last busy.
+	busyTimes map[autoscaling.UID]autoscaling.Time
 }
 
 type askedInstance struct {
@@ -47,7 +51,16 @@ type askedInstance struct {
 	// awaitedSince is set while decisions have no use for the answer, and wait for the next.
 	awaitedSince autoscaling.Time
 	readTime     autoscaling.Time
+	wantTime     autoscaling.Time // when a decision or watch last had a use for its answer
 	repeatTime   autoscaling.Time // of its stop signal
+
+	check   *autoscaling.BusyCheck // of which checkID was computed
+	checkID autoscaling.CheckID
+}
+
+func (a *askedInstance) want(now autoscaling.Time) {
+	a.hasGap = a.hasGap || now.Sub(a.wantTime) > busyGap
+	a.wantTime = now
 }
 
 // checkQueue has the instances of a group that are to be asked, in order.
@@ -60,6 +73,7 @@ func newBusyChecks(t *term) *busyChecks {
 	return &busyChecks{
 		t: t, slots: make(chan struct{}, maxBusyChecks),
 		instances: map[autoscaling.InstanceID]*askedInstance{}, queues: map[autoscaling.UID]*checkQueue{},
+		busyTimes: map[autoscaling.UID]autoscaling.Time{},
 	}
 }
 
@@ -68,7 +82,7 @@ func (b *busyChecks) read(i *autoscaling.Instance) autoscaling.BusyAnswer {
 	now := b.t.Now()
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	wasUnread := now.Sub(b.entry(i, now).readTime) > 2*disruption.BusyInterval
+	wasUnread := now.Sub(b.entry(i, now).readTime) > busyReadAge
 	asked := b.touch(i, now)
 	if now.Sub(asked.answer.Time).Abs() >= busyRepeatAge { // the cluster's time may have been set back
 		b.enqueue(i.ID, asked)
@@ -85,7 +99,7 @@ func (b *busyChecks) read(i *autoscaling.Instance) autoscaling.BusyAnswer {
 // touch is entry for a reader of the answer. The caller holds mu.
 func (b *busyChecks) touch(i *autoscaling.Instance, now autoscaling.Time) *askedInstance {
 	asked := b.entry(i, now)
-	asked.hasGap = asked.hasGap || now.Sub(asked.readTime) > busyGap
+	asked.want(now)
 	asked.readTime = now
 	return asked
 }
@@ -160,9 +174,13 @@ func (b *busyChecks) record(id autoscaling.InstanceID, answer autoscaling.BusyAn
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	asked := b.instances[id]
-	isNews := asked.awaitedSince != 0 || answer.State == autoscaling.Idle
+	isRead := answer.AskTime.Sub(asked.readTime) <= busyReadAge
+	isNews := asked.awaitedSince != 0 || answer.State == autoscaling.Idle && isRead
+	if _, isWatched := b.busyTimes[asked.group]; isWatched && answer.State == autoscaling.Busy {
+		b.busyTimes[asked.group] = answer.Time
+	}
 	answer.Since = answer.Time
-	if answer.State == asked.answer.State && !asked.hasGap {
+	if answer.State == asked.answer.State && answer.Check == asked.answer.Check && !asked.hasGap {
 		answer.Since = min(asked.answer.Since, answer.Time)
 	}
 	asked.answer = answer

@@ -317,6 +317,9 @@ func TestBusyGroupTriesAVersionAtSizeZero(t *testing.T) {
 			w.give("", tried...)
 			w.idleFor(3 * time.Minute)
 			w.after(0, 0, 0, 0)
+			if want == autoscaling.RefreshSuccessful && w.answered() == nil {
+				t.Error("the answer of the canary has left with it")
+			}
 		})
 	}
 }

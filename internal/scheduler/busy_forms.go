@@ -14,8 +14,10 @@ import (
 	"github.com/asctl/as/internal/autoscaling/text"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/metrics"
+	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/probe"
+	"github.com/asctl/as/internal/reports"
 )
 
 const (
@@ -43,7 +45,11 @@ func (b *busyChecks) ask(ctx context.Context, group autoscaling.UID, id autoscal
 	if i != nil {
 		check = r.Group(group).BusyCheckOf(i)
 	}
+	if check != nil {
+		answer.Check = r.Group(group).CheckIDOf(r.ConfigurationVersion(i.Configuration, i.Version))
+	}
 	var isBusy bool
+	var output string
 	var err error
 	switch {
 	case check == nil:
@@ -53,16 +59,29 @@ func (b *busyChecks) ask(ctx context.Context, group autoscaling.UID, id autoscal
 	case check.HTTPPath != "":
 		isBusy, err = askHTTP(ctx, r, i, check)
 	default:
-		isBusy, err = b.askCommand(ctx, i, check.Command)
+		isBusy, output, err = b.askCommand(ctx, i, check.Command)
 	}
 	answer.Time = b.t.Now()
 	if err != nil {
 		answer.State = autoscaling.BusyUnknown
 		answer.Message = text.Short(b.t.masker().Text(i, err.Error()), maxBusyMessage)
-	} else if isBusy {
+		return answer
+	}
+	if isBusy {
 		answer.State = autoscaling.Busy
 	}
+	b.reportAnswer(ctx, i, answer.Check, output)
 	return answer
+}
+
+// reportAnswer returns when a first answer is in the state. Only then may a decision read it, and remove the instance.
+func (b *busyChecks) reportAnswer(ctx context.Context, i *autoscaling.Instance, check autoscaling.CheckID, output string) {
+	answered := autoscaling.AnsweredCheck{ID: check, Queues: probe.QueuesIn(output)}
+	if !reports.IsAnswerNew(b.t.State.View().Reader, i, answered) {
+		return
+	}
+	answered.Queues = probe.QueuesIn(b.t.masker().Output(i, output))
+	b.t.reporter.await(ctx, []plan.Fact{func(tx *fsm.Tx) { reports.ReportAnswer(tx, i, answered) }})
 }
 
 func askHTTP(ctx context.Context, r fsm.Reader, i *autoscaling.Instance, check *autoscaling.BusyCheck) (bool, error) {
@@ -80,10 +99,11 @@ func askHTTP(ctx context.Context, r fsm.Reader, i *autoscaling.Instance, check *
 	return probe.IsBusy(ctx, net.JoinHostPort(ip, strconv.Itoa(int(published))), check.HTTPPath, busyCheckTimeout)
 }
 
-func (b *busyChecks) askCommand(ctx context.Context, i *autoscaling.Instance, command []string) (bool, error) {
+// askCommand also returns what a command that has answered has printed.
+func (b *busyChecks) askCommand(ctx context.Context, i *autoscaling.Instance, command []string) (bool, string, error) {
 	executor, ok := b.t.Compute[i.Provider].(providers.Executor)
 	if !ok {
-		return false, fmt.Errorf("provider %s runs no commands in its machines: use busyCheck.http or busyCheck.metric", i.Provider)
+		return false, "", fmt.Errorf("provider %s runs no commands in its machines: use busyCheck.http or busyCheck.metric", i.Provider)
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, busyCheckTimeout, errCheckHangs)
 	defer cancel()
@@ -95,15 +115,15 @@ func (b *busyChecks) askCommand(ctx context.Context, i *autoscaling.Instance, co
 	})
 	switch {
 	case ctx.Err() != nil:
-		return false, context.Cause(ctx)
+		return false, "", context.Cause(ctx)
 	case err != nil:
-		return false, err
+		return false, "", err
 	case code == 0, code == 1:
-		return code == 0, nil
+		return code == 0, output.String(), nil
 	}
 	lines := strings.TrimSpace(b.t.masker().Output(i, output.String()))
 	last := lines[strings.LastIndexByte(lines, '\n')+1:]
-	return false, errors.New(strings.TrimSuffix(fmt.Sprintf("exit status %d, where 0 is busy and 1 is idle: %s", code, last), ": "))
+	return false, "", errors.New(strings.TrimSuffix(fmt.Sprintf("exit status %d, where 0 is busy and 1 is idle: %s", code, last), ": "))
 }
 
 // checkOutput collects what a command prints, and ends the check if that is too much.

@@ -30,6 +30,7 @@ type taskCloud struct {
 	doing   map[string]string // by instance; "": nothing
 	signals map[string]int
 	checks  int
+	output  string // of each check
 	cut     []string
 	// startLag is how long a machine runs before its start or resume returns.
 	startLag atomic.Int64
@@ -58,6 +59,7 @@ func (c *taskCloud) Exec(ctx context.Context, _, instance string, o providers.Ex
 	c.mu.Lock()
 	doing := c.doing[instance]
 	c.checks++
+	fmt.Fprint(o.Stdout, c.output)
 	c.mu.Unlock()
 	switch doing {
 	case "":

@@ -78,6 +78,7 @@ func (t *term) markChanged(ctx context.Context, groups []autoscaling.UID) {
 		case g.rests && plan.Rests(view.Reader, uid):
 			t.alarms.note(view, uid)
 			t.rules.note(view, uid)
+			t.answers.note(view, uid)
 			t.demand.note(view, uid)
 			t.names.note(view, uid)
 		case isLarge(view.Reader, uid):
@@ -229,6 +230,7 @@ func (t *term) look(g *groupState, now autoscaling.Time) (p *plan.Pass, err erro
 	}
 	t.alarms.note(view, g.uid)
 	t.rules.note(view, g.uid)
+	t.answers.note(view, g.uid)
 	t.demand.note(view, g.uid)
 	t.names.note(view, g.uid)
 	return p, nil

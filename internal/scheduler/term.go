@@ -93,6 +93,7 @@ func (t *term) run(ctx context.Context) error {
 		start(o.run)
 	}
 	start(t.prober.run)
+	start(t.answers.watch)
 	start(t.alarms.run)
 	start(t.rules.run)
 	start(t.rules.writeSlots)

@@ -129,7 +129,7 @@ metadata: {name: mailers}
 spec:
   maxSize: 10
   configuration: web
-  busyCheck: {http: /busy, port: 8080, maxBusyTime: 6h}
+  busyCheck: {http: /busy, port: 8080, maxBusyTime: 6h, replaceSilent: true}
 ---
 kind: Group
 metadata: {name: encoders}

@@ -86,6 +86,8 @@ var groupFields = []Field{
 	{Flag: "busy-metric", Path: "busy_check.metric", Usage: "pushed `metric` that is above 0 while an instance works on a task"},
 	{Flag: "max-busy-time", Path: "busy_check.max_busy_time",
 		Usage: "time that a scale-in waits for idle instances, and that a busy one may run after its stop signal (default 1h)"},
+	{Flag: "replace-silent", Path: "busy_check.replace_silent",
+		Usage: "with a load rule, replace a worker whose busy check has failed for 5 minutes"},
 	{Flag: "single-use", Path: "single_use", Usage: "each instance takes one task: an exit with 0 or a power-off is a success"},
 	{Flag: "max-launches-per-hour", Path: "max_launches_per_hour", Usage: "most launches in any hour (default 0: no limit)"},
 	{Flag: "service-name", Path: "service_names",

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -12,6 +13,20 @@ import (
 	"github.com/asctl/as/internal/autoscaling/phrase"
 	"github.com/asctl/as/internal/autoscaling/text"
 )
+
+// maxQueuesLine bounds what is stored of a check's output.
+const maxQueuesLine = 4 << 10
+
+// QueuesIn returns the sorted names of the last line "as-queues: mail exports". A warning on standard error may follow it.
+func QueuesIn(output string) (names []string) {
+	for line := range strings.Lines(output) {
+		if list, ok := strings.CutPrefix(line, "as-queues:"); ok && len(list) <= maxQueuesLine {
+			names = strings.Fields(strings.ToValidUTF8(list, "?"))
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
 
 // IsBusy returns what the server at address says to a GET of the path: with status 200, a number above 0 or true is
 // busy, and 0 or false is idle. Anything else is an error, which does not quote the body: the path may be any of the program.

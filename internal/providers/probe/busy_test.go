@@ -31,3 +31,18 @@ func TestOnlyZeroAndFalseAreIdle(t *testing.T) {
 		}
 	}
 }
+
+func TestQueuesIn(t *testing.T) {
+	for output, want := range map[string]string{
+		"":                                    "",
+		"as-queues: mail exports mail\r\n":    "exports mail",
+		"as-queues: a\nas-queues: b\nwarning": "b",
+		"no as-queues: a":                     "",
+		"as-queues: \xff":                     "?",
+		"as-queues: " + strings.Repeat("a", maxQueuesLine): "",
+	} {
+		if got := strings.Join(QueuesIn(output), " "); got != want {
+			t.Errorf("%.40q: got %q, want %q", output, got, want)
+		}
+	}
+}

@@ -13,7 +13,7 @@ func readBusyCheck(m *pb.BusyCheck) *autoscaling.BusyCheck {
 	}
 	return &autoscaling.BusyCheck{
 		Command: m.GetCommand(), HTTPPath: m.GetHttp(), Port: m.GetPort(), Metric: m.GetMetric(),
-		MaxBusyTime: DurationOr(m.GetMaxBusyTime(), autoscaling.DefaultMaxBusyTime),
+		MaxBusyTime: DurationOr(m.GetMaxBusyTime(), autoscaling.DefaultMaxBusyTime), ReplaceSilent: m.GetReplaceSilent(),
 	}
 }
 
@@ -24,5 +24,6 @@ func BusyCheckMessage(c *autoscaling.BusyCheck) *pb.BusyCheck {
 	}
 	return &pb.BusyCheck{
 		Command: c.Command, Http: c.HTTPPath, Port: c.Port, Metric: c.Metric, MaxBusyTime: durationpb.New(c.MaxBusyTime),
+		ReplaceSilent: c.ReplaceSilent,
 	}
 }

@@ -1455,7 +1455,10 @@ type BusyCheck struct {
 	Metric string `protobuf:"bytes,4,opt,name=metric,proto3" json:"metric,omitempty"`
 	// How long a scale-in waits for idle instances, and how long a busy instance may run after its stop signal. 1 second
 	// to 7 days. Default 1 hour.
-	MaxBusyTime   *durationpb.Duration `protobuf:"bytes,5,opt,name=max_busy_time,json=maxBusyTime,proto3" json:"max_busy_time,omitempty"`
+	MaxBusyTime *durationpb.Duration `protobuf:"bytes,5,opt,name=max_busy_time,json=maxBusyTime,proto3" json:"max_busy_time,omitempty"`
+	// Set it if only a working worker answers `command` or `http`. In a group with a `load` rule, a worker whose check has
+	// failed for 5 minutes is then replaced, if its version has answered before. Default false. Needs state level 7.
+	ReplaceSilent bool `protobuf:"varint,6,opt,name=replace_silent,json=replaceSilent,proto3" json:"replace_silent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1523,6 +1526,13 @@ func (x *BusyCheck) GetMaxBusyTime() *durationpb.Duration {
 		return x.MaxBusyTime
 	}
 	return nil
+}
+
+func (x *BusyCheck) GetReplaceSilent() bool {
+	if x != nil {
+		return x.ReplaceSilent
+	}
+	return false
 }
 
 // A period that recurs by the local clock.
@@ -4372,13 +4382,14 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\x04Cost\x12\x16\n" +
 	"\x06hourly\x18\x01 \x01(\x01R\x06hourly\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12+\n" +
-	"\x11unpriced_machines\x18\x03 \x01(\x05R\x10unpricedMachines\"\xa4\x01\n" +
+	"\x11unpriced_machines\x18\x03 \x01(\x05R\x10unpricedMachines\"\xcb\x01\n" +
 	"\tBusyCheck\x12\x18\n" +
 	"\acommand\x18\x01 \x03(\tR\acommand\x12\x12\n" +
 	"\x04http\x18\x02 \x01(\tR\x04http\x12\x12\n" +
 	"\x04port\x18\x03 \x01(\x05R\x04port\x12\x16\n" +
 	"\x06metric\x18\x04 \x01(\tR\x06metric\x12=\n" +
-	"\rmax_busy_time\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\vmaxBusyTime\"\x8f\x01\n" +
+	"\rmax_busy_time\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\vmaxBusyTime\x12%\n" +
+	"\x0ereplace_silent\x18\x06 \x01(\bR\rreplaceSilent\"\x8f\x01\n" +
 	"\x11MaintenanceWindow\x12\x1c\n" +
 	"\x04cron\x18\x01 \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\x04cron\x12%\n" +
 	"\ttime_zone\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\btimeZone\x125\n" +
