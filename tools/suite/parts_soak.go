@@ -209,10 +209,14 @@ func outsideParts() []part {
 		partOf("openstack", openstack, "curl ip python3").inHalves().
 			watching(cloudCode, "internal/providers/compute/openstack"),
 		partOf("dialects", dialects, "aws-clients python3-boto3 prometheus ip").watching("internal/rpc/dialects"),
-		{name: "newest", programs: words("postgres mariadbd prometheus redis-server"), steps: []step{
+		{name: "newest", programs: programs(queues, "postgres mariadbd prometheus redis-server busybox sidekiq"), steps: []step{
 			newest("postgresql", "postgres", "internal/providers/accesslist/postgres internal/providers/metricsource/sql"),
 			newest("prometheus", "prometheus", "internal/providers/metricsource/prometheus"),
 			newest("valkey-server", "valkey-server", "internal/providers/metricsource/redis"),
+			{
+				name: "workers", command: words("tools/newest_workers.sh"), tiers: words("newest"),
+				packages: words("cmd/asctl/compose/translate"), flags: words("-parallel 4"),
+			},
 		}},
 		marked("manual", "mkdocs-material chromium node node-programs").watching("docs README.md"),
 		partOf("fuzz", fuzz).watching("internal/fsm cmd/asctl/manifest"),

@@ -187,6 +187,43 @@ func TestAWorkersPasswordIsKeptOrRefused(t *testing.T) {
 	}
 }
 
+func TestAWorkerGetsMemoryForItsCheck(t *testing.T) {
+	for keys, want := range map[string]int32{
+		"command: celery worker -Qa -c1\n    mem_limit: 200m":                     296,
+		"command: sidekiq -qa\n    deploy: {resources: {limits: {memory: 200m}}}": 232,
+		"command: rq worker\n    mem_limit: 200m":                                 204,
+		"command: rq worker": 0,
+	} {
+		p, err := convert(t, files{"compose.yaml": web(keys + "\n    x-as: {queue: {url: 'redis://redis'}}")})
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := p.Services[0].Configuration.MemoryMib
+		isAnnounced := strings.Contains(fmt.Sprint(p.Warnings), fmt.Sprintf("its memory limit becomes %d MiB", want))
+		if got != want || isAnnounced != (want > 0) {
+			t.Errorf("%q: got %d MiB and %v, want %d MiB", keys, got, p.Warnings, want)
+		}
+	}
+}
+
+func TestTheCheckGetsTheTLSOptionsOfTheURL(t *testing.T) {
+	for _, c := range []struct{ own, queue, want string }{
+		{"rediss://:hunter22@redis?ssl_cert_reqs=required&ssl_password=hunter22", "{}", "ssl_cert_reqs=required"},
+		{"rediss://redis?ssl_ca_certs=/ca.pem", "{url: 'rediss://other'}", "ssl_ca_certs=%2Fca.pem"},
+		{"rediss://redis?ssl_cert_reqs=none", "{url: 'rediss://other?ssl_cert_reqs=required'}", "ssl_cert_reqs=required"},
+		{"rediss://redis?ssl_cert_reqs=required", "{url: 'redis://other'}", ""},
+	} {
+		p, err := convert(t, files{"env": "CELERY_BROKER_URL=" + c.own,
+			"compose.yaml": web("command: celery worker -Qa\n    env_file: [env]\n    x-as: {queue: " + c.queue + "}")})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := p.Services[0].Configuration.Env["AS_QUEUE_TLS"]; got != c.want {
+			t.Errorf("%s with %s: got %q, want %q", c.own, c.queue, got, c.want)
+		}
+	}
+}
+
 func TestSidekiqGetsAllOfItsGracePeriod(t *testing.T) {
 	p, err := convert(t, files{"compose.yaml": web(`command: sidekiq -qa
     stop_grace_period: 30m

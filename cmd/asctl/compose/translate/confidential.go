@@ -69,7 +69,8 @@ func (t *translator) publicTexts() publicTexts {
 			given = slices.Concat(given, s.dumpBackup.Dump, s.dumpBackup.Restore)
 		}
 		if s.x.queue != nil {
-			given = append(given, rqCheck, parentsCheck, pythonLauncher, rqStop, byAnswer, celeryStopOf(""), sidekiqCheck)
+			given = append(given, rqCheck, parentsCheck, pythonLauncher, rqStop, byAnswer, celeryStopOf(""), celeryCheck)
+			given = append(given, sidekiqCheck, sidekiqHeartbeat)
 		}
 		for name := range s.compose.Environment {
 			if s.origin.Find("environment", name) == nil { // it is from env_file

@@ -164,6 +164,7 @@ func (s *service) translateQueue() {
 		w.addQueueRule(w.addQueueSource())
 		w.addBusyCheck()
 		w.protectStop()
+		w.reserveMemory()
 		w.warnOfBackground()
 	}
 }

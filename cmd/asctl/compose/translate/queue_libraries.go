@@ -20,6 +20,8 @@ type queueLibrary struct {
 	queueSetting string
 	// terms count the tasks of the queue Q. sharedTerms count further ones, of all queues of the database.
 	terms, sharedTerms []string
+	// memoryMiB is what the check and the wrapper need at most.
+	memoryMiB int32
 	// read fills in what the command and the environment say.
 	read func(w *worker)
 }
@@ -32,6 +34,7 @@ var queueLibraries = map[string]*queueLibrary{
 		},
 		urlVariables: []string{"RQ_REDIS_URL", "REDIS_URL"},
 		terms:        []string{"LLEN rq:queue:Q", "ZCARD rq:wip:Q"},
+		memoryMiB:    4,
 		read:         (*worker).readRQ,
 	},
 	"celery": {
@@ -41,6 +44,7 @@ var queueLibraries = map[string]*queueLibrary{
 		terms:        []string{"LLEN Q", "LLEN Q\x06\x163", "LLEN Q\x06\x166", "LLEN Q\x06\x169"}, // one list for each priority
 		queueSetting: "the setting task_queues",
 		sharedTerms:  []string{"HLEN unacked"},
+		memoryMiB:    96,
 		read:         (*worker).readCelery,
 	},
 	"sidekiq": {
@@ -50,6 +54,7 @@ var queueLibraries = map[string]*queueLibrary{
 		terms:        []string{"LLEN queue:Q"},
 		queueSetting: "config/sidekiq.yml",
 		sharedTerms:  []string{"HSUM processes busy", "ZDUE schedule", "ZDUE retry"},
+		memoryMiB:    32,
 		read:         (*worker).readSidekiq,
 	},
 	"bullmq": {
@@ -60,10 +65,12 @@ var queueLibraries = map[string]*queueLibrary{
 	},
 }
 
-// The scripts need only sh and tr, or the worker's own Python. A check exits with 1 only if it has seen an idle worker.
+// The scripts need only sh and tr, and the worker's own Python or Ruby. A check answers only if it has seen a worker.
 var (
 	//go:embed scripts/rq.sh
-	rqCheck string
+	rqProcesses string
+	//go:embed scripts/stopped.sh
+	stoppedCheck string
 	//go:embed scripts/python.sh
 	pythonLauncher string
 	//go:embed scripts/parents.sh
@@ -74,11 +81,20 @@ var (
 	celeryStop string
 	//go:embed scripts/celery.py
 	celeryControl string
+	//go:embed scripts/celery-check.py
+	celeryQuestions string
 	//go:embed scripts/sidekiq.sh
-	sidekiqCheck string
-	// byAnswer runs a program that prints busy or idle. Python and its launchers exit with 1 after any error.
+	sidekiqProcesses string
+	//go:embed scripts/sidekiq.rb
+	sidekiqHeartbeat string
 	//go:embed scripts/celery.sh
-	byAnswer string
+	celeryProcesses string
+
+	rqCheck      = stoppedCheck + rqProcesses
+	sidekiqCheck = stoppedCheck + parentsCheck + sidekiqProcesses
+	celeryCheck  = celeryControl + celeryQuestions
+	// byAnswer runs a program that prints busy or idle. Python and its launchers exit with 1 after any error.
+	byAnswer = stoppedCheck + celeryProcesses
 )
 
 // hostProgram matches the programs that take a library's command as an argument, and run it in their own process.
@@ -209,7 +225,7 @@ func (w *worker) readCelery() {
 		w.unsafe(w.obstacle)
 		return
 	}
-	w.check = []string{"sh", "-c", byAnswer, "sh", "-c", celeryControl, node}
+	w.check = []string{"sh", "-c", byAnswer, "sh", "-c", celeryCheck, node}
 	w.wrapper = pythonWrapper(celeryStopOf(node))
 	if !w.stopsItself() { // or its remote control may be off
 		w.workerTerms = []string{"SCARD _kombu.binding.celery.pidbox"}
@@ -231,11 +247,14 @@ func (w *worker) readSidekiq() {
 		w.warn(queueKey, "at size 0, nothing sends the periodic jobs of sidekiq-cron or sidekiq-scheduler: if it has any, set minSize: 1")
 	}
 	w.workerTerms = []string{"SCARD processes"}
-	w.check = []string{"sh", "-c", parentsCheck + sidekiqCheck, "sh", "parents"}
+	w.check = []string{"sh", "-c", sidekiqCheck, "sh", sidekiqHeartbeat, "parents"}
+	if w.compose.Hostname != "" {
+		w.Configuration.Env["AS_SHARED_HOSTNAME"] = "1"
+	}
 	limit := int(max(w.maxBusyTime(), w.Configuration.StopTimeout.AsDuration()).Seconds())
 	switch given := w.args.value("-t", "--timeout"); {
 	case w.stopsItself():
-		w.check = []string{"sh", "-c", sidekiqCheck}
+		w.check = []string{"sh", "-c", sidekiqCheck, "sh", sidekiqHeartbeat}
 		w.needs = fmt.Sprintf("the program must start Sidekiq with --timeout %d", limit)
 	case given == "":
 		w.options = []string{"--timeout", fmt.Sprint(limit)}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
+	"maps"
 	"net/url"
 	"regexp"
 	"slices"
@@ -29,6 +30,11 @@ func (w *worker) findURL() (text, origin string) {
 	if given := w.x.queue["url"]; given != nil {
 		return fmt.Sprint(given), "x-as.queue.url"
 	}
+	return w.findOwnURL()
+}
+
+// findOwnURL returns the URL that the worker's command or environment has, and where it is from, or nothing.
+func (w *worker) findOwnURL() (text, origin string) {
 	if w.url != "" {
 		return w.expand(w.url, true), "the URL in its command"
 	}
@@ -91,6 +97,7 @@ func (w *worker) addQueueSource() string {
 		isExternal := w.redis == nil && strings.ContainsAny(u.Hostname(), ".:") // a plain name may be of another project
 		source := &pb.MetricSource{Labels: w.labels(), External: isExternal, Kind: &pb.MetricSource_Redis{Redis: w.shareURL(text, u)}}
 		w.Sources = append(w.Sources, Source{ID: id, Spec: source})
+		w.shareTLSOptions(text, u)
 		w.warnOfSharedDatabase(u)
 	}
 	return id
@@ -106,6 +113,26 @@ func (w *worker) shareURL(written string, u *url.URL) *pb.RedisSource {
 	id := w.addSecret(Secret{Variable: queueVariable, Value: Value(u.String())})
 	w.Configuration.SecretEnv[queueVariable] = id
 	return &pb.RedisSource{UrlSecret: id}
+}
+
+// tlsOptions are the parameters of a URL with which Python's clients verify a server, and prove themselves to it.
+var tlsOptions = []string{"ssl_cert_reqs", "ssl_check_hostname", "ssl_ca_certs", "ssl_certfile", "ssl_keyfile"}
+
+// shareTLSOptions gives the scripts the options that the source cannot read: those of the written URL, else the worker's own.
+func (w *worker) shareTLSOptions(written string, u *url.URL) {
+	if u.Scheme != "rediss" {
+		return
+	}
+	own, _ := w.findOwnURL()
+	for _, text := range []string{written, own} {
+		_, query, _ := strings.Cut(text, "?")
+		options, _ := url.ParseQuery(query) // it returns the valid ones
+		maps.DeleteFunc(options, func(name string, _ []string) bool { return !slices.Contains(tlsOptions, name) })
+		if len(options) > 0 {
+			w.Configuration.Env["AS_QUEUE_TLS"] = options.Encode()
+			return
+		}
+	}
 }
 
 func (w *worker) warnOfSharedDatabase(u *url.URL) {

@@ -1,4 +1,4 @@
-# With NODE, prints whether that node is busy. With NODE PID as-watch, waits for that child, and stops it on SIGTERM.
+# Talks to the node NODE. With NODE PID as-watch, waits for that child, and stops it on SIGTERM.
 import sys
 del sys.path[:sys.path[0] == ""]
 import os, signal, socket, threading, time
@@ -8,7 +8,8 @@ node = sys.argv[1].replace("%h", host).replace("%n", name).replace("%d", domain)
 def connect():
     from kombu import Connection, pidbox
     limits = {"max_retries": 1, "socket_timeout": 30, "socket_connect_timeout": 10}
-    broker = Connection(os.environ["AS_QUEUE_URL"], transport_options=limits)
+    url = os.environ["AS_QUEUE_URL"] + "?" + os.getenv("AS_QUEUE_TLS", "")
+    broker = Connection(url.rstrip("?"), transport_options=limits)
     return pidbox.Mailbox("celery", type="fanout", accept=["json"])(broker)
 def ask(mailbox, command, waits=(2, 4, 10, 30), **arguments):
     for seconds in waits:  # a node that starts misses the first ones
@@ -57,21 +58,5 @@ def watch(pid):
         if signal.sigwait([signal.SIGTERM, signal.SIGCHLD]) == signal.SIGTERM:
             words = open("/proc/self/cmdline").read().split("\0")
             os.execv(sys.executable, words[:-2] + ["as-stop"])  # which the check sees
-def check():
-    mailbox = connect()
-    with mailbox.connection:
-        if ask(mailbox, "active", [2, 18], safe=True):
-            return "busy"
-        stats = ask(mailbox, "stats", [8])
-    if stats["pool"].get("processes") == [stats["pid"]]:
-        sys.exit("Celery's pool solo answers nothing during a task: start it with -P threads -c 1")
-    options = stats.get("broker", {}).get("transport_options") or {}
-    if set(options.get("priority_steps", [])) - {0, 3, 6, 9}:
-        sys.exit("x-as.queue counts only Celery's default priority_steps: remove that setting")
-    return "idle"
 if sys.argv[2:]:
     watch(int(sys.argv[2]))
-try:
-    print(check())
-except Exception as error:
-    sys.exit(repr(error))

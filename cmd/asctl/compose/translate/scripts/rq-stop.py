@@ -1,10 +1,53 @@
 # Runs a program whose RQ stops only during a task or between two pops. Anywhere else, RQ drops the task that it takes.
 import sys
 del sys.argv[0], sys.path[:sys.path[0] == ""]
-import os, runpy
+import contextlib, os, runpy, time
 is_module = sys.argv[0] == "-m"
 sys.path.insert(0, os.getcwd() if is_module else os.path.dirname(os.path.realpath(sys.argv[0])))
 stopping = []
+workers = {}  # by process id, since a task's fork inherits them
+records = "/dev/shm/as-rq/"
+with contextlib.suppress(OSError):
+    os.makedirs(records, exist_ok=True)
+    os.chmod(records, 0o1777)
+due = {}
+def is_due(chore):
+    if time.monotonic() < due.get(chore, 0):
+        return False
+    due[chore] = time.monotonic() + 10
+    return True
+def address(redis):
+    settings = redis.connection_pool.connection_kwargs
+    return settings.get("host"), int(settings.get("port") or 6379), int(settings.get("db") or 0)
+def compare_redis(worker):
+    try:
+        url = os.environ["AS_QUEUE_URL"] + "?" + os.getenv("AS_QUEUE_TLS", "")
+        counted = Redis.from_url(url, socket_timeout=2, socket_connect_timeout=2)
+        is_same = address(counted) == address(worker.connection) or counted.hmget(worker.key, "last_heartbeat")[0]
+        return "same" if is_same else "absent"
+    except Exception as error:
+        return type(error).__name__
+def record_heartbeats(worker):
+    send = worker.heartbeat
+    redis = None
+    def heartbeat(*args, **options):
+        nonlocal redis
+        send(*args, **options)
+        if os.getpid() not in workers:
+            return
+        if redis != "same" and is_due("compare"):
+            redis = compare_redis(worker)
+        names = [name for name in worker.queue_names() if " " not in name]
+        with contextlib.suppress(OSError):
+            path = records + str(os.getpid())
+            with open("/proc/uptime") as uptime, open(path + ".new", "w", encoding="utf-8") as record:
+                print(uptime.read().split(".")[0], redis, *names, file=record)
+            os.rename(path + ".new", path)
+    worker.heartbeat = heartbeat
+def take_over(scheduler):  # RQ tries that only every ten minutes
+    if scheduler and not (scheduler._process and scheduler._process.is_alive()):
+        scheduler._acquired_locks = set()
+        scheduler.acquire_locks(auto_start=True)
 def stop_later(worker):
     if worker.get_state() == "busy":
         return stop(worker)
@@ -13,6 +56,8 @@ def stop_later(worker):
 def pop_briefly(cls, queues, timeout, *args, **options):
     if stopping:
         stop(stopping.pop())
+    if timeout and os.getpid() in workers and is_due("schedule"):
+        take_over(workers[os.getpid()].scheduler)
     return pop(cls, queues, timeout and min(timeout, 2), *args, **options)
 def despite_outage(report):
     def attempt(worker, *args, **options):
@@ -28,10 +73,13 @@ def register_if_known(worker):
     is_changed = any(getattr(type(worker), name, None) != getattr(Worker, name, None) for name in methods)
     if is_changed or worker.queue_class.dequeue_any.__func__ is not pop_briefly:
         refuse(type(worker).__name__)
+    workers[os.getpid()] = worker
+    record_heartbeats(worker)
     return register(worker)
 try:
-    from redis import RedisError
-    from rq import Queue, Worker
+    from redis import Redis, RedisError
+    from rq import Queue, Worker, scheduler
+    scheduler.DEFAULT_SCHEDULER_FALLBACK_PERIOD = 10  # for the queues that another worker's scheduler had
     for name in "set_shutdown_requested_date", "set_current_job_working_time", "maintain_heartbeats":
         if hasattr(Worker, name):
             setattr(Worker, name, despite_outage(getattr(Worker, name)))
