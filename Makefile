@@ -128,7 +128,7 @@ check-compose: linux-only ## Compare the containers of AS with those of Docker C
 .PHONY: month
 month: linux-only ## Take a Compose project through random commands, slips and accidents; one seed of a part of soak (root; SEED, STEPS).
 	@test "$$(id -u)" = 0 || { echo "This target needs root, since it starts Docker engines."; exit 1; }
-	tools/install.sh dockerd docker-compose iptables ip tini busybox haproxy restic rclone
+	tools/install.sh dockerd docker-compose iptables ip tini busybox haproxy restic rclone celery python3-rq redis-server sidekiq
 	$(NAMED_TEST) -run TestMonths ./test/month -month.seed=$(or $(SEED),0) -month.steps=$(or $(STEPS),30)
 
 .PHONY: days

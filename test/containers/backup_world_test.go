@@ -191,14 +191,6 @@ func dockerOn(h *dockertest.Host, args ...string) *exec.Cmd {
 	return exec.Command("docker", append([]string{"--host", h.Endpoint()}, args...)...)
 }
 
-// loadImage loads the directory of a stand-in, $0, as the image $1 into the engine $2.
-const loadImage = `
-	gunzip <"$0/layer.gz" >layer.tar
-	printf '{"architecture": "%s", "os": "linux", "config": %s, "rootfs": {"type": "layers", "diff_ids": ["sha256:%.64s"]}}' \
-		"$(dpkg --print-architecture)" "$(cat "$0/config.json")" "$(sha256sum layer.tar)" >config.json
-	printf '[{"Config": "config.json", "RepoTags": ["%s"], "Layers": ["layer.tar"]}]' "$1" >manifest.json
-	tar -c manifest.json config.json layer.tar | docker --host "$2" load`
-
 func (w backupWorld) importDatabase(h *dockertest.Host, d *databaseKind) {
 	contracttest.NeedProgram(w.T, d.program, d.debian)
 	if _, err := h.Client.ImageInspect(w.Context(), d.image); err == nil {
@@ -210,7 +202,7 @@ func (w backupWorld) importDatabase(h *dockertest.Host, d *databaseKind) {
 	}
 	built, err := rig.OfficialImage(w.Context(), d.service)
 	w.must(err)
-	load := exec.Command("sh", "-ec", loadImage, built, d.image, h.Endpoint())
+	load := exec.Command("sh", "-ec", rig.LoadImage, built, d.image, h.Endpoint())
 	load.Dir = w.TempDir()
 	w.run(load)
 }

@@ -147,7 +147,7 @@ func startWorkerHosts(t *testing.T, images ...string) *world {
 		built, err := rig.OfficialImage(w.Context(), name)
 		w.must(err)
 		for _, h := range w.hosts {
-			load := exec.Command("sh", "-ec", loadImage, built, name+":latest", h.Endpoint())
+			load := exec.Command("sh", "-ec", rig.LoadImage, built, name+":latest", h.Endpoint())
 			load.Dir = w.TempDir()
 			w.run(load)
 		}

@@ -14,6 +14,7 @@
 //	P6  Secrets    No output and no alert has a credential from .env, or of the repository.
 //	P7  Backups    Each listed backup restores with its data, or a finding says that it does not. Taking one changes
 //	               nothing that the service has.
+//	P8  Tasks      Each task that was queued runs once, or a warning has said why not.
 //
 // # Exceptions
 //
@@ -59,6 +60,8 @@
 // volume that has started empty never push out the earlier ones, and a deleted kept volume does not come back with a
 // later backup. A new cluster keeps the host names, and refuses an empty start each time. Members get the backups of a
 // deleted namespace only after an admin has restored the project or the state.
+//
+// The step about a queue has one too: an RQ worker, its Redis, and a service that queues tasks while Redis is saved.
 //
 // No schedule starts a backup, so a seed is the same at night. The flag -month.backups sets the share of these steps, and
 // -month.steps=0 -month.then='sharer,full host' takes just those two.

@@ -47,6 +47,7 @@ func backupSteps() []step {
 		{"a namespace goes to another team", 1, aside(plain, reuseNamespace)},
 		{"a namespace is deleted twice", 1, aside(plain, reclaimNamespace)},
 		{"a restored state has a deleted namespace", 1, aside(plain, undeleteNamespace)},
+		{"backups of a queue under a stream of tasks", 3, backUpQueue},
 	}
 }
 

@@ -19,6 +19,7 @@ const (
 	recovers      promise = "P5 (recovery)"
 	hidesSecrets  promise = "P6 (secrets)"
 	backsUp       promise = "P7 (backups)"
+	runsTasks     promise = "P8 (tasks)"
 )
 
 // transcript is the record of a run that a person can follow.

@@ -115,3 +115,11 @@ func OfficialImage(ctx context.Context, name string) (string, error) {
 		return nil
 	})
 }
+
+// LoadImage is a script that loads the directory of a stand-in, $0, as the image $1 into the engine $2.
+const LoadImage = `
+	gunzip <"$0/layer.gz" >layer.tar
+	printf '{"architecture": "%s", "os": "linux", "config": %s, "rootfs": {"type": "layers", "diff_ids": ["sha256:%.64s"]}}' \
+		"$(dpkg --print-architecture)" "$(cat "$0/config.json")" "$(sha256sum layer.tar)" >config.json
+	printf '[{"Config": "config.json", "RepoTags": ["%s"], "Layers": ["layer.tar"]}]' "$1" >manifest.json
+	tar -c manifest.json config.json layer.tar | docker --host "$2" load`

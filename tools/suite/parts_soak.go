@@ -117,7 +117,7 @@ func nodeParts() []part {
 func months() part {
 	flags := words("-v -month.lanes=3 -timeout=3h -month.time=" + soakTime("0s")) // SOAK_TIME may exceed the usual limit
 	seeds := step{tiers: words("month"), flags: flags}
-	return partOf("month", seeds, engines).watching(composeCode, backupCode, "internal/plan")
+	return partOf("month", seeds, engines, queues, "sidekiq").watching(composeCode, backupCode, "internal/plan")
 }
 
 func engineParts() []part {
