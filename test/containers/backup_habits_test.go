@@ -14,7 +14,7 @@ import (
 
 // These are situations in which the users of other backup tools have lost data or a service.
 
-// habitsFile sets nothing about backups but a time that does not come during the test.
+// habitsFile sets nothing about backups but a time that does not come during the test, and stop for Redis.
 const habitsFile = `
 x-common: &common
   x-as: {group: {rollout: {checkpointDelay: 0s, bakeTime: 0s}, backup: {cron: 0 0 29 2 *}}}
@@ -30,8 +30,8 @@ services:
     environment: {MARIADB_ROOT_PASSWORD: 'pass&word!123#("$$x y', MARIADB_DATABASE: shop, MARIADB_USER: shop, MARIADB_PASSWORD: shop}
     volumes: [mariadb:/var/lib/mysql]
   redis:
-    <<: *common
     image: redis:7
+    x-as: {group: {rollout: {checkpointDelay: 0s, bakeTime: 0s}, backup: {cron: 0 0 29 2 *, method: stop}}}
 volumes: {postgres: null, mariadb: null}
 `
 

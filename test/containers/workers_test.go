@@ -138,11 +138,16 @@ func TestWorkersFinishEachTaskOnce(t *testing.T) {
 
 // startWorkerHosts runs a cluster whose hosts have the images redis and workers, and further ones.
 func startWorkerHosts(t *testing.T, images ...string) *world {
+	w := startProject(t, interruptedProviders, "").world
+	w.loadWorkerImages(images...)
+	return w
+}
+
+func (w *world) loadWorkerImages(images ...string) {
 	packages := map[string]string{"rq": "python3-rq", "celery": "celery", "sidekiq": "ruby-sidekiq", "redis-server": "redis-server"}
 	for program, debian := range packages {
-		contracttest.NeedProgram(t, program, debian)
+		contracttest.NeedProgram(w.T, program, debian)
 	}
-	w := startProject(t, interruptedProviders, "").world
 	for _, name := range append(images, "redis", "workers") {
 		built, err := rig.OfficialImage(w.Context(), name)
 		w.must(err)
@@ -152,7 +157,6 @@ func startWorkerHosts(t *testing.T, images ...string) *world {
 			w.run(load)
 		}
 	}
-	return w
 }
 
 // sideBySide takes one step in all projects, and ends the test if it fails in any.

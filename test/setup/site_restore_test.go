@@ -36,7 +36,7 @@ func TestSiteRestore(t *testing.T) {
 	s.try("a wrong key", (*site).wrongKeyIsExplained)
 	s.step("backups", func(s *site) {
 		s.followBackups("Turn backups on")
-		s.match(s.followBackups("Back up now"), "notes_data .* dump", "notes_queue .* stop", "notes_uploads .* files")
+		s.match(s.followBackups("Back up now"), "notes_data .* dump", "notes_queue .* dump", "notes_uploads .* files")
 		s.you("asctl cluster test-backups; asctl -n notes volume list", "the repository works")
 	})
 	// The later clusters may save backups, too.

@@ -106,7 +106,7 @@ func (restore *Restore) source(r fsm.Reader, options dumps.Options) autoscaling.
 	}
 	if database := dumps.Of(restore.reader); database != "" {
 		options.KeepsUsers = restore.isCopy
-		source.Load = database.Load(options)
+		source.Load = database.InContainer(database.Load(options), StartWords(lifecycle.ConfigurationOf(r, restore.Group)))
 		source.KeepsGoing = options.KeepsGoing
 	}
 	return source

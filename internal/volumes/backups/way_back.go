@@ -71,6 +71,14 @@ func (v Volume) wayBack(r fsm.Reader, hasSecret func([]string) bool) WayBack {
 	return w
 }
 
+// StartWords returns the command and the arguments with which a version starts its containers. version may be nil.
+func StartWords(version *autoscaling.ConfigurationVersion) []string {
+	if version == nil {
+		return nil
+	}
+	return slices.Concat(version.Template.Command, version.Template.Args)
+}
+
 func commandName(command []string) string {
 	return cmp.Or(string(dumps.Of(command)), digest(command...))
 }
@@ -165,6 +173,6 @@ func (w WayBack) describeReader() string {
 	case w.readBy.IsKnown():
 		return fmt.Sprintf("To run the built-in command that it was stored with, add --run-command %s to %s", w.readBy, command)
 	}
-	return fmt.Sprintf("No command is stored with it. For a built-in one, add --run-command %s or %s to %s",
-		dumps.Postgres, dumps.MySQL, command)
+	return fmt.Sprintf("No command is stored with it. For a built-in one, add --run-command %s, %s or %s to %s",
+		dumps.Postgres, dumps.MySQL, dumps.Redis, command)
 }

@@ -10,7 +10,8 @@ import (
 	"strings"
 )
 
-// The scripts read the container's variables, so a manifest has no credential. Each official image has bash.
+// The scripts read the container's variables, so a manifest has no credential. Each official image has bash,
+// except those of Redis and Valkey on Alpine.
 //
 // These are in policies, where `asctl diff` would show any change.
 var (
@@ -26,6 +27,12 @@ var (
 	mysqlDump string
 	//go:embed mysql-restore.bash
 	mysqlRestore string
+	//go:embed redis-connect.sh
+	redisConnect string
+	//go:embed redis-dump.sh
+	redisDump string
+	//go:embed redis-restore.sh
+	redisRestore string
 )
 
 // Only the leader adds these, so fixes belong here. A database's load script defines the functions that load.bash calls.
@@ -38,6 +45,8 @@ var (
 	mysqlLoad string
 	//go:embed mysql-warn.bash
 	mysqlWarn string
+	//go:embed redis-login.sh
+	redisLogin string
 )
 
 // Database names a pair of commands. Backups store it.
@@ -47,6 +56,7 @@ type Database string
 const (
 	Postgres Database = "postgres"
 	MySQL    Database = "mysql" // also MariaDB
+	Redis    Database = "redis" // also Valkey
 )
 
 // WarningPrefix starts a line of a dump's error output that says what the dump lacks.
@@ -65,6 +75,7 @@ type scripts struct{ connect, warn, dump, restore, load string }
 var databases = map[Database]scripts{
 	Postgres: {connect: postgresConnect, dump: postgresDump, restore: postgresRestore, load: postgresLoad},
 	MySQL:    {connect: mysqlConnect, warn: mysqlWarn, dump: mysqlDump, restore: mysqlRestore, load: mysqlLoad},
+	Redis:    {connect: redisConnect, dump: redisDump, restore: redisRestore},
 }
 
 // policyDigests has each command that any release has put into policies. No entry is ever removed.
@@ -73,6 +84,8 @@ var policyDigests = map[string]Database{
 	"550b9481966aa3272e60e856cead8085f637dc43cc65374cb497073db7f434e3": Postgres, // restore
 	"658c09310ecdce1877832027892020ab924cd8ba1720033c02cf2c09cf9dcb0e": MySQL,    // dump
 	"a6882796de5b89f3056231ea6a93b4ded92dafbc8b4e7c92d3c4bd951dc39e64": MySQL,    // restore
+	"beed8402a0c02d0904d6ba82bdb401eeeae91d3a972ceedb27bf6a03453c625b": Redis,    // dump
+	"b5d49190f2d50f7e03fc8466a518f576496824b1be615af4c092a81e6352c0ae": Redis,    // restore
 }
 
 // IsKnown reports whether this release has commands of that name.
@@ -89,13 +102,29 @@ func (d Database) Dump() []string { return d.command(databases[d].warn + databas
 
 // Load returns the command that reads a dump into a server after its first start.
 func (d Database) Load(o Options) []string {
+	if d == Redis { // its dump has no users, and loads whole or not at all
+		return d.Restore()
+	}
 	options := fmt.Sprintf("keeps_users=%t\nkeeps_going=%t\n", o.KeepsUsers, o.KeepsGoing)
 	restore := "restore() {\n" + databases[d].restore + "}\n"
 	return d.command(options + restore + databases[d].load + load)
 }
 
+// InContainer adapts the result of Dump or Load to a container that the words have started. The port and the password
+// of Redis are among those.
+func (d Database) InContainer(command, words []string) []string {
+	if d != Redis {
+		return command
+	}
+	return append([]string{"sh", "-c", redisLogin + command[2], "sh"}, words...)
+}
+
 func (d Database) command(script string) []string {
-	return []string{"bash", "-c", databases[d].connect + script}
+	shell := "bash"
+	if d == Redis {
+		shell = "sh"
+	}
+	return []string{shell, "-c", databases[d].connect + script}
 }
 
 // Of returns the database whose Dump the command is, or whose PolicyDump or Restore in any release; otherwise "".

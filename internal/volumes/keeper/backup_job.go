@@ -138,7 +138,8 @@ func (b *backupJob) pass(ctx context.Context, v backups.Volume, isCold bool) (ba
 	default:
 		request.Dump = v.Group.BackupOrDefault().Dump
 		if database := dumps.Of(request.Dump); database != "" {
-			request.Dump = database.Dump()
+			version := b.t.State.View().ConfigurationVersion(i.Configuration, i.Version)
+			request.Dump = database.InContainer(database.Dump(), backups.StartWords(version))
 		}
 		request.Instance = string(i.ID)
 	}

@@ -24,7 +24,14 @@ func (p *planner) publicServices() (ids []string) {
 // addDefaults sets the fields that an older cluster would refuse, unless x-as decides about them.
 func (p *planner) addDefaults(t *Turn, d data.Decision, public []string) {
 	staysExclusive := d.Exclusive && !d.UntilReady
-	t.UseDefaultDump(p.HasLevel5 && staysExclusive)
+	knowsDump := p.HasLevel5
+	if t.DumpsRedis() {
+		knowsDump = p.HasLevel7
+	}
+	t.UseDefaultDump(knowsDump && staysExclusive)
+	if staysExclusive && d.HasData {
+		p.warnOfRedisStop(t)
+	}
 	if !p.HasLevel5 {
 		return
 	}

@@ -3,6 +3,9 @@ package apply_test
 import (
 	"slices"
 	"testing"
+
+	"github.com/asctl/as/internal/volumes/dumps"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
 const (
@@ -154,5 +157,66 @@ func TestAServiceThatIsExclusiveByDefaultAllowsJobs(t *testing.T) {
 		if worker.Group.AllowJobs != want || w.Deploys(worker.Service) {
 			t.Errorf("with %q: allowJobs is %t, and a deploy %t", group, worker.Group.AllowJobs, w.Deploys(worker.Service))
 		}
+	}
+}
+
+func TestNoBackupStopsRedisWithoutAWarning(t *testing.T) {
+	const redis = "image: redis:7, "
+	for _, c := range []struct{ keys, method, warning string }{
+		{"image: redis:7-alpine", "dump", ""},
+		{"image: valkey/valkey:9, command: valkey-server --port 7000 --requirepass word", "dump", ""},
+		{redis + `command: [sh, -c, 'exec redis-server --requirepass "$$WORD"']`, "dump", ""},
+		{redis + `command: --save "" --appendonly yes`, "dump", ""},
+		{redis + `command: [--save, "", --appendonly yes]`, "dump", ""},
+		{redis + `command: --save "" --save 60 1`, "dump", ""},
+		{redis + `command: [sh, -c, 'redis-server --save "" --maxmemory 1g $$MORE']`, "dump", ""},
+		{redis + "command: --dir /data/rows", "dump", ""},
+
+		{redis + `command: redis-server --save "" --appendonly no`, "none", ""},
+		{redis + `command: [sh, -c, 'redis-server --save "" --requirepass $$WORD']`, "none", ""},
+
+		{redis + `command: redis-server /etc/redis.conf --save ""`, "", "since it has a configuration file"},
+		{redis + "command: --aclfile /etc/users", "", "since it has the option --aclfile"},
+		{redis + "command: [sh, -c, 'prepare && redis-server']", "", "since a script starts it"},
+		{redis + "entrypoint: /start.sh", "", "since a script starts it"},
+		{redis + "command: --dir /rows", "", "since no single volume"},
+		{"image: bitnami/redis", "", "REDISCLI_AUTH"},
+
+		{redis + "command: redis-server /etc/redis.conf, x-as: {group: {backup: {method: dump}}}", "dump", ""},
+		{redis + "command: redis-server /etc/redis.conf, x-as: {group: {backup: {method: stop}}}", "stop", ""},
+		{redis + `command: --save "", x-as: {group: {backup: {method: files}}}`, "files", ""},
+		{redis + `command: --save "", x-as: {group: {backup: {dump: [a], restore: [b]}}}`, "", ""},
+	} {
+		w := newWorldWithBackups(t)
+		w.HasLevel7 = true
+		p := w.plan("db: {" + c.keys + ", volumes: [rows:/data]}")
+		policy := p.Turns[0].Group.Backup
+		isBuiltIn := dumps.Of(policy.GetDump()) == dumps.Redis && policy.DumpPath == "/data"
+		if policy.GetMethod() != c.method || isBuiltIn != (c.method == "dump") {
+			t.Errorf("%s: the policy is %.80v, want the method %q", c.keys, policy, c.method)
+		}
+		w.want(p.Warnings, c.warning)
+	}
+}
+
+func newWorldWithBackups(t *testing.T) *world {
+	w := newWorld(t)
+	w.HasLevel6 = true
+	w.Backups.Status = &pb.BackupStatus{HasRepository: true, Listed: true}
+	return w
+}
+
+func TestRedisGetsItsDumpAfterAnUpgradeWithoutADeploy(t *testing.T) {
+	const services = "db: {image: redis:7, command: --requirepass word, volumes: [rows:/data]}"
+	w := newWorldWithBackups(t)
+	w.want(w.plan(services).Warnings, "its dump needs state level 7")
+	w.run(services)
+	if policy := w.Groups["db"].Backup; policy.GetMethod() != "" || policy.GetDump() != nil {
+		t.Errorf("an older cluster gets %v", policy)
+	}
+	w.HasLevel7 = true
+	turn := w.plan(services).Turns[0]
+	if method := turn.Group.Backup.GetMethod(); method != "dump" || w.Deploys(turn.Service) {
+		t.Errorf("method %q, deploy %t", method, w.Deploys(turn.Service))
 	}
 }

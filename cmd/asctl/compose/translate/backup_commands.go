@@ -73,13 +73,17 @@ func (s *Service) UseDefaultDump(use bool) {
 func (s *service) translateBackup() {
 	const dump = string(autoscaling.BackupDump)
 	s.givenBackup = s.Group.Backup
+	if s.isRedis() {
+		s.translateRedisBackup()
+		return
+	}
 	policy := proto.CloneOf(cmp.Or(s.givenBackup, &pb.BackupPolicy{}))
 	policy.Method = cmp.Or(policy.Method, dump)
 	image, isKnown := databaseImages[libraryName(s.Configuration.Image)]
 	if !isKnown || policy.Method != dump || !s.runsServer(image) || !s.allowsLogin(image) {
 		return
 	}
-	policy.DumpPath = cmp.Or(policy.DumpPath, s.dumpPath(image))
+	policy.DumpPath = cmp.Or(policy.DumpPath, s.dumpPath(image.dataPath, s.variable(image.dataVariable)))
 	if policy.DumpPath == "" {
 		return
 	}
@@ -93,6 +97,10 @@ func (s *service) translateBackup() {
 	if len(policy.Restore) == 0 {
 		policy.Restore = image.database.Restore()
 	}
+	s.useDumpPolicy(policy)
+}
+
+func (s *service) useDumpPolicy(policy *pb.BackupPolicy) {
 	s.dumpBackup = policy
 	s.UseDefaultDump(s.Group.Exclusive)
 }
@@ -127,10 +135,10 @@ func (s *service) allowsLogin(image databaseImage) bool {
 func (s *service) variable(name string) string { return valueOf(s.compose.Environment[name]) }
 
 // dumpPath returns a path in the volume with the server's data, or "" unless one volume has all of it. It is never the
-// value of a variable, which may be a secret.
-func (s *service) dumpPath(image databaseImage) string {
-	data := image.dataPath
-	targets := []string{image.dataPath}
+// value of a variable, which may be a secret. usual is the image's directory, and moved another one or "".
+func (s *service) dumpPath(usual, moved string) string {
+	data := usual
+	targets := []string{usual}
 	for _, m := range s.mounts {
 		target := path.Clean(m.target)
 		targets = append(targets, target)
@@ -138,7 +146,7 @@ func (s *service) dumpPath(image databaseImage) string {
 			data = target
 		}
 	}
-	data = path.Clean(cmp.Or(s.variable(image.dataVariable), data))
+	data = path.Clean(cmp.Or(moved, data))
 	var deepest string
 	for _, target := range sortedSet(targets) {
 		switch {

@@ -11,14 +11,18 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// shrinkingImages are those of servers whose files shrink in normal use: a queue empties, or a log is rewritten.
-var shrinkingImages = []string{"redis", "redis-stack", "redis-stack-server", "valkey", "valkey-bundle"}
+var redisImages = []string{"redis", "redis-stack", "redis-stack-server", "valkey", "valkey-bundle"}
 
-// AllowUsualShrinking accepts each size of the backups of Redis and Valkey, unless x-as decides that. It needs state
-// level 6, and follows UseDefaultDump.
-func (s *Service) AllowUsualShrinking() {
+// isRedis reports whether the image is one of Redis or Valkey, by whichever publisher.
+func (s *Service) isRedis() bool {
 	named, err := reference.ParseNormalizedNamed(s.Configuration.Image)
-	if err != nil || !slices.Contains(shrinkingImages, path.Base(named.Name())) {
+	return err == nil && slices.Contains(redisImages, path.Base(named.Name()))
+}
+
+// AllowUsualShrinking accepts each size of the backups of Redis and Valkey, unless x-as decides that: a queue
+// empties, or a log is rewritten. It needs state level 6, and follows UseDefaultDump.
+func (s *Service) AllowUsualShrinking() {
+	if !s.isRedis() {
 		return
 	}
 	policy := proto.CloneOf(cmp.Or(s.Group.Backup, &pb.BackupPolicy{}))

@@ -93,11 +93,13 @@ type Service struct {
 	WorkerQueries []string
 	// UnusedLibrary is the library of queues that a service without a busy check runs, or "".
 	UnusedLibrary string
+	// DumpObstacle says why a Redis whose file names no backup method gets no dump, or is "".
+	DumpObstacle string
 
 	// credentials are the uses of Credentials, and maskedFields the names of the fields that have one.
 	credentials  []credential
 	maskedFields map[string]bool
-	// givenBackup is the policy of x-as, and dumpBackup the same with the image's default commands. Either may be nil.
+	// givenBackup is the policy of x-as, and dumpBackup the same with the image's defaults. Either may be nil.
 	givenBackup, dumpBackup *pb.BackupPolicy
 }
 
