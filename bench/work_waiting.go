@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -34,17 +35,18 @@ type busyFleet struct {
 	window time.Duration
 	server http.Server
 	checks atomic.Int64
+	isIdle atomic.Bool
 
 	instances []*pb.Instance // as last read
 }
 
 // measureWorkWaiting measures what busy instances cost the leader: while they stay, while a scale-in waits for them, and
-// while they finish. It runs only if it is named.
+// while they finish. It also measures idle ones under a load rule. It runs only if it is named.
 func measureWorkWaiting(ctx context.Context, o options, dir string, r *report) error {
 	if !o.only[workWaitingGoal] {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, 10*time.Minute)
+	ctx, cancel := context.WithTimeout(ctx, 12*time.Minute)
 	defer cancel()
 	t, err := openTestbed(ctx, o, dir)
 	if err != nil {
@@ -59,14 +61,17 @@ func measureWorkWaiting(ctx context.Context, o options, dir string, r *report) e
 	if err := f.answerChecks(); err != nil {
 		return err
 	}
-	if err := f.watch(ctx, r, "stay"); err != nil {
+	if err := f.watch(ctx, r, "busy instances stay"); err != nil {
+		return err
+	}
+	if err := f.watchWithLoad(ctx, r); err != nil {
 		return err
 	}
 	toZero := &pb.SetDesiredCapacityRequest{Name: busyGroup, DesiredCapacity: proto.Int32(0)}
 	if _, err := t.groups.SetDesiredCapacity(ctx, toZero); err != nil {
 		return err
 	}
-	if err := f.watch(ctx, r, "wait to leave"); err != nil {
+	if err := f.watch(ctx, r, "busy instances wait to leave"); err != nil {
 		return err
 	}
 	if _, err := t.groups.DeleteGroup(ctx, &pb.DeleteGroupRequest{Name: busyGroup, Force: true}); err != nil {
@@ -75,13 +80,42 @@ func measureWorkWaiting(ctx context.Context, o options, dir string, r *report) e
 	if err := f.until(ctx, f.size, func(i *pb.Instance) bool { return i.SignalTime != nil }); err != nil {
 		return err
 	}
-	return f.watch(ctx, r, "finish")
+	return f.watch(ctx, r, "busy instances finish")
+}
+
+// watchWithLoad reports the costs of idle workers that a load rule has asked. The rule keeps the size.
+func (f *busyFleet) watchWithLoad(ctx context.Context, r *report) error {
+	f.isIdle.Store(true)
+	defer f.isIdle.Store(false)
+	push := func(ctx context.Context) error {
+		samples := []*pb.Sample{{Metric: "load", Value: 100 * float64(f.size)}}
+		_, err := pb.NewMetricServiceClient(f.conns[0]).PutMetrics(ctx, &pb.PutMetricsRequest{Parent: busyGroup, Samples: samples})
+		return err
+	}
+	if err := push(ctx); err != nil {
+		return err
+	}
+	if err := f.addLoadRule(ctx, "busy"); err != nil {
+		return err
+	}
+	pushing, stop := context.WithCancel(ctx)
+	var pusher sync.WaitGroup
+	pusher.Go(func() {
+		for providers.Pause(pushing, 5*time.Second) == nil {
+			_ = push(pushing) // missing samples show as missing checks
+		}
+	})
+	err := f.watch(ctx, r, "idle workers have a load")
+	stop()
+	pusher.Wait()
+	_, deleteErr := pb.NewRuleServiceClient(f.conns[0]).DeleteRule(ctx, &pb.DeleteRuleRequest{Name: busyGroup + "/rules/jobs"})
+	return errors.Join(err, deleteErr)
 }
 
 func (f *busyFleet) launch(ctx context.Context) error {
 	if _, err := pb.NewConfigurationServiceClient(f.conns[0]).CreateConfiguration(ctx, &pb.CreateConfigurationRequest{
 		Parent: parent, ConfigurationId: "busy", Configuration: &pb.Configuration{
-			Provider: "local", Command: []string{"/bin/sh", "-c", "trap '' TERM; exec sleep 600"},
+			Provider: "local", Command: []string{"/bin/sh", "-c", "trap '' TERM; exec sleep 720"},
 			Ports: []int32{workerPort}, StopTimeout: durationpb.New(time.Second),
 		},
 	}); err != nil {
@@ -126,7 +160,7 @@ func (f *busyFleet) until(ctx context.Context, count int32, satisfied func(*pb.I
 func (f *busyFleet) answerChecks() error {
 	f.server.Handler = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		f.checks.Add(1)
-		fmt.Fprint(w, true)
+		fmt.Fprint(w, !f.isIdle.Load())
 	})
 	for _, i := range f.instances {
 		listener, err := net.Listen("tcp", net.JoinHostPort(i.Addresses[0], strconv.Itoa(workerPort)))
@@ -159,7 +193,7 @@ func (f *busyFleet) watch(ctx context.Context, r *report, doing string) error {
 		return fmt.Errorf("only %d of %d busy instances are left", left, f.size)
 	}
 	add := func(what, unit string, value float64) {
-		what = fmt.Sprintf("%d busy instances %s: %s", f.size, doing, what)
+		what = fmt.Sprintf("%d %s: %s", f.size, doing, what)
 		r.add(row{Goal: workWaitingGoal, What: what, Unit: unit, OurRuns: []float64{value}})
 	}
 	add("CPU of the leader, of one core", "%", 100*(cpuAfter-cpu).Seconds()/f.window.Seconds())

@@ -164,6 +164,8 @@ func startComposeWorld(t testing.TB, start clusterStarter, level int32, hasRepos
 
 func (*composeWorld) CheckBusy(context.Context, []*autoscaling.Instance) {}
 
+func (*composeWorld) Progress(autoscaling.UID) autoscaling.Progress { return autoscaling.Progress{} }
+
 func (*composeWorld) Signals(string) bool { return true }
 
 func (w *composeWorld) BusyAnswer(*autoscaling.Instance) autoscaling.BusyAnswer {

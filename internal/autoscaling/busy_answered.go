@@ -50,6 +50,11 @@ type SilentReplacement struct {
 	IsAnswered bool `cbor:"3,keyasint,omitempty"`
 }
 
+// Is reports whether the activity is this replacement of the instance. s may be nil.
+func (s *SilentReplacement) Is(i *Instance, a *Activity) bool {
+	return s != nil && s.Instance == i.ID && s.StartTime == a.StartTime
+}
+
 // Awaits reports whether the instance is a successor, and none has answered yet. s may be nil.
 func (s *SilentReplacement) Awaits(i *Instance) bool {
 	return s != nil && !s.IsAnswered && i.CreateTime >= s.StartTime

@@ -101,6 +101,7 @@ func (d Decider) boundScaleIn(v Verdict, answer autoscaling.BusyAnswer) Verdict 
 	case IsSilent(answer):
 		v.Action = Finish
 		v.Overruled = note.Because(note.BusyFails(BusyFailureLimit), note.Text(answer.Message))
+		v.IsSilent = true
 	case v.End != autoscaling.Never && d.now >= v.End:
 		v.Action = Finish
 		v.Overruled = note.BusyTooLong(limit)

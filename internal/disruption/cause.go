@@ -34,6 +34,8 @@ const (
 	keptHealth
 	// OptionalRepair is an instance that is healthy again, or would leave first only because the surge is too small.
 	OptionalRepair
+	// Silence is a worker whose busy check has `replaceSilent`, and has failed for 5 minutes.
+	Silence
 	// Drain is the drain of the instance's host, also for a reboot.
 	Drain
 	// Reboot is the reboot of a host that the instance cannot leave. The bounds count from the start of the drain.

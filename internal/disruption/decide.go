@@ -17,6 +17,8 @@ type Verdict struct {
 	AwaitsAnswer bool
 	// Overruled is why a scale-in no longer waits for the instance to be idle.
 	Overruled note.Note
+	// IsSilent is set if that is because its check keeps failing.
+	IsSilent bool
 
 	instance  *autoscaling.Instance
 	mayGo     bool

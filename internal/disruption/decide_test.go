@@ -130,6 +130,7 @@ func TestEachCellOfTheTable(t *testing.T) {
 		{"health", disruption.Health, unchanged, "go go go go go finish go"},
 		{"health with keepProtectedUnhealthy", disruption.Health, keeps, "wait wait wait wait go finish go"},
 		{"optional repair", disruption.OptionalRepair, unchanged, "go wait wait go go finish go"},
+		{"silence", disruption.Silence, unchanged, "skip wait wait go skip finish go"},
 		{"drain", disruption.Drain, unchanged, "skip wait wait wait wait finish go"},
 		{"reboot", disruption.Reboot, unchanged, "go bounded bounded go bounded bounded go"},
 		{"give back", disruption.GiveBack, unchanged, "wait wait wait wait wait wait go"},

@@ -34,6 +34,7 @@ var policy = [causeCount][holdCount]Action{
 	Health:           {Go, Go, Go, Go, Go, Finish, Go},
 	keptHealth:       {Wait, Wait, Wait, Wait, Go, Finish, Go},
 	OptionalRepair:   {Go, Wait, Wait, Go, Go, Finish, Go},
+	Silence:          {Skip, Wait, Wait, Go, Skip, Finish, Go},
 	Drain:            {Skip, Wait, Wait, Wait, Wait, Finish, Go},
 	Reboot:           {Go, Bounded, Bounded, Go, Bounded, Bounded, Go},
 	GiveBack:         {Wait, Wait, Wait, Wait, Wait, Wait, Go},

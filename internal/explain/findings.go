@@ -98,6 +98,9 @@ func (f *finder) inGroup(g *autoscaling.Group) {
 	f.ignoredSettings(g)
 	f.serviceNames(g)
 	f.followedVolumes(g)
+	if found, ok := QueueNotCounted(f.Reader, g); ok {
+		f.add(found)
+	}
 	if f.Counts(g.UID).Live > 0 {
 		f.instances(g)
 		f.redirectedCheck(g)

@@ -11,8 +11,8 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// A scale-in chooses in two rounds: among the instances without a task, and then among those that it no longer waits for.
-// These get their stop signal, and may finish.
+// A scale-in chooses in three rounds: among the silent instances, among those without a task, and among those that it no
+// longer waits for. The first and the last get their stop signal, and may finish.
 
 // Occupancy is what the answers of a group's instances mean for a scale-in. It is zero without a busy check.
 type Occupancy struct {
@@ -20,6 +20,8 @@ type Occupancy struct {
 	AwaitsAnswers bool
 	// busy has the instances that are not known to be idle, with the reason if they may leave nevertheless.
 	busy map[autoscaling.InstanceID]note.Note
+	// silent has those of them whose checks keep failing.
+	silent map[autoscaling.InstanceID]bool
 }
 
 // OccupancyOf reads the answers of all instances that a scale-in could take from service.
@@ -28,6 +30,7 @@ func OccupancyOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, answe
 		return o
 	}
 	o.busy = map[autoscaling.InstanceID]note.Note{}
+	o.silent = map[autoscaling.InstanceID]bool{}
 	d := disruption.NewDecider(r, g, now, answers)
 	isHeld := outlastsScaleIn(r, g, now)
 	for i := range r.Instances(g.UID) {
@@ -40,6 +43,7 @@ func OccupancyOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, answe
 			o.busy[i.ID] = ""
 		case v.Overruled != "":
 			o.busy[i.ID] = v.Overruled
+			o.silent[i.ID] = v.IsSilent
 		case !v.MayGo():
 			o.busy[i.ID] = whyMustGo(r, g, i, now, d)
 		}
@@ -89,24 +93,39 @@ func (o Occupancy) keeps(i *autoscaling.Instance) bool {
 	return isBusy && why == ""
 }
 
-// pick is placement.PickVictims in the two rounds.
+// pick is placement.PickVictims in the three rounds.
 func (o Occupancy) pick(rules placement.VictimRules, live []*autoscaling.Instance, n int32) []placement.Choice {
 	if o.busy == nil {
 		return placement.PickVictims(rules, live, n)
 	}
-	first := rules
-	first.Spare = maps.Clone(rules.Spare)
-	for id := range o.busy {
-		first.Spare[id] = true
+	silent := o.pickGivenUp(rules, live, n, true)
+	isTaken := map[autoscaling.InstanceID]bool{}
+	for _, c := range silent {
+		n -= c.Capacity()
+		isTaken[c.ID] = true
 	}
-	picked := placement.PickVictims(first, live, n)
+	live = slices.DeleteFunc(slices.Clone(live), func(i *autoscaling.Instance) bool { return isTaken[i.ID] })
+	idle := rules
+	idle.Spare = maps.Clone(rules.Spare)
+	for id := range o.busy {
+		idle.Spare[id] = true
+	}
+	picked := placement.PickVictims(idle, live, n)
 	for at, c := range picked {
 		n -= c.Capacity()
 		if c.Served && c.Why != "" && disruption.MayBeBusy(rules.Group, c.Instance) {
 			picked[at].Why = note.Because(note.IsIdle(), c.Why)
 		}
 	}
-	givenUp := slices.DeleteFunc(slices.Clone(live), func(i *autoscaling.Instance) bool { return o.busy[i.ID] == "" })
+	return slices.Concat(silent, picked, o.pickGivenUp(rules, live, n, false))
+}
+
+// pickGivenUp chooses among the instances that may leave although they are not idle: the silent ones, or the others.
+func (o Occupancy) pickGivenUp(rules placement.VictimRules, live []*autoscaling.Instance, n int32, isSilent bool,
+) (picked []placement.Choice) {
+	givenUp := slices.DeleteFunc(slices.Clone(live), func(i *autoscaling.Instance) bool {
+		return o.busy[i.ID] == "" || o.silent[i.ID] != isSilent
+	})
 	for _, c := range placement.PickVictims(rules, givenUp, n) {
 		picked = append(picked, placement.Choice{Instance: c.Instance, Why: o.busy[c.ID]})
 	}

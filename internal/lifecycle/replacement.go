@@ -93,6 +93,8 @@ func causeOfReplacement(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instanc
 		return disruption.Request
 	case h != nil && h.Drain != nil && h.Drain.Forces(tx.Now()):
 		return disruption.Drain
+	case g.SilentReplacement.Is(i, a):
+		return disruption.Silence
 	case a.Kind == autoscaling.Rebalance:
 		return disruption.Rebalance
 	case isRepair && (i.Health == autoscaling.HealthUnhealthy || g.KeepProtectedUnhealthy):

@@ -35,10 +35,11 @@ type causeRule struct {
 }
 
 var causeRules = [...]causeRule{
-	disruption.Health: {isBroken: true, awaitsRoom: usesOwnRoom},
-	disruption.Age:    {awaitsHost: true, awaitsRoom: mayFindRoom},
-	disruption.Drain:  {awaitsHost: true, mayLeaveGap: true, awaitsRoom: mayFindRoom},
-	disruption.Deploy: {awaitsHost: true, mustEnd: true, keepsMinimum: true, startsBesideHeld: true, awaitsRoom: freesRoomForCanary},
+	disruption.Health:  {isBroken: true, awaitsRoom: usesOwnRoom},
+	disruption.Age:     {awaitsHost: true, awaitsRoom: mayFindRoom},
+	disruption.Silence: {awaitsHost: true, awaitsRoom: mayFindRoom},
+	disruption.Drain:   {awaitsHost: true, mayLeaveGap: true, awaitsRoom: mayFindRoom},
+	disruption.Deploy:  {awaitsHost: true, mustEnd: true, keepsMinimum: true, startsBesideHeld: true, awaitsRoom: freesRoomForCanary},
 	disruption.Request: {
 		isRequested: true, awaitsRoom: isUnsettled,
 		ignores: ByTerminateSuspension | ByDeletion | ByProvider | Barriers | ByBackoff | ByTrialLaunch,

@@ -32,6 +32,8 @@ type Outside struct {
 	Images upkeep.Images
 	// Answers tells which instances are idle. It may be nil. The writer calls it, too.
 	Answers disruption.Answers
+	// Workers tells which workers are silent. It may be zero.
+	Workers upkeep.Workers
 	// Contact tells a refresh which machines are seen to run. It may be zero.
 	Contact upkeep.Contact
 }
@@ -84,6 +86,7 @@ func Look(r fsm.Reader, group autoscaling.UID, now autoscaling.Time, outside Out
 	l.shares.group, l.shares.g = group, g
 	l.answers = l.polled(outside.Answers)
 	l.upkeep.Answers = l.answers
+	l.upkeep.Workers = outside.Workers
 	l.survey = upkeep.SurveyWithAnswers(r, g, now, l.answers)
 	l.refresh = upkeep.NewRefreshTally(r, g, now)
 	l.refresh.Contact = outside.Contact

@@ -90,7 +90,9 @@ func (b *busyChecks) read(i *autoscaling.Instance) autoscaling.BusyAnswer {
 			asked.awaitedSince = now
 		}
 	}
-	if asked.awaitedSince != 0 {
+	// The check of a frozen worker may hang for longer than a scale-in waits.
+	staysSilent := disruption.IsSilent(asked.answer) && !asked.hasGap && now.Sub(asked.awaitedSince) >= disruption.FirstAnswerTimeout
+	if asked.awaitedSince != 0 && !staysSilent {
 		return autoscaling.BusyAnswer{AskTime: asked.awaitedSince}
 	}
 	return asked.answer
@@ -187,7 +189,7 @@ func (b *busyChecks) record(id autoscaling.InstanceID, answer autoscaling.BusyAn
 	asked.isQueued = false
 	asked.hasGap = false
 	asked.awaitedSince = 0
-	return isNews
+	return isNews || disruption.IsSilent(answer) && !isRead
 }
 
 // BusyAnswer returns the instance's last answer, if this node leads. It asks nothing.

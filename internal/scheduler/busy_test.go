@@ -37,6 +37,7 @@ type taskCloud struct {
 	starting atomic.Int32
 
 	refusesSignals atomic.Bool
+	failChecks     atomic.Bool // of all instances
 }
 
 func (c *taskCloud) lag() {
@@ -61,6 +62,9 @@ func (c *taskCloud) Exec(ctx context.Context, _, instance string, o providers.Ex
 	c.checks++
 	fmt.Fprint(o.Stdout, c.output)
 	c.mu.Unlock()
+	if c.failChecks.Load() {
+		doing = "fail"
+	}
 	switch doing {
 	case "":
 		return 1, nil

@@ -219,6 +219,7 @@ func (t *term) look(g *groupState, now autoscaling.Time) (p *plan.Pass, err erro
 		Forecast:  t.rules.forecast,
 		Images:    t.images.status,
 		Answers:   t.answers.read,
+		Workers:   upkeep.Workers{LastAnswer: t.BusyAnswer, Progress: t.Progress},
 		Contact:   t.contact(g, now),
 	})
 	t.askForListings(g, p.Unseen, now)

@@ -15,7 +15,7 @@ import (
 )
 
 // Maintenance is what there is to do for a group that lacks nothing: replace instances
-// whose hosts are drained or that are too old, and make zones even. It begins only while the group is at rest,
+// whose hosts are drained or that are too old or silent, and make zones even. It begins only while the group is at rest,
 // with no instance launching and the actual capacity as desired. So it never adds to a
 // wave of launches and never delays scaling.
 type Maintenance struct {
@@ -26,6 +26,7 @@ type Maintenance struct {
 	crowd       placement.Crowd     // in which the moves make the zones more even
 	moves       []lifecycle.Replacement
 	forced      []autoscaling.InstanceID // have to leave their hosts, whatever the group does
+	silent      []autoscaling.InstanceID // see Workers
 	isForAge    bool                     // whether the replacements are of expired instances
 	endsRequest bool                     // whether a request to rebalance has been carried out
 	atRest      bool                     // whether the condition ZONE_IMBALANCE may be changed
@@ -38,6 +39,8 @@ type Maintenance struct {
 type Tally struct {
 	// Answers tells which instances may move to another zone.
 	Answers disruption.Answers
+	// Workers tells which are silent.
+	Workers Workers
 
 	r          fsm.Reader
 	g          *autoscaling.Group
@@ -129,11 +132,13 @@ func (t *Tally) Due(r fsm.Reader, load func(autoscaling.InstanceID) (float64, bo
 	if len(t.forced) > 0 {
 		return &Maintenance{forced: t.forced}, t.wake
 	}
-	if !t.isWorn && !t.maybeUneven() && !lifecycle.HasCondition(t.g, autoscaling.ConditionZoneImbalance) &&
+	silent := t.Workers.silent(r, t.g, t.now)
+	isWorn := t.isWorn || len(silent) > 0
+	if !isWorn && !t.maybeUneven() && !lifecycle.HasCondition(t.g, autoscaling.ConditionZoneImbalance) &&
 		!t.g.RebalanceAsked {
 		return nil, t.wake
 	}
-	p := findMaintenance(r, t.g, t.now, load, t.Answers)
+	p := findMaintenance(r, t.g, t.now, load, t.Answers, silent)
 	wake := autoscaling.Earliest(t.wake, p.wake)
 	if !p.isDue(t.g) {
 		return nil, wake
@@ -184,8 +189,8 @@ func obstacleToMaintenance(r fsm.Reader, g *autoscaling.Group, now autoscaling.T
 
 // findMaintenance finds what there is to do. It depends on the state, the time, load and answers only.
 func findMaintenance(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
-	load func(autoscaling.InstanceID) (float64, bool), answers disruption.Answers) *Maintenance {
-	p := &Maintenance{revision: g.Revision, crowd: crowdOf(r, g.UID)}
+	load func(autoscaling.InstanceID) (float64, bool), answers disruption.Answers, silent []autoscaling.InstanceID) *Maintenance {
+	p := &Maintenance{revision: g.Revision, crowd: crowdOf(r, g.UID), silent: silent}
 	if o := obstacleToMaintenance(r, g, now); o != nil {
 		p.wakeAt(o.Wake)
 		return p
@@ -208,7 +213,7 @@ func findMaintenance(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 // does not keep old instances in service.
 func (p *Maintenance) planReplacements(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 	instances iter.Seq[*autoscaling.Instance]) (w worn, found bool) {
-	for _, w := range wornOf(r, g, now, instances) {
+	for _, w := range wornOf(r, g, now, instances, p.silent) {
 		p.planWorn(r, g, now, w)
 		if p.count() > 0 {
 			return w, true

@@ -2,6 +2,7 @@ package upkeep
 
 import (
 	"iter"
+	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
@@ -11,7 +12,7 @@ import (
 )
 
 // worn are healthy instances that are to be replaced, all for the same kind of reason: their
-// hosts are being drained, they are too old, or a refresh replaces them.
+// hosts are being drained, they are too old or silent, or a refresh replaces them.
 type worn struct {
 	g         *autoscaling.Group
 	kind      disruption.Cause
@@ -21,12 +22,16 @@ type worn struct {
 	waits     bool // others wait until some of these have left their hosts
 }
 
-// wornOf returns those of the instances that are worn, those on drained hosts first.
-func wornOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, all iter.Seq[*autoscaling.Instance]) []worn {
+// wornOf returns those of the instances that are worn, the silent ones first, and then those on drained hosts.
+func wornOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, all iter.Seq[*autoscaling.Instance],
+	silentIDs []autoscaling.InstanceID) []worn {
 	d := drainsOf(r, g.UID)
 	ages := disruption.NewDecider(r, g, now, nil)
-	var moving, expired []*autoscaling.Instance
+	var silent, moving, expired []*autoscaling.Instance
 	for i := range all {
+		if slices.Contains(silentIDs, i.ID) {
+			silent = append(silent, i)
+		}
 		switch {
 		case d.move(r, g, i, now):
 			moving = append(moving, i)
@@ -37,6 +42,7 @@ func wornOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, all iter.S
 	allowed := d.limit(r, moving)
 	const most = lifecycle.MaxReplacementsPerActivity
 	return []worn{
+		{g: g, kind: disruption.Silence, instances: silent, most: 1},
 		{g: g, kind: disruption.Drain, drains: d, instances: allowed, most: most, waits: len(allowed) < len(moving)},
 		{g: g, kind: disruption.Age, instances: expired, most: most},
 	}
@@ -45,6 +51,8 @@ func wornOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, all iter.S
 // reason returns why the instance is replaced.
 func (w worn) reason(i *autoscaling.Instance) note.Note {
 	switch w.kind {
+	case disruption.Silence:
+		return note.BusyFails(disruption.BusyFailureLimit)
 	case disruption.Age:
 		return note.TooOld(w.g.MaxInstanceLifetime, i.LifetimeUntil)
 	case disruption.Deploy:
@@ -58,6 +66,8 @@ func (w worn) cause(first *autoscaling.Instance, n int) note.Note {
 	switch {
 	case w.kind == disruption.Deploy:
 		return note.RefreshReplaces(w.g.Refresh.ID, n, w.g.Refresh.Goal().String())
+	case w.kind == disruption.Silence:
+		return note.SilentWorker(first.ID, w.reason(first))
 	case w.kind == disruption.Drain && n == 1:
 		return note.InstanceMoves(first.ID, w.reason(first))
 	case w.kind == disruption.Drain:
@@ -75,6 +85,9 @@ func (w worn) replace(tx *fsm.Tx, g *autoscaling.Group, p *Maintenance) {
 	system, kind := autoscaling.Trigger{Kind: autoscaling.TriggerSystem}, autoscaling.Replace
 	if w.kind == disruption.Deploy {
 		kind = autoscaling.Refresh
+	}
+	if w.kind == disruption.Silence {
+		g = recordSilentReplacement(tx, p.victims()[0])
 	}
 	if n := len(p.launchFirst); n > 0 {
 		lifecycle.LaunchReplacements(tx, g, autoscaling.Activity{Kind: kind, Trigger: system,

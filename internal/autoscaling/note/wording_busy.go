@@ -8,6 +8,7 @@ var (
 	IsIdle       = define("IS_IDLE", "it is idle")
 	BusyTooLong  = define("BUSY_TOO_LONG", "it was not idle within the maxBusyTime of {limit}")
 	BusyFails    = define("BUSY_FAILS", "its busy check has failed for {duration}")
+	SilentWorker = define("SILENT_WORKER", "instance {instance} is replaced, because {reason}")
 	StaysForTask = define("STAYS_FOR_TASK", "instance {instance} has not answered its busy check with idle")
 	ManyFinish   = define("MANY_FINISH", "as many instances as max_size ({number}) are still finishing their tasks")
 )

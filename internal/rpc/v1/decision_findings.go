@@ -84,6 +84,7 @@ func (s decisionService) observedFindings(
 	return slices.Concat(
 		explain.LoadFindings(r, groups, s.shortages),
 		explain.BusyFindings(r, groups, s.lastAnswer, now),
+		explain.StallFindings(r, groups, s.lastAnswer, s.progress, now),
 		explain.RuleFindings(r, groups, s.evaluations, now),
 		explain.SharingFindings(r, groups, s.operations.Ownership, now, sees),
 		explain.RentalFindings(r, groups, s.operations.Ownership.Clouds),

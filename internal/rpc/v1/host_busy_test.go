@@ -18,6 +18,8 @@ type askedWorker struct {
 	last, next autoscaling.BusyAnswer
 }
 
+func (*askedWorker) Progress(autoscaling.UID) autoscaling.Progress { return autoscaling.Progress{} }
+
 func (*askedWorker) Signals(string) bool { return true }
 
 func (w *askedWorker) BusyAnswer(*autoscaling.Instance) autoscaling.BusyAnswer {

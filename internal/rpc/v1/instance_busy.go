@@ -23,6 +23,8 @@ const (
 type BusyChecks interface {
 	// BusyAnswer returns the last answer, and asks nothing.
 	BusyAnswer(*autoscaling.Instance) autoscaling.BusyAnswer
+	// Progress returns what the leader has seen of the group's load and workers.
+	Progress(group autoscaling.UID) autoscaling.Progress
 	// CheckBusy returns when the instances have answered anew, or when the context ends.
 	CheckBusy(context.Context, []*autoscaling.Instance)
 	// Signals reports whether the compute provider can send a stop signal without a kill.
@@ -87,6 +89,13 @@ func (a *api) lastAnswer(i *autoscaling.Instance) autoscaling.BusyAnswer {
 		return autoscaling.BusyAnswer{}
 	}
 	return a.busy.BusyAnswer(i)
+}
+
+func (a *api) progress(group autoscaling.UID) autoscaling.Progress {
+	if a.busy == nil {
+		return autoscaling.Progress{}
+	}
+	return a.busy.Progress(group)
 }
 
 // withAnswer adds the instance's last answer to its message.

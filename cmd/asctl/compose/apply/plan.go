@@ -119,6 +119,7 @@ func Make(project *translate.Project, r Request, c *Cluster) (*Plan, error) {
 		p.checkLocalhost(t)
 		p.checkBuild(t)
 		p.checkWorker(t)
+		p.fitBusyCheck(t)
 		p.checkHostnames(t)
 		p.checkRedirects(t)
 		p.checkPathLevel(t)

@@ -345,6 +345,7 @@ func (w *worker) addBusyCheck() {
 		w.refuse(queueKey, "AS cannot tell when %s is busy: set x-as.group.busyCheck, as in docs/guide/workers.md", w.library.title)
 	default:
 		check.Command = w.check
+		check.ReplaceSilent = true
 		w.Group.BusyCheck = check
 	}
 }
