@@ -177,14 +177,18 @@ func (f *busyFleet) watch(ctx context.Context, r *report, doing string) error {
 	if err := providers.Pause(ctx, f.window/3); err != nil {
 		return err
 	}
-	index, indexErr := commitIndex(ctx, f.leader)
-	cpu, cpuErr := cpuTime(f.leader.Pid())
+	leader, err := f.Leader(ctx) // a busy machine may have caused an election
+	if err != nil {
+		return err
+	}
+	index, indexErr := commitIndex(ctx, leader)
+	cpu, cpuErr := cpuTime(leader.Pid())
 	f.checks.Store(0)
 	if err := errors.Join(indexErr, cpuErr, providers.Pause(ctx, f.window)); err != nil {
 		return err
 	}
-	cpuAfter, cpuErr := cpuTime(f.leader.Pid())
-	indexAfter, indexErr := commitIndex(ctx, f.leader)
+	cpuAfter, cpuErr := cpuTime(leader.Pid())
+	indexAfter, indexErr := commitIndex(ctx, leader)
 	g, err := f.groups.GetGroup(ctx, &pb.GetGroupRequest{Name: busyGroup})
 	if err := errors.Join(indexErr, cpuErr, err); err != nil {
 		return err
