@@ -50,8 +50,8 @@ import (
 //	settle                  let five minutes pass
 //	break|hold|mend GROUP   its machines fail, or wait for a volume, or work again
 //	break|mend SOURCE       its polls fail, or work again
-//	hold SOURCE             no worker has registered in it
 //	break|mend checks       all busy checks fail, or work again
+//	reads QUEUE...          all workers name these queues
 //	die GROUP               its machine, or its next one, ends, which no listing shows until the host is asked; then as break
 //	linger GROUP            its jobs run until it is mended
 //	busy GROUP              its instances that may finish do so only when it is mended
@@ -88,6 +88,7 @@ func TestComposeScripts(t *testing.T) {
 			"started": func(ts *testscript.TestScript, _ bool, args []string) { worldOf(ts).wantStarted(ts, args) },
 			"frozen":  func(ts *testscript.TestScript, _ bool, args []string) { worldOf(ts).runFrozen(ts, args) },
 			"slow":    func(ts *testscript.TestScript, _ bool, args []string) { worldOf(ts).slow(args[0], args[1]) },
+			"reads":   func(ts *testscript.TestScript, _ bool, args []string) { worldOf(ts).queues = args },
 			"backup":  addBackup,
 			"break":   fault("break"),
 			"hold":    fault("hold"),
@@ -103,6 +104,8 @@ type composeWorld struct {
 	*rpctest.Cluster
 	keys   *secret.Keyring
 	faults map[string]string // by the group's id
+	// queues are those that each worker names in its answer.
+	queues []string
 	// mendTime is when all faults end, if it is not 0.
 	mendTime int64
 	frozen   bool
@@ -135,12 +138,9 @@ func startComposeWorld(t testing.TB, start clusterStarter, level int32, hasRepos
 		cfg.V1.InspectImage = factsByName
 		cfg.V1.HasEnded = w.hasEnded
 		cfg.V1.Recheck = w.recheck
-		cfg.V1.PollSource = func(_ context.Context, _ fsm.Reader, s *autoscaling.MetricSource, query string) (float64, []string, error) {
+		cfg.V1.PollSource = func(_ context.Context, _ fsm.Reader, s *autoscaling.MetricSource, _ string) (float64, []string, error) {
 			if w.faults[s.ID] == "break" {
 				return 0, nil, errors.New("nothing listens")
-			}
-			if strings.HasPrefix(query, "SCARD") && w.faults[s.ID] != "hold" {
-				return 1, nil, nil
 			}
 			return 0, nil, nil
 		}
@@ -168,12 +168,19 @@ func (*composeWorld) Progress(autoscaling.UID) autoscaling.Progress { return aut
 
 func (*composeWorld) Signals(string) bool { return true }
 
-func (w *composeWorld) BusyAnswer(*autoscaling.Instance) autoscaling.BusyAnswer {
+func (w *composeWorld) BusyAnswer(i *autoscaling.Instance) autoscaling.BusyAnswer {
 	if w.faults["checks"] == "break" {
 		return autoscaling.BusyAnswer{State: autoscaling.BusyUnknown, Message: "no such process"}
 	}
 	now := autoscaling.Time(w.Now.Load())
-	return autoscaling.BusyAnswer{State: autoscaling.Idle, AskTime: now, Time: now}
+	return autoscaling.BusyAnswer{State: autoscaling.Idle, AskTime: now, Time: now, Check: checkOf(w.Nodes[0].Server.LastKnownView().Reader, i)}
+}
+
+func checkOf(r fsm.Reader, i *autoscaling.Instance) autoscaling.CheckID {
+	if g := r.Group(i.Group); g != nil {
+		return g.CheckIDOf(r.ConfigurationVersion(i.Configuration, i.Version))
+	}
+	return ""
 }
 
 // factsByName knows that postgres exposes its port, that wordpress declares a volume, and nothing of unpushed.
@@ -271,6 +278,9 @@ func (w *composeWorld) move(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Ins
 		clear(w.faults)
 	}
 	isBroken := w.faults[g.ID] == "break" || w.faults[tx.ConfigurationVersion(i.Configuration, i.Version).Template.Image] == "break"
+	if i.State == autoscaling.InService && w.faults["checks"] != "break" && lifecycle.WatchesWorkers(tx.Reader, g) {
+		reports.ReportAnswer(tx, i, autoscaling.AnsweredCheck{ID: checkOf(tx.Reader, i), Queues: w.queues})
+	}
 	starts := i.Step == autoscaling.StepStart
 	switch {
 	case i.ID.IsJob() && i.State == autoscaling.Initial: // a decision places it

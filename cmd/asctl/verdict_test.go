@@ -29,7 +29,7 @@ const (
 	isWaiting = pb.Readiness_WAITING
 	hasFailed = pb.Readiness_FAILED
 
-	verdictTimeout = 4 * time.Minute
+	verdictTimeout = 6 * time.Minute
 
 	plainService = "image: app:1, scale: 2"
 	threeOfThem  = "image: app:1, scale: 3"
@@ -40,6 +40,8 @@ const (
 	queueWorker  = "image: app:1, cpus: 1, x-as: {group: {minSize: 1, maxSize: 8}, metricSources: [{name: rows, httpJson: {url: 'http://queue.test/', jq: .n}}], " +
 		"rules: [{name: queue, load: {metric: {source: rows}, perInstance: 1}}]}"
 )
+
+var checkedWorker = strings.Replace(queueWorker, "maxSize: 8", "maxSize: 8, busyCheck: {command: [busy]}", 1)
 
 // situation is an apply of the service web.
 type situation struct {
@@ -88,6 +90,9 @@ var situations = []situation{
 	{name: "a preDeploy that runs on", events: "linger web", applied: plainService + withJob, want: isWaiting, code: "PRE_DEPLOY"},
 	{name: "a rule with a number", applied: queueWorker, want: isReady},
 	{name: "a blind rule", events: "break rows", applied: queueWorker, want: hasFailed, code: "SOURCE_FAILING", text: "nothing listens"},
+	{name: "a worker that answers", applied: checkedWorker, want: isReady},
+	{name: "a worker that does not answer", events: "break checks", applied: checkedWorker,
+		want: hasFailed, code: "UNANSWERED", text: "no such process"},
 	{name: "a backlog on full hosts", before: queueWorker, events: "cpus 3; backlog", applied: queueWorker,
 		want: isReady, code: "GROWING", text: "3 of the desired capacity of 8"},
 	{name: "a backlog whose launches fail", before: queueWorker, events: "break web; backlog", applied: queueWorker,

@@ -103,6 +103,7 @@ const doubtWords: Record<string, string> = {
   ROLLED_BACK: "rolled back",
   STARTING: "starting",
   UNPROVEN: "starting",
+  UNANSWERED: "no answer",
 };
 
 /** verdictOf shows the server's verdict, with the reason for it. A ready group's reason is a warning. */
@@ -111,6 +112,8 @@ export function verdictOf({ readiness: { state, doubts = [] } = {} }: Explanatio
   const { code = "", reason } = causes.find((d) => d.reason && d.code !== "SHORT") ?? causes[0] ?? {};
   if (state === "FAILED") return { tone: "failing", text: doubtWords[code] ?? "failed", reason };
   if (state === "WAITING") return { tone: "waiting", text: doubtWords[code] ?? "not ready", reason };
+  const stall = causes.find((d) => d.code === "QUEUE_STALLED");
+  if (stall) return { tone: "failing", text: "queue stands", reason: stall.reason };
   if (state === "READY") return { tone: "serving", text: "healthy", reason };
   return { tone: "resting", text: "unknown", reason: "the leader runs an earlier release, which gives no verdict" };
 }

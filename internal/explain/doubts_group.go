@@ -98,13 +98,3 @@ func (t *explainer) launchFailure() *Doubt {
 	}
 	return d
 }
-
-// BlindDoubts returns a doubt for each finding of a rule that cannot scale the group.
-func BlindDoubts(findings []Finding) (doubts []Doubt) {
-	for _, f := range findings {
-		if f.Kind == KindRuleBlind && f.Severity >= Warning {
-			doubts = append(doubts, Doubt{Code: "RULE_BLIND", Reason: withReason(f.Problem, f.Cause), Advice: f.Advice, Command: f.Command})
-		}
-	}
-	return doubts
-}

@@ -11,6 +11,7 @@ import (
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
@@ -24,8 +25,13 @@ import (
 // A server that does not know state level 7 sends no verdict, so this file gives it, by the server's table. One that does not
 // know level 5 sends neither doubts nor status codes. This file reads its sentences, which no longer change.
 
-// olderServer remembers when a wait first saw what such a server sends no time for.
-type olderServer map[string]autoscaling.Time
+// olderServer is what a wait remembers of such a server.
+type olderServer struct {
+	// seen has when the wait first saw what the server sends no time for.
+	seen map[string]autoscaling.Time
+	// needsNoAnswer reports that a worker has answered its busy check, or that none has to.
+	needsNoAnswer bool
+}
 
 // judge returns an explanation with the verdict that the request asks for. e is the server's, or nil.
 func (o *olderServer) judge(
@@ -37,6 +43,7 @@ func (o *olderServer) judge(
 		sent, err = a.doubtsOfOlderServer(ctx, g, e)
 	}
 	sources, sourceErr := a.pollSource(ctx, r)
+	unanswered, checkErr := o.askWorkers(ctx, a, g, r)
 	facts := factsOf(g, sent)
 	if facts.IsShort {
 		sent = append(sent, &pb.Readiness_Doubt{Code: "SHORT"})
@@ -46,7 +53,7 @@ func (o *olderServer) judge(
 	now := autoscaling.Time(at.AsTime().UnixMicro())
 	q := readiness.Request{Demand: readiness.Demand(r.Demand), IsApplied: r.Applied}
 	q.GraceStart = min(now, autoscaling.Time(r.GraceStartTime.AsTime().UnixMicro()))
-	v := readiness.Judge(facts, append(o.date(sent, now), sources...), q, now)
+	v := readiness.Judge(facts, slices.Concat(o.date(sent, now), sources, unanswered), q, now)
 	m := &pb.Readiness{State: pb.Readiness_State(v.State), Usable: v.IsUsable}
 	for _, d := range v.Doubts {
 		doubt := &pb.Readiness_Doubt{
@@ -57,16 +64,16 @@ func (o *olderServer) judge(
 		}
 		m.Doubts = append(m.Doubts, doubt)
 	}
-	return &pb.Explanation{Time: at, Readiness: m}, cmp.Or(err, sourceErr)
+	return &pb.Explanation{Time: at, Readiness: m}, cmp.Or(err, sourceErr, checkErr)
 }
 
 // date gives each doubt, and the last end of a loop, the time at which it was first seen.
 func (o *olderServer) date(sent []*pb.Readiness_Doubt, now autoscaling.Time) (doubts []readiness.Doubt) {
-	before := *o
-	*o = olderServer{}
+	before := o.seen
+	o.seen = map[string]autoscaling.Time{}
 	firstSeen := func(key string) autoscaling.Time {
-		(*o)[key] = cmp.Or(before[key], now)
-		return (*o)[key]
+		o.seen[key] = cmp.Or(before[key], now)
+		return o.seen[key]
 	}
 	for _, m := range sent {
 		d := readiness.Doubt{Code: m.Code, Reason: m.Reason, Advice: m.Advice, Command: m.Command, Since: firstSeen(m.Code)}
@@ -143,6 +150,32 @@ func (a *App) pollSource(ctx context.Context, r *pb.ExplainGroupRequest) ([]read
 		return nil, err
 	}
 	return []readiness.Doubt{readiness.SourceDoubt(r.Rule, metric.GetSource(), poll.Failure)}, nil
+}
+
+// askWorkers returns a doubt while the workers of a group with a load rule are in service, and none has answered.
+func (o *olderServer) askWorkers(ctx context.Context, a *App, g *pb.Group, r *pb.ExplainGroupRequest) ([]readiness.Doubt, error) {
+	isAsked := g.BusyCheck != nil && g.BusyCheck.GetMetric() == "" && !g.GetSingleUse()
+	if o.needsNoAnswer || !isAsked || r.Demand != pb.Readiness_VERSION || resource.RefreshRuns(g.Refresh) {
+		return nil, nil
+	}
+	_, rules, err := resource.Rules.List(ctx, a.conn, resource.Query{Parent: g.Name}, 0)
+	o.needsNoAnswer = err == nil && !slices.ContainsFunc(rules, func(m proto.Message) bool { return m.(*pb.Rule).GetLoad() != nil })
+	if err != nil || o.needsNoAnswer {
+		return nil, err
+	}
+	answers, err := pb.NewInstanceServiceClient(a.conn).CheckBusy(ctx, &pb.CheckBusyRequest{Parent: g.Name})
+	var doubts []readiness.Doubt
+	for _, i := range answers.GetInstances() {
+		switch state := i.Busy.GetState(); {
+		case i.State != pb.Instance_IN_SERVICE:
+		case state == pb.BusyAnswer_BUSY, state == pb.BusyAnswer_IDLE:
+			o.needsNoAnswer = true
+			return nil, nil
+		default:
+			doubts = []readiness.Doubt{readiness.AnswerDoubt(i.Busy.GetMessage(), resource.CommandOn(g.Name, "instance list", "--check-busy"))}
+		}
+	}
+	return doubts, err
 }
 
 // kindOfNote returns the kind of the activity's nth note, as far as a wait needs it.

@@ -35,6 +35,9 @@ type Progress struct {
 	Usable bool
 	// Failing reports that the deploy has failed, and its rollback is still to end.
 	Failing bool
+	// Untried reports that it has no worker that could answer its busy check, and Unanswered that it has failed for
+	// lack of an answer.
+	Untried, Unanswered bool
 	// Reason is what the group waits for. It may be empty.
 	Reason string
 	// Summary says in a few words how far its refresh is. It is empty if there is none, or a job comes first.
@@ -73,7 +76,7 @@ func (r *Readiness) HasStalled() bool { return r.hasStalled }
 // Excuse disregards the failed launches until now, since something that they may need was not there yet. The group
 // gets its time again, and at least one more attempt.
 func (r *Readiness) Excuse() {
-	if r.last.holds("LAUNCH_FAILED", "CRASH_LOOP") {
+	if r.last.holds("LAUNCH_FAILED", "CRASH_LOOP", "UNANSWERED") {
 		r.excused = r.failed
 		r.troubled = nil
 		r.deployed = r.app.Now()
@@ -104,7 +107,7 @@ func (r *Readiness) Check(ctx context.Context) (Progress, error) {
 	activities := r.activities(ctx)
 	r.hasStalled = r.hasStalled || v.isTroubled
 	if v.failure != nil {
-		return Progress{}, r.describeFailure(ctx, v, activities)
+		return Progress{Unanswered: v.holds("UNANSWERED", "UNTRIED")}, r.describeFailure(ctx, v, activities)
 	}
 	p := r.describe(ctx, v)
 	if v.isLate && !v.ready {
@@ -126,7 +129,7 @@ func (r *Readiness) describe(ctx context.Context, v verdict) Progress {
 	if v.holds("SHORT") && !v.holds("LAUNCH_WAITS") {
 		reason = cmp.Or(r.launchDelay(ctx, g), reason)
 	}
-	return Progress{Ready: v.ready, Version: g.LaunchConfiguration, Usable: v.GetUsable(), Reason: reason}
+	return Progress{Ready: v.ready, Version: g.LaunchConfiguration, Usable: v.GetUsable(), Untried: v.holds("UNTRIED"), Reason: reason}
 }
 
 // describeFailure adds what asctl has read to the server's reason.

@@ -200,7 +200,7 @@ func (c *readyCheck) sort(e *pb.Explanation) verdict {
 		case slices.Contains(launchCodes, d.Code):
 			v.launch = d
 			c.failed = cmp.Or(d.Instance, c.failed)
-		case d.Code != "SHORT":
+		case d.Code != "SHORT" && d.Code != "UNTRIED":
 			v.reason = cmp.Or(v.reason, d.Reason)
 		}
 		v.isTroubled = v.isTroubled || d.GraceTime != nil && d.Code != "HOST_LATE"

@@ -24,6 +24,8 @@ var (
 	failsLater = effect{Waiting, Failed, 30 * time.Second}
 	// A node below state level 5 takes a minute to see that a loop has ended.
 	failsLast = effect{Waiting, Failed, 90 * time.Second}
+	// A worker may take long to load its program.
+	failsIfSilent = effect{Waiting, Failed, 5 * time.Minute}
 	// A host that hangs is recorded as silent within a minute. One that stays late answers the leader's listings.
 	lapses = effect{Waiting, Ready, 2 * time.Minute}
 )
@@ -53,6 +55,10 @@ var effects = map[string][Version]effect{
 	"MACHINE_DOWN":       {ignored, waits, waits, waits},
 	"CRASH_LOOP":         {ignored, failsLater, failsLater, failsLater},
 	"INSTANCES_CRASHING": {ignored, failsLast, failsLast, failsLast},
+	"UNANSWERED":         {ignored, failsIfSilent, failsIfSilent, failsIfSilent},
+	"UNTRIED":            {ignored, warns, warns, failsIfSilent},
+	"QUEUE_NOT_COUNTED":  {ignored, warns, warns, warns},
+	"QUEUE_STALLED":      {ignored, warns, warns, warns},
 	"KEPT_SETTINGS":      {ignored, warns, warns, warns},
 	"RULE_BLIND":         {ignored, warns, warns, warns},
 	"STARTING":           {ignored, ignored, waits, waits},

@@ -160,3 +160,8 @@ func SourceDoubt(rule, source, failure string) Doubt {
 	reason := fmt.Sprintf("rule %s starts no instance until source %s has a number: %s", rule, source, failure)
 	return Doubt{Code: "SOURCE_FAILING", Reason: reason}
 }
+
+// AnswerDoubt is for a version whose workers are in service, and have not answered. failure may be empty.
+func AnswerDoubt(failure, command string) Doubt {
+	return Doubt{Code: "UNANSWERED", Reason: "no answer to its busy check: " + cmp.Or(failure, "none yet"), Command: command}
+}

@@ -41,6 +41,8 @@ type Doubt struct {
 	Since, LastEnd autoscaling.Time
 	// IsRetrying reports that another attempt is under way, so that the doubt cannot fail yet.
 	IsRetrying bool
+	// OnlyWarns reports that a caller's own order keeps the doubt from ending.
+	OnlyWarns bool
 
 	// Judge fills in these.
 	State State
@@ -79,7 +81,7 @@ func Judge(g Group, doubts []Doubt, q Request, now autoscaling.Time) Verdict {
 			continue
 		}
 		needsNoNumber := d.Code == "SOURCE_FAILING" && isOff
-		if onlyWarns || needsNoNumber {
+		if onlyWarns || needsNoNumber || d.OnlyWarns {
 			e = warns
 		}
 		d.State = e.stateOf(d, q, now)
@@ -87,7 +89,7 @@ func Judge(g Group, doubts []Doubt, q Request, now autoscaling.Time) Verdict {
 		if d.State == Ready {
 			d.Reason += hints[d.Code]
 		}
-		onlyLacksProof := d.Code == "UNPROVEN"
+		onlyLacksProof := d.Code == "UNPROVEN" || d.Code == "UNANSWERED" || d.Code == "UNTRIED"
 		v.IsUsable = v.IsUsable && (d.State == Ready || onlyLacksProof)
 		v.State = max(v.State, d.State)
 		v.Doubts = append(v.Doubts, d)

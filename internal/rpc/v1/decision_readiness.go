@@ -30,7 +30,7 @@ func (s decisionService) readiness(
 	}
 	needed, growth := explain.NeededOf(r, g, req.GetSize(), now)
 	doubts := slices.Concat(s.readinessDoubts(ctx, r, needed, now), s.sourceDoubts(ctx, r, g, req.GetRule()),
-		growth, explain.KeptDoubts(r, g), explain.BlindDoubts(findings))
+		explain.WorkerDoubts(r, g, s.lastAnswer), growth, explain.KeptDoubts(r, g), explain.FindingDoubts(findings))
 	v := readiness.Judge(explain.ReadinessOf(r, needed, now), doubts, q, now)
 	return &pb.Readiness{State: pb.Readiness_State(v.State), Usable: v.IsUsable, Doubts: convertAll(v.Doubts, doubtMessage)}
 }

@@ -134,11 +134,12 @@ func versionWithJobIn(r fsm.Reader, g *autoscaling.Group, h *autoscaling.Lifecyc
 	return 0
 }
 
-// warnOfKeeping warns of the hooks that keep the unhealthy instance of an exclusive group. hooks are those of the request.
+// warnOfKeeping warns of the hooks that keep an unhealthy instance of an exclusive group, or a worker. hooks are those of
+// the request.
 func (a *api) warnOfKeeping(ctx context.Context, name control.GroupName, hooks ...*pb.LifecycleHook) {
 	r := a.node.View().Reader
 	g := r.GroupByID(name.Namespace, name.ID)
-	if g == nil || !g.Exclusive {
+	if g == nil {
 		return
 	}
 	if len(hooks) == 0 {
@@ -148,10 +149,15 @@ func (a *api) warnOfKeeping(ctx context.Context, name control.GroupName, hooks .
 	}
 	for _, m := range hooks {
 		var h autoscaling.LifecycleHook
-		if readLifecycleHook(m, name, &h) == nil && h.KeepsUnhealthy() {
+		id := childName(m.GetName()).ID
+		switch {
+		case readLifecycleHook(m, name, &h) != nil, !h.KeepsUnhealthy():
+		case g.Exclusive:
 			rpc.Warn(ctx, fmt.Sprintf("group %s is exclusive, so it is down while hook %s keeps its unhealthy instance, for up to %s",
-				g.ID, childName(m.GetName()).ID, h.HeartbeatTimeout))
-			return
+				g.ID, id, h.HeartbeatTimeout))
+		case g.BusyCheck != nil:
+			rpc.Warn(ctx, fmt.Sprintf("group %s has workers, and a failed one goes on taking tasks while hook %s keeps it, for up to %s",
+				g.ID, id, h.HeartbeatTimeout))
 		}
 	}
 }

@@ -25,12 +25,7 @@ type record struct {
 	dependsOn []string
 	// isCopy reports that the service gets no host name from the files.
 	isCopy bool
-	// tried is the value of TriedLabel.
-	tried string
 }
-
-// TriedLabel has a digest of the last version and check with which an apply has seen a worker run.
-const TriedLabel = "compose-tried"
 
 const (
 	recordPrefix    = "compose-"
@@ -63,7 +58,6 @@ func (p *planner) recordOf(t *Turn) record {
 		protections: common(protections, t.GroupPaths),
 		dependsOn:   dependsOn,
 		isCopy:      t.last.isCopy,
-		tried:       t.last.tried,
 	}
 }
 
@@ -89,7 +83,6 @@ func (p *planner) writeRecord(t *Turn) {
 func (r record) labels() labels {
 	l := labels{}
 	l.set(nameLabel, r.name)
-	l.set(TriedLabel, r.tried)
 	l.set(filesLabel, strings.Join(r.files, "/"))
 	l.set(envFilesLabel, strings.Join(r.envFiles, "/"))
 	l.set(hostnameLabel, strings.Join(r.hostnames, ","))
@@ -115,7 +108,6 @@ func readRecord(l labels) record {
 		protections: l.list(protectionLabel, ","),
 		dependsOn:   l.list(autoscaling.DependsOnLabel, ","),
 		isCopy:      l.get(copyLabel) == "true",
-		tried:       l.get(TriedLabel),
 	}
 	for n := range len(l) {
 		if mount := l.get(volumeLabel + strconv.Itoa(n+1)); mount != "" {

@@ -50,14 +50,16 @@ func (p *project) finish(ctx context.Context, refreshes *changeset.Rollout) erro
 	return nil
 }
 
-// warnOfEmptyService says what "ready" does not show of a service that has size 0, or had it. Tasks and queue workers have
-// their own trials.
+// warnOfEmptyService says what "ready" does not show of a service that has size 0, or had it. A one-off service has run, and
+// a worker has answered its check.
 func (p *project) warnOfEmptyService(g *pb.Group, refreshes *changeset.Rollout) {
 	s := p.plan.Turn(output.Last(g.Name))
 	if s == nil || g.GetMaxSize() == 0 || s.Once {
 		return
 	}
-	if followsQueue := len(s.Sources) > 0 && apply.IsWorker(g); followsQueue {
+	followsQueue := len(s.Sources) > 0 && apply.IsWorker(g)
+	hasHadWorker := p.cluster.HasLevel7 || s.IsNew() || g.Refresh != nil
+	if followsQueue && hasHadWorker {
 		return
 	}
 	isEmpty := g.GetDesiredCapacity() == 0
@@ -68,7 +70,7 @@ func (p *project) warnOfEmptyService(g *pb.Group, refreshes *changeset.Rollout) 
 	case !isEmpty:
 	case len(g.Balancers) > 0 && !s.ScalesToZero():
 		p.Note("warning: service %s has no container, and no request starts one: give it a minSize of 1, or scaleToZero", s.Name)
-	case s.IsNew(), hasHadNoCanary, s.HasOtherChecks(g):
+	case s.IsNew(), followsQueue, hasHadNoCanary, s.HasOtherChecks(g):
 		p.Note("warning: service %s has no container, so this version has not been tried; to start one: %s",
 			s.Name, resource.CommandOn(g.Name, "group set-desired", "1", "--wait"))
 	}

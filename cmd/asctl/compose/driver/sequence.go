@@ -54,8 +54,6 @@ type turn struct {
 	isWritten, applied, ended bool
 	readiness                 *app.Readiness
 	progress                  app.Progress
-	// trial is nil unless its workers have yet to show that they work.
-	trial *trial
 	// told is the last reason that was printed.
 	told string
 }
@@ -193,7 +191,9 @@ func (q *sequence) takeTurn(ctx context.Context, t *turn) error {
 	q.board.set(t.Name, t.change())
 	t.ended = !t.isAwaited
 	t.readiness = q.FollowReadiness(q.groupName(t.ID))
-	q.beginTrial(t)
+	if err := q.followWorkers(ctx, t); err != nil {
+		return err
+	}
 	if t.IsNew() {
 		t.readiness.AskFor(t.Group.GetDesiredCapacity())
 	}
@@ -224,11 +224,8 @@ func (q *sequence) check(ctx context.Context, t *turn) (err error) {
 	if err == nil && t.progress.Ready && q.Flags.Wait {
 		err = q.checkVersion(ctx, t)
 	}
-	if err == nil && t.trial != nil {
-		err = q.judgeTrial(ctx, t)
-	}
-	if err != nil && t.trial != nil {
-		err = q.failTrial(ctx, t, err)
+	if err == nil && t.progress.Untried {
+		err = q.askForWorker(ctx, t)
 	}
 	t.ended = err != nil || t.progress.Ready
 	goesOn := ctx.Err() != nil || app.ExitCode(err) == app.ExitTimedOut

@@ -65,9 +65,10 @@ func (q *sequence) readsOwnSource(rule proto.Message) bool {
 	return q.cluster.Sources[id] != nil || slices.ContainsFunc(q.turns, declares)
 }
 
-func (p *project) poll(ctx context.Context, source, query string) (*pb.TestMetricSourceResponse, error) {
-	request := &pb.TestMetricSourceRequest{Name: autoscaling.MetricSourceResource(p.model.Namespace, source), Query: query}
-	return pb.NewMetricSourceServiceClient(p.conn).TestMetricSource(ctx, request)
+// verifies reports whether the command tests the workers and the sources of the service.
+func (q *sequence) verifies(t *turn) bool {
+	isWanted := q.Flags.Wait || t.hasSources()
+	return isWanted && !q.Flags.DryRun
 }
 
 // restoreQueues follows a failed walk. A worker that keeps its old version must be sized as that version was.
@@ -76,7 +77,7 @@ func (q *sequence) restoreQueues(ctx context.Context, turns []*turn) {
 		steps := slices.DeleteFunc(slices.Clone(t.planned), func(s *changeset.Step) bool { return !q.changesQueue(s) })
 		had := q.cluster.Groups[t.ID]
 		keepsBounds := had.GetMinSize() == t.Group.GetMinSize() && had.GetMaxSize() == t.Group.GetMaxSize()
-		triesNewBounds := t.trial != nil && !keepsBounds
+		triesNewBounds := t.followsQueue() && !keepsBounds
 		isResized := len(steps) > 0 || triesNewBounds
 		if !t.isWritten || q.Flags.DryRun || !isResized {
 			continue
@@ -104,7 +105,7 @@ func (q *sequence) undoIfHeldBack(ctx context.Context, t *turn, steps []*changes
 	}
 	g, err := pb.NewGroupServiceClient(q.conn).GetGroup(ctx, &pb.GetGroupRequest{Name: q.groupName(t.ID)})
 	had := q.cluster.Groups[t.ID]
-	hasFailedWithoutDeploy := t.trial != nil && t.trial.hasFailed && g.GetRefresh().GetId() == had.GetRefresh().GetId()
+	hasFailedWithoutDeploy := t.progress.Unanswered && g.GetRefresh().GetId() == had.GetRefresh().GetId()
 	keepsVersion := app.IsHeldBack(g) || hasFailedWithoutDeploy
 	if err != nil || !keepsVersion {
 		return err

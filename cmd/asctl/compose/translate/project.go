@@ -89,8 +89,6 @@ type Service struct {
 	ConnectionLimit int32
 	// QueueNote says what x-as.queue has found, and what the program must do. It is empty without that key.
 	QueueNote string
-	// WorkerQueries are for the source of x-as.queue. Each is above 0 while a worker uses that Redis.
-	WorkerQueries []string
 	// UnusedLibrary is the library of queues that a service without a busy check runs, or "".
 	UnusedLibrary string
 	// DumpObstacle says why a Redis whose file names no backup method gets no dump, or is "".

@@ -55,8 +55,6 @@ type worker struct {
 	defaultName string
 	// dueTerms count the delayed tasks of the queue Q, if the worker fetches them.
 	dueTerms []string
-	// workerTerms count the workers that have registered in Redis.
-	workerTerms []string
 	// check is the busy check. obstacle says why the library's does not fit.
 	check    []string
 	obstacle string
@@ -320,7 +318,6 @@ func (w *worker) addQueueRule(source string) {
 	if size := w.Group.GetMaxSize(); size > 0 && size == w.Group.GetMinSize() {
 		w.warn(queueKey, "its size stays %d; to follow the queue, add group: {minSize: 0, maxSize: N} to x-as", size)
 	}
-	w.WorkerQueries = sortedSet(termsFor(names, w.workerTerms))
 	_, origin := w.findURL()
 	w.QueueNote = strings.TrimSuffix(fmt.Sprintf("service %s follows the %s queue %s at %s, with perInstance %v; %s",
 		w.Name, w.library.title, strings.Join(names, " + "), origin, load["perInstance"], w.needs), "; ")

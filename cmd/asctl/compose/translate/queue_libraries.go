@@ -165,7 +165,6 @@ func (w *worker) readRQ() {
 	if maySchedule { // or a due task would keep an idle worker for ever
 		w.dueTerms = []string{"ZDUE rq:scheduled:Q"}
 	}
-	w.workerTerms = []string{"SCARD rq:workers:Q"}
 	class := cmp.Or(w.args.value("-w", "--worker-class"), w.variable("RQ_WORKER_CLASS"))
 	if !slices.Contains([]string{"", "rq.Worker", "rq.worker.Worker"}, class) {
 		w.obstacle = "its worker class may not fork for each task"
@@ -227,9 +226,6 @@ func (w *worker) readCelery() {
 	}
 	w.check = []string{"sh", "-c", byAnswer, "sh", "-c", celeryCheck, node}
 	w.wrapper = pythonWrapper(celeryStopOf(node))
-	if !w.stopsItself() { // or its remote control may be off
-		w.workerTerms = []string{"SCARD _kombu.binding.celery.pidbox"}
-	}
 }
 
 func (w *worker) readSidekiq() {
@@ -246,7 +242,6 @@ func (w *worker) readSidekiq() {
 	if w.Group.GetMinSize() == 0 {
 		w.warn(queueKey, "at size 0, nothing sends the periodic jobs of sidekiq-cron or sidekiq-scheduler: if it has any, set minSize: 1")
 	}
-	w.workerTerms = []string{"SCARD processes"}
 	w.check = []string{"sh", "-c", sidekiqCheck, "sh", sidekiqHeartbeat, "parents"}
 	if w.compose.Hostname != "" {
 		w.Configuration.Env["AS_SHARED_HOSTNAME"] = "1"

@@ -1,0 +1,62 @@
+package explain
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/disruption"
+	"github.com/asctl/as/internal/explain/readiness"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+// WorkerDoubts returns a doubt until a worker of the group's version has answered its busy check. A deploy judges its
+// own workers, and a single-use instance may end before it is asked.
+func WorkerDoubts(r fsm.Reader, g *autoscaling.Group, last disruption.Answers) []Doubt {
+	check := g.CheckIDOf(lifecycle.ConfigurationOf(r, g))
+	isJudged := lifecycle.WatchesWorkers(r, g) && !g.SingleUse && !g.Refresh.Runs()
+	if !isJudged || check == "" || g.Answered(check) != nil {
+		return nil
+	}
+	var doubts []Doubt
+	for i := range r.Instances(g.UID) {
+		if i.State != autoscaling.InService || g.CheckIDOf(r.ConfigurationVersion(i.Configuration, i.Version)) != check {
+			continue
+		}
+		answer := last(i)
+		hasAnswered := answer.Check == check && (answer.State == autoscaling.Busy || answer.State == autoscaling.Idle)
+		if hasAnswered && !r.HasLevel(7) { // nothing records it
+			return nil
+		}
+		if doubts == nil || i.StateTime < doubts[0].Since {
+			doubts = []Doubt{readiness.AnswerDoubt(answer.Message, asctl(g.Namespace, "instance list", g.ID, "--check-busy"))}
+			doubts[0].Since = i.StateTime
+		}
+	}
+	if doubts != nil || !r.HasLevel(7) || g.Max == 0 {
+		return doubts
+	}
+	isStopped := g.State != autoscaling.GroupActive || slices.Contains(g.Suspended, autoscaling.ProcessAlarm)
+	return []Doubt{{
+		Code: "UNTRIED", Reason: "no worker of this version has answered its busy check yet",
+		Command:    asctl(g.Namespace, "group set-desired", g.ID, "1", "--wait"),
+		IsRetrying: g.Desired > 0, OnlyWarns: isStopped,
+	}}
+}
+
+// FindingDoubts returns a doubt for each finding that says why the rules cannot scale the group, or its work stands.
+func FindingDoubts(findings []Finding) (doubts []Doubt) {
+	for _, f := range findings {
+		d := Doubt{Code: f.Kind, Reason: strings.TrimSpace(f.Problem + " " + f.Cause), Advice: f.Advice, Command: f.Command}
+		switch {
+		case f.Severity < Warning:
+		case f.Kind == KindRuleBlind, f.Kind == KindQueueStalled:
+			doubts = append(doubts, d)
+		case f.Kind == KindQueueNotCounted:
+			d.Reason += " " + f.Advice
+			doubts = append(doubts, d)
+		}
+	}
+	return doubts
+}
