@@ -148,6 +148,7 @@ func measuringSteps() []measuringStep {
 		{[]string{workScaleInGoal}, measureWorkScaleIn},
 		{[]string{workDayGoal}, measureWorkDay},
 		{[]string{workWaitingGoal}, measureWorkWaiting},
+		{[]string{largeSourcesGoal}, measureLargeSources},
 	}
 }
 

@@ -87,6 +87,8 @@ func (s *source) TakesQueries() bool { return false }
 func (s *source) Query(ctx context.Context, _ string) (float64, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
+	ctx, end := web.StartPoll(ctx)
+	defer end()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, s.url, nil)
 	if err != nil {
 		return 0, providers.Errorf(providers.InvalidConfiguration, "%w", err)
@@ -100,7 +102,7 @@ func (s *source) Query(ctx context.Context, _ string) (float64, error) {
 	if response.StatusCode != http.StatusOK {
 		return 0, providers.Errorf(providers.Unavailable, "the source replied %s", response.Status)
 	}
-	body, err := web.ReadBody(response.Body, maxDocument)
+	body, err := web.ReadBody(ctx, response.Body, maxDocument)
 	if err != nil {
 		return 0, err
 	}

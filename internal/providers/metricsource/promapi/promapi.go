@@ -56,7 +56,7 @@ func (c client) Do(ctx context.Context, request *http.Request) (*http.Response, 
 		return nil, nil, err
 	}
 	defer func() { _ = response.Body.Close() }()
-	body, err := web.ReadBody(response.Body, maxReply)
+	body, err := web.ReadBody(ctx, response.Body, maxReply)
 	if err == nil {
 		err = check(response, body)
 	}

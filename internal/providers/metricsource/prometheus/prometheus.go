@@ -51,6 +51,8 @@ func (s *source) TakesQueries() bool { return true }
 func (s *source) Query(ctx context.Context, query string) (float64, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
+	ctx, end := web.StartPoll(ctx)
+	defer end()
 	// Without a time, Prometheus takes its own present, so that the clocks may differ.
 	result, _, _, err := s.api.Query(ctx, query, time.Time{}, v1.WithTimeout(s.timeout))
 	if err != nil {

@@ -152,15 +152,3 @@ func Error(err error) error {
 	}
 	return providers.Errorf(providers.Unavailable, "%w", err)
 }
-
-// ReadBody reads a reply of at most the given size.
-func ReadBody(r io.Reader, limit int64) ([]byte, error) {
-	body, err := io.ReadAll(io.LimitReader(r, limit+1))
-	if err != nil {
-		return nil, Error(err)
-	}
-	if int64(len(body)) > limit {
-		return nil, providers.Errorf(providers.InvalidConfiguration, "the reply has more than %d bytes", limit)
-	}
-	return body, nil
-}
