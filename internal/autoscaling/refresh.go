@@ -83,6 +83,8 @@ type RefreshStatus struct {
 	// Watch is nil until the baselines are taken. WatchWarning is why the refresh has succeeded without a comparison.
 	Watch        *RefreshWatch `cbor:"31,keyasint,omitempty" level:"5"`
 	WatchWarning note.Note     `cbor:"32,keyasint,omitempty" level:"5"`
+	// Tasks is zero until the counters of a load rule have been read.
+	Tasks RefreshTasks `cbor:"46,keyasint,omitempty" level:"7"`
 	// HadOpenPorts is set if the group's service names led to a port at the start. A gap then lasts until one is open.
 	HadOpenPorts bool `cbor:"33,keyasint,omitempty" level:"5"`
 

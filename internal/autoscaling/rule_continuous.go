@@ -39,6 +39,9 @@ type LoadRule struct {
 	ScaleInWindow time.Duration `cbor:"4,keyasint,omitempty"`
 	// IdleAfter is how long the metric must be 0 before the recommendation is.
 	IdleAfter time.Duration `cbor:"5,keyasint,omitempty"`
+	// Failed and Ended are queries for the source of Metric, or both empty. They count tasks, and only refreshes use them.
+	Failed string `cbor:"6,keyasint,omitempty" text:"lines" level:"7"`
+	Ended  string `cbor:"7,keyasint,omitempty" text:"lines" level:"7"`
 }
 
 // WindowRule keeps at least Capacity for Duration from each time of Cron.

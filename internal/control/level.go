@@ -103,11 +103,16 @@ func checkGroupLevel(r fsm.Reader, g *autoscaling.GroupSpec) error {
 var (
 	quotedKey  = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
 	level6Term = regexp.MustCompile(`(?i)(?:^|\+)\s*(ZDUE|HSUM)\s+[^\s+]`)
+	level7Term = regexp.MustCompile(`(?i)(?:^|\+)\s*GET\s+[^\s+]`)
 )
 
 // checkRedisLevel refuses a query for which an older leader would have no number.
 func checkRedisLevel(r fsm.Reader, query string) error {
-	if term := level6Term.FindStringSubmatch(quotedKey.ReplaceAllString(query, "key")); term != nil {
+	query = quotedKey.ReplaceAllString(query, "key")
+	if level7Term.MatchString(query) {
+		return needLevel(r, 7, "a query with GET")
+	}
+	if term := level6Term.FindStringSubmatch(query); term != nil {
 		return needLevel(r, 6, "a query with "+term[1])
 	}
 	return nil

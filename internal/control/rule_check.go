@@ -50,8 +50,36 @@ func (o Operations) checkRule(tx *fsm.Tx, g *autoscaling.Group, rule, was *autos
 			return err
 		}
 	}
+	if l := rule.Load; l != nil && l.CountersID() != was.Load.CountersID() {
+		return o.checkCounters(tx.Reader, g, l)
+	}
 	if t := rule.TargetTracking; t != nil && !reflect.DeepEqual(t, was.TargetTracking) {
 		return checkCPUTarget(tx.Reader, g, t)
+	}
+	return nil
+}
+
+// checkCounters checks the counters of a load rule against its source, which has been checked.
+func (o Operations) checkCounters(r fsm.Reader, g *autoscaling.Group, l *autoscaling.LoadRule) error {
+	if l.Failed == "" {
+		return nil
+	}
+	if err := needLevel(r, 7, "load.failed"); err != nil {
+		return err
+	}
+	source, _ := o.sourceFor(r, g.Namespace, l.Metric.Source)
+	if autoscaling.HasNames(l.Metric.Source) || !source.TakesQueries {
+		return autoscaling.FieldErrorf("load.failed",
+			"the metric source %q takes no queries: counters need one that does, such as Redis or Prometheus", l.Metric.Source)
+	}
+	if source.CheckQuery == nil {
+		return nil
+	}
+	if err := source.CheckQuery(l.Failed); err != nil {
+		return autoscaling.FieldErrorf("load.failed", "%v", err)
+	}
+	if err := source.CheckQuery(l.Ended); err != nil {
+		return autoscaling.FieldErrorf("load.ended", "%v", err)
 	}
 	return nil
 }

@@ -28,6 +28,7 @@ func ContinueTrial(r fsm.Reader, g *autoscaling.Group, f *autoscaling.RefreshSta
 		return
 	}
 	f.Traffic.Old = before.Traffic.Old
+	f.Tasks.Before = before.Tasks.Before
 	if before.Watch != nil {
 		f.Watch.Baselines = before.Watch.Baselines
 	}

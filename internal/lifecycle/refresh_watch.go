@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
 )
 
 // watchWarning returns why the group's refresh has succeeded without a verdict of the watched groups; "": it has not.
@@ -22,4 +23,14 @@ func watchWarning(g *autoscaling.Group) note.Note {
 		return note.WatchNotCompared(groups, note.WatchLacksRequests())
 	}
 	return ""
+}
+
+// CountingRule returns the group's first active load rule that has counters of tasks, or nil.
+func CountingRule(r fsm.Reader, group autoscaling.UID) *autoscaling.LoadRule {
+	for rule := range r.Rules(group) {
+		if rule.Load != nil && rule.Load.Failed != "" && rule.IsActive() {
+			return rule.Load
+		}
+	}
+	return nil
 }

@@ -24,6 +24,8 @@ type Outside struct {
 	Totals func(cohort string) autoscaling.CohortTraffic
 	// Responses has the traffic of the groups that a refresh watches. It may be nil.
 	Responses upkeep.Responses
+	// Counters has the tasks by which a refresh of workers is judged. It may be nil.
+	Counters upkeep.Counters
 	// ParkModes returns the modes in which a provider parks machines. It may be nil.
 	ParkModes upkeep.ParkModes
 	// Forecast lets host groups buy ahead. It may be nil. The writer calls it, too, so it must not wait.

@@ -30,6 +30,7 @@ func (l *look) refreshStep(outside Outside) *upkeep.RefreshStep {
 	}
 	l.refresh.Images = outside.Images
 	l.refresh.Responses = outside.Responses
+	l.refresh.Counters = outside.Counters
 	l.refresh.Answers = l.answers
 	step, wake := l.refresh.Due(traffic)
 	l.wakeAt(wake)

@@ -12,6 +12,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/providers/metricsource/redis"
 	"github.com/asctl/as/internal/rpc/rpctest"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -196,5 +197,32 @@ func TestAMetricSourceOfTheNodesKeepsItsNameAndItsLevel(t *testing.T) {
 	w.want(watch("sum", "HSUM processes busy"), "state level 6")
 	w = withSources(w.tenants, 6)
 	w.want(watch("later", "ZDUE b"), accepted)
+	w.want(watch("string", "LLEN get + get b"), "a query with GET needs state level 7")
 	w.want(w.create(root, "queues", ownRedis), "the nodes' settings have a metric source queues")
+}
+
+func TestTheCountersOfALoadRuleAreChecked(t *testing.T) {
+	withSyntax := func(cfg *rpctest.Config) { cfg.V1.Operations.CheckRedisQuery = redis.CheckQuery }
+	w := withSources(newTenants(t, withAuth, withMasterKey, withSyntax), 6)
+	w.group(root, "default/web", "", accepted)
+	w.want(w.create(root, "queues", ownRedis), accepted)
+	queue := &pb.Metric{Source: "queues", Query: "LLEN jobs"}
+	create := func(metric *pb.Metric, failed, ended string) error {
+		load := &pb.LoadRule{Metric: metric, PerInstance: new(1.0), Failed: failed, Ended: ended}
+		request := &pb.CreateRuleRequest{Parent: rpctest.Web, RuleId: "queue", Rule: &pb.Rule{Kind: &pb.Rule_Load{Load: load}}}
+		rule, err := w.api.CreateRule(as(root), request)
+		if got := rule.GetLoad(); err == nil && (got.Failed != failed || got.Ended != ended) {
+			t.Errorf("the rule is %v", rule)
+		}
+		return err
+	}
+	w.want(create(queue, "LLEN a", "LLEN b"), "load.failed needs state level 7")
+	w = withSources(w.tenants, 7)
+	w.want(create(queue, "GET a", ""), "load.ended: is required with failed")
+	w.want(create(queue, "", "GET b"), "load.failed: is required with ended")
+	w.want(create(queue, "GET a", "GET a"), "every task would count as failed")
+	w.want(create(queue, "GET a", "DEL b"), `load.ended: command "DEL"`)
+	w.want(create(queue, "GET", "GET b"), "load.failed: expected a command and one key")
+	w.want(create(&pb.Metric{Name: "jobs"}, "a", "b"), `"push" takes no queries`)
+	w.want(create(queue, "GET a", "GET b"), accepted)
 }

@@ -215,6 +215,7 @@ func (t *term) look(g *groupState, now autoscaling.Time) (p *plan.Pass, err erro
 		HoldReplacements: t.grace(), Load: t.Operations.Platform.Load, Traffic: t.cohorts.compare,
 		Totals:    t.cohorts.totals,
 		Responses: t.history.of,
+		Counters:  t.queries.tasksOf,
 		ParkModes: t.Operations.Platform.ParkModes,
 		Forecast:  t.rules.forecast,
 		Images:    t.images.status,

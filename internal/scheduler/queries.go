@@ -3,15 +3,18 @@ package scheduler
 import (
 	"context"
 	"errors"
+	"maps"
 	"sync"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/metrics"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/upkeep"
 )
 
 // queries asks the metric sources for the values that alarms and rules read, and stores them as
@@ -24,6 +27,7 @@ type queries struct {
 
 	mu    sync.Mutex
 	known map[query]*inquiry
+	tasks map[autoscaling.UID]upkeep.TaskHistory
 }
 
 // maxQueries bounds the queries to one source that are under way.
@@ -35,6 +39,11 @@ type sourceKey struct{ namespace, source string }
 type query struct {
 	sourceKey
 	text string
+	// counters is set for the counters of a load rule. Then text counts the ended tasks.
+	counters struct {
+		id     uint64
+		failed string
+	}
 }
 
 // queryFor returns what a metric asks for in a namespace, whose own source hides one of the nodes' settings.
@@ -42,12 +51,12 @@ func queryFor(r fsm.Reader, namespace string, m autoscaling.Metric) query {
 	if r.MetricSource(namespace, m.Source) == nil {
 		namespace = ""
 	}
-	return query{sourceKey{namespace, m.Source}, m.Query}
+	return query{sourceKey: sourceKey{namespace, m.Source}, text: m.Query}
 }
 
 type inquiry struct {
 	slots   chan struct{} // shared by the queries to one source; an element for each that is under way
-	next    time.Time     // when to ask again
+	last    time.Time     // when it was asked
 	asking  bool
 	failure string   // of the last query
 	missing []string // the keys that it did not find
@@ -60,7 +69,7 @@ type wanted struct {
 }
 
 func newQueries(t *term) *queries {
-	return &queries{t: t, known: map[query]*inquiry{}}
+	return &queries{t: t, known: map[query]*inquiry{}, tasks: map[autoscaling.UID]upkeep.TaskHistory{}}
 }
 
 // run asks the sources until ctx ends. A source that hangs delays no other one.
@@ -80,6 +89,8 @@ func (q *queries) due() map[query]*wanted {
 	all := q.wanted()
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	view := q.t.State.View()
+	maps.DeleteFunc(q.tasks, func(group autoscaling.UID, _ upkeep.TaskHistory) bool { return view.Group(group) == nil })
 	slots := map[sourceKey]chan struct{}{}
 	for one, a := range q.known {
 		slots[one.sourceKey] = a.slots
@@ -97,11 +108,12 @@ func (q *queries) due() map[query]*wanted {
 			a = &inquiry{slots: slots[one.sourceKey]}
 			q.known[one] = a
 		}
-		if a.asking || now.Before(a.next) {
+		if a.asking || now.Before(a.last.Add(w.every)) {
 			delete(all, one)
 			continue
 		}
-		a.asking, a.next = true, now.Add(w.every)
+		a.asking = true
+		a.last = now
 	}
 	return all
 }
@@ -112,11 +124,7 @@ func (q *queries) wanted() map[query]*wanted {
 		return nil
 	}
 	all := map[query]*wanted{}
-	want := func(g *autoscaling.Group, m *autoscaling.Metric, period time.Duration) {
-		if m == nil || autoscaling.HasNames(m.Source) {
-			return
-		}
-		one := queryFor(view.Reader, g.Namespace, *m)
+	add := func(g *autoscaling.Group, one query, every time.Duration) {
 		if one.namespace == "" && q.t.MetricSources[one.source] == nil {
 			return
 		}
@@ -126,7 +134,12 @@ func (q *queries) wanted() map[query]*wanted {
 			all[one] = w
 		}
 		w.groups[g.UID] = struct{}{}
-		w.every = min(w.every, period/2) // a slow reply must not leave a period without a value
+		w.every = min(w.every, every)
+	}
+	want := func(g *autoscaling.Group, m *autoscaling.Metric, period time.Duration) {
+		if m != nil && !autoscaling.HasNames(m.Source) {
+			add(g, queryFor(view.Reader, g.Namespace, *m), period/2) // a slow reply must not leave a period without a value
+		}
 	}
 	for g, alarm := range plan.EnabledAlarms(view.Reader, q.t.alarms.watched()) {
 		want(g, &alarm.Metric, alarm.Period)
@@ -137,13 +150,21 @@ func (q *queries) wanted() map[query]*wanted {
 				want(view.Group(group), m, period)
 			}
 		}
+		if load := lifecycle.CountingRule(view.Reader, group); load != nil {
+			g := view.Group(group)
+			add(g, countersFor(view.Reader, g.Namespace, load), q.countersInterval(g))
+		}
 	}
 	return all
 }
 
 // ask makes one query and stores its value for all groups that need it.
 func (q *queries) ask(ctx context.Context, one query, w *wanted) {
-	value, missing, err := q.poll(ctx, one)
+	if one.counters.id != 0 {
+		q.askCounters(ctx, one, w)
+		return
+	}
+	value, missing, err := q.poll(ctx, one, one.text)
 	if ctx.Err() != nil {
 		return // says nothing about the source
 	}
@@ -160,7 +181,7 @@ func (q *queries) ask(ctx context.Context, one query, w *wanted) {
 }
 
 // poll waits for a free slot of the source, and queries it as the state has it then.
-func (q *queries) poll(ctx context.Context, one query) (value float64, missing []string, err error) {
+func (q *queries) poll(ctx context.Context, one query, text string) (value float64, missing []string, err error) {
 	q.mu.Lock()
 	slots := q.known[one].slots
 	q.mu.Unlock()
@@ -173,14 +194,14 @@ func (q *queries) poll(ctx context.Context, one query) (value float64, missing [
 	ctx, cancel := context.WithTimeout(ctx, q.t.Limits.CallTimeout)
 	defer cancel()
 	if one.namespace == "" {
-		return providers.QuerySource(ctx, q.t.MetricSources[one.source], one.text)
+		return providers.QuerySource(ctx, q.t.MetricSources[one.source], text)
 	}
 	view := q.t.State.View()
 	source := view.MetricSource(one.namespace, one.source)
 	if source == nil {
 		return 0, nil, errors.New("it was deleted")
 	}
-	return q.t.PollSource(ctx, view.Reader, source, one.text)
+	return q.t.PollSource(ctx, view.Reader, source, text)
 }
 
 func (q *queries) end(one query, missing []string, err error) {

@@ -44,6 +44,7 @@ func (t *RefreshTally) Due(traffic Traffic) (*RefreshStep, autoscaling.Time) {
 type refreshDecision struct {
 	*RefreshTally
 	traffic Traffic
+	history TaskHistory // as judgeTasks has read it, so that no wait ends by a later reading
 	wake    autoscaling.Time
 	// obstacle is why the wave that is due does not start.
 	obstacle *lifecycle.Obstacle
@@ -57,6 +58,9 @@ func (d *refreshDecision) next() *RefreshStep {
 		if cause := cmp.Or(d.failure(), d.judgeResponses()); cause != "" {
 			return d.fail(cause)
 		}
+	}
+	if step := d.judgeTasks(); step != nil {
+		return step
 	}
 	if len(d.unwanted) > 0 && !lifecycle.Suspends(d.g, autoscaling.ProcessTerminate) {
 		return &RefreshStep{kind: stepRemove, instances: d.unwanted}
@@ -249,6 +253,8 @@ func (d *refreshDecision) wait() *RefreshStep {
 		return d.awaitContact()
 	case over && !d.f.Approved && len(d.silentWorkers()) > 0:
 		return d.awaitFirstAnswer(end)
+	case over && !d.f.Approved && d.awaitsCounts(end):
+		return d.update(&RefreshStep{kind: stepWait, message: note.Text("waiting for the last tasks to be counted")})
 	case d.f.Approved, over && !d.g.NeedsApproval():
 		return d.endWait()
 	case over:

@@ -109,7 +109,7 @@ var connectionSymptoms = []note.Note{
 	note.MachineEnded(""), note.MachineFinished(""), note.MachineNotUp("", ""), note.MachineCheckFails(""),
 	note.ProbesFailed("", ""), note.RefreshFailsPool("", ""), note.RefreshAlarmed("", ""),
 	note.RefreshErrors("", "", "", ""), note.RefreshClientErrors("", "", ""), note.RefreshUnanswered("", "", ""),
-	note.RefreshLatency("", ""), note.WatchErrors("", "", "", "", ""),
+	note.RefreshLatency("", ""), note.WatchErrors("", "", "", "", ""), note.RefreshTasksFailed("", "", "", ""),
 }
 
 // mayFollowFromConnections reports whether refused connections can lead to this cause of a failed refresh. They cannot

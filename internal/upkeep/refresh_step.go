@@ -19,6 +19,7 @@ type RefreshStep struct {
 	checkpoint, owed int32
 	traffic          autoscaling.RefreshTraffic
 	watch            *autoscaling.RefreshWatch
+	tasks            autoscaling.RefreshTasks
 
 	tally *RefreshTally // what the step rests on
 }
@@ -35,6 +36,7 @@ const (
 	stepOwe     stepKind = "owe"      // sets the capacity that convergence launches for the refresh
 	stepHold    stepKind = "hold"     // enters a phase of comparing health checks
 	stepWatch   stepKind = "watch"    // records what the watched groups show
+	stepCount   stepKind = "count"    // records what the counters of tasks show
 	stepFreeze  stepKind = "freeze"
 	stepResume  stepKind = "resume"
 	stepFail    stepKind = "fail"
@@ -43,7 +45,9 @@ const (
 
 // Urgent reports whether the step precedes all other decisions, and does not wait for a new leader to learn the health
 // of instances.
-func (s *RefreshStep) Urgent() bool { return s.takesBack() || s.kind == stepHold }
+func (s *RefreshStep) Urgent() bool {
+	return s.takesBack() || s.kind == stepHold || s.kind == stepCount
+}
 
 func (s *RefreshStep) takesBack() bool { return s.kind == stepFail || s.kind == stepRemove }
 
@@ -110,6 +114,8 @@ func (s *RefreshStep) change(f *autoscaling.RefreshStatus, rollout autoscaling.R
 		f.LastFailure, f.ProgressTime = s.failure, now
 	case stepWatch:
 		f.Watch = s.watch
+	case stepCount:
+		f.Tasks = s.tasks
 	case stepOwe:
 		f.Owed = s.owed
 	case stepFreeze:

@@ -16,9 +16,10 @@ const maxRefreshVictims = 1000
 // RefreshTally gathers, while a pass goes through a group's instances, what its refresh depends on. New instances are
 // those of the refresh's goal, which in a rollback is its source.
 type RefreshTally struct {
-	// Images, Responses and Answers may be nil.
+	// Images, Responses, Counters and Answers may be nil.
 	Images    Images
 	Responses Responses
+	Counters  Counters
 	Answers   disruption.Answers
 	// Contact is set before the first Add.
 	Contact Contact

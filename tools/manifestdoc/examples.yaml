@@ -245,6 +245,8 @@ spec:
     period: 5s
     scaleInWindow: 10m
     idleAfter: 15m
+    failed: sum(jobs_failed_total)
+    ended: sum(jobs_ended_total)
   maxScaleIn: {count: 2}
 ---
 kind: Rule

@@ -24,7 +24,7 @@ var modelled = map[protoreflect.Name]string{
 	"StepRule":           "adjustmentType steps minAdjustmentMagnitude warmup",
 	"Step":               "lowerBound upperBound adjustment",
 	"TargetTrackingRule": "metric target predictive headroom ceiling period scaleInWindow disableScaleIn timeZone",
-	"LoadRule":           "metric perInstance period scaleInWindow idleAfter",
+	"LoadRule":           "metric perInstance period scaleInWindow idleAfter failed ended",
 	"WindowRule":         "cron timeZone duration capacity",
 	"AlarmTask":          "enabled metric period comparison threshold evaluationPeriods datapointsToAlarm rules",
 	"ScheduledTask":      "enabled startTime cron timeZone endTime launchWindow rule capacity",

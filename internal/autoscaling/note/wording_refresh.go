@@ -61,6 +61,10 @@ var (
 	RefreshKeepsSecret       = define("REFRESH_KEEPS_SECRET", "{cause}; secret {secret} keeps its new value, which every launch gets")
 )
 
+// RefreshTasksFailed is what the counters of a load rule say against a refresh.
+var RefreshTasksFailed = define("REFRESH_TASKS_FAILED",
+	"{failed} of {ended} tasks failed, against {oldFailed} of {oldEnded} before the refresh")
+
 // What the groups of rollout.watch say about a refresh.
 var (
 	WatchErrors = define("WATCH_ERRORS",

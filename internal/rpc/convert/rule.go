@@ -122,6 +122,8 @@ func loadRule(m *pb.LoadRule) (*autoscaling.LoadRule, error) {
 		Period:        DurationOr(m.GetPeriod(), autoscaling.DefaultRulePeriod),
 		ScaleInWindow: DurationOr(m.GetScaleInWindow(), autoscaling.DefaultScaleInWindow),
 		IdleAfter:     DurationOr(m.GetIdleAfter(), autoscaling.DefaultIdleAfter),
+		Failed:        m.GetFailed(),
+		Ended:         m.GetEnded(),
 	}, nil
 }
 

@@ -35,6 +35,7 @@ func ruleSpec(rule *autoscaling.Rule) *pb.Rule {
 		m.Kind = &pb.Rule_Load{Load: &pb.LoadRule{
 			Metric: metricMessage(&l.Metric), PerInstance: new(l.PerInstance),
 			Period: duration(l.Period), ScaleInWindow: duration(l.ScaleInWindow), IdleAfter: duration(l.IdleAfter),
+			Failed: l.Failed, Ended: l.Ended,
 		}}
 	case rule.Window != nil:
 		w := rule.Window

@@ -885,7 +885,12 @@ type LoadRule struct {
 	// Scale-in goes to the highest recommendation of this time; up to 1 hour, default 60 s.
 	ScaleInWindow *durationpb.Duration `protobuf:"bytes,4,opt,name=scale_in_window,json=scaleInWindow,proto3" json:"scale_in_window,omitempty"`
 	// How long the metric must be 0 before the recommendation is 0; 0 to 24 h, default 300 s.
-	IdleAfter     *durationpb.Duration `protobuf:"bytes,5,opt,name=idle_after,json=idleAfter,proto3" json:"idle_after,omitempty"`
+	IdleAfter *durationpb.Duration `protobuf:"bytes,5,opt,name=idle_after,json=idleAfter,proto3" json:"idle_after,omitempty"`
+	// A query for the source of `metric` that counts the tasks which have failed so far. With it and `ended`, a refresh
+	// fails if most tasks fail. Neither affects scaling. Needs state level 7.
+	Failed string `protobuf:"bytes,6,opt,name=failed,proto3" json:"failed,omitempty"`
+	// A query for the same source that counts the tasks which have ended so far, the failed ones included.
+	Ended         string `protobuf:"bytes,7,opt,name=ended,proto3" json:"ended,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -953,6 +958,20 @@ func (x *LoadRule) GetIdleAfter() *durationpb.Duration {
 		return x.IdleAfter
 	}
 	return nil
+}
+
+func (x *LoadRule) GetFailed() string {
+	if x != nil {
+		return x.Failed
+	}
+	return ""
+}
+
+func (x *LoadRule) GetEnded() string {
+	if x != nil {
+		return x.Ended
+	}
+	return ""
 }
 
 // Keeps at least a capacity for a time from each start.
@@ -2370,14 +2389,16 @@ const file_autoscaling_v1_rule_proto_rawDesc = "" +
 	"\bheadroom\x18\x03 \x01(\x01H\x01R\bheadroom\x88\x01\x01\x12%\n" +
 	"\ttime_zone\x18\x04 \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\btimeZoneB\r\n" +
 	"\v_percentileB\v\n" +
-	"\t_headroom\"\xa3\x02\n" +
+	"\t_headroom\"\xd1\x02\n" +
 	"\bLoadRule\x12.\n" +
 	"\x06metric\x18\x01 \x01(\v2\x16.autoscaling.v1.MetricR\x06metric\x12&\n" +
 	"\fper_instance\x18\x02 \x01(\x01H\x00R\vperInstance\x88\x01\x01\x121\n" +
 	"\x06period\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\x06period\x12A\n" +
 	"\x0fscale_in_window\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\rscaleInWindow\x128\n" +
 	"\n" +
-	"idle_after\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\tidleAfterB\x0f\n" +
+	"idle_after\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\tidleAfter\x12\x16\n" +
+	"\x06failed\x18\x06 \x01(\tR\x06failed\x12\x14\n" +
+	"\x05ended\x18\a \x01(\tR\x05endedB\x0f\n" +
 	"\r_per_instance\"\xb6\x01\n" +
 	"\n" +
 	"WindowRule\x12\x1c\n" +

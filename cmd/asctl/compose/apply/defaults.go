@@ -32,6 +32,7 @@ func (p *planner) addDefaults(t *Turn, d data.Decision, public []string) {
 	if staysExclusive && d.HasData {
 		p.warnOfRedisStop(t)
 	}
+	t.KeepQueueCounters(p.HasLevel7)
 	if !p.HasLevel5 {
 		return
 	}

@@ -291,6 +291,26 @@ func (w *worker) query(names []string) string {
 	return strings.Join(append(terms, w.library.sharedTerms...), " + ")
 }
 
+// counter returns a query for one queue that the worker reads. It registers with each, so more would count a task twice.
+func (w *worker) counter(names, terms []string) string {
+	own := w.splitNames(strings.Join(w.names, ","))
+	n := max(0, slices.IndexFunc(names, func(name string) bool { return slices.Contains(own, name) }))
+	return strings.Join(termsFor(names[n:n+1], terms), " + ")
+}
+
+// KeepQueueCounters removes the counters from the rule of x-as.queue, unless the cluster accepts them.
+func (s *Service) KeepQueueCounters(areAccepted bool) {
+	if areAccepted || s.QueueNote == "" {
+		return
+	}
+	for _, rule := range s.Rules {
+		if load := rule.Spec.GetLoad(); load != nil && rule.ID == queueRuleID {
+			load.Failed = ""
+			load.Ended = ""
+		}
+	}
+}
+
 func (w *worker) addQueueRule(source string) {
 	names := w.queueNames()
 	if names == nil {
@@ -303,6 +323,8 @@ func (w *worker) addQueueRule(source string) {
 	load := maps.Clone(w.x.queue)
 	maps.DeleteFunc(load, func(key string, _ any) bool { return !slices.Contains(loadKeys, key) })
 	load["metric"] = map[string]any{"source": source, "query": w.query(names)}
+	load["failed"] = w.counter(names, w.library.failed)
+	load["ended"] = w.counter(names, w.library.ended)
 	if load["perInstance"] == nil {
 		concurrency := w.number(w.concurrency)
 		load["perInstance"] = max(concurrency, 1)

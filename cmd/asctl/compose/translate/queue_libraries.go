@@ -22,6 +22,8 @@ type queueLibrary struct {
 	terms, sharedTerms []string
 	// memoryMiB is what the check and the wrapper need at most.
 	memoryMiB int32
+	// failed and ended are the terms of the rule's counters, if the broker has such counts.
+	failed, ended []string
 	// read fills in what the command and the environment say.
 	read func(w *worker)
 }
@@ -35,6 +37,8 @@ var queueLibraries = map[string]*queueLibrary{
 		urlVariables: []string{"RQ_REDIS_URL", "REDIS_URL"},
 		terms:        []string{"LLEN rq:queue:Q", "ZCARD rq:wip:Q"},
 		memoryMiB:    4,
+		failed:       []string{"HSUM rq:workers:Q failed_job_count"},
+		ended:        []string{"HSUM rq:workers:Q failed_job_count", "HSUM rq:workers:Q successful_job_count"},
 		read:         (*worker).readRQ,
 	},
 	"celery": {
@@ -55,6 +59,8 @@ var queueLibraries = map[string]*queueLibrary{
 		queueSetting: "config/sidekiq.yml",
 		sharedTerms:  []string{"HSUM processes busy", "ZDUE schedule", "ZDUE retry"},
 		memoryMiB:    32,
+		failed:       []string{"GET stat:failed"},
+		ended:        []string{"GET stat:processed"},
 		read:         (*worker).readSidekiq,
 	},
 	"bullmq": {

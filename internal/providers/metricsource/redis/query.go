@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -16,7 +17,7 @@ import (
 // keyTypes maps the commands of queries to the types that they read. ZDUE and HSUM are not commands of Redis.
 var keyTypes = map[string]string{
 	"LLEN": "list", "ZCARD": "sorted set", "SCARD": "set", "HLEN": "hash", "XLEN": "stream",
-	"ZDUE": "sorted set", "HSUM": "set of the keys of hashes",
+	"ZDUE": "sorted set", "HSUM": "set of the keys of hashes", "GET": "string",
 }
 
 // maxHashes bounds the work of one HSUM.
@@ -40,7 +41,7 @@ type term struct {
 func parse(query string) (terms []term, err error) {
 	for hasMore := true; hasMore; {
 		if words := strings.Fields(query); len(words) > 0 && keyTypes[strings.ToUpper(words[0])] == "" {
-			return nil, fmt.Errorf("command %q is not one of LLEN, ZCARD, SCARD, HLEN, XLEN, ZDUE and HSUM", words[0])
+			return nil, fmt.Errorf("command %q is not one of LLEN, ZCARD, SCARD, HLEN, XLEN, ZDUE, HSUM and GET", words[0])
 		}
 		argument := ""
 		match := argumentPattern.FindStringSubmatch(query)
@@ -112,14 +113,33 @@ func (t term) request() []any {
 
 // count returns the value of the term, given the reply to its request.
 func (t term) count(ctx context.Context, client *redis.Client, reply *redis.Cmd) (int64, error) {
-	if t.command == "HSUM" {
+	switch t.command {
+	case "HSUM":
 		return t.sumOfHashes(ctx, client, reply)
+	case "GET":
+		return countIn(reply)
 	}
 	return reply.Int64()
 }
 
+// countIn returns the number in a string; 0 if the key is missing. Its error does not quote the string.
+func countIn(reply *redis.Cmd) (int64, error) {
+	text, err := reply.Text()
+	if errors.Is(err, redis.Nil) {
+		return 0, nil
+	}
+	if err != nil {
+		return 0, err
+	}
+	n, err := strconv.ParseUint(text, 10, 63)
+	if err != nil {
+		return 0, errors.New("the value is not a count")
+	}
+	return int64(n), nil
+}
+
 // countsAll reports whether a count of 0 means that the key is empty.
-func (t term) countsAll() bool { return t.command != "ZDUE" && t.command != "HSUM" }
+func (t term) countsAll() bool { return !slices.Contains([]string{"ZDUE", "HSUM", "GET"}, t.command) }
 
 // sumOfHashes counts a missing hash as 0: that of a dead process expires, while the set keeps its name.
 func (t term) sumOfHashes(ctx context.Context, client *redis.Client, members *redis.Cmd) (sum int64, _ error) {

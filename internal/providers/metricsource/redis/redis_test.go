@@ -108,11 +108,13 @@ func TestQueriesOfARealServer(t *testing.T) {
 	now := time.Now()
 	run(fmt.Sprintf("ZADD seconds %d a %d b", now.Unix()-1, now.Unix()+600),
 		fmt.Sprintf("ZADD millis 1 a %d b %d c", now.UnixMilli()-1000, now.UnixMilli()+600_000),
-		"SADD processes p1 p2 dead", "HSET p1 busy 2 info x", "HSET p2 busy 3", "SADD lists list")
+		"SADD processes p1 p2 dead", "HSET p1 busy 2 info x", "HSET p2 busy 3", "SADD lists list", "SET word x")
 	contracttest.Queries(t, query, map[string]float64{
 		"ZDUE seconds": 1, "zdue millis 1000": 2, "ZDUE seconds+LLEN list": 4, "ZDUE absent + HSUM absent busy": 0,
-		`HSUM "processes" busy + ZDUE seconds`: 6,
+		`HSUM "processes" busy + ZDUE seconds`: 6, "GET text": 7, "get absent + GET text + LLEN list": 10,
 	}, map[string]contracttest.Failure{
+		"GET list":            contracttest.Fails(providers.InvalidConfiguration, `key "list" is not a string`),
+		"GET word":            contracttest.Fails(providers.Unavailable, "the value is not a count"),
 		"HSUM lists busy":     contracttest.Fails(providers.InvalidConfiguration, "not a set of the keys of hashes"),
 		"HSUM processes info": contracttest.Fails(providers.Unavailable, "not a count"),
 	})
@@ -196,7 +198,7 @@ func TestSilentServerFailsTheQuery(t *testing.T) {
 func TestInvalidQueriesAreRefused(t *testing.T) {
 	source := open(t, redis.Settings{URL: "redis://127.0.0.1:1"}).(providers.KeySource)
 	for query, want := range map[string]string{
-		"FLUSHALL": `"FLUSHALL" is not one of`, "LLEN a + GET b": `"GET" is not one of`, "LLEN a + 1": `"1" is not one of`,
+		"FLUSHALL": `"FLUSHALL" is not one of`, "LLEN a + SET b": `"SET" is not one of`, "LLEN a + 1": `"1" is not one of`,
 		" ": "one key", "LLEN": "one key", "LLEN a b": "one key", "LLEN a +": "one key", "LLEN a\nDEL a": "one key",
 		"LLEN a - LLEN b": "one key", `LLEN "a`: "one key", "LLEN 'a'": "one key", `LLEN a\x06`: "one key",
 		`LLEN "App\Jobs"`: "invalid escape", "HSUM a": "a field", "ZDUE a ms": "units", "ZDUE a 0": "units",
