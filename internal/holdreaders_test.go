@@ -25,6 +25,7 @@ var holdReaders = map[string][]string{
 	},
 	"they run the busy check, or delay the parking of a machine by it": {
 		"scheduler/busy.go record", "scheduler/busy_forms.go ask", "scheduler/finishing.go checkStillIdle",
+		"scheduler/busy_watch.go",
 	},
 	"they record a start or a stop, so that an instance that leaves anyway may finish": {
 		"lifecycle/backup_stop.go AbandonBackupStop", "lifecycle/unanswered_start.go presumeStart",
@@ -35,11 +36,14 @@ var holdReaders = map[string][]string{
 		"lifecycle/comeback.go staysForOthers", "plan/demand_size.go", "upkeep/host_demand.go leavesSoon",
 		"upkeep/refresh_busy.go", "control/busy_check.go", "control/single_use.go hidesTasks",
 	},
+	"they find the cause of a removal, which then needs its verdict": {
+		"upkeep/silent.go judge",
+	},
 	"they show the state": {
 		"rpc/v1/instance_convert.go", "rpc/v1/list_fields.go", "lifecycle/busy_victims.go pick",
 		"explain/busy.go describeBusy", "explain/busy.go failingBusyCheck", "explain/state.go", "explain/single_use.go",
 		"explain/findings_service.go", "explain/host_reboot.go RebootDrainOf", "control/controltest/story/story.go",
-		"explain/doubts_workers.go WorkerDoubts",
+		"explain/doubts_workers.go WorkerDoubts", "explain/findings_workers.go longestFailing",
 	},
 }
 
