@@ -15,8 +15,6 @@ import (
 const (
 	// maxReceived bounds what one connection reads. It is above the size of a JSON document, which has its own error.
 	maxReceived = 5 << 20
-	// maxFromDatabase is that bound for Redis and SQL, whose replies are numbers or names, and do not take turns.
-	maxFromDatabase = 512 << 10
 	// closeDelay is how long a connection may outlast the timeout, so that a driver can end it in order.
 	closeDelay = time.Second
 
@@ -30,11 +28,7 @@ func (s Source) dial(ctx context.Context, network, address string) (net.Conn, er
 		return nil, err
 	}
 	expiry := time.AfterFunc(s.timeout()+closeDelay, func() { _ = conn.Close() })
-	limit := maxReceived
-	if s.Record.Type == autoscaling.SQLSource || s.Record.Type == autoscaling.RedisSource {
-		limit = maxFromDatabase
-	}
-	return &boundedConn{Conn: conn, expiry: expiry, limit: limit}, nil
+	return &boundedConn{Conn: conn, expiry: expiry}, nil
 }
 
 func (s Source) connect(ctx context.Context, network, address string) (net.Conn, error) {
@@ -59,13 +53,12 @@ func (s Source) connect(ctx context.Context, network, address string) (net.Conn,
 type boundedConn struct {
 	net.Conn
 	expiry   *time.Timer
-	limit    int
 	received int
 }
 
 func (c *boundedConn) Read(p []byte) (int, error) {
-	if c.received > c.limit {
-		return 0, fmt.Errorf("the reply has more than %d bytes", c.limit)
+	if c.received > maxReceived {
+		return 0, fmt.Errorf("the reply has more than %d bytes", maxReceived)
 	}
 	n, err := c.Conn.Read(p)
 	c.received += n
