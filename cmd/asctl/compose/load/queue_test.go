@@ -187,6 +187,19 @@ func TestAWorkersPasswordIsKeptOrRefused(t *testing.T) {
 	}
 }
 
+func TestALongScriptStillFitsWithItsWrapper(t *testing.T) {
+	script := "echo " + strings.Repeat("x", 4000) + "; rq worker"
+	p, err := convert(t, files{"compose.yaml": web("command: [sh, -c, '" + script + "']\n    x-as: {queue: {url: 'redis://redis'}}")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := p.Services[0].Configuration
+	words := slices.Concat(c.Command, c.Args)
+	if size := len(words[len(words)-1]); size > 8192 || !strings.Contains(c.Env["AS_QUEUE_WRAPPER"], "import") {
+		t.Errorf("the script has %d bytes, and the variable is %q", size, c.Env["AS_QUEUE_WRAPPER"])
+	}
+}
+
 func TestAWorkerGetsMemoryForItsCheck(t *testing.T) {
 	for keys, want := range map[string]int32{
 		"command: celery worker -Qa -c1\n    mem_limit: 200m":                     296,

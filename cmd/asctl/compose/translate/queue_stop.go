@@ -105,12 +105,26 @@ func runsAnyCommand(words []string) bool {
 	return true
 }
 
+// maxScript is how long an argument may be, less the words that editCommand adds besides the wrapper.
+const maxScript = 8192 - len(" exec ")
+
+// fitWrapper moves the wrapper's code into a variable if a script has no room for it.
+func (w *worker) fitWrapper() {
+	if w.line.script == nil || len(*w.line.script)+len(ShellWords(w.wrapper...)) <= maxScript {
+		return
+	}
+	code := &w.wrapper[len(w.wrapper)-1]
+	w.Configuration.Env["AS_QUEUE_WRAPPER"] = *code
+	*code = `import os; exec(os.environ["AS_QUEUE_WRAPPER"])`
+}
+
 func (w *worker) editCommand() {
 	c := w.Configuration
 	if w.options != nil {
 		w.line.insert(c, len(w.line.words), w.options...)
 	}
 	if w.wrapper != nil {
+		w.fitWrapper()
 		w.line.insert(c, w.start(), w.wrapper...)
 	}
 	first := 0
