@@ -17,9 +17,7 @@ func (p *planner) checkLocalhost(t *Turn) {
 	}
 	lost := p.lostRoutes(t.had)
 	loss := hostnamesOf(lost)
-	losesPool := slices.ContainsFunc(t.had.GetBalancers(), func(b *pb.Group_Balancer) bool {
-		return len(b.Hostnames) == 0 && slices.ContainsFunc(wanted, func(r route) bool { return r.pool == poolOf(b) })
-	})
+	losesPool := slices.ContainsFunc(wanted, func(r route) bool { return takesAll(t.had, r.pool) && !takesAll(t.Group, r.pool) })
 	if losesPool {
 		loss = "the requests of its pool"
 	}
@@ -37,6 +35,11 @@ func (p *planner) checkLocalhost(t *Turn) {
 			"so choose that with --context; to do it here, add --hostname %[1]s=",
 			t.Name, loss, hostnamesOf(wanted))
 	}
+}
+
+// takesAll reports whether the group, which may be nil, gets the requests of the pool that no host name claims.
+func takesAll(g *pb.Group, of pool) bool {
+	return slices.ContainsFunc(g.GetBalancers(), func(b *pb.Group_Balancer) bool { return poolOf(b) == of && len(b.Hostnames) == 0 })
 }
 
 // isReachable reports whether the name can lead to another computer than the visitor's own.
