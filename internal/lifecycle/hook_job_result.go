@@ -64,7 +64,8 @@ func isRepairedWithout(r fsm.Reader, i *autoscaling.Instance, hook string) bool 
 	}
 	for h := range r.HooksWithRetired(g.UID) {
 		if h.ID == hook && h.OptionalInRepair {
-			return HasServed(r, g.UID, MatchVersion(r, v.Digest), 0)
+			hasRestoredData := g.VolumeRestoreTime != 0 // which may have served in a cluster that is lost
+			return hasRestoredData || HasServed(r, g.UID, MatchVersion(r, v.Digest), 0)
 		}
 	}
 	return false

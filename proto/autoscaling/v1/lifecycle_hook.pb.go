@@ -253,8 +253,8 @@ type LifecycleHook struct {
 	// The first version of the group's configuration that runs the launch job; 0: all do. An earlier version keeps the job
 	// that it had, if any.
 	FirstVersion int32 `protobuf:"varint,19,opt,name=first_version,json=firstVersion,proto3" json:"first_version,omitempty"`
-	// Lets the instance of an exclusive group serve although its launch job has failed, if its version has served before
-	// and is not being deployed. A finding reports that. Default false. Needs state level 7.
+	// Lets the instance of an exclusive group serve although its launch job has failed, if its version has served before,
+	// or its volume was restored, and it is not being deployed. A finding reports that. Default false. Needs state level 7.
 	OptionalInRepair bool `protobuf:"varint,20,opt,name=optional_in_repair,json=optionalInRepair,proto3" json:"optional_in_repair,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
