@@ -87,6 +87,7 @@ func TestAWorkerProvesItself(t *testing.T) {
 		"unwrapped rq":        "idle: 1\ntask: 0\n",
 		"pool rq":             "idle: 1 Q\ncrashing children: 2\n",
 		"scheduler rq":        "idle: 1 Q\nthe delayed task has started: True\n",
+		"schedulers rq":       "queued: 5000\n",
 	} {
 		t.Run(story, func(t *testing.T) {
 			if story == "pool rq" && os.Getenv(newestWorkers) == "" {

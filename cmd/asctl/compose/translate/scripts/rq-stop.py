@@ -48,6 +48,17 @@ def take_over(scheduler):  # RQ tries that only every ten minutes
     if scheduler and not (scheduler._process and scheduler._process.is_alive()):
         scheduler._acquired_locks = set()
         scheduler.acquire_locks(auto_start=True)
+def take_turns(enqueue):  # a scheduler does not notice the loss of its lock, and two at once queue a task twice
+    def enqueue_alone(scheduler):
+        end = time.monotonic() + 55
+        if not scheduler.connection.set("rq:as-scheduling", 1, nx=True, ex=60):
+            return
+        try:
+            enqueue(scheduler)
+        finally:
+            if time.monotonic() < end:
+                scheduler.connection.delete("rq:as-scheduling")
+    return enqueue_alone
 def stop_later(worker):
     if worker.get_state() == "busy":
         return stop(worker)
@@ -80,6 +91,7 @@ try:
     from redis import Redis, RedisError
     from rq import Queue, Worker, scheduler
     scheduler.DEFAULT_SCHEDULER_FALLBACK_PERIOD = 10  # for the queues that another worker's scheduler had
+    scheduler.RQScheduler.enqueue_scheduled_jobs = take_turns(scheduler.RQScheduler.enqueue_scheduled_jobs)
     for name in "set_shutdown_requested_date", "set_current_job_working_time", "maintain_heartbeats":
         if hasattr(Worker, name):
             setattr(Worker, name, despite_outage(getattr(Worker, name)))

@@ -10,7 +10,7 @@ import subprocess
 import sys
 import tempfile
 import time
-from datetime import timedelta
+from datetime import datetime, timedelta
 from pathlib import Path
 
 from redis import Redis
@@ -180,6 +180,30 @@ def scheduler():
     report("idle")
     Queue("mail", connection=redis).enqueue_in(timedelta(seconds=1), "checks.work")
     print("the delayed task has started:", bool(redis.blpop("started", 30)))
+
+
+def schedulers():
+    from rq import Queue
+
+    for _ in range(2):
+        start("--with-scheduler")
+    lock = "rq:scheduler-lock:mail"
+    while redis.scard("rq:workers") < 2 or not redis.exists(lock):
+        time.sleep(0.1)
+    redis.delete(lock)  # as another service's scheduler does when it stops
+    while not redis.exists(lock):
+        time.sleep(0.1)
+    send()
+    send()
+    queue = Queue("mail", connection=redis)
+    with redis.pipeline() as batch:
+        for _ in range(5000):
+            queue.enqueue_at(datetime.now(), "checks.work", pipeline=batch)
+        batch.execute()
+    while redis.zcard("rq:scheduled:mail"):
+        time.sleep(0.1)
+    time.sleep(5)
+    print("queued:", queue.count)
 
 
 def certificate():
