@@ -34,19 +34,19 @@ wanted=$(count_keys second)
 must cli config set masterauth ''
 [ -z "$(setting repl-diskless-load)" ] || must cli config set repl-diskless-load disabled
 must cli replicaof 127.0.0.1 $second_port
-until has loading:1 || has master_link_status:up; do
-  second_runs
+# Two copies in memory may exceed the container's limit. The second server may go once the first has all data on its disk,
+# and the kernel may be quicker at that than this script. The counts tell whether it was too early.
+until has loading:1 || has master_link_status:up || ! kill -0 $pid 2>/dev/null; do
   # The first transfer may take long.
   second info stats | grep -q '^sync_full:1[^0-9]' || retry "the server does not take the dump: $(tail -n 5 log)"
   sleep 0.1
 done
-# The server has all data on its disk by now. Two copies in memory may exceed the container's limit.
-kill -9 $pid
+kill -9 $pid 2>/dev/null || :
 wait $pid 2>/dev/null || :
 pid=
 while has loading:1; do sleep 0.1; done
 loaded=$(count_keys cli)
-[ "$loaded" = "$wanted" ] || fail "the dump has $wanted, and the server has loaded $loaded"
+[ "$loaded" = "$wanted" ] || fail "the dump has $wanted, and the server has loaded ${loaded:-nothing}: it may lack memory"
 must cli replicaof no one
 
 while has aof_rewrite_scheduled:1 || has aof_rewrite_in_progress:1; do sleep 0.1; done

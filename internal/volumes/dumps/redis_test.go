@@ -116,6 +116,29 @@ func TestRedisComesBack(t *testing.T) {
 	testKeysComeBack(t, "redis")
 }
 
+// Near a container's limit, the kernel kills the second server while the first one loads its copy.
+func TestRedisLoadsAlthoughItsSourceIsKilled(t *testing.T) {
+	tier.Real(t)
+	command := append(strings.Fields("redis-server --port PORT --bind 127.0.0.1 --repl-diskless-sync-delay 0 --requirepass"), redisPassword)
+	old := startRedis(t, "redis", command...)
+	old.must(old.database(0).RPush(t.Context(), "queue", "a", "b").Err())
+	dump := old.mustScript(old.Dump(), "")
+
+	s := startRedis(t, "redis", command...)
+	cli := filepath.Join(strings.TrimPrefix(s.env[0], "PATH="), "redis-cli")
+	s.must(os.Rename(cli, cli+"-real"))
+	const killsSource = `#!/bin/sh
+		redis-cli-real "$@"
+		[ "$3 $4" = "replicaof 127.0.0.1" ] || exit 0
+		until redis-cli-real "$1" "$2" info | grep -q master_link_status:up; do sleep 0.1; done
+		REDISCLI_AUTH= redis-cli-real -s socket shutdown nosave >&2`
+	s.must(os.WriteFile(cli, []byte(killsSource), 0o700))
+	s.mustScript(s.Load(dumps.Options{}), dump)
+	if queue := s.database(0).LRange(t.Context(), "queue", 0, -1).Val(); fmt.Sprint(queue) != "[a b]" {
+		t.Errorf("the queue has %v", queue)
+	}
+}
+
 func TestValkeyComesBack(t *testing.T) {
 	tier.Soak(t, "backups")
 	testKeysComeBack(t, "valkey")
