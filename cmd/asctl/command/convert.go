@@ -58,6 +58,9 @@ func convertCompose(ctx context.Context, c *call, files []string, flags *driver.
 		fmt.Fprintln(&text, strings.TrimSpace("# "+strings.ReplaceAll(output.Escape(project.MaskText(line)), "\n", " ")))
 	}
 	for _, s := range project.Services {
+		for _, warning := range s.LeaveOutLevel7() {
+			c.Note("warning: %s: %s: %s", s.At, s.Name, warning)
+		}
 		manifests, err := s.Masked().Manifest(project.Namespace, nil)
 		if err != nil {
 			return err
