@@ -21,14 +21,17 @@ func (p *planner) publicServices() (ids []string) {
 	return ids[:min(len(ids), autoscaling.MaxWatchedGroups)]
 }
 
+func (p *planner) knowsDumpOf(t *Turn) bool {
+	if t.DumpsRedis() {
+		return p.HasLevel7
+	}
+	return p.HasLevel5
+}
+
 // addDefaults sets the fields that an older cluster would refuse, unless x-as decides about them.
 func (p *planner) addDefaults(t *Turn, d data.Decision, public []string) {
 	staysExclusive := d.Exclusive && !d.UntilReady
-	knowsDump := p.HasLevel5
-	if t.DumpsRedis() {
-		knowsDump = p.HasLevel7
-	}
-	t.UseDefaultDump(knowsDump && staysExclusive)
+	t.UseDefaultDump(p.knowsDumpOf(t) && staysExclusive)
 	if staysExclusive && d.HasData {
 		p.warnOfRedisStop(t)
 	}
