@@ -170,6 +170,8 @@ type ProviderStore struct {
 	TakesHosts bool `cbor:"5,keyasint,omitempty" level:"3"`
 	// Catalog is set if the provider rents machines.
 	Catalog *Catalog `cbor:"6,keyasint,omitempty" level:"3"`
+	// MeasuresMemory is set if the provider reports the bytes that its machines use, so that their groups get a need.
+	MeasuresMemory bool `cbor:"7,keyasint,omitempty" level:"7"`
 }
 
 // Orphan is a machine that has the cluster's tag but no record. It is deleted at

@@ -91,6 +91,8 @@ type GroupSpec struct {
 	MaxLaunchesPerHour int32 `cbor:"54,keyasint,omitempty" level:"6"`
 	// MaintenanceWindow is nil unless a caller has set it.
 	MaintenanceWindow *MaintenanceWindow `cbor:"55,keyasint,omitempty" level:"7"`
+	// MemoryReservationMiB stands in for the measured MemoryNeed; 0: none. It limits nothing.
+	MemoryReservationMiB int32 `cbor:"56,keyasint,omitempty" level:"7"`
 }
 
 // GroupStatus is the part of a group that the service maintains. Keys from 60.
@@ -188,6 +190,8 @@ type GroupStatus struct {
 	AnsweredChecks []AnsweredCheck `cbor:"100,keyasint,omitempty" level:"7"`
 	// SilentReplacement is nil until a silent worker is replaced.
 	SilentReplacement *SilentReplacement `cbor:"101,keyasint,omitempty" level:"7"`
+	// MemoryNeed is nil until an instance without a memory limit has been measured. Read it with lifecycle.MemoryNeedOf.
+	MemoryNeed *MemoryNeed `cbor:"113,keyasint,omitempty" level:"7"`
 }
 
 // Maintenance bounds the effect of the service's own replacements (health,

@@ -67,6 +67,7 @@ func ValidateGroup(g *GroupSpec) error {
 		checkBusyCheck(g),
 		checkSingleUse(g),
 		checkLaunchLimit(g),
+		checkMemoryReservation(g),
 		checkPreDeploy(g),
 		checkLifetime(g.MaxInstanceLifetime),
 		Within("maintenance_window", checkMaintenanceWindow(g)),

@@ -45,6 +45,9 @@ func checkGroupLevel(r fsm.Reader, g *autoscaling.GroupSpec) error {
 	if g.MaintenanceWindow != nil {
 		return needLevel(r, 7, "maintenance_window")
 	}
+	if g.MemoryReservationMiB != 0 {
+		return needLevel(r, 7, "memory_reservation_mib")
+	}
 	if g.BusyCheck != nil && g.BusyCheck.ReplaceSilent {
 		return needLevel(r, 7, "busy_check.replace_silent")
 	}

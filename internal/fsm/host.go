@@ -102,6 +102,12 @@ func (r Reader) TakesHosts(provider string) bool {
 	return s != nil && s.TakesHosts
 }
 
+// MeasuresMemory reports whether the groups of the provider get a measured need.
+func (r Reader) MeasuresMemory(provider string) bool {
+	s := r.ProviderStore(provider)
+	return s != nil && s.MeasuresMemory
+}
+
 // HostUse returns what live instances take of a host: all of them with the jobs, and those of the group.
 func (r Reader) HostUse(group autoscaling.UID, provider, id string) (all, own autoscaling.Resources) {
 	all, _ = r.st.hostUse.get(name(provider, id))

@@ -17,6 +17,8 @@ type Usage struct {
 	CPUWait       *CPUWait // nil: unknown
 	// Interval is the time over which the rates are averages, if this node measured its start; 0 otherwise.
 	Interval time.Duration
+	// MemoryBytes is its anonymous and shared memory, without cached files; 0: unknown. Only a MemoryReporter sets it.
+	MemoryBytes int64
 }
 
 // CPUWait is the share of time in which a machine had work and got no CPU for it. Use is not demand: that of a machine
@@ -36,6 +38,11 @@ func NewCPUWait(total, throttled, interval time.Duration) *CPUWait {
 // may return nothing, because rates need two measurements.
 type UsageReporter interface {
 	Usage(ctx context.Context, host, cluster string) ([]Usage, error)
+}
+
+// MemoryReporter is implemented by a UsageReporter that may set Usage.MemoryBytes.
+type MemoryReporter interface {
+	ReportsMemory() bool
 }
 
 // CPUReader is implemented by compute providers that measure only CPU, and pay for it from a budget of requests.

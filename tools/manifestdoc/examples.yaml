@@ -79,6 +79,7 @@ spec:
   maintenance: {minHealthyPercent: 100, maxHealthyPercent: 125}
   maxInstanceLifetime: 7d
   maintenanceWindow: {cron: "0 3 * * *", timeZone: Europe/Berlin, duration: 2h}
+  memoryReservationMib: 256Mi
   rollout:
     onChange: REFRESH
     canaries: 2

@@ -20,7 +20,7 @@ var groupFlagSections = []struct{ title, flags string }{
 		"min-healthy-percent max-healthy-percent auto-rollback max-error-percent max-latency-factor watch-group"},
 	{"Workers", "busy-command busy-http busy-port busy-metric max-busy-time replace-silent single-use"},
 	{"Warm pool and scale to zero", "warm-pool-size warm-pool-mode warm-pool-reuse idle-time hold-timeout quiet-path"},
-	{"Zones and hosts", "zone zone-policy zone-rebalance rebalance-delay placement anti-affinity host-namespace"},
+	{"Zones and hosts", "zone zone-policy zone-rebalance rebalance-delay placement anti-affinity memory-reservation-mib host-namespace"},
 	{"Maintenance window", "maintenance-window maintenance-duration maintenance-time-zone"},
 	{"Volumes", "exclusive allow-jobs shared-volume"},
 }

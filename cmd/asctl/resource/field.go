@@ -148,7 +148,9 @@ func (v *Value) Store(m proto.Message) error {
 
 // Rounded returns a sentence for each given size that is not a whole number of the field's unit.
 func (v *Value) Rounded() (notes []string) {
-	unit := map[protoreflect.Name]units.Unit{"memory_mib": units.MiB, "disks": units.GiB}[v.descriptor.Name()]
+	unit := map[protoreflect.Name]units.Unit{
+		"memory_mib": units.MiB, "memory_reservation_mib": units.MiB, "disks": units.GiB,
+	}[v.descriptor.Name()]
 	if unit == 0 {
 		return nil
 	}

@@ -90,6 +90,8 @@ var groupFields = []Field{
 		Usage: "with a load rule, replace a worker whose busy check has failed for 5 minutes"},
 	{Flag: "single-use", Path: "single_use", Usage: "each instance takes one task: an exit with 0 or a power-off is a success"},
 	{Flag: "max-launches-per-hour", Path: "max_launches_per_hour", Usage: "most launches in any hour (default 0: no limit)"},
+	{Flag: "memory-reservation-mib", Path: "memory_reservation_mib",
+		Usage: "memory that an instance without a limit is expected to use, in MiB or with a unit such as 2Gi (default 0: as measured)"},
 	{Flag: "service-name", Path: "service_names",
 		Usage: "`name` by which the containers of the namespace reach the group's instances; may be repeated"},
 	{Flag: "max-connections", Path: "max_connections",

@@ -47,7 +47,7 @@ func parseScalar(d protoreflect.FieldDescriptor, s string) (protoreflect.Value, 
 // parseQuantity reads an integer. Where the field's name has a unit, the value may have one too.
 func parseQuantity(d protoreflect.FieldDescriptor, s string) (int32, error) {
 	switch d.Name() {
-	case "memory_mib":
+	case "memory_mib", "memory_reservation_mib":
 		size, _, err := units.ParseSize(s, units.MiB) // Value.Rounded reports the rounding
 		return size, err
 	case "cpu_millis":

@@ -34,6 +34,7 @@ func GroupSpec(m *pb.Group, namespace string) (autoscaling.GroupSpec, error) {
 	g.SingleUse = m.GetSingleUse()
 	g.MaxLaunchesPerHour = m.GetMaxLaunchesPerHour()
 	g.MaxConnections = m.GetMaxConnections()
+	g.MemoryReservationMiB = m.GetMemoryReservationMib()
 	g.Backup = BackupPolicy(m.GetBackup())
 	g.ServiceNames = m.GetServiceNames()
 	g.SharedVolumes = m.GetSharedVolumes()

@@ -31,6 +31,9 @@ func TestGroupSpecsComeBackAsTheyWere(t *testing.T) {
 		Failover:       true,
 		AllowJobs:      true,
 		MaxConnections: 97,
+
+		MemoryReservationMiB: 300,
+
 		Backup: &autoscaling.BackupPolicy{
 			Method: autoscaling.BackupDump, Cron: "@daily", TimeZone: "Europe/Rome", Dump: []string{"dump"}, Restore: []string{"load"},
 			DumpPath: "/data", Keep: &autoscaling.BackupKeep{Hours: 1, Daily: 2, Weekly: 3, Monthly: 4}, Try: new(false), MayShrink: new(true),

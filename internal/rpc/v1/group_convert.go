@@ -30,6 +30,7 @@ type shownGroup struct {
 	launch    autoscaling.VersionRef
 	coolsDown bool
 	cost      groupCost
+	need      *autoscaling.MemoryNeed
 	users     string // ids, with spaces
 	// Groups that have one of these never hit the cache.
 	preDeploy *pb.Group_PreDeployStatus
@@ -41,6 +42,7 @@ func showGroup(r fsm.Reader, now autoscaling.Time, g *autoscaling.Group) shownGr
 		record: g, cluster: r.ClusterName(), counts: r.Counts(g.UID), outdated: lifecycle.OutdatedCount(r, g),
 		launch: lifecycle.RefOf(r, lifecycle.ConfigurationOf(r, g)), coolsDown: g.CooldownUntil > now,
 		preDeploy: preDeployMessage(r, g), volumes: volumeHosts(r, g), cost: costOf(r, g),
+		need:  lifecycle.MeasuredNeed(g, lifecycle.ConfigurationOf(r, g)),
 		users: strings.Join(convertAll(explain.UsersOf(r, g), func(user *autoscaling.Group) string { return user.ID }), " "),
 	}
 }
@@ -63,6 +65,9 @@ func (s shownGroup) message() *pb.Group {
 	m.ImageDigest = g.PinOf(s.launch.Digest).ImageDigest
 	m.PreDeployStatus, m.VolumeHosts = s.preDeploy, valueOr(s.volumes, nil)
 	m.UsedBy = strings.Fields(s.users)
+	if s.need != nil {
+		m.MemoryNeed = &pb.Group_MemoryNeed{MemoryMib: s.need.MiB, UpdateTime: timestamp(s.need.Time)}
+	}
 	m.Generation = int32(min(g.Generation, math.MaxInt32))
 	return m
 }
@@ -115,6 +120,7 @@ func groupSpecMessage(meta *autoscaling.Meta, g *autoscaling.GroupSpec) *pb.Grou
 		Failover:               g.Failover,
 		AllowJobs:              g.AllowJobs,
 		MaxConnections:         g.MaxConnections,
+		MemoryReservationMib:   g.MemoryReservationMiB,
 		Backup:                 backupPolicyMessage(g.Backup),
 		HostGroup:              hostGroupMessage(g.HostGroup),
 		ServiceNames:           g.ServiceNames,

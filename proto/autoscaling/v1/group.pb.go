@@ -828,6 +828,10 @@ type Group struct {
 	// When replacements for age and by `zone_rebalance` may begin. Default: at any time. Not for a single-use group.
 	// Needs state level 7.
 	MaintenanceWindow *MaintenanceWindow `protobuf:"bytes,79,opt,name=maintenance_window,json=maintenanceWindow,proto3" json:"maintenance_window,omitempty"`
+	// The memory in MiB that an instance is expected to use, in place of the measured need. It steers launches, limits
+	// nothing and restarts nothing. It has no effect if the configuration has `memory_mib`. Default 0: the measured need.
+	// Needs state level 7.
+	MemoryReservationMib int32 `protobuf:"varint,80,opt,name=memory_reservation_mib,json=memoryReservationMib,proto3" json:"memory_reservation_mib,omitempty"`
 	// Makes the instances hosts of a provider, and lets the service set the desired capacity. Needs `admin@*`. It cannot
 	// be added to a group or taken from it.
 	HostGroup *HostGroup `protobuf:"bytes,48,opt,name=host_group,json=hostGroup,proto3" json:"host_group,omitempty"`
@@ -866,7 +870,9 @@ type Group struct {
 	ImageDigest string `protobuf:"bytes,60,opt,name=image_digest,json=imageDigest,proto3" json:"image_digest,omitempty"`
 	// For a backing service, such as a database or a broker: the ids of the groups that may use it. AS infers them from
 	// Compose's `depends_on` and from the group's volumes.
-	UsedBy        []string `protobuf:"bytes,61,rep,name=used_by,json=usedBy,proto3" json:"used_by,omitempty"`
+	UsedBy []string `protobuf:"bytes,61,rep,name=used_by,json=usedBy,proto3" json:"used_by,omitempty"`
+	// Unset until an instance has been measured, and if the configuration has `memory_mib`.
+	MemoryNeed    *Group_MemoryNeed `protobuf:"bytes,62,opt,name=memory_need,json=memoryNeed,proto3" json:"memory_need,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1251,6 +1257,13 @@ func (x *Group) GetMaintenanceWindow() *MaintenanceWindow {
 	return nil
 }
 
+func (x *Group) GetMemoryReservationMib() int32 {
+	if x != nil {
+		return x.MemoryReservationMib
+	}
+	return 0
+}
+
 func (x *Group) GetHostGroup() *HostGroup {
 	if x != nil {
 		return x.HostGroup
@@ -1373,6 +1386,13 @@ func (x *Group) GetImageDigest() string {
 func (x *Group) GetUsedBy() []string {
 	if x != nil {
 		return x.UsedBy
+	}
+	return nil
+}
+
+func (x *Group) GetMemoryNeed() *Group_MemoryNeed {
+	if x != nil {
+		return x.MemoryNeed
 	}
 	return nil
 }
@@ -3758,6 +3778,60 @@ func (x *Group_PreDeployStatus) GetStale() bool {
 	return false
 }
 
+// The highest measured use of one instance, plus 15 %. Cached files do not count.
+type Group_MemoryNeed struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	MemoryMib int32                  `protobuf:"varint,1,opt,name=memory_mib,json=memoryMib,proto3" json:"memory_mib,omitempty"`
+	// When it last changed.
+	UpdateTime    *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=update_time,json=updateTime,proto3" json:"update_time,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Group_MemoryNeed) Reset() {
+	*x = Group_MemoryNeed{}
+	mi := &file_autoscaling_v1_group_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Group_MemoryNeed) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Group_MemoryNeed) ProtoMessage() {}
+
+func (x *Group_MemoryNeed) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_group_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Group_MemoryNeed.ProtoReflect.Descriptor instead.
+func (*Group_MemoryNeed) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{0, 8}
+}
+
+func (x *Group_MemoryNeed) GetMemoryMib() int32 {
+	if x != nil {
+		return x.MemoryMib
+	}
+	return 0
+}
+
+func (x *Group_MemoryNeed) GetUpdateTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.UpdateTime
+	}
+	return nil
+}
+
 // Numbers of instances.
 type Group_Counts struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -3791,7 +3865,7 @@ type Group_Counts struct {
 
 func (x *Group_Counts) Reset() {
 	*x = Group_Counts{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[34]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3803,7 +3877,7 @@ func (x *Group_Counts) String() string {
 func (*Group_Counts) ProtoMessage() {}
 
 func (x *Group_Counts) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[34]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3816,7 +3890,7 @@ func (x *Group_Counts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group_Counts.ProtoReflect.Descriptor instead.
 func (*Group_Counts) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{0, 8}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{0, 9}
 }
 
 func (x *Group_Counts) GetInitial() int32 {
@@ -3929,7 +4003,7 @@ type HealthCheck_Probe struct {
 
 func (x *HealthCheck_Probe) Reset() {
 	*x = HealthCheck_Probe{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[39]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3941,7 +4015,7 @@ func (x *HealthCheck_Probe) String() string {
 func (*HealthCheck_Probe) ProtoMessage() {}
 
 func (x *HealthCheck_Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[39]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4048,7 +4122,7 @@ type BatchSetDesiredCapacityResponse_Result struct {
 
 func (x *BatchSetDesiredCapacityResponse_Result) Reset() {
 	*x = BatchSetDesiredCapacityResponse_Result{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[40]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4060,7 +4134,7 @@ func (x *BatchSetDesiredCapacityResponse_Result) String() string {
 func (*BatchSetDesiredCapacityResponse_Result) ProtoMessage() {}
 
 func (x *BatchSetDesiredCapacityResponse_Result) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[40]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4126,7 +4200,7 @@ var File_autoscaling_v1_group_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\n" +
-	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\"autoscaling/v1/backup_policy.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/host.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xfa=\n" +
+	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\"autoscaling/v1/backup_policy.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/host.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xe2?\n" +
 	"\x05Group\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
 	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
@@ -4188,7 +4262,8 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\n" +
 	"single_use\x18M \x01(\bR\tsingleUse\x121\n" +
 	"\x15max_launches_per_hour\x18N \x01(\x05R\x12maxLaunchesPerHour\x12P\n" +
-	"\x12maintenance_window\x18O \x01(\v2!.autoscaling.v1.MaintenanceWindowR\x11maintenanceWindow\x128\n" +
+	"\x12maintenance_window\x18O \x01(\v2!.autoscaling.v1.MaintenanceWindowR\x11maintenanceWindow\x124\n" +
+	"\x16memory_reservation_mib\x18P \x01(\x05R\x14memoryReservationMib\x128\n" +
 	"\n" +
 	"host_group\x180 \x01(\v2\x19.autoscaling.v1.HostGroupR\thostGroup\x128\n" +
 	"\rservice_names\x18F \x03(\tB\x13\xbaH\x10\x92\x01\r\x10\x10\x18\x01\"\ar\x05\x10\x01\x18\xfd\x01R\fserviceNames\x12:\n" +
@@ -4211,7 +4286,9 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\fvolume_hosts\x18: \x03(\v2&.autoscaling.v1.Group.VolumeHostsEntryB\x03\xe0A\x03R\vvolumeHosts\x12-\n" +
 	"\x04cost\x18; \x01(\v2\x14.autoscaling.v1.CostB\x03\xe0A\x03R\x04cost\x12&\n" +
 	"\fimage_digest\x18< \x01(\tB\x03\xe0A\x03R\vimageDigest\x12\x1c\n" +
-	"\aused_by\x18= \x03(\tB\x03\xe0A\x03R\x06usedBy\x1aB\n" +
+	"\aused_by\x18= \x03(\tB\x03\xe0A\x03R\x06usedBy\x12F\n" +
+	"\vmemory_need\x18> \x01(\v2 .autoscaling.v1.Group.MemoryNeedB\x03\xe0A\x03R\n" +
+	"memoryNeed\x1aB\n" +
 	"\fAntiAffinity\"2\n" +
 	"\x05Scope\x12\x15\n" +
 	"\x11SCOPE_UNSPECIFIED\x10\x00\x12\b\n" +
@@ -4273,7 +4350,13 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"waitReason\x12\x18\n" +
 	"\afailure\x18\x03 \x01(\tR\afailure\x12'\n" +
 	"\x0fblocks_launches\x18\x04 \x01(\bR\x0eblocksLaunches\x12\x14\n" +
-	"\x05stale\x18\x05 \x01(\bR\x05stale\x1a\xa0\x04\n" +
+	"\x05stale\x18\x05 \x01(\bR\x05stale\x1ah\n" +
+	"\n" +
+	"MemoryNeed\x12\x1d\n" +
+	"\n" +
+	"memory_mib\x18\x01 \x01(\x05R\tmemoryMib\x12;\n" +
+	"\vupdate_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
+	"updateTime\x1a\xa0\x04\n" +
 	"\x06Counts\x12\x1d\n" +
 	"\ainitial\x18\x01 \x01(\x05H\x00R\ainitial\x88\x01\x01\x12\x1d\n" +
 	"\apending\x18\x02 \x01(\x05H\x01R\apending\x88\x01\x01\x12\x1d\n" +
@@ -4590,7 +4673,7 @@ func file_autoscaling_v1_group_proto_rawDescGZIP() []byte {
 }
 
 var file_autoscaling_v1_group_proto_enumTypes = make([]protoimpl.EnumInfo, 12)
-var file_autoscaling_v1_group_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
+var file_autoscaling_v1_group_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
 var file_autoscaling_v1_group_proto_goTypes = []any{
 	(Group_State)(0),                               // 0: autoscaling.v1.Group.State
 	(Group_DesiredMode)(0),                         // 1: autoscaling.v1.Group.DesiredMode
@@ -4638,146 +4721,149 @@ var file_autoscaling_v1_group_proto_goTypes = []any{
 	(*Group_AccessList)(nil),                       // 43: autoscaling.v1.Group.AccessList
 	(*Group_Maintenance)(nil),                      // 44: autoscaling.v1.Group.Maintenance
 	(*Group_PreDeployStatus)(nil),                  // 45: autoscaling.v1.Group.PreDeployStatus
-	(*Group_Counts)(nil),                           // 46: autoscaling.v1.Group.Counts
-	nil,                                            // 47: autoscaling.v1.Group.ExternalNamesEntry
-	nil,                                            // 48: autoscaling.v1.Group.LabelsEntry
-	nil,                                            // 49: autoscaling.v1.Group.DialectFieldsEntry
-	nil,                                            // 50: autoscaling.v1.Group.VolumeHostsEntry
-	(*HealthCheck_Probe)(nil),                      // 51: autoscaling.v1.HealthCheck.Probe
-	(*BatchSetDesiredCapacityResponse_Result)(nil), // 52: autoscaling.v1.BatchSetDesiredCapacityResponse.Result
-	(*timestamppb.Timestamp)(nil),                  // 53: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),                    // 54: google.protobuf.Duration
-	(*LifecycleHook)(nil),                          // 55: autoscaling.v1.LifecycleHook
-	(*Rollout)(nil),                                // 56: autoscaling.v1.Rollout
-	(*WarmPool)(nil),                               // 57: autoscaling.v1.WarmPool
-	(*ScaleToZero)(nil),                            // 58: autoscaling.v1.ScaleToZero
-	(*HostGroup)(nil),                              // 59: autoscaling.v1.HostGroup
-	(*BackupPolicy)(nil),                           // 60: autoscaling.v1.BackupPolicy
-	(*Condition)(nil),                              // 61: autoscaling.v1.Condition
-	(*VersionReference)(nil),                       // 62: autoscaling.v1.VersionReference
-	(*Refresh)(nil),                                // 63: autoscaling.v1.Refresh
-	(Consistency)(0),                               // 64: autoscaling.v1.Consistency
-	(*fieldmaskpb.FieldMask)(nil),                  // 65: google.protobuf.FieldMask
-	(Rule_AdjustmentType)(0),                       // 66: autoscaling.v1.Rule.AdjustmentType
-	(*structpb.Value)(nil),                         // 67: google.protobuf.Value
-	(*Activity)(nil),                               // 68: autoscaling.v1.Activity
-	(*status.Status)(nil),                          // 69: google.rpc.Status
+	(*Group_MemoryNeed)(nil),                       // 46: autoscaling.v1.Group.MemoryNeed
+	(*Group_Counts)(nil),                           // 47: autoscaling.v1.Group.Counts
+	nil,                                            // 48: autoscaling.v1.Group.ExternalNamesEntry
+	nil,                                            // 49: autoscaling.v1.Group.LabelsEntry
+	nil,                                            // 50: autoscaling.v1.Group.DialectFieldsEntry
+	nil,                                            // 51: autoscaling.v1.Group.VolumeHostsEntry
+	(*HealthCheck_Probe)(nil),                      // 52: autoscaling.v1.HealthCheck.Probe
+	(*BatchSetDesiredCapacityResponse_Result)(nil), // 53: autoscaling.v1.BatchSetDesiredCapacityResponse.Result
+	(*timestamppb.Timestamp)(nil),                  // 54: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),                    // 55: google.protobuf.Duration
+	(*LifecycleHook)(nil),                          // 56: autoscaling.v1.LifecycleHook
+	(*Rollout)(nil),                                // 57: autoscaling.v1.Rollout
+	(*WarmPool)(nil),                               // 58: autoscaling.v1.WarmPool
+	(*ScaleToZero)(nil),                            // 59: autoscaling.v1.ScaleToZero
+	(*HostGroup)(nil),                              // 60: autoscaling.v1.HostGroup
+	(*BackupPolicy)(nil),                           // 61: autoscaling.v1.BackupPolicy
+	(*Condition)(nil),                              // 62: autoscaling.v1.Condition
+	(*VersionReference)(nil),                       // 63: autoscaling.v1.VersionReference
+	(*Refresh)(nil),                                // 64: autoscaling.v1.Refresh
+	(Consistency)(0),                               // 65: autoscaling.v1.Consistency
+	(*fieldmaskpb.FieldMask)(nil),                  // 66: google.protobuf.FieldMask
+	(Rule_AdjustmentType)(0),                       // 67: autoscaling.v1.Rule.AdjustmentType
+	(*structpb.Value)(nil),                         // 68: google.protobuf.Value
+	(*Activity)(nil),                               // 69: autoscaling.v1.Activity
+	(*status.Status)(nil),                          // 70: google.rpc.Status
 }
 var file_autoscaling_v1_group_proto_depIdxs = []int32{
-	47, // 0: autoscaling.v1.Group.external_names:type_name -> autoscaling.v1.Group.ExternalNamesEntry
-	48, // 1: autoscaling.v1.Group.labels:type_name -> autoscaling.v1.Group.LabelsEntry
-	53, // 2: autoscaling.v1.Group.create_time:type_name -> google.protobuf.Timestamp
-	53, // 3: autoscaling.v1.Group.update_time:type_name -> google.protobuf.Timestamp
-	49, // 4: autoscaling.v1.Group.dialect_fields:type_name -> autoscaling.v1.Group.DialectFieldsEntry
+	48, // 0: autoscaling.v1.Group.external_names:type_name -> autoscaling.v1.Group.ExternalNamesEntry
+	49, // 1: autoscaling.v1.Group.labels:type_name -> autoscaling.v1.Group.LabelsEntry
+	54, // 2: autoscaling.v1.Group.create_time:type_name -> google.protobuf.Timestamp
+	54, // 3: autoscaling.v1.Group.update_time:type_name -> google.protobuf.Timestamp
+	50, // 4: autoscaling.v1.Group.dialect_fields:type_name -> autoscaling.v1.Group.DialectFieldsEntry
 	1,  // 5: autoscaling.v1.Group.desired_mode:type_name -> autoscaling.v1.Group.DesiredMode
 	41, // 6: autoscaling.v1.Group.configuration:type_name -> autoscaling.v1.Group.ConfigurationReference
 	40, // 7: autoscaling.v1.Group.zones:type_name -> autoscaling.v1.Group.Zone
 	2,  // 8: autoscaling.v1.Group.zone_policy:type_name -> autoscaling.v1.Group.ZonePolicy
 	3,  // 9: autoscaling.v1.Group.zone_rebalance:type_name -> autoscaling.v1.Group.ZoneRebalance
-	54, // 10: autoscaling.v1.Group.default_cooldown:type_name -> google.protobuf.Duration
+	55, // 10: autoscaling.v1.Group.default_cooldown:type_name -> google.protobuf.Duration
 	5,  // 11: autoscaling.v1.Group.cooldown_scope:type_name -> autoscaling.v1.Group.CooldownScope
-	54, // 12: autoscaling.v1.Group.default_warmup:type_name -> google.protobuf.Duration
+	55, // 12: autoscaling.v1.Group.default_warmup:type_name -> google.protobuf.Duration
 	16, // 13: autoscaling.v1.Group.health_check:type_name -> autoscaling.v1.HealthCheck
 	6,  // 14: autoscaling.v1.Group.termination_policies:type_name -> autoscaling.v1.Group.TerminationPolicy
 	42, // 15: autoscaling.v1.Group.balancers:type_name -> autoscaling.v1.Group.Balancer
 	43, // 16: autoscaling.v1.Group.access_lists:type_name -> autoscaling.v1.Group.AccessList
-	54, // 17: autoscaling.v1.Group.launch_timeout:type_name -> google.protobuf.Duration
+	55, // 17: autoscaling.v1.Group.launch_timeout:type_name -> google.protobuf.Duration
 	7,  // 18: autoscaling.v1.Group.suspended_processes:type_name -> autoscaling.v1.Group.Process
 	9,  // 19: autoscaling.v1.Group.deletion_protection:type_name -> autoscaling.v1.Group.DeletionProtection.Level
-	55, // 20: autoscaling.v1.Group.hooks:type_name -> autoscaling.v1.LifecycleHook
+	56, // 20: autoscaling.v1.Group.hooks:type_name -> autoscaling.v1.LifecycleHook
 	44, // 21: autoscaling.v1.Group.maintenance:type_name -> autoscaling.v1.Group.Maintenance
-	54, // 22: autoscaling.v1.Group.max_instance_lifetime:type_name -> google.protobuf.Duration
-	54, // 23: autoscaling.v1.Group.min_uptime:type_name -> google.protobuf.Duration
+	55, // 22: autoscaling.v1.Group.max_instance_lifetime:type_name -> google.protobuf.Duration
+	55, // 23: autoscaling.v1.Group.min_uptime:type_name -> google.protobuf.Duration
 	4,  // 24: autoscaling.v1.Group.placement:type_name -> autoscaling.v1.Group.Placement
 	8,  // 25: autoscaling.v1.Group.anti_affinity:type_name -> autoscaling.v1.Group.AntiAffinity.Scope
-	54, // 26: autoscaling.v1.Group.rebalance_delay:type_name -> google.protobuf.Duration
-	56, // 27: autoscaling.v1.Group.rollout:type_name -> autoscaling.v1.Rollout
-	57, // 28: autoscaling.v1.Group.warm_pool:type_name -> autoscaling.v1.WarmPool
-	58, // 29: autoscaling.v1.Group.scale_to_zero:type_name -> autoscaling.v1.ScaleToZero
+	55, // 26: autoscaling.v1.Group.rebalance_delay:type_name -> google.protobuf.Duration
+	57, // 27: autoscaling.v1.Group.rollout:type_name -> autoscaling.v1.Rollout
+	58, // 28: autoscaling.v1.Group.warm_pool:type_name -> autoscaling.v1.WarmPool
+	59, // 29: autoscaling.v1.Group.scale_to_zero:type_name -> autoscaling.v1.ScaleToZero
 	14, // 30: autoscaling.v1.Group.busy_check:type_name -> autoscaling.v1.BusyCheck
 	15, // 31: autoscaling.v1.Group.maintenance_window:type_name -> autoscaling.v1.MaintenanceWindow
-	59, // 32: autoscaling.v1.Group.host_group:type_name -> autoscaling.v1.HostGroup
-	60, // 33: autoscaling.v1.Group.backup:type_name -> autoscaling.v1.BackupPolicy
+	60, // 32: autoscaling.v1.Group.host_group:type_name -> autoscaling.v1.HostGroup
+	61, // 33: autoscaling.v1.Group.backup:type_name -> autoscaling.v1.BackupPolicy
 	0,  // 34: autoscaling.v1.Group.state:type_name -> autoscaling.v1.Group.State
-	61, // 35: autoscaling.v1.Group.conditions:type_name -> autoscaling.v1.Condition
-	46, // 36: autoscaling.v1.Group.counts:type_name -> autoscaling.v1.Group.Counts
-	53, // 37: autoscaling.v1.Group.cooldown_until:type_name -> google.protobuf.Timestamp
-	62, // 38: autoscaling.v1.Group.launch_configuration:type_name -> autoscaling.v1.VersionReference
-	63, // 39: autoscaling.v1.Group.refresh:type_name -> autoscaling.v1.Refresh
+	62, // 35: autoscaling.v1.Group.conditions:type_name -> autoscaling.v1.Condition
+	47, // 36: autoscaling.v1.Group.counts:type_name -> autoscaling.v1.Group.Counts
+	54, // 37: autoscaling.v1.Group.cooldown_until:type_name -> google.protobuf.Timestamp
+	63, // 38: autoscaling.v1.Group.launch_configuration:type_name -> autoscaling.v1.VersionReference
+	64, // 39: autoscaling.v1.Group.refresh:type_name -> autoscaling.v1.Refresh
 	45, // 40: autoscaling.v1.Group.pre_deploy_status:type_name -> autoscaling.v1.Group.PreDeployStatus
-	50, // 41: autoscaling.v1.Group.volume_hosts:type_name -> autoscaling.v1.Group.VolumeHostsEntry
+	51, // 41: autoscaling.v1.Group.volume_hosts:type_name -> autoscaling.v1.Group.VolumeHostsEntry
 	13, // 42: autoscaling.v1.Group.cost:type_name -> autoscaling.v1.Cost
-	54, // 43: autoscaling.v1.BusyCheck.max_busy_time:type_name -> google.protobuf.Duration
-	54, // 44: autoscaling.v1.MaintenanceWindow.duration:type_name -> google.protobuf.Duration
-	11, // 45: autoscaling.v1.HealthCheck.types:type_name -> autoscaling.v1.HealthCheck.Type
-	51, // 46: autoscaling.v1.HealthCheck.probe:type_name -> autoscaling.v1.HealthCheck.Probe
-	54, // 47: autoscaling.v1.HealthCheck.grace_period:type_name -> google.protobuf.Duration
-	12, // 48: autoscaling.v1.CreateGroupRequest.group:type_name -> autoscaling.v1.Group
-	64, // 49: autoscaling.v1.GetGroupRequest.consistency:type_name -> autoscaling.v1.Consistency
-	64, // 50: autoscaling.v1.ListGroupsRequest.consistency:type_name -> autoscaling.v1.Consistency
-	12, // 51: autoscaling.v1.ListGroupsResponse.groups:type_name -> autoscaling.v1.Group
-	12, // 52: autoscaling.v1.UpdateGroupRequest.group:type_name -> autoscaling.v1.Group
-	65, // 53: autoscaling.v1.UpdateGroupRequest.update_mask:type_name -> google.protobuf.FieldMask
-	25, // 54: autoscaling.v1.BatchSetDesiredCapacityRequest.requests:type_name -> autoscaling.v1.SetDesiredCapacityRequest
-	52, // 55: autoscaling.v1.BatchSetDesiredCapacityResponse.results:type_name -> autoscaling.v1.BatchSetDesiredCapacityResponse.Result
-	66, // 56: autoscaling.v1.AdjustGroupRequest.adjustment_type:type_name -> autoscaling.v1.Rule.AdjustmentType
-	7,  // 57: autoscaling.v1.SuspendProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
-	7,  // 58: autoscaling.v1.ResumeProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
-	54, // 59: autoscaling.v1.RefreshGroupRequest.warmup:type_name -> google.protobuf.Duration
-	67, // 60: autoscaling.v1.Group.ConfigurationReference.version:type_name -> google.protobuf.Value
-	54, // 61: autoscaling.v1.Group.Balancer.drain_timeout:type_name -> google.protobuf.Duration
-	54, // 62: autoscaling.v1.Group.Balancer.slow_start:type_name -> google.protobuf.Duration
-	67, // 63: autoscaling.v1.Group.Balancer.concurrency:type_name -> google.protobuf.Value
-	54, // 64: autoscaling.v1.Group.Balancer.queue_timeout:type_name -> google.protobuf.Duration
-	10, // 65: autoscaling.v1.Group.Balancer.affinity:type_name -> autoscaling.v1.Group.Balancer.Affinity
-	54, // 66: autoscaling.v1.Group.Balancer.health_timeout:type_name -> google.protobuf.Duration
-	54, // 67: autoscaling.v1.HealthCheck.Probe.interval:type_name -> google.protobuf.Duration
-	54, // 68: autoscaling.v1.HealthCheck.Probe.timeout:type_name -> google.protobuf.Duration
-	68, // 69: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.activity:type_name -> autoscaling.v1.Activity
-	69, // 70: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.error:type_name -> google.rpc.Status
-	17, // 71: autoscaling.v1.GroupService.CreateGroup:input_type -> autoscaling.v1.CreateGroupRequest
-	18, // 72: autoscaling.v1.GroupService.GetGroup:input_type -> autoscaling.v1.GetGroupRequest
-	19, // 73: autoscaling.v1.GroupService.ListGroups:input_type -> autoscaling.v1.ListGroupsRequest
-	21, // 74: autoscaling.v1.GroupService.UpdateGroup:input_type -> autoscaling.v1.UpdateGroupRequest
-	22, // 75: autoscaling.v1.GroupService.DeleteGroup:input_type -> autoscaling.v1.DeleteGroupRequest
-	25, // 76: autoscaling.v1.GroupService.SetDesiredCapacity:input_type -> autoscaling.v1.SetDesiredCapacityRequest
-	26, // 77: autoscaling.v1.GroupService.BatchSetDesiredCapacity:input_type -> autoscaling.v1.BatchSetDesiredCapacityRequest
-	28, // 78: autoscaling.v1.GroupService.AdjustGroup:input_type -> autoscaling.v1.AdjustGroupRequest
-	29, // 79: autoscaling.v1.GroupService.PauseGroup:input_type -> autoscaling.v1.PauseGroupRequest
-	30, // 80: autoscaling.v1.GroupService.ResumeGroup:input_type -> autoscaling.v1.ResumeGroupRequest
-	31, // 81: autoscaling.v1.GroupService.SuspendProcesses:input_type -> autoscaling.v1.SuspendProcessesRequest
-	32, // 82: autoscaling.v1.GroupService.ResumeProcesses:input_type -> autoscaling.v1.ResumeProcessesRequest
-	24, // 83: autoscaling.v1.GroupService.RebalanceGroup:input_type -> autoscaling.v1.RebalanceGroupRequest
-	23, // 84: autoscaling.v1.GroupService.ReconcileGroup:input_type -> autoscaling.v1.ReconcileGroupRequest
-	33, // 85: autoscaling.v1.GroupService.RefreshGroup:input_type -> autoscaling.v1.RefreshGroupRequest
-	34, // 86: autoscaling.v1.GroupService.ContinueRefresh:input_type -> autoscaling.v1.ContinueRefreshRequest
-	35, // 87: autoscaling.v1.GroupService.CancelRefresh:input_type -> autoscaling.v1.CancelRefreshRequest
-	37, // 88: autoscaling.v1.GroupService.ReleaseVolume:input_type -> autoscaling.v1.ReleaseVolumeRequest
-	36, // 89: autoscaling.v1.GroupService.RollbackGroup:input_type -> autoscaling.v1.RollbackGroupRequest
-	12, // 90: autoscaling.v1.GroupService.CreateGroup:output_type -> autoscaling.v1.Group
-	12, // 91: autoscaling.v1.GroupService.GetGroup:output_type -> autoscaling.v1.Group
-	20, // 92: autoscaling.v1.GroupService.ListGroups:output_type -> autoscaling.v1.ListGroupsResponse
-	12, // 93: autoscaling.v1.GroupService.UpdateGroup:output_type -> autoscaling.v1.Group
-	68, // 94: autoscaling.v1.GroupService.DeleteGroup:output_type -> autoscaling.v1.Activity
-	68, // 95: autoscaling.v1.GroupService.SetDesiredCapacity:output_type -> autoscaling.v1.Activity
-	27, // 96: autoscaling.v1.GroupService.BatchSetDesiredCapacity:output_type -> autoscaling.v1.BatchSetDesiredCapacityResponse
-	68, // 97: autoscaling.v1.GroupService.AdjustGroup:output_type -> autoscaling.v1.Activity
-	12, // 98: autoscaling.v1.GroupService.PauseGroup:output_type -> autoscaling.v1.Group
-	12, // 99: autoscaling.v1.GroupService.ResumeGroup:output_type -> autoscaling.v1.Group
-	12, // 100: autoscaling.v1.GroupService.SuspendProcesses:output_type -> autoscaling.v1.Group
-	12, // 101: autoscaling.v1.GroupService.ResumeProcesses:output_type -> autoscaling.v1.Group
-	68, // 102: autoscaling.v1.GroupService.RebalanceGroup:output_type -> autoscaling.v1.Activity
-	12, // 103: autoscaling.v1.GroupService.ReconcileGroup:output_type -> autoscaling.v1.Group
-	12, // 104: autoscaling.v1.GroupService.RefreshGroup:output_type -> autoscaling.v1.Group
-	12, // 105: autoscaling.v1.GroupService.ContinueRefresh:output_type -> autoscaling.v1.Group
-	12, // 106: autoscaling.v1.GroupService.CancelRefresh:output_type -> autoscaling.v1.Group
-	12, // 107: autoscaling.v1.GroupService.ReleaseVolume:output_type -> autoscaling.v1.Group
-	12, // 108: autoscaling.v1.GroupService.RollbackGroup:output_type -> autoscaling.v1.Group
-	90, // [90:109] is the sub-list for method output_type
-	71, // [71:90] is the sub-list for method input_type
-	71, // [71:71] is the sub-list for extension type_name
-	71, // [71:71] is the sub-list for extension extendee
-	0,  // [0:71] is the sub-list for field type_name
+	46, // 43: autoscaling.v1.Group.memory_need:type_name -> autoscaling.v1.Group.MemoryNeed
+	55, // 44: autoscaling.v1.BusyCheck.max_busy_time:type_name -> google.protobuf.Duration
+	55, // 45: autoscaling.v1.MaintenanceWindow.duration:type_name -> google.protobuf.Duration
+	11, // 46: autoscaling.v1.HealthCheck.types:type_name -> autoscaling.v1.HealthCheck.Type
+	52, // 47: autoscaling.v1.HealthCheck.probe:type_name -> autoscaling.v1.HealthCheck.Probe
+	55, // 48: autoscaling.v1.HealthCheck.grace_period:type_name -> google.protobuf.Duration
+	12, // 49: autoscaling.v1.CreateGroupRequest.group:type_name -> autoscaling.v1.Group
+	65, // 50: autoscaling.v1.GetGroupRequest.consistency:type_name -> autoscaling.v1.Consistency
+	65, // 51: autoscaling.v1.ListGroupsRequest.consistency:type_name -> autoscaling.v1.Consistency
+	12, // 52: autoscaling.v1.ListGroupsResponse.groups:type_name -> autoscaling.v1.Group
+	12, // 53: autoscaling.v1.UpdateGroupRequest.group:type_name -> autoscaling.v1.Group
+	66, // 54: autoscaling.v1.UpdateGroupRequest.update_mask:type_name -> google.protobuf.FieldMask
+	25, // 55: autoscaling.v1.BatchSetDesiredCapacityRequest.requests:type_name -> autoscaling.v1.SetDesiredCapacityRequest
+	53, // 56: autoscaling.v1.BatchSetDesiredCapacityResponse.results:type_name -> autoscaling.v1.BatchSetDesiredCapacityResponse.Result
+	67, // 57: autoscaling.v1.AdjustGroupRequest.adjustment_type:type_name -> autoscaling.v1.Rule.AdjustmentType
+	7,  // 58: autoscaling.v1.SuspendProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
+	7,  // 59: autoscaling.v1.ResumeProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
+	55, // 60: autoscaling.v1.RefreshGroupRequest.warmup:type_name -> google.protobuf.Duration
+	68, // 61: autoscaling.v1.Group.ConfigurationReference.version:type_name -> google.protobuf.Value
+	55, // 62: autoscaling.v1.Group.Balancer.drain_timeout:type_name -> google.protobuf.Duration
+	55, // 63: autoscaling.v1.Group.Balancer.slow_start:type_name -> google.protobuf.Duration
+	68, // 64: autoscaling.v1.Group.Balancer.concurrency:type_name -> google.protobuf.Value
+	55, // 65: autoscaling.v1.Group.Balancer.queue_timeout:type_name -> google.protobuf.Duration
+	10, // 66: autoscaling.v1.Group.Balancer.affinity:type_name -> autoscaling.v1.Group.Balancer.Affinity
+	55, // 67: autoscaling.v1.Group.Balancer.health_timeout:type_name -> google.protobuf.Duration
+	54, // 68: autoscaling.v1.Group.MemoryNeed.update_time:type_name -> google.protobuf.Timestamp
+	55, // 69: autoscaling.v1.HealthCheck.Probe.interval:type_name -> google.protobuf.Duration
+	55, // 70: autoscaling.v1.HealthCheck.Probe.timeout:type_name -> google.protobuf.Duration
+	69, // 71: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.activity:type_name -> autoscaling.v1.Activity
+	70, // 72: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.error:type_name -> google.rpc.Status
+	17, // 73: autoscaling.v1.GroupService.CreateGroup:input_type -> autoscaling.v1.CreateGroupRequest
+	18, // 74: autoscaling.v1.GroupService.GetGroup:input_type -> autoscaling.v1.GetGroupRequest
+	19, // 75: autoscaling.v1.GroupService.ListGroups:input_type -> autoscaling.v1.ListGroupsRequest
+	21, // 76: autoscaling.v1.GroupService.UpdateGroup:input_type -> autoscaling.v1.UpdateGroupRequest
+	22, // 77: autoscaling.v1.GroupService.DeleteGroup:input_type -> autoscaling.v1.DeleteGroupRequest
+	25, // 78: autoscaling.v1.GroupService.SetDesiredCapacity:input_type -> autoscaling.v1.SetDesiredCapacityRequest
+	26, // 79: autoscaling.v1.GroupService.BatchSetDesiredCapacity:input_type -> autoscaling.v1.BatchSetDesiredCapacityRequest
+	28, // 80: autoscaling.v1.GroupService.AdjustGroup:input_type -> autoscaling.v1.AdjustGroupRequest
+	29, // 81: autoscaling.v1.GroupService.PauseGroup:input_type -> autoscaling.v1.PauseGroupRequest
+	30, // 82: autoscaling.v1.GroupService.ResumeGroup:input_type -> autoscaling.v1.ResumeGroupRequest
+	31, // 83: autoscaling.v1.GroupService.SuspendProcesses:input_type -> autoscaling.v1.SuspendProcessesRequest
+	32, // 84: autoscaling.v1.GroupService.ResumeProcesses:input_type -> autoscaling.v1.ResumeProcessesRequest
+	24, // 85: autoscaling.v1.GroupService.RebalanceGroup:input_type -> autoscaling.v1.RebalanceGroupRequest
+	23, // 86: autoscaling.v1.GroupService.ReconcileGroup:input_type -> autoscaling.v1.ReconcileGroupRequest
+	33, // 87: autoscaling.v1.GroupService.RefreshGroup:input_type -> autoscaling.v1.RefreshGroupRequest
+	34, // 88: autoscaling.v1.GroupService.ContinueRefresh:input_type -> autoscaling.v1.ContinueRefreshRequest
+	35, // 89: autoscaling.v1.GroupService.CancelRefresh:input_type -> autoscaling.v1.CancelRefreshRequest
+	37, // 90: autoscaling.v1.GroupService.ReleaseVolume:input_type -> autoscaling.v1.ReleaseVolumeRequest
+	36, // 91: autoscaling.v1.GroupService.RollbackGroup:input_type -> autoscaling.v1.RollbackGroupRequest
+	12, // 92: autoscaling.v1.GroupService.CreateGroup:output_type -> autoscaling.v1.Group
+	12, // 93: autoscaling.v1.GroupService.GetGroup:output_type -> autoscaling.v1.Group
+	20, // 94: autoscaling.v1.GroupService.ListGroups:output_type -> autoscaling.v1.ListGroupsResponse
+	12, // 95: autoscaling.v1.GroupService.UpdateGroup:output_type -> autoscaling.v1.Group
+	69, // 96: autoscaling.v1.GroupService.DeleteGroup:output_type -> autoscaling.v1.Activity
+	69, // 97: autoscaling.v1.GroupService.SetDesiredCapacity:output_type -> autoscaling.v1.Activity
+	27, // 98: autoscaling.v1.GroupService.BatchSetDesiredCapacity:output_type -> autoscaling.v1.BatchSetDesiredCapacityResponse
+	69, // 99: autoscaling.v1.GroupService.AdjustGroup:output_type -> autoscaling.v1.Activity
+	12, // 100: autoscaling.v1.GroupService.PauseGroup:output_type -> autoscaling.v1.Group
+	12, // 101: autoscaling.v1.GroupService.ResumeGroup:output_type -> autoscaling.v1.Group
+	12, // 102: autoscaling.v1.GroupService.SuspendProcesses:output_type -> autoscaling.v1.Group
+	12, // 103: autoscaling.v1.GroupService.ResumeProcesses:output_type -> autoscaling.v1.Group
+	69, // 104: autoscaling.v1.GroupService.RebalanceGroup:output_type -> autoscaling.v1.Activity
+	12, // 105: autoscaling.v1.GroupService.ReconcileGroup:output_type -> autoscaling.v1.Group
+	12, // 106: autoscaling.v1.GroupService.RefreshGroup:output_type -> autoscaling.v1.Group
+	12, // 107: autoscaling.v1.GroupService.ContinueRefresh:output_type -> autoscaling.v1.Group
+	12, // 108: autoscaling.v1.GroupService.CancelRefresh:output_type -> autoscaling.v1.Group
+	12, // 109: autoscaling.v1.GroupService.ReleaseVolume:output_type -> autoscaling.v1.Group
+	12, // 110: autoscaling.v1.GroupService.RollbackGroup:output_type -> autoscaling.v1.Group
+	92, // [92:111] is the sub-list for method output_type
+	73, // [73:92] is the sub-list for method input_type
+	73, // [73:73] is the sub-list for extension type_name
+	73, // [73:73] is the sub-list for extension extendee
+	0,  // [0:73] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_group_proto_init() }
@@ -4802,12 +4888,12 @@ func file_autoscaling_v1_group_proto_init() {
 	file_autoscaling_v1_group_proto_msgTypes[16].OneofWrappers = []any{}
 	file_autoscaling_v1_group_proto_msgTypes[30].OneofWrappers = []any{}
 	file_autoscaling_v1_group_proto_msgTypes[32].OneofWrappers = []any{}
-	file_autoscaling_v1_group_proto_msgTypes[34].OneofWrappers = []any{}
-	file_autoscaling_v1_group_proto_msgTypes[39].OneofWrappers = []any{
+	file_autoscaling_v1_group_proto_msgTypes[35].OneofWrappers = []any{}
+	file_autoscaling_v1_group_proto_msgTypes[40].OneofWrappers = []any{
 		(*HealthCheck_Probe_Http)(nil),
 		(*HealthCheck_Probe_Tcp)(nil),
 	}
-	file_autoscaling_v1_group_proto_msgTypes[40].OneofWrappers = []any{
+	file_autoscaling_v1_group_proto_msgTypes[41].OneofWrappers = []any{
 		(*BatchSetDesiredCapacityResponse_Result_Activity)(nil),
 		(*BatchSetDesiredCapacityResponse_Result_Error)(nil),
 	}
@@ -4817,7 +4903,7 @@ func file_autoscaling_v1_group_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_group_proto_rawDesc), len(file_autoscaling_v1_group_proto_rawDesc)),
 			NumEnums:      12,
-			NumMessages:   41,
+			NumMessages:   42,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1,0 +1,23 @@
+package autoscaling
+
+// MemoryNeed is the memory that an instance of a group without a limit is expected to use: the highest measured use of
+// one of its instances, plus a margin.
+type MemoryNeed struct {
+	MiB int32 `cbor:"1,keyasint,omitempty" level:"7"`
+	// Time is when MiB last changed.
+	Time Time `cbor:"2,keyasint,omitempty" time:"since" level:"7"`
+	// Provider has measured it. It says nothing about the machines of another one.
+	Provider string `cbor:"3,keyasint,omitempty" level:"7"`
+	// Digest is that of the version that was deployed last, and DeployTime is when an instance of it was first measured.
+	Digest     string `cbor:"4,keyasint,omitempty" level:"7"`
+	DeployTime Time   `cbor:"5,keyasint,omitempty" time:"since" level:"7"`
+	// FirstDayMiB is what MiB was after that version's first day. Until then it equals MiB.
+	FirstDayMiB int32 `cbor:"6,keyasint,omitempty" level:"7"`
+}
+
+func checkMemoryReservation(g *GroupSpec) error {
+	if g.HostGroup != nil && g.MemoryReservationMiB != 0 {
+		return FieldErrorf("memory_reservation_mib", "must not be set in a host group: set it in the groups that run on its hosts")
+	}
+	return checkRange("memory_reservation_mib", g.MemoryReservationMiB, 0, 1<<30)
+}

@@ -1,0 +1,29 @@
+package lifecycle
+
+import (
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// MemoryNeedOf returns the MiB that an instance of the version counts with in the sum of needs: the group's reservation,
+// or else its measured need. That is 0 for a version with a limit, for nil, and if neither is known.
+// isUnmeasured reports that the group has neither, and that its provider will measure it. It is false below state level 7.
+func MemoryNeedOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) (mib int32, isUnmeasured bool) {
+	switch {
+	case v == nil, v.Template.MemoryMiB > 0:
+		return 0, false
+	case g.MemoryReservationMiB > 0:
+		return g.MemoryReservationMiB, false
+	case MeasuredNeed(g, v) != nil:
+		return g.MemoryNeed.MiB, false
+	}
+	return 0, r.MeasuresMemory(v.Template.Provider)
+}
+
+// MeasuredNeed returns the group's measured need if it applies to the version, and otherwise nil.
+func MeasuredNeed(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *autoscaling.MemoryNeed {
+	if g.MemoryNeed == nil || v == nil || v.Template.MemoryMiB > 0 || g.MemoryNeed.Provider != v.Template.Provider {
+		return nil
+	}
+	return g.MemoryNeed
+}
