@@ -180,6 +180,8 @@ type GroupStatus struct {
 	VolumeRestoreTime Time `cbor:"112,keyasint,omitempty" time:"since" level:"5"`
 	// Reservation is nil unless the group is exclusive, and has served since it last had the desired capacity 0.
 	Reservation *Reservation `cbor:"120,keyasint,omitempty" level:"6"`
+	// Footprint is nil until the group changes its desired capacity, or runs on hosts, at state level 7.
+	Footprint *Footprint `cbor:"116,keyasint,omitempty" level:"7"`
 	// SingleUseStatus may be nil. Read it with Uses.
 	SingleUseStatus *SingleUseStatus `cbor:"125,keyasint,omitempty" level:"6"`
 	// LaunchLog is written while the group has a MaxLaunchesPerHour.

@@ -1,9 +1,28 @@
 package autoscaling
 
-// Reservation is the capacity that an exclusive group keeps between the end of one instance and the launch of the next.
+// Reservation is the capacity of one host that a group keeps between the end of an instance and the launch of the next.
 type Reservation struct {
 	Provider  string `cbor:"1,keyasint,omitempty" level:"6"`
 	Host      string `cbor:"2,keyasint,omitempty" level:"6"`
 	CPUMillis int32  `cbor:"3,keyasint,omitempty" level:"6"`
 	MemoryMiB int32  `cbor:"4,keyasint,omitempty" level:"6"`
+	// Further is the number of instances of that size beyond the first.
+	Further int32 `cbor:"5,keyasint,omitempty" level:"7"`
+}
+
+// Size returns all that is reserved.
+func (r *Reservation) Size() Resources {
+	one := Resources{CPUMillis: int64(r.CPUMillis), MemoryMiB: int64(r.MemoryMiB), Instances: 1}
+	return one.Plus(one, int64(r.Further))
+}
+
+// Footprint is what a group has had. It tells the group's growth from its repairs, and keeps the growth of other
+// groups out of its places.
+type Footprint struct {
+	// Capacity is the most that was in service since desired last fell.
+	Capacity int32 `cbor:"1,keyasint,omitempty" level:"7"`
+	// Places are where it has served, for at most min_size.
+	Places []Reservation `cbor:"2,keyasint,omitempty" level:"7"`
+	// StartTime is when a machine of the group was first seen running while its memory had not been measured.
+	StartTime Time `cbor:"3,keyasint,omitempty" time:"since" level:"7"`
 }

@@ -66,7 +66,7 @@ func (o Operations) fillNewGroup(tx *fsm.Tx, g autoscaling.Group, desired int32,
 		o.resize(tx, &g, desired, &a)
 		return
 	}
-	g.Desired = desired
+	lifecycle.SetDesired(tx.Reader, &g, desired)
 	if g.Configuration.ID == "" {
 		lifecycle.RaiseCondition(tx, &g, autoscaling.ConditionNoConfiguration, "NO_CONFIGURATION", note.NothingToLaunch())
 	}

@@ -62,7 +62,8 @@ func (t *explainer) linksOfObstacle(o *lifecycle.Obstacle) []Link {
 
 // topicOf returns Problem unless the obstacle is part of ordinary work.
 func topicOf(o *lifecycle.Obstacle) Topic {
-	if o.Is(lifecycle.ByTurn | lifecycle.ByStart | lifecycle.ByReplacement | lifecycle.ByComingHost) {
+	if o.Is(lifecycle.ByTurn | lifecycle.ByStart | lifecycle.ByReplacement | lifecycle.ByComingHost |
+		lifecycle.ByHostForGrowth | lifecycle.ByMeasurement) {
 		return Next
 	}
 	return Problem

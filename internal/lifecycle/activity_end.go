@@ -99,14 +99,14 @@ func followActualCapacity(tx *fsm.Tx, g *autoscaling.Group) bool {
 		return false
 	}
 	desired := min(max(StandingCapacity(tx.Reader, g.UID), g.AutomaticMin()), g.Max)
-	if desired == g.Desired {
+	if desired == g.Desired || ObstacleOf(tx.Reader, g, tx.Now(), ^ByHostForGrowth) != nil {
 		return false
 	}
 	tx.Emit(autoscaling.Event{
 		Type: autoscaling.EventDesiredChanged, Namespace: g.Namespace, GroupID: g.ID, Group: g.UID,
 		Message: note.DesiredFollows(g.Desired, desired),
 	})
-	g.Desired = desired
+	SetDesired(tx.Reader, g, desired)
 	nextGeneration(g)
 	return true
 }

@@ -49,7 +49,7 @@ func stopsAtBarrier(r fsm.Reader, g *autoscaling.Group, a *autoscaling.Activity)
 // WaitsAtBarrier reports whether the running activity can launch nothing now.
 func WaitsAtBarrier(r fsm.Reader, a *autoscaling.Activity, now autoscaling.Time) bool {
 	g := launchingFor(r.Group(a.Group), a)
-	return a.ToLaunch > 0 && ObstacleOf(r, g, now, ^(Barriers|ByComingHost)).Waits()
+	return a.ToLaunch > 0 && ObstacleOf(r, g, now, ^Queueing).Waits()
 }
 
 // DescribePredecessor returns which machine an exclusive group may still have; "" if none, or if it is not exclusive.

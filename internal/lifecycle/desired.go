@@ -9,7 +9,7 @@ import (
 // MoveDesired changes desired on the caller's own copy of the group, and puts it.
 func MoveDesired(tx *fsm.Tx, g *autoscaling.Group, to int32, why note.Note, by autoscaling.ActivityID) {
 	from := g.Desired
-	g.Desired = to
+	SetDesired(tx.Reader, g, to)
 	nextGeneration(g)
 	g.Revision++
 	g.UpdateTime = tx.Now()

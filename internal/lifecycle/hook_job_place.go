@@ -183,7 +183,7 @@ func jobLacksRoomBeside(r fsm.Reader, runner autoscaling.Group, i *autoscaling.I
 	if h == nil || i.Provider != v.Template.Provider || !runner.MayRunOn(v, h) {
 		return true
 	}
-	taken, _ := hostUseFor(r, &runner).of(h)
+	taken, _ := RoomFor(r, &runner).limits(h)
 	after := taken.Plus(i.Taken(), -1).Plus(size, 1)
 	return !h.Allocatable().Hold(after.Plus(placement.DemandOf(&runner.GroupSpec, &v.Template).Size, 1))
 }

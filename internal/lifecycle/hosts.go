@@ -13,13 +13,42 @@ import (
 // were tried; nil if the provider reports no hosts, and so chooses the places itself.
 func hostsFor(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time,
 	tried []autoscaling.Placement) *placement.Hosts {
-	return hostsForJob(r, g, v, now, tried, nil)
+	return findHosts(r, g, v, now, hostSearch{tried: tried})
 }
 
-// hostsForJob is hostsFor for a job, which may be nil. It may use what its lender takes, and the volumes that are lent to it.
-func hostsForJob(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time,
-	tried []autoscaling.Placement, job *autoscaling.Instance) *placement.Hosts {
-	found := placement.NewHosts(placement.DemandOf(&g.GroupSpec, &v.Template))
+// hostsForGrowth is hostsFor for launches that have to leave room for others.
+func hostsForGrowth(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time) *placement.Hosts {
+	return findHosts(r, g, v, now, hostSearch{mustFit: true, grows: true})
+}
+
+// hostSearch is what hosts are wanted for.
+type hostSearch struct {
+	tried   []autoscaling.Placement
+	job     *autoscaling.Instance // it may use what its lender takes, and the volumes that are lent to it
+	mustFit bool                  // needs and kept room do not only steer it
+	grows   bool                  // it leaves the second place
+}
+
+func (s hostSearch) demand(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) placement.Demand {
+	demand := placement.DemandOf(&g.GroupSpec, &v.Template)
+	demand.NeedMiB = needOf(r, g, v)
+	demand.MustFit = s.mustFit
+	return demand
+}
+
+func (s hostSearch) host(room *Room, h *autoscaling.Host) placement.Host {
+	all, own := room.limits(h)
+	claimed := room.claimOn(h).total()
+	if s.grows {
+		claimed = claimed.Plus(room.secondPlaceOn(h).size, 1)
+	}
+	return placement.Host{ID: h.ID, Capacity: h.Allocatable(), Taken: all, Claimed: claimed, Own: own.Instances, Tier: tierOf(h)}
+}
+
+func findHosts(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time,
+	search hostSearch) *placement.Hosts {
+	job, tried := search.job, search.tried
+	found := placement.NewHosts(search.demand(r, g, v))
 	found.Failures = int(g.LaunchFailures)
 	pin := DecideVolumes(r, g, v)
 	var ended *autoscaling.Instance
@@ -29,7 +58,7 @@ func hostsForJob(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configuratio
 	}
 	hasHosts := len(v.Template.HostSelector) > 0 || pin.Volume != "" || r.TakesHosts(v.Template.Provider)
 	hasHosts = hasHosts || r.HostGroup(v.Template.Provider) != nil
-	use := hostUseFor(r, g)
+	room := RoomFor(r, g)
 	for h := range r.Hosts(v.Template.Provider) {
 		hasHosts = hasHosts || !h.Missing
 		keepsOff := job == nil && AwaitsReboot(g, h)
@@ -37,11 +66,10 @@ func hostsForJob(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configuratio
 			slices.ContainsFunc(tried, func(p autoscaling.Placement) bool { return p.Host == h.ID }) {
 			continue
 		}
-		all, own := use.of(h)
+		host := search.host(room, h)
 		if ended != nil && ended.Provider == h.Provider && ended.Host == h.ID {
-			all = all.Plus(ended.Taken(), -1)
+			host.Taken = host.Taken.Plus(ended.Taken(), -1)
 		}
-		host := placement.Host{ID: h.ID, Capacity: h.Allocatable(), Taken: all, Own: own.Instances, Tier: tierOf(h)}
 		if h.IsDegraded() {
 			host.Most = 1
 		}
@@ -86,13 +114,18 @@ func DescribeLackOfRoom(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Confi
 	if pinned := describeVolumeWait(r, g, v, now); pinned != "" {
 		return pinned
 	}
+	return describeHosts(r, v, zones, func(h *autoscaling.Host) note.Note { return obstacleOnHost(r, h, g, v, now) })
+}
+
+// describeHosts returns the obstacles of the first hosts in the zones.
+func describeHosts(r fsm.Reader, v *autoscaling.ConfigurationVersion, zones []string, obstacle func(*autoscaling.Host) note.Note) note.Note {
 	var why []any
 	more := 0
 	for h := range r.Hosts(v.Template.Provider) {
 		switch {
 		case !slices.ContainsFunc(zones, h.IsIn):
 		case len(why) < maxHostsNamed:
-			why = append(why, obstacleOnHost(r, h, g, v, now))
+			why = append(why, obstacle(h))
 		default:
 			more++
 		}
@@ -108,7 +141,7 @@ func DescribeLackOfRoom(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Confi
 
 // obstacleOnHost returns why the host takes no instance of the group.
 func obstacleOnHost(r fsm.Reader, h *autoscaling.Host, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time) note.Note {
-	taken, own := hostUseFor(r, g).of(h)
+	taken, own := RoomFor(r, g).limits(h)
 	need, limit := placement.DemandOf(&g.GroupSpec, &v.Template), h.Allocatable()
 	used, _ := r.HostUse(g.UID, h.Provider, h.ID)
 	after := used.Plus(need.Size, 1)
@@ -153,13 +186,13 @@ func OnlyAntiAffinityKeepsOut(r fsm.Reader, g *autoscaling.Group, now autoscalin
 	return slices.ContainsFunc(launchPlacements(r, g, v, now).zones, hostsFor(r, &together, v, now, nil).HaveRoom)
 }
 
-// HasFullZone reports whether one of the group's zones has no host for its next instance.
+// HasFullZone reports whether one of the group's zones has no host to which an instance could move.
 func HasFullZone(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool {
 	v := ConfigurationOf(r, g)
 	if v == nil {
 		return false
 	}
-	hosts := hostsFor(r, g, v, now, nil)
+	hosts := findHosts(r, g, v, now, hostSearch{mustFit: true})
 	return slices.ContainsFunc(WithZones(r, g).Zones, func(z autoscaling.Zone) bool { return !hosts.HaveRoom(z.Name) })
 }
 
@@ -174,7 +207,7 @@ func MakesRoom(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now 
 	if isInOtherZone || AwaitsReboot(g, h) || !g.MayRunOn(v, h) {
 		return false
 	}
-	taken, own := hostUseFor(r, g).of(h)
+	taken, own := RoomFor(r, g).limits(h)
 	hosts := placement.NewHosts(placement.DemandOf(&g.GroupSpec, &v.Template))
 	hosts.Add(h.Zone, placement.Host{ID: h.ID, Capacity: h.Allocatable(), Taken: taken.Plus(i.Taken(), -1), Own: own.Instances - 1})
 	return hosts.HaveRoom(h.Zone)

@@ -43,7 +43,7 @@ func FindJobPlace(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) (
 		return autoscaling.Placement{}, note.ProviderDown() // its hosts are not known yet
 	}
 	p := launchPlacements(r, &g, v, now)
-	p.hosts = hostsForJob(r, &g, v, now, nil, j)
+	p.hosts = findHosts(r, &g, v, now, hostSearch{job: j})
 	zone, _, ok := p.find(p.zones, autoscaling.MaxSize)
 	if !ok {
 		return autoscaling.Placement{}, describeFullHosts(r, &g, v, now)

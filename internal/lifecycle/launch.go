@@ -73,18 +73,15 @@ func launchPortion(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, ad
 				l = nil
 				break
 			}
+			if !l.admitsNext() {
+				break // the rest stays in ToLaunch
+			}
 			zone, t, ok := l.placements.find(l.placements.zones, l.room)
 			if !ok && comingHost(tx.Reader, launchingFor(g, a), tx.Now()) != nil {
 				break // the rest stays in ToLaunch
 			}
 			if !ok { // each type counts for more than the room that is left, or no host has room
-				if full := DescribeFullHosts(tx.Reader, g, tx.Now()); full != "" {
-					AddNote(a, full)
-					if hasWaited := a.StartTime < tx.Now(); hasWaited && full.SameCode(note.NoHostBought("", "", "")) {
-						n := instancesFor(tx.Reader, g, a.ToLaunch-launched)
-						a.Launches, a.LaunchesFailed, a.Message = a.Launches+n, a.LaunchesFailed+n, full
-					}
-				}
+				noteLackOfHosts(tx, g, a, a.ToLaunch-launched)
 				l = nil
 				break
 			}
@@ -102,4 +99,21 @@ func launchPortion(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, ad
 	PutGroup(tx, g)
 	PutActivity(tx, a)
 	return launched
+}
+
+// noteLackOfHosts notes on the activity why no host takes the missing capacity, if that is so. It has failed if it has
+// waited for a host in vain.
+func noteLackOfHosts(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, missing int32) {
+	full := DescribeFullHosts(tx.Reader, g, tx.Now())
+	if full == "" {
+		if o := refusedGrowth(tx.Reader, g, tx.Now()); o != nil {
+			AddNote(a, o.Why)
+		}
+		return
+	}
+	AddNote(a, full)
+	if hasWaited := a.StartTime < tx.Now(); hasWaited && full.SameCode(note.NoHostBought("", "", "")) {
+		n := instancesFor(tx.Reader, g, missing)
+		a.Launches, a.LaunchesFailed, a.Message = a.Launches+n, a.LaunchesFailed+n, full
+	}
 }

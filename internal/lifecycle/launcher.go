@@ -25,6 +25,8 @@ type launcher struct {
 	room       int32                            // capacity that the runaway bound leaves
 	quota      int32                            // instances that the namespace's quota leaves
 	placements placements
+	// growthRoom is what room is when growth begins; 0 once the placements are those of growth, or if none will be.
+	growthRoom int32
 	// budget is how many more instances may be recorded, and whyNoMore the reason.
 	budget    int32
 	whyNoMore note.Note
@@ -62,6 +64,9 @@ func prepareLaunch(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity) *l
 	l.canaries = launchesCanaries(g, a)
 	l.balancers, l.accessLists = newAttachments(g.ForVersion(v), v)
 	l.findPlacements()
+	if l.placements.hosts != nil && a.Kind != autoscaling.Refresh {
+		l.growthRoom = room - min(room, capacityBeforeGrowth(tx.Reader, g))
+	}
 	l.placements.crowd = crowdOf(tx.Reader, g.UID, nil)
 	recordFirstUse(tx, g, v)
 	return l
@@ -99,6 +104,17 @@ func (l *launcher) findPlacements() {
 	}
 	l.placements = launchPlacements(l.tx.Reader, l.group, l.version, now)
 	l.placements.hosts = hostsFor(l.tx.Reader, l.group, l.version, now, nil)
+}
+
+// admitsNext reports whether a launch that adds capacity may be placed now. From the first one that is growth, it
+// offers only the hosts that take growth.
+func (l *launcher) admitsNext() bool {
+	if l.growthRoom <= 0 || l.room > l.growthRoom {
+		return true
+	}
+	l.growthRoom = 0
+	l.placements.hosts = hostsForGrowth(l.tx.Reader, l.group, l.version, l.tx.Now())
+	return firstMeasurement(l.tx.Reader, l.group, l.tx.Now()) == nil
 }
 
 // placements are the zones and instance types in which a launch need not wait for
@@ -192,9 +208,13 @@ func (l *launcher) launch(zone string, t autoscaling.InstanceType, replaces auto
 	if l.group.HostGroup != nil && replaces != "" {
 		zone, t.Type = l.placeSuccessor(string(replaces), zone, t.Type)
 	}
+	missing := l.placements.hosts.MissingMiB(zone)
 	host, ok := l.placements.hosts.Take(zone)
 	if !ok {
 		return 0
+	}
+	if missing > 0 && len(l.activity.Notes) < maxNotes {
+		AddNote(l.activity, note.StartsAnyway(host, missing))
 	}
 	l.quota--
 	l.budget--

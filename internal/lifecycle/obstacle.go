@@ -39,7 +39,10 @@ const (
 	ByComingHost
 	ByFullHosts
 	ByVolume
-	ByTrialLaunch // after many failures, one launch is under way
+	ByMeasurement   // growth waits for the group's first one
+	ByHostForGrowth // it is on its way
+	ByNeighbours    // growth has to leave room for them
+	ByTrialLaunch   // after many failures, one launch is under way
 
 	// Obstacles that depend on how much is launched, or on single instances.
 
@@ -74,7 +77,11 @@ const (
 	// Delays follow failures or many launches, and end at the obstacle's Wake.
 	Delays = ByLaunchLimit | ByRentalLimit | ByBackoff
 	// LackOfHosts says that no host can take the instance now.
-	LackOfHosts = ByComingHost | ByFullHosts | ByVolume
+	LackOfHosts = ByComingHost | ByFullHosts | ByVolume | OfGrowth
+	// OfGrowth hold no launch but growth.
+	OfGrowth = ByMeasurement | ByHostForGrowth | ByNeighbours
+	// Queueing obstacles are waited for in an activity, which keeps its capacity in ToLaunch.
+	Queueing = Barriers | ByComingHost | ByMeasurement
 )
 
 const (
@@ -99,6 +106,8 @@ var conditionReasons = map[ObstacleKind]string{
 	ByComingHost:       "HOST_ON_ITS_WAY",
 	ByFullHosts:        "HOSTS_FULL",
 	ByVolume:           "HOSTS_FULL",
+	ByHostForGrowth:    "HOST_ON_ITS_WAY",
+	ByNeighbours:       "HOSTS_FULL",
 	ByWeight:           "TOO_HEAVY",
 	ByCrashLoop:        "CRASH_LOOP",
 	ByUnhealthyLoop:    "UNHEALTHY_LOOP",
@@ -147,6 +156,8 @@ func ObstacleOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, ignore
 		{ByQuota, reachedQuota},
 		{ByComingHost, comingHost},
 		{ByFullHosts | ByVolume, fullHosts},
+		{ByMeasurement, firstMeasurement},
+		{ByHostForGrowth | ByNeighbours, refusedGrowth},
 		{ByTrialLaunch, trialLaunch},
 	} {
 		if check.kinds&^ignored == 0 {

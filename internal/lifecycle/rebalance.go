@@ -84,9 +84,7 @@ func (z *ZoneBalance) Moves(r fsm.Reader, g *autoscaling.Group, cause disruption
 		return nil, blocked.Why
 	}
 	rules := placement.VictimRules{Group: WithZones(r, g), Load: load, Catalog: r.Catalog, Now: now}
-	if needless := needlessHosts(r, ProviderOf(r, g)); len(needless) > 0 {
-		p.placements.hosts = hostsFor(r, g, ConfigurationOf(r, g), now, needless)
-	}
+	p.placements.hosts = findHosts(r, g, ConfigurationOf(r, g), now, hostSearch{tried: needlessHosts(r, ProviderOf(r, g)), mustFit: true})
 	z.spread.Hosts = p.placements.hosts
 	d := disruption.NewDecider(r, g, now, answers)
 	rules.IsHeld = func(i *autoscaling.Instance) bool { return !d.Decide(i, cause).MayGo() }

@@ -45,6 +45,10 @@ func newReplacementPlanner(r fsm.Reader, g *autoscaling.Group, now autoscaling.T
 	}
 	v := ConfigurationOf(r, g)
 	p := &ReplacementPlanner{group: g, quota: RoomInQuota(r, g), room: max(0, surgeLeft(r, g))}
+	if IsGrowthRefused(r, g, now) { // the capacity that is missing is no surge
+		c, size := r.Counts(g.UID), recordedCapacity(r, g.UID)
+		p.room = min(p.room, max(0, size+g.SurgeAt(size)-(c.Capacity-c.Lost)))
+	}
 	p.most = max(1, int(AllowedLaunches(r, g, MaxReplacements)))
 	if owesCapacity(g) {
 		p.most = 1 // further ones may have another version

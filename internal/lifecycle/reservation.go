@@ -5,9 +5,21 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// An exclusive group removes its instance before it launches the next. It reserves what its instance takes while that
-// serves, and other groups find the unused part taken. A reservation is always of capacity that the group has had, so
-// reservations never exceed a host or a quota that has not shrunk.
+// A group keeps the places in which it has served, and other groups find their unused part taken. An exclusive group
+// removes its instance before it launches the next, so it keeps its reservation from all launches. Any other group keeps
+// the places of its footprint from growth. A place is always capacity that the group has had, so reservations never
+// exceed a host or a quota that has not shrunk.
+
+// keptPlaces returns the places that the group keeps now.
+func keptPlaces(g *autoscaling.Group) []autoscaling.Reservation {
+	switch {
+	case g.Reservation != nil && reserves(g):
+		return []autoscaling.Reservation{*g.Reservation}
+	case g.Footprint != nil && g.State == autoscaling.GroupActive && g.Min > 0:
+		return g.Footprint.Places
+	}
+	return nil
+}
 
 // reserves reports whether the group may have a reservation.
 func reserves(g *autoscaling.Group) bool {
@@ -36,29 +48,38 @@ func dueReservation(r fsm.Reader, g *autoscaling.Group) *autoscaling.Reservation
 }
 
 // ReservationDue reports whether RecordReservation has something to write.
-func ReservationDue(r fsm.Reader, g *autoscaling.Group) bool {
-	return dueReservation(r, g) != g.Reservation
+func ReservationDue(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool {
+	return dueReservation(r, g) != g.Reservation || dueFootprint(r, g, now) != g.Footprint
 }
 
-// RecordReservation lets the group's reservation follow its instance and its desired capacity.
+// RecordReservation lets the group's reservation and footprint follow its instances and its desired capacity.
 func RecordReservation(tx *fsm.Tx, group autoscaling.UID) {
 	tx.ChangeGroup(group, func(g *autoscaling.Group) bool {
-		was := g.Reservation
+		isDue := ReservationDue(tx.Reader, g, tx.Now())
 		g.Reservation = dueReservation(tx.Reader, g)
-		return g.Reservation != was
+		g.Footprint = dueFootprint(tx.Reader, g, tx.Now())
+		return isDue
 	})
 }
 
-// UnusedReservation returns what the group has reserved on the host and does not use now.
+// UnusedReservation returns what an exclusive group has reserved on the host and does not use now.
 func UnusedReservation(r fsm.Reader, g *autoscaling.Group, h *autoscaling.Host) (unused autoscaling.Resources) {
 	held := g.Reservation
 	if held == nil || !reserves(g) || held.Provider != h.Provider || held.Host != h.ID {
 		return unused
 	}
-	unused = autoscaling.Resources{CPUMillis: int64(held.CPUMillis), MemoryMiB: int64(held.MemoryMiB), Instances: 1}
-	for i := range r.InstancesAndJobs(g.UID) {
-		if i.Provider == h.Provider && i.Host == h.ID {
-			unused = unused.Plus(i.Taken(), -1)
+	return unusedPart(r, g, held)
+}
+
+// unusedPart returns what the group's instances leave of its place. The jobs of an exclusive group use it, too.
+func unusedPart(r fsm.Reader, g *autoscaling.Group, place *autoscaling.Reservation) autoscaling.Resources {
+	_, own := r.HostUse(g.UID, place.Provider, place.Host)
+	unused := place.Size().Plus(own, -1)
+	if g.Exclusive {
+		for j := range r.Jobs(g.UID) {
+			if j.Provider == place.Provider && j.Host == place.Host {
+				unused = unused.Plus(j.Taken(), -1)
+			}
 		}
 	}
 	return autoscaling.Resources{
@@ -84,35 +105,6 @@ func reservingNeighbour(r fsm.Reader, g *autoscaling.Group, h *autoscaling.Host)
 		}
 	}
 	return ""
-}
-
-// hostUse tells one group what is taken of hosts. It looks for reservations once, and only if a host has limits.
-type hostUse struct {
-	r        fsm.Reader
-	g        *autoscaling.Group
-	others   []*autoscaling.Group
-	isListed bool
-}
-
-func hostUseFor(r fsm.Reader, g *autoscaling.Group) *hostUse { return &hostUse{r: r, g: g} }
-
-// of returns what is in use on the host or reserved for other groups, and what the group's own instances take.
-func (u *hostUse) of(h *autoscaling.Host) (all, own autoscaling.Resources) {
-	used, own := u.r.HostUse(u.g.UID, h.Provider, h.ID)
-	if !u.isListed && h.Allocatable() != (autoscaling.Resources{}) {
-		u.others = reservingGroups(u.r, "", u.g)
-		u.isListed = true
-	}
-	all = used
-	for _, other := range u.others {
-		all = all.Plus(UnusedReservation(u.r, other, h), 1)
-	}
-	reserved := UnusedReservation(u.r, u.g, h)
-	hasShrunk := !h.Allocatable().Hold(all.Plus(reserved, 1))
-	if hasShrunk && reserved.Instances > 0 { // or two groups would wait for each other
-		return used, own
-	}
-	return all, own
 }
 
 // usedQuota returns how many instances count against the quota for a launch of the group. One with a reservation takes

@@ -11,6 +11,15 @@ import (
 // WarmToPreempt returns warm instances, of any group, whose removal lets the group launch up to n instances, if
 // the quota or the hosts allow none now. Those that are leaving already are used first, and are among them.
 func WarmToPreempt(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, n int32) []*autoscaling.Instance {
+	return warmToPreempt(r, g, now, n, hostSearch{})
+}
+
+// WarmToPreemptForGrowth is WarmToPreempt for launches that have to leave room for others.
+func WarmToPreemptForGrowth(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, n int32) []*autoscaling.Instance {
+	return warmToPreempt(r, g, now, n, hostSearch{mustFit: true, grows: true})
+}
+
+func warmToPreempt(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, n int32, search hostSearch) []*autoscaling.Instance {
 	v := ConfigurationOf(r, g)
 	if v == nil || !r.HasWarmGroups() || HasCondition(g, autoscaling.ConditionProviderDown) {
 		return nil
@@ -25,7 +34,7 @@ func WarmToPreempt(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, n i
 		}
 		inQuota = found[:min(len(found), over+int(n))]
 	}
-	hosts, zones := hostsFor(r, g, v, now, nil), launchPlacements(r, g, v, now).zones
+	hosts, zones := findHosts(r, g, v, now, search), launchPlacements(r, g, v, now).zones
 	if slices.ContainsFunc(zones, hosts.HaveRoom) {
 		return inQuota // the quota comes last: a group without a host could not use it
 	}
@@ -37,7 +46,7 @@ func WarmToPreempt(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, n i
 		return h != nil && i.Provider == v.Template.Provider && h.IsOpen() && !h.Rests(now) &&
 			g.MayRunOn(v, h) && slices.ContainsFunc(zones, h.IsIn)
 	})
-	return makeRoomOnHosts(r, g, v, all, n)
+	return makeRoomOnHosts(r, g, v, all, n, search)
 }
 
 // yielding returns the accepted instances of all warm pools that are leaving, and then those that may be removed.
@@ -60,8 +69,8 @@ func yielding(r fsm.Reader, accept func(*autoscaling.Group, *autoscaling.Instanc
 // makeRoomOnHosts returns the first of the instances without which n of the version fit. It may take several on one host
 // to make room for one; those that make none are left out.
 func makeRoomOnHosts(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, all []*autoscaling.Instance,
-	n int32) (found []*autoscaling.Instance) {
-	demand := placement.DemandOf(&g.GroupSpec, &v.Template)
+	n int32, search hostSearch) (found []*autoscaling.Instance) {
+	demand, room := search.demand(r, g, v), RoomFor(r, g)
 	use, gathered := map[string]placement.Host{}, map[string][]*autoscaling.Instance{}
 	fits := func(host placement.Host) bool {
 		hosts := placement.NewHosts(demand)
@@ -71,10 +80,11 @@ func makeRoomOnHosts(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configur
 	for _, i := range all {
 		host, known := use[i.Host]
 		if !known {
-			taken, own := hostUseFor(r, g).of(r.Host(i.Provider, i.Host))
-			host = placement.Host{ID: i.Host, Capacity: r.Host(i.Provider, i.Host).Allocatable(), Taken: taken, Own: own.Instances}
+			host = search.host(room, r.Host(i.Provider, i.Host))
 		}
+		owner := r.Group(i.Group)
 		host.Taken = host.Taken.Plus(i.Taken(), -1)
+		host.Claimed.MemoryMiB -= needOf(r, owner, ConfigurationOf(r, owner))
 		if i.Group == g.UID {
 			host.Own--
 		}
@@ -82,6 +92,7 @@ func makeRoomOnHosts(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configur
 		for ; n > 0 && fits(host); n-- {
 			found, gathered[i.Host] = append(found, gathered[i.Host]...), nil
 			host.Taken, host.Own = host.Taken.Plus(demand.Size, 1), host.Own+1
+			host.Claimed.MemoryMiB += demand.NeedMiB
 		}
 		use[i.Host] = host
 	}

@@ -6,10 +6,10 @@ import (
 	"github.com/asctl/as/internal/upkeep"
 )
 
-// decideExclusive records what an exclusive group hands from one instance to the next.
+// decideExclusive records what a group, above all an exclusive one, hands from one instance to the next.
 func (l *look) decideExclusive() {
 	group := l.g.UID
-	if lifecycle.ReservationDue(l.r, l.g) {
+	if lifecycle.ReservationDue(l.r, l.g, l.now) {
 		l.decide("reservation", func(tx *fsm.Tx) { lifecycle.RecordReservation(tx, group) })
 	}
 	if lifecycle.HostnameDue(l.r, l.g) {

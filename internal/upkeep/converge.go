@@ -38,7 +38,7 @@ func (w *gap) hold(o *lifecycle.Obstacle, missing int32) {
 	w.obstacle = o
 	w.wake = autoscaling.Earliest(w.wake, o.Wake)
 	switch reason := o.Kind.Reason(); {
-	case o.Is(lifecycle.ByFullHosts | lifecycle.ByVolume):
+	case o.Is(lifecycle.ByFullHosts | lifecycle.ByVolume | lifecycle.ByNeighbours):
 		w.add(autoscaling.ConditionNoCapacity, reason, note.Missing(missing, o.Why))
 	case reason != "":
 		w.add(autoscaling.ConditionBelowDesired, reason, note.Missing(missing, o.Why))
@@ -73,7 +73,7 @@ func gapOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, s Survey) g
 	toLaunch := r.Counts(g.UID).ToLaunch
 	var barrier *lifecycle.Obstacle
 	if toLaunch > 0 {
-		barrier = lifecycle.ObstacleOf(r, g, now, ^(lifecycle.Barriers | lifecycle.ByComingHost))
+		barrier = lifecycle.ObstacleOf(r, g, now, ^lifecycle.Queueing)
 		w.wake = barrier.Until()
 	}
 	switch {

@@ -162,7 +162,7 @@ func (p *Maintenance) isDue(g *autoscaling.Group) bool {
 
 // isAtRest reports whether the group has the capacity that it wants and launches nothing, except in place of
 // workers that have finished.
-func isAtRest(r fsm.Reader, g *autoscaling.Group) bool {
+func isAtRest(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool {
 	by := r.Counts(g.UID)
 	if g.State != autoscaling.GroupActive || by.ToLaunch+by.ToRemove > 0 {
 		return false
@@ -171,14 +171,17 @@ func isAtRest(r fsm.Reader, g *autoscaling.Group) bool {
 		return false
 	}
 	standing := lifecycle.StandingCapacity(r, g.UID) // canaries are no surplus
-	return standing >= wantedCapacity(r, g) && (standing <= g.Desired || lifecycle.HasCondition(g, autoscaling.ConditionAboveDesired))
+	if standing < wantedCapacity(r, g) {
+		return lifecycle.IsGrowthRefused(r, g, now)
+	}
+	return standing <= g.Desired || lifecycle.HasCondition(g, autoscaling.ConditionAboveDesired)
 }
 
 var groupIsChanging = &lifecycle.Obstacle{Kind: lifecycle.ByTurn, Why: note.GroupIsChanging()}
 
 // obstacleToMaintenance returns why the group leaves its healthy instances alone for now, or nil.
 func obstacleToMaintenance(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *lifecycle.Obstacle {
-	if !isAtRest(r, g) {
+	if !isAtRest(r, g, now) {
 		return groupIsChanging
 	}
 	if !g.Refresh.Runs() && awaitsProof(r, g, now) { // a refresh judges failures itself
@@ -313,7 +316,7 @@ func Maintain(tx *fsm.Tx, group autoscaling.UID, found *Maintenance) {
 		forceOut(tx, group, found.forced)
 		return
 	}
-	if g == nil || g.Revision != found.revision || !isAtRest(tx.Reader, g) || !maps.Equal(crowdOf(tx.Reader, group), found.crowd) {
+	if g == nil || g.Revision != found.revision || !isAtRest(tx.Reader, g, tx.Now()) || !maps.Equal(crowdOf(tx.Reader, group), found.crowd) {
 		return
 	}
 	if len(found.moves) > 0 {

@@ -74,7 +74,7 @@ func NewRefreshTally(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) R
 		if t.f.GoesBack() {
 			t.source = t.goal
 		}
-		settled := isAtRest(r, g) || isOutOfRoom(r, g, now)
+		settled := isAtRest(r, g, now) || isOutOfRoom(r, g, now)
 		t.steady = settled && t.f.Owed == 0
 		if g.SingleUse {
 			t.steady = isBetweenWaves(r, g)

@@ -117,7 +117,7 @@ func (p *warmPlan) findMissing(r fsm.Reader, g *autoscaling.Group, now autoscali
 	}
 	room, _ := c.Usage.Room(&g.GroupSpec)
 	full := n <= 0 || room <= 0
-	if full || !isAtRest(r, g) || isReplacing(g) || lifecycle.CompletesWave(g) {
+	if full || !isAtRest(r, g, now) || isReplacing(g) || lifecycle.CompletesWave(g) {
 		return
 	}
 	const toldHere = lifecycle.Delays | lifecycle.ByQuota | lifecycle.LackOfHosts
@@ -126,6 +126,10 @@ func (p *warmPlan) findMissing(r fsm.Reader, g *autoscaling.Group, now autoscali
 	}
 	if o := lifecycle.LackOfRoom(r, g, now); o != nil {
 		p.hold(o.Kind.Reason(), o.Why, o.Wake)
+		return
+	}
+	if why := lifecycle.DescribeNoRoomToGrow(r, g, now); why != "" {
+		p.hold(lifecycle.ByNeighbours.Reason(), why, now.Add(lifecycle.RoomInterval))
 		return
 	}
 	backoff := lifecycle.ObstacleOf(r, g, now, ^lifecycle.Delays).Until()

@@ -36,13 +36,16 @@ func PreemptionVictims(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 		n = min(n-resumableCapacity(r, g, now, n), room)
 	case c.Lost > c.Replacing:
 		n = c.Lost - c.Replacing
-	case replaces && isAtRest(r, g) && !lifecycle.Suspends(g, autoscaling.ProcessTerminate):
+	case replaces && isAtRest(r, g, now) && !lifecycle.Suspends(g, autoscaling.ProcessTerminate):
 		if n = 1; isReplacing(g) {
 			g = lifecycle.AtRefreshGoal(g)
 		}
 	}
 	if n <= 0 {
 		return nil
+	}
+	if onlyGrows := !replaces && c.Lost == 0 && lifecycle.IsGrowth(r, g); onlyGrows {
+		return staying(lifecycle.WarmToPreemptForGrowth(r, g, now, min(n, lifecycle.Portion)))
 	}
 	return staying(lifecycle.WarmToPreempt(r, g, now, min(n, lifecycle.Portion)))
 }

@@ -16,12 +16,13 @@ const (
 	TierFixed Tier = iota
 	TierBought
 	TierNeedless
+	tierShort // the limits fit, but not all claims; the host that lacks the least memory comes first
 )
 
 // cheapestZones returns those of the zones whose next host is of the lowest tier. A group that names no zones fills
 // one bought host after the other, so it gets that host's zone alone.
 func (h *Hosts) cheapestZones(zones []string) (cheapest []string) {
-	if h == nil || !h.hasBought {
+	if h == nil || !h.hasTiers {
 		return zones
 	}
 	var best *Host
@@ -31,7 +32,7 @@ func (h *Hosts) cheapestZones(zones []string) (cheapest []string) {
 		case best == nil || next.Tier < best.Tier:
 			best, cheapest = next, []string{zone}
 		case next.Tier > best.Tier:
-		case next.Tier == TierFixed || !h.demand.AnyZone:
+		case next.Tier == TierFixed, next.Tier != tierShort && !h.demand.AnyZone:
 			cheapest = append(cheapest, zone)
 		case next.before(best, true):
 			best, cheapest = next, []string{zone}

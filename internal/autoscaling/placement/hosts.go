@@ -12,13 +12,15 @@ type Host struct {
 	ID       string
 	Capacity autoscaling.Resources
 	Taken    autoscaling.Resources // by the instances of all groups
+	Claimed  autoscaling.Resources // beyond Taken: what instances without a limit need, and groups keep
 	Own      int64                 // instances of the group
 	Most     int64                 // takes so many further instances at most; 0: as many as fit
 	Tier     Tier
 
-	share    float64               // the largest used share after the next placement
-	staying  int64                 // instances after the next placement, without the replaced ones; 0 when packing
-	replaced autoscaling.Resources // the part of Taken that Replace has named
+	share      float64               // the largest used share after the next placement
+	staying    int64                 // instances after the next placement, without the replaced ones; 0 when packing
+	replaced   autoscaling.Resources // the part of Taken that Replace has named
+	missingMiB int64                 // for all claims after the next placement
 }
 
 // Demand is what the instances of a group ask of their hosts.
@@ -27,6 +29,8 @@ type Demand struct {
 	Pack       bool                  // see GroupSpec
 	OnePerHost bool                  // see GroupSpec
 	AnyZone    bool                  // the group names none
+	NeedMiB    int64                 // of one instance, beyond Size
+	MustFit    bool                  // a host whose claims leave no room takes no instance; otherwise it comes last
 }
 
 // DemandOf returns what instances of the group ask for that are made from the template.
@@ -46,7 +50,7 @@ type Hosts struct {
 	byZone map[string][]Host // each with room for one more; "": in every zone
 	next   map[string]*Host  // by zone, the results of peek that still hold
 
-	hasBought bool
+	hasTiers bool
 }
 
 // NewHosts returns no hosts.
@@ -58,7 +62,7 @@ func NewHosts(d Demand) *Hosts {
 func (h *Hosts) Add(zone string, host Host) {
 	if host.prepare(&h.demand) {
 		h.byZone[zone] = append(h.byZone[zone], host)
-		h.hasBought = h.hasBought || host.Tier != TierFixed
+		h.hasTiers = h.hasTiers || host.Tier != TierFixed
 		delete(h.next, zone)
 	}
 }
@@ -79,7 +83,16 @@ func (h *Host) prepare(d *Demand) bool {
 	if !d.Pack {
 		h.staying = used.Instances
 	}
-	return h.Capacity.Hold(after)
+	claimed := after.Plus(h.Claimed, 1)
+	claimed.MemoryMiB += d.NeedMiB
+	if h.Capacity.Hold(claimed) {
+		return true
+	}
+	h.Tier = tierShort
+	if h.Capacity.MemoryMiB > 0 {
+		h.missingMiB = max(0, claimed.MemoryMiB-h.Capacity.MemoryMiB)
+	}
+	return h.Capacity.Hold(after) && !d.MustFit
 }
 
 // Fit returns how many more instances a capacity has room for.
@@ -127,6 +140,19 @@ func (h *Hosts) HaveRoom(zone string) bool {
 	return h == nil || len(h.byZone[zone]) > 0 || len(h.byZone[""]) > 0
 }
 
+// Has reports whether the host of the zone has room for one more instance.
+func (h *Hosts) Has(zone, id string) bool {
+	return slices.ContainsFunc(h.byZone[zone], func(host Host) bool { return host.ID == id })
+}
+
+// MissingMiB returns the memory that the host which Take would choose lacks for all its claims with one more instance.
+func (h *Hosts) MissingMiB(zone string) int64 {
+	if h == nil || !h.hasTiers || !h.HaveRoom(zone) {
+		return 0
+	}
+	return h.peek(h.source(zone)).missingMiB
+}
+
 // Take chooses a host in the zone for one more instance and takes its room: the host with
 // the fewest instances of the group, then the one that is least used afterwards, then the
 // lowest id. A group that packs takes the host that is most used, then the lowest id. See
@@ -144,9 +170,12 @@ func (h *Hosts) Take(zone string) (id string, ok bool) {
 	delete(h.next, zone)
 	id = chosen.ID
 	chosen.Taken = chosen.Taken.Plus(h.demand.Size, 1)
+	chosen.Claimed.MemoryMiB += h.demand.NeedMiB
 	chosen.Own++
 	chosen.Most--
-	if chosen.Most == 0 || !chosen.prepare(&h.demand) {
+	hasRoom := chosen.Most != 0 && chosen.prepare(&h.demand)
+	h.hasTiers = h.hasTiers || chosen.Tier != TierFixed
+	if !hasRoom {
 		*chosen = hosts[len(hosts)-1]
 		h.byZone[zone] = hosts[:len(hosts)-1]
 	}
@@ -160,6 +189,9 @@ func (h *Hosts) source(zone string) string {
 	if own > 0 && shared > 0 {
 		takesShared = !h.demand.Pack && h.peek("").Own < h.peek(zone).Own // other zones need them, too
 		takesShared = takesShared || h.peek("").Tier < h.peek(zone).Tier
+		if max(h.peek("").Tier, h.peek(zone).Tier) == tierShort {
+			takesShared = h.peek("").before(h.peek(zone), h.demand.Pack)
+		}
 		if h.Failures%2 == 1 {
 			takesShared = !takesShared
 		}
@@ -221,6 +253,8 @@ func (h *Host) before(other *Host, pack bool) bool {
 	switch {
 	case h.Tier != other.Tier:
 		return h.Tier < other.Tier
+	case h.missingMiB != other.missingMiB:
+		return h.missingMiB < other.missingMiB
 	case h.Own != other.Own && !pack:
 		return h.Own < other.Own
 	case h.share != other.share:

@@ -1,0 +1,116 @@
+package lifecycle_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/control/controltest/story"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+// onOneHost returns a story whose configurations web and api run on a host with room for ten instances.
+func onOneHost(script string) *story.Story {
+	s := story.Run()
+	s.Platform.Compute["small"] = nil
+	s.Write(func(tx *fsm.Tx) {
+		tx.PutHost(&autoscaling.Host{Provider: "small", ID: "h1", Zone: "a", Capacity: autoscaling.Resources{MemoryMiB: 1000, Instances: 10}})
+	})
+	s.ExecAll("configuration web provider=small; configuration api provider=small; "+script)
+	return s
+}
+
+func change(s *story.Story, id string, edit func(*autoscaling.Group)) {
+	s.Write(func(tx *fsm.Tx) {
+		tx.ChangeGroup(s.Group(id).UID, func(g *autoscaling.Group) bool { edit(g); return true })
+	})
+}
+
+// loseAll ends the group's machines, and lets no other one launch.
+func loseAll(s *story.Story, id string) {
+	s.Exec("suspend " + id + " LAUNCH")
+	for i := range s.View().Instances(s.Group(id).UID) {
+		s.Gone(i)
+	}
+	s.ExecAll("drive; advance 1m; drive")
+}
+
+func TestGrowthBeginsBeyondWhatAGroupHasHad(t *testing.T) {
+	const web = "group web max=9 configuration=web zones=a "
+	for _, c := range []struct {
+		name, script string
+		isOld        bool // an earlier release has written the group
+		want         int32
+	}{
+		{name: "a new group", script: web + "desired=5", want: 1},
+		{name: "its minimum", script: web + "min=3 desired=5", want: 3},
+		{name: "a wake", script: web + "desired=5; drive; set-desired web 0; drive; set-desired web 5", want: 1},
+		{name: "what has served", script: web + "desired=4; drive", want: 4},
+		{name: "a scale-out that has not served", script: web + "desired=4; drive; set-desired web 6", want: 4},
+		{name: "a scale-in", script: web + "desired=6; drive; set-desired web 2; drive; set-desired web 6", want: 2},
+		{name: "an earlier release", script: web + "desired=5", isOld: true, want: 5},
+	} {
+		s := onOneHost(c.script)
+		if c.isOld {
+			change(s, "web", func(g *autoscaling.Group) { g.Footprint = nil })
+		}
+		if got := lifecycle.GrowthThreshold(s.View().Reader, s.Group("web")); got != c.want {
+			t.Errorf("%s: growth begins at %d, want %d\n%s", c.name, got, c.want, s.Out.String())
+		}
+	}
+}
+
+func TestRepairIsNoGrowth(t *testing.T) {
+	s := onOneHost("group web max=9 desired=4 configuration=web zones=a; drive")
+	if !lifecycle.IsGrowth(s.View().Reader, s.Group("web")) {
+		t.Error("a fifth instance is no growth")
+	}
+	loseAll(s, "web")
+	if r, g := s.View().Reader, s.Group("web"); lifecycle.IsGrowth(r, g) || lifecycle.GrowthThreshold(r, g) != 4 {
+		t.Errorf("after a crash of all four, growth begins at %d", lifecycle.GrowthThreshold(r, g))
+	}
+}
+
+func TestGroupKeepsTheRoomInWhichItHasServed(t *testing.T) {
+	const api = "group api max=9 configuration=api zones=a "
+	for _, c := range []struct {
+		name, before, after string
+		want                int32
+	}{
+		{name: "its minimum", before: api + "min=2 desired=4; drive", after: "drive", want: 8},
+		{name: "no minimum", before: api + "desired=4; drive", after: "drive", want: 10},
+		{name: "never served", before: api + "min=2 desired=2 paused", after: "drive", want: 10},
+		{name: "paused", before: api + "min=2 desired=2; drive", after: "pause api", want: 10},
+	} {
+		s := onOneHost(c.before)
+		loseAll(s, "api")
+		s.ExecAll(c.after+"; group web max=20 desired=20 configuration=web zones=a; drive")
+		if got := s.View().Counts(s.Group("web").UID).Serving; got != c.want {
+			t.Errorf("%s: the other group grows to %d, want %d\n%s", c.name, got, c.want, s.Out.String())
+		}
+	}
+}
+
+func TestGrowthWaitsForTheFirstMeasurement(t *testing.T) {
+	for _, c := range []struct {
+		name string
+		then func(*story.Story)
+		want int32
+	}{
+		{"14 s", func(s *story.Story) { s.Advance(14 * time.Second) }, 2},
+		{"15 s", func(s *story.Story) { s.Advance(15 * time.Second) }, 6},
+		{"a measurement", func(s *story.Story) {
+			change(s, "web", func(g *autoscaling.Group) { g.MemoryNeed = &autoscaling.MemoryNeed{MiB: 200, Provider: "small"} })
+		}, 5},
+	} {
+		s := onOneHost("drive")
+		s.Write(func(tx *fsm.Tx) { tx.PutProviderStore(&autoscaling.ProviderStore{Provider: "small", MeasuresMemory: true}) })
+		s.ExecAll("group web min=2 max=9 desired=6 configuration=web zones=a; drive")
+		c.then(s)
+		s.Drive()
+		if got := s.View().Counts(s.Group("web").UID).Serving; got != c.want {
+			t.Errorf("after %s, %d serve, want %d\n%s", c.name, got, c.want, s.Out.String())
+		}
+	}
+}

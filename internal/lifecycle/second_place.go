@@ -1,0 +1,112 @@
+package lifecycle
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// secondPlace is the room that growth leaves on one host of a provider, so that a group of one instance behind a pool
+// can launch its new instance before the old one leaves. All such groups share it, and it is stored nowhere.
+type secondPlace struct {
+	provider, host string
+	size           autoscaling.Resources
+	site           *autoscaling.Group // the largest of the groups
+}
+
+// site is a group that needs a second place.
+type site struct {
+	group   *autoscaling.Group
+	version *autoscaling.ConfigurationVersion
+	size    autoscaling.Resources
+}
+
+// secondPlaceOn returns the second place of the host's provider if it is on that host, and otherwise the zero value.
+func (m *Room) secondPlaceOn(h *autoscaling.Host) secondPlace {
+	if !hasLimits(h) || !m.r.HasLevel(7) {
+		return secondPlace{}
+	}
+	if m.secondPlace == nil || m.secondPlace.provider != h.Provider {
+		m.secondPlace = m.findSecondPlace(h.Provider)
+	}
+	if m.secondPlace.host != h.ID {
+		return secondPlace{}
+	}
+	return *m.secondPlace
+}
+
+// findSecondPlace returns a place for the largest site that has one, and for each smaller one that can share it. It is
+// on the cheapest host, and among those on the fullest, so that it takes a gap which growth could not use.
+func (m *Room) findSecondPlace(provider string) *secondPlace {
+	place := &secondPlace{provider: provider}
+	sites := m.sitesOf(provider)
+	if len(sites) == 0 {
+		return place
+	}
+	var hosts []*autoscaling.Host
+	taken := map[string]autoscaling.Resources{}
+	for h := range m.r.Hosts(provider) {
+		if h.IsOpen() {
+			room := m.withoutSecondPlace(h)
+			taken[h.ID] = room.Limits.Plus(room.Claimed(), 1)
+			hosts = append(hosts, h)
+		}
+	}
+	for _, s := range sites {
+		size := autoscaling.Resources{
+			CPUMillis: max(place.size.CPUMillis, s.size.CPUMillis), MemoryMiB: max(place.size.MemoryMiB, s.size.MemoryMiB), Instances: 1,
+		}
+		pin := DecideVolumes(m.r, s.group, s.version)
+		fitting := slices.DeleteFunc(slices.Clone(hosts), func(h *autoscaling.Host) bool {
+			return !h.Allocatable().Hold(taken[h.ID].Plus(size, 1)) || !pin.Allows(h) || !s.mayDeployOn(m.r, h)
+		})
+		if len(fitting) > 0 {
+			hosts = fitting
+			place.size = size
+			place.site = cmp.Or(place.site, s.group)
+		}
+	}
+	if place.site == nil {
+		return place
+	}
+	place.host = slices.MinFunc(hosts, func(a, b *autoscaling.Host) int {
+		freeA, freeB := a.Allocatable().Plus(taken[a.ID], -1), b.Allocatable().Plus(taken[b.ID], -1)
+		return cmp.Or(cmp.Compare(tierOf(a), tierOf(b)), compareSizes(freeA, freeB))
+	}).ID
+	return place
+}
+
+// sitesOf returns the other groups that need a second place of the provider, the largest first.
+func (m *Room) sitesOf(provider string) (sites []site) {
+	for g := range m.r.Groups("") {
+		if g.UID == m.g.UID || !deploysBesideItself(m.r, g) {
+			continue
+		}
+		if v := ConfigurationOf(m.r, g); v != nil && v.Template.Provider == provider {
+			sites = append(sites, site{group: g, version: v, size: SizeWithNeed(m.r, g, v)})
+		}
+	}
+	slices.SortStableFunc(sites, func(a, b site) int { return compareSizes(b.size, a.size) })
+	return sites
+}
+
+// deploysBesideItself reports whether the group has served with one instance behind a pool, and may have a second.
+func deploysBesideItself(r fsm.Reader, g *autoscaling.Group) bool {
+	if g.Desired != 1 || len(g.Balancers) == 0 || g.State != autoscaling.GroupActive {
+		return false
+	}
+	return !g.Exclusive && hasSurge(g) && servedCapacity(r, g) > 0
+}
+
+func (s *site) mayDeployOn(r fsm.Reader, h *autoscaling.Host) bool {
+	if _, own := r.HostUse(s.group.UID, h.Provider, h.ID); s.group.OnePerHost && own.Instances > 0 {
+		return false
+	}
+	return Reaches(r, s.group, s.version, h)
+}
+
+func compareSizes(a, b autoscaling.Resources) int {
+	return cmp.Or(cmp.Compare(a.MemoryMiB, b.MemoryMiB), cmp.Compare(a.CPUMillis, b.CPUMillis), cmp.Compare(a.Instances, b.Instances))
+}
