@@ -114,3 +114,25 @@ func TestGrowthWaitsForTheFirstMeasurement(t *testing.T) {
 		}
 	}
 }
+
+func TestWarmPoolYieldsToGrowthAndLeavesKeptRoom(t *testing.T) {
+	s := onOneHost("group api min=2 max=2 desired=2 configuration=api zones=a; drive")
+	loseAll(s, "api")
+	s.Platform.Parks["small"] = []autoscaling.ParkMode{autoscaling.ParkPaused}
+	s.ExecAll("group web max=20 desired=1 configuration=web zones=a; group spare max=20 desired=1 warm=10 configuration=web zones=a; drive")
+	want := func(warm, serving int32) {
+		t.Helper()
+		for range 6 {
+			s.ExecAll("advance 5s; drive")
+		}
+		spare, web := s.View().Counts(s.Group("spare").UID), s.View().Counts(s.Group("web").UID)
+		if spare.Warm != warm || web.Serving != serving || spare.ByState[autoscaling.Terminated] != 6-warm {
+			t.Errorf("want %d warm and %d serving, without churn:\n%+v\n%+v", warm, serving, spare, web)
+		}
+	}
+	want(6, 1)
+	s.Exec("set-desired web 4")
+	want(3, 4)
+	s.Exec("set-desired web 10")
+	want(0, 7)
+}

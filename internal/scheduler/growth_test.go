@@ -194,7 +194,7 @@ func TestUpgradeOnOverfullHostsStrandsNothing(t *testing.T) {
 		n.setDesired("sleeper", 1)
 		n.serves(sleeper, 1)
 		notes := n.View().Activity(n.instances(sleeper)[0].Activity).Notes
-		want := "[no host has enough free memory: an instance starts on host h2, which lacks 976 MiB; add memory or a host]"
+		want := "[warning: no host has enough free memory: an instance starts on host h2, which lacks 976 MiB; add memory or a host]"
 		if fmt.Sprint(notes) != want {
 			n.t.Errorf("the wake says %v", notes)
 		}

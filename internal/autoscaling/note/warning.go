@@ -4,8 +4,8 @@ import "slices"
 
 // warnings are the notes that deserve attention even if their activity succeeds.
 var warnings = []Note{
-	HookJobFailed(), ImageNotRenewed(), MoveBacksUp(), VolumeCreatedBlind(), VolumeLeftBehind(), VolumeStartsEmpty(),
-	VolumeUnkeptWarning(), VolumeWasRemoved(), VolumeWrittenToo(),
+	HookJobFailed(), ImageNotRenewed(), MoveBacksUp(), StartsAnyway(), VolumeCreatedBlind(), VolumeLeftBehind(),
+	VolumeStartsEmpty(), VolumeUnkeptWarning(), VolumeWasRemoved(), VolumeWrittenToo(),
 }
 
 // IsWarning reports whether the note deserves attention even if its activity succeeds.

@@ -9,6 +9,6 @@ var (
 		"{full}; an instance needs {need} MiB of memory, as measured; to set the size yourself, give the group a memoryReservationMib")
 	SizeIsReserved = define("SIZE_IS_RESERVED", "{full}; the group reserves {reservation} MiB of memory for an instance")
 	StartsAnyway   = define("STARTS_ANYWAY",
-		"no host has enough free memory: an instance starts on host {host}, which lacks {missing} MiB; add memory or a host")
+		"warning: no host has enough free memory: an instance starts on host {host}, which lacks {missing} MiB; add memory or a host")
 	AwaitsMeasurement = define("AWAITS_MEASUREMENT", "further instances wait until the memory of the first one is measured")
 )
