@@ -15,6 +15,14 @@ type MemoryNeed struct {
 	FirstDayMiB int32 `cbor:"6,keyasint,omitempty" level:"7"`
 }
 
+// leastGrowthMiB is below any leak that matters. The few MiB of a small program double by chance.
+const leastGrowthMiB = 16
+
+// Grows reports whether the need has doubled since the first day of its version.
+func (n *MemoryNeed) Grows() bool { return n.MiB-n.FirstDayMiB >= max(n.FirstDayMiB, leastGrowthMiB) }
+
+func (n *MemoryNeed) isInFirstDay(now Time) bool { return now < n.DeployTime.Add(deployPeriod) }
+
 func checkMemoryReservation(g *GroupSpec) error {
 	if g.HostGroup != nil && g.MemoryReservationMiB != 0 {
 		return FieldErrorf("memory_reservation_mib", "must not be set in a host group: set it in the groups that run on its hosts")

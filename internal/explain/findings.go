@@ -91,6 +91,7 @@ func (f *finder) inGroup(g *autoscaling.Group) {
 	f.refresh(g)
 	f.failedJobs(g)
 	f.forcedEnds(g)
+	f.memoryGrows(g)
 	f.blindAlarms(g)
 	f.pausedOrSuspended(g)
 	f.deleting(g)

@@ -116,6 +116,7 @@ func (o *observer) compare(ctx context.Context, answers []answer) {
 	}
 	o.recordTakesHosts(ctx)
 	answers = o.accept(ctx, answers)
+	o.recordMeasuresMemory(ctx)
 	o.judge()
 	o.tell()
 	o.loseHosts(ctx)

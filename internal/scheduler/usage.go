@@ -31,6 +31,7 @@ const (
 func (t *term) measure(ctx context.Context) {
 	var next time.Time // when all groups are measured again
 	pace, means, calls := newUsagePace(t.Limits.UsageInterval), groupMeans{}, usageCalls{}
+	histories := memoryHistories{}
 	// The first round waits a moment for the first listing, which shows the hosts that respond.
 	for pause := t.Limits.UsageInterval / 100; providers.Pause(ctx, pause) == nil; {
 		began := time.Now()
@@ -44,10 +45,14 @@ func (t *term) measure(ctx context.Context) {
 				asked := time.Now()
 				usages := t.usages(ctx, name, calls)
 				asking += time.Since(asked)
+				t.reporter.all(histories.follow(t.State.View(), usages, groups, t.Now()))
 				t.storeUsages(usages, groups, pace, means)
 			}
 		}
 		means.forget(t.Now())
+		if all {
+			histories.forget(t.State.View())
+		}
 		for _, g := range groups {
 			if pace.opening() && t.State.View().Counts(g.uid).ByState[autoscaling.InService] > 0 {
 				pace.expect(g.uid)
@@ -69,12 +74,12 @@ type measuredGroup struct {
 	tracked uint8
 }
 
-// measured returns the groups that act on usage, or all groups.
+// measured returns the groups that act on usage or await their first need, or all groups.
 func (t *term) measured(all bool) (groups []measuredGroup) {
 	view := t.State.View()
 	for g := range view.LiveGroups() {
 		load := slices.Contains(g.TerminationPolicies, autoscaling.TerminateLeastBusy)
-		if tracked := trackedUsage(view, g.UID); all || load || tracked != 0 || comparesUsage(view, g.UID) {
+		if tracked := trackedUsage(view, g.UID); all || load || tracked != 0 || comparesUsage(view, g.UID) || awaitsNeed(view, g) {
 			groups = append(groups, measuredGroup{g.UID, load, tracked})
 		}
 	}

@@ -259,6 +259,9 @@ func TestUsageIsMeasured(t *testing.T) {
 			if u.Instance != testInstance || u.CPUPercent > 120 || u.MemoryPercent <= 0 || u.MemoryPercent > 50 {
 				t.Errorf("%+v", u)
 			}
+			if u.MemoryBytes <= 0 || u.MemoryBytes > 32<<20 {
+				t.Errorf("it uses %d bytes", u.MemoryBytes)
+			}
 		})
 	}
 }

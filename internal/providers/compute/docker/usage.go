@@ -172,12 +172,14 @@ func (e *engine) meter(ctx context.Context, id string) (*meter, error) {
 // read returns nil if the container has just ended.
 func (e *engine) read(ctx context.Context, c ownedContainer, m *meter) (*providers.Usage, error) {
 	var now sample
+	var anonymous uint64
 	if m.isVisible {
 		used, err := m.group.Usage()
 		if err != nil {
 			return nil, nil
 		}
 		now = sample{time.Now(), used.CPU, used.Memory, networkOf(m.pid), m.group.Waits()}
+		anonymous = used.Anonymous
 	} else if stats, err := e.stats(ctx, c.ID); stats == nil || err != nil {
 		return nil, err
 	} else {
@@ -185,11 +187,13 @@ func (e *engine) read(ctx context.Context, c ownedContainer, m *meter) (*provide
 			stats.Read, time.Duration(stats.CPUStats.CPUUsage.TotalUsage), memoryOf(stats.MemoryStats), sumOf(stats.Networks),
 			m.waits(stats.CPUStats.ThrottlingData),
 		}
+		anonymous = m.anonymous(stats.MemoryStats)
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	u := m.next(now)
 	u.Instance = c.owner.instance
+	u.MemoryBytes = int64(anonymous)
 	return &u, nil
 }
 
@@ -237,6 +241,16 @@ func (m *meter) waits(t container.ThrottlingData) *cgroup.Waits {
 		return waitsOf(t)
 	}
 	return cmp.Or(m.group.Waits(), waitsOf(t))
+}
+
+// anonymous prefers the cgroup's count to the engine's, since Podman reports only a total with cached files.
+func (m *meter) anonymous(stats container.MemoryStats) uint64 {
+	if m.group != nil {
+		if used, err := m.group.Usage(); err == nil {
+			return used.Anonymous
+		}
+	}
+	return cgroup.Anonymous(stats.Stats)
 }
 
 // waitsOf returns nil for a container without a CPU limit: the engine does not tell how long one waits for a busy host.

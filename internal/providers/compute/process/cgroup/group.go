@@ -109,44 +109,58 @@ func (g *Group) limit(l Limits) error {
 type Usage struct {
 	CPU    time.Duration // since the group exists
 	Memory uint64        // bytes, without files that the kernel can drop
+	// Anonymous is the part of Memory that is anonymous or shared. The kernel's caches of names and inodes are the rest.
+	Anonymous uint64
 }
 
 // Usage returns the usage of the group.
 func (g *Group) Usage() (Usage, error) {
+	stat, statErr := g.memoryStat()
 	if g.unified() {
 		cpu, err := field(g.CPU, "cpu.stat", "usage_usec")
 		memory, err1 := read(g.Memory, "memory.current")
-		files, err2 := g.cachedFiles("")
-		return usage(cpu, time.Microsecond, memory, files, errors.Join(err, err1, err2))
+		return usage(cpu, time.Microsecond, memory, stat, errors.Join(err, err1, statErr))
 	}
 	cpu, err := read(g.Account, "cpuacct.usage")
 	memory, err1 := read(g.Memory, "memory.usage_in_bytes")
-	files, err2 := g.cachedFiles("total_")
-	return usage(cpu, time.Nanosecond, memory, files, errors.Join(err, err1, err2))
+	return usage(cpu, time.Nanosecond, memory, stat, errors.Join(err, err1, statErr))
 }
 
-// cachedFiles returns the bytes of the page cache. A file that was read twice is active, and can be dropped all the same.
-func (g *Group) cachedFiles(prefix string) (uint64, error) {
+// memoryStat returns the sizes of the kernel's lists of pages.
+func (g *Group) memoryStat() (map[string]uint64, error) {
 	content, err := read(g.Memory, "memory.stat")
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
-	var sum uint64
+	stat := map[string]uint64{}
 	for line := range strings.Lines(content) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), " ")
-		if name != prefix+"inactive_file" && name != prefix+"active_file" {
+		if !strings.Contains(name, "active_") && !strings.HasSuffix(name, "unevictable") {
 			continue
 		}
-		bytes, err := strconv.ParseUint(value, 10, 64)
+		stat[name], err = strconv.ParseUint(value, 10, 64)
 		if err != nil {
-			return 0, fmt.Errorf("control groups: %w", err)
+			return nil, fmt.Errorf("control groups: %w", err)
 		}
-		sum += bytes
 	}
-	return sum, nil
+	return stat, nil
 }
 
-func usage(cpu string, unit time.Duration, memory string, reclaimable uint64, err error) (Usage, error) {
+// Anonymous returns the bytes of anonymous and shared memory, given the entries of memory.stat in either version of
+// cgroups. The kernel keeps shared memory in its lists of anonymous pages, and locked memory in a third one.
+func Anonymous(stat map[string]uint64) uint64 {
+	return sumOf(stat, "active_anon", "inactive_anon", "unevictable")
+}
+
+// sumOf adds entries of memory.stat. In version 1, only those that begin with total_ include the groups below.
+func sumOf(stat map[string]uint64, names ...string) (sum uint64) {
+	for _, name := range names {
+		sum += max(stat[name], stat["total_"+name])
+	}
+	return sum
+}
+
+func usage(cpu string, unit time.Duration, memory string, stat map[string]uint64, err error) (Usage, error) {
 	if err != nil {
 		return Usage{}, err
 	}
@@ -155,7 +169,9 @@ func usage(cpu string, unit time.Duration, memory string, reclaimable uint64, er
 	if err := errors.Join(err, err1); err != nil {
 		return Usage{}, fmt.Errorf("control groups: %w", err)
 	}
-	return Usage{CPU: time.Duration(used) * unit, Memory: bytes - min(bytes, reclaimable)}, nil
+	// A file that was read twice is active, and can be dropped all the same.
+	files := sumOf(stat, "active_file", "inactive_file")
+	return Usage{CPU: time.Duration(used) * unit, Memory: bytes - min(bytes, files), Anonymous: Anonymous(stat)}, nil
 }
 
 // Processes returns the ids of the processes in the group that this process can see. The kernel writes 0 for others.

@@ -28,7 +28,8 @@ func TestVersion2(t *testing.T) {
 	files(group, map[string]string{
 		"cpu.max": "max 100000", "cpu.weight": "100", "memory.max": "max", "cgroup.procs": "",
 		"cpu.stat":       "usage_usec 1500000\nuser_usec 1000000\n",
-		"memory.current": "5000", "memory.stat": "anon 3000\ninactive_file 500\nactive_file 1500\n", "memory.events": "oom 1\noom_kill 0\n",
+		"memory.current": "5000", "memory.events": "oom 1\noom_kill 0\n",
+		"memory.stat": "anon 2000\nshmem 700\ninactive_anon 900\nactive_anon 1700\nunevictable 100\ninactive_file 500\nactive_file 1500\n",
 	})
 	tree, err := Open(mount, "as")
 	if err != nil {
@@ -50,7 +51,7 @@ func TestVersion2(t *testing.T) {
 	if pids, err := g.Processes(); err != nil || len(pids) > 0 {
 		t.Errorf("processes %v: %v", pids, err)
 	}
-	if u, err := g.Usage(); err != nil || u != (Usage{CPU: 1500 * time.Millisecond, Memory: 3000}) {
+	if u, err := g.Usage(); err != nil || u != (Usage{CPU: 1500 * time.Millisecond, Memory: 3000, Anonymous: 2700}) {
 		t.Errorf("usage %+v: %v", u, err)
 	}
 	if g.MemoryKills() != 0 {
