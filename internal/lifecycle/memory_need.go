@@ -27,3 +27,20 @@ func MeasuredNeed(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *au
 	}
 	return g.MemoryNeed
 }
+
+// NeededOnHost returns the MiB that the instances on the host count with in the sum of needs.
+func NeededOnHost(r fsm.Reader, h *autoscaling.Host) (mib int64) {
+	if !r.HasLevel(7) {
+		return 0
+	}
+	for g := range r.LiveGroups() {
+		if g.MemoryNeed == nil && g.MemoryReservationMiB == 0 {
+			continue
+		}
+		if _, own := r.HostUse(g.UID, h.Provider, h.ID); own.Instances > 0 {
+			need, _ := MemoryNeedOf(r, g, ConfigurationOf(r, g))
+			mib += int64(need) * own.Instances
+		}
+	}
+	return mib
+}

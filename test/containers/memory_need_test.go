@@ -39,7 +39,7 @@ func TestCachedFilesAreNoPartOfADatabasesNeed(t *testing.T) {
 	}
 	write(scannedProject)
 	p.apply(0, "is ready", "")
-	p.awaitOutput("Memory need", "group", "get", "db", "-n", "shop")
+	p.awaitOutput("Memory need", "group", "describe", "db", "-n", "shop")
 
 	// The cgroup stands for a small host. The configuration has no limit.
 	size := strconv.Itoa(hostMiB) + "m"
@@ -54,7 +54,7 @@ func TestCachedFilesAreNoPartOfADatabasesNeed(t *testing.T) {
 	for end := time.Now().Add(10 * time.Second); time.Now().Before(end); {
 		sql("SELECT count(*) FROM t")
 	}
-	need := number(`Memory need\W+(\d+) MiB`, p.asctl("group", "get", "db", "-n", "shop"))
+	need := number(`Memory need\W+(\d+) MiB`, p.asctl("group", "describe", "db", "-n", "shop"))
 	t.Logf("the need is %d MiB", need)
 	if need < sharedBuffersMiB || need >= hostMiB/2 {
 		t.Errorf("want more than the shared buffers, and less than half of %d MiB", hostMiB)
@@ -64,7 +64,7 @@ func TestCachedFilesAreNoPartOfADatabasesNeed(t *testing.T) {
 	instance := p.inService("db", ".name")
 	write(scannedProject + "    mem_reservation: 333m\n")
 	p.apply(0, "", "")
-	p.want(0, "333 MiB for each instance", "group", "get", "db", "-n", "shop")
+	p.want(0, "333 MiB for each instance", "group", "describe", "db", "-n", "shop")
 	hosts := p.asctl("host", "list")
 	if !strings.Contains(hosts, "NEEDED-MIB") || !strings.Contains(hosts, " 333") || p.inService("db", ".name") != instance {
 		t.Errorf("%s should still serve, and need 333 MiB:\n%s", instance, hosts)

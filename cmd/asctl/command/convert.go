@@ -76,6 +76,10 @@ func convertCompose(ctx context.Context, c *call, files []string, flags *driver.
 			c.Note("warning: %s: %s: its image %s lacks a hash: build the image, and put in what asctl image push prints",
 				s.At, s.Name, s.Configuration.Image)
 		}
+		if s.MemoryReservationMiB > 0 {
+			c.Note("warning: %s: %s: its memory reservation is left out, as older clusters refuse it; "+
+				"to keep it, add x-as: {group: {memoryReservationMib: %d}}", s.At, s.Name, s.MemoryReservationMiB)
+		}
 		if len(s.Credentials) > 0 {
 			c.Note("warning: %s: %s", s.At, maskedNote(s))
 		}

@@ -1,7 +1,9 @@
 package resource
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -23,7 +25,7 @@ var Groups = &Kind{
 	Short:      "Groups of instances that are kept at a desired capacity",
 	Example:    Example{Name: "web", Create: "--min 2 --max 8 --configuration web --balancer edge/web", Update: "--max 12"},
 	Fields:     groupFields,
-	Columns: append([]output.Column{
+	Columns: slices.Concat([]output.Column{
 		output.Col("NAME", func(g *pb.Group) string { return ShortName(g.Name) }),
 		output.Col("STATUS", groupStatus),
 		output.Col("DESIRED", func(g *pb.Group) string { return count(g.DesiredCapacity) }),
@@ -48,8 +50,13 @@ var Groups = &Kind{
 		output.ColIfSet("REFRESH", refreshCell),
 		output.ColIfSet("WARMED", warmedCell),
 		output.ColIfSet("WORK", workCell),
-	)...),
+	), []output.Column{output.ColIfSet("NEED-MIB", needCell)}),
 	describeWithImages: describeGroup,
+}
+
+// needCell returns the memory reservation, or else the measured need, or "".
+func needCell(g *pb.Group) string {
+	return countIfSet(cmp.Or(g.MemoryReservationMib, g.MemoryNeed.GetMemoryMib()))
 }
 
 // groupStatus returns the state, ASLEEP and SUSPENDED if the group or its processes are, and the conditions that hold.
@@ -174,6 +181,12 @@ func describeGroup(d *output.Description, m proto.Message, images Images) {
 	d.Fact("Service names", strings.Join(g.ServiceNames, ", "))
 	if g.MaxConnections > 0 {
 		d.Fact("Max connections", fmt.Sprint(g.MaxConnections))
+	}
+	if need := g.MemoryNeed; need != nil {
+		d.Fact("Memory need", fmt.Sprintf("%d MiB for each instance, as measured", need.MemoryMib))
+	}
+	if g.MemoryReservationMib > 0 {
+		d.Fact("Memory reservation", fmt.Sprintf("%d MiB for each instance", g.MemoryReservationMib))
 	}
 	d.Fact("Access lists", accessListsOfGroup(g))
 	d.Fact("Health checks", join(g.GetHealthCheck().GetTypes(), pb.HealthCheck_Type.String))

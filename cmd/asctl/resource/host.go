@@ -51,6 +51,7 @@ var Hosts = &Kind{
 		usageColumn("CPU-USED", func(u *pb.Host_Usage) string { return fmt.Sprintf("%.0f%%", u.CpuPercent) }),
 		usageColumn("MEMORY-USED", func(u *pb.Host_Usage) string { return partInGiB(u.MemoryUsedMib, u.MemoryTotalMib) }),
 		usageColumn("DISK-USED", func(u *pb.Host_Usage) string { return partInGiB(u.DiskUsedMib, u.DiskTotalMib) }),
+		output.ColIfSet("NEEDED-MIB", func(h *pb.Host) string { return countIfSet(h.NeededMemoryMib) }),
 	}),
 }
 
@@ -67,6 +68,13 @@ func usageColumn(title string, format func(*pb.Host_Usage) string) output.Column
 // partInGiB formats a part and its whole, which are in MiB: 1.2/3.8Gi.
 func partInGiB(part, whole int32) string {
 	return fmt.Sprintf("%.1f/%.1fGi", float64(part)/1024, float64(whole)/1024)
+}
+
+func countIfSet(n int32) string {
+	if n == 0 {
+		return ""
+	}
+	return count(n)
 }
 
 func costOfHost(h *pb.Host) string {
@@ -122,6 +130,9 @@ func describeHost(d *output.Description, m proto.Message) {
 	d.Fact("Instances", usedOf(h, (*pb.Host_Resources).GetInstances))
 	d.Fact("CPU", usedOf(h, (*pb.Host_Resources).GetCpuMillis)+" thousandths of a core")
 	d.Fact("Memory", usedOf(h, (*pb.Host_Resources).GetMemoryMib)+" MiB")
+	if needed := countIfSet(h.NeededMemoryMib); needed != "" {
+		d.Fact("  Needed", needed+" MiB more, by instances without a limit")
+	}
 	if r := h.Reserved; r != nil {
 		d.Fact("Reserved", fmt.Sprintf("%d thousandths of a core, %d MiB", r.CpuMillis, r.MemoryMib))
 	}

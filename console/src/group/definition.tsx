@@ -63,6 +63,8 @@ function settingsOf(g: Group) {
     "Before a deploy": rollout.preDeploy?.command?.join(" "),
     Exclusive: g.exclusive && list(["never two at a time", pairs(g.volumeHosts)]),
     "Shared volumes": list(g.sharedVolumes ?? []),
+    "Memory need": g.memoryNeed && `${number(g.memoryNeed.memoryMib ?? 0)} MiB for each instance, as measured`,
+    "Memory reservation": g.memoryReservationMib ? `${number(g.memoryReservationMib)} MiB for each instance` : "",
     Lifetime: seconds(g.maxInstanceLifetime) > 0 && duration(g.maxInstanceLifetime),
     "Warm pool": warmPool?.size ? `${warmPool.size}, ${words(warmPool.mode)}` : "",
     "Scale to zero": idle && `after ${duration(scaleToZero?.idleTime)} without requests`,

@@ -21,7 +21,8 @@ function statesOf(h: Host): Shown[] {
 }
 
 const cpu = (h: Host) => <Meter used={h.allocated?.cpuMillis} of={h.allocatable?.cpuMillis} per={1000} unit="cores" />;
-const memory = (h: Host) => <Meter used={h.allocated?.memoryMib} of={h.allocatable?.memoryMib} per={1024} unit="GiB" />;
+const takenMib = (h: Host) => (h.allocated?.memoryMib ?? 0) + (h.neededMemoryMib ?? 0);
+const memory = (h: Host) => <Meter used={takenMib(h)} of={h.allocatable?.memoryMib} per={1024} unit="GiB" />;
 const kind = ({ bought: b }: Host) => (b ? list(["rented", hourly(b.hourlyPrice, b.currency)]) : "fixed");
 
 /** A higher limit is the size of a range of addresses, and says nothing about the host. */
@@ -45,7 +46,7 @@ const columns: Column<Host>[] = [
   { title: "Zone", width: 100, order: "zone", cell: (h) => h.zone },
   { title: "Instances", numeric: true, width: 100, order: "allocated.instances", cell: instances },
   { title: "CPU allocated", numeric: true, width: 230, cell: cpu },
-  { title: "Memory allocated", numeric: true, width: 230, cell: memory },
+  { title: "Memory needed", numeric: true, width: 230, cell: memory },
 ];
 
 function sentence(all = 0, troubled?: Page<Host>): string {
@@ -150,7 +151,8 @@ function HostPanel({ id }: { id: string }) {
                 Zone: h.zone,
                 Instances: instances(h),
                 "CPU allocated": cpu(h),
-                "Memory allocated": memory(h),
+                "Memory needed": memory(h),
+                "Of that, without a limit": h.neededMemoryMib ? `${h.neededMemoryMib} MiB` : "",
                 Labels: pairs(h.labels),
               }}
             />

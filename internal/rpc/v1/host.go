@@ -3,6 +3,7 @@ package v1
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 	"time"
 
@@ -178,6 +179,7 @@ func hostMessage(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time, answer
 		Conditions: convertAll(lifecycle.HostConditions(r, h), conditionMessage), Etag: h.Etag(), Bought: boughtMessage(r, h),
 		Architecture: h.Architecture, PortsAddress: h.Address(), Public: h.IsPublic(),
 	}
+	m.NeededMemoryMib = int32(min(lifecycle.NeededOnHost(r, h), math.MaxInt32))
 	showHostSettings(h.Settings, m)
 	if a := h.Added; h.IsAdded() {
 		m.Address, m.Ssh = a.Address, &pb.Host_Ssh{Address: a.SSHAddress, User: a.User, HostKey: a.HostKey}

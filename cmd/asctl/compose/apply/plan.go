@@ -115,6 +115,7 @@ func Make(project *translate.Project, r Request, c *Cluster) (*Plan, error) {
 	for _, t := range p.Turns {
 		d := p.decideData(t)
 		p.addDefaults(t, d, public)
+		p.reserveMemory(t)
 		p.checkLosses(t)
 		p.checkLocalhost(t)
 		p.checkBuild(t)

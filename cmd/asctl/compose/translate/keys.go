@@ -95,8 +95,10 @@ var serviceKeys = []Key{
 		Translated, "`cpuMillis` and `memoryMib`, which are also reserved on the host; memory has no swap", ""},
 	{"deploy deploy.replicas scale", Translated, "`minSize` and `maxSize`", ""},
 	{"deploy.resources.reservations", Translated, "see its keys", ""},
-	{"mem_reservation deploy.resources.reservations.cpus deploy.resources.reservations.memory", Ignored,
-		"AS reserves what the limits allow", "0"},
+	{"mem_reservation deploy.resources.reservations.memory", Translated,
+		"without a limit, `apply` sets the group's `memoryReservationMib`; " +
+			"a value above the limit or above every host gets a warning, and is ignored", ""},
+	{"deploy.resources.reservations.cpus", Ignored, "AS reserves what the limits allow", "0"},
 	{"restart deploy.restart_policy deploy.restart_policy.condition", Translated,
 		"AS replaces each container that exits; `no`, `none` and `on-failure` need `x-as.once`", ""},
 	{"deploy.restart_policy.delay deploy.restart_policy.max_attempts deploy.restart_policy.window", Ignored,

@@ -87,6 +87,8 @@ type Service struct {
 	CommandSecret Secret
 	// ConnectionLimit is the default of the group's max_connections, which needs state level 5; 0: none.
 	ConnectionLimit int32
+	// MemoryReservationMiB is the default of the group's memory_reservation_mib, which needs state level 7; 0: none.
+	MemoryReservationMiB int32
 	// QueueNote says what x-as.queue has found, and what the program must do. It is empty without that key.
 	QueueNote string
 	// UnusedLibrary is the library of queues that a service without a busy check runs, or "".

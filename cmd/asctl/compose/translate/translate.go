@@ -77,6 +77,7 @@ func Translate(in *Input, options Options) (*Project, error) {
 	t.checkHostnames()
 	t.checkRedirects()
 	for _, s := range t.services {
+		s.MemoryReservationMiB = s.memoryReservation()
 		s.translateQueue()
 		s.translateBackup()
 		s.ConnectionLimit = s.connectionLimit()
