@@ -17,7 +17,7 @@ func onOneHost(script string) *story.Story {
 	s.Write(func(tx *fsm.Tx) {
 		tx.PutHost(&autoscaling.Host{Provider: "small", ID: "h1", Zone: "a", Capacity: autoscaling.Resources{MemoryMiB: 1000, Instances: 10}})
 	})
-	s.ExecAll("configuration web provider=small; configuration api provider=small; "+script)
+	s.ExecAll("configuration web provider=small; configuration api provider=small; " + script)
 	return s
 }
 
@@ -85,7 +85,7 @@ func TestGroupKeepsTheRoomInWhichItHasServed(t *testing.T) {
 	} {
 		s := onOneHost(c.before)
 		loseAll(s, "api")
-		s.ExecAll(c.after+"; group web max=20 desired=20 configuration=web zones=a; drive")
+		s.ExecAll(c.after + "; group web max=20 desired=20 configuration=web zones=a; drive")
 		if got := s.View().Counts(s.Group("web").UID).Serving; got != c.want {
 			t.Errorf("%s: the other group grows to %d, want %d\n%s", c.name, got, c.want, s.Out.String())
 		}
@@ -105,7 +105,9 @@ func TestGrowthWaitsForTheFirstMeasurement(t *testing.T) {
 		}, 5},
 	} {
 		s := onOneHost("drive")
-		s.Write(func(tx *fsm.Tx) { tx.PutProviderStore(&autoscaling.ProviderStore{Provider: "small", MeasuresMemory: true}) })
+		s.Write(func(tx *fsm.Tx) {
+			tx.PutProviderStore(&autoscaling.ProviderStore{Provider: "small", MeasuresMemory: true})
+		})
 		s.ExecAll("group web min=2 max=9 desired=6 configuration=web zones=a; drive")
 		c.then(s)
 		s.Drive()

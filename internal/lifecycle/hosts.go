@@ -118,7 +118,8 @@ func DescribeLackOfRoom(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Confi
 }
 
 // describeHosts returns the obstacles of the first hosts in the zones.
-func describeHosts(r fsm.Reader, v *autoscaling.ConfigurationVersion, zones []string, obstacle func(*autoscaling.Host) note.Note) note.Note {
+func describeHosts(r fsm.Reader, v *autoscaling.ConfigurationVersion, zones []string,
+	obstacle func(*autoscaling.Host) note.Note) note.Note {
 	var why []any
 	more := 0
 	for h := range r.Hosts(v.Template.Provider) {
