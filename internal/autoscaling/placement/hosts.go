@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -85,6 +86,9 @@ func (h *Host) prepare(d *Demand) bool {
 	}
 	claimed := after.Plus(h.Claimed, 1)
 	claimed.MemoryMiB += d.NeedMiB
+	if h.Tier != TierFixed { // rented hosts are packed, also by what has no limit
+		h.share = max(h.share, share(claimed.MemoryMiB, h.Capacity.MemoryMiB))
+	}
 	if h.Capacity.Hold(claimed) {
 		return true
 	}
@@ -189,10 +193,11 @@ func (h *Hosts) source(zone string) string {
 	if own > 0 && shared > 0 {
 		takesShared = !h.demand.Pack && h.peek("").Own < h.peek(zone).Own // other zones need them, too
 		takesShared = takesShared || h.peek("").Tier < h.peek(zone).Tier
-		if max(h.peek("").Tier, h.peek(zone).Tier) == tierShort {
+		isOneShort := max(h.peek("").Tier, h.peek(zone).Tier) == tierShort
+		if isOneShort {
 			takesShared = h.peek("").before(h.peek(zone), h.demand.Pack)
 		}
-		if h.Failures%2 == 1 {
+		if h.Failures%2 == 1 && (!isOneShort || h.Failures >= failuresBeforeShort) {
 			takesShared = !takesShared
 		}
 	}
@@ -228,9 +233,27 @@ func (h *Hosts) Replace(i *autoscaling.Instance) {
 	}
 }
 
+// failuresBeforeShort is how many launches must fail in a row before a host that lacks memory has its turn. One crash
+// must not send an instance there, and a broken host must not keep all of them.
+const failuresBeforeShort = 4
+
+// turns returns among how many of the best hosts the launches rotate after failures.
+func (h *Hosts) turns(hosts []Host) int {
+	if h.Failures == 0 || h.Failures >= failuresBeforeShort {
+		return len(hosts)
+	}
+	withRoom := 0
+	for n := range hosts {
+		if hosts[n].Tier != tierShort {
+			withRoom++
+		}
+	}
+	return cmp.Or(withRoom, len(hosts))
+}
+
 // best returns the index of the host that the next instance goes to. It may sort the hosts.
 func (h *Hosts) best(hosts []Host) int {
-	if passed := h.Failures % len(hosts); passed > 0 {
+	if passed := h.Failures % h.turns(hosts); passed > 0 {
 		slices.SortFunc(hosts, func(a, b Host) int {
 			if a.before(&b, h.demand.Pack) {
 				return -1
