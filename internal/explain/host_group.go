@@ -118,10 +118,22 @@ func (f *finder) lacksHosts(provider string) bool {
 func whyBuysNoHost(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) note.Note {
 	hosts := *r.HostGroup(v.Template.Provider)
 	hosts.Backoffs = nil
-	if offers := lifecycle.MarketOf(r, &hosts, 0).Offers; len(offers) > 0 {
-		return lifecycle.WorkloadOf(hosts.HostGroup, g, v).Obstacle(offers)
+	offers := lifecycle.MarketOf(r, &hosts, 0).Offers
+	if len(offers) == 0 {
+		return ""
 	}
-	return ""
+	w := lifecycle.WorkloadOf(r, hosts.HostGroup, g, v)
+	if rentsForNeed(r, g, v) {
+		w.NeedMiB = max(1, w.NeedMiB) // it will be measured
+		w = w.WithNeed()
+	}
+	return w.Obstacle(offers)
+}
+
+// rentsForNeed reports whether the group can grow, and has a need or will get one.
+func rentsForNeed(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) bool {
+	need, isUnmeasured := lifecycle.MemoryNeedOf(r, g, v)
+	return g.Max > max(g.Min, 1) && (need > 0 || isUnmeasured)
 }
 
 // HostWarning returns what keeps a host group from buying hosts, or another group from getting the right ones.
@@ -136,6 +148,7 @@ func HostWarning(r fsm.Reader, g *autoscaling.Group) string {
 	case v == nil, r.HostGroup(v.Template.Provider) == nil:
 	case whyBuysNoHost(r, g, v) != "":
 		return "the host group rents no host for it: " + whyBuysNoHost(r, g, v).String()
+	case rentsForNeed(r, g, v):
 	case v.Template.CPUMillis == 0, v.Template.MemoryMiB == 0:
 		return "state both cpuMillis and memoryMib in its configuration: hosts are rented and packed by them"
 	}

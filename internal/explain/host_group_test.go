@@ -54,6 +54,21 @@ func TestGroupsThatGetNoSuitableHostsAreWarnedOf(t *testing.T) {
 	}
 }
 
+func TestOnlyARangeOfSizesRentsForANeed(t *testing.T) {
+	for most, want := range map[int32]string{2: "only growth beyond min_size", 3: ""} {
+		w := newHostWorld(2, 0, 0)
+		w.MustDo(func(tx *fsm.Tx) error {
+			tx.PutProviderStore(&autoscaling.ProviderStore{Provider: "sim", MeasuresMemory: true})
+			return nil
+		})
+		g := *w.Group("web")
+		g.Max = most
+		if got := HostWarning(w.View().Reader, &g); !strings.Contains(got, want) || (got == "") != (want == "") {
+			t.Errorf("with max_size %d: %q, want %q", most, got, want)
+		}
+	}
+}
+
 func TestBuyingAHostIsExplainedAndOnlyItsTroubleIsFound(t *testing.T) {
 	w := newHostWorld(3, 1000, 512)
 	want := func(kinds, statement string) {

@@ -85,7 +85,7 @@ func hasOtherArchitecture(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Con
 	offers := slices.DeleteFunc(MarketOf(r, hosts, 0).all, func(o hostplan.Offer) bool {
 		return o.Site.Architecture == failed
 	})
-	return WorkloadOf(hosts.HostGroup, g, v).Obstacle(offers) == ""
+	return WorkloadOf(r, hosts.HostGroup, g, v).Obstacle(offers) == ""
 }
 
 // MixedTypes returns two types of a host group that have different architectures, if its catalog shows any.

@@ -95,7 +95,7 @@ func (l *launcher) placeSuccessor(host, plannedZone, plannedType string) (zone, 
 	offers := MarketOf(r, launchingFor(l.group, l.activity), l.tx.Now()).Offers
 	for i := range r.InstancesOnHost(provider, host) {
 		if v := ConfigurationOf(r, r.Group(i.Group)); v != nil {
-			all := WorkloadOf(l.group.HostGroup, r.Group(i.Group), v)
+			all := WorkloadOf(r, l.group.HostGroup, r.Group(i.Group), v)
 			all.Size = taken
 			offers = slices.DeleteFunc(offers, func(o hostplan.Offer) bool { return !all.Suits(o.Shape) })
 		}

@@ -12,9 +12,11 @@ import (
 )
 
 // WorkloadOf returns what instances of the version need of a host.
-func WorkloadOf(hosts *autoscaling.HostGroup, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *hostplan.Workload {
+func WorkloadOf(r fsm.Reader, hosts *autoscaling.HostGroup, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *hostplan.Workload {
 	w := hostplan.NewWorkload(g.Namespace+"/"+g.ID, &g.GroupSpec, v)
 	w.Mismatches = g.MismatchesOf(v)
+	w.NeedMiB = needOf(r, g, v)
+	w.HasGrown = r.HasLevel(7) && g.Desired > max(g.Min, 1)
 	if !hosts.Serves(g.Namespace) {
 		w.FixedOnly = true
 		w.Unlisted = g.Namespace
@@ -149,7 +151,10 @@ func hostProspect(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configurati
 	if hosts == nil {
 		return nil, ""
 	}
-	w, m := WorkloadOf(hosts.HostGroup, g, v), MarketOf(r, hosts, now)
+	w, m := WorkloadOf(r, hosts.HostGroup, g, v), MarketOf(r, hosts, now)
+	if wantsToGrow(r, g) {
+		w = w.WithNeed()
+	}
 	switch never := w.Obstacle(m.all); {
 	case never == note.FitsNoHostType() && m.reservesAll():
 		return hosts, note.ReservedLeavesNone()

@@ -69,6 +69,8 @@ type Replacer struct {
 	launched int
 	leaving  int32 // capacity
 	dip      int32 // capacity that may still leave first
+
+	awaitsMemory bool // an instance waits with needsDoNotFit
 }
 
 // NewReplacer starts the decisions of one pass. For a refresh, g is the group at its goal.
@@ -173,6 +175,10 @@ func (p *Replacer) Decide(i *autoscaling.Instance) Verdict {
 	if why = cmp.Or(why, p.noRoom); why != nil && !rule.mayReturn {
 		return p.leaveFirst(rule, i, why)
 	}
+	if p.wouldOverfillHost(i) {
+		p.awaitsMemory = true
+		return waitFor(needsDoNotFit)
+	}
 	if placed, ok := p.planner.Plan(i, "", ""); ok {
 		p.launched++
 		return Verdict{Order: LaunchFirst, Replacement: placed}
@@ -185,6 +191,12 @@ func (p *Replacer) Decide(i *autoscaling.Instance) Verdict {
 		return p.leaveFirst(rule, i, p.whyNotPlaced())
 	}
 	return waitFor(p.whyNotPlaced())
+}
+
+// wouldOverfillHost reports whether the instance moves only to empty a rented host, and no other one has the memory.
+func (p *Replacer) wouldOverfillHost(i *autoscaling.Instance) bool {
+	isOptional := p.cause == disruption.Drain && isBeingEmptied(p.r.Host(i.Provider, i.Host))
+	return isOptional && p.planner.HasRoomOnHosts() && !p.planner.hasMemoryForClaims()
 }
 
 // isBrokenSurplus reports whether the instance is of little use, and its group has more than it wants. A sound instance
@@ -309,7 +321,7 @@ func (p *Replacer) Wake() autoscaling.Time {
 		return p.stop.Wake
 	}
 	wake := NextBackoffEnd(p.g, p.now)
-	if p.planner != nil && p.planner.lacksRoom() {
+	if p.awaitsMemory || p.planner != nil && p.planner.lacksRoom() {
 		return autoscaling.Earliest(wake, p.now.Add(RoomInterval))
 	}
 	return wake

@@ -11,7 +11,7 @@ import (
 // WarmToPreempt returns warm instances, of any group, whose removal lets the group launch up to n instances, if
 // the quota or the hosts allow none now. Those that are leaving already are used first, and are among them.
 func WarmToPreempt(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, n int32) []*autoscaling.Instance {
-	return warmToPreempt(r, g, now, n, hostSearch{})
+	return warmToPreempt(r, g, now, n, hostSearch{mustFit: r.HasWarmGroups() && hasToEmptyHost(r, g)})
 }
 
 // WarmToPreemptForGrowth is WarmToPreempt for launches that have to leave room for others.

@@ -1,6 +1,7 @@
 package plan_test
 
 import (
+	"cmp"
 	"reflect"
 	"slices"
 	"strings"
@@ -47,7 +48,7 @@ func (w *hostWorld) act(step string) (refusal error) {
 		w.lead()
 		clear(w.passes)
 	case verb == "finalize":
-		w.record(step, func(tx *fsm.Tx) { tx.RaiseStateLevel(4, "test") })
+		w.record(step, func(tx *fsm.Tx) { tx.RaiseStateLevel(numberOf(cmp.Or(arg, "4")), "test") })
 	case verb == "busy", verb == "idle":
 		w.isBusy = verb == "busy"
 		w.record(step, func(tx *fsm.Tx) { tx.RaiseStateLevel(fsm.StateLevel, "test") })
@@ -77,6 +78,15 @@ func (w *hostWorld) request(tx *fsm.Tx, verb, arg string) error {
 		return w.configure(tx, verb, arg)
 	case "fixed":
 		tx.PutHost(&autoscaling.Host{Provider: "sim", ID: "own", Zone: arg, Capacity: autoscaling.Resources{CPUMillis: 4000}})
+		return nil
+	case "small-fixed":
+		tx.PutHost(&autoscaling.Host{Provider: "sim", ID: "own", Capacity: autoscaling.Resources{CPUMillis: 4000, MemoryMiB: 4000}})
+		return nil
+	case "needs":
+		tx.ChangeGroup(w.named(id).UID, func(g *autoscaling.Group) bool {
+			g.MemoryNeed = &autoscaling.MemoryNeed{MiB: numberOf(option), Time: tx.Now(), Provider: "sim"}
+			return true
+		})
 		return nil
 	case "scale":
 		return errorOf(o.SetDesiredCapacity(tx, control.SetDesiredCapacityRequest{Name: name, Desired: numberOf(option)}))

@@ -1,6 +1,7 @@
 package upkeep
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -52,6 +53,7 @@ func takeCensus(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, foreca
 		}
 		if w := c.addGroup(tenant); w != nil {
 			w.Expected = c.instancesFor(tenant, expected-tenant.Desired)
+			w.ExpectsGrowth = r.HasLevel(7) && expected > lifecycle.GrowthThreshold(r, tenant)
 		}
 	}
 	return c
@@ -72,9 +74,13 @@ func (c *census) addHosts(g *autoscaling.Group) {
 			c.Hosts = append(c.Hosts, hostplan.Host{Shape: lifecycle.ShapeOf(lifecycle.FutureHost(c.r, i)), Kind: hostplan.Coming})
 		}
 	}
+	room := lifecycle.RoomFor(c.r, g)
 	for n := range c.Hosts {
 		if h := &c.Hosts[n]; h.Kind != hostplan.Coming {
 			c.byID[h.ID] = h
+			taken := room.On(c.r.Host(g.HostGroup.Provider, h.ID))
+			h.Claimed = taken.Claimed()
+			h.SecondPlace = taken.SecondPlace
 		}
 	}
 }
@@ -157,11 +163,29 @@ func (c *census) addGroup(g *autoscaling.Group) *hostplan.Workload {
 		c.addSurge(g)
 	}
 	if w != nil && mayLaunch(c.r, g) {
-		missing := rentedCapacity(g, c.Now) - lifecycle.StandingCapacity(c.r, g.UID) + c.r.Counts(g.UID).ToLaunch
-		w.Pending = c.instancesFor(g, missing) + displaced + min(expired, int(lifecycle.SurgeAhead(c.r, g)))
+		c.addMissing(g, w)
+		w.Pending += displaced + min(expired, int(lifecycle.SurgeAhead(c.r, g)))
 	}
 	c.addReservation(g, w)
 	return w
+}
+
+// addMissing adds the instances that the group lacks. Those that have kept their room are counted there.
+func (c *census) addMissing(g *autoscaling.Group, w *hostplan.Workload) {
+	missing := rentedCapacity(g, c.Now) - lifecycle.StandingCapacity(c.r, g.UID) + c.r.Counts(g.UID).ToLaunch
+	all := c.instancesFor(g, missing)
+	w.Pending = min(all, int(lifecycle.InstancesBeforeGrowth(c.r, g, missing)))
+	w.Growth = all - w.Pending
+	for id, unused := range lifecycle.UnusedPlaces(c.r, g, c.Settings.Provider) {
+		h := c.byID[id]
+		if h == nil || int(unused.Instances) > w.Pending || !h.Readmits(w, unused) {
+			continue
+		}
+		h.Taken = h.Taken.Plus(unused, 1)
+		h.Claimed = h.Claimed.Plus(unused, -1)
+		h.Keeper = cmp.Or(h.Keeper, note.HostNeededBy(w.Group))
+		w.Pending -= int(unused.Instances)
+	}
 }
 
 // addReservation counts what a group that runs only on own hosts has reserved, so that hosts are rented for others.
@@ -189,7 +213,7 @@ func (c *census) addWorkload(g *autoscaling.Group, v *autoscaling.ConfigurationV
 	if v == nil || v.Template.Provider != c.Settings.Provider || g.State == autoscaling.GroupDeleted {
 		return nil
 	}
-	w := lifecycle.WorkloadOf(c.Settings, g, v)
+	w := lifecycle.WorkloadOf(c.r, c.Settings, g, v)
 	c.Workloads = append(c.Workloads, w)
 	return w
 }
@@ -198,7 +222,11 @@ func (c *census) addWorkload(g *autoscaling.Group, v *autoscaling.ConfigurationV
 func (c *census) addInstance(g *autoscaling.Group, i *autoscaling.Instance, w *hostplan.Workload, moves bool, immobile note.Note) {
 	h := c.byID[i.Host]
 	yields := i.Warm && g.State == autoscaling.GroupActive && !lifecycle.Suspends(g, autoscaling.ProcessTerminate)
-	if h == nil || yields || c.leavesSoon(i) {
+	if h == nil {
+		return
+	}
+	if yields || c.leavesSoon(i) {
+		c.freeNeed(h, g)
 		return
 	}
 	h.Taken = h.Taken.Plus(i.Taken(), 1)
@@ -272,8 +300,15 @@ func (c *census) freeReplaced(g *autoscaling.Group, replaced map[autoscaling.Ins
 			freed := old.Taken()
 			freed.Instances = 0 // the host is not vacant before the instance has left
 			h.Taken = h.Taken.Plus(freed, -1)
+			c.freeNeed(h, g)
 		}
 	}
+}
+
+// freeNeed counts the need of one of the group's instances on the host as free.
+func (c *census) freeNeed(h *hostplan.Host, g *autoscaling.Group) {
+	need, _ := lifecycle.MemoryNeedOf(c.r, g, lifecycle.ConfigurationOf(c.r, g))
+	h.Claimed.MemoryMiB = max(0, h.Claimed.MemoryMiB-int64(need))
 }
 
 func (c *census) leavesSoon(i *autoscaling.Instance) bool {

@@ -26,27 +26,47 @@ func (p *packing) placeDemand() []Purchase {
 	workloads := slices.SortedStableFunc(slices.Values(p.Workloads), largestFirst)
 	for _, w := range workloads {
 		b.placeAll(guest{Workload: w}, w.Pending, note.HostForPending)
+		b.placeAll(guest{Workload: w, fits: besideSecondPlace}, w.Growth, note.HostForPending)
 	}
 	for _, w := range workloads {
-		b.placeAll(guest{Workload: w, isExpected: true}, w.Expected, note.HostForForecast)
+		expected := guest{Workload: w, isExpected: true}
+		if w.ExpectsGrowth {
+			expected.fits = besideSecondPlace
+		}
+		b.placeAll(expected, w.Expected, note.HostForForecast)
 	}
 	for p.lacksSpare() {
 		if !b.buy(nil, note.HostForSpare()) {
 			break
 		}
 	}
+	for _, w := range workloads {
+		p.claimForPending(w)
+	}
 	return b.purchases
 }
 
+// placeAll places n such guests, and buys hosts for those that fit on none.
 func (b *buyer) placeAll(g guest, n int, why func(...any) note.Note) {
-	for from := 0; n > 0; {
-		if to := b.place(g, from); to != nil {
-			to.wanted = cmp.Or(to.wanted, g.describeNeed())
-			from, n = to.position, n-1
-		} else if g.Obstacle(b.Offers) != "" || !b.buy(g.Workload, why(g.Group)) {
+	for n = b.placeWanted(g, n, 0); n > 0; n = b.placeWanted(g, n, len(b.bins)-1) {
+		w := g.forRenting()
+		if w.Obstacle(b.Offers) != "" || !b.buy(w, why(g.Group)) {
 			return
 		}
 	}
+}
+
+// placeWanted places up to n such guests, from that position on, and returns how many are left. Their hosts stay.
+func (p *packing) placeWanted(g guest, n, from int) (left int) {
+	for ; n > 0; n-- {
+		to := p.place(g, from)
+		if to == nil {
+			break
+		}
+		to.wanted = cmp.Or(to.wanted, g.describeNeed())
+		from = to.position
+	}
+	return n
 }
 
 // buy adds the best offer that suits the workload, and reports whether it could.

@@ -13,6 +13,7 @@ import (
 type Workload struct {
 	Group      string                // its name; workloads of one group share their anti-affinity
 	Size       autoscaling.Resources // of one instance
+	NeedMiB    int64                 // of one instance, beyond Size
 	Zones      []string              // nil: any
 	Selector   map[string]string
 	Mismatches []autoscaling.Mismatch // of its image
@@ -21,8 +22,11 @@ type Workload struct {
 	// Unlisted is its namespace if that is why it is FixedOnly.
 	Unlisted string
 
-	Pending  int // instances that need a place now
+	Pending  int // instances that need a place now, and are no growth
+	Growth   int // further ones, which have to leave room for the claims of all groups
 	Expected int // further ones, by the time that a new host could be ready
+	// ExpectsGrowth is set if the expected instances are growth, and HasGrown if some of the present ones were.
+	ExpectsGrowth, HasGrown bool
 }
 
 // NewWorkload returns the workload of a group's instances of that version, in any zone.
@@ -65,8 +69,10 @@ type Host struct {
 	Shape
 	ID     string
 	Kind   Kind
-	Closed bool // it takes no instances, for another reason than Emptying
-	Taken  autoscaling.Resources
+	Closed bool                  // it takes no instances, for another reason than Emptying
+	Taken  autoscaling.Resources // by limits
+	// Claimed is what instances need and groups keep beyond Taken. SecondPlace is kept for a deploy.
+	Claimed, SecondPlace autoscaling.Resources
 	// Tenants has an entry for each instance that would have to move.
 	Tenants []*Workload
 

@@ -22,8 +22,6 @@ func offer(zone string, cpus int64) Offer {
 	return Offer{Shape: Shape{Zone: zone, Capacity: capacity}, Type: fmt.Sprint(zone, cpus)}
 }
 
-func (h *Host) admit(w *Workload) { h.Tenants, h.Taken = append(h.Tenants, w), h.Taken.Plus(w.Size, 1) }
-
 // scene has the group web, of which a host holds four.
 type scene struct {
 	Input

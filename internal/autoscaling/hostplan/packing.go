@@ -13,7 +13,10 @@ import (
 // bin is a host with what a decision has put there.
 type bin struct {
 	*Host
-	taken    autoscaling.Resources
+	taken autoscaling.Resources
+	// claimed and secondPlace start as those of the host.
+	claimed, secondPlace autoscaling.Resources
+
 	guests   []guest
 	leaves   bool      // it is needless, or being tried for that
 	wanted   note.Note // why demand needs it
@@ -24,6 +27,7 @@ type bin struct {
 type guest struct {
 	*Workload
 	isExpected bool
+	fits       strictness
 }
 
 // packing puts each instance into the first bin in which it fits.
@@ -58,7 +62,7 @@ func (p *packing) add(h *Host) {
 			p.index.set(b.position, b.free())
 		}
 	}
-	b := &bin{Host: h, leaves: true, position: len(p.bins)}
+	b := &bin{Host: h, claimed: h.Claimed, secondPlace: h.SecondPlace, leaves: true, position: len(p.bins)}
 	p.bins = append(p.bins, b)
 	p.update(b, h.Taken, false)
 }
@@ -91,8 +95,9 @@ func (h *Host) isEmpty() bool { return len(h.Tenants) == 0 }
 
 // share is the used part of the scarcer resource.
 func (h *Host) share() float64 {
-	return max(float64(h.Taken.CPUMillis)/float64(limit(h.Capacity.CPUMillis)),
-		float64(h.Taken.MemoryMiB)/float64(limit(h.Capacity.MemoryMiB)))
+	used := h.Taken.Plus(h.Claimed, 1)
+	return max(float64(used.CPUMillis)/float64(limit(h.Capacity.CPUMillis)),
+		float64(used.MemoryMiB)/float64(limit(h.Capacity.MemoryMiB)))
 }
 
 func (b *bin) free() autoscaling.Resources {
@@ -108,18 +113,18 @@ func (b *bin) free() autoscaling.Resources {
 // limit turns 0, which is no limit, into a number.
 func limit(capacity int64) int64 { return cmp.Or(capacity, math.MaxInt32) }
 
-func (b *bin) accepts(w *Workload) bool {
-	isAllowed := b.Kind == Fixed || !w.FixedOnly
-	if b.leaves || b.Closed || !isAllowed || !w.Suits(b.Shape) || !b.Capacity.Hold(b.taken.Plus(w.Size, 1)) {
+func (b *bin) accepts(g guest) bool {
+	isAllowed := b.Kind == Fixed || !g.FixedOnly
+	if b.leaves || b.Closed || !isAllowed || !b.holds(g) || !g.Suits(b.Shape) {
 		return false
 	}
-	return !w.OnePerHost || !slices.ContainsFunc(b.occupants(), func(g guest) bool { return g.Group == w.Group })
+	return !g.OnePerHost || !slices.ContainsFunc(b.occupants(), func(other guest) bool { return other.Group == g.Group })
 }
 
 func (b *bin) occupants() []guest {
 	all := make([]guest, 0, len(b.Tenants)+len(b.guests))
 	for _, w := range b.Tenants {
-		all = append(all, guest{Workload: w})
+		all = append(all, tenantOf(w))
 	}
 	return append(all, b.guests...)
 }
@@ -128,8 +133,9 @@ func (b *bin) occupants() []guest {
 func (p *packing) place(g guest, from int) *bin {
 	need := spaceOf(g.Size)
 	for n := p.index.find(from, need); n < len(p.bins); n = p.index.find(n+1, need) {
-		if b := p.bins[n]; b.accepts(g.Workload) {
+		if b := p.bins[n]; b.accepts(g) {
 			b.guests = append(b.guests, g)
+			b.claimed = b.claimed.Plus(g.claim(), 1)
 			p.update(b, b.taken.Plus(g.Size, 1), false)
 			return b
 		}
@@ -141,6 +147,7 @@ func (p *packing) place(g guest, from int) *bin {
 func (p *packing) takeBack(b *bin) {
 	last := len(b.guests) - 1
 	p.update(b, b.taken.Plus(b.guests[last].Size, -1), false)
+	b.claimed = b.claimed.Plus(b.guests[last].claim(), -1)
 	b.guests = b.guests[:last]
 }
 
@@ -149,5 +156,5 @@ func (p *packing) lacksSpare() bool {
 }
 
 func largestFirst(a, b *Workload) int {
-	return cmp.Or(cmp.Compare(b.Size.MemoryMiB, a.Size.MemoryMiB), cmp.Compare(b.Size.CPUMillis, a.Size.CPUMillis))
+	return cmp.Or(cmp.Compare(b.Size.MemoryMiB+b.NeedMiB, a.Size.MemoryMiB+a.NeedMiB), cmp.Compare(b.Size.CPUMillis, a.Size.CPUMillis))
 }

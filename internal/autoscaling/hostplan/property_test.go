@@ -15,7 +15,7 @@ const seeds = 3000
 
 func (h *Host) accepts(w *Workload) bool {
 	isRepelled := w.OnePerHost && slices.Contains(h.Tenants, w)
-	return !isRepelled && w.Suits(h.Shape) && h.Capacity.Hold(h.Taken.Plus(w.Size, 1))
+	return !isRepelled && w.Suits(h.Shape) && h.Capacity.Hold(h.Taken.Plus(h.Claimed, 1).Plus(w.WithNeed().Size, 1))
 }
 
 func randomInput(seed uint64) Input {
@@ -32,6 +32,15 @@ func randomInput(seed uint64) Input {
 			Group: fmt.Sprint(n), Size: size(1+r.Int64N(5), 1+r.Int64N(6)), OnePerHost: rarely(1) == 1,
 			Zones: [][]string{nil, {"a"}, {"b"}}[rarely(2)], Pending: rarely(8), Expected: rarely(4),
 		})
+	}
+	for _, w := range in.Workloads {
+		if seed%2 == 0 { // all demand is growth in the other half, where some groups have no memory limit
+			break
+		}
+		w.Growth, w.Pending, w.ExpectsGrowth = w.Pending, 0, true
+		if r.IntN(2) == 0 {
+			w.NeedMiB, w.Size.MemoryMiB = w.Size.MemoryMiB, 0
+		}
 	}
 	for n := range r.IntN(10) {
 		h := Host{Shape: in.Offers[r.IntN(4)].Shape, ID: fmt.Sprint(n), Kind: Bought - Kind(rarely(1)), Closed: r.IntN(12) == 0}
@@ -136,7 +145,7 @@ func TestAllOnNeedlessHostsFitsElsewhere(t *testing.T) {
 		moved += len(moving)
 		for _, w := range in.Workloads {
 			if len(d.Buy) == 0 && needless > 0 {
-				moving = append(moving, slices.Repeat([]*Workload{w}, w.Pending+w.Expected)...)
+				moving = append(moving, slices.Repeat([]*Workload{w}, w.Pending+w.Growth+w.Expected)...)
 			}
 		}
 		slices.SortStableFunc(moving, largestFirst)

@@ -69,6 +69,7 @@ func (p *packing) evacuate(b *bin, mayLeave bool) (why note.Note) {
 	moving := b.occupants()
 	slices.SortStableFunc(moving, func(x, y guest) int { return largestFirst(x.Workload, y.Workload) })
 	p.update(b, b.taken, true)
+	heir := p.passSecondPlace(b)
 	var used []*bin
 	for _, g := range moving {
 		to := p.place(g, 0)
@@ -89,6 +90,9 @@ func (p *packing) evacuate(b *bin, mayLeave bool) (why note.Note) {
 	}
 	for _, to := range used {
 		p.takeBack(to)
+	}
+	if heir != nil {
+		heir.secondPlace = autoscaling.Resources{}
 	}
 	p.update(b, b.taken, false)
 	return why

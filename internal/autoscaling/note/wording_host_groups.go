@@ -8,7 +8,8 @@ var (
 	HostForSpare    = define("HOST_FOR_SPARE", "less than the spare capacity is free")
 	HostIsComing    = define("HOST_IS_COMING", "waiting for a host of group {group}")
 	NoHostBought    = define("NO_HOST_BOUGHT", "{full}; host group {group} rents none: {why}")
-	StatesNoSize    = define("STATES_NO_SIZE", "the configuration states neither CPU nor memory")
+	StatesNoSize    = define("STATES_NO_SIZE",
+		"the configuration states neither CPU nor memory (only growth beyond min_size rents for a measured need)")
 	NeedsFixedHost  = define("NEEDS_FIXED_HOST", "a writable volume needs a fixed host")
 	FitsNoHostType  = define("FITS_NO_HOST_TYPE", "none of its types and zones has the size, zone and labels that are needed")
 	HostSizeUnknown = define("HOST_SIZE_UNKNOWN", "the CPU and memory of its instance types are not known")
@@ -34,6 +35,7 @@ var (
 	HostIsPaid       = define("HOST_IS_PAID", "it is needless, but paid for until {time:time}")
 	HostAwaitsTurn   = define("HOST_AWAITS_TURN", "it is needless, and waits until host {host} is empty")
 	HostEmpties      = define("HOST_EMPTIES", "its instances are moving to other hosts")
+	MoveAwaitsMemory = define("MOVE_AWAITS_MEMORY", "no other host has the memory that it needs")
 	HostDrainBegins  = define("HOST_DRAIN_BEGINS", "host {host} is drained: {why}")
 	HostDrainEnds    = define("HOST_DRAIN_ENDS", "host {host} takes instances again: {why}")
 	HostIsNeedless   = define("HOST_IS_NEEDLESS", "the host is empty, and has been needless since {time:time}")
