@@ -1,10 +1,13 @@
 package plan_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
+	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/reports"
 	"github.com/asctl/as/test/tier"
 )
 
@@ -54,6 +57,23 @@ func TestTheDrainOfAnUnusedHostWaitsForRoom(t *testing.T) {
 	})
 	w.passOver(w.named("web"))
 	w.play("? fixed [3]; 30m; ? fixed [3], hosts [1], web 4/4, started 5, bought 1, dips 0")
+}
+
+// The service leaks 30 MiB an hour, and its size swings between 2 and 8 twice a day.
+func TestALeakRentsUpToTheMaximumAndIsNamed(t *testing.T) {
+	tier.Long(t)
+	w := newHostWorld(t, 1)
+	w.play("finalize 7; hosts max=2; small-fixed; web n=2 cpu=0 memory=0; 1m")
+	var history autoscaling.MemoryHistory
+	for hour := range int64(96) {
+		used := (300 + 30*hour) << 20
+		reading := autoscaling.MemoryReading{Time: w.now, Provider: "sim", Digest: "first", Bytes: used, VersionBytes: used}
+		var need *autoscaling.MemoryNeed
+		history, need = history.Next(w.named("web").MemoryNeed, reading)
+		w.record("need", func(tx *fsm.Tx) { reports.ReportMemoryNeed(tx, w.named("web"), need) })
+		w.play(fmt.Sprintf("scale web %d; 1h", 2+6*(hour/6%2)))
+	}
+	w.play("? peak 2, max_size of 2, MEMORY_GROWS An instance of group web")
 }
 
 // The cluster has grown before it measured needs.
