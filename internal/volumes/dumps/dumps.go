@@ -85,7 +85,7 @@ var policyDigests = map[string]Database{
 	"658c09310ecdce1877832027892020ab924cd8ba1720033c02cf2c09cf9dcb0e": MySQL,    // dump
 	"a6882796de5b89f3056231ea6a93b4ded92dafbc8b4e7c92d3c4bd951dc39e64": MySQL,    // restore
 	"beed8402a0c02d0904d6ba82bdb401eeeae91d3a972ceedb27bf6a03453c625b": Redis,    // dump
-	"b5d49190f2d50f7e03fc8466a518f576496824b1be615af4c092a81e6352c0ae": Redis,    // restore
+	"499cbad1fd96218ea8382741284bce04093ade68725c931de1f8a27ca991a680": Redis,    // restore
 }
 
 // IsKnown reports whether this release has commands of that name.
