@@ -36,6 +36,8 @@ type RefreshTasks struct {
 	Last CounterReading `cbor:"3,keyasint,omitempty" level:"7"`
 	New  int32          `cbor:"4,keyasint,omitempty" level:"7"`
 	Old  int32          `cbor:"5,keyasint,omitempty" level:"7"`
+	// AloneTime is when the last old instance ceased to take tasks.
+	AloneTime Time `cbor:"6,keyasint,omitempty" time:"since" level:"7"`
 }
 
 // CountersID identifies the rule's counters by their source and queries; 0: it has none. l may be nil.

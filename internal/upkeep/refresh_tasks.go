@@ -61,11 +61,16 @@ func (d *refreshDecision) countTasks() autoscaling.RefreshTasks {
 	if d.launching != nil && d.launching.HasMachine() { // a worker takes tasks before it is in service
 		tasks.New++
 	}
+	if was.Old > 0 && tasks.Old == 0 {
+		tasks.AloneTime = d.now
+	}
+	mayBeOld := tasks.Old > 0 || d.now < tasks.AloneTime.Add(countDelay)
 	switch added := d.history.Last.Since(was.Last); {
 	case was.Last.CountersID == 0:
 		tasks.Before = cmp.Or(was.Before, d.history.baseline())
 	case was.New+tasks.New+d.f.Finished == 0:
 		tasks.Before = was.Before.Plus(added)
+	case mayBeOld && (taskTest{was: rateOf(was.Before)}).oldOnesMayFail(): // the version may be their fix
 	default:
 		tasks.During = was.During.Plus(added)
 	}
@@ -109,6 +114,12 @@ func (t taskTest) fails(is errorRate) bool {
 func (t taskTest) lacksBaseline() bool {
 	oldOnesFail := t.was.errors >= minErrors && t.was.share() > 0.5
 	return t.was.requests < baselineRequests && !oldOnesFail
+}
+
+// oldOnesMayFail reports whether the earlier tasks show neither that the old version works, nor that it fails.
+func (t taskTest) oldOnesMayFail() bool {
+	oldOnesWork := t.was.requests > 0 && t.was.share() <= 0.5
+	return t.lacksBaseline() && !oldOnesWork
 }
 
 // isSuspect reports whether more tasks with the same share of failures would fail the refresh.

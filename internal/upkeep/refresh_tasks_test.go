@@ -172,6 +172,9 @@ func TestAVersionThatFailsItsTasksIsRolledBack(t *testing.T) {
 		}, rollsBack},
 		"ten tasks in the last second": {func(m *queueModel) { m.arrivals = m.burstWhileBaking(time.Second, 10) },
 			"^ROLLED_BACK: 10 of 10 tasks failed, against 0 of 0"},
+		"a stream that begins beside the canary": {func(m *queueModel) {
+			m.arrivals = func(second int) int { return 100 * min(1, max(0, second-20)) }
+		}, rollsBack},
 		"nine tasks": {func(m *queueModel) { m.arrivals = m.burstWhileBaking(20*time.Second, 9) }, "^SUCCESSFUL: $"},
 		"the queue empties between two leaders": {func(m *queueModel) {
 			m.arrivals = burst(50, 200)
@@ -200,6 +203,26 @@ func TestAVersionThatFailsItsTasksIsRolledBack(t *testing.T) {
 			c.prepare(m)
 			if got := m.deploy("v2"); !regexp.MustCompile(c.want).MatchString(got) {
 				t.Errorf("%s, Sidekiq %t: got %s, want %s", name, isSidekiq, got, c.want)
+			}
+		}
+	}
+}
+
+// The leader has seen at most a few tasks, so nothing says that the failures beside the canary are not the old workers'.
+func TestAFixIsNotBlamedForOldWorkersWithoutAHistory(t *testing.T) {
+	for _, earlier := range []int{0, 1, 4} {
+		for _, isSidekiq := range []bool{false, true} {
+			m := newQueueModel(t, 1, 3)
+			m.isSidekiq = isSidekiq
+			m.failing[1] = 1
+			m.arrivals = func(second int) int {
+				if second >= 5 {
+					return 100
+				}
+				return burst(-50, earlier)(second)
+			}
+			if got := m.deploy("v2"); got != "SUCCESSFUL: " {
+				t.Errorf("after %d tasks, Sidekiq %t: %s", earlier, isSidekiq, got)
 			}
 		}
 	}
