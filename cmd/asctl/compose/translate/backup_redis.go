@@ -100,7 +100,8 @@ func redisArguments(c *pb.Configuration) (_ []string, isPlain bool) {
 	words := slices.Concat(c.Command, c.Args)
 	if len(words) == 3 && words[1] == "-c" {
 		lines := commandLines(c)
-		if len(lines) != 1 || strings.ContainsAny(words[2], ";&|<>") {
+		oneLine := strings.TrimRight(strings.ReplaceAll(words[2], "\\\n", ""), "\n")
+		if len(lines) != 1 || strings.ContainsAny(oneLine, ";&|<>\n") {
 			return nil, false
 		}
 		words = slices.DeleteFunc(slices.Clone(lines[0].words), func(word string) bool { return word == "exec" })
