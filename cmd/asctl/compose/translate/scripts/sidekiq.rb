@@ -31,7 +31,7 @@ def earliest_start
 end
 def own_heartbeats
   prefix = "#{ENV["DYNO"] || Socket.gethostname}:#{ARGV[0]}:"
-  keys = call("SMEMBERS", "processes").select { |key| key.start_with?(prefix) }
+  keys = call("SRANDMEMBER", "processes", "10000").select { |key| key.start_with?(prefix) }
   found = keys.map { |key| call("HMGET", key, "info", "beat") }.select(&:all?)
   found.map { |info, beat| JSON.parse(info).merge("beat" => beat.to_f) }.select { |info| info["started_at"] >= earliest_start }
 end
