@@ -64,7 +64,7 @@ func TestCachedFilesAreNoPartOfADatabasesNeed(t *testing.T) {
 	instance := p.inService("db", ".name")
 	write(scannedProject + "    mem_reservation: 333m\n")
 	p.apply(0, "", "")
-	p.want(0, "333 MiB for each instance", "group", "describe", "db", "-n", "shop")
+	p.awaitOutput("333 MiB for each instance", "group", "describe", "db", "-n", "shop")
 	hosts := p.asctl("host", "list")
 	if !strings.Contains(hosts, "NEEDED-MIB") || !strings.Contains(hosts, " 333") || p.inService("db", ".name") != instance {
 		t.Errorf("%s should still serve, and need 333 MiB:\n%s", instance, hosts)
