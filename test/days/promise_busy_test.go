@@ -89,7 +89,13 @@ func (d *days) checkPark(w *worker) {
 	}
 }
 
-// checkBusy judges G2 for the instances that leave a group with a busy check, and that only a departure causes checks.
+// mayWatchWorkers reports whether AS has a reason to ask workers that stay: a load rule sees work, or the check fails.
+func (d *days) mayWatchWorkers() bool {
+	quietTime := min(time.Since(d.workTime), time.Since(d.busyFailsUntil))
+	return d.files.has(loadRule) && quietTime < reactionTime
+}
+
+// checkBusy judges G2 for the instances that leave a group with a busy check, and that no check is needless.
 func (d *days) checkBusy() {
 	if d.isRefreshing() || d.isDraining {
 		d.moveTime = time.Now()
@@ -106,8 +112,8 @@ func (d *days) checkBusy() {
 		d.checkFinishing(w)
 	}
 	hasDeparture := hasSurplus || len(leaving)+d.withdrawn+count(d.serving, d.mayHaveToGo) > 0
-	if !hasDeparture && time.Since(d.askTime) < answerLifetime {
-		d.expect(goal{promise: tasks, what: "instances are asked although none is to leave", progress: d.desired})
+	if !hasDeparture && !d.mayWatchWorkers() && time.Since(d.askTime) < answerLifetime {
+		d.expect(goal{promise: tasks, what: "instances are asked although none is to leave, and no work waits", progress: d.desired})
 	}
 }
 
