@@ -34,13 +34,18 @@ func NeededOnHost(r fsm.Reader, h *autoscaling.Host) (mib int64) {
 		return 0
 	}
 	for g := range r.LiveGroups() {
-		if g.MemoryNeed == nil && g.MemoryReservationMiB == 0 {
-			continue
-		}
-		if _, own := r.HostUse(g.UID, h.Provider, h.ID); own.Instances > 0 {
-			need, _ := MemoryNeedOf(r, g, ConfigurationOf(r, g))
-			mib += int64(need) * own.Instances
+		if need := countedNeed(r, g); need > 0 {
+			_, own := r.HostUse(g.UID, h.Provider, h.ID)
+			mib += need * own.Instances
 		}
 	}
 	return mib
+}
+
+// countedNeed returns the MiB that each live instance of the group counts with in the sum of needs.
+func countedNeed(r fsm.Reader, g *autoscaling.Group) int64 {
+	if g.MemoryNeed == nil && g.MemoryReservationMiB == 0 { // spares the lookup of the version
+		return 0
+	}
+	return needOf(r, g, ConfigurationOf(r, g))
 }

@@ -98,10 +98,7 @@ func (m *Room) claimOn(h *autoscaling.Host) claim {
 
 // addClaims adds what the group needs and keeps. It reads no instance.
 func (m *Room) addClaims(g *autoscaling.Group) {
-	need := int64(0)
-	if g.MemoryNeed != nil || g.MemoryReservationMiB > 0 {
-		need = needOf(m.r, g, ConfigurationOf(m.r, g))
-	}
+	need := countedNeed(m.r, g)
 	if need > 0 {
 		for h := range m.r.HostsOfGroup(g.UID) {
 			_, own := m.r.HostUse(g.UID, h.Provider, h.ID)
