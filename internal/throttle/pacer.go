@@ -3,7 +3,7 @@ package throttle
 import "time"
 
 const (
-	// piece is how many bytes pass between two naps.
+	// piece is how many bytes pass between two naps. That allows about 250 MB a second, and 5 MB with the longest rests.
 	piece = 256 << 10
 	nap   = time.Millisecond
 	// punctualNap is how long a nap may take on an idle machine.
