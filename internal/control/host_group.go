@@ -12,6 +12,7 @@ import (
 const (
 	followsNeed  = "its desired capacity follows the need for hosts; change min_size, max_size or host_group.spare"
 	ownsMachines = "it rents and deletes its machines itself; `asctl host add` adds a fixed host"
+	keepsNoHost  = "it rents and deletes its machines itself; `asctl instance protect` keeps one, and `asctl host drain` empties it"
 )
 
 // checkNoHostGroup refuses a request that a host group does not take.

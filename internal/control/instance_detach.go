@@ -1,6 +1,8 @@
 package control
 
 import (
+	"cmp"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
@@ -26,7 +28,10 @@ func (o Operations) DetachInstances(tx *fsm.Tx, req DetachInstancesRequest) (*au
 	if err != nil {
 		return nil, err
 	}
-	if err := checkNoHostGroup(g, "detach", ownsMachines); err != nil {
+	if err := checkNoHostGroup(g, "detach", keepsNoHost); err != nil {
+		return nil, err
+	}
+	if err := o.checkCloudDetach(tx, g, instances); err != nil {
 		return nil, err
 	}
 	a.cooldown = g.DefaultCooldown
@@ -37,7 +42,7 @@ func (o Operations) DetachInstances(tx *fsm.Tx, req DetachInstancesRequest) (*au
 	if r := firstRefusal(
 		func() *refusal { return refuseRequest(tx, g, &a) },
 		func() *refusal { return refuseIfExclusive(g) },
-		func() *refusal { return o.checkDetachable(instances) },
+		func() *refusal { return checkDetachable(instances) },
 		func() *refusal { return refuseOutOfBounds(g, to) },
 	); r != nil {
 		return recordRefusal(tx, g, &a, r), nil
@@ -55,15 +60,22 @@ func (o Operations) DetachInstances(tx *fsm.Tx, req DetachInstancesRequest) (*au
 	return replaceRemoved(tx, g.UID, activity, counted), nil
 }
 
+// checkCloudDetach asks for the right to rent: a detached machine costs money beyond max_size.
+func (o Operations) checkCloudDetach(tx *fsm.Tx, g *autoscaling.Group, instances []*autoscaling.Instance) error {
+	for _, i := range instances {
+		if o.Ownership.IsCloud(i.Provider) {
+			return cmp.Or(o.checkCloudLevel(tx.Reader, i.Provider, "detach"), o.Ownership.CheckSpending(tx, g, "detach instances"))
+		}
+	}
+	return nil
+}
+
 // checkDetachable refuses instances that are neither in service nor on standby, and
 // those whose machines do not run.
-func (o Operations) checkDetachable(instances []*autoscaling.Instance) *refusal {
+func checkDetachable(instances []*autoscaling.Instance) *refusal {
 	b := batch{field: "instances"}
 	for n, i := range instances {
 		switch {
-		case o.Ownership.IsCloud(i.Provider): // the machine would keep its labels, and its cost
-			b.refuse(n, autoscaling.WrongState,
-				note.Text("provider "+i.Provider+" cannot detach its machines: use standby, or remove the instance"))
 		case i.State != autoscaling.InService && i.State != autoscaling.Standby:
 			b.refuse(n, autoscaling.WrongState, describeWrongState(i))
 		case i.Stopped || !i.MachineRunning:

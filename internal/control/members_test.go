@@ -19,7 +19,10 @@ var web = control.GroupName{Namespace: "default", ID: "web"}
 // attached.
 func members(t *testing.T, change func(*autoscaling.GroupSpec)) (*controltest.World, []string) {
 	t.Helper()
-	w := controltest.New()
+	return membersOf(controltest.New(), change)
+}
+
+func membersOf(w *controltest.World, change func(*autoscaling.GroupSpec)) (*controltest.World, []string) {
 	w.Platform.Machines["sim/m-1"] = lifecycle.MachineStatus{Running: true, Addresses: []string{"10.9.0.1"}}
 	w.MustDo(func(tx *fsm.Tx) error {
 		_, _, err := w.Ops.CreateConfiguration(tx, control.CreateConfigurationRequest{

@@ -39,13 +39,17 @@ func (f *finder) unrecorded(o *autoscaling.Orphan, machine, namespace string) {
 	if isAbandoned {
 		found.Cause = fmt.Sprintf("the machine of instance %s was abandoned after a restore", o.Instance)
 	}
+	isAttachable := !isAbandoned && f.canAttach(o)
+	attachOrRemove := fmt.Sprintf("the machine is left alone until you attach it to a group, or remove it with `%s`", remove)
 	switch host := f.hostOn(o); {
 	case host != "":
 		found.Next = fmt.Sprintf("it still serves as host %s: remove that first, and then run `%s`", host, remove)
 		found.Command = asctl("default", "host", "remove", host)
-	case !isAbandoned && !lifecycle.Rents(f.Reader, o.Provider) && f.canAttach(o): // clouds adopt no machines
-		found.Next = fmt.Sprintf("the machine is left alone until you attach it to a group, or remove it with `%s`", remove)
+	case isAttachable && !lifecycle.Rents(f.Reader, o.Provider):
+		found.Next = attachOrRemove
 		found.Command = asctl("default", "instance", "attach", "GROUP", o.MachineID, "--entrusted")
+	case isAttachable && f.HasLevel(7): // it may be its users' own, so no command entrusts it
+		found.Next = attachOrRemove
 	}
 	f.add(found)
 }

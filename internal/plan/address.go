@@ -37,7 +37,7 @@ func (m Machine) AddressAssignment(offer providers.AddressOffer) Fact {
 }
 
 // heldAddresses returns those of the provider's live instances. Unlike the index by address, it has those whose machine
-// has stopped and is not deleted yet.
+// has stopped and is not deleted yet, and those of released machines, which the provider may no longer see.
 func heldAddresses(r fsm.Reader, provider string) map[string]bool {
 	held := map[string]bool{}
 	for g := range r.LiveGroups() {
@@ -45,6 +45,11 @@ func heldAddresses(r fsm.Reader, provider string) map[string]bool {
 			if i.Provider == provider && len(i.Addresses) > 0 {
 				held[i.Addresses[0]] = true
 			}
+		}
+	}
+	for m := range r.AllReleased() {
+		if m.Provider == provider && len(m.Addresses) > 0 {
+			held[m.Addresses[0]] = true
 		}
 	}
 	return held

@@ -105,7 +105,7 @@ func TestAdoptSpecIsThatOfTheMachineThatWasLookedAt(t *testing.T) {
 	tier.Long(t)
 	w, _, i := attached(t, true)
 	want := providers.AdoptSpec{
-		Instance: string(i.ID), Group: "namespaces/default/groups/web", MachineID: "m-1", CreateTime: w.Now.Std(), StopTimeout: 7 * time.Second,
+		Instance: string(i.ID), Group: "namespaces/default/groups/web", MachineID: "m-1", CreateTime: w.Now.Std(), StopTimeout: 7 * time.Second, Entrusted: true,
 	}
 	if got := plan.AdoptSpec(w.View().Reader, i); got != want {
 		t.Errorf("spec %+v, want %+v", got, want)

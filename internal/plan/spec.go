@@ -69,6 +69,7 @@ func Spec(r fsm.Reader, i *autoscaling.Instance) (providers.MachineSpec, error) 
 // machine.
 func AdoptSpec(r fsm.Reader, i *autoscaling.Instance) providers.AdoptSpec {
 	s := providers.AdoptSpec{Instance: string(i.ID), Host: i.Host, MachineID: i.MachineID, StopTimeout: i.StopTimeout}
+	s.Entrusted = i.Entrusted
 	if g := r.Group(i.Group); g != nil {
 		s.Group = autoscaling.GroupResource(g.Namespace, g.ID)
 	}

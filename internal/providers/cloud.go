@@ -13,7 +13,8 @@ type Vendor interface {
 }
 
 // ExtraRemover is implemented by compute providers that store no epochs and no removed instances. A late or repeated
-// Ensure may then create a second machine for an instance, or one for an instance that has ended.
+// Ensure may then create a second machine for an instance, or one for an instance that has ended. A late Adopt may tag a
+// machine for such an instance. If a machine was adopted and not entrusted, Stop does nothing, and Remove releases it.
 type ExtraRemover interface {
 	// RemoveExtra is Remove for the machine with that id alone.
 	RemoveExtra(ctx context.Context, fence Fence, machineID string) error

@@ -52,6 +52,9 @@ type Machine struct {
 	// Restricted is set by Inspect if the provider's settings do not allow attaching the machine; see Attachable. The
 	// service then attaches it only if it knows the machine as its own. Adopt does not check it.
 	Restricted bool
+	// Attached is set by an ExtraRemover for a machine that it has adopted, and Kept for one that it never ends.
+	Attached bool `json:",omitempty"`
+	Kept     bool `json:",omitempty"`
 	// Check is the result of the platform's own health check of a running machine.
 	Check MachineCheck
 	// MinUptime is how long the machine has to run before it may serve, unless its group
@@ -299,6 +302,7 @@ type AdoptSpec struct {
 	// was reused, and Adopt returns NotFound.
 	CreateTime  time.Time
 	StopTimeout time.Duration // from the stop signal to the kill
+	Entrusted   bool          // the service may end the machine
 }
 
 // Adopter is implemented by compute providers that can take over existing machines, and release machines without ending

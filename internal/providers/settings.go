@@ -33,10 +33,12 @@ type Dependencies struct {
 	SecretsOf  func(instance string) map[string]Secret
 	// RecordedMachine returns the id of an instance's machine in this node's state, or "". It may be nil.
 	RecordedMachine func(instance string) string
-	// IsLive reports whether this node's state has the instance, and it has not ended. LiveMachines returns the ids of the
-	// machines that such instances have at a provider. Both may be nil.
+	// IsLive reports whether this node's state has the instance, and it has not ended. LiveMachines returns such
+	// instances at a provider, by the ids of their machines. Both may be nil.
 	IsLive       func(instance string) bool
-	LiveMachines func(provider string) []string
+	LiveMachines func(provider string) map[string]string
+	// IsReleased reports whether this node's state has the machine as released. It may be nil.
+	IsReleased func(provider, machineID string) bool
 	// IsPending reports whether an instance is on its way into service. It may be nil.
 	IsPending func(instance string) bool
 	// LeavingFor returns for how long an instance has been unhealthy or on its way out, or 0. It may be nil.

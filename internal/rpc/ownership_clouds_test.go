@@ -29,6 +29,9 @@ func TestCloudsServeAdministratorsAndTheirNamespaces(t *testing.T) {
 	first := []string{list.Instances[0].Name}
 	_, err := w.api.EnterStandby(as(staging), &pb.EnterStandbyRequest{Parent: name, Instances: first})
 	w.want(err, rents)
+	w.cluster.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(7, "test"); return nil })
+	_, err = w.api.DetachInstances(as(staging), &pb.DetachInstancesRequest{Parent: name, Instances: first})
+	w.want(err, rents)
 	for _, more := range []string{
 		"max_size: 3", `zones {zone: "default" network: "db"}`, "maintenance {max_healthy_percent: 170}",
 	} {

@@ -191,3 +191,7 @@ func (c *memoryCloud) Stop(ctx context.Context, s cloud.Server, _ bool) error {
 func (c *memoryCloud) Delete(ctx context.Context, s cloud.Server) error {
 	return c.at(ctx, "delete", s.ID, func(n int) { c.servers = slices.Delete(c.servers, n, n+1) })
 }
+
+func (c *memoryCloud) Relabel(ctx context.Context, s cloud.Server, labels map[string]string) error {
+	return c.at(ctx, "relabel", s.ID, func(n int) { c.servers[n].Labels = labels })
+}

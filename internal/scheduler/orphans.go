@@ -89,7 +89,7 @@ func (o *observer) remove(m providers.Machine) {
 			defer cancel()
 			err := o.removeNow(calling, m)
 			if err == nil {
-				o.gone(id, true)
+				o.gone(id, !o.spares(m))
 			} else {
 				o.t.log.Warn("orphan not removed", "provider", o.provider, "instance", id, "error", err)
 			}
@@ -101,8 +101,17 @@ func (o *observer) remove(m providers.Machine) {
 // removeNow names a cloud's machine of an earlier incarnation by its id. Its instance may have a second one, about
 // which the caller has not decided.
 func (o *observer) removeNow(ctx context.Context, m providers.Machine) error {
+	if o.spares(m) {
+		return o.release(ctx, m)
+	}
 	if remover, isCloud := o.compute.(providers.ExtraRemover); isCloud && m.Incarnation != o.t.fence.Incarnation {
 		return remover.RemoveExtra(ctx, o.t.fence, m.ID)
 	}
 	return o.removeOrphan(ctx, m.Host, autoscaling.InstanceID(m.Instance), m.Group)
+}
+
+// spares reports whether an orphan is only released. An entrusted machine is deleted only for its instance, or for the
+// caller who decides about one of an earlier incarnation.
+func (o *observer) spares(m providers.Machine) bool {
+	return m.Kept || m.Attached && m.Incarnation == o.t.fence.Incarnation
 }

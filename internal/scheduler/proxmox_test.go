@@ -79,14 +79,18 @@ func (f *pveFixture) failOver() {
 		LeavingFor: func(id string) time.Duration {
 			return lifecycle.LeavingFor(f.View().Reader, autoscaling.InstanceID(id), f.Now())
 		},
-		LiveMachines: func(string) (ids []string) {
+		LiveMachines: func(string) map[string]string {
+			instances := map[string]string{}
 			for g := range f.View().LiveGroups() {
 				for _, i := range f.instances(g.UID) {
-					ids = append(ids, i.MachineID)
+					if i.HasMachine() {
+						instances[i.MachineID] = string(i.ID)
+					}
 				}
 			}
-			return ids
+			return instances
 		},
+		IsReleased: func(_, id string) bool { return f.View().Released("sim", id) != nil },
 	}, f.transport)
 	if err != nil {
 		f.t.Fatal(err)

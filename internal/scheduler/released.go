@@ -19,10 +19,15 @@ const (
 )
 
 // lookAtReleased inspects released machines and reports whether they are still there. A
-// machine that bears a mark again, or does not run, no longer counts as released.
+// machine that bears a mark again, or does not run, no longer counts as released. That of a cloud does for as long as
+// it exists without another instance: it keeps its address while it is off, and a restore may bring its old mark back.
 func (o *observer) lookAtReleased(ctx context.Context, v fsm.View) {
 	adopter, ok := o.compute.(providers.Adopter)
 	interval := max(releasedInterval, 4*releasedPerLook*o.listPause()) // a quarter as many requests as listings
+	_, isCloud := o.compute.(providers.ExtraRemover)
+	if isCloud { // an inspection may take several requests
+		interval = max(interval, reports.ReleasedPatience/2)
+	}
 	if !ok || time.Since(o.lookedAtReleased) < interval {
 		return
 	}
@@ -34,13 +39,17 @@ func (o *observer) lookAtReleased(ctx context.Context, v fsm.View) {
 		calling, cancel := context.WithTimeout(ctx, o.t.Limits.CallTimeout)
 		m, err := adopter.Inspect(calling, r.Host, r.MachineID)
 		cancel()
+		if providers.ClassOf(err) == providers.Throttled {
+			continue // it may be the only one that is out of reach
+		}
 		if ctx.Err() != nil || err != nil && providers.ClassOf(err) != providers.NotFound {
 			return // the error does not tell whether the machine exists
 		}
-		seen := reports.ReleasedSeen{
-			Provider: o.provider, MachineID: r.MachineID,
-			There: err == nil && m.State == providers.MachineRunning && m.Instance == "",
+		isFree := m.State == providers.MachineRunning && m.Instance == ""
+		if isCloud {
+			isFree = m.Instance == "" || m.Instance == string(r.Instance)
 		}
+		seen := reports.ReleasedSeen{Provider: o.provider, MachineID: r.MachineID, There: err == nil && isFree}
 		if seen.There && r.MissingSince == 0 {
 			continue // nothing new
 		}

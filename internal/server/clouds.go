@@ -29,16 +29,21 @@ func (n *Node) leavingFor(instance string) time.Duration {
 	return lifecycle.LeavingFor(n.cluster.View().Reader, autoscaling.InstanceID(instance), n.cluster.Now())
 }
 
-func (n *Node) liveMachines(provider string) (ids []string) {
+func (n *Node) liveMachines(provider string) map[string]string {
+	instances := map[string]string{}
 	v := n.cluster.View()
 	for g := range v.LiveGroups() {
 		for i := range v.Instances(g.UID) {
 			if i.Provider == provider && i.HasMachine() {
-				ids = append(ids, i.MachineID)
+				instances[i.MachineID] = string(i.ID)
 			}
 		}
 	}
-	return ids
+	return instances
+}
+
+func (n *Node) isReleased(provider, machineID string) bool {
+	return n.cluster.View().Released(provider, machineID) != nil
 }
 
 func (n *Node) cloudsWithCPU() map[string]bool {

@@ -102,6 +102,7 @@ func New(config Config, log hclog.Logger) (*Node, error) {
 	dependencies.IsLive = n.isLive
 	dependencies.IsPending = n.isPending
 	dependencies.LiveMachines = n.liveMachines
+	dependencies.IsReleased = n.isReleased
 	dependencies.LeavingFor = n.leavingFor
 	dependencies.ServiceEndpoints = n.serviceEndpoints
 	dependencies.PushedImage = n.pushedImage

@@ -30,6 +30,7 @@ type openStackUser struct {
 type openStackObject struct {
 	ID, Name, Status, Secret, Updated string
 	Metadata                          map[string]string
+	Tags                              []string
 	KeyName                           string `json:"key_name"`
 	DeviceID                          string `json:"device_id"`
 	UserData                          []byte `json:"OS-EXT-SRV-ATTR:user_data"`

@@ -2,6 +2,7 @@ package clouds
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -50,12 +51,79 @@ func TestOpenStackKeepsTheContract(t *testing.T) {
 				{Image: "i", InstanceType: "a", UserData: strings.Repeat("x", 49150)},
 				{Image: "i", InstanceType: "a", Config: []byte(`{"vm": true}`)},
 			},
-			Reopen: func() providers.Compute { return p.open() },
+			Reopen:   func() providers.Compute { return p.open() },
+			Outside:  p.addOwnServer,
+			Runs:     func(id string) bool { return p.server(id).Status == "ACTIVE" },
+			Describe: p.describe,
 			Crash: func(instance string) {
 				p.call("POST", nova+"/servers/"+p.serversNamed(instance)[0]+"/action", `{"os-stop": null}`)
 			},
 		}
 	})
+}
+
+// addOwnServer creates the server "db", as its users would.
+func (p *openStackProject) addOwnServer() string {
+	id := p.call("POST", nova+"/servers", `{"server": {"name": "db", "imageRef": %q, "flavorRef": "id-a",
+		"networks": [{"uuid": %q}], "metadata": {"team": "shop"}, "tags": ["mine"]}}`, p.image, p.network).Server.ID
+	p.awaitStatus(id, "ACTIVE")
+	return id
+}
+
+func (p *openStackProject) describe(id string) string {
+	s := p.server(id)
+	return fmt.Sprint(s.Name, s.Status, s.Metadata, s.Tags, p.portOwners())
+}
+
+func TestOpenStackAttachThatEndsHalfwayIsCompletedOrUndone(t *testing.T) {
+	tier.Soak(t, "openstack")
+	p, ctx := newOpenStackProject(t), t.Context()
+	id := p.addOwnServer()
+	before, provider := p.describe(id), p.open()
+	adopt := func() error {
+		_, err := provider.Adopt(ctx, novaFence, providers.AdoptSpec{Instance: "i-1", MachineID: id, Entrusted: true})
+		return err
+	}
+	release := func() error { return provider.Release(ctx, novaFence, "", "i-1") }
+	remove := func() error { return provider.Remove(ctx, novaFence, "", "i-1") }
+	want := func(listed int) {
+		t.Helper()
+		l, err := provider.List(ctx, "", novaFence.Cluster)
+		if now := p.describe(id); err != nil || len(l.Machines) != listed || (now == before) != (listed == 0) {
+			t.Fatalf("listed %+v, error %v; the server was %s, and is %s", l.Machines, err, before, now)
+		}
+	}
+	// breakOff loses the second request of the call.
+	breakOff := func(call func() error, path string) {
+		t.Helper()
+		lost := p.proxy.always(func(r *http.Request) bool { return strings.Contains(r.URL.Path, path) },
+			func(func() *response) *response { return nil })
+		defer p.proxy.heal(lost)
+		if err, s := call(), p.server(id); err == nil || len(s.Tags) != 1 || s.Metadata[cloud.InstanceLabel] != "i-1" {
+			t.Fatalf("halfway: %+v, error %v", s, err)
+		}
+	}
+	breakOff(adopt, "/tags/")
+	check(t, adopt())
+	want(1)
+	for _, finish := range []func() error{release, remove} {
+		check(t, adopt())
+		breakOff(release, "/metadata")
+		check(t, finish())
+		want(0)
+	}
+	breakOff(adopt, "/tags/")
+	check(t, remove())
+	want(0)
+
+	p.call("POST", nova+"/servers/"+id+"/action", `{"lock": null}`)
+	if err := adopt(); providers.ClassOf(err) != providers.Failed || !strings.Contains(err.Error(), "is locked") {
+		t.Errorf("a locked server: %v", err)
+	}
+	p.addServer("db", "")
+	if _, err := provider.Inspect(ctx, "", "db"); !strings.Contains(fmt.Sprint(err), `2 servers are named "db"`) {
+		t.Errorf("a name of two servers: %v", err)
+	}
 }
 
 func TestOpenStackErrorsHaveClassesAndLeaveNothing(t *testing.T) {

@@ -9,7 +9,8 @@ import (
 )
 
 // Cloud tests the weaker contract of a providers.ExtraRemover. Its platform may boot on create, and may not know whether
-// a machine that is off has run. The fixture needs Reopen and Crash. Machines are slow, so steps share them.
+// a machine that is off has run. The fixture needs Reopen, Crash, Runs and Describe. Machines are slow, so steps share
+// them.
 func Cloud(t *testing.T, fresh func(t *testing.T) ComputeFixture) {
 	for _, test := range []struct {
 		name string
@@ -22,6 +23,9 @@ func Cloud(t *testing.T, fresh func(t *testing.T) ComputeFixture) {
 		{"a machine that is powered off no longer runs", poweredOffIsNoticed},
 		{"another cluster sees and touches nothing of ours", clustersAreApart},
 		{"many machines run at once, and List has each once", manyAreListed},
+		{"attach: no call ends a machine that was not entrusted, and a removal leaves it as it was", keptIsOnlyReleased},
+		{"attach: a released machine keeps its id and address, and ends only with its next instance", releasedIsAttachedAgain},
+		{"attach: a machine that is missing, taken or off is refused", unfitIsNotAttached},
 	} {
 		t.Run(test.name, func(t *testing.T) { test.run(t, computeCase{ComputeFixture: fresh(t)}) })
 	}

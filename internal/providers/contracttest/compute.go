@@ -22,11 +22,13 @@ type ComputeFixture struct {
 	// Reopen returns another node's provider on the same machines. If it is nil, the nodes share no machines, and the
 	// tests that need it are skipped.
 	Reopen func() providers.Compute
-	// Outside makes a running machine without an instance and returns the platform's id of it. If it is nil, the tests
-	// of providers.Adopter are skipped.
+	// Outside makes a running machine without an instance and returns the platform's id of it. If it is nil, Compute skips
+	// the tests of providers.Adopter.
 	Outside func() (machineID string)
 	// Runs reports whether the machine with the platform's id runs.
 	Runs func(machineID string) bool
+	// Describe returns what the platform has of a machine, such as its labels. Only Cloud needs it.
+	Describe func(machineID string) string
 	// Undated says that the platform does not know when the machines of Outside were made.
 	Undated bool
 	// AddressAtEnsure says that Ensure already returns the machine's address.

@@ -11,7 +11,8 @@ import (
 func (c computeCase) adopter(t T) providers.Adopter {
 	t.Helper()
 	a, ok := c.Provider.(providers.Adopter)
-	if !ok || c.Outside == nil {
+	_, isCloud := c.Provider.(providers.ExtraRemover)
+	if !ok || c.Outside == nil && !isCloud {
 		t.Skip("this provider cannot adopt machines")
 	}
 	return a

@@ -76,6 +76,7 @@ func (a *API) routeServers() {
 	a.routeServer("GET /v1/servers/{id}", func(_ *http.Request, s *Server) (int, object) {
 		return http.StatusOK, object{"server": s}
 	})
+	a.routeServer("PUT /v1/servers/{id}", update)
 	a.routeServer("GET /v1/servers/{id}/metrics", a.metrics)
 	a.routeServer("DELETE /v1/servers/{id}", func(_ *http.Request, s *Server) (int, object) {
 		s.Status = "deleting"
@@ -91,6 +92,23 @@ func (a *API) routeServers() {
 			return http.StatusCreated, object{"action": a.begin(s, change.command, func() { s.Status = change.after })}
 		})
 	}
+}
+
+// update replaces all labels, if the request has any set of them.
+func update(r *http.Request, s *Server) (int, object) {
+	var q schema.ServerUpdateRequest
+	if err := json.NewDecoder(r.Body).Decode(&q); err != nil {
+		return refuse(http.StatusBadRequest, "json_error", err.Error())
+	}
+	labels := *cmp.Or(q.Labels, &s.Labels)
+	for key, value := range labels {
+		if _, err := hcloud.ValidateResourceLabels(object{key: value}); err != nil {
+			return invalid("labels", err.Error())
+		}
+	}
+	s.Name = cmp.Or(q.Name, s.Name)
+	s.Labels = labels
+	return http.StatusOK, object{"server": s}
 }
 
 func (a *API) routeServer(pattern string, serve func(*http.Request, *Server) (int, object)) {

@@ -50,7 +50,7 @@ func TestCloudGroupHasACostAndEndsByPaidPeriod(t *testing.T) {
 		})
 		expect("GET ~/groups/web", "", `"hourly":0.3,`, `"currency":"EUR"`, `"unpricedMachines":1`)
 		expect("GET ~/findings", "", "costs 0.2 EUR an hour", "remove-machine sim 7", "!attach")
-		expect("POST ~/groups/web/instances:detach", `{"instances": ["`+ids[0]+`"]}`, "cannot detach")
+		expect("POST ~/groups/web/instances:detach", `{"instances": ["`+ids[0]+`"]}`, "detach on provider sim needs state level 7")
 		expect("PATCH ~/groups/web", policy, "<200>")
 		expect("POST ~/groups/web:setDesiredCapacity", `{"desiredCapacity": 2}`,
 			"paid period", ids[victim], "!"+ids[(victim+1)%3], "!"+ids[(victim+2)%3])

@@ -1,6 +1,8 @@
 package cloud
 
 import (
+	"cmp"
+	"errors"
 	"maps"
 	"strings"
 
@@ -17,6 +19,9 @@ const (
 	NamespaceLabel   = labelPrefix + "namespace"
 	GroupLabel       = labelPrefix + "group"
 	zoneLabel        = labelPrefix + "zone"
+	// AttachedLabel has the id of a server that the service has not launched for its instance.
+	AttachedLabel  = labelPrefix + "attached"
+	entrustedLabel = labelPrefix + "entrusted"
 )
 
 // Name returns the name of an instance's server.
@@ -42,6 +47,18 @@ func (s Server) checkOwner(fence providers.Fence) error {
 	return fence.Check(s.Labels[incarnationLabel], 0)
 }
 
+// errLeftAlone is the cause of the Conflict about a server that is not the instance's, or not any more.
+var errLeftAlone = errors.New("is left alone")
+
+// checkInstance returns an error unless the caller may change the server as that of the instance.
+func (s Server) checkInstance(fence providers.Fence, instance string) error {
+	if s.Labels[InstanceLabel] != instance && !s.HasUnknownLabels {
+		return providers.Errorf(providers.Conflict, "server %s lacks the label %s=%s, and %w",
+			s.ID, InstanceLabel, instance, errLeftAlone)
+	}
+	return s.checkOwner(fence)
+}
+
 var machineStates = map[State]providers.MachineState{
 	Building: providers.MachineBuilding, Failed: providers.MachineBuilding, Starting: providers.MachineBuilding,
 	Deleting: providers.MachineBuilding, Unconfigured: providers.MachineBuilding, Unreachable: providers.MachineBuilding,
@@ -49,11 +66,14 @@ var machineStates = map[State]providers.MachineState{
 }
 
 func (s Server) machine() providers.Machine {
-	return providers.Machine{
+	m := providers.Machine{
 		ID: s.ID, Instance: s.Labels[InstanceLabel], Cluster: s.Labels[ClusterLabel],
-		Incarnation: s.Labels[incarnationLabel], Zone: s.Labels[zoneLabel], Type: s.Type,
-		Group: autoscaling.GroupResource(s.Labels[NamespaceLabel], s.Labels[GroupLabel]),
+		Incarnation: s.Labels[incarnationLabel], Zone: cmp.Or(s.Labels[zoneLabel], s.Zone), Type: s.Type,
 		State: machineStates[s.State], Addresses: s.Addresses, CreateTime: s.CreateTime, Message: s.Message,
-		ImageDigest: s.Image, PoweredOff: s.PoweredOff, Interrupted: s.Interrupted,
+		ImageDigest: s.Image, PoweredOff: s.PoweredOff, Interrupted: s.Interrupted, Attached: s.isAttached(), Kept: s.isKept(),
 	}
+	if group := s.Labels[GroupLabel]; group != "" {
+		m.Group = autoscaling.GroupResource(s.Labels[NamespaceLabel], group)
+	}
+	return m
 }

@@ -39,6 +39,9 @@ type Platform interface {
 	Stop(ctx context.Context, s Server, force bool) error
 	// Delete deletes a server in any state, and all that was created with it.
 	Delete(ctx context.Context, s Server) error
+	// Relabel replaces the labels of a server that has just been read, and changes nothing else. The new ones differ
+	// only in those of the service. If it takes several requests, the server IsPartlyLabelled between them.
+	Relabel(ctx context.Context, s Server, labels map[string]string) error
 }
 
 // State is the state of a server.
@@ -61,6 +64,8 @@ const (
 // Server is a machine as a cloud reports it.
 type Server struct {
 	ID         string
+	Name       string
+	Zone       string // where it runs; "": unknown
 	Labels     map[string]string
 	State      State
 	Type       string   // its name; "": the cloud has none
@@ -71,6 +76,10 @@ type Server struct {
 	Message    string // why it is Stopped
 	PoweredOff bool   // it is Stopped by a shutdown, or Off on a platform that does not remember starts
 	Err        error  // why it has Failed, with a class; only Get has to set it
+	// IsPartlyLabelled is set while it has the labels of the service, and List does not find it by them.
+	IsPartlyLabelled bool
+	// HasUnknownLabels is set if the labels cannot be read, so that it may be any instance's.
+	HasUnknownLabels bool
 	// Interrupted is set if it is Stopped from outside, as by a restart of its host.
 	Interrupted bool
 	// BootEnd is until when it may miss a shutdown. Only Get sets it, on a platform that repeats the request.

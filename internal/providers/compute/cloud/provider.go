@@ -6,7 +6,6 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -34,7 +33,7 @@ func (p *Provider) ValidateSpec(spec providers.MachineSpec) error {
 		return providers.Errorf(providers.InvalidConfiguration, "image: a cloud machine needs one")
 	}
 	for _, key := range slices.Sorted(maps.Keys(spec.Labels)) {
-		if strings.HasPrefix(key, labelPrefix) {
+		if IsOwnLabel(key) {
 			return providers.Errorf(providers.InvalidConfiguration, "labels: %s: the prefix %q is reserved", key, labelPrefix)
 		}
 	}
@@ -65,7 +64,7 @@ func (p *Provider) Ensure(ctx context.Context, fence providers.Fence, spec provi
 		err = p.discard(ctx, s)
 	}
 	if id := p.recorded(spec.Instance); id != "" && id != s.ID { // a listing has shown another one first
-		s, err = p.get(ctx, fence, id)
+		s, err = p.get(ctx, fence, id, spec.Instance)
 	}
 	return s.machine(), err
 }
@@ -123,7 +122,7 @@ func (p *Provider) Stop(ctx context.Context, fence providers.Fence, _, instance 
 func (p *Provider) StopOrKill(ctx context.Context, fence providers.Fence, _, instance string, timeout time.Duration) (bool, error) {
 	ctx = withPriority(ctx, providers.PriorityDelete)
 	s, err := p.find(ctx, fence, instance)
-	if err != nil || isDown(s) {
+	if err != nil || !needsStop(s) {
 		return false, unlessGone(err)
 	}
 	if err := p.platform.Stop(ctx, s, false); err != nil {
@@ -144,7 +143,7 @@ func (p *Provider) StopOrKill(ctx context.Context, fence providers.Fence, _, ins
 // kill cuts the server's power, and returns when it is down. It looks first: the server may have ended since the last listing.
 func (p *Provider) kill(ctx context.Context, fence providers.Fence, instance string) (killed bool, err error) {
 	s, err := p.find(ctx, fence, instance)
-	if err != nil || isDown(s) {
+	if err != nil || !needsStop(s) {
 		return false, unlessGone(err)
 	}
 	if err = p.platform.Stop(ctx, s, true); err == nil {
@@ -156,7 +155,7 @@ func (p *Provider) kill(ctx context.Context, fence providers.Fence, instance str
 // Remove implements providers.Compute, but does not prevent a later Ensure; see providers.ExtraRemover.
 func (p *Provider) Remove(ctx context.Context, fence providers.Fence, _, instance string) error {
 	ctx = withPriority(ctx, providers.PriorityDelete)
-	s, err := p.find(ctx, fence, instance)
+	s, err := p.findFresh(ctx, fence, instance)
 	if err != nil {
 		return unlessGone(err)
 	}
@@ -166,15 +165,22 @@ func (p *Provider) Remove(ctx context.Context, fence providers.Fence, _, instanc
 // RemoveExtra implements providers.ExtraRemover.
 func (p *Provider) RemoveExtra(ctx context.Context, fence providers.Fence, machineID string) error {
 	ctx = withPriority(ctx, providers.PriorityDelete)
-	s, err := p.get(ctx, fence, machineID)
+	s, err := p.platform.Get(ctx, machineID)
+	if err == nil {
+		err = s.checkOwner(fence)
+	}
 	if err != nil {
 		return unlessGone(err)
 	}
 	return p.delete(ctx, s)
 }
 
-// delete returns when the server is gone: a deletion that was accepted may still fail.
+// delete returns when the server is gone: a deletion that was accepted may still fail. It only releases a server that
+// is kept.
 func (p *Provider) delete(ctx context.Context, s Server) (err error) {
+	if s.isKept() {
+		return p.release(ctx, s)
+	}
 	if s.State != Deleting {
 		err = p.platform.Delete(ctx, s)
 	}
@@ -187,10 +193,10 @@ func (p *Provider) delete(ctx context.Context, s Server) (err error) {
 // find returns the instance's server if the caller may change it: the one it knows, or else the oldest of its name.
 func (p *Provider) find(ctx context.Context, fence providers.Fence, instance string) (Server, error) {
 	if id := p.recorded(instance); id != "" {
-		return p.get(ctx, fence, id)
+		return p.get(ctx, fence, id, instance)
 	}
-	if id := p.launchOf(instance).server; id != "" {
-		if s, err := p.get(ctx, fence, id); !isGone(err) {
+	if id := cmp.Or(p.launchOf(instance).server, p.listedAsAttached(instance)); id != "" {
+		if s, err := p.get(ctx, fence, id, instance); !isGone(err) {
 			return s, err
 		}
 	}
@@ -201,19 +207,29 @@ func (p *Provider) find(ctx context.Context, fence providers.Fence, instance str
 	slices.SortFunc(named, func(a, b Server) int { return cmp.Or(a.CreateTime.Compare(b.CreateTime), cmp.Compare(a.ID, b.ID)) })
 	err = providers.Errorf(providers.NotFound, "no server is named %s", Name(instance))
 	for _, s := range named {
-		if err = s.checkOwner(fence); err == nil {
+		if err = s.checkInstance(fence, instance); err == nil {
 			return s, nil
 		}
 	}
 	return Server{}, err
 }
 
-func (p *Provider) get(ctx context.Context, fence providers.Fence, id string) (Server, error) {
+// findFresh is find with labels that are current. A lookup by name is a listing, which may show those of before a release.
+func (p *Provider) findFresh(ctx context.Context, fence providers.Fence, instance string) (Server, error) {
+	isRecorded := p.recorded(instance) != ""
+	s, err := p.find(ctx, fence, instance)
+	if err != nil || isRecorded {
+		return s, err
+	}
+	return p.get(ctx, fence, s.ID, instance)
+}
+
+func (p *Provider) get(ctx context.Context, fence providers.Fence, id, instance string) (Server, error) {
 	s, err := p.platform.Get(ctx, id)
 	if err != nil {
 		return s, err
 	}
-	return s, s.checkOwner(fence)
+	return s, s.checkInstance(fence, instance)
 }
 
 func isSettled(s Server) bool {
@@ -224,6 +240,8 @@ func isDown(s Server) bool {
 	return s.State != Running && s.State != Starting && s.State != Unreachable
 }
 
+func needsStop(s Server) bool { return !isDown(s) && !s.isKept() }
+
 func hasStarted(s Server) bool {
 	if s.State == Running {
 		return len(s.Addresses) > 0
@@ -233,8 +251,9 @@ func hasStarted(s Server) bool {
 
 func isGone(err error) bool { return providers.ClassOf(err) == providers.NotFound }
 
+// unlessGone returns nil if the error says that the instance has no server.
 func unlessGone(err error) error {
-	if isGone(err) {
+	if isGone(err) || errors.Is(err, errLeftAlone) {
 		return nil
 	}
 	return err

@@ -27,6 +27,8 @@ type Common struct {
 	Currency string `json:"currency,omitempty"`
 	// The time that is paid in full once it has begun. Default: that of the platform, or a second.
 	BillingPeriod time.Duration `json:"billing-period,omitempty"`
+	// Machines that callers may attach, besides those that were released in their namespace. Not set: no others.
+	Attach providers.Attachable `json:"attach,omitzero"`
 }
 
 // Check returns the mistakes, each beginning with its key.
@@ -47,7 +49,7 @@ func (c *Common) Check() (errs []error) {
 	if c.BillingPeriod < 0 {
 		errs = append(errs, errors.New("billing-period: must not be negative"))
 	}
-	return errs
+	return append(errs, c.Attach.Validate()...)
 }
 
 // ServedNamespaces marks the settings that embed Common as those of a cloud.

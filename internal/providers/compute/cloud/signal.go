@@ -18,7 +18,7 @@ type signaller struct{ provider *Provider }
 func (g signaller) Signal(ctx context.Context, fence providers.Fence, _, instance string) error {
 	ctx = withPriority(ctx, providers.PriorityDelete)
 	s, err := g.provider.find(ctx, fence, instance)
-	if err == nil && !isDown(s) {
+	if err == nil && needsStop(s) {
 		err = g.provider.platform.Stop(ctx, s, false)
 	}
 	if unlessGone(err) == nil {

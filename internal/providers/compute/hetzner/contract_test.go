@@ -1,11 +1,14 @@
 package hetzner_test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/hetznercloud/hcloud-go/v2/hcloud/schema"
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/cloud"
@@ -44,6 +47,17 @@ func newSpec(instance string) providers.MachineSpec {
 	}
 }
 
+func serverOf(api *hetznertest.API, id string) (found schema.Server) {
+	api.With(func(p *hetznertest.Project) {
+		for _, s := range p.Servers {
+			if fmt.Sprint(s.ID) == id {
+				found = s.Server
+			}
+		}
+	})
+	return found
+}
+
 func TestContract(t *testing.T) {
 	contracttest.Cloud(t, func(t *testing.T) contracttest.ComputeFixture {
 		t.Parallel()
@@ -56,6 +70,17 @@ func TestContract(t *testing.T) {
 				{Image: "debian-13"},
 				{Image: "debian-13", InstanceType: "cx23", Labels: map[string]string{"team": "a b"}},
 				{Image: "debian-13", InstanceType: "cx23", Config: []byte(`{"vm": true}`)},
+			},
+			Outside: func() string {
+				own := schema.Server{ID: 9, Name: "db", Status: "running", Created: time.Now(), Labels: map[string]string{"team": "shop"}}
+				own.PublicNet.IPv4.IP = "127.1.0.9"
+				api.With(func(p *hetznertest.Project) { p.Servers = append(p.Servers, &hetznertest.Server{Server: own}) })
+				return own.Name
+			},
+			Runs: func(id string) bool { return serverOf(api, id).Status == "running" },
+			Describe: func(id string) string {
+				s := serverOf(api, id)
+				return fmt.Sprint(s.Name, s.Labels, s.PublicNet, s.PrivateNet)
 			},
 			Crash: func(instance string) {
 				api.With(func(p *hetznertest.Project) {

@@ -50,6 +50,9 @@ func (p *platform) list(ctx context.Context, filter hcloud.ServerListOpts) ([]cl
 
 // Get reports a server that Hetzner has removed after a failed creation as Failed, until Delete is called.
 func (p *platform) Get(ctx context.Context, id string) (cloud.Server, error) {
+	if number(id) <= 0 {
+		return cloud.Server{}, providers.Errorf(providers.NotFound, "%q is not the id of a server", id)
+	}
 	found, _, err := p.api.Server.GetByID(ctx, number(id))
 	if found != nil {
 		return p.describe(ctx, found)
@@ -66,7 +69,10 @@ func (p *platform) Get(ctx context.Context, id string) (cloud.Server, error) {
 func (p *platform) describe(ctx context.Context, from *hcloud.Server) (cloud.Server, error) {
 	s := cloud.Server{
 		ID: strconv.FormatInt(from.ID, 10), Labels: from.Labels, State: cmp.Or(states[from.Status], cloud.Running),
-		Type: from.ServerType.Name, Cores: from.ServerType.Cores, CreateTime: from.Created,
+		Type: from.ServerType.Name, Cores: from.ServerType.Cores, CreateTime: from.Created, Name: from.Name,
+	}
+	if from.Location != nil {
+		s.Zone = from.Location.Name
 	}
 	if from.Image != nil {
 		s.Image = strconv.FormatInt(from.Image.ID, 10)
@@ -132,4 +138,9 @@ func (p *platform) Stop(ctx context.Context, s cloud.Server, force bool) error {
 func (p *platform) Delete(ctx context.Context, s cloud.Server) error {
 	p.launching.Delete(s.ID)
 	return translateChange(p.api.Server.DeleteWithResult(ctx, &hcloud.Server{ID: number(s.ID)}))
+}
+
+// Relabel has to send all labels: Hetzner replaces them, and has no conditional request.
+func (p *platform) Relabel(ctx context.Context, s cloud.Server, labels map[string]string) error {
+	return translateChange(p.api.Server.Update(ctx, &hcloud.Server{ID: number(s.ID)}, hcloud.ServerUpdateOpts{Labels: labels}))
 }

@@ -42,36 +42,49 @@ func classify(message string, otherwise error) error {
 
 // call sends a request in the project, and decodes the metadata of the response.
 func (p *platform) call(ctx context.Context, method, path string, body, result any) error {
+	_, err := p.callIf(ctx, "", method, path, body, result)
+	return err
+}
+
+// callIf is call for a resource that still has the ETag, unless that is empty. It returns the ETag of the response.
+func (p *platform) callIf(ctx context.Context, etag, method, path string, body, result any) (string, error) {
 	var encoded []byte
 	if body != nil {
 		encoded, _ = json.Marshal(body) // plain data always encodes
 	}
 	r, err := http.NewRequestWithContext(ctx, method, p.base+"/1.0"+path, bytes.NewReader(encoded))
 	if err != nil {
-		return err
+		return "", err
 	}
 	query := r.URL.Query()
 	query.Set("project", p.settings.Project)
 	r.URL.RawQuery = query.Encode()
 	r.Header.Set("Content-Type", "application/json")
+	if etag != "" {
+		r.Header.Set("If-Match", etag)
+	}
 	response, err := p.client.Do(r)
 	if err != nil {
-		return errors.Unwrap(err) // without the URL
+		return "", errors.Unwrap(err) // without the URL
 	}
 	defer response.Body.Close()
+	return response.Header.Get("ETag"), decode(r, response, result)
+}
+
+func decode(r *http.Request, response *http.Response, result any) error {
 	var answer struct {
 		Error    string
 		Code     int `json:"error_code"` // a wait sends its HTTP status before it knows the outcome
 		Metadata json.RawMessage
 	}
-	err = json.NewDecoder(response.Body).Decode(&answer)
+	err := json.NewDecoder(response.Body).Decode(&answer)
 	switch {
 	case answer.Error != "":
 		return classify(answer.Error, cloud.StatusError(answer.Code, answer.Error))
 	case response.StatusCode >= http.StatusBadRequest:
 		return cloud.StatusError(response.StatusCode, "")
 	case err != nil:
-		return providers.Errorf(providers.UnknownOutcome, "%s %s: %w", method, r.URL.Path, err)
+		return providers.Errorf(providers.UnknownOutcome, "%s %s: %w", r.Method, r.URL.Path, err)
 	}
 	return json.Unmarshal(answer.Metadata, result)
 }

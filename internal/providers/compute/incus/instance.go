@@ -19,6 +19,7 @@ const (
 
 type instance struct {
 	Name, Status string
+	Description  string
 	Config       map[string]string
 	Devices      map[string]struct{ Type, Name, Hwaddr string } `json:"expanded_devices"`
 	Created      time.Time                                      `json:"created_at"`
@@ -34,7 +35,8 @@ type instance struct {
 
 // isManaged is false for a copy that somebody has made, although it has the labels.
 func (i instance) isManaged() bool {
-	return i.Name == cloud.Name(i.Config[labelPrefix+cloud.InstanceLabel])
+	name := cmp.Or(i.Config[labelPrefix+cloud.AttachedLabel], cloud.Name(i.Config[labelPrefix+cloud.InstanceLabel]))
+	return i.Name == name
 }
 
 func (i instance) mayBeChanging() bool { return i.isManaged() && i.Status == "Stopped" }
@@ -53,19 +55,18 @@ func (p *platform) observe(i instance, ops operations) cloud.Server {
 	if i.Status != "Stopped" || !i.Started.Equal(last.started) {
 		last.stopped = time.Time{}
 	}
-	s := cloud.Server{ID: i.Name, Labels: map[string]string{}, State: cloud.Running, CreateTime: i.Created}
+	s := cloud.Server{ID: i.Name, Name: i.Name, Labels: i.labels(), State: cloud.Running, CreateTime: i.Created}
 	s.Image = i.Config["volatile.base_image"]
-	for key, value := range i.Config {
-		if label, ok := strings.CutPrefix(key, labelPrefix); ok && i.isManaged() {
-			s.Labels[label] = value
-		}
-	}
 	if s.Addresses = i.addresses(); len(s.Addresses) == 0 && i.Created.Equal(last.server.CreateTime) {
 		s.Addresses = last.server.Addresses
 	}
 	switch cause := find(ops.Failure, "Starting", i.Name).Err; {
 	case i.Status == "Error" && len(i.Config) == 0: // its member is unreachable
 		s = last.server
+		s.ID = i.Name
+		s.HasUnknownLabels = s.Labels[cloud.InstanceLabel] == ""
+	case i.Status != "Running" && !i.isManaged():
+		s.State = cloud.Stopped
 	case i.Status != "Stopped":
 	case ops.runs("Creating", i.Name):
 		s.State = cloud.Building

@@ -86,6 +86,18 @@ func TestContract(t *testing.T) {
 			Provider: l.open(t), Spec: tiny, Machines: 3,
 			Reopen: func() providers.Compute { return l.open(t) },
 			Crash:  func(instance string) { l.lxc(t, "stop --force", cloud.Name(instance)) },
+			Outside: func() string {
+				l.lxc(t, "launch tiny db -c user.label.team=shop -c user.note=mine")
+				l.lxc(t, "query -X PATCH /1.0/instances/db -d", `{"description": "our database"}`)
+				for deadline := time.Now().Add(time.Minute); l.lxc(t, "list db --format=csv --columns=4") == "" && time.Now().Before(deadline); {
+					time.Sleep(time.Second / 10)
+				}
+				return "db"
+			},
+			Runs: func(name string) bool { return l.lxc(t, "list --format=csv --columns=s", name) == "RUNNING" },
+			Describe: func(name string) string {
+				return l.lxc(t, "config show", name) + l.lxc(t, "list --format=csv --columns=p", name)
+			},
 			Invalid: []providers.MachineSpec{
 				{}, {Image: "x", Config: []byte(`{"kvm": true}`)}, {Image: "x", CPUMillis: 500, Config: []byte(`{"vm": true}`)},
 			},
@@ -100,6 +112,7 @@ func TestLXD(t *testing.T) {
 	t.Run("errors have a class and the server's words", l.errorsHaveClasses)
 	t.Run("both sides of TLS must be trusted", l.needsTrust)
 	t.Run("fields reach the machine, and a copy of it is foreign", l.usesFields)
+	t.Run("a copy of an attached machine is foreign, and can be attached", l.attachesCopy)
 	t.Run("a machine runs through a reboot", l.survivesReboot)
 	t.Run("a machine that is frozen or ignores the shutdown is removed", l.removesStubborn)
 }
@@ -171,6 +184,30 @@ func (l lxd) usesFields(t *testing.T) {
 	check(t, err)
 	if len(listing.Machines) != 1 || !slices.Equal(listing.Machines[0].Addresses, m.Addresses) {
 		t.Errorf("listed %+v, want only %+v", listing.Machines, m)
+	}
+}
+
+func (l lxd) attachesCopy(t *testing.T) {
+	p := l.open(t, func(s *Settings) { s.Attach.Labels = []string{"team=shop"} })
+	adopter, own := p.(providers.Adopter), providers.Fence{Cluster: "copies", Incarnation: "first"}
+	l.lxc(t, "launch tiny first -c user.label.team=shop")
+	_, err := adopter.Adopt(t.Context(), own, providers.AdoptSpec{Instance: "i-7", MachineID: "first", Entrusted: true})
+	check(t, err)
+	l.lxc(t, "copy first second")
+	l.lxc(t, "start second")
+	if m, err := adopter.Inspect(t.Context(), "", "second"); err != nil || m.Instance != "" || m.Restricted {
+		t.Errorf("the copy is %+v, error %v", m, err)
+	}
+	_, err = adopter.Adopt(t.Context(), own, providers.AdoptSpec{Instance: "i-8", MachineID: "second"})
+	check(t, err)
+	for _, instance := range []string{"i-7", "i-8"} {
+		check(t, p.Remove(t.Context(), own, "", instance))
+	}
+	if left := l.lxc(t, "list ^(first|second)$ --format=csv --columns=ns"); left != "second,RUNNING" {
+		t.Errorf("left: %s", left)
+	}
+	if config := l.lxc(t, "config show second"); strings.Contains(config, "user.label.as.") {
+		t.Errorf("after the release:\n%s", config)
 	}
 }
 

@@ -70,7 +70,12 @@ func (p *platform) Named(ctx context.Context, name string) ([]cloud.Server, erro
 	return []cloud.Server{s}, err
 }
 
+var nameSyntax = regexp.MustCompile(`^[A-Za-z0-9-]+$`)
+
 func (p *platform) Get(ctx context.Context, name string) (s cloud.Server, err error) {
+	if !nameSyntax.MatchString(name) {
+		return s, providers.Errorf(providers.NotFound, "%q is not the name of an instance", name)
+	}
 	var i instance
 	var ops operations
 	err = p.call(ctx, http.MethodGet, "/instances/"+name+"?recursion=1", nil, &i)

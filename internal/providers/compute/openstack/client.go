@@ -60,6 +60,9 @@ func join(base, version, path string) string {
 	return strings.TrimSuffix(strings.TrimSuffix(base, "/"), version) + version + "/" + path
 }
 
+// successes has more than the client expects: Nova answers a PUT with 200 or 204, too.
+var successes = []int{http.StatusOK, http.StatusCreated, http.StatusAccepted, http.StatusNoContent}
+
 // request logs in and repeats the request once if the token was refused, since nothing has happened then.
 func (p *platform) request(ctx context.Context, service, method, path string, body, response any) error {
 	for isRepeat := false; ; isRepeat = true {
@@ -71,7 +74,7 @@ func (p *platform) request(ctx context.Context, service, method, path string, bo
 			return invalid("Keystone lists no %s service: check region_name, interface and project in clouds-file", service)
 		}
 		_, err = s.client.Request(ctx, method, join(s.urls[service], versions[service], path), &gophercloud.RequestOpts{
-			JSONBody: body, JSONResponse: response,
+			JSONBody: body, JSONResponse: response, OkCodes: successes,
 			// 2.52 sets tags on create. From 2.69 on, a cell that is down yields servers without metadata, not an error.
 			MoreHeaders: map[string]string{"X-OpenStack-Nova-API-Version": "2.52"},
 		})
@@ -92,6 +95,7 @@ var classes = []struct {
 	{providers.QuotaExceeded, regexp.MustCompile(`(?i)quota exceeded|number of .* exceeded|over (the )?limit`)},
 	{providers.InvalidConfiguration, regexp.MustCompile(`^Multiple .* found|volume-backed|requires a subnet`)},
 	{providers.Conflict, regexp.MustCompile(`^Cannot 'stop' .*_state (stopped|powering-off|deleting)`)},
+	{providers.Failed, regexp.MustCompile(`^Cannot '\w+ (metadata|tag)'|^Instance \S+ is locked`)},
 	{providers.Unauthorized, regexp.MustCompile(`^Could not find Application Credential`)},
 }
 

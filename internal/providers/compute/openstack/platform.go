@@ -63,7 +63,12 @@ func (p *platform) servers(ctx context.Context, filter string) (all []cloud.Serv
 	return all, err
 }
 
+var idSyntax = regexp.MustCompile(`^[0-9a-f-]+$`)
+
 func (p *platform) Get(ctx context.Context, id string) (cloud.Server, error) {
+	if !idSyntax.MatchString(id) { // a name may be another path, such as "detail"
+		return cloud.Server{}, providers.Errorf(providers.NotFound, "%q is not the id of a server", id)
+	}
 	var response struct{ Server server }
 	err := p.request(ctx, "compute", http.MethodGet, "servers/"+url.PathEscape(id), nil, &response)
 	if response.Server.isDeleted() {
@@ -118,8 +123,29 @@ func (p *platform) Delete(ctx context.Context, s cloud.Server) error {
 	return p.request(ctx, "compute", http.MethodDelete, "servers/"+s.ID, nil, nil)
 }
 
+// Relabel sets the tag last and removes it first, so that a server that is listed has its metadata.
+func (p *platform) Relabel(ctx context.Context, s cloud.Server, labels map[string]string) error {
+	path := "servers/" + s.ID
+	metadata := map[string]any{"metadata": labels}
+	if cluster := labels[cloud.ClusterLabel]; cluster != "" {
+		if err := p.request(ctx, "compute", http.MethodPut, path+"/metadata", metadata, nil); err != nil {
+			return err
+		}
+		return p.request(ctx, "compute", http.MethodPut, path+"/tags/"+url.PathEscape(tagPrefix+cluster), nil, nil)
+	}
+	if !s.IsPartlyLabelled {
+		tag := url.PathEscape(tagPrefix + s.Labels[cloud.ClusterLabel])
+		if err := p.request(ctx, "compute", http.MethodDelete, path+"/tags/"+tag, nil, nil); err != nil {
+			return err
+		}
+	}
+	return p.request(ctx, "compute", http.MethodPut, path+"/metadata", metadata, nil)
+}
+
 type server struct {
-	ID, Status       string
+	ID, Name, Status string
+	Tags             []string
+	Zone             string `json:"OS-EXT-AZ:availability_zone"`
 	Created, Updated time.Time
 	Metadata         map[string]string
 	Task             string `json:"OS-EXT-STS:task_state"`
@@ -160,6 +186,11 @@ func (s server) state() cloud.State {
 
 func (s server) convert() cloud.Server {
 	c := cloud.Server{ID: s.ID, Labels: s.Metadata, State: s.state(), Type: s.Flavor.Name, CreateTime: s.Created}
+	c.Name = s.Name
+	c.Zone = s.Zone
+	if cluster := s.Metadata[cloud.ClusterLabel]; cluster != "" && s.Launched != "" { // a build may lack its tags
+		c.IsPartlyLabelled = !slices.Contains(s.Tags, tagPrefix+cluster)
+	}
 	if image, ok := s.Image.(map[string]any); ok {
 		c.Image, _ = image["id"].(string)
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/compute/cloud"
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/proxmoxtest"
 	"github.com/asctl/as/internal/secret"
@@ -58,7 +59,14 @@ func TestContract(t *testing.T) {
 			check(t, err)
 			return p
 		}
-		t.Cleanup(func() { removeAll(t, open()) })
+		api := &client{http: &http.Client{Transport: transport}, urls: s.URLs, token: s.Token}
+		t.Cleanup(func() { removeAll(t, open(), newPlatform(s, providers.Dependencies{}, api)) })
+		get := func(id, path string, into any) {
+			all, err := api.overview(t.Context())
+			check(t, err)
+			vmid, _ := splitID(id)
+			check(t, api.get(t.Context(), all.vms[vmid].path()+path, into))
+		}
 		return contracttest.ComputeFixture{
 			Provider: open(), Reopen: open, Machines: 5, AddressAtEnsure: true,
 			Spec: func(instance string) providers.MachineSpec {
@@ -75,8 +83,17 @@ func TestContract(t *testing.T) {
 				{Image: "debian", Config: []byte(`{"storage": "fast"}`)},
 				{Image: "debian", Config: []byte(`{"diskGib": -1}`)},
 			},
+			Runs: func(id string) bool {
+				var now resource
+				get(id, "/status/current", &now)
+				return now.runs()
+			},
+			Describe: func(id string) string {
+				var config vmConfig
+				get(id, "/config", &config)
+				return fmt.Sprint(config)
+			},
 			Crash: func(instance string) {
-				api := &client{http: &http.Client{Transport: transport}, urls: s.URLs, token: s.Token}
 				all, err := api.overview(t.Context())
 				check(t, err)
 				check(t, api.run(t.Context(), form(http.MethodPost, all.vms[s.vmidOf(instance)].path()+"/status/stop", nil)))
@@ -100,9 +117,14 @@ func contractServer(t *testing.T) (*Settings, http.RoundTripper) {
 	return s, &http.Transport{TLSClientConfig: config, IdleConnTimeout: time.Second}
 }
 
-func removeAll(t *testing.T, p providers.Compute) {
+func removeAll(t *testing.T, p providers.Compute, platform *platform) {
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Minute)
 	defer cancel()
+	for _, instance := range []string{"i-0000000000000000a", "i-0000000000000000c"} { // the tests release theirs
+		if m, err := p.(providers.Adopter).Inspect(ctx, "", "as-"+instance); err == nil && m.Instance == "" {
+			check(t, platform.Delete(ctx, cloud.Server{ID: m.ID, BootEnd: time.Now()}))
+		}
+	}
 	listing, err := p.List(ctx, "", fence.Cluster)
 	check(t, err)
 	for _, m := range listing.Machines {

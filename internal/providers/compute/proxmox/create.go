@@ -21,7 +21,7 @@ func (p *platform) Named(ctx context.Context, name string) ([]cloud.Server, erro
 	instance := strings.TrimPrefix(name, cloud.Name(""))
 	vmid := p.settings.vmidOf(instance)
 	for _, v := range p.allKnown() {
-		if p.instanceOf(v) == instance { // vmids may have changed since
+		if p.originOf(v) == instance { // vmids may have changed since
 			vmid = v.VMID
 		}
 	}

@@ -35,7 +35,7 @@ func (p *platform) List(ctx context.Context, cluster string) ([]cloud.Server, er
 	doubtful := map[string][]vm{} // by node
 	for vmid, v := range p.allKnown() {
 		r, isVisible := s.vms[vmid]
-		isOurs := p.instanceOf(v) != "" && v.mark.Labels[cloud.ClusterLabel] == cluster && v.mark.Provider == p.name
+		isOurs := p.originOf(v) != "" && v.mark.Labels[cloud.ClusterLabel] == cluster && v.mark.Provider == p.name
 		if !isVisible || !isOurs {
 			continue
 		}
@@ -85,7 +85,7 @@ func (p *platform) readNew(ctx context.Context, s *overview) map[string]error {
 	first, last := p.settings.vmidRange()
 	known := p.allKnown()
 	isRecorded := map[int]bool{} // also after a change of vmids, and under another name
-	for _, id := range p.liveMachines() {
+	for id := range p.liveMachines() {
 		vmid, _ := splitID(id)
 		isRecorded[vmid] = true
 	}
@@ -159,7 +159,7 @@ func (p *platform) check(ctx context.Context, s *overview, node string, vms []vm
 		case v.server.State == cloud.Stopped && now.hasEnded(), v.server.State == cloud.Off && isRecent:
 			servers[v.VMID] = v.server
 		default:
-			if server, err := p.getIn(ctx, s, v.VMID, v.mark.instance()); err == nil {
+			if server, err := p.getIn(ctx, s, v.VMID, v.mark.origin()); err == nil {
 				server.Uptime = v.uptime(now, s.time)
 				servers[v.VMID] = server
 			}
@@ -180,28 +180,27 @@ func (p *platform) getIn(ctx context.Context, s *overview, vmid int, instance st
 // this one became the leader. Otherwise the scheduler would keep asking for each.
 func (p *platform) addUnread(s *overview, cluster string, servers map[int]cloud.Server) {
 	known := p.allKnown()
-	for _, id := range p.liveMachines() {
+	for id, instance := range p.liveMachines() {
 		vmid, _ := splitID(id)
 		_, isKnown := known[vmid]
 		if !isKnown && s.shows(vmid) {
-			servers[vmid] = unreadServer(cluster, id)
+			servers[vmid] = unreadServer(cluster, id, instance)
 		}
 	}
 }
 
 // addHidden adds the machines of instances that the last sweep has found to exist where the token does not see them.
 func (p *platform) addHidden(s *overview, cluster string, servers map[int]cloud.Server) {
-	for _, id := range p.liveMachines() {
+	for id, instance := range p.liveMachines() {
 		vmid, _ := splitID(id)
 		if !s.shows(vmid) && p.isReported(vmid) {
-			servers[vmid] = unreadServer(cluster, id)
+			servers[vmid] = unreadServer(cluster, id, instance)
 		}
 	}
 }
 
-// unreadServer returns a server of which only the id is known.
-func unreadServer(cluster, id string) cloud.Server {
-	_, instance := splitID(id)
+// unreadServer returns a server of which only the state knows.
+func unreadServer(cluster, id, instance string) cloud.Server {
 	labels := map[string]string{cloud.ClusterLabel: cluster, cloud.InstanceLabel: instance}
 	return cloud.Server{ID: id, Labels: labels, State: cloud.Unreachable}
 }
@@ -261,7 +260,7 @@ func (p *platform) noteFailedListing() {
 // lostMarks returns a problem for each machine of a live instance that had no mark when it was last read.
 func (p *platform) lostMarks() (problems []string) {
 	known := p.allKnown()
-	for _, id := range p.liveMachines() {
+	for _, id := range slices.Sorted(maps.Keys(p.liveMachines())) {
 		vmid, instance := splitID(id)
 		if v := known[vmid]; v.changingLock() == "" && v.hasLostMark(instance) {
 			problems = append(problems, fmt.Sprintf(phrase.MarkIsLost, strconv.Itoa(vmid)))

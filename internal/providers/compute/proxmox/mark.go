@@ -1,6 +1,7 @@
 package proxmox
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/json"
@@ -27,6 +28,8 @@ const (
 type mark struct {
 	// VMID tells the machine from its copies, which have the same description.
 	VMID int `json:"vmid"`
+	// Origin is the instance for which it was created. It is set when the labels first change.
+	Origin string `json:"origin,omitempty"`
 	// Generation is its vmgenid, which changes when it is restored from a backup or a snapshot.
 	Generation string `json:"generation,omitempty"`
 	Stage      stage  `json:"stage"`
@@ -65,6 +68,8 @@ func (m mark) line() string {
 
 func (m mark) instance() string { return m.Labels[cloud.InstanceLabel] }
 
+func (m mark) origin() string { return cmp.Or(m.Origin, m.instance()) }
+
 // hasSame reports whether both have the same value of each label.
 func (m mark) hasSame(other mark, labels ...string) bool {
 	return !slices.ContainsFunc(labels, func(key string) bool { return m.Labels[key] != other.Labels[key] })
@@ -72,12 +77,12 @@ func (m mark) hasSame(other mark, labels ...string) bool {
 
 func (m mark) server(state cloud.State) cloud.Server {
 	return cloud.Server{
-		ID: fmt.Sprintf("%d-%s", m.VMID, m.instance()), Labels: m.Labels, State: state,
+		ID: fmt.Sprintf("%d-%s", m.VMID, m.origin()), Labels: m.Labels, State: state,
 		Addresses: []string{m.Address}, CreateTime: m.Created,
 	}
 }
 
-// splitID returns the parts of a server's id. It has the instance, since a VMID is used again after a deletion.
+// splitID returns the parts of a server's id. It has the first instance, since a VMID is used again after a deletion.
 func splitID(id string) (vmid int, instance string) {
 	number, instance, _ := strings.Cut(id, "-")
 	vmid, _ = strconv.Atoi(number)

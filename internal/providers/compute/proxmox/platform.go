@@ -19,10 +19,11 @@ type platform struct {
 	name     string // of the provider; a cluster may have several on one Proxmox
 	settings *Settings
 	api      *client
-	// isLive, isPending, liveMachines and leavingFor ask the state.
+	// isLive, isPending, liveMachines, isReleased and leavingFor ask the state.
 	isLive       func(instance string) bool
 	isPending    func(instance string) bool
-	liveMachines func() []string
+	liveMachines func() map[string]string
+	isReleased   func(id string) bool
 	leavingFor   func(instance string) time.Duration
 	clones       slots
 	deletions    slots
@@ -49,7 +50,8 @@ func newPlatform(s *Settings, d providers.Dependencies, api *client) *platform {
 		name: d.Name, settings: s, api: api,
 		isLive:       func(string) bool { return true },
 		isPending:    func(string) bool { return false },
-		liveMachines: func() []string { return nil },
+		liveMachines: func() map[string]string { return nil },
+		isReleased:   func(string) bool { return false },
 		leavingFor:   func(string) time.Duration { return 0 },
 		clones:       make(slots, maxDiskTasks),
 		deletions:    make(slots, maxDiskTasks),
@@ -73,7 +75,10 @@ func newPlatform(s *Settings, d providers.Dependencies, api *client) *platform {
 		p.leavingFor = d.LeavingFor
 	}
 	if d.LiveMachines != nil {
-		p.liveMachines = func() []string { return d.LiveMachines(d.Name) }
+		p.liveMachines = func() map[string]string { return d.LiveMachines(d.Name) }
+	}
+	if d.IsReleased != nil {
+		p.isReleased = func(id string) bool { return d.IsReleased(d.Name, id) }
 	}
 	return p
 }

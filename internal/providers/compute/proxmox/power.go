@@ -30,7 +30,7 @@ func (p *platform) Start(ctx context.Context, s cloud.Server) error {
 }
 
 func (p *platform) recordStart(ctx context.Context, s *overview, m mark) error {
-	v, err := p.locateIn(ctx, s, m.VMID, m.instance())
+	v, err := p.locateIn(ctx, s, m.VMID, m.origin())
 	if err != nil || v.mark.Stage != configured {
 		return err
 	}

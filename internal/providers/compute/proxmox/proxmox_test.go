@@ -54,8 +54,14 @@ func (f *fixture) failOver() {
 	f.Compute, err = f.settings.OpenWith(providers.Dependencies{
 		RecordedMachine: func(instance string) string { return f.recorded[instance] },
 		IsLive:          func(instance string) bool { return f.recorded[instance] != "" },
-		LiveMachines:    func(string) []string { return slices.Collect(maps.Values(f.recorded)) },
-		LeavingFor:      func(string) time.Duration { return time.Since(cmp.Or(f.left, time.Now())) },
+		LiveMachines: func(string) map[string]string {
+			instances := map[string]string{}
+			for instance, id := range f.recorded {
+				instances[id] = instance
+			}
+			return instances
+		},
+		LeavingFor: func(string) time.Duration { return time.Since(cmp.Or(f.left, time.Now())) },
 	}, f)
 	check(f.T, err)
 }

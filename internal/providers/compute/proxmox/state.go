@@ -22,7 +22,7 @@ const backupLock = "backup"
 func (p *platform) Get(ctx context.Context, id string) (cloud.Server, error) {
 	v, s, err := p.locate(ctx, id)
 	if hasClass(err, providers.Conflict) { // without labels, its instance is replaced, and nothing changes the machine
-		return cloud.Server{ID: id, State: cloud.Running}, nil
+		return cloud.Server{ID: id, State: cloud.Running, HasUnknownLabels: true}, nil
 	}
 	if err != nil {
 		return cloud.Server{}, err
@@ -63,6 +63,8 @@ func (p *platform) observe(ctx context.Context, s *overview, v vm) (cloud.Server
 			}
 		}
 	}
+	v.server.Name = v.Name
+	v.server.Zone = v.Node
 	p.remember(v)
 	return v.server, nil
 }

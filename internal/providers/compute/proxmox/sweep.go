@@ -3,7 +3,6 @@ package proxmox
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -121,7 +120,8 @@ func (v vm) mayNeedSeed(volume string) bool {
 func (p *platform) settle(ctx context.Context, s *overview, f seedFile, earlier string) (problem string, pause time.Duration) {
 	isTaken, err := p.api.isTaken(ctx, f.vmid)
 	vmid := strconv.Itoa(f.vmid)
-	isRecorded := slices.Contains(p.liveMachines(), vmid+"-"+f.instance)
+	id := vmid + "-" + f.instance
+	_, isRecorded := p.liveMachines()[id]
 	hasNoMachine := !isTaken || s.shows(f.vmid)
 	isSettled := false
 	switch {
@@ -133,6 +133,8 @@ func (p *platform) settle(ctx context.Context, s *overview, f seedFile, earlier 
 		if p.api.call(ctx, seedDeletion(f.node, f.volume), nil) == nil {
 			return "", idleSweepPause
 		}
+	case p.isReleased(id) && !isRecorded: // its users have taken it out of the pool
+		return "", idleSweepPause
 	case isRecorded:
 		problem = fmt.Sprintf(phrase.MachineIsAway, vmid)
 		isSettled = problem == earlier || p.isHidden(ctx, f.vmid) // its whole launch may be younger than s

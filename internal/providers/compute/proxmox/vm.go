@@ -35,14 +35,14 @@ func (v vm) uptime(status resource, taken time.Time) time.Duration {
 	return max(min(ofQEMU, taken.Sub(v.frozenTime)), time.Second)
 }
 
-// instanceOf returns the instance, of any cluster, for which the machine was created. It is "" for what people have
+// originOf returns the instance, of any cluster, for which the machine was created. It is "" for what people have
 // made of one: a copy, a template, or a backup that was restored after the instance had ended.
-func (p *platform) instanceOf(v vm) string {
+func (p *platform) originOf(v vm) string {
 	isRevived := v.isRestored() && !p.isLive(v.mark.instance())
 	if v.mark.VMID != v.VMID || v.config["template"] == "1" || isRevived {
 		return ""
 	}
-	return v.mark.instance()
+	return v.mark.origin()
 }
 
 // isRestored reports whether people have put a backup or a snapshot in the machine's place.
@@ -131,7 +131,7 @@ func (p *platform) locateIn(ctx context.Context, s *overview, vmid int, instance
 		return vm{}, p.explainAbsence(ctx, vmid)
 	case err != nil:
 		return vm{}, err
-	case p.instanceOf(v) == instance:
+	case p.originOf(v) == instance:
 		return v, nil
 	case hasNoMark && v.Lock != "": // it is being deleted or restored
 		return vm{}, v.checkUnlocked()
