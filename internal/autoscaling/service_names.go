@@ -16,6 +16,9 @@ const (
 	MaxNamespaceNames = 100
 )
 
+// ServiceLabel is the label in which a Compose apply names the service that a resource comes from.
+const ServiceLabel = "compose-service"
+
 // DependsOnLabel is the label in which a Compose apply lists the groups that a group needs, with commas. A long list
 // continues in the labels with the suffixes ".2", ".3" and so on.
 const DependsOnLabel = "compose-depends-on"

@@ -24,21 +24,45 @@ const (
 	busyFailureShown = time.Hour
 )
 
-// AddBusy says which of the instances are busy or finishing. last returns answers without asking for them.
+// AddBusy says which of the instances are busy or finishing, and counts them in the overview if there is one.
+// last returns answers without asking for them.
 func (e *Explanation) AddBusy(instances iter.Seq[*autoscaling.Instance], last disruption.Answers, now autoscaling.Time) {
 	var lines []string
+	finishing := 0
 	for i := range instances {
-		if line := describeBusy(i, last(i), now); line != "" {
-			lines = append(lines, line)
+		line := describeBusy(i, last(i), now)
+		if line == "" {
+			continue
 		}
+		lines = append(lines, line)
+		if i.IsFinishing() {
+			finishing++
+		}
+	}
+	if len(e.Overview) > 0 {
+		e.say(countBusy(len(lines)-finishing, finishing))
 	}
 	if more := len(lines) - maxNamedBusy; more > 1 {
 		lines = append(lines[:maxNamedBusy], fmt.Sprintf("%d more instances are busy or finishing", more))
 	}
 	for _, line := range lines {
 		e.Statements = append(e.Statements, Statement{Topic: Present, Text: sentence(line)})
-		e.say(line)
 	}
+}
+
+func countBusy(busy, finishing int) string {
+	var parts []string
+	if busy == 1 {
+		parts = append(parts, "1 instance is busy")
+	} else if busy > 1 {
+		parts = append(parts, fmt.Sprintf("%d instances are busy", busy))
+	}
+	if finishing == 1 {
+		parts = append(parts, "1 old instance is finishing its task")
+	} else if finishing > 1 {
+		parts = append(parts, fmt.Sprintf("%d old instances are finishing their tasks", finishing))
+	}
+	return strings.Join(parts, ", and ")
 }
 
 func describeBusy(i *autoscaling.Instance, answer autoscaling.BusyAnswer, now autoscaling.Time) string {

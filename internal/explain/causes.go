@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/phrase"
 )
@@ -121,13 +122,42 @@ func (f failure) logsCommand() string {
 	return asctl(f.group.Namespace, "instance", "logs", f.group.ID, "--tail", "20")
 }
 
-// field names a field of the configuration that fails.
+// composeKeys are the keys of a Compose file that set the fields of a configuration, where their names differ.
+var composeKeys = map[string]string{"env": "environment", "memoryMib": "mem_limit", "ports": "expose"}
+
+// service returns the Compose service that the group comes from, or "".
+func (f failure) service() string { return f.group.Labels[autoscaling.ServiceLabel] }
+
+// field names a field of the configuration that fails, or the key of the Compose file that sets it.
 func (f failure) field(name string) string {
+	if f.service() != "" {
+		return "`" + cmp.Or(composeKeys[name], name) + "` of service " + f.service()
+	}
 	return "`" + name + "` in configuration " + f.configuration
 }
 
-// updateCommand returns the command that changes the configuration. A group that is pinned would not notice that.
+// mebibytes writes a size as the field that takes it needs it. A number without a unit means bytes to Compose.
+func (f failure) mebibytes(size int) string {
+	if f.service() != "" {
+		return strconv.Itoa(size) + "m"
+	}
+	return strconv.Itoa(size)
+}
+
+// variables names the places from which the program gets its environment variables.
+func (f failure) variables() string {
+	if f.service() != "" {
+		return "`.env` or " + f.field("env")
+	}
+	return "the secret's value, `secretEnv` or " + f.field("env")
+}
+
+// updateCommand returns the command that changes the configuration. A group that is pinned would not notice that, and
+// the next apply of a Compose file would undo it.
 func (f failure) updateCommand(flag, value string) string {
+	if f.service() != "" {
+		return ""
+	}
 	if ref := f.group.Configuration; ref.Version != 0 || ref.UseDefault {
 		return asctl(f.group.Namespace, "configuration", "versions", f.configuration)
 	}
@@ -281,7 +311,7 @@ func outOfMemory(f failure, _ []string) cause {
 	}
 	return cause{
 		sentence: fmt.Sprintf("the program ran out of memory, and was killed at its memory limit of %d MiB", limit),
-		advice:   fmt.Sprintf("raise %s, for example to %d", f.field("memoryMib"), 2*limit),
+		advice:   fmt.Sprintf("raise %s, for example to %s", f.field("memoryMib"), f.mebibytes(2*limit)),
 		command:  f.updateCommand("--memory-mib", strconv.Itoa(2*limit)),
 	}
 }

@@ -38,13 +38,12 @@ func exited(f failure, values []string) cause {
 		c.advice = "raise the runtime's own limit, such as `--max-old-space-size` or `-Xmx`, and with it " +
 			f.field("memoryMib")
 	case missingModule.MatchString(f.output):
-		c.advice = "add the module to the image, or correct its name in `args` or " + f.field("command")
+		c.advice = "add the module to the image, or correct its name in the arguments or " + f.field("command")
 	case f.lacksDependency():
 		c.advice = "start the service that the program connects to, such as its database; if that runs, " +
-			"correct its address in `secretEnv` or " + f.field("env")
+			"correct its address in " + f.variables()
 	default:
-		c.advice = "read the program's log; if a setting is missing or wrong, correct the secret's value, " +
-			"`secretEnv` or " + f.field("env")
+		c.advice = "read the program's log; if a setting is missing or wrong, correct " + f.variables()
 	}
 	return c
 }

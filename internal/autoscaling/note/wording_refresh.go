@@ -19,7 +19,7 @@ var (
 	RefreshWaitsForLaunch  = define("REFRESH_WAITS_FOR_LAUNCH", "waiting for {instance}, which is {state}[ at step {step}][: {reason}]")
 	RefreshWaitsForDesired = define("REFRESH_WAITS_FOR_DESIRED", "waiting for the group to reach its desired capacity[: {error}]")
 	RefreshWaitsForSource  = define("REFRESH_WAITS_FOR_SOURCE",
-		"waiting for the group to reach its desired capacity with {source}[: {error}]; if that no longer starts, use a fast refresh")
+		"waiting for the group to reach its desired capacity with {source}[: {error}; if that no longer starts, use a fast refresh]")
 	RefreshWaitsForProtection = define("REFRESH_WAITS_FOR_PROTECTION",
 		"waiting for the protection of {instance} to expire[: it runs job {job}, which `asctl job cancel` ends]")
 	RefreshWaitsForRoom = define("REFRESH_WAITS_FOR_ROOM", "waiting until a new instance can be launched: {why}")

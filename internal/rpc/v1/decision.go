@@ -39,7 +39,8 @@ func (s decisionService) ExplainGroup(ctx context.Context, req *pb.ExplainGroupR
 		return nil, err
 	}
 	now := s.node.Now()
-	e := explain.Group(v.Reader, g, now, s.ruleStatuses(g.UID)...)
+	statuses := s.ruleStatuses(g.UID)
+	e := explain.Group(v.Reader, g, now, statuses...)
 	findings := s.groupFindings(ctx, v.Reader, g, now)
 	for n := range findings {
 		findings[n].HideGroups(rpc.CallOf(ctx).Sees)
@@ -50,7 +51,7 @@ func (s decisionService) ExplainGroup(ctx context.Context, req *pb.ExplainGroupR
 		e.AddBusy(v.Instances(g.UID), s.lastAnswer, now)
 	}
 	if s.missingKeys != nil {
-		e.AddMissingKeys(v.Reader, g, s.missingKeys)
+		e.AddMissingKeys(v.Reader, g, statuses, s.missingKeys)
 	}
 	if s.objection != nil {
 		e.AddObjection(g, s.objection(v.Reader, g))

@@ -131,6 +131,9 @@ func (s *source) take(ctx context.Context, document any) (float64, error) {
 		if !math.IsNaN(n) && !math.IsInf(n, 0) {
 			return n, nil
 		}
+	case string:
+		return 0, providers.Errorf(providers.InvalidConfiguration,
+			"the jq expression yields string, not a number; if the string holds one, append | tonumber")
 	case int:
 		return float64(n), nil
 	case *big.Int:

@@ -200,7 +200,7 @@ func number(rows driver.Rows) (float64, error) {
 		return 0, providers.Errorf(providers.Unavailable, "%w", err)
 	}
 	if !text.Valid {
-		return 0, providers.Errorf(providers.NotFound, "the query yields NULL")
+		return 0, providers.Errorf(providers.NotFound, "the query yields NULL; if that means 0, write coalesce(..., 0)")
 	}
 	value, err := strconv.ParseFloat(text.String, 64)
 	if err != nil || math.IsNaN(value) || math.IsInf(value, 0) {
