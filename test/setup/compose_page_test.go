@@ -2,6 +2,7 @@ package setup_test
 
 import (
 	"os"
+	"regexp"
 	"strings"
 
 	"github.com/asctl/as/internal/providers/contracttest"
@@ -27,7 +28,7 @@ ENTRYPOINT ["/app/start.sh"]
 CMD ["gunicorn", "--bind", ":8000", "--access-logfile", "-", "notes.wsgi"]
 `
 	// shortenDeploys edits the page's compose.yaml, whose deploys would watch each service for a minute. It fills
-	// the empty line after x-app, because the page's warnings have line numbers.
+	// the empty line after x-app.
 	shortenDeploys = `sed -i '0,/^$/s//  x-as: {group: {rollout: {checkpointDelay: 1s, bakeTime: 1s}}}/' notes/*.yaml`
 )
 
@@ -37,11 +38,21 @@ func (s *site) followComposePage() {
 	s.startUnderCompose(s.buildNotes())
 	s.on(s.You, shortenDeploys)
 	_, withHosts, _ := strings.Cut(s.page("docs/"+composePage), "\n## Check the file\n")
-	s.runCommands(inNotes.Replace(withHosts))
+	output := s.runCommands(inNotes.Replace(withHosts))
+	if strings.Contains(output, "warning: ") {
+		s.Error("the page's project gets a warning")
+	}
+	deploy := buildLines.ReplaceAllString(between(output[strings.LastIndex(output, "\nbuilding "):], "\n", "project notes is ready"), "")
+	if lines := strings.Count(deploy, "\n") + 3; lines > 25 { // the first line and the last two
+		s.Errorf("the deploy prints %d lines:\n%s", lines, deploy)
+	}
 	for _, node := range s.nodes {
 		s.await(node, listRelays+"; docker ps -a | grep notes", "^$")
 	}
 }
+
+// buildLines matches what the build and the push of images print.
+var buildLines = regexp.MustCompile(`(?m)^(building .*|  \| .*|.* (layer \d+ of \d+|copy the layers|of as\.internal/.*))\n`)
 
 // inNotes lets the commands of the page run in the project's directory.
 var inNotes = strings.NewReplacer("you$ ", "you$ cd notes; ")

@@ -71,6 +71,9 @@ func convertCompose(ctx context.Context, c *call, files []string, flags *driver.
 	for _, warning := range project.Warnings {
 		c.Note("warning: %s", warning)
 	}
+	for _, note := range project.Notes {
+		c.Note("note: %s", note)
+	}
 	for _, s := range project.Services {
 		if s.IsUnbuilt() {
 			c.Note("warning: %s: %s: its image %s lacks a hash: build the image, and put in what asctl image push prints",

@@ -44,13 +44,14 @@ the project's name unless you give -n. A service changes when those that it depe
 What the files omit returns to its default, and a deploy that has failed or was rolled back is tried again. A service that
 the files no longer have stays, unless you give --remove-orphans. Give the same files and flags each time: --hostname SERVICE=,
 --port SERVICE= and --volume SERVICE:PATH= remove what they have added. asctl convert prints the manifests.
-A terminal shows one line for each service, and leaves out the notes that the last apply has shown.
+A terminal shows one line for each service, and leaves out the notes that the last apply has shown. A log gets what has
+changed, each service's result, and waits that last. --verbose adds each step.
 After a failure, no further deploy begins. asctl follows those that it was waiting for, for at most five minutes or --timeout,
 and ends with the version of each service.
 
 If the files need a volume that has a backup and that no host has, nothing is applied. --restore fills each such volume
 from its newest backup before its group starts, also one that was deleted or released. It waits for that, and then runs the
-tasks. It replaces no data of a host that responds. --timeout applies to each restore by itself. To start empty, run
+one-off services. It replaces no data of a host that responds. --timeout applies to each restore by itself. To start empty, run
 asctl group release-volume.`,
 		examples: []string{
 			"apply -f web.yaml", "apply -f *.yaml --prune --wait", "apply -R -f manifests/ --dry-run",
@@ -65,7 +66,7 @@ asctl group release-volume.`,
 			addComposeFlags(c, &compose)
 			addPlanFlags(c, &compose)
 			c.command.Flags().BoolVar(&compose.Verbose, "verbose", false,
-				"Compose: on a terminal too, print the build's output, each step and all notes")
+				"Compose: print each step of the deploys, and on a terminal also the build's output and all notes")
 		},
 		run: func(ctx context.Context, c *call) error {
 			switch in, err := composeInput(c, files, &compose); {

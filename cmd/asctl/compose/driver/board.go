@@ -5,28 +5,15 @@ import (
 	"cmp"
 	"io"
 	"strings"
-	"time"
 
 	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/output"
 )
 
-// longWait is how long a service waits for one reason before that is printed in full. The default pauses of a deploy
-// are shorter.
-const longWait = 40 * time.Second
-
 // serviceBoard shows an apply as one line for each service. A nil board shows nothing.
 type serviceBoard struct {
 	lines *output.Board
 	mask  func(string) string
-	// waits are by the service's name.
-	waits map[string]*serviceWait
-}
-
-type serviceWait struct {
-	reason    string
-	start     time.Time
-	isPrinted bool
 }
 
 // wantsBoard reports whether a person watches an apply, and has not asked for its details.
@@ -42,7 +29,7 @@ func (p *project) openBoard() {
 	for _, s := range p.model.Services {
 		lines.Names = append(lines.Names, s.Name)
 	}
-	p.board = &serviceBoard{lines: lines, waits: map[string]*serviceWait{}}
+	p.board = &serviceBoard{lines: lines}
 	p.Out = lines.Above(p.Out)
 	p.Err = lines.Above(p.Err)
 	p.OmitsWrites = true
@@ -65,24 +52,6 @@ func (p *project) showState(service, state string) {
 		p.Note("%s: %s", service, state)
 	}
 	p.board.set(service, state)
-}
-
-// showProgress updates the line of a service that is followed.
-func (q *sequence) showProgress(t *turn) {
-	state := t.state()
-	fits := q.board.set(t.Name, state)
-	reason := t.progress.Reason
-	wait := q.board.waits[t.Name]
-	if wait == nil || wait.reason != reason {
-		wait = &serviceWait{reason: reason, start: q.Now()}
-		q.board.waits[t.Name] = wait
-	}
-	isShown := wait.isPrinted || reason == ""
-	isOnBoard := fits && state == reason
-	if !isShown && !isOnBoard && q.Now().Sub(wait.start) >= longWait {
-		wait.isPrinted = true
-		q.Note("%s: %s", t.Name, reason)
-	}
 }
 
 // state returns how far a service is that is followed.

@@ -26,7 +26,7 @@ type Flags struct {
 	Restore apply.Restore
 	// Prune is only for manifests; an apply says so.
 	Prune bool
-	// Verbose prints each step on a terminal, too.
+	// Verbose prints each step of a deploy, and on a terminal all that a log gets.
 	Verbose bool
 }
 

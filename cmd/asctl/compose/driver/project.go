@@ -111,6 +111,9 @@ func openProject(ctx context.Context, c *app.App, in *Files, typed *Flags, isApp
 	for _, warning := range p.withoutRepeats(model.Warnings) {
 		c.Note("warning: %s", warning)
 	}
+	for _, note := range p.withoutRepeats(model.Notes) {
+		c.Note("note: %s", note)
+	}
 	p.maskOutput(ctx)
 	return p, nil
 }

@@ -1,7 +1,6 @@
 package driver
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -54,8 +53,8 @@ type turn struct {
 	isWritten, applied, ended bool
 	readiness                 *app.Readiness
 	progress                  app.Progress
-	// told is the last reason that was printed.
-	told string
+	// wait is what it waits for now, and told what was last printed.
+	wait, told remark
 }
 
 func (t *turn) isFollowed() bool { return t.applied && !t.ended }
@@ -188,6 +187,7 @@ func (q *sequence) takeTurn(ctx context.Context, t *turn) error {
 		return err
 	}
 	t.applied = true
+	t.told.time = q.Now()
 	q.board.set(t.Name, t.change())
 	t.ended = !t.isAwaited
 	t.readiness = q.FollowReadiness(q.groupName(t.ID))
@@ -268,29 +268,6 @@ func (q *sequence) checkVersion(ctx context.Context, t *turn) error {
 		}
 	}
 	return fmt.Errorf("version %d was superseded by %s, which another command has deployed", t.version, resource.VersionName(runs))
-}
-
-func (q *sequence) tell(t *turn) {
-	news := t.progress.Reason
-	isSilent := t.told == "" && !t.changes
-	switch {
-	case t.progress.Ready && isSilent:
-		return
-	case t.progress.Ready && t.Once:
-		news = "completed"
-	case t.progress.Ready:
-		news = "ready"
-	case t.Once && t.progress.Job != "":
-		news = strings.TrimSuffix("running as job "+t.progress.Job+": "+t.progress.JobDelay, ": ")
-	case t.Once && t.progress.AwaitsJob:
-		news = cmp.Or(t.progress.JobDelay, "starting")
-	case news == "" && t.told == "":
-		news = "starting"
-	}
-	if news != "" && news != t.told {
-		t.told = news
-		q.Note("%s: %s", t.Name, news)
-	}
 }
 
 func (q *sequence) noteUnapplied() {

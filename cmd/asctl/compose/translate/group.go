@@ -150,8 +150,8 @@ func (s *service) decideExclusive(own *mount) {
 	s.Overlap = s.overlap()
 	overlapsInDeploys := s.Overlap == OverlapWithoutData && !s.scales()
 	if overlapsInDeploys && writes {
-		s.warn(at("volumes"), "in a deploy, the old and the new container both write its volumes; "+
-			"if they must not, add x-as: {group: {exclusive: true}}")
+		s.t.project.Notes = append(s.t.project.Notes, "in a deploy, the old and the new container of service "+s.Name+
+			" both write its volumes; if they must not, add x-as: {group: {exclusive: true}}")
 	}
 }
 

@@ -48,9 +48,6 @@ func (s *service) translateHealthCheck() {
 		return
 	}
 	s.settings["healthCommand"] = check
-	if !s.Once {
-		s.warn(at("healthcheck"), "AS replaces a container that fails its healthcheck; Docker only marks it")
-	}
 }
 
 func isOff(h *types.HealthCheckConfig) bool {

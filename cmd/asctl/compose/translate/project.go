@@ -5,13 +5,14 @@ package translate
 import (
 	"strconv"
 
+	"github.com/asctl/as/internal/autoscaling"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
 // The labels of every configuration, group, source, hook, rule and task. Their values are the project's name and the service's id.
 const (
 	ProjectLabel = "compose-project"
-	ServiceLabel = "compose-service"
+	ServiceLabel = autoscaling.ServiceLabel
 )
 
 // Options are what the translation needs besides the files.
@@ -46,6 +47,8 @@ type Project struct {
 	Volumes []string
 	// Warnings begin with their position, if they have one.
 	Warnings []string
+	// Notes are about what is normal, and may still not suit the project.
+	Notes []string
 	// Confidential are the values of variables that look like credentials.
 	Confidential []Value
 
