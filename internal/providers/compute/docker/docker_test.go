@@ -2,8 +2,11 @@ package docker
 
 import (
 	"bufio"
+	"context"
+	"io"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -263,6 +266,32 @@ func TestUsageIsMeasured(t *testing.T) {
 				t.Errorf("it uses %d bytes", u.MemoryBytes)
 			}
 		})
+	}
+}
+
+func TestAPersonsCommandDoesNotCountAsTheUseOfTheInstance(t *testing.T) {
+	tier.Real(t)
+	p := newProvider(t, sharedDaemon(t))
+	spec := specOf(testInstance, "spin", "1")
+	spec.MemoryMiB = 200
+	launch(t, p, spec)
+	measured(t, p)
+	ctx, cancel := context.WithCancel(t.Context())
+	var session sync.WaitGroup
+	defer session.Wait()
+	defer cancel()
+	session.Go(func() {
+		_, _ = p.Exec(ctx, testHost, testInstance, providers.ExecOptions{
+			Command: []string{"/machine", "fill", "100"}, Stdout: io.Discard, Stderr: io.Discard,
+			Input: func(io.Writer, func(uint, uint)) { <-ctx.Done() },
+		})
+	})
+	u := measured(t, p)
+	for deadline := time.Now().Add(30 * time.Second); u.MemoryPercent < 45 && time.Now().Before(deadline); {
+		u = measured(t, p)
+	}
+	if u.MemoryPercent < 45 || u.MemoryBytes > 32<<20 {
+		t.Errorf("it uses %.0f %% of its limit, and %d bytes count", u.MemoryPercent, u.MemoryBytes)
 	}
 }
 

@@ -240,6 +240,7 @@ func (e *engine) commandStatus(ctx context.Context, c providers.Command) (provid
 // execState is what the engine knows of an exec. Docker keeps the Pid after the exit, and Podman sets CanRemove.
 type execState struct {
 	Running, CanRemove bool
+	OpenStdin          bool
 	Pid                int
 	ExitCode           int32
 	ProcessConfig      struct {

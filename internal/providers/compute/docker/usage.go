@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"sync/atomic"
 	"time"
 
 	"github.com/containerd/errdefs"
@@ -24,6 +25,8 @@ type meter struct {
 	last   sample
 
 	limitMiB int32 // of memory; 0: none
+	// peak is the highest use that was found to be the program's own.
+	peak atomic.Uint64
 	// isVisible says that /proc shows the container's processes. The unit of the packages hides them, and only the engine
 	// then knows their traffic.
 	isVisible bool
@@ -189,6 +192,7 @@ func (e *engine) read(ctx context.Context, c ownedContainer, m *meter) (*provide
 		}
 		anonymous = m.anonymous(stats.MemoryStats)
 	}
+	anonymous = e.withoutSessions(ctx, c.ID, m, anonymous)
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	u := m.next(now)
