@@ -162,23 +162,31 @@ func (t *Trial) Choose(tx *fsm.Tx, c Catalog) (none autoscaling.VolumeSource, er
 }
 
 // Hosts returns the user's own hosts that the group may use, that of the volume first. A dump also needs the capacity
-// for one of the group's machines, and the volumes that this only reads.
-func (t *Trial) Hosts(r fsm.Reader) (hosts []string) {
+// for one of the group's machines, and the volumes that this only reads. It goes last to hosts that lack its need.
+func (t *Trial) Hosts(r fsm.Reader) []string {
 	isDump := t.Backup.Method == autoscaling.BackupDump
 	readsOthers := len(autoscaling.Volumes(t.version.Template.ProviderConfig)) > len(t.version.WritableVolumes())
 	size := placement.DemandOf(&t.Group.GroupSpec, &t.version.Template).Size
+	withNeed := lifecycle.SizeWithNeed(r, t.Group, t.version)
+	var hosts, short []string
 	for h := range r.Hosts(t.Provider) {
 		used, _ := r.HostUse(t.Group.UID, h.Provider, h.ID)
+		claimed := used.Plus(withNeed, 1)
+		claimed.MemoryMiB += lifecycle.NeededOnHost(r, h)
+		list := &hosts
+		if isDump && !h.Allocatable().Hold(claimed) {
+			list = &short
+		}
 		switch {
 		case h.IsBought(), h.Missing, h.IsSilent(), !lifecycle.Reaches(r, t.Group, t.version, h):
 		case isDump && !h.Allocatable().Hold(used.Plus(size, 1)):
 		case h.ID == t.Home.Host:
-			hosts = slices.Insert(hosts, 0, h.ID)
+			*list = slices.Insert(*list, 0, h.ID)
 		case h.IsOpen() && !readsOthers:
-			hosts = append(hosts, h.ID)
+			*list = append(*list, h.ID)
 		}
 	}
-	return hosts
+	return append(hosts, short...)
 }
 
 // End records the result. failure is why the backup does not restore, or nil.
