@@ -160,6 +160,10 @@ func (f *finder) adviseOnObstacle(found *Finding, g *autoscaling.Group, why note
 		found.Advice = "add or repair a host, or ask for less in configuration " + g.Configuration.ID +
 			": see `memoryMib`, `cpuMillis` and `hostSelector`"
 		found.Command = asctl("default", "host", "list")
+		if mentions(why, note.SizeIsMeasured("", ""), note.SizeIsReserved("", "")) {
+			found.Advice = "add a host, or lower the desired capacity; if an instance needs less memory, say how much"
+			found.Command = asctl(g.Namespace, "group update", g.ID, "--memory-reservation-mib", "SIZE")
+		}
 		found.adviseOnPlatform(found.Cause) // which may keep a host group from renting
 		if hosts := f.HostGroup(provider); hosts != nil && mentions(why, note.ProviderDown()) {
 			found.Advice = "see `" + asctl(hosts.Namespace, "explain", "group", hosts.ID) + "` for why the provider cannot be reached"
