@@ -29,6 +29,9 @@ func dueFootprint(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *aut
 	}
 	was := cmp.Or(g.Footprint, &autoscaling.Footprint{})
 	due := autoscaling.Footprint{Capacity: servedCapacity(r, g), Places: duePlaces(r, g, was.Places), StartTime: was.StartTime}
+	if closed := capacityOnClosedRentedHosts(r, g); closed > 0 { // what is launched in its place has to find room
+		due.Capacity = min(due.Capacity, max(0, recordedCapacity(r, g.UID)-closed))
+	}
 	if due.StartTime == 0 && isUnmeasured(r, g) && hasRunningMachine(r, g) {
 		due.StartTime = now
 	}

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -40,14 +39,4 @@ func isBeingEmptied(h *autoscaling.Host) bool {
 // hasToEmptyHost reports whether the group has an instance on such a host.
 func hasToEmptyHost(r fsm.Reader, g *autoscaling.Group) bool {
 	return slices.ContainsFunc(slices.Collect(r.HostsOfGroup(g.UID)), isBeingEmptied)
-}
-
-var needsDoNotFit = &Obstacle{Kind: ByTurn, Why: note.MoveAwaitsMemory()}
-
-// hasMemoryForClaims reports whether a replacement would find its need beside the claims of all groups.
-func (p *ReplacementPlanner) hasMemoryForClaims() bool {
-	hosts := p.placements.hosts
-	return slices.ContainsFunc(p.placements.zones, func(zone string) bool {
-		return hosts.HaveRoom(zone) && hosts.MissingMiB(zone) == 0
-	})
 }

@@ -50,6 +50,7 @@ func findHosts(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationV
 	job, tried := search.job, search.tried
 	found := placement.NewHosts(search.demand(r, g, v))
 	found.Failures = int(g.LaunchFailures)
+	found.HostMayBeBroken = hasStartedNoProgram(g.LastLaunchError)
 	pin := DecideVolumes(r, g, v)
 	var ended *autoscaling.Instance
 	if job != nil {
@@ -78,7 +79,19 @@ func findHosts(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationV
 	if !hasHosts {
 		return nil
 	}
+	if !search.mustFit && needOf(r, g, v) > 0 && FreesRoom(r, g) {
+		creditLeaving(r, g, found)
+	}
 	return found
+}
+
+// creditLeaving lets a launch that fits nowhere go where an instance of its group is about to give memory back.
+func creditLeaving(r fsm.Reader, g *autoscaling.Group, hosts *placement.Hosts) {
+	for i := range r.Instances(g.UID) {
+		if i.State.LeavingForGood() {
+			hosts.Credit(i)
+		}
+	}
 }
 
 // maxHostsNamed bounds the hosts that DescribeFullHosts names.

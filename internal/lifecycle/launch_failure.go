@@ -90,6 +90,15 @@ func countLaunchFailure(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) {
 	})
 }
 
+// hasStartedNoProgram reports whether a launch has failed with the provider's own error, or for lack of its response.
+func hasStartedNoProgram(reason note.Note) bool {
+	if values, _ := reason.Find(note.StepTimedOut("", "", "")); len(values) > 0 {
+		step := values[0].String()
+		return step == autoscaling.StepCreate.String() || step == autoscaling.StepStart.String()
+	}
+	return reason.Code() == ""
+}
+
 // IsWorker reports whether nothing expects the instance to respond. A server that exits early has failed, whatever its
 // exit status.
 func IsWorker(g *autoscaling.Group, i *autoscaling.Instance) bool {

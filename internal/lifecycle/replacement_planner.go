@@ -167,6 +167,7 @@ func (p *placements) discount(g *autoscaling.Group, victim *autoscaling.Instance
 	if g.Refresh.Runs() && victim.Health != autoscaling.HealthUnhealthy {
 		p.hosts.Replace(victim)
 	}
+	p.hosts.Credit(victim)
 }
 
 // PlanAgain returns those of the replacements that can still be launched after the state has

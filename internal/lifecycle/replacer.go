@@ -70,7 +70,7 @@ type Replacer struct {
 	leaving  int32 // capacity
 	dip      int32 // capacity that may still leave first
 
-	awaitsMemory bool // an instance waits with needsDoNotFit
+	awaitsMemory bool // an instance waits because of lackOfMemory
 }
 
 // NewReplacer starts the decisions of one pass. For a refresh, g is the group at its goal.
@@ -172,12 +172,12 @@ func (p *Replacer) Decide(i *autoscaling.Instance) Verdict {
 	if o := p.tooManyFinish(rule, i); o != nil {
 		return waitFor(o)
 	}
+	if o := p.lackOfMemory(rule, i); o != nil {
+		p.awaitsMemory = true
+		return waitFor(o)
+	}
 	if why = cmp.Or(why, p.noRoom); why != nil && !rule.mayReturn {
 		return p.leaveFirst(rule, i, why)
-	}
-	if p.wouldOverfillHost(i) {
-		p.awaitsMemory = true
-		return waitFor(needsDoNotFit)
 	}
 	if placed, ok := p.planner.Plan(i, "", ""); ok {
 		p.launched++
@@ -191,12 +191,6 @@ func (p *Replacer) Decide(i *autoscaling.Instance) Verdict {
 		return p.leaveFirst(rule, i, p.whyNotPlaced())
 	}
 	return waitFor(p.whyNotPlaced())
-}
-
-// wouldOverfillHost reports whether the instance moves only to empty a rented host, and no other one has the memory.
-func (p *Replacer) wouldOverfillHost(i *autoscaling.Instance) bool {
-	isOptional := p.cause == disruption.Drain && isBeingEmptied(p.r.Host(i.Provider, i.Host))
-	return isOptional && p.planner.HasRoomOnHosts() && !p.planner.hasMemoryForClaims()
 }
 
 // isBrokenSurplus reports whether the instance is of little use, and its group has more than it wants. A sound instance

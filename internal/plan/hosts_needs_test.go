@@ -88,3 +88,23 @@ func TestOverfullHostsRentNothingForRepairsAndDeploys(t *testing.T) {
 		"growth":   "scale web 6; 3m; ? web 6/6, fixed [7], hosts [1]",
 	})
 }
+
+// Growth has filled the own host and a rented one, and no more may be rented.
+func TestLaunchesThatAreNoGrowthDoNotPileUp(t *testing.T) {
+	tier.Long(t)
+	const deploys = "web image=2; 60m; ? fixed [2], hosts [4]; web image=3; 60m; ? fixed [2], hosts [4]"
+	playHosts(t, unsized+"; scale web 6; 3m; hosts max=1; ? fixed [2], hosts [4]", map[string]string{
+		"deploys":                    deploys + ", dips 0",
+		"deploys under a backlog":    "scale web 12; 5m; " + deploys + ", web 6/12",
+		"deploys that may dip":       "web healthy=50,100; scale web 12; 5m; " + deploys,
+		"a deploy of busy workers":   "web busy-check; busy; web image=2; 15m; ? started 7; idle; 60m; ? refresh SUCCESSFUL, fixed [2], hosts [4]",
+		"tasks of hours":             "web busy-check; busy; web image=2; 3h; idle; 60m; ? refresh SUCCESSFUL",
+		"a large group":              "hosts max=7; scale web 30; 10m; ? web 30/30; web image=2; 3h; ? refresh SUCCESSFUL, fixed [2], bought 7, dips 0",
+		"a bad deploy":               "web image=crashes; 60m; ? refresh ROLLED_BACK, web 6/6, fixed [2], hosts [4]",
+		"old age":                    "web lifetime=1h; 330m; web lifetime=0s; 30m; ? web 6/6, fixed [2]",
+		"a crash loop":               "scale web 3; 20m; failing web; kill web; 20m; failing none; 60m; ? web 3/3, fixed [2], hosts [1]",
+		"the rented host dies":       "lose hosts; 30m; ? web 6/6, fixed [2], hosts [4], bought 2",
+		"it dies with the minimum":   "web min=3; lose hosts; 30m; ? web 6/6, fixed [3], hosts [3]",
+		"the rented host is too old": "hosts max=2; hosts lifetime=1h; 90m; ? web 6/6, fixed [2]",
+	})
+}

@@ -139,6 +139,7 @@ func (c *census) addGroup(g *autoscaling.Group) *hostplan.Workload {
 	}
 	ages := disruption.NewDecider(c.r, g, c.Now, nil)
 	displaced, expired := 0, 0
+	fromRented := 0 // of the displaced; they move only where their needs fit
 	for i := range c.r.Instances(g.UID) {
 		moves := lifecycle.IsStaying(i) && !i.Warm && !replaced[i.ID]
 		if i.Provider == c.Settings.Provider {
@@ -146,6 +147,9 @@ func (c *census) addGroup(g *autoscaling.Group) *hostplan.Workload {
 		}
 		if moves && c.isDisplaced(g, i) {
 			displaced++
+			if w != nil && w.NeedMiB > 0 && c.r.Host(i.Provider, i.Host).IsBought() {
+				fromRented++
+			}
 		} else if moves && ages.IsExpired(i) {
 			expired = 1 // they can take turns
 		}
@@ -164,7 +168,8 @@ func (c *census) addGroup(g *autoscaling.Group) *hostplan.Workload {
 	}
 	if w != nil && mayLaunch(c.r, g) {
 		c.addMissing(g, w)
-		w.Pending += displaced + min(expired, int(lifecycle.SurgeAhead(c.r, g)))
+		w.Growth += fromRented
+		w.Pending += displaced - fromRented + min(expired, int(lifecycle.SurgeAhead(c.r, g)))
 	}
 	c.addReservation(g, w)
 	return w

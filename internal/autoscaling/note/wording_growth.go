@@ -10,5 +10,6 @@ var (
 	SizeIsReserved = define("SIZE_IS_RESERVED", "{full}; the group reserves {reservation} MiB of memory for an instance")
 	StartsAnyway   = define("STARTS_ANYWAY",
 		"warning: no host has enough free memory: an instance starts on host {host}, which lacks {missing} MiB; add memory or a host")
+	MemoryAllowsOne   = define("MEMORY_ALLOWS_ONE", "no host has the memory for a further instance, so they are replaced one at a time")
 	AwaitsMeasurement = define("AWAITS_MEASUREMENT", "further instances wait until the memory of the first one is measured")
 )

@@ -22,6 +22,7 @@ type Host struct {
 	staying    int64                 // instances after the next placement, without the replaced ones; 0 when packing
 	replaced   autoscaling.Resources // the part of Taken that Replace has named
 	missingMiB int64                 // for all claims after the next placement
+	creditMiB  int64                 // the part of Claimed that Credit has named
 }
 
 // Demand is what the instances of a group ask of their hosts.
@@ -46,6 +47,8 @@ type Hosts struct {
 	// Failures are the launches of the group that failed in a row. As many hosts are passed over, in turn, so
 	// that a broken one does not get every attempt.
 	Failures int
+	// HostMayBeBroken reports that the last of them has started no program.
+	HostMayBeBroken bool
 
 	demand Demand
 	byZone map[string][]Host // each with room for one more; "": in every zone
@@ -197,7 +200,7 @@ func (h *Hosts) source(zone string) string {
 		if isOneShort {
 			takesShared = h.peek("").before(h.peek(zone), h.demand.Pack)
 		}
-		if h.Failures%2 == 1 && (!isOneShort || h.Failures >= failuresBeforeShort) {
+		if h.Failures%2 == 1 && (!isOneShort || h.triesShortHosts()) {
 			takesShared = !takesShared
 		}
 	}
@@ -233,13 +236,31 @@ func (h *Hosts) Replace(i *autoscaling.Instance) {
 	}
 }
 
-// failuresBeforeShort is how many launches must fail in a row before a host that lacks memory has its turn. One crash
-// must not send an instance there, and a broken host must not keep all of them.
+// Credit ranks the instance's host among those that lack memory as if the instance had left. Otherwise replacements
+// would fill one host for good, and growth would take the room that they have left on another.
+func (h *Hosts) Credit(i *autoscaling.Instance) {
+	if h == nil || h.demand.NeedMiB == 0 {
+		return
+	}
+	for _, zone := range slices.Compact([]string{i.Zone, ""}) {
+		hosts := h.byZone[zone]
+		if n := slices.IndexFunc(hosts, func(host Host) bool { return host.ID == i.Host }); n >= 0 {
+			hosts[n].creditMiB += h.demand.NeedMiB
+			delete(h.next, zone)
+		}
+	}
+}
+
+// failuresBeforeShort is how many machines in a row must fail to start before a host that lacks memory has its turn.
+// A broken host must not keep all instances.
 const failuresBeforeShort = 4
+
+// triesShortHosts reports whether the failures give a host that lacks memory its turn.
+func (h *Hosts) triesShortHosts() bool { return h.HostMayBeBroken && h.Failures >= failuresBeforeShort }
 
 // turns returns among how many of the best hosts the launches rotate after failures.
 func (h *Hosts) turns(hosts []Host) int {
-	if h.Failures == 0 || h.Failures >= failuresBeforeShort {
+	if h.Failures == 0 || h.triesShortHosts() {
 		return len(hosts)
 	}
 	withRoom := 0
@@ -276,8 +297,8 @@ func (h *Host) before(other *Host, pack bool) bool {
 	switch {
 	case h.Tier != other.Tier:
 		return h.Tier < other.Tier
-	case h.missingMiB != other.missingMiB:
-		return h.missingMiB < other.missingMiB
+	case h.Tier == tierShort && h.lastingLack() != other.lastingLack():
+		return h.lastingLack() < other.lastingLack()
 	case h.Own != other.Own && !pack:
 		return h.Own < other.Own
 	case h.share != other.share:
@@ -287,6 +308,9 @@ func (h *Host) before(other *Host, pack bool) bool {
 	}
 	return h.ID < other.ID
 }
+
+// lastingLack returns the MiB that the host lacks once the replaced instances have left.
+func (h *Host) lastingLack() int64 { return max(0, h.missingMiB-h.creditMiB) }
 
 func (h *Host) hasReplaced() bool { return h.replaced.Instances > 0 }
 
