@@ -32,6 +32,7 @@ func (*scriptBackups) ID() string                                         { retu
 func (*scriptBackups) Check() error                                       { return nil }
 func (*scriptBackups) HasVolumes(string) bool                             { return true }
 func (*scriptBackups) Remarks() map[autoscaling.InstanceID]explain.Remark { return nil }
+func (*scriptBackups) PrivatePorts() map[string]explain.PrivatePorts      { return nil }
 func (*scriptBackups) WithoutLiveRestore() map[string][]string            { return nil }
 func (*scriptBackups) TemplateWarnings(*autoscaling.Template) []string    { return nil }
 

@@ -141,10 +141,14 @@ func (o Operations) DeleteHost(tx *fsm.Tx, req HostRequest) (*autoscaling.Host, 
 		h.BeginDrain(drain)
 		return nil
 	})
-	if err == nil {
+	if err != nil {
+		return h, err
+	}
+	hasRules := o.HasPrivatePorts != nil && o.HasPrivatePorts(h.Provider) && !h.IsSilent()
+	if !hasRules { // otherwise the leader removes them first
 		lifecycle.FinishHostRemoval(tx, h.Provider, h.ID)
 	}
-	return h, err
+	return h, nil
 }
 
 // SetSSHKeyRequest has the cluster's SSH key as it was read, and as it is to be.

@@ -16,6 +16,8 @@ type Operations struct {
 	Ownership ownership.Policy
 	// TakesHosts reports whether the compute provider takes machines of the other as hosts; "": of any. Nil: all do.
 	TakesHosts func(provider, machines string) bool
+	// HasPrivatePorts reports whether the compute provider keeps rules on its hosts. Nil: none does.
+	HasPrivatePorts func(provider string) bool
 	// Revives reports whether a machine of the compute provider may be started again after its end. Nil: none may.
 	Revives func(provider string) bool
 	// WindsDown reports whether the cluster is about to end, so that no worker should take a task. Nil: it is not.

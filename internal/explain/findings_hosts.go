@@ -20,7 +20,7 @@ func (f *finder) publicHost(h *autoscaling.Host) {
 	}
 	name := h.Provider + "/" + h.ID
 	f.add(Finding{
-		Kind: "HOST_PUBLIC_ADDRESS", Severity: Warning, Resource: autoscaling.HostResource(h.Provider, h.ID),
+		Kind: KindPublicAddress, Severity: Warning, Resource: autoscaling.HostResource(h.Provider, h.ID),
 		Problem: fmt.Sprintf("host %s publishes the ports of containers on the public address %s", name, h.Address()),
 		Cause:   origin + ", and published ports bypass ufw",
 		Next:    "anyone can reach the containers, unless a firewall in front of the host prevents it",

@@ -44,6 +44,8 @@ func (fakeEngines) Disks() []explain.Disk { return nil }
 
 func (fakeEngines) Problems() map[string][]string { return nil }
 
+func (fakeEngines) PrivatePorts() map[string]explain.PrivatePorts { return nil }
+
 func (fakeEngines) WithoutLiveRestore() map[string][]string { return nil }
 
 func (fakeEngines) Remarks() map[autoscaling.InstanceID]explain.Remark { return nil }

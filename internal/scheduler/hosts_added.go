@@ -21,7 +21,7 @@ func (o *observer) recordTakesHosts(ctx context.Context) {
 func (o *observer) removeHosts() {
 	v := o.t.State.View()
 	for h := range v.Hosts(o.provider) {
-		if lifecycle.HostRemovalDue(v.Reader, h) && !o.t.names.hasRelays(h.Provider, h.ID) {
+		if lifecycle.HostRemovalDue(v.Reader, h) && !o.t.names.hasRelays(h.Provider, h.ID) && !o.t.ports.hasTable(h) {
 			o.t.reporter.report(fact{apply: func(tx *fsm.Tx) { lifecycle.FinishHostRemoval(tx, h.Provider, h.ID) }})
 		}
 	}

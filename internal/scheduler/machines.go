@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -14,6 +15,9 @@ import (
 // perform makes one call and reports its outcome. The effects are of one kind, several only
 // if the provider takes batches. Machines stay busy until their outcome is written.
 func (l *lane) perform(ctx context.Context, effects []plan.Machine) {
+	if slices.ContainsFunc(effects, plan.Machine.NeedsNames) {
+		l.t.ports.await(ctx, plan.NameHost{Provider: l.key.provider, Host: l.key.host})
+	}
 	view := l.t.State.View()
 	responded := true
 	if view.HasServiceNames("") { // they come first, since the state may change while a host takes them

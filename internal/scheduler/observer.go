@@ -96,6 +96,7 @@ func (o *observer) run(ctx context.Context) {
 		answers := o.list(ctx)
 		began := time.Now()
 		o.compare(ctx, answers)
+		o.t.ports.keep(ctx, o.provider)
 		pause := max(o.t.Limits.ObserveInterval, listingShare*time.Since(began))
 		timer := time.NewTimer(pause)
 		select {

@@ -33,6 +33,7 @@ type term struct {
 	preparer *preparer
 	images   *successorImages
 	names    *nameKeeper
+	ports    *portKeeper
 	cohorts  cohorts
 	history  responseHistory
 
@@ -72,6 +73,7 @@ func newTerm(s *Scheduler, fence providers.Fence) *term {
 	t.preparer = newPreparer(t)
 	t.images = newSuccessorImages(t)
 	t.names = newNameKeeper(t)
+	t.ports = newPortKeeper(t)
 	for name, c := range s.Compute {
 		t.observed[name] = newObserver(t, name, c)
 	}

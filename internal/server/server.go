@@ -173,6 +173,7 @@ func (n *Node) build() error {
 	operations := control.Operations{Platform: n.platform, CheckKey: n.keys.Check, Ownership: c.Providers.ownership()}
 	operations.Ownership.AccessControl = c.AuthEnabled
 	operations.TakesHosts = c.Providers.takesBoughtHosts
+	operations.HasPrivatePorts = n.hasPrivatePorts
 	operations.Revives = n.platform.revives
 	operations.WindsDown = n.windsDown.Load
 	operations.CheckRedisQuery = redis.CheckQuery
@@ -187,6 +188,7 @@ func (n *Node) build() error {
 		MetricSources: n.outside.metricSources, Notifier: notify.Sender{Webhooks: n.outside.webhooks}, OpenSecret: n.keys.Open,
 		Checks: n.platform, Samples: store, Measured: n.shipper.PutMeasured, Logger: n.log, Metrics: n.registry,
 		Tracer: n.tracer, Replaced: n.cluster.MeetIncarnation, Peers: n.cluster, PollSource: n.pollSource,
+		PoolPorts: c.Providers.poolPorts(),
 		Backups: keeper.Backups{
 			Location: c.Repository.Location, Settings: c.repositorySettings,
 			WriteState: n.writeState, StateInterval: c.Backup.Interval,

@@ -36,10 +36,12 @@ type sshWorld struct {
 	keys map[string]string // by host
 }
 
-func startSSH(t *testing.T) *sshWorld {
+func startSSH(t *testing.T) *sshWorld { return startSSHWith(t, withoutHosts) }
+
+func startSSHWith(t *testing.T, providers string) *sshWorld {
 	contracttest.NeedProgram(t, "sshd", "openssh-server")
 	w := &sshWorld{world: startHosts(t, "./testdata/app"), keys: map[string]string{}}
-	w.startCluster(withoutHosts)
+	w.startCluster(providers)
 	w.line = w.asctl("host", "ssh-key")
 	w.serveSSH("h1", 22)
 	w.serveSSH("h2", 22)

@@ -34,7 +34,10 @@ func (s decisionService) findings(v fsm.View, a audience, now autoscaling.Time) 
 	if s.server.HasAccessControl() {
 		stored = append(stored, explain.TokenFindings(v.Reader, s.operations.Ownership, now, a.listsTokens)...)
 	}
+	ports := s.privatePorts()
+	stored = explain.WithoutPublicAddresses(stored, ports)
 	if !a.isAlerted {
+		stored = append(stored, explain.NotPrivateFindings(v.Reader, ports)...)
 		stored = append(stored, explain.LiveRestoreFindings(v.Reader, s.withoutLiveRestore())...)
 		stored = append(stored, explain.UnsavedVolumeFindings(v.Reader, a.namespace, a.sees)...)
 	}
@@ -43,6 +46,7 @@ func (s decisionService) findings(v fsm.View, a audience, now autoscaling.Time) 
 		explain.AdviseOnHold(v.Hold(), explain.AdviseOnDeadNodes(v.Reader, explain.StatusFindings(status))),
 		explain.DiskFindings(v.Reader, s.disks()),
 		explain.PlatformFindings(v.Reader, s.platformProblems()),
+		explain.OpenHostFindings(v.Reader, ports),
 		explain.ClockFindings(status.TimeAhead, now),
 		s.observedFindings(v.Reader, v.Groups(a.namespace), now, a.sees),
 	)
@@ -89,6 +93,7 @@ func (s decisionService) observedFindings(
 		explain.SharingFindings(r, groups, s.operations.Ownership, now, sees),
 		explain.RentalFindings(r, groups, s.operations.Ownership.Clouds),
 		explain.ContainerFindings(r, groups, s.remarks()),
+		explain.OpenInstanceFindings(r, groups, s.privatePorts()),
 		explain.PushedImageFindings(r, groups, s.isImageMissing),
 		explain.CertificateFindings(groups, s.uncovered),
 		explain.OrderFindings(r, groups, s.awaited, s.node.Now()),

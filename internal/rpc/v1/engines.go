@@ -26,6 +26,8 @@ type Engines interface {
 	Remarks() map[autoscaling.InstanceID]explain.Remark
 	// WithoutLiveRestore returns the hosts whose engines lack it, by provider. It rests on the same listings.
 	WithoutLiveRestore() map[string][]string
+	// PrivatePorts has an entry for each provider that can keep ports private. It rests on the leader's last calls.
+	PrivatePorts() map[string]explain.PrivatePorts
 	// Problems returns what only the administrator of a platform can repair, by provider. It rests on the same listings.
 	Problems() map[string][]string
 	// TemplateWarnings returns what the provider finds doubtful in a valid template.
@@ -82,6 +84,13 @@ func (a *api) withoutLiveRestore() map[string][]string {
 		return nil
 	}
 	return a.engines.WithoutLiveRestore()
+}
+
+func (a *api) privatePorts() map[string]explain.PrivatePorts {
+	if a.engines == nil {
+		return nil
+	}
+	return a.engines.PrivatePorts()
 }
 
 func (a *api) platformProblems() map[string][]string {

@@ -38,7 +38,9 @@ func (s hostService) GetHost(ctx context.Context, req *pb.GetHostRequest) (*pb.H
 	if err != nil {
 		return nil, err
 	}
-	return s.readHost(ctx, v.Reader, h, v.Stamp()), nil
+	m := s.readHost(ctx, v.Reader, h, v.Stamp())
+	m.PrivatePorts = s.privatePorts()[h.Provider].IsClosed(h.ID)
+	return m, nil
 }
 
 func (s hostService) ListHosts(ctx context.Context, req *pb.ListHostsRequest) (*pb.ListHostsResponse, error) {
@@ -46,10 +48,15 @@ func (s hostService) ListHosts(ctx context.Context, req *pb.ListHostsRequest) (*
 	if err != nil {
 		return nil, err
 	}
+	ports := s.privatePorts()
 	page, err := rpc.List(req, rpc.Lister[*autoscaling.Host, *pb.Host]{
 		Records: fsm.ListOf(slices.Collect(v.Hosts(segment(req.GetParent(), 1)))),
 		Key:     func(h *autoscaling.Host) rpc.Key { return rpc.Key{Text: h.Provider + "\x00" + h.ID} },
-		Message: func(h *autoscaling.Host) *pb.Host { return s.readHost(ctx, v.Reader, h, v.Stamp()) },
+		Message: func(h *autoscaling.Host) *pb.Host {
+			m := s.readHost(ctx, v.Reader, h, v.Stamp())
+			m.PrivatePorts = ports[h.Provider].IsClosed(h.ID)
+			return m
+		},
 	})
 	if req.GetMeasureUsage() {
 		s.addUsage(ctx, v.Reader, page.Rows)

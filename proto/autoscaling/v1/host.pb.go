@@ -143,8 +143,10 @@ type Host struct {
 	// The memory in MiB that its instances without a limit are expected to use, by the `memory_reservation_mib` or the
 	// `memory_need` of their groups. It is not part of `allocated`.
 	NeededMemoryMib int32 `protobuf:"varint,34,opt,name=needed_memory_mib,json=neededMemoryMib,proto3" json:"needed_memory_mib,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The provider has `private-ports`, and the leader has closed the ports of this host's containers.
+	PrivatePorts  bool `protobuf:"varint,35,opt,name=private_ports,json=privatePorts,proto3" json:"private_ports,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Host) Reset() {
@@ -350,6 +352,13 @@ func (x *Host) GetNeededMemoryMib() int32 {
 		return x.NeededMemoryMib
 	}
 	return 0
+}
+
+func (x *Host) GetPrivatePorts() bool {
+	if x != nil {
+		return x.PrivatePorts
+	}
+	return false
 }
 
 // A host that is an instance of a host group.
@@ -2249,7 +2258,7 @@ var File_autoscaling_v1_host_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"\n" +
-	"\x19autoscaling/v1/host.proto\x12\x0eautoscaling.v1\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xca\x12\n" +
+	"\x19autoscaling/v1/host.proto\x12\x0eautoscaling.v1\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xf4\x12\n" +
 	"\x04Host\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x1f\n" +
 	"\bprovider\x18\x02 \x01(\tB\x03\xe0A\x03R\bprovider\x12\x17\n" +
@@ -2282,7 +2291,8 @@ const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"\x05usage\x18\x1f \x01(\v2\x1a.autoscaling.v1.Host.UsageB\x03\xe0A\x03R\x05usage\x12\x1b\n" +
 	"\x06public\x18  \x01(\bB\x03\xe0A\x03R\x06public\x12(\n" +
 	"\rports_address\x18! \x01(\tB\x03\xe0A\x03R\fportsAddress\x12/\n" +
-	"\x11needed_memory_mib\x18\" \x01(\x05B\x03\xe0A\x03R\x0fneededMemoryMib\x1ag\n" +
+	"\x11needed_memory_mib\x18\" \x01(\x05B\x03\xe0A\x03R\x0fneededMemoryMib\x12(\n" +
+	"\rprivate_ports\x18# \x01(\bB\x03\xe0A\x03R\fprivatePorts\x1ag\n" +
 	"\tResources\x12\x1d\n" +
 	"\n" +
 	"cpu_millis\x18\x01 \x01(\x05R\tcpuMillis\x12\x1d\n" +

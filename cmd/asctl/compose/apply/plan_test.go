@@ -92,6 +92,21 @@ func TestAServiceGetsThePortWithWhichAnotherNamesIt(t *testing.T) {
 	}
 }
 
+func TestOnlyHostsWithoutPrivatePortsAreCalledOpen(t *testing.T) {
+	w := newWorld(t)
+	w.Elsewhere = []*pb.Group{{Name: "namespaces/staging/groups/db"}}
+	w.Hosts[0].PortsAddress = "10.0.0.11"
+	w.Hosts = append(w.Hosts, &pb.Host{Provider: "containers", PortsAddress: "203.0.113.12", Public: true, PrivatePorts: true})
+	p := w.plan("db: {image: a}")
+	w.want(p.Notes, "open to all that reach their hosts at 10.0.0.11")
+	w.want(p.Notes, "no firewall")
+	w.Hosts[0].PrivatePorts = true
+	p = w.plan("db: {image: a}")
+	if said := fmt.Sprint(p.Notes, p.Warnings); strings.Contains(said, "are open") || strings.Contains(said, "no firewall") {
+		t.Errorf("with private ports, the plan says %s", said)
+	}
+}
+
 func TestTheFirstPlanAfterAnUpgradeAddsOnlyWhatRestartsNothing(t *testing.T) {
 	const services = `app: {image: a}, db: {image: a, volumes: [rows:/data]},
   web: {image: a, command: "proxy app:80", x-as: {hostnames: [shop.example.com:80]}}`

@@ -9,6 +9,7 @@ import (
 
 	"github.com/asctl/as/cmd/asctl/compose/translate"
 	"github.com/asctl/as/cmd/asctl/resource"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
 // address matches NAME:PORT at the start of a word or in a URL, but not at the end of a path, nor a user with a
@@ -112,7 +113,11 @@ func wordsWithColon(s *translate.Service) (words []string) {
 // noteOpenPorts says who can reach the services. Compose opens only the ports that a file publishes.
 func (p *planner) noteOpenPorts() {
 	var public, private []string
-	for _, h := range p.hosts() {
+	open := slices.DeleteFunc(p.hosts(), (*pb.Host).GetPrivatePorts)
+	if len(open) == 0 && len(p.hosts()) > 0 {
+		return
+	}
+	for _, h := range open {
 		address := cmp.Or(h.PortsAddress, h.Address) // an older server has only the latter
 		if h.Public {
 			public = append(public, address)

@@ -33,6 +33,10 @@ func (e *engine) existing(ctx context.Context, machineID string) (*container.Ins
 	if err == nil && c == nil {
 		err = providers.Errorf(providers.NotFound, "host %s: container %s does not exist", e.host, machineID)
 	}
+	if c != nil && c.Name == "/"+loaderOfTable {
+		return nil, providers.Errorf(providers.Conflict, "host %s: container %s keeps the ports private, "+
+			"and cannot be an instance", e.host, machineID)
+	}
 	if c != nil && isRelay(c.Name, c.Config.Labels) {
 		return nil, providers.Errorf(providers.Conflict, "host %s: container %s is the relay of service name %s, "+
 			"and cannot be an instance", e.host, machineID, c.Config.Labels[labelRelay])

@@ -36,6 +36,10 @@ type engine struct {
 	relayImage    string
 	serviceSubnet netip.Prefix
 	verified      verifiedRelays
+	private       *PrivatePorts // nil: the ports are open
+	ports         privatePorts
+	networkTurn   providers.Semaphore // one choice or removal of a namespace's network at a time
+	networkUses   sync.Map            // the time of the last choice, by scope
 	// registries has the credentials for registries, by domain.
 	registries map[string]secret.Source
 	cgroups    string // where control groups are mounted
@@ -81,6 +85,8 @@ func newEngine(id string, h Host, s *Settings) (*engine, error) {
 		host: id, zone: h.Zone, address: h.address(), network: s.Network, pull: s.Pull, registries: s.Registries,
 		attach: s.Attach, connection: connection{settings: h},
 		relayImage: s.relayImage(), serviceSubnet: s.serviceSubnet(),
+		private: s.PrivatePorts, networkTurn: make(providers.Semaphore, 1),
+		ports:   privatePorts{turn: make(providers.Semaphore, 1), resolved: resolvedNames{}},
 		cgroups: cgroup.Mount, changes: make(providers.Semaphore, s.Concurrency),
 		mountChoices: make(providers.Semaphore, 1),
 		capacity:     providers.Capacity{Instances: h.Instances},

@@ -117,6 +117,9 @@ func (e *engine) setNames(ctx context.Context, fence providers.Fence, s scope, n
 		all.Go(func() { errs[n] = e.provideRelay(ctx, fence, r) })
 	}
 	all.Wait()
+	if slices.ContainsFunc(due, func(r relay) bool { return !r.runs() }) {
+		e.admitRelays(ctx, fence)
+	}
 	return cmp.Or(errs...)
 }
 
@@ -145,20 +148,17 @@ func (e *engine) admitNames(ctx context.Context, fence providers.Fence) error {
 }
 
 func (e *engine) namespacesWithNames(ctx context.Context, cluster string) ([]string, error) {
-	filters := client.Filters{}.Add("label", labelCluster+"="+cluster, labelNamespace)
-	networks, err := e.client().NetworkList(ctx, client.NetworkListOptions{Filters: filters})
-	if err != nil {
-		err = e.failed(err, "list networks")
-	}
+	networks, err := e.serviceNetworks(ctx, cluster)
 	if err != nil && providers.ClassOf(err) != providers.Unauthorized { // a proxy for the socket may hide networks
 		return nil, err
 	}
+	filters := client.Filters{}.Add("label", labelCluster+"="+cluster, labelNamespace)
 	containers, err := e.client().ContainerList(ctx, client.ContainerListOptions{All: true, Filters: filters})
 	if err != nil {
 		return nil, e.failed(err, "list relays")
 	}
 	var namespaces []string
-	for _, n := range networks.Items {
+	for _, n := range networks {
 		namespaces = append(namespaces, n.Labels[labelNamespace])
 	}
 	for _, c := range containers.Items {

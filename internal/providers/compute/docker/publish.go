@@ -61,7 +61,7 @@ func (e *engine) publish(ctx context.Context, c client.ContainerCreateOptions, s
 
 // hostPorts returns the range from which the engine chooses so many ports; "": any.
 func (e *engine) hostPorts(ctx context.Context, spec providers.MachineSpec, ports int) (string, error) {
-	if len(spec.TakenPorts) == 0 {
+	if len(spec.TakenPorts) == 0 && e.private == nil {
 		return "", nil
 	}
 	if _, err := e.measure(ctx); err != nil { // which identifies the engine
@@ -70,7 +70,7 @@ func (e *engine) hostPorts(ctx context.Context, spec providers.MachineSpec, port
 	if e.podman.Load() { // it takes no range for one port, and chooses at random
 		return "", nil
 	}
-	if free := portRange(spec.Instance, ports, spec.TakenPorts); free != "" {
+	if free := portRange(spec.Instance, ports, e.portsToAvoid(spec)); free != "" {
 		return free, nil
 	}
 	return "", providers.Errorf(providers.Failed, "host %s has too few ports that no service name may still lead to: "+

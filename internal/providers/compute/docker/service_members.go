@@ -51,8 +51,14 @@ func (e *engine) moveToNames(
 	ctx context.Context, c *client.ContainerCreateOptions, cluster string, spec providers.MachineSpec,
 ) error {
 	isReachedAtHost := spec.Endpoints && e.address.IsValid()
-	if spec.Names == nil || !isReachedAtHost || !c.HostConfig.NetworkMode.IsBridge() {
+	if !isReachedAtHost || !c.HostConfig.NetworkMode.IsBridge() {
 		return nil
+	}
+	if spec.Names == nil {
+		if separates, err := e.separatesNamespaces(ctx); !separates || err != nil {
+			return err
+		}
+		spec.Names = &providers.NameSpec{Namespace: spec.Namespace}
 	}
 	service, err := e.ensureServiceNetwork(ctx, scope{cluster, spec.Names.Namespace})
 	if err != nil || service.Internal {

@@ -23,6 +23,7 @@ import (
 // engine's default network. On other hosts it is internal, and a container's second network.
 const (
 	serviceNetworkPrefix = "as-names-"
+	bridgePrefix         = "as-"
 	serviceNetworkBits   = 24
 	// Relays have fixed addresses in the upper half of the network. The engine assigns the others from the bottom.
 	firstRelayHost = 128
@@ -43,6 +44,8 @@ func isServiceNetwork(name string) bool { return serviceNetworkName.MatchString(
 
 func (s scope) networkName() string { return serviceNetworkPrefix + s.key() }
 
+func (s scope) bridgeName() string { return bridgePrefix + s.key() }
+
 // checkNamesWork refuses hosts whose containers cannot have service names.
 func (e *engine) checkNamesWork(ctx context.Context) error {
 	if _, err := e.measure(ctx); err != nil {
@@ -62,6 +65,9 @@ func (e *engine) checkNamesWork(ctx context.Context) error {
 
 // ensureServiceNetwork returns the network of the namespace, whichever call has created it.
 func (e *engine) ensureServiceNetwork(ctx context.Context, s scope) (network.Inspect, error) {
+	if err := e.noteNetworkUse(ctx, s); err != nil {
+		return network.Inspect{}, err
+	}
 	var refused []netip.Prefix
 	for { // each round rules out one more subnet
 		found, err := e.client().NetworkInspect(ctx, s.networkName(), client.NetworkInspectOptions{})
@@ -95,7 +101,7 @@ func (e *engine) createServiceNetwork(ctx context.Context, s scope, subnet netip
 		Driver: "bridge", Internal: true, EnableIPv6: new(false), Labels: s.labels(),
 		IPAM: &network.IPAM{Config: []network.IPAMConfig{{Subnet: subnet}}},
 		// The rule for ufw names the prefix. Also, Docker before 25 allows two networks of one name, but not of one bridge.
-		Options: map[string]string{bridgeNameOption: "as-" + s.key()},
+		Options: map[string]string{bridgeNameOption: s.bridgeName()},
 	}
 	if home := known.find(e.network); e.canReplace(home) {
 		options.Internal = false
@@ -183,9 +189,9 @@ func offset(ipv4 netip.Addr, n uint32) netip.Addr {
 	return netip.AddrFrom4(bytes)
 }
 
-// removeServiceNetwork removes the network unless a container has joined it. The engine would spare it only for those
+// removeEmptyNetwork removes the network unless a container has joined it. The engine would spare it only for those
 // that run, and a parked one could not resume.
-func (e *engine) removeServiceNetwork(ctx context.Context, s scope) error {
+func (e *engine) removeEmptyNetwork(ctx context.Context, s scope) error {
 	members, err := e.client().ContainerList(ctx, client.ContainerListOptions{
 		All: true, Filters: client.Filters{}.Add("network", s.networkName()),
 	})

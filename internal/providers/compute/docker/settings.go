@@ -39,6 +39,9 @@ type Settings struct {
 	// IPv4 range from which each namespace with service names gets a /24 on each host. Containers cannot reach other
 	// machines in these subnets. Not set: `10.213.0.0/16`.
 	ServiceSubnet string `json:"service-subnet,omitempty"`
+	// Lets only the nodes, the hosts and its own namespace connect to an instance. `{}` turns it on. Each host needs an
+	// `address`, nftables and `relay-image`. Not set: all that reach a host can connect.
+	PrivatePorts *PrivatePorts `json:"private-ports,omitempty"`
 	// Containers that callers may attach, besides those that were released in their namespace. Not set: no others.
 	Attach providers.Attachable `json:"attach,omitzero"`
 	// Number of containers that each engine creates, starts or removes at a time.
@@ -131,7 +134,8 @@ func (s *Settings) Validate(int) (errs []error) {
 		errs = append(errs, fmt.Errorf("service-subnet: %q must be an IPv4 network from /8 to /24, such as %s",
 			s.ServiceSubnet, defaultServiceSubnet))
 	}
-	errs = append(errs, s.Attach.Validate()...)
+	_, notNetworks := s.PrivatePorts.networks()
+	errs = slices.Concat(errs, notNetworks, s.Attach.Validate())
 	if s.Concurrency < 1 {
 		errs = append(errs, fmt.Errorf("concurrency: %d must be at least 1", s.Concurrency))
 	}

@@ -175,7 +175,7 @@ func createOptions(fence providers.Fence, spec providers.MachineSpec, home strin
 	}
 	maps.Copy(config.Labels, spec.Labels)
 	maps.DeleteFunc(config.Labels, func(key, _ string) bool { return strings.HasPrefix(key, ownLabels) })
-	for _, label := range []string{labelMachine, labelEnd, labelPark, labelAddress} { // those of the image do not count
+	for _, label := range []string{labelMachine, labelEnd, labelPark, labelAddress, labelPrivate} { // those of the image do not count
 		config.Labels[label] = ""
 	}
 	maps.Copy(config.Labels, entry{

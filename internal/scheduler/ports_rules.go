@@ -1,0 +1,80 @@
+package scheduler
+
+import (
+	"cmp"
+	"maps"
+	"net"
+	"net/netip"
+	"slices"
+	"strconv"
+
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/providers"
+)
+
+// privatePortsLevel is the first state level whose nodes keep the rules current. The state need not have it.
+const privatePortsLevel = 7
+
+// portRules returns who may connect to the machines of the providers with private ports.
+func portRules(r fsm.Reader, closers map[string]providers.PortCloser, poolPorts []uint16) *providers.PortRules {
+	rules := &providers.PortRules{OpenPorts: slices.Clone(poolPorts)}
+	machines := 0 // that have a node with an address
+	for node := range r.Nodes() {
+		if node.KnownLevel() < privatePortsLevel {
+			rules.OlderNode = node.ID
+		}
+		hosts, ports := splitAddresses(node.GRPCAddress, node.HTTPAddress, node.RaftAddress)
+		rules.Admitted = append(rules.Admitted, hosts...)
+		rules.OpenPorts = append(rules.OpenPorts, ports...)
+		machines += min(len(hosts), 1)
+	}
+	rules.NodesShareMachine = machines <= 1
+	for provider, closer := range closers {
+		addresses := hostAddresses(r, provider, closer)
+		rules.Admitted = append(rules.Admitted, addresses...)
+		if closer.HasPrivatePorts() {
+			rules.Closed = append(rules.Closed, addresses...)
+		}
+	}
+	rules.Admitted = distinct(rules.Admitted)
+	rules.Closed = distinct(rules.Closed)
+	rules.OpenPorts = distinct(rules.OpenPorts)
+	return rules
+}
+
+// hostAddresses returns the addresses that the provider's hosts still have. One that has left the settings keeps its
+// address while it has instances.
+func hostAddresses(r fsm.Reader, provider string, closer providers.PortCloser) []string {
+	byHost := closer.HostAddresses()
+	for h := range r.Hosts(provider) {
+		switch {
+		case h.Bought.Leaving && h.Fenced: // its machine is deleted
+			delete(byHost, h.ID)
+		case h.Missing && h.Address() != "":
+			if taken, _ := r.HostUse("", provider, h.ID); taken.Instances > 0 {
+				byHost[h.ID] = h.Address()
+			}
+		}
+	}
+	return slices.Collect(maps.Values(byHost))
+}
+
+// splitAddresses returns the parts of those addresses, as HOST:PORT, that other machines can reach.
+func splitAddresses(addresses ...string) (hosts []string, ports []uint16) {
+	for _, address := range addresses {
+		host, number, _ := net.SplitHostPort(address) // an empty one has no host
+		ip, _ := netip.ParseAddr(host)
+		if host == "" || host == "localhost" || ip.IsLoopback() || ip.IsUnspecified() {
+			continue
+		}
+		port, _ := strconv.ParseUint(number, 10, 16) // 0 opens nothing
+		hosts = append(hosts, host)
+		ports = append(ports, uint16(port))
+	}
+	return hosts, ports
+}
+
+func distinct[T cmp.Ordered](values []T) []T {
+	slices.Sort(values)
+	return slices.Compact(values)
+}
