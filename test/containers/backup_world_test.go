@@ -53,6 +53,8 @@ type backupOptions struct {
 	nodes   int    // the default is 1
 	withTLS bool   // and so with authorization
 	server  string // the program; the default is that of this tree
+	// privatePorts turns the setting on.
+	privatePorts bool
 	// bucket has a repository already. The default is a new one.
 	bucket *resticttest.Server
 }
@@ -75,6 +77,9 @@ func startBackups(t *testing.T, o backupOptions) backupWorld {
 		o.hosts = []int{1}
 	}
 	settings := fmt.Sprintf(backupSettings, w.bucket.Location(), resticttest.Image)
+	if o.privatePorts {
+		settings = strings.Replace(settings, "pull: never", "pull: never\n      private-ports: {}", 1)
+	}
 	for _, number := range o.hosts {
 		_ = exec.Command("ip", "link", "delete", fmt.Sprint("host", number)).Run() // that of the last test may linger
 		h, err := dockertest.StartHost(w.Context(), number)

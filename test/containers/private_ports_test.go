@@ -233,12 +233,7 @@ func (w portsWorld) othersAreRefused() {
 		redis := w.running(owner, "redis", 1)[0]
 		others := append(w.clients(other), stranger)
 		w.wantPing(refused, redis.Endpoints[0].Address, append(w.clients(owner), others...)...)
-		neighbour := others[0]
-		if !strings.HasSuffix(neighbour.name, redis.Host) {
-			neighbour = others[1]
-		}
-		w.awaitPing(refused, w.ownAddress(redis), neighbour) // until the table names the bridge, Docker drops the packets
-		w.wantPing(refused, w.ownAddress(redis), stranger)
+		w.wantPing(refused, w.ownAddress(redis), others...)
 	}
 	client := w.clients("staging")[0]
 	for want, forgery := range map[string][]string{
@@ -454,4 +449,16 @@ func TestAnAddedHostIsAdmittedAndLeavesWithoutItsTable(t *testing.T) {
 	if out, err := dockerOn(h1, "network", "ls").Output(); err != nil || strings.Contains(string(out), "as-names") {
 		t.Errorf("h1 has the networks %s, error %v", out, err)
 	}
+}
+
+func TestABackupIsRestoredWithPrivatePorts(t *testing.T) {
+	tier.Soak(t, "containers")
+	needPortPrograms(t)
+	w := startBackups(t, backupOptions{privatePorts: true})
+	w.awaitPrivateHosts(1)
+	l := w.openBank("bank", "teller", postgresKind).ledgers[0]
+	before, after := l.underWrites(func() { l.backUp() })
+	l.execute("DROP TABLE payouts")
+	l.restore()
+	l.wantTransfers(before, after)
 }

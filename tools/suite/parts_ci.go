@@ -52,7 +52,7 @@ func partsWithOnlyGo() []part {
 func realParts() []part {
 	real := words("real")
 	parts := []part{
-		{name: "providers", programs: programs(engines, "socat podman nft"), steps: []step{{
+		{name: "providers", programs: programs(engines, "socat podman"), steps: []step{{
 			tiers: real, flags: words("-p 3 -parallel 2"),
 			packages: words(dockerProvider + ` internal/providers/compute/process internal/providers/balancer/haproxy
 				internal/providers/hosttest`),
@@ -60,7 +60,7 @@ func realParts() []part {
 		{name: "clusters", programs: programs(besideNodes, queues), steps: []step{
 			{tiers: real, packages: words("test/cluster"), flags: words("-parallel 4")},
 		}},
-		{name: "stories", programs: programs(engines, "postgres nft redis-server"), steps: []step{
+		{name: "stories", programs: programs(engines, "postgres redis-server"), steps: []step{
 			{tiers: real, packages: words("test/containers test/month"), flags: words("-p 2 -parallel 2")},
 		}},
 		partOf("console", makeStep("test-console"), "chromium node console-modules"),

@@ -138,7 +138,7 @@ func engineParts() []part {
 			{name: "the newest engine", command: newest, period: 6, tiers: words("real docker"), packages: provider, flags: twoAtATime},
 		}},
 		partOf("containerd-clusters", clustersWithStore, forProvider, "docker-buildx").watching(dockerProvider, buildCode),
-		marked("containers", engines, "postgres nft redis-server").inHalves().atATime(3).watching(dockerProvider, "internal/plan"),
+		marked("containers", engines, "postgres redis-server").inHalves().atATime(3).watching(dockerProvider, "internal/plan"),
 		marked("projects", engines, queues, "sidekiq", "python3", "ruby", "chromium node console-modules").inHalves().atATime(3).
 			watching(composeCode, "internal/volumes", "console"),
 		marked("builds", engines, "docker-buildx").inHalves().with("-p=2").watching(buildCode),

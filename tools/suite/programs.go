@@ -13,7 +13,7 @@ import (
 
 // Sets of programs, by their names in tools/install.sh.
 const (
-	engines   = "dockerd iptables ip tini busybox haproxy docker-registry docker-compose ssh sshd restic rclone ps"
+	engines   = "dockerd iptables nft ip tini busybox haproxy docker-registry docker-compose ssh sshd restic rclone ps"
 	rig       = engines + " curl dnsmasq openssl pebble sudo systemctl"
 	django    = "gunicorn postgres python3-django python3-psycopg2"
 	queues    = "celery python3-rq redis-server tini"

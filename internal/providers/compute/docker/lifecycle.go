@@ -101,7 +101,7 @@ func (e *engine) createFrom(ctx context.Context, fence providers.Fence, spec pro
 	if err := e.addNames(ctx, &options, fence.Cluster, spec); err != nil {
 		return err
 	}
-	e.makePrivate(options)
+	e.makePrivate(ctx, fence, options)
 	if spec.Endpoints {
 		if err := e.publish(ctx, options, spec); err != nil {
 			return err

@@ -118,7 +118,7 @@ func (e *engine) setNames(ctx context.Context, fence providers.Fence, s scope, n
 	}
 	all.Wait()
 	if slices.ContainsFunc(due, func(r relay) bool { return !r.runs() }) {
-		e.admitRelays(ctx, fence)
+		e.extendTable(ctx, fence)
 	}
 	return cmp.Or(errs...)
 }

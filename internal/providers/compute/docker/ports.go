@@ -23,8 +23,9 @@ var _ providers.PortCloser = (*Provider)(nil)
 
 // privatePorts is what an engine remembers of its private ports.
 type privatePorts struct {
-	wanted atomic.Pointer[wantedTable] // nil: the host is to have no table
-	status atomic.Pointer[providers.PortStatus]
+	wanted  atomic.Pointer[wantedTable] // nil: the host is to have no table
+	bridges atomic.Pointer[[]string]    // in the table that was loaded last; nil: none was
+	status  atomic.Pointer[providers.PortStatus]
 
 	turn     providers.Semaphore // one change at a time; it guards the rest
 	loaded   loadedTable
@@ -132,11 +133,13 @@ func (e *engine) closePorts(ctx context.Context, fence providers.Fence, rules pr
 	return e.updateTable(ctx, fence, table)
 }
 
-// admitRelays adds new relays to the table. If that fails, the next call of ClosePorts repairs it.
-func (e *engine) admitRelays(ctx context.Context, fence providers.Fence) {
+// extendTable adds new relays and bridges to the table. If that fails, the next call of ClosePorts repairs it.
+func (e *engine) extendTable(ctx context.Context, fence providers.Fence) {
 	if e.ports.wanted.Load() == nil {
 		return
 	}
+	ctx, cancel := context.WithTimeout(ctx, relayTimeout)
+	defer cancel()
 	_ = e.ports.turn.Do(ctx, e.host, func() error {
 		wanted := e.ports.wanted.Load()
 		if wanted == nil || wanted.fence != fence {
@@ -164,8 +167,9 @@ func (e *engine) updateTable(ctx context.Context, fence providers.Fence, table p
 			return err
 		}
 		e.ports.loaded = loadedTable{fence, text, time.Now()}
+		e.ports.bridges.Store(&table.bridges)
 	}
-	if table.shared != "" {
+	if table.isShared {
 		return openPorts{
 			"the containers of all namespaces share its network " + e.network,
 			"use Docker's default network, with masquerading and without IPv6, and drain the host once",
@@ -189,6 +193,7 @@ func (e *engine) execute(ctx context.Context, fence providers.Fence, loader *con
 // removeTable removes the table, and then the loader, which is the only sign that there may be one.
 func (e *engine) removeTable(ctx context.Context, fence providers.Fence) error {
 	e.ports.wanted.Store(nil)
+	e.ports.bridges.Store(nil)
 	loader, _, err := e.listHelpers(ctx, fence.Cluster)
 	if loader == nil || !e.ownsLoader(fence.Cluster, loader.Labels) {
 		return err

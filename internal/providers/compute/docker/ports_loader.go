@@ -29,7 +29,7 @@ const (
 	keepTableScript = `trap exit TERM
 while :; do
 	if [ -e /table ] && read -r hash guard </table; then
-		` + hostNft + ` list chain ` + tableName + ` "$guard" 2>/dev/null | grep -q reject || ` + hostNft + ` -f - </table
+		` + hostNft + ` list chain ` + tableName + ` "$guard" 2>/dev/null | grep -q refuse || ` + hostNft + ` -f - </table
 	fi
 	sleep 5 & wait
 done`

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/moby/moby/api/types/network"
@@ -16,11 +17,16 @@ import (
 // create its container.
 const networkLinger = 3 * time.Minute
 
-// makePrivate keeps a new container from forging the address of a relay, if the ports are private.
-func (e *engine) makePrivate(c client.ContainerCreateOptions) {
-	if e.private != nil {
-		c.Config.Labels[labelPrivate] = "true"
-		c.HostConfig.CapDrop = []string{"NET_RAW"}
+// makePrivate keeps a new container from forging the address of a relay, and has the table name its bridge.
+func (e *engine) makePrivate(ctx context.Context, fence providers.Fence, c client.ContainerCreateOptions) {
+	if e.private == nil {
+		return
+	}
+	c.Config.Labels[labelPrivate] = "true"
+	c.HostConfig.CapDrop = []string{"NET_RAW"}
+	key, isInNamespace := strings.CutPrefix(string(c.HostConfig.NetworkMode), serviceNetworkPrefix)
+	if known := e.ports.bridges.Load(); isInNamespace && known != nil && !slices.Contains(*known, bridgePrefix+key) {
+		e.extendTable(ctx, fence)
 	}
 }
 
@@ -63,26 +69,16 @@ func (e *engine) serviceNetworks(ctx context.Context, cluster string) ([]network
 	return listed.Items, nil
 }
 
-// addBridges adds the bridges with instances. Where a namespace's network is internal, its relays reach other hosts
+// addBridges adds the bridges of the namespaces. Where such a network is internal, its relays reach other hosts
 // through the network of the settings.
 func (e *engine) addBridges(ctx context.Context, cluster string, table *portTable) error {
-	known, err := e.networksWith(ctx, e.network)
-	if err != nil {
-		return err
-	}
 	services, err := e.serviceNetworks(ctx, cluster)
 	if err != nil {
 		return err
 	}
-	home := known.find(e.network)
-	if bridgeOf(home) != "" {
-		table.bridges = []string{bridgeOf(home)}
-	}
 	for _, n := range services {
 		table.bridges = append(table.bridges, scope{cluster, n.Labels[labelNamespace]}.bridgeName())
-	}
-	if !e.canReplace(home) || slices.ContainsFunc(services, func(n network.Summary) bool { return n.Internal }) {
-		table.shared = bridgeOf(home)
+		table.isShared = table.isShared || n.Internal
 	}
 	return nil
 }

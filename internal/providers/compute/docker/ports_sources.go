@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/api/types/network"
 
 	"github.com/asctl/as/internal/providers"
 )
@@ -47,11 +48,13 @@ func (e *engine) tableFor(ctx context.Context, rules providers.PortRules) (portT
 	if rules.OlderNode != "" {
 		return table, openPorts{"node " + rules.OlderNode + " runs an older version", "upgrade or remove that node"}
 	}
-	if err := e.checkTableWorks(ctx); err != nil {
+	home, err := e.homeForTable(ctx)
+	if err != nil {
 		return table, err
 	}
+	table.home = bridgeOf(home)
+	table.isShared = !e.canReplace(home)
 	table.allow, _ = e.private.networks() // were validated
-	var err error
 	if table.closed, err = e.ports.resolved.lookUp(ctx, rules.Closed); err != nil {
 		return table, err
 	}
@@ -73,24 +76,24 @@ func (e *engine) tableFor(ctx context.Context, rules providers.PortRules) (portT
 	return table, nil
 }
 
-// checkTableWorks returns an openPorts for a host on which no table can tell relays from instances.
-func (e *engine) checkTableWorks(ctx context.Context) error {
+// homeForTable returns the network of the settings, or an openPorts if no table can tell relays from instances.
+func (e *engine) homeForTable(ctx context.Context) (*network.Summary, error) {
 	if _, err := e.measure(ctx); err != nil {
-		return err
+		return nil, err
 	}
 	known, err := e.networksWith(ctx, e.network)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	switch {
 	case !e.address.IsValid():
-		return openPorts{"it has no `address`", "set hosts." + e.host + ".address in the provider's settings"}
+		return nil, openPorts{"it has no `address`", "set hosts." + e.host + ".address in the provider's settings"}
 	case e.podman.Load():
-		return openPorts{"it runs Podman", "private ports need Docker Engine"}
+		return nil, openPorts{"it runs Podman", "private ports need Docker Engine"}
 	case bridgeOf(known.find(e.network)) == "":
-		return openPorts{"its network " + e.network + " is not a bridge", "use Docker's default network"}
+		return nil, openPorts{"its network " + e.network + " is not a bridge", "use Docker's default network"}
 	}
-	return nil
+	return known.find(e.network), nil
 }
 
 // sourceToward returns the address from which this machine connects to another, or the zero value. It sends nothing.

@@ -20,9 +20,10 @@ type portTable struct {
 	admitted  []netip.Addr   // of nodes and hosts
 	allow     []netip.Prefix // of the settings
 	relays    []relaySource  // on this host
-	bridges   []string       // on which this host has instances
-	// shared is the bridge on which relays have no fixed address, so that all its containers are admitted; "": none.
-	shared string
+	bridges   []string       // of the namespaces on this host
+	home      string         // the bridge of the settings' network
+	// isShared is set if relays leave through home, where they have no fixed address. All its containers are admitted.
+	isShared bool
 }
 
 // relaySource is where the connections of a relay come from.
@@ -39,7 +40,10 @@ func (t portTable) text() string {
 }
 
 func (t portTable) chains(guard string) string {
-	return chain(guard, t.guardRules()) + chain("prerouting", t.publishedRules(guard)) + chain("forward", t.directRules(guard))
+	return chain("refuse", []string{"meta l4proto tcp reject with tcp reset", "reject"}) +
+		chain(guard, t.guardRules()) +
+		chain("prerouting", t.publishedRules(guard)) +
+		chain("forward", t.directRules(guard))
 }
 
 // guardRules admit or refuse a new connection. A container of a namespace is refused whichever address it has.
@@ -50,21 +54,17 @@ func (t portTable) guardRules() []string {
 		relays = append(relays, fmt.Sprintf("iifname %q ip saddr %s accept", r.bridge, r.address))
 	}
 	rules = append(rules, distinct(relays)...)
-	if t.shared != "" {
-		rules = append(rules, fmt.Sprintf("iifname %q accept", t.shared))
+	if t.isShared {
+		rules = append(rules, fmt.Sprintf("iifname %q accept", t.home))
 	}
-	rules = append(rules, refusals(fmt.Sprintf("iifname %q ", bridgePrefix+"*"))...)
+	rules = append(rules, fmt.Sprintf("iifname %q goto refuse", bridgePrefix+"*"))
 	for _, match := range addressMatches("saddr", t.admitted) {
 		rules = append(rules, match+" accept")
 	}
 	for _, network := range t.allow { // a set must have no networks that overlap
 		rules = append(rules, fmt.Sprintf("%s saddr %s accept", family(network.Addr()), network))
 	}
-	return append(rules, refusals("")...)
-}
-
-func refusals(match string) []string {
-	return []string{match + "meta l4proto tcp reject with tcp reset", match + "reject"}
+	return append(rules, "goto refuse")
 }
 
 // publishedRules come before Docker's NAT. They judge only the first packet of a connection: the host's own outgoing
@@ -90,19 +90,20 @@ func (t portTable) publishedRules(guard string) []string {
 	return rules
 }
 
-// directRules judge connections to the containers' own addresses. The wildcard covers a namespace's bridge from its
-// creation on; until the table names that, Docker's rules keep the other namespaces out.
+// directRules judge connections to the containers' own addresses. Nobody needs those of a namespace, and another host's
+// containers would come with the address of that host. Attached containers are reached on the home bridge.
+//
+// The wildcard covers a namespace's bridge also if the table could not be extended.
 func (t portTable) directRules(guard string) []string {
 	rules := []string{
 		"type filter hook forward priority -10; policy accept;",
 		"ct state != new accept",
 		"ct status dnat accept",
-		fmt.Sprintf("oifname %[1]q iifname != %[1]q jump %s", bridgePrefix+"*", guard),
 	}
-	for _, bridge := range distinct(t.bridges) {
-		rules = append(rules, fmt.Sprintf("oifname %[1]q iifname != %[1]q jump %s", bridge, guard))
+	for _, bridge := range append(distinct(t.bridges), bridgePrefix+"*") {
+		rules = append(rules, fmt.Sprintf("oifname %[1]q iifname != %[1]q goto refuse", bridge))
 	}
-	return rules
+	return append(rules, fmt.Sprintf("oifname %[1]q iifname != %[1]q jump %s", t.home, guard))
 }
 
 func chain(name string, rules []string) string {

@@ -32,7 +32,8 @@ func exampleTable() portTable {
 		openPorts: []uint16{80, 7400, 40000},
 		allow:     allow,
 		relays:    []relaySource{{"as-0123456789ab", netip.MustParseAddr("10.213.7.140")}},
-		bridges:   []string{"docker0", "as-0123456789ab"},
+		bridges:   []string{"as-0123456789ab"},
+		home:      "docker0",
 	}
 }
 
