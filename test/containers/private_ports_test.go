@@ -15,12 +15,14 @@ import (
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/dockertest"
 	"github.com/asctl/as/internal/providers/hosttest"
+	"github.com/asctl/as/test/binaries"
 	"github.com/asctl/as/test/cluster/nodes"
 	"github.com/asctl/as/test/tier"
 )
 
 const (
-	privateSetting = "private-ports: {allow: [198.19.4.0/24]}"
+	lastWithOpenPorts = "fcc41308902cf405c1f378c48125796152515e03"
+	privateSetting    = "private-ports: {allow: [198.19.4.0/24]}"
 	// privateProviders has a TCP pool whose port lies in the closed range.
 	privateProviders = `
 providers:
@@ -97,8 +99,8 @@ func (w portsWorld) startMachine(number int) *hosttest.Host {
 	return h
 }
 
-func (w portsWorld) startProjects(setting string) {
-	w.startCluster(fmt.Sprintf(privateProviders, setting, w.hosts["h1"].Endpoint(), w.hosts["h2"].Endpoint()))
+func (w portsWorld) startProjects(server, setting string) {
+	w.startClusterOf(server, fmt.Sprintf(privateProviders, setting, w.hosts["h1"].Endpoint(), w.hosts["h2"].Endpoint()))
 	w.awaitOutput("h2", "host", "list")
 	w.asctl("namespace", "create", "staging")
 	for namespace, text := range map[string]string{
@@ -220,7 +222,7 @@ func (w portsWorld) steps(steps ...func()) {
 func TestARedisIsPrivateToItsNamespace(t *testing.T) {
 	tier.Real(t, "containers")
 	w := startPortHosts(t)
-	w.startProjects(privateSetting)
+	w.startProjects(binaries.Path(t, "asserver"), privateSetting)
 	w.steps(w.othersAreRefused, w.ownClientsConnect)
 	if tier.In("containers") {
 		w.steps(w.poolsStayOpen, w.othersAreRefusedThroughADeploy, w.tableReturnsAfterAReboot, w.tableReturnsWithoutALeader)
@@ -343,17 +345,19 @@ func TestPrivatePortsAreTurnedOnAndOffUnderLoad(t *testing.T) {
 	tier.Soak(t, "containers")
 	w := startPortHosts(t)
 	nft := w.hideNft(w.hosts["h2"])
-	w.startProjects("# " + privateSetting)
+	w.startProjects(filepath.Join(binaries.Release(t, lastWithOpenPorts), "asserver"), "# "+privateSetting)
 	w.asctl("configuration", "create", "shop", "--provider", "containers", "--image", "app", "--port", "8080")
 	w.asctl("group", "create", "shop", "--configuration", "shop", "--zone", "a", "--zone", "b",
 		"--min", "2", "--max", "4", "--balancer", "edge/web", "--wait")
 	stranger := source{"another machine", w.stranger.Command}
 	redis := w.running("default", "redis", 1)[0].Endpoints[0].Address
 	w.wantPing(pong, redis, append(w.clients("staging"), stranger)...)
-	w.awaitOutput("PORTS_NOT_PRIVATE", "doctor")
 
-	w.switchSetting("# "+privateSetting, privateSetting)
-	w.awaitOutput("install the package nftables", "doctor")
+	w.switchSetting(w.Nodes[:1], "# "+privateSetting, privateSetting)
+	w.awaitOutput("runs an older version", "doctor")
+	w.wantPing(pong, redis, stranger)
+	w.switchSetting(w.Nodes[1:], "# "+privateSetting, privateSetting)
+	w.awaitOutput("Install the package nftables", "doctor")
 	w.awaitOutput("asctl group refresh shop --all", "doctor")
 	w.awaitPrivateHosts(1)
 	w.wantPing(refused, redis, stranger)
@@ -368,7 +372,8 @@ func TestPrivatePortsAreTurnedOnAndOffUnderLoad(t *testing.T) {
 	w.wantPing(refused, redis, w.clients("staging")...)
 	w.wantPing(pong, "redis:6379", w.clients("default")...)
 
-	w.switchSetting(privateSetting, "# "+privateSetting)
+	w.switchSetting(w.Nodes, privateSetting, "# "+privateSetting)
+	w.awaitOutput("PORTS_NOT_PRIVATE", "doctor")
 	w.awaitPrivateHosts(0)
 	for _, h := range w.hosts {
 		w.eventually("the loader is gone", func() error {
@@ -391,16 +396,16 @@ func (w portsWorld) hideNft(h *dockertest.Host) []byte {
 	return program
 }
 
-// switchSetting restarts one node after the other, and lets each lead before the next one follows. Meanwhile a visitor
+// switchSetting restarts one node after the other with this tree's program, and lets each lead. Meanwhile a visitor
 // uses another node, and the clients use the service name.
-func (w portsWorld) switchSetting(from, to string) {
+func (w portsWorld) switchSetting(some []*nodes.Node, from, to string) {
 	clients := w.clients("default")
-	for n, node := range w.Nodes {
+	for _, node := range some {
 		w.whileRequesting(func() (string, error) {
 			w.wantPing(pong, "redis:6379", clients...)
 			return "", nil
 		}, func() {
-			w.underLoad(w.Nodes[(n+1)%len(w.Nodes)], func() { w.restartWith(node, from, to) })
+			w.underLoad(w.Followers(node)[0], func() { w.restartWith(node, from, to) })
 		})
 	}
 }
@@ -409,6 +414,7 @@ func (w portsWorld) restartWith(node *nodes.Node, from, to string) {
 	text, err := os.ReadFile(node.ConfigFile())
 	w.must(err)
 	w.must(os.WriteFile(node.ConfigFile(), bytes.Replace(text, []byte(from), []byte(to), 1), 0o600))
+	node.Exchange(binaries.Path(w, "asserver"))
 	node.Stop()
 	w.startNodes()
 	w.eventually(node.ID+" leads", func() error {

@@ -94,8 +94,12 @@ func startHosts(t *testing.T, source string, instructions ...string) *world {
 }
 
 func (w *world) startCluster(providers string) {
+	w.startClusterOf(binaries.Path(w, "asserver"), providers)
+}
+
+func (w *world) startClusterOf(server, providers string) {
 	var err error
-	w.Cluster, err = nodes.New(nodes.Options{Binary: binaries.Path(w, "asserver"), Dir: w.TempDir(), Providers: providers})
+	w.Cluster, err = nodes.New(nodes.Options{Binary: server, Dir: w.TempDir(), Providers: providers})
 	w.must(err)
 	w.Cleanup(func() {
 		if w.Failed() {
