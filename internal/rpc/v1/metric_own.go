@@ -37,12 +37,11 @@ func (s metricService) groupPoints(v fsm.View, g *autoscaling.Group, q metrics.Q
 			q.Metric, q.Source, strings.Join(sizeMetrics, ", "))
 	}
 	now := s.node.Now()
-	seen := s.sizes.spans(v, g, metric, now)
-	var earlier []span
+	spans := s.sizes.spans(v, g, metric, now)
 	if value := sizesInHistory[q.Metric]; value != nil {
-		earlier = historySpans(v.Reader, g.UID, 0, seen[0].from, value)
+		spans = append(historySpans(v.Reader, g.UID, createdBy(&g.Meta, now), spans[0].from, value), spans...)
 	}
-	return pointsOf(append(earlier, seen...), q, now), nil
+	return pointsOf(spans, q, now), nil
 }
 
 // sizesInHistory are the sizeMetrics that the history has.
@@ -51,18 +50,18 @@ var sizesInHistory = map[string]func(autoscaling.HistorySlot) float64{
 	"in_service": func(s autoscaling.HistorySlot) float64 { return float64(s.InService) },
 }
 
-// historySpans returns the known values of the slots that end after from, up to the time to.
+// historySpans returns the known values of the slots, cut to the time between from and to.
 func historySpans(r fsm.Reader, group autoscaling.UID, from, to autoscaling.Time, value func(autoscaling.HistorySlot) float64) []span {
 	var all []span
 	for slot := range r.History(group) {
-		if end := slot.Start.Add(autoscaling.Slot); end > from && slot.Start < to && !math.IsNaN(value(slot)) {
-			all = append(all, span{slot.Start, min(end, to), value(slot)})
+		if s := (span{max(slot.Start, from), min(slot.Start.Add(autoscaling.Slot), to), value(slot)}); s.from < s.to && !math.IsNaN(s.value) {
+			all = append(all, s)
 		}
 	}
 	return all
 }
 
-// rulePoints returns the samples of a rule, and its slots before them.
+// rulePoints returns the samples of a rule, and its slots before them. The slot in which the samples begin is their mean.
 func (s metricService) rulePoints(v fsm.View, g *autoscaling.Group, q metrics.Query) ([]metrics.Point, error) {
 	id, metric, _ := strings.Cut(q.Metric, "/")
 	if id == "" || !slices.Contains([]string{autoscaling.MetricLoad, autoscaling.MetricForecast, autoscaling.MetricRecommendation}, metric) {
@@ -84,7 +83,7 @@ func (s metricService) rulePoints(v fsm.View, g *autoscaling.Group, q metrics.Qu
 	end := s.node.Now()
 	created := createdBy(&rule.Meta, end)
 	if len(sampled) > 0 {
-		end = sampled[0].Time
+		end = autoscaling.TimeOf(sampled[0].Time.Std().Truncate(autoscaling.Slot))
 	}
 	return append(pointsOf(ruleSpans(v.Reader, rule, metric, created, end), q, end), sampled...), nil
 }

@@ -175,6 +175,32 @@ func TestTheSourceRuleHasTheHistoryBeforeItsSamples(t *testing.T) {
 	rpctest.WantError(t, err, codes.NotFound, autoscaling.NotFound)
 }
 
+func TestTheHistoryHasNoValueFromBeforeItWasMeasured(t *testing.T) {
+	c := rpctest.Start(t, 1, func(cfg *rpctest.Config) { cfg.V1.Samples = samplesFrom{cfg.V1.Samples, 8 * time.Minute} })
+	start := autoscaling.TimeOf(c.Nodes[0].Now().Std().Truncate(autoscaling.Slot)).Add(autoscaling.Slot)
+	c.Now.Add(start.Add(2 * time.Minute).Sub(c.Nodes[0].Now()).Microseconds())
+	api, rule := withBusyRule(t, c)
+	c.Do(func(tx *fsm.Tx) error {
+		tx.PutHistorySlot(rule.Group, autoscaling.HistorySlot{Start: start, Load: 100, Desired: 4}, 0)
+		tx.PutHistorySlot(rule.Group, autoscaling.HistorySlot{Start: start.Add(autoscaling.Slot), Load: 200, Desired: 4}, 0)
+		return nil
+	})
+	c.Now.Add(time.Hour.Microseconds())
+	// The group and its rule are created in minute 2. The second slot is the mean of the samples from minute 8 on.
+	for metric, want := range map[[2]string][]int{{"rule", "busy/load"}: {2, 3, 4, 8}, {"group", "desired"}: {2, 3, 4, 5, 6, 7, 8}} {
+		var minutes []int
+		for _, p := range rpctest.OK[*pb.QueryMetricsResponse](t)(api.QueryMetrics(t.Context(), &pb.QueryMetricsRequest{
+			Parent: rpctest.Web, Source: metric[0], Metric: metric[1],
+			StartTime: timestamppb.New(start.Std()), EndTime: timestamppb.New(start.Add(9 * time.Minute).Std()),
+		})).GetPoints() {
+			minutes = append(minutes, int(p.GetTime().AsTime().Sub(start.Std()).Minutes()))
+		}
+		if !slices.Equal(minutes, want) {
+			t.Errorf("%v has points in the minutes %v, want %v", metric, minutes, want)
+		}
+	}
+}
+
 // samplesFrom has no samples at the start of a query.
 type samplesFrom struct {
 	v1.Samples
