@@ -95,6 +95,7 @@ func (v volumeView) addBackups(rows []*pb.Volume) {
 		row.BackupMethod = string(autoscaling.BackupNone)
 		if volume.IsSaved(v.Reader) {
 			row.BackupMethod = string(volume.Method)
+			row.NextBackupTime = timestamp(max(volume.NextRun(v.Reader), v.Stamp()))
 		}
 	}
 }

@@ -105,9 +105,11 @@ type Volume struct {
 	// `dump`, `stop`, `files` or `none`. Empty if the cluster has no repository, or no group follows this copy.
 	BackupMethod string `protobuf:"bytes,11,opt,name=backup_method,json=backupMethod,proto3" json:"backup_method,omitempty"`
 	// When this cluster's newest backup of it began.
-	BackupTime    *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=backup_time,json=backupTime,proto3" json:"backup_time,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	BackupTime *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=backup_time,json=backupTime,proto3" json:"backup_time,omitempty"`
+	// When its next backup is due. That is in the past while the backup waits or runs. Unset if the volume is not saved.
+	NextBackupTime *timestamppb.Timestamp `protobuf:"bytes,13,opt,name=next_backup_time,json=nextBackupTime,proto3" json:"next_backup_time,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Volume) Reset() {
@@ -227,6 +229,13 @@ func (x *Volume) GetBackupMethod() string {
 func (x *Volume) GetBackupTime() *timestamppb.Timestamp {
 	if x != nil {
 		return x.BackupTime
+	}
+	return nil
+}
+
+func (x *Volume) GetNextBackupTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.NextBackupTime
 	}
 	return nil
 }
@@ -830,7 +839,7 @@ var File_autoscaling_v1_volume_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_volume_proto_rawDesc = "" +
 	"\n" +
-	"\x1bautoscaling/v1/volume.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xe6\x06\n" +
+	"\x1bautoscaling/v1/volume.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb1\a\n" +
 	"\x06Volume\x12\x13\n" +
 	"\x02id\x18\x01 \x01(\tB\x03\xe0A\x03R\x02id\x12\x1f\n" +
 	"\bprovider\x18\x02 \x01(\tB\x03\xe0A\x03R\bprovider\x12\x17\n" +
@@ -848,7 +857,8 @@ const file_autoscaling_v1_volume_proto_rawDesc = "" +
 	" \x01(\x0e2\x1b.autoscaling.v1.Volume.MarkB\x03\xe0A\x03R\x04mark\x12(\n" +
 	"\rbackup_method\x18\v \x01(\tB\x03\xe0A\x03R\fbackupMethod\x12@\n" +
 	"\vbackup_time\x18\f \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
-	"backupTime\x1a\xa5\x01\n" +
+	"backupTime\x12I\n" +
+	"\x10next_backup_time\x18\r \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\x0enextBackupTime\x1a\xa5\x01\n" +
 	"\x04User\x12!\n" +
 	"\tcontainer\x18\x01 \x01(\tB\x03\xe0A\x03R\tcontainer\x12\x19\n" +
 	"\x05group\x18\x02 \x01(\tB\x03\xe0A\x03R\x05group\x12\x1f\n" +
@@ -945,23 +955,24 @@ var file_autoscaling_v1_volume_proto_depIdxs = []int32{
 	8,  // 1: autoscaling.v1.Volume.mount:type_name -> autoscaling.v1.Volume.Mount
 	0,  // 2: autoscaling.v1.Volume.mark:type_name -> autoscaling.v1.Volume.Mark
 	10, // 3: autoscaling.v1.Volume.backup_time:type_name -> google.protobuf.Timestamp
-	11, // 4: autoscaling.v1.ListVolumesRequest.consistency:type_name -> autoscaling.v1.Consistency
-	1,  // 5: autoscaling.v1.ListVolumesResponse.volumes:type_name -> autoscaling.v1.Volume
-	9,  // 6: autoscaling.v1.ListVolumesResponse.unreachable_hosts:type_name -> autoscaling.v1.ListVolumesResponse.UnreachableHost
-	1,  // 7: autoscaling.v1.ListVolumesResponse.ephemeral_volumes:type_name -> autoscaling.v1.Volume
-	5,  // 8: autoscaling.v1.VolumeService.ListVolumes:input_type -> autoscaling.v1.ListVolumesRequest
-	2,  // 9: autoscaling.v1.VolumeService.MoveVolume:input_type -> autoscaling.v1.MoveVolumeRequest
-	3,  // 10: autoscaling.v1.VolumeService.CancelVolumeMove:input_type -> autoscaling.v1.CancelVolumeMoveRequest
-	4,  // 11: autoscaling.v1.VolumeService.DeleteVolume:input_type -> autoscaling.v1.DeleteVolumeRequest
-	6,  // 12: autoscaling.v1.VolumeService.ListVolumes:output_type -> autoscaling.v1.ListVolumesResponse
-	12, // 13: autoscaling.v1.VolumeService.MoveVolume:output_type -> autoscaling.v1.Activity
-	12, // 14: autoscaling.v1.VolumeService.CancelVolumeMove:output_type -> autoscaling.v1.Activity
-	1,  // 15: autoscaling.v1.VolumeService.DeleteVolume:output_type -> autoscaling.v1.Volume
-	12, // [12:16] is the sub-list for method output_type
-	8,  // [8:12] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	10, // 4: autoscaling.v1.Volume.next_backup_time:type_name -> google.protobuf.Timestamp
+	11, // 5: autoscaling.v1.ListVolumesRequest.consistency:type_name -> autoscaling.v1.Consistency
+	1,  // 6: autoscaling.v1.ListVolumesResponse.volumes:type_name -> autoscaling.v1.Volume
+	9,  // 7: autoscaling.v1.ListVolumesResponse.unreachable_hosts:type_name -> autoscaling.v1.ListVolumesResponse.UnreachableHost
+	1,  // 8: autoscaling.v1.ListVolumesResponse.ephemeral_volumes:type_name -> autoscaling.v1.Volume
+	5,  // 9: autoscaling.v1.VolumeService.ListVolumes:input_type -> autoscaling.v1.ListVolumesRequest
+	2,  // 10: autoscaling.v1.VolumeService.MoveVolume:input_type -> autoscaling.v1.MoveVolumeRequest
+	3,  // 11: autoscaling.v1.VolumeService.CancelVolumeMove:input_type -> autoscaling.v1.CancelVolumeMoveRequest
+	4,  // 12: autoscaling.v1.VolumeService.DeleteVolume:input_type -> autoscaling.v1.DeleteVolumeRequest
+	6,  // 13: autoscaling.v1.VolumeService.ListVolumes:output_type -> autoscaling.v1.ListVolumesResponse
+	12, // 14: autoscaling.v1.VolumeService.MoveVolume:output_type -> autoscaling.v1.Activity
+	12, // 15: autoscaling.v1.VolumeService.CancelVolumeMove:output_type -> autoscaling.v1.Activity
+	1,  // 16: autoscaling.v1.VolumeService.DeleteVolume:output_type -> autoscaling.v1.Volume
+	13, // [13:17] is the sub-list for method output_type
+	9,  // [9:13] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_volume_proto_init() }
