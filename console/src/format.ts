@@ -5,9 +5,18 @@ export function last(name = ""): string {
   return name.slice(name.lastIndexOf("/") + 1);
 }
 
+/** The states of an instance whose names mean nothing without the diagram of the lifecycle. */
+const stateWords: Record<string, string> = {
+  INITIAL: "requested",
+  PENDING_WAIT: "waiting to join",
+  PENDING_PROCEED: "joining",
+  TERMINATING_WAIT: "waiting to leave",
+  TERMINATING_PROCEED: "shutting down",
+};
+
 /** words turns a constant such as IN_SERVICE into "in service". */
 export function words(constant = ""): string {
-  return constant.toLowerCase().replaceAll("_", " ");
+  return stateWords[constant] ?? constant.toLowerCase().replaceAll("_", " ");
 }
 
 /** capital starts a sentence, unless its first word is a name such as i-8023 or web@2. */
@@ -93,9 +102,11 @@ export function bytes(size?: number | string): string {
   return `${(Number(size) / 1024 ** power).toFixed(power > 0 ? 1 : 0)} ${units[power]}`;
 }
 
-/** exactTime writes a time with its date and the browser's zone. */
-export function exactTime(time = ""): string {
-  return new Date(time).toLocaleString("en-GB", { dateStyle: "medium", timeStyle: "long" });
+/** exactTime is the one way to write a moment, in the browser's zone: "Jan 5, 15:04:05". Another year is named. */
+export function exactTime(time: string | number = ""): string {
+  const date = new Date(time);
+  const year = date.getFullYear() === new Date().getFullYear() ? undefined : "numeric";
+  return `${date.toLocaleDateString("en", { year, month: "short", day: "numeric" })}, ${date.toLocaleTimeString("en-GB")}`;
 }
 
 export const backupMethod = (method = "") => (method === "files" ? "files (live copy)" : method);

@@ -101,17 +101,22 @@ const doubtWords: Record<string, string> = {
   PRE_DEPLOY: "waits for its job",
   PRE_DEPLOY_FAILED: "job failed",
   ROLLED_BACK: "rolled back",
-  STARTING: "starting",
-  UNPROVEN: "starting",
   UNANSWERED: "no answer",
 };
+
+/** The doubts of a group that scales out or deploys as it should. A failing launch has a second doubt beside SHORT. */
+const ordinaryDoubts = ["SHORT", "LAUNCH_WAITS", "STARTING", "UNPROVEN", "UNANSWERED", "DEPLOYING", "PRE_DEPLOY"];
 
 /** verdictOf shows the server's verdict, with the reason for it. A ready group's reason is a warning. */
 export function verdictOf({ readiness: { state, doubts = [] } = {} }: Explanation): Shown & { reason?: string } {
   const causes = doubts.filter((d) => d.state === state);
   const { code = "", reason } = causes.find((d) => d.reason && d.code !== "SHORT") ?? causes[0] ?? {};
   if (state === "FAILED") return { tone: "failing", text: doubtWords[code] ?? "failed", reason };
-  if (state === "WAITING") return { tone: "waiting", text: doubtWords[code] ?? "not ready", reason };
+  if (state === "WAITING") {
+    const trouble = causes.find((d) => !ordinaryDoubts.includes(d.code ?? ""));
+    if (trouble) return { tone: "waiting", text: "not ready", reason: trouble.reason || reason };
+    return { tone: "joining", text: doubtWords[code] ?? "starting", reason };
+  }
   const stall = causes.find((d) => d.code === "QUEUE_STALLED");
   if (stall) return { tone: "failing", text: "queue stands", reason: stall.reason };
   if (state === "READY") return { tone: "serving", text: "healthy", reason };

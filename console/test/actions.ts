@@ -110,6 +110,8 @@ describe("each action works, and asctl accepts its command", () => {
       const waits = (i: Instance) => i.state === "PENDING_WAIT" && idOf(i) !== except;
       const id = idOf(await until("an instance waits", async () => (await instancesOf("hooked")).find(waits)));
       const side = panel(await operate(`default/groups/hooked/instances?instance=${id}`));
+      await shows(side, "State waiting to join");
+      expect(await side.innerText()).not.toMatch(/pending.wait/i);
       await perform(
         side,
         label,

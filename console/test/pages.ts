@@ -56,8 +56,9 @@ describe("each page equals the API", () => {
     const page = await open("default/groups/web");
     await page.getByText("Details", { exact: true }).click();
     await eventually(async () => {
-      const { summary, statements = [] } = await cluster.api<Explanation>(`${web}:explain`);
+      const { summary, overview, statements = [] } = await cluster.api<Explanation>(`${web}:explain`);
       expect(words(await headline(page).innerText())).toBe(words(summary));
+      expect(await page.locator(".sentences li").allInnerTexts()).toEqual(overview);
       const text = await page.getByRole("main").innerText();
       expect(statements).not.toEqual([]);
       // Statements tell ages, which differ between two reads. The page rewrites times and constants.
@@ -65,7 +66,7 @@ describe("each page equals the API", () => {
         words(s)
           .replaceAll("`", "")
           .replace(/\d[\d.hms]*/g, "N");
-      const betweenTimes = statements.flatMap((s) => s.text?.split(/(?:\bat )?\d{4}-\S+Z/) ?? []);
+      const betweenTimes = statements.flatMap((s) => s.text?.split(/\d{4}-\S+Z/) ?? []);
       for (const part of betweenTimes) expect(ageless(text)).toContain(ageless(part));
     });
     await page.getByRole("img", { name: "3 serving, desired 3, max 8" }).waitFor();
@@ -78,6 +79,16 @@ describe("each page equals the API", () => {
     expect(await page.getByText("No samples of queue in this hour").count()).toBe(0);
   });
 
+  test("on a phone, the plots take most of the width, and their labels stand above them", async () => {
+    const page = await open("default/groups/web");
+    await page.getByRole("img", { name: "Last values: desired 3, serving 3" }).waitFor();
+    await page.setViewportSize({ width: 400, height: 800 });
+    await shows(page.locator(".legend:visible"), /3 desired ?3 serving .*busy 90/);
+    const widths = () => page.locator(".u-over, .ticks").evaluateAll((all) => all.map((e) => e.clientWidth));
+    await expect.poll(async () => new Set(await widths()).size).toBe(1);
+    expect((await widths())[0]).toBeGreaterThan(280);
+  });
+
   test("instances, and the panel of one", async () => {
     const page = await open("default/groups/web/instances");
     const instances = await instancesOf("web");
@@ -87,7 +98,9 @@ describe("each page equals the API", () => {
     const [first = {}] = instances;
     await page.getByRole("link", { name: idOf(first) }).click();
     await shows(panel(page), first.machineId ?? "a machine");
-    for (const { step, state } of first.timeline ?? []) await shows(panel(page), new RegExp(words(step ?? state), "i"));
+    const timeline = panel(page).locator(".waterfall");
+    for (const { step } of first.timeline ?? []) if (step) await shows(timeline, words(step));
+    await shows(timeline, /^Requested .*Pending .*In service/);
     await page.keyboard.press("Escape");
     await page.getByRole("link", { name: "Unhealthy" }).click();
     await shows(page.getByRole("main"), "No instance matches");
@@ -184,6 +197,36 @@ describe("each page equals the API", () => {
     await shows(page.getByRole("main"), "No volume is in use The cluster has no backup repository");
     await page.getByRole("link", { name: "Projects" }).click();
     await shows(headline(page), "No Compose projects yet");
+  });
+
+  test("volumes have their next backup and their last trial", async () => {
+    const page = await open("volumes?namespace=default");
+    // Simulated hosts have no volumes, so these take the place of the responses.
+    const inHours = (n: number) => new Date(Date.now() + n * 3_600_000).toISOString();
+    const saved = { groups: [web], backupMethod: "dump" };
+    const volumes: Volume[] = [
+      { ...saved, id: "rows", nextBackupTime: inHours(19) },
+      { ...saved, id: "posts", nextBackupTime: inHours(-1) },
+      { ...saved, id: "new", nextBackupTime: inHours(3) },
+      { ...saved, id: "cache", backupMethod: "none" },
+    ];
+    const trials = [
+      { volume: "rows", time: inHours(-4) },
+      { volume: "posts", time: inHours(-5), failure: "no rows" },
+    ];
+    await page.route(/\/volumes\?.*pageSize/, (route) => route.fulfill({ json: { volumes } }));
+    await page.route(/\/backupStatus/, (route) => route.fulfill({ json: { hasRepository: true, trials } }));
+    await page.reload();
+    await expect
+      .poll(() => cells(table(page, "Volumes"), "Volume", "Next backup", "Last trial"))
+      .toEqual([
+        ["rows", "in 19 h", "passed 4 h ago"],
+        ["posts", "due", "failed 5 h ago"],
+        ["new", "in 3 h", "none yet"],
+        ["cache", "", ""],
+      ]);
+    await page.setViewportSize({ width: 400, height: 800 });
+    await shows(table(page, "Volumes"), "next backup in 19 h last trial: passed 4 h ago");
   });
 
   test("the cluster", async () => {

@@ -47,6 +47,19 @@ describe("workers", () => {
     await shows(page.getByRole("main"), "Rule queue only observes, and changes no size:");
   });
 
+  test("a scale-out is not red, and one that a pause holds back is", async () => {
+    const metadata = { name: "grown", labels: { "compose-project": "growing" } };
+    await cluster.apply({ kind: "Group", metadata, spec: { minSize: 0, maxSize: 3, configuration: "app" } });
+    await cluster.apply(manifest("LifecycleHook", "grown/hold", { transition: "LAUNCHING", heartbeatTimeout: "1h" }));
+    await cluster.setDesired("grown", 3);
+    const page = await open("default/projects/growing");
+    await shows(table(page, "Services").locator(".joining"), "starting");
+    expect(await table(page, "Services").locator(".failing").count()).toBe(0);
+    await cluster.asctl("group", "pause", "grown");
+    await shows(table(page, "Services").locator(".failing"), "failed");
+    await cluster.asctl("group", "delete", "grown", "--force", "--skip-hooks", "--yes", "--wait");
+  });
+
   test("an editor asks who is busy, and a removed worker is finishing", async () => {
     // Processes outlive the nodes, so this one ends with the cluster's directory.
     const worker = `
@@ -74,6 +87,6 @@ describe("workers", () => {
     await button(page, "Check who is busy").click();
     await shows(table(page, "Instances"), /busy (just now|\d+ s ago)/);
     await cluster.asctl("instance", "remove", `worker/${id}`, "--yes");
-    await shows(table(page, "Instances"), /finishing until \w+ \d+/);
+    await shows(table(page, "Instances"), /finishing until \w+ \d+, (\d+, )?\d\d:\d\d:\d\d/);
   });
 });

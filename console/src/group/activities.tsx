@@ -117,7 +117,7 @@ function ActivityPanel({ name }: { name: string }) {
               .filter(Boolean)
               .map((text) => (
                 <p key={text} className="problem">
-                  {capital(text)}
+                  <Text>{capital(text)}</Text>
                 </p>
               ))}
             <Facts

@@ -1,10 +1,10 @@
 import { useQuery } from "@tanstack/react-query";
 import type { Group, Rule } from "../api/types";
-import { last, seconds } from "../format";
+import { last, list, seconds } from "../format";
 import { Data, Section } from "../parts/basics";
 import { Plot } from "./plot";
 import { RangeChoices, sample, spanOf, useRange } from "./samples";
-import { capacityLines, type Line } from "./series";
+import { capacityLines, type Line, unitOfLoad } from "./series";
 
 /** Backlog shows the totals that the load rules follow, in one plot with the size of the group. */
 export function Backlog({ group, rules }: { group: Group; rules: Rule[] }) {
@@ -21,6 +21,7 @@ export function Backlog({ group, rules }: { group: Group; rules: Rule[] }) {
     }),
   );
   const lines = [...capacityLines, ...backlogs];
+  const units = new Set(rules.map((rule) => unitOfLoad(rule.load?.metric)));
   const samples = useQuery({
     queryKey: [`${group.name}/metrics:query`, "backlog", rangeKey, ids],
     queryFn: ({ signal }) => {
@@ -33,7 +34,7 @@ export function Backlog({ group, rules }: { group: Group; rules: Rule[] }) {
   return (
     <Section title="Backlog and size" aside={<RangeChoices chosen={rangeKey} />}>
       <Data of={samples}>{(got) => got && <Plot key={ids.join()} lines={lines} samples={got} steps />}</Data>
-      <p className="below">Left axis: instances. Right axis: the backlog.</p>
+      <p className="below">Left axis: instances. Right axis: the backlog, in {list([...units], " and ")}.</p>
     </Section>
   );
 }

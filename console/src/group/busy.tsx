@@ -5,17 +5,11 @@ import { useCaller } from "../api/queries";
 import { send } from "../api/request";
 import { markStale } from "../api/stale";
 import type { Instance } from "../api/types";
-import { capital, words } from "../format";
+import { capital, exactTime, words } from "../format";
 import { State, Time } from "../parts/basics";
 import type { Tone } from "../states";
 
 const tones: Record<string, Tone> = { BUSY: "serving", IDLE: "resting" };
-const dayAndTime = new Intl.DateTimeFormat("en", {
-  month: "short",
-  day: "numeric",
-  hour: "numeric",
-  minute: "numeric",
-});
 
 /** Work shows the last answer to the busy check with its age, and how long a finishing instance may still run. */
 export function Work({ of: { busy, finishing, killTime } }: { of: Instance }) {
@@ -30,7 +24,7 @@ export function Work({ of: { busy, finishing, killTime } }: { of: Instance }) {
           </span>
         </p>
       )}
-      {finishing && <p>finishing{killTime && ` until ${dayAndTime.format(new Date(killTime))}`}</p>}
+      {finishing && <p>finishing{killTime && ` until ${exactTime(killTime)}`}</p>}
     </>
   );
 }

@@ -5,7 +5,7 @@ import { Buttons } from "../actions/dialog";
 import { useResource } from "../api/queries";
 import { ApiError, lines, send } from "../api/request";
 import type { Explanation, Instance } from "../api/types";
-import { capital, last, list, plainOutput, span, version, words } from "../format";
+import { capital, exactTime, last, list, plainOutput, span, version, words } from "../format";
 import { Data, Facts, Name, Section, State, Time } from "../parts/basics";
 import { Statements } from "../parts/explanation";
 import { Panel } from "../parts/panel";
@@ -127,7 +127,7 @@ function Waterfall({ of }: { of: Instance }) {
       {bars.map((bar) => (
         <li
           key={`${bar.time} ${bar.state} ${bar.step}`}
-          title={list([bar.time && new Date(bar.time).toString(), bar.message], "\n")}
+          title={list([bar.time && exactTime(bar.time), bar.message], "\n")}
         >
           <span className={bar.step ? "step" : undefined}>
             {bar.step ? words(bar.step) : capital(words(bar.state))}

@@ -4,6 +4,7 @@ import { count, last, list, version } from "../format";
 import { Data, Headline, State, Time } from "../parts/basics";
 import { Choices, NoMatch } from "../parts/filters";
 import { type Column, Pager, Table } from "../parts/table";
+import { Text } from "../parts/text";
 import { useParams } from "../routes";
 import { cellsOf, instanceState, sleeps } from "../states";
 import { CheckBusy, Work } from "./busy";
@@ -52,7 +53,9 @@ const columns: Column<Instance>[] = [
         </p>
         {imageOf(i)}
         <Work of={i} />
-        <p>{remarksOf(i)}</p>
+        <p>
+          <Text>{remarksOf(i)}</Text>
+        </p>
       </>
     ),
   },
@@ -65,7 +68,7 @@ const columns: Column<Instance>[] = [
     cell: (i) => (
       <>
         <Work of={i} />
-        {remarksOf(i)}
+        <Text>{remarksOf(i)}</Text>
       </>
     ),
   },

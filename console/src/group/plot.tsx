@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from "react";
 import uPlot from "uplot";
-import { list, number } from "../format";
+import { exactTime, list, number } from "../format";
 import type { Line, View } from "./series";
 
 /** Samples has a column of values for each line. Times are in seconds. */
@@ -24,18 +24,33 @@ interface Props {
 // The margins of the plotting area. The style sheet has the same for the ticks between the plots.
 const left = 44;
 const right = 104;
+const narrowRight = 16;
 const font = '12px "IBM Plex Sans", sans-serif';
 const lineHeight = 14;
 
+const isNarrow = () => matchMedia("(width < 800px)").matches;
 const scaleOf = (line: Line) => (line.onRight ? "right" : "y");
 const color = (name: string) => () => getComputedStyle(document.documentElement).getPropertyValue(name);
 const compact = new Intl.NumberFormat("en", { notation: "compact", maximumSignificantDigits: 3 });
 
-function timeOfDay(seconds: number, exact = false): string {
-  const date = new Date(seconds * 1000);
-  const time = date.toLocaleTimeString("en-GB", { timeStyle: exact ? "medium" : "short" });
-  const day = date.toLocaleDateString("en", { month: "short", day: "numeric" });
-  return exact ? `${day}, ${time}` : time === "00:00" ? day : time;
+/** tickOf writes the part of a time that the axis needs: the day at midnight, or else the hour and the minute. */
+function tickOf(seconds: number): string {
+  const parts = exactTime(seconds * 1000).split(", ");
+  const clock = parts.at(-1)?.slice(0, 5) ?? "";
+  return clock === "00:00" ? (parts[0] ?? "") : clock;
+}
+
+/** labelsOf returns the thresholds and the last value of each line, each with its name. */
+function labelsOf({ lines, samples, thresholds = [] }: Props) {
+  const ends = lines.flatMap((line, n) => {
+    const value = samples.values[n]?.findLast((v) => v !== null);
+    if (value == null) return [];
+    return { text: `${compact.format(value)} ${line.label}`, value, scale: scaleOf(line), color: line.color };
+  });
+  const limits = thresholds.map(({ label, value }) => {
+    return { text: `${label} ${compact.format(value)}`, value, scale: "y", color: "--muted" };
+  });
+  return [...ends, ...limits];
 }
 
 /** isolated returns the points that no line reaches. */
@@ -44,29 +59,27 @@ function isolated(plot: uPlot, series: number): number[] {
   return [...values.keys()].filter((n) => values[n] != null && values[n - 1] == null && values[n + 1] == null);
 }
 
-/** drawLabels draws the thresholds, and writes each line's name at its end so that none covers another. */
-function drawLabels(plot: uPlot, { lines, thresholds = [] }: Props): void {
+function drawThresholds(plot: uPlot, { thresholds = [] }: Props): void {
   const { ctx, bbox } = plot;
   const ratio = uPlot.pxRatio;
-  const labels = thresholds.map((t) => ({
-    text: `${t.label} ${compact.format(t.value)}`,
-    y: plot.valToPos(t.value, "y", true),
-    color: "--muted",
-  }));
   ctx.save();
   ctx.strokeStyle = color("--muted")();
   ctx.lineWidth = ratio;
   ctx.setLineDash([ratio, 3 * ratio]);
-  for (const { y } of labels) ctx.stroke(new Path2D(`M${bbox.left} ${Math.round(y) + 0.5}h${bbox.width}`));
-  lines.forEach((line, n) => {
-    const value = [...(plot.data[n + 1] ?? [])].findLast((v) => v != null);
-    if (value != null)
-      labels.push({
-        text: `${compact.format(value)} ${line.label}`,
-        y: plot.valToPos(value, scaleOf(line), true),
-        color: line.color,
-      });
-  });
+  for (const { value } of thresholds) {
+    const y = Math.round(plot.valToPos(value, "y", true)) + 0.5;
+    ctx.stroke(new Path2D(`M${bbox.left} ${y}h${bbox.width}`));
+  }
+  ctx.restore();
+}
+
+/** drawLabels writes each label beside its line, so that none covers another. A narrow screen has a legend instead. */
+function drawLabels(plot: uPlot, props: Props): void {
+  if (isNarrow()) return;
+  const { ctx, bbox } = plot;
+  const ratio = uPlot.pxRatio;
+  const labels = labelsOf(props).map((label) => ({ ...label, y: plot.valToPos(label.value, label.scale, true) }));
+  ctx.save();
   ctx.font = font.replace("12", String(12 * ratio));
   ctx.textAlign = "left";
   ctx.textBaseline = "middle";
@@ -84,9 +97,10 @@ function optionsOf(now: () => Props, onCursor: (index?: number) => void): Omit<u
   const onRight = lines.find((line) => line.onRight);
   const axis = { font, stroke: color("--muted"), ticks: { show: false } };
   const top = (max: number | null) => Math.max(max ?? 0, ...(now().thresholds ?? []).map((t) => t.value)) * 1.1 || 1;
+  const rightMargin = () => (!isNarrow() ? right : onRight ? 0 : narrowRight);
   return {
     height: upper ? 156 : 200,
-    padding: [12, right, upper ? 6 : 0, 0],
+    padding: [12, rightMargin, upper ? 6 : 0, 0],
     legend: { show: false },
     cursor: { y: false, drag: { x: false }, points: { show: false }, sync: { key: "chart" } },
     scales: {
@@ -100,9 +114,9 @@ function optionsOf(now: () => Props, onCursor: (index?: number) => void): Omit<u
         ...axis,
         show: !upper,
         size: 28,
-        space: 72,
+        space: 48,
         grid: { show: false },
-        values: (_, all) => all.map((t) => (t % 60 === 0 ? timeOfDay(t) : null)),
+        values: (_, all) => all.map((t) => (t % 60 === 0 ? tickOf(t) : null)),
       },
       {
         ...axis,
@@ -141,7 +155,10 @@ function optionsOf(now: () => Props, onCursor: (index?: number) => void): Omit<u
         ...(steps && { paths: uPlot.paths.stepped?.({ align: 1 }) }),
       })),
     ],
-    hooks: { draw: [(plot) => drawLabels(plot, now())], setCursor: [(plot) => onCursor(plot.cursor.idx ?? undefined)] },
+    hooks: {
+      draw: [(plot) => drawThresholds(plot, now()), (plot) => drawLabels(plot, now())],
+      setCursor: [(plot) => onCursor(plot.cursor.idx ?? undefined)],
+    },
   };
 }
 
@@ -180,6 +197,13 @@ export function Plot(props: Props) {
   const time = cursor === undefined ? undefined : samples.times[cursor];
   return (
     <div className="plot">
+      <p className="legend narrow" aria-hidden="true">
+        {labelsOf(props).map((label) => (
+          <span key={label.text} style={{ color: `var(${label.color})` }}>
+            {label.text}
+          </span>
+        ))}
+      </p>
       <div
         ref={element}
         role="img"
@@ -187,7 +211,7 @@ export function Plot(props: Props) {
       />
       {cursor !== undefined && time !== undefined && (
         <p className="readout">
-          {timeOfDay(time, true)} · {valuesAt((values) => values[cursor])}
+          {exactTime(time * 1000)} · {valuesAt((values) => values[cursor])}
         </p>
       )}
     </div>

@@ -17,7 +17,14 @@ test("column has nothing from before the group", () => {
 test.for([
   [{ latency: {} }, "requests/s"],
   [{ targetTracking: { metric: { source: "provider", name: "cpu_utilization" } } }, "% of one instance's CPU"],
-  [{ load: { metric: { source: "push", name: "requests" } } }, "units of requests"],
+  [{ load: { metric: { source: "push", name: "requests" } } }, "units of metric requests"],
+  [{ load: { metric: { source: "worker-queue", query: 'LLEN mail + LLEN "mail\\x06\\x163"' } } }, "tasks"],
+  [{ load: { metric: { source: "prom", query: "sum(jobs)" } } }, "units of source prom"],
 ] as const)("the load of %j is in %s", ([rule, unit]) => {
   expect(viewsOf({}, [{ name: "r", ...rule }], []).get("rule/r")?.unit).toBe(unit);
+});
+
+test("a query is named after what reads it", () => {
+  const views = viewsOf({}, [], [{ name: "long", metric: { source: "prom", query: "sum(jobs)" } }]);
+  expect([...views.values()].map((view) => view.title)).toEqual(["metric of alarm long", "cpu_utilization"]);
 });

@@ -46,23 +46,36 @@ const units: [metric: RegExp, unit: string][] = [
   [/^balancer\/(requests|requests_per_target|completed|errors|rejected)$/, "requests/s"],
   [/^balancer\/(open_requests|queued)$/, "requests"],
   [/^balancer\/(latency|queue_time)_/, "seconds"],
+  // These terms of a Redis source count the entries of queues.
+  [/^[^/]+\/(LLEN|ZCARD|SCARD|HLEN|XLEN|ZDUE|HSUM) /i, "tasks"],
 ];
 
-/** unitOf knows the units of the metrics that AS measures itself. */
-function unitOf({ source, name }: Metric): string | undefined {
-  return units.find(([metric]) => metric.test(`${source}/${name}`))?.[1];
+/** unitOf knows the units of the metrics that AS measures itself, and of queues. */
+function unitOf({ source, name, query }: Metric): string | undefined {
+  return units.find(([metric]) => metric.test(`${source}/${name || query}`))?.[1];
+}
+
+/** unitOfLoad names the metric or the source where the unit is unknown. A query can be a page long. */
+export function unitOfLoad(metric: Metric = {}): string {
+  return unitOf(metric) ?? `units of ${metric.name ? `metric ${metric.name}` : `source ${metric.source}`}`;
 }
 
 /** viewsOf returns the metrics that a group has reason to show, by their key in the URL. Those that scale it come first. */
 export function viewsOf(group: Group, rules: Rule[], alarms: AlarmTask[]): Map<string, View> {
   const views = new Map<string, View>();
-  const add = ({ source = "push", name, query, statistic }: Metric, period: number): View => {
+  const add = ({ source = "push", name, query, statistic }: Metric, period: number, reader = ""): View => {
     const metric = name || query || "value";
     const special = statistic !== "AVERAGE" && statistic?.toLowerCase();
     const key = list([source, metric, special], "/");
     const line: Line = { label: name || source, source, metric, statistic, color: "--ink" };
-    const title = list([name || `${source}: ${metric}`, special]);
-    const view = views.get(key) ?? { title, unit: unitOf({ source, name }), lines: [line], period, thresholds: [] };
+    const title = list([name || `metric of ${reader}`, special]);
+    const view = views.get(key) ?? {
+      title,
+      unit: unitOf({ source, name, query }),
+      lines: [line],
+      period,
+      thresholds: [],
+    };
     views.set(key, view);
     return view;
   };
@@ -76,7 +89,7 @@ export function viewsOf(group: Group, rules: Rule[], alarms: AlarmTask[]): Map<s
       lines.push({ label: "forecast", source: "rule", metric: `${id}/forecast`, color: "--muted", dashed: true });
     views.set(`rule/${id}`, {
       title: `load of rule ${id}`,
-      unit: unitOf(metric) ?? `units of ${metric.name || metric.query || metric.source}`,
+      unit: unitOfLoad(metric),
       lines,
       period: seconds(kind?.period ?? "15s"),
       thresholds: [],
@@ -84,15 +97,16 @@ export function viewsOf(group: Group, rules: Rule[], alarms: AlarmTask[]): Map<s
   }
   for (const { name, metric = {}, period, threshold } of alarms) {
     const sumOver = metric.statistic === "SUM" ? seconds(period) : undefined;
-    const view = add(metric, Math.ceil(Math.min(60, seconds(period))));
+    const view = add(metric, Math.ceil(Math.min(60, seconds(period))), `alarm ${last(name)}`);
     view.thresholds.push({ label: last(name), value: Number(threshold), sumOver });
   }
-  for (const { targetTracking: t, status } of rules) {
+  for (const { name, targetTracking: t, status } of rules) {
     if (status?.learnedTarget) {
       const view = add({ source: "balancer", name: "requests_per_target" }, 15);
       view.thresholds.push({ label: "learned target", value: Number(status.learnedTarget) });
     }
-    if (t?.metric) add(t.metric, 15).thresholds.push({ label: "target", value: Number(t.target) });
+    if (t?.metric)
+      add(t.metric, 15, `rule ${last(name)}`).thresholds.push({ label: "target", value: Number(t.target) });
   }
   if (group.balancers?.length) add({ source: "balancer", name: "requests" }, 15);
   add({ source: "provider", name: "cpu_utilization" }, 15);
@@ -101,7 +115,7 @@ export function viewsOf(group: Group, rules: Rule[], alarms: AlarmTask[]): Map<s
 
 /**
  * column puts points on a grid of periods from `start`. A period without a point is null, so gaps stay gaps. So is one
- * that began before the group was `created`, unless it still runs: the first slot of the history begins earlier.
+ * that began before the group was `created`, unless it still runs: its value would be drawn too early.
  */
 export function column(
   { points = [] }: Points,

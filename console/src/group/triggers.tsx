@@ -6,6 +6,7 @@ import type { AlarmTask, Hook, Metric, Rule, ScheduledTask } from "../api/types"
 import { capital, count, duration, last, list, number, words } from "../format";
 import { Data, Section, State, Time } from "../parts/basics";
 import { type Column, Table } from "../parts/table";
+import { Text } from "../parts/text";
 import type { Tone } from "../states";
 
 const metricOf = (m: Metric = {}) => m.name || m.query || m.source;
@@ -34,14 +35,22 @@ function statusOf(rule: Rule) {
   if (rule.simple || rule.step)
     return rule.simple ? <Buttons of={[executeAction(rule)]} /> : <span className="muted">executed by alarms</span>;
   const { state, recommendation, demandSize, reason, belief } = rule.status ?? {};
-  const tones: Record<string, Tone> = { TRACKING: "serving", BLIND: "failing", HELD: "waiting" };
+  const tones: Record<string, Tone> = { TRACKING: "serving", BLIND: "waiting", HELD: "waiting" };
   return (
     <>
       <State tone={tones[state ?? ""] ?? "resting"} text={words(state) || "not evaluated yet"} />
       {recommendation !== undefined && `, asks for ${recommendation}`}
       {demandSize !== undefined && `, and the queue for ${demandSize}`}
-      {reason && <span className="muted">. {capital(reason)}</span>}
-      {belief && <span>. {capital(belief)}</span>}
+      {reason && (
+        <span className="muted">
+          . <Text>{capital(reason)}</Text>
+        </span>
+      )}
+      {belief && (
+        <span>
+          . <Text>{capital(belief)}</Text>
+        </span>
+      )}
     </>
   );
 }
@@ -77,11 +86,11 @@ const alarms: Column<AlarmTask>[] = [
       ) : (
         <>
           <State
-            tone={a.state === "OK" ? "serving" : a.state === "ALARM" ? "failing" : "waiting"}
+            tone={a.state === "OK" ? "serving" : a.state === "ALARM" ? "joining" : "waiting"}
             text={words(a.state)}
           />{" "}
           <span className="muted">
-            <Time at={a.stateTime} />. {capital(a.stateReason)}
+            <Time at={a.stateTime} />. <Text>{capital(a.stateReason)}</Text>
           </span>
         </>
       ),
@@ -112,7 +121,7 @@ const schedules: Column<ScheduledTask>[] = [
     cell: ({ lastRun: run }) =>
       run && (
         <>
-          <Time at={run.time} />: {list([words(run.outcome), run.reason])}
+          <Time at={run.time} />: <Text>{list([words(run.outcome), run.reason])}</Text>
         </>
       ),
   },

@@ -2,11 +2,12 @@ import { hostActions } from "../actions/actions";
 import { Buttons } from "../actions/dialog";
 import { type Page, useList, useResource } from "../api/queries";
 import type { Group, Host } from "../api/types";
-import { capital, count, hourly, last, list, pairs, words } from "../format";
+import { bytes, capital, count, hourly, last, list, pairs, words } from "../format";
 import { Conditions, Data, Facts, Headline, Section, States, Time } from "../parts/basics";
 import { Meter } from "../parts/meter";
 import { Panel } from "../parts/panel";
 import { type Column, Pager, Table } from "../parts/table";
+import { Text } from "../parts/text";
 import { useParams } from "../routes";
 import type { Shown } from "../states";
 import { HostUsage } from "./host-usage";
@@ -40,7 +41,8 @@ const columns: Column<Host>[] = [
     main: true,
     order: "state",
     cell: (h) => <States all={statesOf(h)} />,
-    summary: (h) => count(h.allocated?.instances ?? 0, "instance"),
+    summary: (h) =>
+      list([count(h.allocated?.instances ?? 0, "instance"), takenMib(h) && `${bytes(takenMib(h) * 2 ** 20)} needed`]),
   },
   { title: "Kind", cell: kind },
   { title: "Zone", width: 100, order: "zone", cell: (h) => h.zone },
@@ -125,7 +127,7 @@ function Drain({ of: { drain = {}, allocated } }: { of: Host }) {
       </p>
       {drain.blockers?.map((blocker) => (
         <p key={blocker} className="problem">
-          {capital(blocker)}
+          <Text>{capital(blocker)}</Text>
         </p>
       ))}
     </div>
@@ -147,7 +149,7 @@ function HostPanel({ id }: { id: string }) {
                 "Silent since": h.unreachableTime && <Time at={h.unreachableTime} />,
                 Kind: kind(h),
                 Cause: h.bought?.cause,
-                "Stays because": h.bought?.stays,
+                "Stays because": h.bought?.stays && <Text>{h.bought.stays}</Text>,
                 Zone: h.zone,
                 Instances: instances(h),
                 "CPU allocated": cpu(h),

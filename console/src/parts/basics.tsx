@@ -4,9 +4,10 @@ import { Link } from "wouter";
 import { link } from "../api/request";
 import { Store, useStore } from "../api/store";
 import type { Condition } from "../api/types";
-import { capital, last, relative, words } from "../format";
+import { capital, exactTime, last, relative, words } from "../format";
 import { pageOf } from "../routes";
 import type { Shown } from "../states";
+import { Text } from "./text";
 
 export const clock = new Store({ now: Date.now() });
 setInterval(() => document.hidden || clock.set({ now: Date.now() }), 1_000);
@@ -17,7 +18,7 @@ export function Time({ at }: { at?: string | number }) {
   const text = useStore(clock, ({ now }) => relative(date.getTime(), now));
   if (!at) return null;
   return (
-    <time dateTime={date.toISOString()} title={date.toString()}>
+    <time dateTime={date.toISOString()} title={exactTime(at)}>
       {text}
     </time>
   );
@@ -99,7 +100,7 @@ export function Command({ children }: { children: string }) {
 export function Conditions({ of = [] }: { of?: Condition[] }) {
   return of.map((c) => (
     <p key={`${c.type} ${c.reason} ${c.message}`} className="prose">
-      <span className="waiting">{capital(words(c.type))}:</span> {c.message}{" "}
+      <span className="waiting">{capital(words(c.type))}:</span> <Text>{c.message}</Text>{" "}
       <span className="muted">
         <Time at={c.time} />
       </span>

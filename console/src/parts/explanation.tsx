@@ -49,11 +49,15 @@ const topics: Record<string, Statement["topic"][]> = {
 export function Why({ of: { overview = [], advice, command, statements = [] } }: { of: Explanation }) {
   return (
     <>
-      <p className="reason">
-        <Text>{overview.join(" ")}</Text>
-      </p>
+      <ul className="sentences">
+        {overview.map((sentence) => (
+          <li key={sentence}>
+            <Text>{sentence}</Text>
+          </li>
+        ))}
+      </ul>
       {advice && (
-        <p className="reason">
+        <p className="reason problem">
           <Text>{advice}</Text>
         </p>
       )}

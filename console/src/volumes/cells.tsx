@@ -1,13 +1,29 @@
 import { Fragment } from "react";
+import { useStore } from "../api/store";
 import type { Volume } from "../api/types";
 import { words } from "../format";
-import { Name, State, Time } from "../parts/basics";
+import { clock, Name, State, Time } from "../parts/basics";
 import { isSaved, isUnused, type Row } from "./rows";
 
 export function LastBackup({ of }: { of: Volume }) {
   if (of.backupTime) return <Time at={of.backupTime} />;
   if (isUnused(of)) return "not in use";
   return isSaved(of) ? "none yet" : "not backed up";
+}
+
+export function NextBackup({ of: { nextBackupTime } }: { of: Volume }) {
+  const isDue = useStore(clock, ({ now }) => Date.parse(nextBackupTime ?? "") <= now);
+  return isDue ? "due" : <Time at={nextBackupTime} />;
+}
+
+export function LastTrial({ of }: { of: Row }) {
+  const { time, failure, pending } = of.trial ?? {};
+  if (!time) return isSaved(of) && (pending ? "pending" : "none yet");
+  return (
+    <>
+      <State tone={failure ? "failing" : "serving"} text={failure ? "failed" : "passed"} /> <Time at={time} />
+    </>
+  );
 }
 
 /** Place shows a volume's host, and why the data there is not what its groups use. */

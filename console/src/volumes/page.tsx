@@ -6,16 +6,16 @@ import { Findings } from "../parts/findings";
 import { type Column, Pager, Table } from "../parts/table";
 import { Text } from "../parts/text";
 import { useParams } from "../routes";
-import { LastBackup, Place, Users } from "./cells";
+import { LastBackup, LastTrial, NextBackup, Place, Users } from "./cells";
 import { VolumePanel } from "./panel";
 import { pageSize, useStatuses, useVolumes } from "./queries";
-import { isOldData, isUnused, keyOf, type Row, rowsOf } from "./rows";
+import { isOldData, isSaved, isUnused, keyOf, type Row, rowsOf } from "./rows";
 
 const columns: Column<Row>[] = [
   {
     title: "Volume",
     main: true,
-    width: 280,
+    width: 260,
     cell: (v) => <code>{v.id}</code>,
     below: (v) =>
       list([isOldData(v) && "data from before a restore or a move", v.keptPath && `kept for ${v.keptPath}`]),
@@ -32,8 +32,24 @@ const columns: Column<Row>[] = [
     numeric: true,
     width: 110,
     cell: (v) => <LastBackup of={v} />,
-    summary: (v) => list([v.sizeBytes && bytes(v.sizeBytes), backupMethod(v.backupMethod)]),
+    summary: (v) => (
+      <>
+        {list([v.sizeBytes && bytes(v.sizeBytes), backupMethod(v.backupMethod)])}
+        {v.nextBackupTime && (
+          <p>
+            next backup <NextBackup of={v} />
+          </p>
+        )}
+        {isSaved(v) && (
+          <p>
+            last trial: <LastTrial of={v} />
+          </p>
+        )}
+      </>
+    ),
   },
+  { title: "Next backup", numeric: true, width: 100, cell: (v) => <NextBackup of={v} /> },
+  { title: "Last trial", numeric: true, width: 130, cell: (v) => <LastTrial of={v} /> },
 ];
 
 function sentence(rows: Row[]): string {

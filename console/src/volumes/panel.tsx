@@ -2,30 +2,28 @@ import { backUpAction, restoreAction } from "../actions/actions";
 import { Buttons } from "../actions/dialog";
 import type { Backup, BackupStatus } from "../api/types";
 import { backupMethod, bytes, exactTime, list } from "../format";
-import { Data, Facts, Section, State, Time } from "../parts/basics";
+import { Data, Facts, Section } from "../parts/basics";
 import { Panel } from "../parts/panel";
 import { type Column, Table } from "../parts/table";
-import { LastBackup, Place, Users } from "./cells";
+import { LastBackup, LastTrial, NextBackup, Place, Users } from "./cells";
 import { useBackups } from "./queries";
 import { isOldData, isSaved, type Row } from "./rows";
 
-function Trial({ of: { pending, time, failure, obstacle } }: { of: NonNullable<BackupStatus["trials"]>[number] }) {
+function Trial({ of }: { of: Row }) {
+  const { time, pending, failure, obstacle } = of.trial ?? {};
   return (
     <>
-      {time && (
-        <div>
-          <State tone={failure ? "failing" : "serving"} text={failure ? "failed" : "succeeded"} /> <Time at={time} />
-          {failure && `: ${failure}`}
-        </div>
-      )}
-      {list([pending && "one is pending", obstacle && `the last attempt had no result: ${obstacle}`], "; ")}
+      <div>
+        <LastTrial of={of} />
+        {failure && `: ${failure}`}
+      </div>
+      {list([time && pending && "one is pending", obstacle && `the last attempt had no result: ${obstacle}`], "; ")}
     </>
   );
 }
 
 export function VolumePanel({ of: v, status }: { of: Row; status?: BackupStatus }) {
   const { id = "", namespace = "" } = v;
-  const trial = status?.trials?.find((t) => t.volume === id);
   const isLeftOver = Boolean(v.mark) || isOldData(v);
   // Actions go by the name, so they would not be about a copy that a move or a restore has left.
   const hasBackups = status?.hasRepository && !isLeftOver;
@@ -43,7 +41,8 @@ export function VolumePanel({ of: v, status }: { of: Row; status?: BackupStatus 
           "Kept for": v.keptPath,
           "Backup method": backupMethod(v.backupMethod),
           "Last backup": <LastBackup of={v} />,
-          "Trial restore": hasBackups && trial && <Trial of={trial} />,
+          "Next backup": v.nextBackupTime && <NextBackup of={v} />,
+          "Last trial": v.trial && <Trial of={v} />,
         }}
       />
       {isLeftOver && <p>No instance uses this copy. It stays until you delete it.</p>}

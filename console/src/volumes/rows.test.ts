@@ -17,3 +17,10 @@ test("the volume of a deleted group is not in use, unlike one that is mounted, s
   expect(isUnused(left)).toBe(true);
   expect(others.map((other) => isUnused({ ...left, ...other }))).toEqual([false, false, false]);
 });
+
+test("a trial belongs to the copy that is saved", () => {
+  const copy = { id: "data", groups: ["namespaces/shop/groups/db"] };
+  const trial = { volume: "data", failure: "no rows" };
+  const rows = rowsOf([{ ...copy, backupMethod: "dump" }, copy], { shop: { trials: [{ volume: "other" }, trial] } });
+  expect(rows.map((row) => row.trial)).toEqual([trial, undefined]);
+});

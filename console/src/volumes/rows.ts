@@ -7,6 +7,7 @@ export interface Row extends Volume {
   namespace?: string;
   /** No host has it. Groups wait for the restore of a missing volume, and not of a released one. */
   absence?: "missing" | "released";
+  trial?: NonNullable<BackupStatus["trials"]>[number];
 }
 
 export const keyOf = (v: Row) => (v.absence ? `${v.namespace}/${v.id}` : `${v.provider}/${v.host}/${v.id}`);
@@ -28,7 +29,9 @@ export function rowsOf(volumes: Volume[], statuses: Record<string, BackupStatus>
       ),
     );
   const present = volumes.map((v) => ({ ...v, namespace: scopeOf(v.groups?.[0] ?? v.mount?.group).namespace }));
-  return [...absent("missing"), ...present, ...absent("released")];
+  // Trials go by the name, which a copy on another host has too. Only the copy that is saved has a method.
+  const trialOf = (v: Row) => statuses[v.namespace ?? ""]?.trials?.find((t) => t.volume === v.id && isSaved(v));
+  return [...absent("missing"), ...present, ...absent("released")].map((v) => ({ ...v, trial: trialOf(v) }));
 }
 
 export const isSaved = (v: Volume) => Boolean(v.backupMethod) && v.backupMethod !== "none";

@@ -98,7 +98,7 @@ test("a volume is backed up, and gets the backup that the dialog has shown", asy
   const backups = async () => (await get<{ backups?: Backup[] }>("volume backups")).backups ?? [];
   const page = await open("volumes");
   const dialog = page.getByRole("dialog");
-  await shows(table(page, "Volumes"), /shop_data shop db engines\/h1 [\d.]+ \w*B dump none yet/);
+  await shows(table(page, "Volumes"), /shop_data shop db engines\/h1 [\d.]+ \w*B dump none yet in \d+ \w+ none yet/);
   await page.getByRole("cell").getByRole("link", { name: "shop_data" }).click();
 
   await button(page, "Back up now").click();
@@ -138,6 +138,9 @@ test("a volume is backed up, and gets the backup that the dialog has shown", asy
     page.getByRole("main"),
     "1 volume in use, 1 with a backup The last read of the backup repository has succeeded",
   );
+  await asctl("volume try shop_data");
+  await page.reload();
+  await shows(table(page, "Volumes"), /dump .* in \d+ \w+ passed (just now|\d.* ago)/);
   await inspect(page, "volumes");
 });
 
@@ -201,6 +204,15 @@ test("the hosts show what is in use", async () => {
   expect((mibIn(memory)[1] ?? 0) / memoryTotalMib).toBeCloseTo(1, 1);
   expect((mibIn(disk)[0] ?? 0) / diskUsedMib).toBeCloseTo(1, 1);
   await inspect(page, "hosts");
+});
+
+test("a service without a limit shows the memory that it needs, and its host counts that", async () => {
+  const page = await open("shop/groups/worker/definition", "viewer");
+  await shows(page.getByRole("main"), /Memory need \d+ MiB for each instance, as measured/);
+  await inspect(page, "need");
+  const host = await open("hosts?host=engines/h1", "viewer");
+  await shows(host.getByRole("complementary"), /Memory needed \d+(\.\d\d?)? of .* Of that, without a limit \d+ MiB/);
+  await inspect(host, "host");
 });
 
 test("a rollback that takes a volume away warns first", async () => {
