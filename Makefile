@@ -80,7 +80,7 @@ NAMED_TEST := tools/must-pass.sh $(TEST) -count=1 -v
 # Fewer garbage collections make the compiler and the linker faster.
 FAST := GOGC=400
 # The programs of test/rig.
-RIG  := busybox curl dnsmasq docker-registry dockerd haproxy ip iptables pebble ssh sshd sudo systemctl
+RIG  := busybox curl dnsmasq docker-registry dockerd haproxy ip iptables nft pebble ssh sshd sudo systemctl
 # It selects tests by their tier. ONLY narrows them, as -run of go test does.
 SUITE = tools/suite.sh -only '$(subst ','\'',$(value ONLY))'
 

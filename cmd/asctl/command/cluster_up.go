@@ -25,6 +25,10 @@ Running it again finishes what was interrupted, renews certificates, and applies
 The flags of ACME, --virtual-ip, --behind and --proxy-protocol are remembered. To turn the last three off, give
 --virtual-ip none, --behind none or --proxy-protocol=false.
 
+The instances of a new cluster have private ports: they accept only the nodes, the hosts, their own namespace and the
+networks of --allow-from. An older cluster keeps its open ports until --private-ports, which says what will close, and
+asks. Both flags are remembered; --private-ports=false and --allow-from none undo them.
+
 With --backup-to, the cluster saves all volumes and its state in a restic repository, and each run tests that. The cluster's
 directory keeps the location, the credentials and the repository's password. --backup-to none turns backups off.
 
@@ -35,7 +39,7 @@ and restarts one node at a time.`
 func clusterUpVerb() verb {
 	var o setup.Options
 	var caFile, credentialsFile string
-	var proxyProtocol bool
+	var proxyProtocol, privatePorts bool
 	return verb{
 		name: "up", short: "Create, upgrade or repair a cluster over SSH",
 		long:     upHelp,
@@ -52,6 +56,10 @@ func clusterUpVerb() verb {
 			flags.StringSliceVar(&o.Door.Behind, "behind", nil,
 				"trust the balancer or CDN in these `networks`, and restart nodes slowly enough for its checks")
 			flags.BoolVar(&proxyProtocol, "proxy-protocol", false, "expect the PROXY protocol from the networks of --behind")
+			flags.BoolVar(&privatePorts, "private-ports", false,
+				"close the ports of instances to other machines and namespaces (default: on in a new cluster)")
+			flags.StringSliceVar(&o.Ports.AllowFrom, "allow-from", nil,
+				"let these `networks` connect to private ports, such as an outside HAProxy or Prometheus")
 			flags.StringVar(&o.Backups.Location, "backup-to", "",
 				"save volumes and the state at this `location` of restic, such as s3:https://s3.example.com/bucket")
 			flags.StringVar(&credentialsFile, "backup-credentials", "",
@@ -83,6 +91,9 @@ func clusterUpVerb() verb {
 			if c.command.Flags().Changed("proxy-protocol") {
 				o.Door.ProxyProtocol = &proxyProtocol
 			}
+			if c.command.Flags().Changed("private-ports") {
+				o.Ports.Private = &privatePorts
+			}
 			if o.Asserver != "" {
 				o.Asserver = c.Path(o.Asserver)
 			}
@@ -107,6 +118,8 @@ func checkClusterUp(c *call, o *setup.Options, credentialsFile string) error {
 		return errors.New("--virtual-ip must not be empty; to remove the address, give --virtual-ip none")
 	case c.command.Flags().Changed("behind") && len(o.Door.Behind) == 0:
 		return errors.New("--behind must not be empty; to trust no proxy, give --behind none")
+	case c.command.Flags().Changed("allow-from") && len(o.Ports.AllowFrom) == 0:
+		return errors.New("--allow-from must not be empty; to admit no further network, give --allow-from none")
 	case c.command.Flags().Changed("backup-to") && o.Backups.Location == "":
 		return errors.New("--backup-to must not be empty; to turn backups off, give --backup-to none")
 	case c.command.Flags().Changed("backup-options") && o.Backups.Options == "":

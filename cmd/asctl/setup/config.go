@@ -38,6 +38,9 @@ type nodeConfig struct {
 	// listeners are the addresses on which the node listens.
 	listeners []string
 	web       webPool
+	// hasOwnPorts reports that ports comes from the user's own settings.
+	ports       portsSetting
+	hasOwnPorts bool
 }
 
 // configure returns the configuration of a node.
@@ -54,6 +57,7 @@ func (u *up) configure(n *node) (nodeConfig, error) {
 	if u.hostLostAfter != "" {
 		containers["host-lost-after"] = u.hostLostAfter
 	}
+	u.addPortsKey(containers, n)
 	settings := mapping{
 		"node-id": n.id, "cluster-name": u.Name, "data-dir": "/var/lib/as",
 		"grpc-addr": ":" + grpcPort, "advertise-grpc-addr": endpoint(n.address, grpcPort),
@@ -71,6 +75,10 @@ func (u *up) configure(n *node) (nodeConfig, error) {
 		settings["http-hosts"] = strings.Join(names, ",")
 	}
 	repositoryFiles := u.repository.addKeys(settings)
+	ownText, err := yaml.Marshal(own)
+	if err != nil {
+		return nodeConfig{}, err
+	}
 	merge(settings, own)
 	text, err := yaml.Marshal(settings)
 	if err != nil {
@@ -83,7 +91,10 @@ func (u *up) configure(n *node) (nodeConfig, error) {
 	maps.Copy(files, repositoryFiles) // a node reads them at each use, so they take no restart
 	files[settingsFile] = fmt.Appendf(nil, "%s%s%s\n", configHead, text, u.membership(n))
 	files[writtenFile] = files[settingsFile]
-	return nodeConfig{files: files, fingerprint: fingerprint, listeners: listeners(settings), web: readWebPool(text)}, nil
+	return nodeConfig{
+		files: files, fingerprint: fingerprint, listeners: listeners(settings), web: readWebPool(text),
+		ports: portsIn(text), hasOwnPorts: portsIn(ownText).Private,
+	}, nil
 }
 
 func readWebPool(settings []byte) webPool {

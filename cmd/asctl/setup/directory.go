@@ -117,7 +117,7 @@ func (d directory) shared() (map[string][]byte, error) {
 	return files, nil
 }
 
-// createAuthority creates the authority, and a master key and the record of a new cluster unless the user has put them
+// createAuthority creates the authority, and a master key and the records of a new cluster unless the user has put them
 // there. ca.pem comes last, since it shows that all of this is done.
 func (d directory) createAuthority(cluster string) error {
 	if err := cmp.Or(os.MkdirAll(string(d), 0o700), os.Chmod(string(d), 0o700)); err != nil {
@@ -130,6 +130,11 @@ func (d directory) createAuthority(cluster string) error {
 	}
 	if _, err := os.Stat(d.path(clusterFile)); errors.Is(err, fs.ErrNotExist) {
 		if err := d.writeYAML(clusterFile, newClusterRecord()); err != nil {
+			return err
+		}
+	}
+	if _, err := os.Stat(d.path(portsFile)); errors.Is(err, fs.ErrNotExist) {
+		if err := d.writeYAML(portsFile, portsSetting{Private: true}); err != nil {
 			return err
 		}
 	}

@@ -75,13 +75,13 @@ func divideEngine(found facts, isOurs func(cluster string) bool) engineContent {
 		name, state, instance, owner := row[0], row[1], row[2], row[3]
 		isReleased := func(v []string) bool { return v[1] == "released" && strings.HasPrefix(v[0], "as-"+instance+"-") }
 		isInstance := instance != "" && name == "as-"+instance
-		isRelay := instance == "" && owner != "" && relayName.MatchString(name)
+		isHelper := instance == "" && owner != "" && (relayName.MatchString(name) || name == portsLoader)
 		// These run restic or load a dump. A node that is killed may leave one behind.
 		isCopier := strings.HasPrefix(name, "as-reader-copy-") && owner != "" && isOurs(owner)
 		switch {
 		case isCopier, strings.HasPrefix(name, "as-reader-") && state == "created":
 			c.containers = append(c.containers, name)
-		case !isInstance && !isRelay:
+		case !isInstance && !isHelper:
 		case isInstance && slices.ContainsFunc(volumes, isReleased):
 			detached = append(detached, name)
 			c.staying = append(c.staying, "container "+name+" stays, because it was detached from its group")

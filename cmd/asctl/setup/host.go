@@ -69,6 +69,11 @@ func (m *machine) add(ctx context.Context, t Terminal, conn grpc.ClientConnInter
 			return nil, err
 		}
 	}
+	if m.lacksNftables() { // whether or not the ports are private yet, since no later command comes to this host
+		if err := t.take(m.label, installNftables, func() error { return m.installNftables(ctx, t) }); err != nil {
+			return nil, err
+		}
+	}
 	host := &pb.Host{Name: r.Parent + "/" + r.HostId}
 	err = t.take(m.label, addHost, func() (err error) {
 		host, err = m.join(ctx, t, api, r)

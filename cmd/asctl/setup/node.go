@@ -146,23 +146,35 @@ func (n *node) checkClock(others []*node) error {
 	return nil
 }
 
+// listener is a TCP port on which a program of a host listens.
+type listener struct{ host, port, program string }
+
+func (n *node) listening() []listener {
+	var all []listener
+	for line := range strings.Lines(n.facts["listeners"]) { // 0.0.0.0:80 users:(("nginx",pid=7,fd=6))
+		address, users, _ := strings.Cut(strings.TrimSpace(line), " ")
+		l := listener{program: "another program"}
+		if words := strings.Split(users, `"`); len(words) > 1 {
+			l.program = words[1]
+		}
+		l.host, l.port, _ = net.SplitHostPort(address)
+		all = append(all, l)
+	}
+	return all
+}
+
+func isEverywhere(host string) bool { return slices.Contains([]string{"", "*", "0.0.0.0", "::"}, host) }
+
 // checkPorts returns an error if another program listens on one of the addresses.
 func (n *node) checkPorts(addresses []string) error {
-	everywhere := func(host string) bool { return slices.Contains([]string{"", "*", "0.0.0.0", "::"}, host) }
 	var taken []string
-	for line := range strings.Lines(n.facts["listeners"]) { // 0.0.0.0:80 users:(("nginx",pid=7,fd=6))
-		listener, users, _ := strings.Cut(strings.TrimSpace(line), " ")
-		program := "another program"
-		if words := strings.Split(users, `"`); len(words) > 1 {
-			program = words[1]
-		}
-		isNode := program == "asserver" && n.installed
-		takenHost, takenPort, _ := net.SplitHostPort(listener)
+	for _, l := range n.listening() {
+		isNode := l.program == "asserver" && n.installed
 		for _, address := range addresses {
 			host, port, _ := net.SplitHostPort(address)
-			overlaps := host == takenHost || everywhere(host) || everywhere(takenHost)
-			if port == takenPort && overlaps && !isNode {
-				taken = append(taken, fmt.Sprintf("port %s is taken by %s", port, program))
+			overlaps := host == l.host || isEverywhere(host) || isEverywhere(l.host)
+			if port == l.port && overlaps && !isNode {
+				taken = append(taken, fmt.Sprintf("port %s is taken by %s", port, l.program))
 			}
 		}
 	}

@@ -199,6 +199,7 @@ func (u *up) compareNode(n *node) error {
 		recovery:    n.running() && !n.ready(),
 		engine:      n.engineSteps(),
 	}
+	n.needs.nftables = u.wantedPorts(n).Private && n.lacksNftables()
 	n.needs.privateAddress = n.lacksPrivateAddress()
 	outdated := n.needs.binary || n.facts["started"] != config.fingerprint
 	serves := n.running() && u.exists && !n.needs.membership
@@ -211,7 +212,7 @@ func (u *up) compareNode(n *node) error {
 	if n.dropsKey = dropped > 0; n.dropsKey && kept == 0 {
 		return fmt.Errorf("%s has none of the node's master keys: add the lines of /etc/as/master-key to it", u.dir.path(masterKeyFile))
 	}
-	return cmp.Or(u.checkRecord(n), u.compareRepository(n), n.checkPorts(config.listeners))
+	return cmp.Or(u.checkRecord(n), u.checkPortsRecord(n), u.compareRepository(n), n.checkPorts(config.listeners))
 }
 
 // compareHost finds what a node needs to be a Docker host. It may be one already, under another name.

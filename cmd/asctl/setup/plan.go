@@ -50,6 +50,7 @@ type needs struct {
 	host     bool
 	engine   []action
 
+	nftables       bool
 	privateAddress bool
 	keepalived     keepalivedNeeds
 }
@@ -64,7 +65,7 @@ type situation struct {
 	exists bool
 	// What the cluster's directory and the contexts need.
 	needsAuthority, needsAdmin, needsACME, needsDoor, needsContext bool
-	needsPassword, needsBackups                                    bool
+	needsPassword, needsBackups, needsPorts                        bool
 	rotation                                                       rotationNeeds
 }
 
@@ -117,10 +118,12 @@ func (s situation) plan() (preparation, changes plan) {
 
 	changes.once(saveACME, s.needsACME)
 	changes.once(saveDoor, s.needsDoor)
+	changes.once(savePorts, s.needsPorts)
 	changes.once(saveBackups, s.needsBackups)
 	for _, what := range []action{installDocker, startDocker, enableLiveRestore} {
 		changes.together(what, s.nodes, func(n needs) bool { return slices.Contains(n.engine, what) })
 	}
+	changes.together(installNftables, s.nodes, func(n needs) bool { return n.nftables })
 	changes.together(installKeepalived, s.nodes, func(n needs) bool { return n.keepalived.install })
 	changes.together(addPrivateAddress, s.nodes, func(n needs) bool { return n.privateAddress })
 	if s.rotation.retire {

@@ -58,9 +58,11 @@ func (r *replacement) replaceNode(ctx context.Context) error {
 	if err := rest.confirm(ctx); err != nil {
 		return err
 	}
+	if err := r.confirmPorts(ctx); err != nil {
+		return err
+	}
 	preparation, changes := r.plan()
-	if err := r.execute(ctx, preparation); err != nil {
-		r.discard(ctx)
+	if err := r.prepare(ctx, preparation); err != nil {
 		return err
 	}
 	if err := r.exchange(ctx, successor, changes); err != nil {

@@ -52,6 +52,10 @@ func (u *up) do(ctx context.Context, s step) (err error) {
 		return u.dir.writeYAML(acmeFile, u.ACME)
 	case saveDoor:
 		return u.dir.writeYAML(clusterFile, record{u.hostLostAfter, u.Door})
+	case savePorts:
+		return u.dir.writeYAML(portsFile, u.ports)
+	case installNftables:
+		return n.installNftables(ctx, u.Terminal)
 	case createPassword:
 		return u.createPassword()
 	case saveBackups:

@@ -43,6 +43,7 @@ func (u *up) summarize(ctx context.Context) {
 	if u.ACME.Email == "" {
 		u.Print("HTTPS    run this again with --acme-email, or see asctl certificate set --help")
 	}
+	u.describePorts()
 	u.describeRepository()
 	u.describeStops(ctx)
 	u.Print("Back up  %s, which has the keys to the cluster and its backups", u.dir)

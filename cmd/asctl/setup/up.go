@@ -25,8 +25,9 @@ type Options struct {
 	ACME ACME
 	// Door has the flags that are given, too.
 	Door FrontDoor
-	// Backups has the flags that are given, too.
+	// Backups and Ports have the flags that are given, too.
 	Backups Backups
+	Ports   Ports
 	// Asserver is the file to upload, or a directory that has it. Empty: the default.
 	Asserver           string
 	AllowPublicAddress bool
@@ -61,6 +62,7 @@ type up struct {
 	// hostLostAfter is empty for a cluster that leaves it to asserver.
 	hostLostAfter string
 	repository    repository
+	ports         portsSetting
 
 	// What the cluster said at the start. status is nil if no member has responded, and the others need a leader.
 	status *pb.ClusterStatus
@@ -106,9 +108,11 @@ func (u *up) run(ctx context.Context) error {
 	if err := u.confirm(ctx); err != nil {
 		return err
 	}
+	if err := u.confirmPorts(ctx); err != nil {
+		return err
+	}
 	preparation, changes := u.plan()
-	if err := u.execute(ctx, preparation); err != nil {
-		u.discard(ctx)
+	if err := u.prepare(ctx, preparation); err != nil {
 		return err
 	}
 	if err := u.execute(ctx, changes); err != nil {
@@ -124,6 +128,18 @@ func (u *up) run(ctx context.Context) error {
 	}
 	u.summarize(ctx)
 	return errors.Join(testErr, u.dir.remove(downFile)) // the cluster runs, whatever an earlier "down" has begun
+}
+
+// prepare takes the steps that change nothing that a host uses, and cleans up if one fails.
+func (u *up) prepare(ctx context.Context, preparation plan) error {
+	err := u.execute(ctx, preparation)
+	if err == nil {
+		err = u.settlePorts()
+	}
+	if err != nil {
+		u.discard(ctx)
+	}
+	return err
 }
 
 // readLocal reads the cluster's directory and the binary.
@@ -145,7 +161,7 @@ func (u *up) readLocal() error {
 	}
 	u.needsAdmin = u.needsAuthority || u.dir.adminIsDue(u.authorities.wanted)
 	u.binaries, err = newBinaries(u.Asserver, u.Terminal)
-	return cmp.Or(u.ACME.check(), u.readRecord(), u.readRepository(), u.checkContext(), err)
+	return cmp.Or(u.ACME.check(), u.readRecord(), u.readPorts(), u.readRepository(), u.checkContext(), err)
 }
 
 func (u *up) confirm(ctx context.Context) error {

@@ -43,9 +43,10 @@ type world struct {
 	leader  string
 	level   int32
 	// repositories has the password of each, by location.
-	repositories  map[string]string
-	backups       []*pb.Backup
-	listedVolumes []*pb.Volume
+	repositories    map[string]string
+	backups         []*pb.Backup
+	listedVolumes   []*pb.Volume
+	listedInstances []*pb.Instance
 	// effects are the changes to hosts and cluster, in order.
 	effects, output, questions []string
 	// left is the number of printed lines and effects after which all connections are lost. Negative: no limit.
@@ -221,6 +222,11 @@ func (h *fakeHost) run(_ context.Context, s script) (facts, error) {
 			return found, nil
 		}
 		h.engine = "stopped"
+	case "install-nftables":
+		if h.facts.has("no-mirror") {
+			return nil, errors.New("apt-get cannot install nftables")
+		}
+		delete(h.facts, "nftables")
 	case "start-docker":
 		h.engine = "running"
 	case "install":
@@ -343,6 +349,8 @@ func (w *world) Invoke(_ context.Context, _ string, request, reply any, _ ...grp
 		respond(w.status())
 	case *pb.TestBackupRepositoryRequest:
 		return w.testRepository(r.Create, reply.(*pb.TestBackupRepositoryResponse))
+	case *pb.ListInstancesRequest:
+		respond(&pb.ListInstancesResponse{Instances: w.listedInstances})
 	case *pb.ListVolumesRequest:
 		respond(&pb.ListVolumesResponse{Volumes: w.listedVolumes})
 	case *pb.GetBackupStatusRequest:

@@ -17,6 +17,7 @@ if [ -n "$peer" ]; then
 	peer=$(getent ahosts -- "$peer" | awk '{print $1; exit}')
 	say source "$(ip -o route get "$peer" | sed -n 's/.* src \([^ ]*\).*/\1/p')"
 fi
+[ -x /usr/sbin/nft ] || say nftables missing
 if ufw status 2>/dev/null | grep -q 'Status: active'; then say ufw; fi
 
 sshd=$(sshd -T -C "user=as-engine,host=${peer:-127.0.0.1},addr=${peer:-127.0.0.1}" || true)

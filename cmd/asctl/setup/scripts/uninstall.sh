@@ -27,6 +27,8 @@ remove_unit() {
 }
 
 rm -rf $stage $new_binary
+# The instances that the table has guarded are gone by now, and so is the container that would load it again.
+if has nft && nft list table inet as_private_ports >/dev/null 2>&1; then nft delete table inet as_private_ports; fi
 remove_unit /etc/systemd/system/as-virtual-ip.service
 remove_unit /etc/systemd/system/as-private-address.service
 if [ -n "$node" ]; then

@@ -35,7 +35,13 @@ if [ -e $installing_docker ] || ! has dockerd; then
 {{script "install-docker"}}
 fi
 {{script "start-docker"}}
+exec 9>&- # the subshell takes the lock anew
+(
+{{script "install-nftables"}}
+) &
+timeout 60 tail --pid=$! -s 0.1 -f /dev/null || true # the host joins without nftables, too
 {{script "join"}}
+wait
 END
 cat >/run/systemd/system/as-join.service <<END
 [Unit]

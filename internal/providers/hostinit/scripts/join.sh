@@ -11,6 +11,8 @@ if [ ! -e $daemon_json ] && [ ! -L $daemon_json ] && ! echo "$flags" | grep -Eq 
 fi
 # The image may be a snapshot of another host.
 for label in as.instance as.relay; do docker ps -aq --filter label=$label | xargs -r docker rm -fv; done
+docker rm -f as-private-ports 2>/dev/null || true
+nft delete table inet as_private_ports 2>/dev/null || true
 for label in as.ledger as.host; do docker volume ls -q --filter label=$label | xargs -r docker volume rm; done
 # "docker volume prune" spares a volume that has options.
 docker volume create -o type=tmpfs -o device=tmpfs --label "as.host=$instance" --label "$result" as-join
