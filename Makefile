@@ -163,7 +163,7 @@ bench-short: build ## Check in a few minutes that every measurement works; a par
 	tools/install.sh caddy postgres rclone redis-server restic $(RIG)
 	$(BUILD) -o bin/as-bench ./bench
 	$(call IN_TURN,0) bin/as-bench --short --before bin/asserver
-	$(call IN_TURN,1) bin/as-bench --short --before bin/asserver --only POOL,POOL-TARGETS,POOL-DEPLOY,WAKE-CONTAINER,CLUSTER-UP,LAUNCH-SSH,JOB,SERVICE-NAMES,VOLUME-MOVE,BACKUP,IMAGES,COMPOSE-PLAN,WORK-SCALE-IN,WORK-WAITING
+	$(call IN_TURN,1) bin/as-bench --short --before bin/asserver --only POOL,POOL-TARGETS,POOL-DEPLOY,WAKE-CONTAINER,CLUSTER-UP,LAUNCH-SSH,JOB,SERVICE-NAMES,PRIVATE-PORTS,VOLUME-MOVE,BACKUP,IMAGES,COMPOSE-PLAN,WORK-SCALE-IN,WORK-WAITING
 
 .PHONY: bench-peers
 bench-peers: build ## The same with etcd beside it, in the same run (BEFORE: an earlier asserver, too).
@@ -215,10 +215,10 @@ bench-images: build ## Measure the push and load of an image of 300 MB, beside "
 	bin/as-bench --only IMAGES --repeat 3 --duration 15s
 
 .PHONY: bench-names
-bench-names: build ## Measure queries to Redis through a service name, beside a pool, and a relay's memory (root; installs what is missing).
-	tools/install.sh dockerd iptables ip haproxy busybox redis-server
+bench-names: build ## Measure queries to Redis through a service name, a relay's memory, and the cost of private ports (root; installs what is missing).
+	tools/install.sh dockerd iptables ip nft haproxy busybox redis-server
 	$(BUILD) -o bin/as-bench ./bench
-	bin/as-bench --only SERVICE-NAMES --repeat 15
+	bin/as-bench --only SERVICE-NAMES,PRIVATE-PORTS --repeat 15
 
 .PHONY: bench-quality
 bench-quality: ## Compare the predictive rule with models of other autoscalers on the *.csv of a directory (TRACES; QUICK=1).

@@ -89,7 +89,7 @@ func main() {
 	if o.short {
 		o.shorten()
 	}
-	if o.only[wakeContainerGoal] || o.only[launchSSHGoal] || o.only[serviceNamesGoal] {
+	if o.only[wakeContainerGoal] || o.only[launchSSHGoal] || o.only[serviceNamesGoal] || o.only[privatePortsGoal] {
 		if err := enterOwnNetwork(); err != nil {
 			fmt.Fprintln(os.Stderr, "bench:", err)
 			os.Exit(1)
@@ -136,6 +136,7 @@ func measuringSteps() []measuringStep {
 		{[]string{wakeContainerGoal}, measureWakeContainer},
 		{[]string{launchSSHGoal}, measureLaunchSSH},
 		{[]string{serviceNamesGoal}, measureServiceNames},
+		{[]string{privatePortsGoal}, measurePrivatePorts},
 		{[]string{jobGoal}, measureJob},
 		{[]string{warmGoal}, measureWarm},
 		{[]string{refreshGoal}, measureRefresh},

@@ -18,8 +18,8 @@ import (
 
 const serviceNamesGoal = "SERVICE-NAMES"
 
-// namesProviders takes the endpoint and the address of two hosts. The pools of node n1 are on the ports 7101 and 7201
-// of namesNodeAddress.
+// namesProviders takes a further line of settings, the endpoint and the address of two hosts, and the nodes' address. The
+// pools of node n1 are on the ports 7101 and 7201.
 const namesProviders = `
 providers:
   compute:
@@ -27,6 +27,7 @@ providers:
     containers:
       type: docker
       pull: never
+      %s
       hosts:
         h1: {zone: near, endpoint: %q, address: %s}
         h2: {zone: far, endpoint: %q, address: %s}
@@ -34,11 +35,12 @@ providers:
     edge:
       type: builtin
       pools:
-        near: {listen: "` + namesNodeAddress + `:710{{slice .ID 1}}", mode: tcp}
-        far: {listen: "` + namesNodeAddress + `:720{{slice .ID 1}}", mode: tcp}
+        near: {listen: "%[6]s:710{{slice .ID 1}}", mode: tcp}
+        far: {listen: "%[6]s:720{{slice .ID 1}}", mode: tcp}
 `
 
-const namesNodeAddress = "198.19.1.1"
+// nodesAddress returns the address at which the host of that number sees the nodes.
+func nodesAddress(host int) string { return fmt.Sprintf("198.19.%d.1", host) }
 
 // namesTestbed has a Redis server on each of two hosts. Each is a group, a service name and a pool, called "near" and
 // "far". The group "client" runs beside "near".
@@ -53,8 +55,19 @@ func measureServiceNames(ctx context.Context, o options, dir string, r *report) 
 	if !o.only[serviceNamesGoal] {
 		return nil
 	}
+	return withNamesTestbed(ctx, o, dir, 1, "", func(t *namesTestbed) error {
+		return errors.Join(
+			t.compare(ctx, o, r, "near", "7101", "Redis query through a name to the same host, beside a pool"),
+			t.compare(ctx, o, r, "far", "7201", "Redis query through a name to another host, beside a pool"),
+			t.measureRelays(ctx, r),
+		)
+	})
+}
+
+// withNamesTestbed calls use with a testbed whose hosts have the numbers first and first+1. setting is a line for their provider.
+func withNamesTestbed(ctx context.Context, o options, dir string, first int, setting string, use func(*namesTestbed) error) error {
 	var hosts []*dockertest.Host
-	for number := 1; number <= 2; number++ {
+	for _, number := range []int{first, first + 1} {
 		h, err := dockertest.StartHost(ctx, number)
 		if err != nil {
 			return err
@@ -69,7 +82,8 @@ func measureServiceNames(ctx context.Context, o options, dir string, r *report) 
 	if err := os.WriteFile("/proc/sys/net/ipv4/ip_forward", []byte("1"), 0); err != nil { // of the run's own network
 		return err
 	}
-	o.providers = fmt.Sprintf(namesProviders, hosts[0].Endpoint(), hosts[0].Address, hosts[1].Endpoint(), hosts[1].Address)
+	o.providers = fmt.Sprintf(namesProviders, setting,
+		hosts[0].Endpoint(), hosts[0].Address, hosts[1].Endpoint(), hosts[1].Address, nodesAddress(first))
 	cluster, err := openTestbed(ctx, o, dir)
 	if err != nil {
 		return err
@@ -79,11 +93,7 @@ func measureServiceNames(ctx context.Context, o options, dir string, r *report) 
 	if err := t.launch(ctx); err != nil {
 		return err
 	}
-	return errors.Join(
-		t.compare(ctx, o, r, "near", "7101", "Redis query through a name to the same host, beside a pool"),
-		t.compare(ctx, o, r, "far", "7201", "Redis query through a name to another host, beside a pool"),
-		t.measureRelays(ctx, r),
-	)
+	return use(t)
 }
 
 func (t *namesTestbed) launch(ctx context.Context) error {
@@ -124,8 +134,8 @@ func (t *namesTestbed) launch(ctx context.Context) error {
 func (t *namesTestbed) compare(ctx context.Context, o options, r *report, name, poolPort, what string) error {
 	var byName, byPool []float64
 	for range 1 + o.repeat { // the first one warms up
-		err := t.query(ctx, o, name, "6379", &byName)
-		if err := errors.Join(err, t.query(ctx, o, namesNodeAddress, poolPort, &byPool)); err != nil {
+		err := t.query(ctx, o.size(10_000), &byName, "-h", name)
+		if err := errors.Join(err, t.query(ctx, o.size(10_000), &byPool, "-h", nodesAddress(1), "-p", poolPort)); err != nil {
 			return err
 		}
 	}
@@ -133,16 +143,16 @@ func (t *namesTestbed) compare(ctx context.Context, o options, r *report, name, 
 	return nil
 }
 
-// query appends the mean time of a GET in µs. One client sends one after the other.
-func (t *namesTestbed) query(ctx context.Context, o options, host, port string, runs *[]float64) error {
+// query appends the mean time of a GET in µs. One client sends one after the other. flags are those of redis-benchmark.
+func (t *namesTestbed) query(ctx context.Context, count int, runs *[]float64, flags ...string) error {
 	found, err := t.host.Client.ContainerList(ctx, client.ContainerListOptions{
 		Filters: client.Filters{}.Add("label", "as.group="+parent+"/groups/client"),
 	})
 	if err != nil || len(found.Items) != 1 {
 		return errors.Join(err, errors.New("the group client has no single container"))
 	}
-	output, err := t.docker("exec", found.Items[0].ID, "redis-benchmark", "-h", host, "-p", port, "-c", "1",
-		"-n", strconv.Itoa(o.size(10_000)), "-t", "get", "--csv")
+	command := []string{"exec", found.Items[0].ID, "redis-benchmark", "-c", "1", "-n", strconv.Itoa(count), "-t", "get", "--csv"}
+	output, err := t.docker(append(command, flags...)...)
 	if err != nil {
 		return err
 	}
