@@ -1,11 +1,11 @@
 #!/bin/sh
 # Builds the files of a small Debian 13 server: systemd, OpenSSH, sudo and cloud-init. Its only source of packages is
-# /srv/packages, from which apt can install Docker, keepalived and Incus without a network.
+# /srv/packages, from which apt can install Docker, nftables, keepalived and Incus without a network.
 # usage: debian13.sh DIRECTORY
 set -eu
 root=$1
 installed=systemd,systemd-sysv,dbus,libpam-systemd,openssh-server,iproute2,procps,sudo,ca-certificates,curl,cloud-init
-offered='docker.io docker-cli ufw keepalived incus-base incus-client dnsmasq-base'
+offered='docker.io docker-cli ufw nftables keepalived incus-base incus-client dnsmasq-base'
 
 # The mirror is the one that this computer uses, if it runs Debian.
 # shellcheck disable=SC2016 # apt replaces it

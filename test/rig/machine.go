@@ -143,6 +143,15 @@ func (m *Machine) Dial(ctx context.Context, address string) (conn net.Conn, err 
 
 // InNetwork calls f on a thread in the machine's network namespace. Processes that f starts inherit it.
 func (m *Machine) InNetwork(f func() error) error {
+	return inNetwork(filepath.Join("/proc", m.PID, "ns/net"), f)
+}
+
+// InNetworkOf is InNetwork for one of the machine's processes, such as that of a container.
+func (m *Machine) InNetworkOf(pid string, f func() error) error {
+	return inNetwork(m.Path(filepath.Join("/proc", pid, "ns/net")), f)
+}
+
+func inNetwork(namespace string, f func() error) error {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	outside, err := os.Open("/proc/thread-self/ns/net")
@@ -150,7 +159,7 @@ func (m *Machine) InNetwork(f func() error) error {
 		return err
 	}
 	defer outside.Close()
-	inside, err := os.Open(filepath.Join("/proc", m.PID, "ns/net"))
+	inside, err := os.Open(namespace)
 	if err != nil {
 		return err
 	}

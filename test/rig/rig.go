@@ -37,7 +37,7 @@ const (
 var Programs = map[string]string{
 	"curl": "curl", "dnsmasq": "dnsmasq-base", "docker-registry": "docker-registry", "dockerd": "docker.io",
 	"ip": "iproute2", "iptables": "iptables", "pebble": "pebble", "ssh": "openssh-client", "sshd": "openssh-server",
-	"sudo": "sudo", "systemctl": "systemd", "busybox": "busybox-static", "haproxy": "haproxy",
+	"sudo": "sudo", "systemctl": "systemd", "busybox": "busybox-static", "haproxy": "haproxy", "nft": "nftables",
 }
 
 //go:embed services.sh

@@ -86,7 +86,7 @@ func (s *site) hostLeaves(host *rig.Machine) {
 	defer s.unchanged(installation, host)()
 	s.you("asctl host remove --yes --wait containers/" + host.Name)
 	s.you(listHosts, "^h1 READY, h2 READY, h3 READY\n$")
-	s.match(s.on(host, "docker ps -q"), "^$")
+	s.match(s.on(host, "docker ps -q; "+ownTables), "^$")
 }
 
 // launchesAvoidFullDisk adds an empty host, which is the first choice for a launch, and fills its disk.

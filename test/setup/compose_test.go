@@ -36,7 +36,7 @@ func TestCompose(t *testing.T) {
 	s.step("a client connects to the database", func(s *site) { held = s.holdConnection() })
 	s.try("a second apply changes nothing", func(s *site) {
 		for _, node := range s.nodes { // relays outlast the last container of their host for a while
-			s.await(node, "docker ps --format '{{.Names}}' | grep -qv ^as-relay- || docker ps -q", "^$")
+			s.await(node, "docker ps --format '{{.Names}}' | grep -qv '^as-relay-\\|^as-private-ports' || docker ps -qf label=as.relay", "^$")
 		}
 		s.applyChangesNothing(applyNotes)
 	})

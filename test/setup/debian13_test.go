@@ -15,6 +15,12 @@ import (
 	"github.com/asctl/as/test/tier"
 )
 
+// A host has the program nft, but not the service, which would flush the rules of Docker and ufw.
+const (
+	nftablesState  = "nft --version; systemctl is-enabled nftables || true; systemctl is-active nftables || true"
+	nftablesIsIdle = `^nftables v.*\ndisabled\ninactive$`
+)
+
 // newDebian13Site is newSite for a test that boots hosts of Debian 13.
 func newDebian13Site(t *testing.T) *site {
 	t.Helper()
@@ -48,6 +54,7 @@ func TestDebian13FromAnArchive(t *testing.T) {
 		s.awaitHealthy()
 		for _, node := range s.nodes {
 			s.match(s.on(node, "docker info"), "Live Restore Enabled: true", "Debian GNU/Linux 13")
+			s.match(s.on(node, nftablesState), nftablesIsIdle)
 		}
 		s.secondRunChangesNothing()
 	})
@@ -134,6 +141,7 @@ func TestDebian13IsRented(t *testing.T) {
 		s.you(docker+"ps -q", "^$")
 		s.you(docker + "run -d " + rig.Image + ":1")
 		s.match(s.on(host, "test -e /srv/own; iptables -t raw -S PREROUTING"), "DROP")
+		s.match(s.on(host, nftablesState), nftablesIsIdle)
 	}
 	checkJoins()
 	host, err = s.Reboot(s.Context(), 1)

@@ -22,6 +22,7 @@ const (
 		docker ps -a --format 'container {{.Names}} {{.State}}'; docker network ls --format 'network {{.Name}}'
 		ip -o -4 address | awk '{print "address", $2, $4}'
 		iptables-save | grep '^-' || true
+		nft list tables 2>/dev/null | grep as_ || true
 		cat /etc/docker/daemon.json 2>/dev/null || true
 		find /etc /usr/bin /usr/sbin /usr/lib/systemd /usr/local /home /opt; find /var/lib /var/log -maxdepth 1`
 	// ownThings are a user's container and volume, whose names resemble those of AS.

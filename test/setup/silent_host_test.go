@@ -55,7 +55,7 @@ func TestASilentHostIsLostOnlyIfNoNodeReachesIt(t *testing.T) {
 	s.try("the host returns", func(s *site) {
 		since := s.on(host, "date +%s")
 		s.on(host, "while iptables -D INPUT 1 2>/dev/null; do :; done")
-		s.await(host, "docker ps -aq | wc -l", "^1$")
+		s.await(host, "docker ps -a --format '{{.Names}}' | grep -cvx as-private-ports", "^1$")
 		signals := "docker events --since " + since + " --until $(date +%s.%N) -f event=kill --format '{{.Actor.Attributes.signal}}'"
 		s.match(s.on(host, signals), "^15$")
 		s.await(s.You, "asctl doctor >/dev/null && echo well", "^well$")
