@@ -197,8 +197,10 @@ type webPool struct {
 	ProxyProtocol  bool          `yaml:"proxy-protocol"`
 }
 
-func (p webPool) trusts(address netip.Addr) bool {
-	return slices.ContainsFunc(p.TrustedProxies, func(text string) bool {
+func (p webPool) trusts(address netip.Addr) bool { return anyContains(p.TrustedProxies, address) }
+
+func anyContains(networks []string, address netip.Addr) bool {
+	return slices.ContainsFunc(networks, func(text string) bool {
 		network, _ := parseNetwork(text) // the zero value contains nothing
 		return network.Contains(address)
 	})

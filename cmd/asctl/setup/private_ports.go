@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -182,6 +183,18 @@ func (u *up) confirmPorts(ctx context.Context) error {
 		}
 	}
 	for _, n := range closing {
+		switch err := n.checkLoginStaysOpen(u.wantedPorts(n)); {
+		case err == nil:
+		case u.exists || u.Ports.isGiven() || n.config.hasOwnPorts:
+			return failedAt(n.label, checkHost, err)
+		default:
+			u.Print("warning: %s: the ports of instances stay open, since %v", n.label, err)
+			u.ports.Private = false
+			u.needsPorts = true
+			return nil
+		}
+	}
+	for _, n := range closing {
 		for _, listener := range n.privateListeners() {
 			u.Print("warning: %s: private ports also close %s, except to the hosts and to --allow-from", n.label, listener)
 		}
@@ -194,6 +207,25 @@ func (u *up) confirmPorts(ctx context.Context) error {
 	u.listPublishedPorts(ctx)
 	u.Print("Pools, service names and as.internal keep working. %s\n", describeAllowed(u.wantedPorts(closing[0])))
 	return u.Confirm(ctx, "Close these ports?")
+}
+
+// checkLoginStaysOpen returns an error if the setting would lock this computer out of the node's SSH server.
+func (n *node) checkLoginStaysOpen(s portsSetting) error {
+	server, port := n.sshServer()
+	if server != n.address.String() || !isPrivatePort(port) {
+		return nil
+	}
+	client, _ := netip.ParseAddr(strings.Fields(n.facts["connection"])[0]) // sshd has written it
+	if anyContains(s.Allow, client) {
+		return nil
+	}
+	return fmt.Errorf("private ports would close the port %s of sshd to you: move sshd below port %d, "+
+		"or add --private-ports --allow-from %s", port, firstPrivatePort, client)
+}
+
+func isPrivatePort(port string) bool {
+	number, _ := strconv.Atoi(port) // 0 is none
+	return number >= firstPrivatePort && number <= lastPrivatePort
 }
 
 func describeAllowed(s portsSetting) string {
@@ -236,12 +268,10 @@ func (u *up) listPublishedPorts(ctx context.Context) {
 func (n *node) privateListeners() []string {
 	var found []string
 	for _, l := range n.listening() {
-		port, _ := strconv.Atoi(l.port) // ss prints numbers
-		isInRange := port >= firstPrivatePort && port <= lastPrivatePort
 		isAtAddress := isEverywhere(l.host) || n.address.String() == l.host
 		isOurs := slices.Contains([]string{"asserver", "dockerd", "docker-proxy"}, l.program)
-		if isInRange && isAtAddress && !isOurs {
-			found = append(found, fmt.Sprintf("port %d of %s", port, l.program))
+		if isPrivatePort(l.port) && isAtAddress && !isOurs {
+			found = append(found, fmt.Sprintf("port %s of %s", l.port, l.program))
 		}
 	}
 	slices.Sort(found)
