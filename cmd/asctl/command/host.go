@@ -65,7 +65,7 @@ func hostVerbs() []verb {
 		},
 		{
 			name: "remove", short: "Drain an added host, and then delete its record",
-			long:     "The machine is not changed. Until the host is empty, uncordon keeps it.",
+			long:     "The machine keeps Docker and the cluster's key. Until the host is empty, uncordon keeps it.",
 			examples: []string{"host remove containers/h4 --wait"},
 			method:   "DeleteHost", args: host, show: showDrain("removed"),
 		},

@@ -14,8 +14,8 @@ func hostAddVerb() verb {
 	var provider string
 	return verb{
 		name: "add", short: "Add a Docker host over SSH",
-		long: `asctl runs your ssh, and needs root, or sudo without a password. On Debian and Ubuntu it installs Docker if there is
-none. It lets the cluster's key reach the engine, without a shell, and waits until the host is READY.`,
+		long: `asctl runs your ssh, and needs root, or sudo without a password. On Debian and Ubuntu it installs Docker and nftables
+if they are missing. It lets the cluster's key reach the engine, without a shell, and waits until the host is READY.`,
 		examples: []string{"host add root@10.0.0.14"},
 		args:     []argument{targetsTo(&target, false)},
 		method:   "CreateHost", request: &pb.CreateHostRequest{Host: &pb.Host{}},
