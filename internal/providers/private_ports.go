@@ -8,7 +8,7 @@ type PortRules struct {
 	Admitted []string
 	// Closed are the IP addresses of the hosts whose ports are private.
 	Closed []string
-	// OpenPorts stay open to all: those of pools, and of the nodes' APIs.
+	// OpenPorts stay open to all: those of pools, of the nodes' APIs, and of the hosts' SSH servers.
 	OpenPorts []uint16
 	// NodesShareMachine is set if all nodes reach a host from the same address as the leader.
 	NodesShareMachine bool

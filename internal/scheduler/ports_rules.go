@@ -29,6 +29,12 @@ func portRules(r fsm.Reader, closers map[string]providers.PortCloser, poolPorts 
 		machines += min(len(hosts), 1)
 	}
 	rules.NodesShareMachine = machines <= 1
+	for h := range r.Hosts("") {
+		if h.IsAdded() { // its owner logs in there, too
+			_, ports := splitAddresses(h.Added.SSHAddress)
+			rules.OpenPorts = append(rules.OpenPorts, ports...)
+		}
+	}
 	for provider, closer := range closers {
 		addresses := hostAddresses(r, provider, closer)
 		rules.Admitted = append(rules.Admitted, addresses...)

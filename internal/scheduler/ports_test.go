@@ -10,6 +10,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/bubble"
+	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim"
@@ -212,4 +213,14 @@ func TestARentedHostIsAdmittedUntilItIsGivenBack(t *testing.T) {
 			t.Errorf("the fixed host still admits %v", got)
 		}
 	})
+}
+
+func TestTheSSHPortOfAnAddedHostStaysOpen(t *testing.T) {
+	w := controltest.New()
+	w.Write(func(tx *fsm.Tx) {
+		tx.PutHost(&autoscaling.Host{Provider: "sim", ID: "h1", Added: autoscaling.AddedHost{Address: "10.0.0.11", SSHAddress: "10.0.0.11:52222"}})
+	})
+	if open := portRules(w.View().Reader, nil, nil).OpenPorts; !slices.Contains(open, 52222) {
+		t.Errorf("only %v stay open", open)
+	}
 }

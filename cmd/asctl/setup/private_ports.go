@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -183,18 +182,6 @@ func (u *up) confirmPorts(ctx context.Context) error {
 		}
 	}
 	for _, n := range closing {
-		switch err := n.checkLoginStaysOpen(u.wantedPorts(n)); {
-		case err == nil:
-		case u.exists || u.Ports.isGiven() || n.config.hasOwnPorts:
-			return failedAt(n.label, checkHost, err)
-		default:
-			u.Print("warning: %s: the ports of instances stay open, since %v", n.label, err)
-			u.ports.Private = false
-			u.needsPorts = true
-			return nil
-		}
-	}
-	for _, n := range closing {
 		for _, listener := range n.privateListeners() {
 			u.Print("warning: %s: private ports also close %s, except to the hosts and to --allow-from", n.label, listener)
 		}
@@ -207,20 +194,6 @@ func (u *up) confirmPorts(ctx context.Context) error {
 	u.listPublishedPorts(ctx)
 	u.Print("Pools, service names and as.internal keep working. %s\n", describeAllowed(u.wantedPorts(closing[0])))
 	return u.Confirm(ctx, "Close these ports?")
-}
-
-// checkLoginStaysOpen returns an error if the setting would lock this computer out of the node's SSH server.
-func (n *node) checkLoginStaysOpen(s portsSetting) error {
-	server, port := n.sshServer()
-	if server != n.address.String() || !isPrivatePort(port) {
-		return nil
-	}
-	client, _ := netip.ParseAddr(strings.Fields(n.facts["connection"])[0]) // sshd has written it
-	if anyContains(s.Allow, client) {
-		return nil
-	}
-	return fmt.Errorf("private ports would close the port %s of sshd to you: move sshd below port %d, "+
-		"or add --private-ports --allow-from %s", port, firstPrivatePort, client)
 }
 
 func isPrivatePort(port string) bool {
@@ -267,10 +240,11 @@ func (u *up) listPublishedPorts(ctx context.Context) {
 // privateListeners returns the ports in the private range on which the owner's programs listen at the node's address.
 func (n *node) privateListeners() []string {
 	var found []string
+	_, login := n.sshServer() // which stays open
 	for _, l := range n.listening() {
 		isAtAddress := isEverywhere(l.host) || n.address.String() == l.host
 		isOurs := slices.Contains([]string{"asserver", "dockerd", "docker-proxy"}, l.program)
-		if isPrivatePort(l.port) && isAtAddress && !isOurs {
+		if isPrivatePort(l.port) && isAtAddress && !isOurs && l.port != login {
 			found = append(found, fmt.Sprintf("port %s of %s", l.port, l.program))
 		}
 	}

@@ -175,20 +175,6 @@ func TestAMalformedNetworkIsRefusedBeforeAnyLogin(t *testing.T) {
 	}
 }
 
-func TestPrivatePortsDoNotLockTheOwnerOutOfSSH(t *testing.T) {
-	inWorld(t, 1, func(w *world) {
-		w.release("level 7")
-		w.host(1).facts["connection"] = "10.0.0.50 40001 10.0.0.1 52222"
-		w.mustUp()
-		w.wantOutput("the ports of instances stay open, since private ports would close the port 52222 of sshd")
-		w.checkComplete()
-		w.wantSettings("!private-ports")
-		w.wantPortsRefused(privatePorts(true, "10.0.0.51"), "--allow-from 10.0.0.50")
-		w.upWithPorts(privatePorts(true, "10.0.0.48/28"))
-		w.wantSettings("private-ports")
-	})
-}
-
 func TestAHostWithoutNftablesJoinsWithAWarning(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		w.release("level 7")
