@@ -85,10 +85,10 @@ func TestSilentWorkersStayThroughAnOutageOfTheSource(t *testing.T) {
 
 func TestSilentWorkersStayWithAMistypedCheck(t *testing.T) {
 	withWorkers(t, replacesSilent, func(_ *testing.T, w *taskGroup) {
+		w.give("fail", w.first...) // first, or the new check could get an answer
 		w.edit(func(s *autoscaling.GroupSpec) {
 			s.BusyCheck = &autoscaling.BusyCheck{Command: []string{"bsuy"}, MaxBusyTime: time.Hour, ReplaceSilent: true}
 		})
-		w.give("fail", w.first...)
 		w.loadFor(15*time.Minute, 2)
 		w.wantSuccessors(0)
 		w.wantStall(explain.Warning, "--check-busy")
