@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"sync/atomic"
 	"time"
 
 	"github.com/containerd/errdefs"
@@ -25,8 +24,7 @@ type meter struct {
 	last   sample
 
 	limitMiB int32 // of memory; 0: none
-	// peak is the highest use that was found to be the program's own.
-	peak atomic.Uint64
+	own      ownUse
 	// isVisible says that /proc shows the container's processes. The unit of the packages hides them, and only the engine
 	// then knows their traffic.
 	isVisible bool
@@ -192,7 +190,7 @@ func (e *engine) read(ctx context.Context, c ownedContainer, m *meter) (*provide
 		}
 		anonymous = m.anonymous(stats.MemoryStats)
 	}
-	anonymous = e.withoutSessions(ctx, c.ID, m, anonymous)
+	anonymous = m.own.of(anonymous, now.time, func() bool { return e.hasSession(ctx, c.ID) })
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	u := m.next(now)

@@ -1,23 +1,56 @@
 package docker
 
-import "context"
+import (
+	"context"
+	"sync"
+	"time"
+)
 
-// withoutSessions returns the container's use of memory, or its last peak if the use has risen while a person's command
-// runs in it. A shell or a migration would otherwise set the need of every instance for a week. Such an exec has an
-// open input, which checks, dumps and jobs have not. The engine is asked only after a rise of a twentieth.
-func (e *engine) withoutSessions(ctx context.Context, id string, m *meter, used uint64) uint64 {
-	peak := m.peak.Load()
-	if used <= peak+peak/20 {
+// longestSession is for how long a rise in memory is put down to a person's command. A forgotten shell must not hide
+// the growth of a database.
+const longestSession = 15 * time.Minute
+
+// ownUse tells the memory of a container's program from that of a person's command, such as a shell or a migration,
+// which would otherwise set the need of every instance for a week.
+type ownUse struct {
+	mu       sync.Mutex
+	peak     uint64
+	riseTime time.Time // since when the use has been above the peak
+}
+
+// of returns the use, or the last peak if the use has lately risen during a session. It calls hasSession only after a
+// rise of a twentieth.
+func (o *ownUse) of(used uint64, now time.Time, hasSession func() bool) uint64 {
+	o.mu.Lock()
+	peak := o.peak
+	hasRisen := used > peak+peak/20
+	if !hasRisen || o.riseTime.IsZero() {
+		o.riseTime = now
+	}
+	isRecent := now.Sub(o.riseTime) < longestSession
+	o.mu.Unlock()
+	if !hasRisen {
 		return used
 	}
+	if isRecent && hasSession() {
+		return peak
+	}
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.peak = used
+	return used
+}
+
+// hasSession reports whether an exec with an open input runs in the container. Checks, dumps and jobs have none.
+func (e *engine) hasSession(ctx context.Context, id string) bool {
 	c, _ := e.inspect(ctx, id) // without a response, the use counts
-	if c != nil {
-		for _, exec := range c.ExecIDs {
-			if x, _ := e.inspectExec(ctx, exec); x != nil && x.Running && x.OpenStdin {
-				return peak
-			}
+	if c == nil {
+		return false
+	}
+	for _, exec := range c.ExecIDs {
+		if x, _ := e.inspectExec(ctx, exec); x != nil && x.Running && x.OpenStdin {
+			return true
 		}
 	}
-	m.peak.Store(used)
-	return used
+	return false
 }
