@@ -16,6 +16,9 @@ func SetDesired(r fsm.Reader, g *autoscaling.Group, to int32) {
 		if to == 0 {
 			f.Places = nil
 		}
+		if g.Desired == 0 {
+			f.StartTime = 0 // a group that is still unmeasured waits again
+		}
 		g.Footprint = &f
 	}
 	g.Desired = to
@@ -29,8 +32,8 @@ func dueFootprint(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *aut
 	}
 	was := cmp.Or(g.Footprint, &autoscaling.Footprint{})
 	due := autoscaling.Footprint{Capacity: servedCapacity(r, g), Places: duePlaces(r, g, was.Places), StartTime: was.StartTime}
-	if closed := capacityOnClosedRentedHosts(r, g); closed > 0 { // what is launched in its place has to find room
-		due.Capacity = min(due.Capacity, max(0, recordedCapacity(r, g.UID)-closed))
+	if silent := capacityOnSilentRentedHosts(r, g); silent > 0 { // what is launched in its place has to find room
+		due.Capacity = min(due.Capacity, max(0, recordedCapacity(r, g.UID)-silent))
 	}
 	if due.StartTime == 0 && isUnmeasured(r, g) && hasRunningMachine(r, g) {
 		due.StartTime = now

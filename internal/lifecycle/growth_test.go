@@ -100,6 +100,9 @@ func TestGrowthWaitsForTheFirstMeasurement(t *testing.T) {
 	}{
 		{"14 s", func(s *story.Story) { s.Advance(14 * time.Second) }, 2},
 		{"15 s", func(s *story.Story) { s.Advance(15 * time.Second) }, 6},
+		{"a pause at size 0", func(s *story.Story) {
+			s.ExecAll("update web min=0; set-desired web 0; drive; advance 1m; set-desired web 6")
+		}, 1},
 		{"a measurement", func(s *story.Story) {
 			change(s, "web", func(g *autoscaling.Group) { g.MemoryNeed = &autoscaling.MemoryNeed{MiB: 200, Provider: "small"} })
 		}, 5},

@@ -70,7 +70,7 @@ type Replacer struct {
 	leaving  int32 // capacity
 	dip      int32 // capacity that may still leave first
 
-	awaitsMemory bool // an instance waits because of lackOfMemory
+	awaitsMemory bool // an instance waits with needsDoNotFit
 }
 
 // NewReplacer starts the decisions of one pass. For a refresh, g is the group at its goal.
@@ -172,12 +172,12 @@ func (p *Replacer) Decide(i *autoscaling.Instance) Verdict {
 	if o := p.tooManyFinish(rule, i); o != nil {
 		return waitFor(o)
 	}
-	if o := p.lackOfMemory(rule, i); o != nil {
-		p.awaitsMemory = true
-		return waitFor(o)
-	}
 	if why = cmp.Or(why, p.noRoom); why != nil && !rule.mayReturn {
 		return p.leaveFirst(rule, i, why)
+	}
+	if p.mustFindMemory(i) && p.planner.lacksMemory() {
+		p.awaitsMemory = true
+		return waitFor(needsDoNotFit)
 	}
 	if placed, ok := p.planner.Plan(i, "", ""); ok {
 		p.launched++

@@ -108,3 +108,12 @@ func TestLaunchesThatAreNoGrowthDoNotPileUp(t *testing.T) {
 		"the rented host is too old": "hosts max=2; hosts lifetime=1h; 90m; ? web 6/6, fixed [2]",
 	})
 }
+
+func TestNeedsStrandNothingOnARentedHost(t *testing.T) {
+	tier.Long(t)
+	playHosts(t, unsized+"; scale web 6; 3m; hosts max=1", map[string]string{
+		"a deploy beside a cordon": "cordon hosts; web image=2; 60m; ? refresh SUCCESSFUL, web 6/6",
+		"a drain":                  "drain hosts; 30m; ? web 6/6, fixed [6]",
+		"a smaller successor":      "needs web 1900; hosts image=2; 2h; ? web 6/6, machines [a/medium]",
+	})
+}

@@ -160,6 +160,10 @@ func (w *hostWorld) requestAbout(tx *fsm.Tx, i *autoscaling.Instance, verb, opti
 			w.cloud.off[id] = true
 			return errorOf(o.LoseHost(tx, control.LoseHostRequest{HostRequest: hostRequest(id)}))
 		}
+	case "cordon":
+		return errorOf(o.CordonHost(tx, hostRequest(id)))
+	case "drain":
+		return errorOf(o.DrainHost(tx, control.DrainHostRequest{HostRequest: hostRequest(id)}))
 	case "hang":
 		return w.hang(tx, i)
 	case "respond":

@@ -139,7 +139,7 @@ func (c *census) addGroup(g *autoscaling.Group) *hostplan.Workload {
 	}
 	ages := disruption.NewDecider(c.r, g, c.Now, nil)
 	displaced, expired := 0, 0
-	fromRented := 0 // of the displaced; they move only where their needs fit
+	fromRented := 0 // those that were lost with a rented host, and are replaced only where their needs fit
 	for i := range c.r.Instances(g.UID) {
 		moves := lifecycle.IsStaying(i) && !i.Warm && !replaced[i.ID]
 		if i.Provider == c.Settings.Provider {
@@ -147,7 +147,7 @@ func (c *census) addGroup(g *autoscaling.Group) *hostplan.Workload {
 		}
 		if moves && c.isDisplaced(g, i) {
 			displaced++
-			if w != nil && w.NeedMiB > 0 && c.r.Host(i.Provider, i.Host).IsBought() {
+			if i.HostLost && w != nil && w.NeedMiB > 0 && c.r.Host(i.Provider, i.Host).IsBought() {
 				fromRented++
 			}
 		} else if moves && ages.IsExpired(i) {
