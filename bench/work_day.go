@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/asctl/as/bench/hpamodel"
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/simulate"
 )
@@ -72,8 +73,8 @@ func compareDays(r *report, name string, batch int, c simulate.Candidate) error 
 		return err
 	}
 	r.add(row{Goal: workDayGoal, What: name + ": instance time, beside the tasks' time", Unit: "h", OurRuns: ours.hours, Peers: ours.needed})
-	for _, window := range []time.Duration{hpaWindow, autoscaling.DefaultScaleInWindow} {
-		peer, err := replayDays(batch, func(w simulate.Work) (simulate.WorkResult, error) { return w.Replay(&keda{window: window}) })
+	for _, window := range []time.Duration{hpamodel.DefaultWindow, time.Minute} {
+		peer, err := replayDays(batch, func(w simulate.Work) (simulate.WorkResult, error) { return w.Replay(newKEDA(window)) })
 		if err != nil {
 			return err
 		}

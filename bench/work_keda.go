@@ -1,28 +1,27 @@
 package main
 
 import (
-	"math"
-	"slices"
 	"time"
 
+	"github.com/asctl/as/bench/hpamodel"
 	"github.com/asctl/as/internal/simulate"
 )
 
-// The defaults of KEDA and of the Horizontal Pod Autoscaler.
+// The defaults of KEDA.
 const (
 	kedaPolling  = 30 * time.Second
 	kedaCooldown = 5 * time.Minute
-	hpaPeriod    = 15 * time.Second
-	hpaWindow    = 5 * time.Minute
-	hpaTolerance = 0.1
 )
 
 // keda is a model of a ScaledObject's documented behaviour, with a target of one task for each pod. KEDA scales between
 // 0 and 1, and the Horizontal Pod Autoscaler above that. The grace period outlasts every task.
 type keda struct {
-	window      time.Duration // of the stabilization of scale-downs
-	lastActive  time.Duration
-	recommended []int // in the window
+	hpa        hpamodel.Autoscaler
+	lastActive time.Duration
+}
+
+func newKEDA(window time.Duration) *keda {
+	return &keda{hpa: hpamodel.Autoscaler{Tolerance: hpamodel.DefaultTolerance, Window: window}}
 }
 
 func (k *keda) Decide(ws *simulate.Workers) {
@@ -30,8 +29,9 @@ func (k *keda) Decide(ws *simulate.Workers) {
 	if ws.Now%kedaPolling == 0 {
 		replicas = k.activate(ws, replicas)
 	}
-	if ws.Now%hpaPeriod == 0 && replicas > 0 {
-		replicas = k.autoscale(ws.Backlog(), replicas)
+	if ws.Now%hpamodel.Period == 0 && replicas > 0 {
+		wanted := k.hpa.Sync(float64(ws.Backlog()), 1, int32(replicas), int32(replicas))
+		replicas = max(1, min(int(wanted), dayMaxSize))
 	}
 	for len(ws.Counted) < replicas {
 		ws.Launch()
@@ -45,23 +45,8 @@ func (k *keda) activate(ws *simulate.Workers, replicas int) int {
 		k.lastActive = ws.Now
 		return max(replicas, 1)
 	case ws.Now-k.lastActive >= kedaCooldown:
-		k.recommended = nil
+		*k = *newKEDA(k.hpa.Window)
 		return 0
 	}
 	return replicas
-}
-
-func (k *keda) autoscale(backlog, replicas int) int {
-	wanted := backlog
-	if math.Abs(float64(backlog)/float64(replicas)-1) <= hpaTolerance {
-		wanted = replicas
-	}
-	k.recommended = append(k.recommended, wanted)
-	if len(k.recommended) > int(k.window/hpaPeriod) {
-		k.recommended = k.recommended[1:]
-	}
-	if wanted > replicas {
-		return min(wanted, max(2*replicas, replicas+4), dayMaxSize)
-	}
-	return max(1, min(replicas, slices.Max(k.recommended)))
 }

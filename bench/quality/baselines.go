@@ -4,6 +4,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/asctl/as/bench/hpamodel"
 	"github.com/asctl/as/internal/simulate"
 )
 
@@ -127,14 +128,13 @@ func (p *aws) Decide(k int, load float64, f *simulate.Fleet) {
 // hpa is the Horizontal Pod Autoscaler of Kubernetes.
 type hpa struct {
 	setting
-	tolerance float64
-	recent    slidingMax
-	floor     *hourlyFloor // may be nil
+	model hpamodel.Autoscaler
+	floor *hourlyFloor // may be nil
 }
 
 func newHPA(tolerance float64, windowMinutes int, predictive bool) baseline {
 	return func(s setting) simulate.Policy {
-		p := &hpa{setting: s, tolerance: tolerance, recent: slidingMax{steps: windowMinutes * stepsPerMinute}}
+		p := &hpa{setting: s, model: hpamodel.Autoscaler{Tolerance: tolerance, Window: time.Duration(windowMinutes) * time.Minute}}
 		if predictive {
 			p.floor = newHourlyFloor(s)
 		}
@@ -143,43 +143,12 @@ func newHPA(tolerance float64, windowMinutes int, predictive bool) baseline {
 }
 
 func (p *hpa) Decide(k int, load float64, f *simulate.Fleet) {
-	total, recommended := p.total(load, f), f.Desired
-	if total > (1+p.tolerance)*p.target*float64(f.Desired) || total < (1-p.tolerance)*p.target*float64(f.Serving) {
-		recommended = p.needed(total)
-	}
-	desired := min(f.Desired, p.recent.add(k, recommended))
-	if recommended > f.Desired {
-		desired = min(recommended, max(2*f.Desired, f.Desired+4))
-	}
+	total := p.total(load, f)
+	desired := p.model.Sync(total, p.target, f.Desired, f.Serving)
 	if p.floor != nil {
 		desired = max(desired, p.floor.add(k, total))
 	}
 	f.Resize(bounded(desired), 0, 0)
-}
-
-// slidingMax is the highest of the values of the last steps.
-type slidingMax struct {
-	steps      int
-	candidates []stepValue // from first on, each is newer and lower than the one before
-	first      int
-}
-
-type stepValue struct {
-	step  int
-	value int32
-}
-
-// add is called for each step, and returns the maximum.
-func (m *slidingMax) add(k int, value int32) int32 {
-	n := len(m.candidates)
-	for n > m.first && m.candidates[n-1].value <= value {
-		n--
-	}
-	m.candidates = append(m.candidates[:n], stepValue{k, value})
-	if m.candidates[m.first].step <= k-m.steps {
-		m.first++
-	}
-	return m.candidates[m.first].value
 }
 
 // kpa is the Knative Pod Autoscaler.
