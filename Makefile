@@ -196,6 +196,17 @@ bench-work: build $(if $(BEFORE),,$(RELEASED_SERVER)) ## Measure busy checks bes
 	$(BUILD) -o bin/as-bench ./bench
 	bin/as-bench --only WORK-SCALE-IN,WORK-DAY,WORK-WAITING,LARGE-SOURCES,LAUNCH --launch 100000 --before $(or $(BEFORE),$(RELEASED_SERVER))
 
+KUBERNETES ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/as-kubernetes-1.34
+
+$(KUBERNETES)/bin/kube-apiserver:
+	@command -v micromamba >/dev/null || { echo "bench-hpa installs Kubernetes and etcd with micromamba, which is not on PATH: install it first" >&2; exit 1; }
+	micromamba create -y -q -p $(KUBERNETES) --override-channels -c conda-forge kubernetes-server=1.34 etcd
+
+.PHONY: bench-hpa
+bench-hpa: $(KUBERNETES)/bin/kube-apiserver build ## Measure scaling beside the real autoscaler of Kubernetes. Takes 25 minutes (needs micromamba; SEEDS=1,2,3; SHORT=1: 3 minutes, no results).
+	$(BUILD) -o bin/as-bench ./bench
+	exec bin/as-bench --only HPA --kubernetes $(KUBERNETES)/bin $(if $(SEEDS),--seeds $(SEEDS)) $(if $(SHORT),--short)
+
 .PHONY: bench-setup
 bench-setup: build ## Measure "asctl cluster up" on three hosts, beside one; a launch over SSH, beside TLS; a job, beside "docker run"; a volume's move, beside tar (root; installs what is missing).
 	tools/install.sh $(RIG)

@@ -22,6 +22,8 @@ type options struct {
 	webapp   string // path of examples/webapp, linked statically
 	before   string // path of an earlier asserver to compare with; empty: none
 	etcd     string // path of the etcd server, empty: without peers
+	kube     string // directory with the programs of Kubernetes and etcd
+	seeds    string // of the loads beside the HPA
 	repeat   int
 	duration time.Duration
 	kills    int
@@ -63,6 +65,8 @@ func main() {
 	flag.StringVar(&o.webapp, "webapp", "bin/as-webapp", "the program of instances that serve requests")
 	flag.StringVar(&o.before, "before", "", "an earlier asserver to measure beside it")
 	flag.StringVar(&o.etcd, "peers", "", "the etcd server to measure beside it")
+	flag.StringVar(&o.kube, "kubernetes", "", "the directory with etcd, kube-apiserver and kube-controller-manager, for HPA")
+	flag.StringVar(&o.seeds, "seeds", "1001,1002,1003", "the seeds of the loads for HPA, which run side by side")
 	flag.IntVar(&o.repeat, "repeat", 5, "interleaved repetitions; medians are quoted")
 	flag.DurationVar(&o.duration, "duration", 4*time.Second, "length of one measurement")
 	flag.IntVar(&o.kills, "kills", 20, "leader kills for the failover measurement")
@@ -148,6 +152,7 @@ func measuringSteps() []measuringStep {
 		{[]string{composePlanGoal}, measureComposePlan},
 		{[]string{workScaleInGoal}, measureWorkScaleIn},
 		{[]string{workDayGoal}, measureWorkDay},
+		{[]string{hpaGoal}, measureHPA},
 		{[]string{workWaitingGoal}, measureWorkWaiting},
 		{[]string{largeSourcesGoal}, measureLargeSources},
 	}

@@ -38,7 +38,9 @@ func (r *report) add(x row) {
 		x.Peer = median(x.Peers)
 		var ratios []float64
 		for i := range min(len(x.Peers), len(x.OurRuns)) {
-			ratios = append(ratios, x.OurRuns[i]/x.Peers[i])
+			if x.Peers[i] != 0 { // JSON has no infinity
+				ratios = append(ratios, x.OurRuns[i]/x.Peers[i])
+			}
 		}
 		x.Ratio = median(ratios)
 	}
