@@ -49,8 +49,7 @@ func workerGroup() simulate.Candidate {
 	c.Group.BusyCheck = &autoscaling.BusyCheck{Metric: "busy", MaxBusyTime: autoscaling.DefaultMaxBusyTime}
 	c.Rules = []*autoscaling.Rule{{Meta: autoscaling.Meta{ID: "queue"}, Load: &autoscaling.LoadRule{
 		Metric:      autoscaling.Metric{Source: "push", Name: "tasks", Statistic: autoscaling.StatisticAverage},
-		PerInstance: 1, Period: autoscaling.DefaultRulePeriod,
-		ScaleInWindow: autoscaling.DefaultScaleInWindow, IdleAfter: autoscaling.DefaultIdleAfter,
+		PerInstance: 1, AutoPeriod: true, AutoWindow: true, IdleAfter: autoscaling.DefaultIdleAfter,
 	}}}
 	return c
 }
@@ -59,6 +58,7 @@ func workerGroup() simulate.Candidate {
 func measureWorkDay(_ context.Context, _ options, _ string, r *report) error {
 	withSpare := workerGroup()
 	withSpare.Rules[0].Spare = 1
+	withSpare.Rules[0].Load.AutoWindow = false
 	withSpare.Rules[0].Load.ScaleInWindow = autoscaling.DefaultRulePeriod
 	return errors.Join(
 		compareDays(r, "with batches", 30, workerGroup()),

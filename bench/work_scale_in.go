@@ -31,8 +31,8 @@ type scaleInCase struct {
 	seconds float64
 }
 
-// measureWorkScaleIn measures the instance time with a busy check, beside that with a long stopTimeout: for a default
-// rule, and for one that scales in sooner. All groups run at the same time. It runs only if it is named.
+// measureWorkScaleIn measures the instance time with a busy check, beside that with a long stopTimeout: for a rule with
+// a window of 60 s, and for one that scales in sooner. All groups run at the same time. It runs only if it is named.
 func measureWorkScaleIn(ctx context.Context, o options, dir string, r *report) error {
 	if !o.only[workScaleInGoal] {
 		return nil

@@ -42,6 +42,9 @@ type LoadRule struct {
 	// Failed and Ended are queries for the source of Metric, or both empty. They count tasks, and only refreshes use them.
 	Failed string `cbor:"6,keyasint,omitempty" text:"lines" level:"7"`
 	Ended  string `cbor:"7,keyasint,omitempty" text:"lines" level:"7"`
+	// These are set if the caller has left the field to AS. Period or ScaleInWindow is then 0.
+	AutoPeriod bool `cbor:"8,keyasint,omitempty" level:"7"`
+	AutoWindow bool `cbor:"9,keyasint,omitempty" level:"7"`
 }
 
 // WindowRule keeps at least Capacity for Duration from each time of Cron.
@@ -90,7 +93,7 @@ func (r *Rule) Measures() (*Metric, time.Duration) {
 	case r.TargetTracking != nil:
 		return &r.TargetTracking.Metric, r.TargetTracking.Period
 	case r.Load != nil:
-		return &r.Load.Metric, r.Load.Period
+		return &r.Load.Metric, r.Load.PeriodInForce()
 	}
 	return nil, 0
 }

@@ -115,7 +115,7 @@ func checkTracking(t *TrackingRule) error {
 func checkLoad(l *LoadRule) error {
 	return first(
 		checkRuleMetric(l.Metric), checkTotal(l.Metric), checkPositive("per_instance", l.PerInstance),
-		checkPace(l.Period, l.ScaleInWindow), checkRange("idle_after", l.IdleAfter, 0, maxDuration), checkCounters(l),
+		checkPace(l.PeriodInForce(), l.ScaleInWindow), checkRange("idle_after", l.IdleAfter, 0, maxDuration), checkCounters(l),
 	)
 }
 

@@ -25,6 +25,7 @@ func FindRule(r fsm.Reader, name ChildName) (*autoscaling.Group, *autoscaling.Ru
 
 // CreateRule creates a rule.
 func (o Operations) CreateRule(tx *fsm.Tx, req CreateChildRequest[autoscaling.Rule]) (*autoscaling.Rule, error) {
+	settleLoadPace(tx, &req.Record, nil)
 	r, err := rules.create(tx, req, o.checkRule)
 	if err != nil {
 		return nil, err
@@ -38,6 +39,7 @@ func (o Operations) UpdateRule(tx *fsm.Tx, req UpdateChildRequest[autoscaling.Ru
 	var before *autoscaling.Rule
 	r, err := rules.update(tx, req, func(tx *fsm.Tx, g *autoscaling.Group, r, was *autoscaling.Rule) error {
 		before = was
+		settleLoadPace(tx, r, was.Load)
 		return o.checkRule(tx, g, r, was)
 	})
 	if err != nil {
@@ -46,6 +48,17 @@ func (o Operations) UpdateRule(tx *fsm.Tx, req UpdateChildRequest[autoscaling.Ru
 	o.releaseLastWindow(tx, before)
 	updateNoScaleIn(tx, r.Group)
 	return r, nil
+}
+
+// settleLoadPace decides which of the values that a load rule leaves to AS are automatic. stored may be nil.
+func settleLoadPace(tx *fsm.Tx, rule *autoscaling.Rule, stored *autoscaling.LoadRule) {
+	switch {
+	case rule.Load == nil:
+	case !tx.HasLevel(7):
+		rule.Load = rule.Load.WithFixedPace()
+	case stored != nil:
+		rule.Load = rule.Load.KeepingPaceOf(stored)
+	}
 }
 
 // ResetRule makes a tracking rule forget what it has learned.

@@ -43,7 +43,7 @@ func newWorkGroup(w Work, c Candidate) *workGroup {
 	}
 	for _, r := range c.Rules {
 		if r.Load != nil && r.IsActive() {
-			g.queryEvery = min(g.queryEvery, time.Duration(stepsIn(r.Load.Period/2, time.Second))*time.Second)
+			g.queryEvery = min(g.queryEvery, time.Duration(stepsIn(r.Load.PeriodInForce()/2, time.Second))*time.Second)
 			g.hasLoadRule = true
 		}
 	}

@@ -88,7 +88,10 @@ func TestRulesOfAllKindsSurviveApplyDiffAndExport(t *testing.T) {
 	// An update of one field keeps the others, and --clear restores a default.
 	w.asctl("rule", "update", "web/queue", "--period", "5s", "--clear", "scale-in-window")
 	run("kind: Rule\nmetadata: {name: queue, group: web}\n"+
-		"spec: {load: {metric: {name: jobs}, perInstance: 0.5, period: 5s, scaleInWindow: 60s}, spare: 1, mode: OBSERVE}", "diff", 0)
+		"spec: {load: {metric: {name: jobs}, perInstance: 0.5, period: 5s}, spare: 1, mode: OBSERVE}", "diff", 0)
+	if out, _ := w.asctl("rule", "get", "web/queue", "-o", "json"); strings.Contains(out, "scaleInWindow") {
+		t.Errorf("the window is not automatic: %s", out)
+	}
 
 	if out, code := w.asctl("apply", "-f", "../../examples/worker.yaml", "--dry-run"); code != 0 {
 		t.Errorf("the example of a worker: exit code %d: %s", code, out)

@@ -48,6 +48,9 @@ func (a *App) NoteSizeIsTemporary(ctx context.Context, group string) {
 		if r.GetLatency() != nil {
 			window = durationpb.New(autoscaling.DefaultScaleInWindow)
 		}
+		if r.GetLoad() != nil && window == nil {
+			window = durationpb.New(autoscaling.ShortestAutoWindow)
+		}
 		if window == nil || !r.GetEnabled() || r.GetMode() == pb.Rule_OBSERVE || r.GetTargetTracking().GetDisableScaleIn() {
 			continue
 		}

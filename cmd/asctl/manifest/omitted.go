@@ -110,6 +110,9 @@ func (d *Document) meaning(m proto.Message) any {
 	case *pb.Rule:
 		var r autoscaling.Rule
 		_ = convert.Rule(m, &r)
+		if r.Load != nil { // an update that omits the fixed defaults keeps them
+			r.Load = r.Load.WithFixedPace()
+		}
 		return r
 	case *pb.AlarmTask:
 		var a autoscaling.AlarmTask

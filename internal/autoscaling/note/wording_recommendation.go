@@ -13,6 +13,8 @@ var (
 	RecommendsNoWindow  = define("RECOMMENDS_NO_WINDOW", "the window is closed[ until {start:time}]")
 	RecommendsRecent    = define("RECOMMENDS_RECENT",
 		"{arithmetic}; keeps {capacity}, the highest recommendation of the last {window}")
+	RecommendsWhileNew = define("RECOMMENDS_WHILE_NEW",
+		"{arithmetic}; keeps {capacity}, the highest recommendation of the last {window}, since the rule is in its first hour")
 	RecommendsMargin = define("RECOMMENDS_MARGIN",
 		"{arithmetic}; keeps {capacity}, since scale-in needs room for {margin} more load")
 	RecommendsDip = define("RECOMMENDS_DIP",

@@ -39,6 +39,7 @@ type ruleState struct {
 	// These are of the last evaluation.
 
 	time        autoscaling.Time
+	launchTime  time.Duration
 	sight       sight
 	blindSince  autoscaling.Time
 	blindAction autoscaling.BlindAction // the policy that is in force
@@ -123,9 +124,11 @@ func (r *ruleState) stepMetric(now autoscaling.Time, f *Fleet, o Observation) {
 		at = r.next.Add(now.Sub(r.next).Truncate(period))
 	}
 	r.time, r.next = now, at.Add(period)
+	r.launchTime = f.LaunchTime
 	start := at.Add(-r.scaleInWindow())
 	r.kept.expire(start)
 	r.outside.expire(start)
+	r.tracking.whileNew.expire(at.Add(-newRuleWindow))
 
 	r.see(at, o)
 	var keep int32
@@ -138,6 +141,7 @@ func (r *ruleState) stepMetric(now autoscaling.Time, f *Fleet, o Observation) {
 		keep = r.stepLatency(at, period, f)
 	default:
 		keep = r.stepTracking(at, period, f)
+		r.keepWhileNew(at, keep)
 	}
 	if r.sight != sightWhole {
 		keep = max(keep, f.Desired)
@@ -194,7 +198,7 @@ func (r *ruleState) stepBlind(at autoscaling.Time, period time.Duration, f *Flee
 
 // recommend sets the recommendation. What a rule only keeps never raises desired.
 func (r *ruleState) recommend(desired int32) {
-	keep := max(r.kept.highest(), r.outside.highest(), r.busy, r.tracking.forDip, r.leastAllowed())
+	keep := max(r.kept.highest(), r.outside.highest(), r.busy, r.tracking.forDip, r.tracking.whileNew.highest(), r.leastAllowed())
 	if r.sight != sightWhole && r.rule.Window == nil {
 		keep = desired
 	}
@@ -247,7 +251,7 @@ func (r *ruleState) scaleInWindow() time.Duration {
 	case r.rule.TargetTracking != nil:
 		return r.rule.TargetTracking.ScaleInWindow
 	case r.rule.Load != nil:
-		return r.rule.Load.ScaleInWindow
+		return r.rule.Load.WindowInForce(r.launchTime)
 	}
 	return 0
 }

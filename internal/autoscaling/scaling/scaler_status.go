@@ -168,6 +168,8 @@ func (r *ruleState) withWhatItKeeps(why note.Note, minSize int32) note.Note {
 		return note.RecommendsDip(why, r.capacity, r.tracking.dip.until, rounded(r.tracking.dip.from))
 	case r.kept.highest() >= r.capacity:
 		return note.RecommendsRecent(why, r.capacity, r.scaleInWindow())
+	case r.tracking.whileNew.highest() >= r.capacity:
+		return note.RecommendsWhileNew(why, r.capacity, newRuleWindow)
 	case r.busy >= r.capacity:
 		return note.RecommendsNotIdle(why, r.capacity, r.rule.Load.IdleAfter)
 	case r.outside.highest() >= r.capacity:

@@ -22,6 +22,9 @@ const (
 
 	// A load of more than this many times what the group carries at max size is never learned.
 	absurdExcess = 10
+
+	// newRuleWindow is the least window of scale-ins until the rule has measured how suddenly its load returns.
+	newRuleWindow = 4 * time.Minute
 )
 
 // brake is why a tracking rule may ask for less than its arithmetic needs.
@@ -53,6 +56,7 @@ type tracking struct {
 	margin     float64 // the load that scale-in keeps room for
 	withMargin int32
 	forDip     int32 // what the rule keeps in a dip
+	whileNew   peak  // what it would have kept in newRuleWindow; empty once it has a history
 }
 
 // skip passes a period without a value.
@@ -100,6 +104,19 @@ func (r *ruleState) stepTracking(at autoscaling.Time, period time.Duration, f *F
 		t.forDip = r.withSpare((t.dip.from + rule.Headroom*shortfall + t.margin) / rule.Target)
 	}
 	return t.withMargin
+}
+
+// keepWhileNew slows the scale-ins of a predictive rule in its first hour, unless its window asks for quick ones.
+func (r *ruleState) keepWhileNew(at autoscaling.Time, keep int32) {
+	rule, t := r.rule.TargetTracking, &r.tracking
+	isCautious := rule.Predictive && rule.ScaleInWindow >= autoscaling.DefaultScaleInWindow
+	if !isCautious || t.forecaster.observed >= fitAfter {
+		t.whileNew = nil
+		return
+	}
+	if t.forecaster.surge.since == autoscaling.Never { // a surge may be a wrong sample, and its size is a guess
+		t.whileNew.add(at, keep)
+	}
 }
 
 // measure sets the load, and returns the total that the metric shows.

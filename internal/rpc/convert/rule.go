@@ -119,8 +119,10 @@ func loadRule(m *pb.LoadRule) (*autoscaling.LoadRule, error) {
 	return &autoscaling.LoadRule{
 		Metric:        metric(m.GetMetric()),
 		PerInstance:   m.GetPerInstance(),
-		Period:        DurationOr(m.GetPeriod(), autoscaling.DefaultRulePeriod),
-		ScaleInWindow: DurationOr(m.GetScaleInWindow(), autoscaling.DefaultScaleInWindow),
+		Period:        m.GetPeriod().AsDuration(),
+		AutoPeriod:    m.Period == nil,
+		ScaleInWindow: m.GetScaleInWindow().AsDuration(),
+		AutoWindow:    m.ScaleInWindow == nil,
 		IdleAfter:     DurationOr(m.GetIdleAfter(), autoscaling.DefaultIdleAfter),
 		Failed:        m.GetFailed(),
 		Ended:         m.GetEnded(),

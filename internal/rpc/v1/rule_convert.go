@@ -31,12 +31,7 @@ func ruleSpec(rule *autoscaling.Rule) *pb.Rule {
 	case rule.TargetTracking != nil:
 		m.Kind = &pb.Rule_TargetTracking{TargetTracking: trackingRuleMessage(rule.TargetTracking)}
 	case rule.Load != nil:
-		l := rule.Load
-		m.Kind = &pb.Rule_Load{Load: &pb.LoadRule{
-			Metric: metricMessage(&l.Metric), PerInstance: new(l.PerInstance),
-			Period: duration(l.Period), ScaleInWindow: duration(l.ScaleInWindow), IdleAfter: duration(l.IdleAfter),
-			Failed: l.Failed, Ended: l.Ended,
-		}}
+		m.Kind = &pb.Rule_Load{Load: loadRuleMessage(rule.Load)}
 	case rule.Window != nil:
 		w := rule.Window
 		m.Kind = &pb.Rule_Window{Window: &pb.WindowRule{
@@ -89,6 +84,21 @@ func stepRuleMessage(s *autoscaling.StepRule) *pb.StepRule {
 	}
 	if s.Warmup != nil {
 		m.Warmup = duration(*s.Warmup)
+	}
+	return m
+}
+
+// loadRuleMessage leaves automatic values unset, so that no client writes them back or takes them for a change.
+func loadRuleMessage(l *autoscaling.LoadRule) *pb.LoadRule {
+	m := &pb.LoadRule{
+		Metric: metricMessage(&l.Metric), PerInstance: new(l.PerInstance), IdleAfter: duration(l.IdleAfter),
+		Failed: l.Failed, Ended: l.Ended,
+	}
+	if !l.AutoPeriod {
+		m.Period = duration(l.Period)
+	}
+	if !l.AutoWindow {
+		m.ScaleInWindow = duration(l.ScaleInWindow)
 	}
 	return m
 }

@@ -33,7 +33,7 @@ func TestRulesAreShownWithTheirDefaultsAndWithWhatWasGiven(t *testing.T) {
 		{`{"enabled": true, "mode": "OBSERVE", "fromQueue": false,
 			"latency": {"objective": "2s", "percentile": 99, "headroom": 0, "timeZone": "Europe/Berlin"}}`, ""},
 		{`{"load": {"metric": {"name": "jobs"}, "perInstance": 2}}`,
-			`{"enabled": true, "mode": "ACTIVE", "load": {` + jobs + `, "perInstance": 2, "period": "15s", "scaleInWindow": "60s", "idleAfter": "300s"}}`},
+			`{"enabled": true, "mode": "ACTIVE", "load": {` + jobs + `, "perInstance": 2, "idleAfter": "300s"}}`},
 		{`{"maxScaleIn": {"count": 1}, "whenBlind": {}, "window": {"cron": "@daily", "duration": "1s", "capacity": 2}}`,
 			`{"enabled": true, "mode": "ACTIVE", "maxScaleIn": {"count": 1, "window": "60s"}, "whenBlind": {"policy": "HOLD", "after": "300s"},
 			"window": {"cron": "@daily", "timeZone": "UTC", "duration": "1s", "capacity": 2}}`},

@@ -695,7 +695,8 @@ type TargetTrackingRule struct {
 	Ceiling *float64 `protobuf:"fixed64,5,opt,name=ceiling,proto3,oneof" json:"ceiling,omitempty"`
 	// Time between evaluations; 1 to 60 s, default 15 s.
 	Period *durationpb.Duration `protobuf:"bytes,6,opt,name=period,proto3" json:"period,omitempty"`
-	// Scale-in goes to the highest recommendation of this time; up to 1 hour, default 60 s.
+	// Scale-in goes to the highest recommendation of this time; up to 1 hour, default 60 s. In the first hour of a
+	// predictive rule, a window of 60 s or more lasts at least 4 minutes.
 	ScaleInWindow *durationpb.Duration `protobuf:"bytes,7,opt,name=scale_in_window,json=scaleInWindow,proto3" json:"scale_in_window,omitempty"`
 	// The rule never makes the group smaller.
 	DisableScaleIn bool `protobuf:"varint,8,opt,name=disable_scale_in,json=disableScaleIn,proto3" json:"disable_scale_in,omitempty"`
@@ -880,9 +881,11 @@ type LoadRule struct {
 	Metric *Metric `protobuf:"bytes,1,opt,name=metric,proto3" json:"metric,omitempty"`
 	// Required. How much of the total one instance handles; above 0.
 	PerInstance *float64 `protobuf:"fixed64,2,opt,name=per_instance,json=perInstance,proto3,oneof" json:"per_instance,omitempty"`
-	// Time between evaluations; 1 to 60 s, default 15 s. A sample that raises the recommendation counts immediately.
+	// Time between evaluations; 1 to 60 s. Unset: 5 s. A sample that raises the recommendation counts immediately.
+	// An update that omits this field keeps a stored value of 15 s.
 	Period *durationpb.Duration `protobuf:"bytes,3,opt,name=period,proto3" json:"period,omitempty"`
-	// Scale-in goes to the highest recommendation of this time; up to 1 hour, default 60 s.
+	// Scale-in goes to the highest recommendation of this time; up to 1 hour. Unset: twice the group's launch time,
+	// from 30 s to 75 s. An update that omits this field keeps a stored value of 60 s.
 	ScaleInWindow *durationpb.Duration `protobuf:"bytes,4,opt,name=scale_in_window,json=scaleInWindow,proto3" json:"scale_in_window,omitempty"`
 	// How long the metric must be 0 before the recommendation is 0; 0 to 24 h, default 300 s.
 	IdleAfter *durationpb.Duration `protobuf:"bytes,5,opt,name=idle_after,json=idleAfter,proto3" json:"idle_after,omitempty"`

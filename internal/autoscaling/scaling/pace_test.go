@@ -1,0 +1,76 @@
+package scaling
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+)
+
+func automatic(r *autoscaling.Rule) {
+	r.Load = &autoscaling.LoadRule{Metric: r.Load.Metric, PerInstance: r.Load.PerInstance, AutoPeriod: true, AutoWindow: true}
+}
+
+// idleTime returns how long the second worker stays after its task has ended, that long into the run.
+func idleTime(rule *autoscaling.Rule, launchTime, end time.Duration) time.Duration {
+	g := newScaled(2, rule)
+	g.LaunchTime = launchTime
+	for at := time.Duration(0); ; at += time.Second {
+		g.seen["queue"] = seenTotal(20)
+		if at >= end {
+			g.seen["queue"] = seenTotal(10)
+		}
+		g.Raise(midnight.Add(at), g.Fleet, g.observe)
+		if g.Step(midnight.Add(at), g.Fleet, g.observe) < 2 {
+			return at - end
+		}
+	}
+}
+
+func TestAnAutomaticWindowFollowsTheLaunchTime(t *testing.T) {
+	for launchTime, window := range map[time.Duration]time.Duration{
+		time.Second: 30 * time.Second, 10 * time.Second: 30 * time.Second, 25 * time.Second: 50 * time.Second, time.Hour: 75 * time.Second,
+	} {
+		if idle := idleTime(queueRule(automatic), launchTime, 2*time.Minute); idle != window {
+			t.Errorf("with launches of %s, a worker is idle for %s; want %s", launchTime, idle, window)
+		}
+	}
+}
+
+func TestAWorkerThatLaunchesSlowlyStaysAsLongAsWithTheFixedDefaults(t *testing.T) {
+	for end := 2 * time.Minute; end < 2*time.Minute+tick; end += time.Second {
+		fixed := idleTime(queueRule(), 3*time.Minute, end)
+		if idle := idleTime(queueRule(automatic), 3*time.Minute, end); idle < fixed {
+			t.Errorf("after a task that ends at %s, it leaves in %s, and with the fixed defaults in %s", end, idle, fixed)
+		}
+	}
+}
+
+func TestAPredictiveRuleShrinksSlowlyInItsFirstHour(t *testing.T) {
+	short := func(r *autoscaling.Rule) { r.TargetTracking.ScaleInWindow = 30 * time.Second }
+	for name, c := range map[string]struct {
+		rule  *autoscaling.Rule
+		age   time.Duration
+		holds bool
+	}{
+		"new":                     {cpuRule(predictive), 20 * time.Minute, true},
+		"with a history":          {cpuRule(predictive), 2 * time.Hour, false},
+		"new with a short window": {cpuRule(predictive, short), 20 * time.Minute, false},
+		"new and not predictive":  {cpuRule(), 20 * time.Minute, false},
+	} {
+		g := newServed(25, c.rule)
+		g.run(c.age, flat(20))
+		before := g.Desired
+		sizes := g.run(newRuleWindow-tick, flat(15)) // too small a fall for a dip
+		if holds := slices.Min(sizes) == before; holds != c.holds {
+			t.Errorf("%s: from %d, the sizes are %v", name, before, sizes)
+		}
+		if c.holds {
+			g.expectStatus(t, "cpu", g.rules[0].state, "of the last 4m0s, since the rule is in its first hour")
+		}
+		if g.run(time.Minute, flat(15)); g.Desired >= before {
+			t.Errorf("%s: it still has %d", name, g.Desired)
+		}
+	}
+}
