@@ -13,8 +13,7 @@ import (
 func (l *HostListing) TakeExtras(now fsm.View, provider, incarnation string) (extras []providers.Machine) {
 	l.Machines = slices.DeleteFunc(slices.Clone(l.Machines), func(m providers.Machine) bool {
 		i := now.FindInstance(instanceOf(&m))
-		isOurs := m.Incarnation == incarnation || isAdopted(now, m)
-		if i == nil || i.Provider != provider || !isOurs {
+		if i == nil || i.Provider != provider || !IsOurs(now, m, incarnation) {
 			return false
 		}
 		isSecond := i.MachineID != "" && i.MachineID != m.ID
@@ -27,15 +26,14 @@ func (l *HostListing) TakeExtras(now fsm.View, provider, incarnation string) (ex
 	return extras
 }
 
-// TakeReleased takes the machines out of the listing that have the tag of an instance which has left them to their
-// users. The listing is old, a late call has tagged them, or their users have restored them. They are released again.
+// TakeReleased takes the machines out of the listing that belong to their users, and have the tag of an instance which
+// has left them. The listing is old, a late call has tagged them, or their users have restored them. They are released again.
 func (l *HostListing) TakeReleased(now fsm.View, provider, incarnation string) (released []providers.Machine) {
 	if now.Hold() != nil {
 		return nil
 	}
 	l.Machines = slices.DeleteFunc(slices.Clone(l.Machines), func(m providers.Machine) bool {
-		isOurs := m.Incarnation == incarnation || isAdopted(now, m)
-		isReleased := isOurs && hasLeft(now, provider, &m)
+		isReleased := IsOurs(now, m, incarnation) && hasLeft(now, provider, &m)
 		if isReleased {
 			released = append(released, m.Clean())
 		}
@@ -44,13 +42,33 @@ func (l *HostListing) TakeReleased(now fsm.View, provider, incarnation string) (
 	return released
 }
 
-// hasLeft reports whether the instance in the machine's tag has ended, and has left that machine alive.
+// IsOurs reports whether the machine has the tag of this incarnation, or of one that it continues.
+func IsOurs(v fsm.View, m providers.Machine, incarnation string) bool {
+	return m.Incarnation == incarnation || isAdopted(v, m)
+}
+
+// hasLeft reports whether the machine has outlived the instance in its tag. The machine's id decides, since the tag may
+// be that of any instance that it has had, whose record may have expired.
 func hasLeft(v fsm.View, provider string, m *providers.Machine) bool {
 	i := v.FindInstance(instanceOf(m))
-	if i == nil {
-		r := v.Released(provider, m.ID)
-		return r != nil && r.Instance == instanceOf(m)
+	isItsMachine := i != nil && i.Provider == provider && i.MachineID == m.ID
+	switch {
+	case isItsMachine && !i.State.Final():
+		return false
+	case isItsMachine && (i.State == autoscaling.Detached || i.Origin == autoscaling.OriginAttached):
+		return true
 	}
-	hasEnded := i.State.Final() && i.Provider == provider && i.MachineID == m.ID
-	return hasEnded && (i.State == autoscaling.Detached || i.Origin == autoscaling.OriginAttached)
+	return v.Released(provider, m.ID) != nil || isAttached(v, provider, m.ID)
+}
+
+// isAttached reports whether a live instance has adopted the machine.
+func isAttached(v fsm.View, provider, machineID string) bool {
+	for g := range v.LiveGroups() {
+		for i := range v.Instances(g.UID) {
+			if i.MachineID == machineID && i.Origin == autoscaling.OriginAttached && i.Adopted && i.Provider == provider {
+				return true
+			}
+		}
+	}
+	return false
 }

@@ -82,6 +82,13 @@ func (m Machine) failed(answer providers.Machine, class providers.Class, err err
 	if errors.Is(err, ErrCannotSignal) {
 		return signalled(i, false), false
 	}
+	if m.Action == Remove && errors.Is(err, providers.ErrLeftAlone) {
+		return func(tx *fsm.Tx) {
+			if !reports.RecordMachineLeftAlone(tx, i.Group, i.ID) {
+				m.Failure(note.Text(err.Error()), 0)(tx)
+			}
+		}, false
+	}
 	if errors.Is(err, providers.ErrStopFailsToo) {
 		r := m.effectFailure(note.Text(err.Error()), RetryAfter(err))
 		r.StopFailsToo = true

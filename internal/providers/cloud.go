@@ -2,6 +2,7 @@ package providers
 
 import (
 	"context"
+	"errors"
 
 	"github.com/asctl/as/internal/autoscaling"
 )
@@ -11,6 +12,10 @@ type Vendor interface {
 	// Catalog may ask the platform, so callers keep the result.
 	Catalog(ctx context.Context) (autoscaling.Catalog, error)
 }
+
+// ErrLeftAlone is the cause of the Conflict with which an ExtraRemover refuses to remove a machine that no longer has
+// the instance's tag.
+var ErrLeftAlone = errors.New("is left alone")
 
 // ExtraRemover is implemented by compute providers that store no epochs and no removed instances. A late or repeated
 // Ensure may then create a second machine for an instance, or one for an instance that has ended. A late Adopt may tag a

@@ -14,7 +14,7 @@ import (
 const ReleasedPatience = 10 * time.Minute
 
 // RecordMachineReleased records that the machine no longer bears our mark. A machine
-// that still runs is remembered as released, so that no sweep touches it.
+// that still runs is remembered as released, so that no sweep touches it. So is one of a cloud, which may be started again.
 func RecordMachineReleased(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID) {
 	i := lifecycle.LiveInstance(tx, group, id)
 	if i == nil || i.Step != autoscaling.StepRelease {
@@ -22,15 +22,43 @@ func RecordMachineReleased(tx *fsm.Tx, group autoscaling.UID, id autoscaling.Ins
 	}
 	c := *i
 	c.Released = true
-	if c.HasMachine() && !c.Stopped {
-		g := tx.Group(group)
-		tx.PutReleased(&autoscaling.Released{
-			Provider: c.Provider, MachineID: c.MachineID, Instance: c.ID, Namespace: g.Namespace, GroupID: g.ID,
-			Addresses: c.Addresses, Time: tx.Now(), Activity: lifecycle.ActivityOf(&c), Host: c.Host,
-		})
-		tx.Emit(lifecycle.InstanceEvent(tx, &c, autoscaling.EventMachineReleased, note.Text(c.MachineID)))
+	if !c.Stopped || lifecycle.Rents(tx.Reader, c.Provider) {
+		rememberReleased(tx, &c)
 	}
 	lifecycle.FinishStep(tx, &c, "")
+}
+
+// RecordMachineLeftAlone ends the deletion of a machine that no longer bears its instance's mark, if the machine may be
+// its users': it was attached, or may have been detached since a restored state was saved. It reports false for any other,
+// whose deletion must keep failing: only that tells of a machine that still costs money.
+func RecordMachineLeftAlone(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID) bool {
+	i := lifecycle.LiveInstance(tx, group, id)
+	if i == nil || !isAt(i, autoscaling.TerminatingProceed, autoscaling.StepDelete) {
+		return false
+	}
+	if i.Origin != autoscaling.OriginAttached && len(tx.Cluster().AcceptedIncarnations) == 0 {
+		return false
+	}
+	c := *i
+	c.Released = true
+	rememberReleased(tx, &c)
+	lifecycle.FinishStep(tx, &c, "")
+	return true
+}
+
+// rememberReleased records the instance's machine as released, unless the instance has lost it and a caller is to decide about it.
+func rememberReleased(tx *fsm.Tx, i *autoscaling.Instance) {
+	o := tx.OrphanedMachine(i.Provider, i.MachineID)
+	isUndecided := i.Stopped && o != nil && o.RemoveAfter == 0
+	if !i.HasMachine() || isUndecided {
+		return
+	}
+	g := tx.Group(i.Group)
+	tx.PutReleased(&autoscaling.Released{
+		Provider: i.Provider, MachineID: i.MachineID, Instance: i.ID, Namespace: g.Namespace, GroupID: g.ID,
+		Addresses: i.Addresses, Time: tx.Now(), Activity: lifecycle.ActivityOf(i), Host: i.Host,
+	})
+	tx.Emit(lifecycle.InstanceEvent(tx, i, autoscaling.EventMachineReleased, note.Text(i.MachineID)))
 }
 
 // ReleasedSeen reports whether a provider still has a released machine.

@@ -275,9 +275,8 @@ func TestCloudRestoredStateMeetsMachinesThatHaveMoved(t *testing.T) {
 			saved := w.View()
 			w.makeKept()
 			w.restore(saved, true)
-			w.setDesired("web", 0)
-			w.settle(0)
-			w.want(labelled)
+			w.want(free)
+			w.wantAttachable()
 		},
 		"kept all along": func(_ *testing.T, w *attachWorld) {
 			w.makeKept()

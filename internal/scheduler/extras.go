@@ -48,7 +48,11 @@ func (o *observer) removeExtra(ctx context.Context, remover providers.ExtraRemov
 	}
 	extra := autoscaling.Orphan{Provider: o.provider, Instance: autoscaling.InstanceID(m.Instance), MachineID: m.ID}
 	extra.InstanceType, extra.Zone = m.Type, m.Zone
-	o.t.reporter.report(fact{apply: func(tx *fsm.Tx) { reports.RecordExtra(tx, extra, err) }})
+	if m.Kept && err == nil { // it has only lost its tag
+		o.gone(extra.Instance, false)
+	} else {
+		o.t.reporter.report(fact{apply: func(tx *fsm.Tx) { reports.RecordExtra(tx, extra, err) }})
+	}
 	// Also after a success: an older listing may still show the machine.
 	_ = providers.Pause(ctx, min(max(time.Since(m.CreateTime), minExtraPause), maxExtraPause))
 }

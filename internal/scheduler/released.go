@@ -6,6 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/reports"
 )
@@ -20,7 +21,8 @@ const (
 
 // lookAtReleased inspects released machines and reports whether they are still there. A
 // machine that bears a mark again, or does not run, no longer counts as released. That of a cloud does for as long as
-// it exists without another instance: it keeps its address while it is off, and a restore may bring its old mark back.
+// it exists: it keeps its address while it is off, and a restore may bring any old mark back. The exception is the mark
+// of an abandoned incarnation, about which a caller decides.
 func (o *observer) lookAtReleased(ctx context.Context, v fsm.View) {
 	adopter, ok := o.compute.(providers.Adopter)
 	interval := max(releasedInterval, 4*releasedPerLook*o.listPause()) // a quarter as many requests as listings
@@ -47,7 +49,7 @@ func (o *observer) lookAtReleased(ctx context.Context, v fsm.View) {
 		}
 		isFree := m.State == providers.MachineRunning && m.Instance == ""
 		if isCloud {
-			isFree = m.Instance == "" || m.Instance == string(r.Instance)
+			isFree = m.Cluster != o.t.fence.Cluster || plan.IsOurs(v, m, o.t.fence.Incarnation)
 		}
 		seen := reports.ReleasedSeen{Provider: o.provider, MachineID: r.MachineID, There: err == nil && isFree}
 		if seen.There && r.MissingSince == 0 {

@@ -1,6 +1,7 @@
 package contracttest
 
 import (
+	"errors"
 	"slices"
 	"time"
 
@@ -83,7 +84,9 @@ func releasedIsAttachedAgain(t T, c computeCase) {
 	endFormer := func() {
 		for _, node := range []computeCase{c, c.other(t)} {
 			node.stop(t, 1, machineA)
-			node.remove(t, 1, machineA)
+			if err := node.Provider.Remove(t.Context(), fence(1), "", machineA); err != nil && !errors.Is(err, providers.ErrLeftAlone) {
+				t.Fatal(err)
+			}
 			node.release(t, 1, machineA)
 		}
 	}

@@ -2,7 +2,6 @@ package cloud
 
 import (
 	"cmp"
-	"errors"
 	"maps"
 	"strings"
 
@@ -47,16 +46,16 @@ func (s Server) checkOwner(fence providers.Fence) error {
 	return fence.Check(s.Labels[incarnationLabel], 0)
 }
 
-// errLeftAlone is the cause of the Conflict about a server that is not the instance's, or not any more.
-var errLeftAlone = errors.New("is left alone")
-
 // checkInstance returns an error unless the caller may change the server as that of the instance.
 func (s Server) checkInstance(fence providers.Fence, instance string) error {
-	if s.Labels[InstanceLabel] != instance && !s.HasUnknownLabels {
-		return providers.Errorf(providers.Conflict, "server %s lacks the label %s=%s, and %w",
-			s.ID, InstanceLabel, instance, errLeftAlone)
+	if s.Labels[InstanceLabel] == instance || s.HasUnknownLabels {
+		return s.checkOwner(fence)
 	}
-	return s.checkOwner(fence)
+	label := InstanceLabel + "=" + instance
+	if s.Labels[ClusterLabel] != fence.Cluster {
+		label = ClusterLabel + "=" + fence.Cluster
+	}
+	return providers.Errorf(providers.Conflict, "server %s lacks the label %s, and %w", s.ID, label, providers.ErrLeftAlone)
 }
 
 var machineStates = map[State]providers.MachineState{

@@ -156,8 +156,11 @@ func (p *Provider) kill(ctx context.Context, fence providers.Fence, instance str
 func (p *Provider) Remove(ctx context.Context, fence providers.Fence, _, instance string) error {
 	ctx = withPriority(ctx, providers.PriorityDelete)
 	s, err := p.findFresh(ctx, fence, instance)
+	if isGone(err) {
+		return nil
+	}
 	if err != nil {
-		return unlessGone(err)
+		return err
 	}
 	return p.delete(ctx, s)
 }
@@ -253,7 +256,7 @@ func isGone(err error) bool { return providers.ClassOf(err) == providers.NotFoun
 
 // unlessGone returns nil if the error says that the instance has no server.
 func unlessGone(err error) error {
-	if isGone(err) || errors.Is(err, errLeftAlone) {
+	if isGone(err) || errors.Is(err, providers.ErrLeftAlone) {
 		return nil
 	}
 	return err

@@ -36,7 +36,7 @@ func (p *platform) Resolve(ctx context.Context, text string) (found []cloud.Serv
 		}
 		if p.originOf(v) == "" {
 			return nil, providers.Errorf(providers.Unauthorized,
-				"AS has not launched VM %d, and so does not know its address: only machines that it has released can be attached", vmid)
+				"AS has not launched VM %d, or it is a copy or a backup that AS does not know: attach a machine that AS has released", vmid)
 		}
 		server, err := p.observe(ctx, s, v)
 		if err != nil {

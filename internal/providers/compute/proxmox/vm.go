@@ -36,13 +36,19 @@ func (v vm) uptime(status resource, taken time.Time) time.Duration {
 }
 
 // originOf returns the instance, of any cluster, for which the machine was created. It is "" for what people have
-// made of one: a copy, a template, or a backup that was restored after the instance had ended.
+// made of one: a copy, a template, or a backup that was restored after the machine was deleted.
 func (p *platform) originOf(v vm) string {
-	isRevived := v.isRestored() && !p.isLive(v.mark.instance())
+	isRevived := v.isRestored() && !p.isLive(v.mark.instance()) && !p.hasOutlivedInstance(v)
 	if v.mark.VMID != v.VMID || v.config["template"] == "1" || isRevived {
 		return ""
 	}
 	return v.mark.origin()
+}
+
+// hasOutlivedInstance reports whether the state has the machine as released, or as that of a later instance.
+func (p *platform) hasOutlivedInstance(v vm) bool {
+	id := v.mark.server(cloud.Running).ID
+	return p.isReleased(id) || p.liveMachines()[id] != ""
 }
 
 // isRestored reports whether people have put a backup or a snapshot in the machine's place.
