@@ -102,7 +102,9 @@ func (s *site) namesLeadToOwnRedis() {
 func (s *site) portsCloseUnderLoad() {
 	defer s.startLoad(shop, s.nodes...)()
 	s.refused(s.up()+" --private-ports --allow-from 10.0.0.500", `not "10.0.0.500"`)
-	s.refused(s.up()+" --private-ports", "group production/redis: "+s.on(s.You, redisAddress), "add --yes")
+	s.on(s.nodes[0], "docker run -d --name mine -p 42222:6379 redis:7")
+	s.refused(s.up()+" --private-ports", "port 42222 of container mine", "group production/redis: "+s.on(s.You, redisAddress), "add --yes")
+	s.on(s.nodes[0], "docker rm -fv mine")
 	s.you(s.up()+" --private-ports --yes --allow-from "+balancerIP, "install nftables", "private, and open to "+balancerIP)
 	s.await(s.You, privateHosts, "^3$")
 	for _, node := range s.nodes {

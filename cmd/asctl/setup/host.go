@@ -64,6 +64,9 @@ func (m *machine) add(ctx context.Context, t Terminal, conn grpc.ClientConnInter
 	if err := cmp.Or(m.checkOwner(key.PublicKey), m.complete(r), m.checkAgainst(hosts, r)); err != nil {
 		return nil, failedAt(m.label, checkHost, err)
 	}
+	if slices.ContainsFunc(hosts, (*pb.Host).GetPrivatePorts) {
+		m.warnOfClosingPorts(t, r.Host.Address)
+	}
 	for _, what := range m.engineSteps() {
 		if err := t.take(m.label, what, func() error { return m.takeEngineStep(ctx, t, what) }); err != nil {
 			return nil, err

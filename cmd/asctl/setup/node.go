@@ -149,9 +149,9 @@ func (n *node) checkClock(others []*node) error {
 // listener is a TCP port on which a program of a host listens.
 type listener struct{ host, port, program string }
 
-func (n *node) listening() []listener {
+func (m *machine) listening() []listener {
 	var all []listener
-	for line := range strings.Lines(n.facts["listeners"]) { // 0.0.0.0:80 users:(("nginx",pid=7,fd=6))
+	for line := range strings.Lines(m.facts["listeners"]) { // 0.0.0.0:80 users:(("nginx",pid=7,fd=6))
 		address, users, _ := strings.Cut(strings.TrimSpace(line), " ")
 		l := listener{program: "another program"}
 		if words := strings.Split(users, `"`); len(words) > 1 {

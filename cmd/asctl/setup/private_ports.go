@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -182,23 +183,24 @@ func (u *up) confirmPorts(ctx context.Context) error {
 		}
 	}
 	for _, n := range closing {
-		for _, listener := range n.privateListeners() {
-			u.Print("warning: %s: private ports also close %s, except to the hosts and to --allow-from", n.label, listener)
-		}
+		n.warnOfClosingPorts(u.Terminal, n.address.String())
 	}
 	if !u.exists || !slices.ContainsFunc(closing, func(n *node) bool { return n.installed }) {
 		return nil
 	}
-	u.Print("\nThe TCP ports %d to %d of all hosts, and the addresses of instances, will close to other machines and other namespaces.",
-		firstPrivatePort, lastPrivatePort)
+	u.Print("\nThe TCP ports %d to %d of all hosts, also those of your own programs, and the addresses of instances "+
+		"will close to other machines and other namespaces.", firstPrivatePort, lastPrivatePort)
 	u.listPublishedPorts(ctx)
 	u.Print("Pools, service names and as.internal keep working. %s\n", describeAllowed(u.wantedPorts(closing[0])))
 	return u.Confirm(ctx, "Close these ports?")
 }
 
+// isPrivatePort reports whether a port, or a part of a range such as 40000-40010, is private.
 func isPrivatePort(port string) bool {
-	number, _ := strconv.Atoi(port) // 0 is none
-	return number >= firstPrivatePort && number <= lastPrivatePort
+	from, to, _ := strings.Cut(port, "-")
+	low, _ := strconv.Atoi(from) // 0 is none
+	high, _ := strconv.Atoi(cmp.Or(to, from))
+	return high >= firstPrivatePort && low <= lastPrivatePort
 }
 
 func describeAllowed(s portsSetting) string {
@@ -237,19 +239,42 @@ func (u *up) listPublishedPorts(ctx context.Context) {
 	}
 }
 
-// privateListeners returns the ports in the private range on which the owner's programs listen at the node's address.
-func (n *node) privateListeners() []string {
-	var found []string
-	_, login := n.sshServer() // which stays open
-	for _, l := range n.listening() {
-		isAtAddress := isEverywhere(l.host) || n.address.String() == l.host
-		isOurs := slices.Contains([]string{"asserver", "dockerd", "docker-proxy"}, l.program)
-		if isPrivatePort(l.port) && isAtAddress && !isOurs && l.port != login {
-			found = append(found, fmt.Sprintf("port %s of %s", l.port, l.program))
+// warnOfClosingPorts names the ports in the private range that the owner's programs and containers have at the address.
+func (m *machine) warnOfClosingPorts(t Terminal, address string) {
+	own := slices.DeleteFunc(m.listening(), func(l listener) bool {
+		return slices.Contains([]string{"asserver", "dockerd", "docker-proxy"}, l.program)
+	})
+	_, login := m.sshServer() // which stays open
+	var closing []string
+	for _, l := range append(own, m.publishedByOwner()...) {
+		isAtAddress := isEverywhere(l.host) || l.host == address
+		if isPrivatePort(l.port) && isAtAddress && l.port != login {
+			closing = append(closing, fmt.Sprintf("port %s of %s", l.port, l.program))
 		}
 	}
-	slices.Sort(found)
-	return slices.Compact(found)
+	slices.Sort(closing)
+	for _, port := range slices.Compact(closing) {
+		t.Print("warning: %s: private ports also close %s, to instances and to all machines but the hosts and --allow-from",
+			m.label, port)
+	}
+}
+
+// publishedPort matches such as 0.0.0.0:40000->9000/tcp and [::]:40000-40001->9000-9001/tcp.
+var publishedPort = regexp.MustCompile(`\[?([\da-f.:]*)\]?:([\d-]+)->[\d-]+/tcp`)
+
+// publishedByOwner returns the ports, or ranges of ports, of the containers that are no instances.
+func (m *machine) publishedByOwner() []listener {
+	var all []listener
+	for _, row := range rows(m.facts["published"], 3) {
+		instance, name, ports := row[0], row[1], row[2]
+		if instance != "" && name == "as-"+instance {
+			continue
+		}
+		for _, match := range publishedPort.FindAllStringSubmatch(ports, -1) {
+			all = append(all, listener{host: match[1], port: match[2], program: "container " + name})
+		}
+	}
+	return all
 }
 
 // describePorts says who can connect to instances.

@@ -78,6 +78,10 @@ func TestAnOlderClusterKeepsItsOpenPortsUntilItIsToldWhatCloses(t *testing.T) {
 			127.0.0.1:40001 users:(("containerd",pid=8,fd=6))
 			10.0.0.2:32768 users:(("docker-proxy",pid=9,fd=6))
 			*:9100 users:(("node_exporter",pid=10,fd=6))`
+		w.host(2).facts["published"] = `i-1|as-i-1|10.0.0.2:32768->6379/tcp
+|gitea|0.0.0.0:42222->22/tcp, [::]:42222->22/tcp, 0.0.0.0:3000->3000/tcp
+|ftp|:::32760-32770->32760-32770/tcp
+|local|127.0.0.1:43000->80/tcp, 0.0.0.0:51820->51820/udp, 45000/tcp`
 		w.listedInstances = []*pb.Instance{
 			{Name: "namespaces/shop/groups/redis/instances/i-1", Provider: "containers", Endpoints: []*pb.Instance_Endpoint{{Address: "10.0.0.2:32768"}}},
 			{Name: "namespaces/shop/groups/vm/instances/i-2", Provider: "cloud", Endpoints: []*pb.Instance_Endpoint{{Address: "10.0.1.2:80"}}},
@@ -92,10 +96,29 @@ func TestAnOlderClusterKeepsItsOpenPortsUntilItIsToldWhatCloses(t *testing.T) {
 		w.upWithPorts(privatePorts(true))
 		w.wantOutput("group shop/redis: 10.0.0.2:32768", "!shop/vm", "10.0.0.2: install nftables", "!10.0.0.1: install nftables")
 		w.wantOutput("port 40000 of minio", "!containerd", "!docker-proxy", "!node_exporter")
+		w.wantOutput("port 42222 of container gitea", "port 32760-32770 of container ftp", "!as-i-1", "!3000", "!container local")
 		w.want(fmt.Sprint(w.questions), []string{"Close these ports?"})
 		w.checkComplete()
 		w.wantSettings("private-ports: {}")
 	})
+}
+
+func TestHostAddNamesTheOwnersPortsThatClose(t *testing.T) {
+	for isPrivate, want := range map[bool]string{true: "port 42222 of container gitea", false: "!gitea"} {
+		inWorld(t, 2, func(w *world) {
+			w.options.Targets = w.options.Targets[:1]
+			w.mustUp()
+			for _, record := range w.records {
+				record.PrivatePorts = isPrivate
+			}
+			w.host(2).facts["published"] = "|gitea|0.0.0.0:42222->22/tcp"
+			m := &machine{label: "10.0.0.2", shell: w.host(2), facts: facts{}}
+			var output string
+			dryRun := Terminal{DryRun: true, Print: func(format string, args ...any) { output += fmt.Sprintf(format, args...) }}
+			_, err := m.add(t.Context(), dryRun, w, &pb.CreateHostRequest{Host: &pb.Host{Address: "10.0.0.2"}})
+			w.want(fmt.Sprint(output, err), []string{want, "<nil>"})
+		})
+	}
 }
 
 func TestOneRunUpgradesAndClosesThePorts(t *testing.T) {

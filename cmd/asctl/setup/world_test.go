@@ -363,7 +363,7 @@ func (w *world) Invoke(_ context.Context, _ string, request, reply any, _ ...grp
 		w.hosts[addressOf(r.RaftAddress).String()].readyAt = time.Time{} // it votes only when it has caught up
 		w.effect("AddNode", r.NodeId)
 	case *pb.EnsureHostSshKeyRequest:
-		respond(&pb.HostSshKey{PublicKey: "ours", AuthorizedKeysLine: "restrict ours"})
+		respond(&pb.HostSshKey{PublicKey: "ours", AuthorizedKeysLine: "restrict ours", Providers: []string{"containers"}})
 	case *pb.ListHostsRequest:
 		respond(&pb.ListHostsResponse{Hosts: slices.Collect(maps.Values(w.records))})
 	case *pb.CreateHostRequest:

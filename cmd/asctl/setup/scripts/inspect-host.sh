@@ -17,6 +17,11 @@ if [ -n "$peer" ]; then
 	peer=$(getent ahosts -- "$peer" | awk '{print $1; exit}')
 	say source "$(ip -o route get "$peer" | sed -n 's/.* src \([^ ]*\).*/\1/p')"
 fi
+say listeners "$(ss -Hltnp | awk '{print $4, $6}')"
+if systemctl -q is-active docker; then
+	columns='{{.Label "as.instance"}}|{{.Names}}|{{.Ports}}'
+	say published "$(timeout 10 docker -H unix:///var/run/docker.sock ps --format "$columns" 2>/dev/null || true)"
+fi
 [ -x /usr/sbin/nft ] || say nftables missing
 if ufw status 2>/dev/null | grep -q 'Status: active'; then say ufw; fi
 

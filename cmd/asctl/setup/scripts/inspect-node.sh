@@ -1,5 +1,4 @@
 # Reports what is installed of a node. Of secrets, only checksums leave the host.
-say listeners "$(ss -Hltnp | awk '{print $4, $6}')"
 if [ -n "$(ls -A /var/lib/as 2>/dev/null | grep -vx 'backup\|lost+found')" ]; then say data; fi
 if systemctl -q is-active asserver; then say status "$(systemctl show --value -p StatusText asserver)"; fi
 if systemctl -q is-enabled asserver; then say enabled; fi
