@@ -11,13 +11,7 @@ import (
 	"github.com/asctl/as/cmd/asctl/resource"
 )
 
-func applyVerb() verb {
-	var files []string
-	var prune bool
-	var compose driver.Flags
-	return verb{
-		name: "apply", short: "Create or update the resources that manifests or Compose files describe",
-		long: `Manifests are YAML documents with kind, metadata {name, namespace, group, labels} and spec, which has the API's fields.
+const applyHelp = `Manifests are YAML documents with kind, metadata {name, namespace, group, labels} and spec, which has the API's fields.
 Their order does not matter. Before the first change, asctl checks the files, and the server each change by itself. It cannot
 check all that depends on an earlier change, so an apply may fail halfway; it then names what it has not applied. A group
 that is being deleted is refused; with --wait it is created again when it is gone.
@@ -52,7 +46,15 @@ and ends with the version of each service.
 If the files need a volume that has a backup and that no host has, nothing is applied. --restore fills each such volume
 from its newest backup before its group starts, also one that was deleted or released. It waits for that, and then runs the
 one-off services. It replaces no data of a host that responds. --timeout applies to each restore by itself. To start empty, run
-asctl group release-volume.`,
+asctl group release-volume.`
+
+func applyVerb() verb {
+	var files []string
+	var prune bool
+	var compose driver.Flags
+	return verb{
+		name: "apply", short: "Create or update the resources that manifests or Compose files describe",
+		long: applyHelp,
 		examples: []string{
 			"apply -f web.yaml", "apply -f *.yaml --prune --wait", "apply -R -f manifests/ --dry-run",
 			"apply -f compose.yaml --hostname web=shop.example.com --wait",
