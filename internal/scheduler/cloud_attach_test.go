@@ -25,7 +25,6 @@ const (
 
 // onBothPlatforms runs each case on the fakes of Hetzner and Proxmox.
 func onBothPlatforms(t *testing.T, cases map[string]func(*testing.T, *attachWorld)) {
-	tier.Long(t)
 	for _, platform := range attachPlatforms {
 		for name, test := range cases {
 			t.Run(platform+"/"+name, func(t *testing.T) { inAttachWorld(t, platform, test) })
@@ -97,6 +96,7 @@ func (w *attachWorld) interrupt(m move, request int, f fate, isStale bool) {
 }
 
 func TestCloudRemovalsOnlyReleaseAMachineThatWasNotEntrusted(t *testing.T) {
+	tier.Long(t)
 	removals := map[string]func(*attachWorld){
 		"scale-in": func(w *attachWorld) { w.setDesired("web", 0) },
 		"failed health check": func(w *attachWorld) {
@@ -157,6 +157,7 @@ func (w *attachWorld) checkedGroup() autoscaling.UID {
 }
 
 func TestCloudNeverSweepsAReleasedMachine(t *testing.T) {
+	tier.Long(t)
 	onBothPlatforms(t, map[string]func(*testing.T, *attachWorld){
 		"its old labels come back after its instance is forgotten": func(t *testing.T, w *attachWorld) {
 			id, restore := w.instance().ID, w.saveLabels()
@@ -239,6 +240,7 @@ func (w *attachWorld) removeMachine() {
 }
 
 func TestCloudRestoredStateMeetsMachinesThatHaveMoved(t *testing.T) {
+	tier.Long(t)
 	attachedSince := func(entrusted bool, decide func(*attachWorld), result string) func(*testing.T, *attachWorld) {
 		return func(_ *testing.T, w *attachWorld) {
 			saved := w.View()
@@ -297,6 +299,7 @@ func TestCloudRestoredStateMeetsMachinesThatHaveMoved(t *testing.T) {
 }
 
 func TestCloudRefusesToAttachWithAReasonAndChangesNothing(t *testing.T) {
+	tier.Long(t)
 	wantRefusal := func(w *attachWorld, group control.GroupName, name, words string) {
 		w.t.Helper()
 		before, desired := w.look(), w.View().GroupByID(group.Namespace, group.ID).Desired

@@ -63,6 +63,7 @@ func (w *attachWorld) detachWhileItGoesOff() {
 }
 
 func TestCloudMachineSurvivesTheReturnOfItsLaunchLabels(t *testing.T) {
+	tier.Long(t)
 	histories := map[string]func(*attachWorld){
 		"detached":             (*attachWorld).makeFree,
 		"kept":                 (*attachWorld).makeKept,
@@ -94,6 +95,7 @@ func TestCloudMachineSurvivesTheReturnOfItsLaunchLabels(t *testing.T) {
 }
 
 func TestCloudAttachesAgainAMachineThatWentOffWhileItWasKept(t *testing.T) {
+	tier.Long(t)
 	onBothPlatforms(t, map[string]func(*testing.T, *attachWorld){"": func(_ *testing.T, w *attachWorld) {
 		w.makeKept()
 		w.powerOff()

@@ -119,7 +119,7 @@ var untriedDefaults = []string{
 	"Configuration.files.mode", "Group.rebalanceDelay", "Group.balancers.concurrency", "Group.balancers.affinity",
 	"Group.rollout.preDeploy.timeout", "Rule.targetTracking.timeZone", "Rule.latency.timeZone",
 	"NotificationTarget.webhook.format", "Group.backup.method", "Group.backup.timeZone", "Group.backup.try", "Group.backup.mayShrink",
-	"MetricSource.sql.timeout", "MetricSource.httpJson.timeout", "MetricSource.prometheus.timeout",
+	"MetricSource.sql.timeout", "MetricSource.httpJson.timeout", "MetricSource.prometheus.timeout", "Rule.load.period",
 	// The default is another field.
 	"Group.desiredCapacity", "AlarmTask.datapointsToAlarm",
 	// Another field of the example rules the default out.

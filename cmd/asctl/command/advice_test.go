@@ -45,6 +45,7 @@ func TestEveryCommandThatExplainBuildsCanBeTyped(t *testing.T) {
 					word = strings.Trim(literal.Value, `"`)
 				}
 				word = strings.ReplaceAll(word, "TIME", "2026-01-31T18:00:00Z")
+				word = strings.ReplaceAll(word, "SIZE", "512Mi")
 				word = strings.ReplaceAll(word, "=N", "=3")
 				words = append(words, strings.Fields(word)...)
 			}
