@@ -49,7 +49,7 @@ spec:
     metric:
       name: jobs
     perInstance: 5
-    # Short, to be quick to watch. The defaults are 15s, 60s and 300s.
+    # Short, to be quick to watch. The defaults are 5s, up to 75s, and 300s.
     period: 5s
     scaleInWindow: 10s
     idleAfter: 20s

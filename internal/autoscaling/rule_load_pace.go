@@ -20,12 +20,18 @@ func (l *LoadRule) PeriodInForce() time.Duration {
 	return l.Period
 }
 
+// IsScaleInCostly reports whether a scale-in may cut a task, or use up launches that the group needs later.
+func (s *GroupSpec) IsScaleInCostly() bool { return s.BusyCheck == nil || s.MaxLaunchesPerHour > 0 }
+
 // WindowInForce returns the window of scale-ins in a group with that launch time.
-func (l *LoadRule) WindowInForce(launchTime time.Duration) time.Duration {
-	if l.AutoWindow {
-		return max(ShortestAutoWindow, min(autoWindowLaunches*launchTime, longestAutoWindow))
+func (l *LoadRule) WindowInForce(launchTime time.Duration, isScaleInCostly bool) time.Duration {
+	switch {
+	case !l.AutoWindow:
+		return l.ScaleInWindow
+	case isScaleInCostly:
+		return longestAutoWindow
 	}
-	return l.ScaleInWindow
+	return max(ShortestAutoWindow, min(autoWindowLaunches*launchTime, longestAutoWindow))
 }
 
 // WithFixedPace returns a copy that has DefaultRulePeriod and DefaultScaleInWindow in place of automatic values, as a

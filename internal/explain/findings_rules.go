@@ -85,7 +85,7 @@ func (f *finder) blindRules(g *autoscaling.Group, statuses []autoscaling.RuleSta
 // awaitsFirstSample reports whether a rule is too new to have data.
 func awaitsFirstSample(rule *autoscaling.Rule, now autoscaling.Time) bool {
 	_, period := rule.Measures()
-	return now.Sub(rule.CreateTime).Abs() < 2*period // time may have been set back
+	return now.Sub(rule.CreateTime).Abs() < 2*max(period, autoscaling.DefaultRulePeriod) // time may have been set back
 }
 
 // whileBlind says what a rule does without data.

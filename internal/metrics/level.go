@@ -24,7 +24,7 @@ const maxSkew = 5 * time.Second
 
 // How long a series' newest sample stands for the present: two of its usual intervals and a second, within these limits.
 const (
-	minSampleAge = 10 * time.Second
+	minSampleAge = autoscaling.DefaultRulePeriod
 	maxSampleAge = 5 * time.Minute
 	// firstInterval stands for the interval of a series that has only one sample.
 	firstInterval = 15 * time.Second

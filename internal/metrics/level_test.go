@@ -52,10 +52,11 @@ func TestNewestSampleStandsForTwoIntervals(t *testing.T) {
 		period, want time.Duration
 	}{
 		"faster than the period": {[]int{0, 2, 4, 6}, 15 * time.Second, 15 * time.Second},
-		"slower than the period": {[]int{0, 2, 4, 6}, time.Second, 10 * time.Second},
+		"slower than the period": {[]int{0, 2, 4, 6}, time.Second, 15 * time.Second},
+		"two senders":            {[]int{0, 1, 15, 16}, 5 * time.Second, 15 * time.Second},
 		"once a minute":          {[]int{0, 60, 120, 180}, 15 * time.Second, 121 * time.Second},
 		"and one in between":     {[]int{0, 60, 120, 121}, 15 * time.Second, 121 * time.Second},
-		"after an outage":        {[]int{0, 2, 4, 600}, time.Second, 10 * time.Second},
+		"after an outage":        {[]int{0, 2, 4, 600}, time.Second, 15 * time.Second},
 		"only one":               {[]int{0}, time.Second, 31 * time.Second},
 		"rarely":                 {[]int{0, 600}, time.Second, 5 * time.Minute},
 	} {

@@ -88,7 +88,7 @@ func (g *group) fleetForRules(f *Fleet) scaling.Fleet {
 	in := scaling.Fleet{
 		Desired: f.Desired, Min: g.spec.Min, Max: g.spec.Max, Launching: f.Pending() > 0,
 		LaunchTime: g.workload.options.LaunchTime, HasAllotment: true, FinishTime: g.finishTime,
-		MaxErrorPercent: g.spec.RolloutOrDefault().MaxErrorPercent,
+		MaxErrorPercent: g.spec.RolloutOrDefault().MaxErrorPercent, IsScaleInCostly: g.spec.IsScaleInCostly(),
 	}
 	for _, a := range g.alarms {
 		for _, rule := range a.rules {

@@ -7,17 +7,27 @@ func (r *ruleState) stepLoad(at autoscaling.Time) (keep int32) {
 	l := r.rule.Load
 	r.load, r.forecast, r.reserve = r.seen.Value, r.seen.Value, 0
 	r.out = r.withSpare(r.load / l.PerInstance)
-	switch {
-	case r.load > 0 || r.sight != sightWhole:
-		r.zeroSince = autoscaling.Never
-	case r.zeroSince == autoscaling.Never:
-		r.zeroSince = at
-	}
+	r.timeIdleness(at)
 	r.busy = r.withSpare(1)
 	if r.zeroSince != autoscaling.Never && at.Sub(r.zeroSince) >= l.IdleAfter {
 		r.busy = 0
 	}
 	return r.out
+}
+
+// timeIdleness keeps since when the load has been 0. A gap in the data counts as load once it is as long as the default
+// period, so that a shorter period does not give each failed query more weight.
+func (r *ruleState) timeIdleness(at autoscaling.Time) {
+	isWhole := r.sight == sightWhole
+	if isWhole {
+		r.lastWhole = at
+	}
+	switch {
+	case r.load > 0 || at.Sub(r.lastWhole) >= autoscaling.DefaultRulePeriod:
+		r.zeroSince = autoscaling.Never
+	case isWhole && r.zeroSince == autoscaling.Never:
+		r.zeroSince = at
+	}
 }
 
 // raiseLoad takes a sample between two periods. One that raises nothing still counts for scale_in_window and for

@@ -13,9 +13,12 @@ func automatic(r *autoscaling.Rule) {
 }
 
 // idleTime returns how long the second worker stays after its task has ended, that long into the run.
-func idleTime(rule *autoscaling.Rule, launchTime, end time.Duration) time.Duration {
+func idleTime(rule *autoscaling.Rule, launchTime, end time.Duration, changes ...func(*Fleet)) time.Duration {
 	g := newScaled(2, rule)
 	g.LaunchTime = launchTime
+	for _, change := range changes {
+		change(&g.Fleet)
+	}
 	for at := time.Duration(0); ; at += time.Second {
 		g.seen["queue"] = seenTotal(20)
 		if at >= end {
@@ -34,6 +37,47 @@ func TestAnAutomaticWindowFollowsTheLaunchTime(t *testing.T) {
 	} {
 		if idle := idleTime(queueRule(automatic), launchTime, 2*time.Minute); idle != window {
 			t.Errorf("with launches of %s, a worker is idle for %s; want %s", launchTime, idle, window)
+		}
+	}
+}
+
+func TestAnAutomaticWindowIsLongWhereAScaleInHasAPrice(t *testing.T) {
+	check := &autoscaling.BusyCheck{Metric: "busy"}
+	for name, c := range map[string]struct {
+		spec   autoscaling.GroupSpec
+		window time.Duration
+	}{
+		"a busy check":        {autoscaling.GroupSpec{BusyCheck: check}, 30 * time.Second},
+		"no busy check":       {autoscaling.GroupSpec{}, 75 * time.Second},
+		"a limit of launches": {autoscaling.GroupSpec{BusyCheck: check, MaxLaunchesPerHour: 60}, 75 * time.Second},
+	} {
+		idle := idleTime(queueRule(automatic), time.Second, 2*time.Minute, func(f *Fleet) { f.IsScaleInCostly = c.spec.IsScaleInCostly() })
+		if idle != c.window {
+			t.Errorf("with %s, a worker is idle for %s; want %s", name, idle, c.window)
+		}
+	}
+}
+
+func TestOnlyALongGapInTheDataRestartsTheIdleTime(t *testing.T) {
+	const idleAfter, gapStart = 5 * time.Minute, 2 * time.Minute
+	failedQuery := seenTotal(0)
+	failedQuery.LowerBound = true
+	for _, inGap := range []Observation{{}, failedQuery} {
+		for gap, want := range map[time.Duration]time.Duration{10 * time.Second: idleAfter, tick: gapStart + tick + idleAfter} {
+			g := newScaled(1, queueRule(automatic, func(r *autoscaling.Rule) { r.Load.IdleAfter = idleAfter }))
+			var at time.Duration
+			observe := func(*autoscaling.Rule) Observation {
+				if at >= gapStart && at < gapStart+gap {
+					return inGap
+				}
+				return seenTotal(0)
+			}
+			for g.Step(midnight.Add(at), g.Fleet, observe) > 0 {
+				at += time.Second
+			}
+			if at != want {
+				t.Errorf("after %s of %+v, the last worker leaves at %s; want %s", gap, inGap, at, want)
+			}
 		}
 	}
 }

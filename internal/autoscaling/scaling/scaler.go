@@ -41,6 +41,7 @@ type Fleet struct {
 	Asleep            bool      // the group has scaled to zero, so a rule is expected to have no data
 	Objection         note.Note // why the group must not shrink now
 	Hold              note.Note // why desired must not change at all
+	IsScaleInCostly   bool      // see autoscaling.GroupSpec
 	// FinishTime is when a single-use instance last finished; Never in other groups.
 	FinishTime autoscaling.Time
 

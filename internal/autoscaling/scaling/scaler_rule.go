@@ -39,7 +39,7 @@ type ruleState struct {
 	// These are of the last evaluation.
 
 	time        autoscaling.Time
-	launchTime  time.Duration
+	loadWindow  time.Duration // of a load rule
 	sight       sight
 	blindSince  autoscaling.Time
 	blindAction autoscaling.BlindAction // the policy that is in force
@@ -66,6 +66,7 @@ type ruleState struct {
 	tracking  tracking
 	objective objective
 	zeroSince autoscaling.Time // of the metric of a load rule
+	lastWhole autoscaling.Time // when it last saw all of it
 	window    window
 
 	isLimited bool // the canary has set capacity
@@ -124,7 +125,9 @@ func (r *ruleState) stepMetric(now autoscaling.Time, f *Fleet, o Observation) {
 		at = r.next.Add(now.Sub(r.next).Truncate(period))
 	}
 	r.time, r.next = now, at.Add(period)
-	r.launchTime = f.LaunchTime
+	if l := r.rule.Load; l != nil {
+		r.loadWindow = l.WindowInForce(f.LaunchTime, f.IsScaleInCostly)
+	}
 	start := at.Add(-r.scaleInWindow())
 	r.kept.expire(start)
 	r.outside.expire(start)
@@ -179,7 +182,8 @@ func sightOf(rule *autoscaling.Rule, o *Observation) sight {
 func (r *ruleState) isBlind() bool { return r.sight == sightBlind || r.sight == sightInvalid }
 
 func (r *ruleState) stepBlind(at autoscaling.Time, period time.Duration, f *Fleet) {
-	r.load, r.forecast, r.reserve, r.out, r.zeroSince = 0, 0, 0, 0, autoscaling.Never
+	r.load, r.forecast, r.reserve, r.out = 0, 0, 0, 0
+	r.timeIdleness(at)
 	r.tracking.skip(at, period)
 	r.objective.pass(period)
 	r.blindAction = autoscaling.BlindHold
@@ -251,7 +255,7 @@ func (r *ruleState) scaleInWindow() time.Duration {
 	case r.rule.TargetTracking != nil:
 		return r.rule.TargetTracking.ScaleInWindow
 	case r.rule.Load != nil:
-		return r.rule.Load.WindowInForce(r.launchTime)
+		return r.loadWindow
 	}
 	return 0
 }

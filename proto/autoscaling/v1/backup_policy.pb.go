@@ -38,7 +38,7 @@ type BackupPolicy struct {
 	// The command that reads a dump from its input, in a container with an empty volume. Required with `dump`.
 	Restore []string `protobuf:"bytes,6,rep,name=restore,proto3" json:"restore,omitempty"`
 	// The directory whose data the dump has. The group's other volumes are saved as `files`. Default: that of its only
-	// volume; with several, the method is `stop`.
+	// volume. A group that has several and sets none gets the method `stop`.
 	DumpPath string `protobuf:"bytes,7,opt,name=dump_path,json=dumpPath,proto3" json:"dump_path,omitempty"`
 	// Whether dumps are restored into a scratch volume for a test: the first one, the first after a change of the image
 	// or the commands, and one each week. Default true. Needs state level 6.

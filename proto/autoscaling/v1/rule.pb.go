@@ -885,7 +885,8 @@ type LoadRule struct {
 	// An update that omits this field keeps a stored value of 15 s.
 	Period *durationpb.Duration `protobuf:"bytes,3,opt,name=period,proto3" json:"period,omitempty"`
 	// Scale-in goes to the highest recommendation of this time; up to 1 hour. Unset: twice the group's launch time,
-	// from 30 s to 75 s. An update that omits this field keeps a stored value of 60 s.
+	// from 30 s to 75 s; always 75 s in a group that has no `busy_check`, or has `max_launches_per_hour`. An update that
+	// omits this field keeps a stored value of 60 s.
 	ScaleInWindow *durationpb.Duration `protobuf:"bytes,4,opt,name=scale_in_window,json=scaleInWindow,proto3" json:"scale_in_window,omitempty"`
 	// How long the metric must be 0 before the recommendation is 0; 0 to 24 h, default 300 s.
 	IdleAfter *durationpb.Duration `protobuf:"bytes,5,opt,name=idle_after,json=idleAfter,proto3" json:"idle_after,omitempty"`
