@@ -33,6 +33,12 @@ func (u UID) Replaces(other UID) bool {
 	return u != other && u.Ordered() && (!other.Ordered() || u > other)
 }
 
+// BeganAfter reports whether the incarnation is known to have begun at or after that time.
+func (u UID) BeganAfter(t Time) bool {
+	ms, ok := u.incarnationTime()
+	return ok && ms >= t.Std().UnixMilli()
+}
+
 func (u UID) incarnationTime() (ms int64, ok bool) {
 	if len(u) != 36 || u[8] != '-' || u[13:15] != "-7" {
 		return 0, false

@@ -55,7 +55,7 @@ func hasLeft(v fsm.View, provider string, m *providers.Machine) bool {
 	switch {
 	case isItsMachine && !i.State.Final():
 		return false
-	case isItsMachine && (i.State == autoscaling.Detached || i.Origin == autoscaling.OriginAttached):
+	case isItsMachine && (i.Released || i.State == autoscaling.Detached || i.Origin == autoscaling.OriginAttached):
 		return true
 	}
 	return v.Released(provider, m.ID) != nil || isAttached(v, provider, m.ID)

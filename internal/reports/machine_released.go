@@ -36,7 +36,9 @@ func RecordMachineLeftAlone(tx *fsm.Tx, group autoscaling.UID, id autoscaling.In
 	if i == nil || !isAt(i, autoscaling.TerminatingProceed, autoscaling.StepDelete) {
 		return false
 	}
-	if i.Origin != autoscaling.OriginAttached && len(tx.Cluster().AcceptedIncarnations) == 0 {
+	cluster := tx.Cluster()
+	isFromRestoredState := len(cluster.AcceptedIncarnations) > 0 && cluster.Incarnation.BeganAfter(i.CreateTime)
+	if i.Origin != autoscaling.OriginAttached && !isFromRestoredState {
 		return false
 	}
 	c := *i

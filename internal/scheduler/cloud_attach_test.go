@@ -262,6 +262,16 @@ func TestCloudRestoredStateMeetsMachinesThatHaveMoved(t *testing.T) {
 			w.settle(1)
 			w.want(free)
 		},
+		"kept since, and the labels of its launch return": func(_ *testing.T, w *attachWorld) {
+			saved, restoreLabels := w.View(), w.saveLabels()
+			w.makeKept()
+			w.restore(saved, true)
+			w.settle(1)
+			w.removeMachine()
+			restoreLabels()
+			w.pass(40 * time.Minute)
+			w.want(free)
+		},
 		"kept since, and removed":      attachedSince(false, (*attachWorld).removeMachine, free),
 		"entrusted since, and removed": attachedSince(true, (*attachWorld).removeMachine, "gone"),
 		"entrusted since, and attached as kept": attachedSince(true, func(w *attachWorld) {

@@ -108,14 +108,25 @@ func TestCloudAttachesAgainAMachineThatWentOffWhileItWasKept(t *testing.T) {
 
 func TestCloudWarnsOfALaunchedServerThatHasLostItsLabels(t *testing.T) {
 	tier.Long(t)
-	inAttachWorld(t, "hetzner", func(t *testing.T, w *attachWorld) {
+	loseLabels := func(t *testing.T, w *attachWorld) {
 		w.onMachine(func(s *hetznertest.Server) { s.Labels = map[string]string{"team": "shop"} }, nil)
 		w.pass(30 * time.Minute)
-		w.want(free)
 		findings := fmt.Sprint(explain.Findings(w.View().Reader, "", w.Now()))
-		if !strings.Contains(findings, w.id+" lacks the label as.cluster=") || w.inState(w.web, autoscaling.InService) != 1 {
+		isNamed := strings.Contains(findings, w.id+" lacks the label as.cluster=")
+		if !isNamed || w.look() == "gone" || w.inState(w.web, autoscaling.InService) != 1 {
 			t.Errorf("doctor says %s\n%s", findings, w.dump())
 		}
+	}
+	inAttachWorld(t, "hetzner", loseLabels)
+	inAttachWorld(t, "hetzner", func(t *testing.T, w *attachWorld) {
+		w.restore(w.View(), true)
+		w.setDesired("web", 0)
+		w.settle(0)
+		w.setDesired("web", 1)
+		w.settle(1)
+		w.id = w.instances(w.web)[0].MachineID
+		w.change(func() { w.path = w.id })
+		loseLabels(t, w)
 	})
 }
 
