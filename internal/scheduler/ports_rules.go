@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 )
@@ -20,7 +21,8 @@ func portRules(r fsm.Reader, closers map[string]providers.PortCloser, poolPorts 
 	rules := &providers.PortRules{OpenPorts: slices.Clone(poolPorts)}
 	machines := 0 // that have a node with an address
 	for node := range r.Nodes() {
-		if node.KnownLevel() < privatePortsLevel {
+		mayLead := node.Version != "" && node.Wish != autoscaling.WishRemoved // the record of any other has no level
+		if mayLead && node.KnownLevel() < privatePortsLevel {
 			rules.OlderNode = node.ID
 		}
 		hosts, ports := splitAddresses(node.GRPCAddress, node.HTTPAddress, node.RaftAddress)

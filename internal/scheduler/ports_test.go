@@ -103,7 +103,7 @@ func testPorts(t *testing.T, test func(*testing.T, namesFixture, *privateCloud))
 
 func (f *fixture) addNode(id, ip string, level int32) {
 	f.must(func(tx *fsm.Tx) error {
-		tx.PutNode(&autoscaling.Node{ID: id, GRPCAddress: ip + ":7400", HTTPAddress: "127.0.0.1:7480", StateLevel: level})
+		tx.PutNode(&autoscaling.Node{ID: id, GRPCAddress: ip + ":7400", HTTPAddress: "127.0.0.1:7480", Version: "test", StateLevel: level})
 		return nil
 	})
 }
@@ -222,5 +222,25 @@ func TestTheSSHPortOfAnAddedHostStaysOpen(t *testing.T) {
 	})
 	if open := portRules(w.View().Reader, nil, nil).OpenPorts; !slices.Contains(open, 52222) {
 		t.Errorf("only %v stay open", open)
+	}
+}
+
+func TestOnlyANodeThatHasToldOfAnOlderVersionKeepsThePortsOpen(t *testing.T) {
+	for name, c := range map[string]struct {
+		node    autoscaling.Node
+		isOlder bool
+	}{
+		"current":             {autoscaling.Node{Version: "0.8.0", StateLevel: 7}, false},
+		"older":               {autoscaling.Node{Version: "0.7.0", StateLevel: 6}, true},
+		"announced":           {autoscaling.Node{RaftAddress: "10.0.0.4:7401", Wish: autoscaling.WishVoter}, false},
+		"removed":             {autoscaling.Node{Wish: autoscaling.WishRemoved}, false},
+		"older, and removing": {autoscaling.Node{Version: "0.7.0", StateLevel: 6, Wish: autoscaling.WishRemoved}, false},
+	} {
+		w := controltest.New()
+		c.node.ID = "n4"
+		w.Write(func(tx *fsm.Tx) { tx.PutNode(&c.node) })
+		if older := portRules(w.View().Reader, nil, nil).OlderNode; (older != "") != c.isOlder {
+			t.Errorf("%s: the older node is %q", name, older)
+		}
 	}
 }

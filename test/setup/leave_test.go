@@ -181,6 +181,7 @@ func (l *leaving) leaderIsReplaced(s *site) {
 	s.interruptAt("write the configuration", replace+" --yes")
 	unchanged := s.unchanged(serviceStarts, others...)
 	s.you(replace+" --yes", "Node +"+victim.Name+"-2 at 10.0.0.15")
+	s.await(s.You, privateHosts, "^3$")
 	unchanged()
 	for _, other := range others {
 		files := s.on(other, "cat /etc/as/asserver.yaml /etc/as/virtual-ip/keepalived.conf")
