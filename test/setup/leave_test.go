@@ -73,7 +73,7 @@ func (l *leaving) boot(s *site, numbers ...int) []*rig.Machine {
 	return hosts
 }
 
-// checkAsBefore fails unless the host has what it had before AS, and besides only keepalived and the stack's volume.
+// checkAsBefore fails unless the host has what it had before AS, and besides only two packages and the stack's volume.
 func (l *leaving) checkAsBefore(s *site, host *rig.Machine) {
 	s.Helper()
 	// What Debian's packages own, or create when they are installed and removed.
@@ -83,7 +83,9 @@ func (l *leaving) checkAsBefore(s *site, host *rig.Machine) {
 	if registered != "" {
 		packaged = append(packaged, registered, "/etc/iproute2")
 	}
-	isOfPackage := func(line string) bool { return strings.Contains(line, "keepalived") || slices.Contains(packaged, line) }
+	isOfPackage := func(line string) bool {
+		return strings.Contains(line, "keepalived") || line == "unit nftables.service disabled" || slices.Contains(packaged, line)
+	}
 	before := strings.Split(l.before[host.Address], "\n")
 	after := strings.Split(s.on(host, possessions), "\n")
 	for _, line := range after {
