@@ -15,17 +15,12 @@ func (r *ruleState) stepLoad(at autoscaling.Time) (keep int32) {
 	return r.out
 }
 
-// timeIdleness keeps since when the load has been 0. A gap in the data counts as load once it is as long as the default
-// period, so that a shorter period does not give each failed query more weight.
+// timeIdleness keeps since when the load has been 0.
 func (r *ruleState) timeIdleness(at autoscaling.Time) {
-	isWhole := r.sight == sightWhole
-	if isWhole {
-		r.lastWhole = at
-	}
 	switch {
-	case r.load > 0 || at.Sub(r.lastWhole) >= autoscaling.DefaultRulePeriod:
+	case r.load > 0 || r.hasMissedLoad(at):
 		r.zeroSince = autoscaling.Never
-	case isWhole && r.zeroSince == autoscaling.Never:
+	case r.sight == sightWhole && r.zeroSince == autoscaling.Never:
 		r.zeroSince = at
 	}
 }

@@ -82,6 +82,30 @@ func TestOnlyALongGapInTheDataRestartsTheIdleTime(t *testing.T) {
 	}
 }
 
+func TestOnlyALongGapInTheDataRestartsTheWindow(t *testing.T) {
+	failedQuery := seenTotal(10)
+	failedQuery.LowerBound = true
+	for _, inGap := range []Observation{{}, failedQuery} {
+		for gap, shrinks := range map[time.Duration]bool{5 * time.Second: true, 10 * time.Second: true, tick: false} {
+			g := newScaled(4, queueRule(automatic))
+			for at := time.Duration(0); at < 5*time.Minute; at += time.Second {
+				before, isInGap := g.Desired, at%time.Minute >= time.Minute-gap
+				g.seen["queue"] = seenTotal(10)
+				if isInGap {
+					g.seen["queue"] = inGap
+				}
+				g.Desired = g.Step(midnight.Add(at), g.Fleet, g.observe)
+				if isInGap && g.Desired < before {
+					t.Errorf("it shrinks at %s, in a gap of %s", at, gap)
+				}
+			}
+			if (g.Desired == 1) != shrinks {
+				t.Errorf("with %s of %+v in each minute, the size is %d", gap, inGap, g.Desired)
+			}
+		}
+	}
+}
+
 func TestAWorkerThatLaunchesSlowlyStaysAsLongAsWithTheFixedDefaults(t *testing.T) {
 	for end := 2 * time.Minute; end < 2*time.Minute+tick; end += time.Second {
 		fixed := idleTime(queueRule(), 3*time.Minute, end)

@@ -146,7 +146,7 @@ func (r *ruleState) stepMetric(now autoscaling.Time, f *Fleet, o Observation) {
 		keep = r.stepTracking(at, period, f)
 		r.keepWhileNew(at, keep)
 	}
-	if r.sight != sightWhole {
+	if r.hasMissedLoad(at) {
 		keep = max(keep, f.Desired)
 	}
 	r.kept.add(at, keep)
@@ -155,12 +155,24 @@ func (r *ruleState) stepMetric(now autoscaling.Time, f *Fleet, o Observation) {
 // see records an observation and how much it is worth.
 func (r *ruleState) see(at autoscaling.Time, o Observation) {
 	r.seen, r.sight = o, sightOf(r.rule, &o)
+	if r.sight == sightWhole {
+		r.lastWhole = at
+	}
 	switch {
 	case !r.isBlind():
 		r.blindSince = autoscaling.Never
 	case r.blindSince == autoscaling.Never:
 		r.blindSince = at
 	}
+}
+
+// hasMissedLoad reports whether a gap in the data restarts the window and the idle time. A load rule's gap has to last
+// for the default period, or a shorter period would give each failed query more weight. No gap allows a scale-in.
+func (r *ruleState) hasMissedLoad(at autoscaling.Time) bool {
+	if r.rule.Load != nil {
+		return at.Sub(r.lastWhole) >= autoscaling.DefaultRulePeriod
+	}
+	return r.sight != sightWhole
 }
 
 func sightOf(rule *autoscaling.Rule, o *Observation) sight {
