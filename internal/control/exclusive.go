@@ -10,6 +10,7 @@ import (
 
 // ReleaseVolume lets a group start on another host than that of its volumes. Their data stay there. It also allows an
 // empty start beside their backups. For that, the group need not exist yet, and nil is returned.
+// A shared volume is released for all of its groups. An exclusive one with further volumes needs its own release.
 func (o Operations) ReleaseVolume(tx *fsm.Tx, req GroupRequest) (*autoscaling.Group, error) {
 	if _, err := FindGroup(tx.Reader, req.Name); err != nil && backups.ReleaseGroup(tx, req.Name.Namespace, req.Name.ID) {
 		return nil, nil

@@ -11,6 +11,7 @@ import (
 // People pause a group to work on its machines, and resume it while these still start or boot. Nothing tells such a machine
 // from one that stays down. So its instance is judged like any other, and only its replacement waits: until its time is
 // over, and after a failed check until that has failed again. The last result may be from its boot.
+// While it is off or fails a check, it is unhealthy: a scale-in takes it first, and a running refresh may roll back.
 
 // ComebackEnd returns until when the machines from before the group's resume may take to come back, or Never.
 func ComebackEnd(g *autoscaling.Group) autoscaling.Time {

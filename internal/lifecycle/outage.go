@@ -12,7 +12,7 @@ import (
 // stay down after the cause is gone, so its pauses stop doubling early.
 const (
 	outageFailures = 4
-	// OutagePause is the longest pause of such a group. It leaves the attempt a third of a minute.
+	// OutagePause is the longest pause of such a group, 40 s. It leaves the attempt a third of a minute.
 	OutagePause = placement.BackoffBase << (outageFailures - 1)
 )
 

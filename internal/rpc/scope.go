@@ -108,6 +108,7 @@ func (c *Call) configuration(r fsm.Reader, id string) (found *autoscaling.Config
 
 // CheckConfiguration refuses the editor of groups a configuration that none of them names, unless it has the name of one
 // and is unused. A change is also refused if another group names it.
+// Below state level 2, the editor reaches only a configuration that has the name of one of its groups.
 func (c *Call) CheckConfiguration(r fsm.Reader, change bool) error {
 	if c.decision != access.Own {
 		return nil

@@ -17,6 +17,7 @@ const (
 // Pacer slows all transfers of a process while that has to wait for a processor. Most of a transfer's work is done by
 // other goroutines and by the kernel, so it cannot be timed as for a Writer. But a nap that ends late shows how long
 // callers wait, too.
+// Transfers get at most about 250 MB a second, and as little as 5 MB on a machine that is short of CPU time.
 type Pacer struct {
 	// passed has the bytes since the last nap. Whoever takes them out holds up all other transfers.
 	passed chan int

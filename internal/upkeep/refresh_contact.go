@@ -87,6 +87,8 @@ func (t *RefreshTally) contactWaitStart() autoscaling.Time {
 }
 
 // sightingTime returns until when a listing has to show that the instance's machine has run.
+// One that enters service during the wait is watched for as long as the wait, but at most for maxLateWatch and for half
+// of max_instance_lifetime.
 func (t *RefreshTally) sightingTime(i *autoscaling.Instance) autoscaling.Time {
 	if t.f.Finished > 0 { // the version has done its work, and no worker may last a whole wait
 		return t.contactWaitStart()

@@ -72,6 +72,7 @@ func lines(content []byte) (all []string) {
 }
 
 // lockTimeout is how long a write may hold the lock, beside the time of the reload command.
+// A node that freezes with the lock delays each later write by both: 3 s, or by default 13 s with a reload command.
 const lockTimeout = 3 * time.Second
 
 // lock takes the lock of the file. If its holder seems frozen, the caller goes on without it; see staging.

@@ -99,6 +99,8 @@ func (q *sequence) changesQueue(s *changeset.Step) bool {
 	return reads && s.Changes()
 }
 
+// undoIfHeldBack puts the rule, the source and the sizes back if the deploy was rolled back. It also does so if no
+// worker has answered in an apply without a deploy, as with wrong names of queues.
 func (q *sequence) undoIfHeldBack(ctx context.Context, t *turn, steps []*changeset.Step) error {
 	if err := q.checkMark(ctx); err != nil || t.IsNew() {
 		return err

@@ -132,6 +132,7 @@ func runsIn(lines []string, scope string) []qemuRun {
 
 // exitByTap tells an orderly exit from a crash. QEMU takes its tap device off the bridge before it exits. If it dies,
 // the kernel does that while it unregisters the device, and says so.
+// The kernel logs only the ports of Linux bridges. On Open vSwitch, firewall=1 puts the device on such a bridge.
 func (p *platform) exitByTap(ctx context.Context, v vm, run qemuRun, margin time.Duration) (exit, error) {
 	end, err := localTimeOf(run.end, time.Now().Add(p.api.clock.lead()))
 	if err != nil {

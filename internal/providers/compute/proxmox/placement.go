@@ -87,6 +87,7 @@ func (s *overview) nodesOf(zone string) ([]string, error) {
 }
 
 // templatesOf returns the node's templates that have the name now.
+// If the name moves to another template, only later launches get that one, and a rollback cannot return to the old one.
 func (p *platform) templatesOf(ctx context.Context, node, name string) (templates []vm, err error) {
 	all, err := p.api.vmsOf(ctx, node, byProcess)
 	for _, r := range all {

@@ -88,6 +88,8 @@ func (*platform) Catalog(context.Context) (autoscaling.Catalog, error) {
 }
 
 // Store goes by the authority that each cluster creates for itself, also if its nodes show other certificates.
+// A regenerated authority counts as another cluster: if AS has machines, it launches nothing until
+// `asctl provider forget-machines`.
 func (p *platform) Store(ctx context.Context) (string, error) {
 	var certificates []struct{ Filename, Fingerprint string }
 	if err := p.api.get(ctx, "/nodes/localhost/certificates/info", &certificates); err != nil {

@@ -17,6 +17,7 @@ const rebootTime = time.Minute
 const restoreTime = 10 * time.Minute
 
 // backupLock is the lock of a backup. That runs QEMU also for a machine that is off, without booting it.
+// A guest that powers off during a backup has ended once the backup is over, and cannot pass its min_uptime meanwhile.
 const backupLock = "backup"
 
 func (p *platform) Get(ctx context.Context, id string) (cloud.Server, error) {

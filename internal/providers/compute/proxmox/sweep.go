@@ -138,7 +138,7 @@ func (p *platform) settle(ctx context.Context, s *overview, f seedFile, earlier 
 	case isRecorded:
 		problem = fmt.Sprintf(phrase.MachineIsAway, vmid)
 		isSettled = problem == earlier || p.isHidden(ctx, f.vmid) // its whole launch may be younger than s
-	default:
+	default: // also a machine that others have taken out of the pool, until they put it back or delete its seed
 		problem = fmt.Sprintf(phrase.CloneIsLocked, vmid)
 		isSettled = problem == earlier || p.isLockedClone(ctx, s, f.vmid) // a killed clone never goes on
 	}
