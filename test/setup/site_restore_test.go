@@ -74,6 +74,7 @@ func TestSiteRestore(t *testing.T) {
 		section := between(s.page("docs/operate/snapshots.md"), "\n## Take over a lost cluster\n", "\n## ")
 		s.you("set -e\n" + chosen.Replace(between(section, "```sh\n", "```")))
 		s.awaitNote()
+		s.await(s.You, privateHosts, "^3$")
 	})
 	s.try("the cluster ends during a backup", func(s *site) {
 		s.must(bucket.Freeze(true))

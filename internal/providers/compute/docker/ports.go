@@ -184,7 +184,7 @@ func (e *engine) execute(ctx context.Context, fence providers.Fence, loader *con
 	if err := e.admitNames(ctx, fence); err != nil {
 		return err
 	}
-	if err := e.runLoader(ctx, fence.Cluster, loader); err != nil {
+	if err := e.runLoader(ctx, fence, loader); err != nil {
 		return err
 	}
 	return e.loadTable(ctx, text)

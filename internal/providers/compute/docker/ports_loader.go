@@ -4,12 +4,15 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/api/types/mount"
 	"github.com/moby/moby/client"
 
+	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/providers"
 )
 
@@ -55,19 +58,19 @@ func (e *engine) loaderVersion() string { return shortHash(e.relayImage + keepTa
 
 // runLoader returns when the loader runs. found is its container, or nil. The kernel keeps the table while that is
 // replaced.
-func (e *engine) runLoader(ctx context.Context, cluster string, found *container.Summary) error {
-	if found != nil && !e.ownsLoader(cluster, found.Labels) {
-		return openPorts{
-			"its container " + loaderOfTable + " belongs to another cluster or provider",
-			"if that is gone, run `docker rm -f " + loaderOfTable + "` there",
+func (e *engine) runLoader(ctx context.Context, fence providers.Fence, found *container.Summary) error {
+	isOwn := found != nil && e.ownsLoader(fence.Cluster, found.Labels)
+	if found != nil && !isOwn {
+		if err := e.claimLoader(ctx, fence, found); err != nil {
+			return err
 		}
 	}
-	isUsable := found != nil && found.Labels[labelTableLoader] == e.loaderVersion() && found.State != container.StatePaused
+	isUsable := isOwn && found.Labels[labelTableLoader] == e.loaderVersion() && found.State != container.StatePaused
 	if isUsable && found.State == container.StateRunning {
 		return nil
 	}
 	if !isUsable {
-		if err := e.replaceLoader(ctx, cluster, found); err != nil {
+		if err := e.replaceLoader(ctx, fence.Cluster, found); err != nil {
 			return err
 		}
 	}
@@ -75,6 +78,37 @@ func (e *engine) runLoader(ctx context.Context, cluster string, found *container
 		return e.startFailed(err, "container "+loaderOfTable)
 	}
 	return nil
+}
+
+// claimLoader returns an error unless the loader of another cluster or provider may be replaced.
+func (e *engine) claimLoader(ctx context.Context, fence providers.Fence, loader *container.Summary) error {
+	filters := client.Filters{}.Add("label", labelCluster)
+	listed, err := e.client().ContainerList(ctx, client.ContainerListOptions{All: true, Filters: filters})
+	if err != nil {
+		return e.failed(err, "list containers")
+	}
+	if isLoaderAbandoned(fence, loader, listed.Items) {
+		return nil
+	}
+	return openPorts{
+		"its container " + loaderOfTable + " belongs to another cluster or provider",
+		"if that is gone, run `docker rm -f " + loaderOfTable + "` there",
+	}
+}
+
+// isLoaderAbandoned reports whether the loader's table, which refuses the caller's relays, protects no container. That is
+// so after a takeover, which changes the cluster's id. A host without containers goes only to an incarnation that is newer
+// than its loader, so that two clusters do not take turns.
+func isLoaderAbandoned(fence providers.Fence, loader *container.Summary, all []container.Summary) bool {
+	hasContainers := func(cluster string) bool {
+		return slices.ContainsFunc(all, func(c container.Summary) bool { return c.ID != loader.ID && c.Labels[labelCluster] == cluster })
+	}
+	owner := loader.Labels[labelCluster]
+	if owner == fence.Cluster || hasContainers(owner) {
+		return false
+	}
+	created := autoscaling.TimeOf(time.Unix(loader.Created+1, 0)) // the engine rounds it down
+	return hasContainers(fence.Cluster) || autoscaling.UID(fence.Incarnation).BeganAfter(created)
 }
 
 func (e *engine) replaceLoader(ctx context.Context, cluster string, old *container.Summary) error {

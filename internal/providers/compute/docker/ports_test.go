@@ -8,7 +8,11 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/moby/moby/api/types/container"
+
+	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/hosttest"
@@ -81,6 +85,33 @@ func TestAnOlderNodeKeepsThePortsOpen(t *testing.T) {
 	_, err := new(engine).tableFor(t.Context(), providers.PortRules{OlderNode: "n2"})
 	if open, _ := errors.AsType[openPorts](err); !strings.Contains(open.cause, "node n2") {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestAnotherClustersLoaderIsReplacedOnlyIfItProtectsNothing(t *testing.T) {
+	began := time.Unix(1_800_000_000, 0)
+	fence := providers.Fence{Cluster: "ours", Incarnation: string(autoscaling.NextIncarnation(autoscaling.TimeOf(began), "unique"))}
+	for name, c := range map[string]struct {
+		owner       string
+		created     time.Duration // after the caller's incarnation began
+		clusters    []string      // of the host's other containers
+		isAbandoned bool
+	}{
+		"a takeover":                  {"theirs", -time.Minute, nil, true},
+		"a newer one on an idle host": {"theirs", 0, nil, false},
+		"only the caller runs there":  {"theirs", time.Minute, []string{"ours"}, true},
+		"its cluster runs there":      {"theirs", -time.Minute, []string{"theirs"}, false},
+		"both run there":              {"theirs", -time.Minute, []string{"ours", "theirs"}, false},
+		"another provider":            {"ours", -time.Minute, nil, false},
+	} {
+		loader := container.Summary{ID: "loader", Created: began.Add(c.created).Unix(), Labels: map[string]string{labelCluster: c.owner}}
+		all := []container.Summary{loader}
+		for _, cluster := range c.clusters {
+			all = append(all, container.Summary{ID: cluster, Labels: map[string]string{labelCluster: cluster}})
+		}
+		if got := isLoaderAbandoned(fence, &loader, all); got != c.isAbandoned {
+			t.Errorf("%s: abandoned is %t", name, got)
+		}
 	}
 }
 
