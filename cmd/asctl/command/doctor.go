@@ -103,7 +103,12 @@ func showFindings(c *call, response proto.Message, items []proto.Message, where 
 		}
 		writeFinding(&b, f, c.Now(), c.Style(), c.Flags.Namespace == resource.AllNamespaces)
 	}
-	if len(items) == 0 && c.Flags.Format != output.Name {
+	// Scripts look for this line, and an upgrade alone brings the notice about open ports.
+	hasProblem := slices.ContainsFunc(items, func(m proto.Message) bool { return m.(*pb.Finding).Kind != "PORTS_NOT_PRIVATE" })
+	if !hasProblem && c.Flags.Format != output.Name {
+		if len(items) > 0 {
+			b.WriteString("\n")
+		}
 		fmt.Fprintf(&b, "nothing is late or wrong in %s\n", where)
 	}
 	_, err := io.WriteString(c.Out, output.EscapeInvisible(b.String()))
