@@ -33,8 +33,9 @@ func (q *sequence) showProgress(t *turn) {
 // tell gives a log the result of a service, its job and its trouble. The ordinary steps of a deploy need --verbose.
 func (q *sequence) tell(t *turn) {
 	p := t.progress
-	switch isSilent := t.told.text == "" && !t.changes; {
-	case p.Ready && isSilent:
+	isUneventful := !t.changes && t.told.text == "" && t.wait.text == ""
+	switch {
+	case p.Ready && isUneventful:
 	case p.Ready && t.Once:
 		q.print(t, "completed")
 	case p.Ready:
