@@ -47,7 +47,8 @@ func (s *site) followComposePage() {
 		s.Errorf("the deploy prints %d lines:\n%s", lines, deploy)
 	}
 	for _, node := range s.nodes {
-		s.await(node, listRelays+"; docker ps -a | grep notes", "^$")
+		// With private ports, the namespace's empty network stays for three minutes after a launch.
+		s.await(node, "docker ps -a | grep -e notes -e as-relay-", "^$")
 	}
 }
 
