@@ -48,7 +48,7 @@ func (e *engine) startJob(ctx context.Context, id, job string) error {
 	err := e.changes.Do(ctx, e.host, func() error {
 		labels, err := e.ensureVolume(ctx, ledgerName(key, 0), map[string]string{labelLedger: key, labelClaim: claim})
 		if labels[labelClaim] == claim {
-			_, err = e.client().ContainerStart(ctx, id, client.ContainerStartOptions{})
+			err = e.startPublished(ctx, id)
 		}
 		return err
 	})

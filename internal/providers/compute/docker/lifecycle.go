@@ -183,10 +183,7 @@ func (e *engine) startContainer(ctx context.Context, c *container.InspectRespons
 	if isJob(c.Config.Labels) {
 		return e.startJob(ctx, c.ID, instance)
 	}
-	return e.changes.Do(ctx, e.host, func() error {
-		_, err := e.client().ContainerStart(ctx, c.ID, client.ContainerStartOptions{})
-		return err
-	})
+	return e.changes.Do(ctx, e.host, func() error { return e.startPublished(ctx, c.ID) })
 }
 
 // notStarted returns the error of a start. The engine reports a command that cannot be executed as an invalid argument,

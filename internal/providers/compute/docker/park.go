@@ -113,8 +113,7 @@ func (e *engine) resume(ctx context.Context, fence providers.Fence, instance str
 				_, err := e.client().ContainerUnpause(ctx, h.container.ID, client.ContainerUnpauseOptions{})
 				return err
 			}
-			_, err := e.client().ContainerStart(ctx, h.container.ID, client.ContainerStartOptions{})
-			return err
+			return e.startPublished(ctx, h.container.ID)
 		})
 	}
 	m, err := e.describeCurrent(e.currentAfter(ctx, fence, instance, func(h holding, next *entry) error {

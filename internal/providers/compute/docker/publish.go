@@ -8,6 +8,8 @@ import (
 	"net/netip"
 	"slices"
 	"strconv"
+	"strings"
+	"syscall"
 
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/api/types/network"
@@ -85,6 +87,18 @@ const (
 
 // sparePorts lets the engine pass over ports of a range that other programs or concurrent launches use.
 const sparePorts = 16
+
+// startPublished starts a container that may have published ports. The engine gives up on a range at the first port that
+// one of the host's own connections has, and goes on with the next port when it is asked again.
+func (e *engine) startPublished(ctx context.Context, id string) (err error) {
+	for range sparePorts {
+		_, err = e.client().ContainerStart(ctx, id, client.ContainerStartOptions{})
+		if err == nil || !strings.Contains(err.Error(), syscall.EADDRINUSE.Error()) { // the engine has no code for it
+			break
+		}
+	}
+	return err
+}
 
 // portRange returns FIRST-LAST for so many ports, without any of the taken ones, which are in order; or "". Each
 // instance starts its search at another port.

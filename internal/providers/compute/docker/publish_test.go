@@ -240,6 +240,20 @@ func TestAContainerIsNotPublishedOnATakenPort(t *testing.T) {
 	}
 }
 
+func TestAContainerPassesOverAPortThatTheHostUses(t *testing.T) {
+	tier.Real(t)
+	d := sharedDaemon(t)
+	p := publishing(t, d, bridgeAddress)
+	own := d.listen(t)
+	defer own.Close()
+	first := min(own.Addr().(*net.TCPAddr).Port, lastHostPort-1-sparePorts)
+	spec := serverOf(fmt.Sprintf("i-%017x", 0))
+	spec.TakenPorts = allPortsBut(first, first+1+sparePorts)
+	if m := launch(t, p, spec); len(m.Endpoints) != 2 {
+		t.Errorf("published at %v", m.Endpoints)
+	}
+}
+
 func TestAnAddressThatTheHostLacksFailsTheLaunch(t *testing.T) {
 	tier.Real(t)
 	p := publishing(t, sharedDaemon(t), "198.19.99.1")
