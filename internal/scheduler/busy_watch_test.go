@@ -48,7 +48,7 @@ func TestWorkersAreAskedOnceAMinuteWhileThereIsLoad(t *testing.T) {
 		w.loadFor(3*time.Minute, 0)
 		w.wantChecks(3, 3)
 		revision := w.View().Group(w.uid).Revision
-		w.loadFor(5*time.Minute, 2)
+		w.loadFor(270*time.Second, 2) // ends between two rounds of checks
 		w.wantChecks(15, 15)
 		if w.View().Group(w.uid).Revision != revision {
 			t.Error("the answers of a steady group were written")
