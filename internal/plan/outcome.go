@@ -97,44 +97,69 @@ func (m Machine) failed(answer providers.Machine, class providers.Class, err err
 	switch class {
 	case providers.OutOfCapacity, providers.QuotaExceeded, providers.InvalidConfiguration, providers.Unauthorized,
 		providers.Conflict, providers.Failed, providers.StaleEpoch:
-		if m.repeatsStart() && class == providers.Unauthorized { // that says nothing about the machine, which may have a task
-			break
-		}
-		if m.Action == Ensure || m.Action == Start || m.Action == Adopt || m.Action == Resume {
-			return m.LaunchFailure(err), false
-		}
-		if m.Action == Park {
-			return func(tx *fsm.Tx) { reports.RecordParkingFailed(tx, i.Group, i.ID, note.Text(err.Error())) }, false
-		}
+		return m.refused(class, err), false
 	case providers.NotFound:
-		switch m.Action {
-		case Start, Park, Resume:
-			return gone(i, true, note.Text(err.Error())), false
-		case Stop, Signal, Kill:
-			return stopped(i), false
-		case Remove:
-			return deleted(i), false
-		case Adopt:
-			return m.LaunchFailure(err), false
-		case Release:
-			return released(i), false
-		}
+		return m.notFound(err), false
 	case providers.Throttled:
-		graceEnd := max(i.StateTime, autoscaling.TimeOf(answer.CreateTime)).Add(buildGrace)
-		return func(tx *fsm.Tx) {
-			m.Failure(note.Text(err.Error()), RetryAfter(err))(tx)
-			builds := answer.State == providers.MachineBuilding && tx.Now() < graceEnd
-			if builds || errors.Is(err, providers.ErrBudgetSpent) {
-				reports.RecordLaunchQueued(tx, i.Group, i.ID)
-			}
-		}, false
+		return m.throttled(answer, err), false
 	case providers.UnknownOutcome:
 		if m.keepsFailing(err) {
 			return m.LaunchFailure(err), true
 		}
 		return m.Failure(note.Text(err.Error()), 0), true
 	}
-	return m.Failure(note.Text(err.Error()), RetryAfter(err)), false
+	return m.retry(err), false
+}
+
+// refused returns the fact that follows from a call that the platform has refused.
+func (m Machine) refused(class providers.Class, err error) Fact {
+	if m.repeatsStart() && class == providers.Unauthorized { // that says nothing about the machine, which may have a task
+		return m.retry(err)
+	}
+	i := m.Instance
+	switch m.Action {
+	case Ensure, Start, Adopt, Resume:
+		return m.LaunchFailure(err)
+	case Park:
+		return func(tx *fsm.Tx) { reports.RecordParkingFailed(tx, i.Group, i.ID, note.Text(err.Error())) }
+	}
+	return m.retry(err)
+}
+
+// notFound returns the fact that follows from a call for a machine that does not exist.
+func (m Machine) notFound(err error) Fact {
+	i := m.Instance
+	switch m.Action {
+	case Start, Park, Resume:
+		return gone(i, true, note.Text(err.Error()))
+	case Stop, Signal, Kill:
+		return stopped(i)
+	case Remove:
+		return deleted(i)
+	case Adopt:
+		return m.LaunchFailure(err)
+	case Release:
+		return released(i)
+	}
+	return m.retry(err)
+}
+
+// throttled returns the fact that the call is repeated. A launch that waits for the platform does not time out meanwhile.
+func (m Machine) throttled(answer providers.Machine, err error) Fact {
+	i := m.Instance
+	graceEnd := max(i.StateTime, autoscaling.TimeOf(answer.CreateTime)).Add(buildGrace)
+	return func(tx *fsm.Tx) {
+		m.retry(err)(tx)
+		builds := answer.State == providers.MachineBuilding && tx.Now() < graceEnd
+		if builds || errors.Is(err, providers.ErrBudgetSpent) {
+			reports.RecordLaunchQueued(tx, i.Group, i.ID)
+		}
+	}
+}
+
+// retry returns the fact that the call is repeated after the pause that the provider asked for.
+func (m Machine) retry(err error) Fact {
+	return m.Failure(note.Text(err.Error()), RetryAfter(err))
 }
 
 // repeatsStart reports whether the call is the start of a machine that an earlier call may have started.
