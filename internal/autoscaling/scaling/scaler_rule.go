@@ -194,7 +194,10 @@ func sightOf(rule *autoscaling.Rule, o *Observation) sight {
 func (r *ruleState) isBlind() bool { return r.sight == sightBlind || r.sight == sightInvalid }
 
 func (r *ruleState) stepBlind(at autoscaling.Time, period time.Duration, f *Fleet) {
-	r.load, r.forecast, r.reserve, r.out = 0, 0, 0, 0
+	r.load = 0
+	r.forecast = 0
+	r.reserve = 0
+	r.out = 0
 	r.timeIdleness(at)
 	r.tracking.skip(at, period)
 	r.objective.pass(period)
