@@ -78,8 +78,12 @@ func (d *describer) learnSpelling(fields []protoreflect.FieldDescriptor) {
 
 var snakeCase = regexp.MustCompile(`\b[a-z]+(_[a-z]+)+\b`)
 
-// respellFields writes the names of fields in a comment as manifests do. Other names, such as those of metrics, stay.
+// respellFields writes the names of fields in a comment as manifests do. Other names, such as those of metrics and of
+// an event's attributes, stay.
 func (d *describer) respellFields(text string) string {
+	if strings.Contains(text, "The attributes are ") {
+		return text
+	}
 	return snakeCase.ReplaceAllStringFunc(text, func(name string) string { return cmp.Or(d.spelling[name], name) })
 }
 
