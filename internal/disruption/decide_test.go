@@ -283,3 +283,16 @@ func TestDecidingAllocatesNothing(t *testing.T) {
 		})
 	}
 }
+
+func TestMayFinishLeavesTheCallersCopyOnTheStack(t *testing.T) {
+	s := newScene()
+	s.read(t, func(r fsm.Reader) {
+		allocations := testing.AllocsPerRun(10, func() {
+			c := s.i
+			disruption.MayFinish(r, &s.g, &c, now)
+		})
+		if allocations > 0 {
+			t.Errorf("%v allocations", allocations)
+		}
+	})
+}

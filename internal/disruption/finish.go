@@ -15,7 +15,11 @@ func IsForced(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now a
 
 // MayFinish reports whether the instance gets only its stop signal at the end of its removal, whatever has caused that.
 func MayFinish(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
-	return g != nil && Decide(r, g, i, Request, now).Action == Finish
+	if g == nil || holdsOf(r, g, i) == 0 {
+		return false
+	}
+	own := *i // Decide lets its pointer escape, which would move the instance of every step of a lifecycle to the heap
+	return Decide(r, g, &own, Request, now).Action == Finish
 }
 
 // GainsTime reports whether the instance has had its signal, and max_busy_time was raised above its limit.
