@@ -65,7 +65,7 @@ func TestBuildsOnHosts(t *testing.T) {
 	s.step("a change of the code has a canary", func(s elasticSite) {
 		defer s.startLoad(hello)()
 		s.on(s.You, "sed -i s/v1/v2/ hello/start.sh")
-		s.match(s.followHello("Deploy a change"), "sending layer 1 of 1", "CANARY")
+		s.match(s.followHello("Deploy a change", "--wait", "--wait --verbose"), "sending layer 1 of 1", "CANARY")
 	})
 	s.step("the engine, the leader and the hosts' images are lost", func(s elasticSite) { s.loseImages(receiver, first) })
 	s.step("a rented host serves the image", elasticSite.rentedHostServesHello)
