@@ -67,14 +67,14 @@ type Activity struct {
 	ToLaunch int32 `cbor:"37,keyasint,omitempty"`
 	ToRemove int32 `cbor:"38,keyasint,omitempty"`
 	ToLower  int32 `cbor:"39,keyasint,omitempty"`
-	// Decision is set if continuous rules started the activity. State level 2.
-	Decision *Decision `cbor:"40,keyasint,omitempty" level:"2"`
-	// Resumed lists the instances that the activity took out of the warm pool; at most MaxVictims. State level 2.
-	Resumed []InstanceID `cbor:"50,keyasint,omitempty" level:"2"`
+	// Decision is set if continuous rules started the activity.
+	Decision *Decision `cbor:"40,keyasint,omitempty"`
+	// Resumed lists the instances that the activity took out of the warm pool; at most MaxVictims.
+	Resumed []InstanceID `cbor:"50,keyasint,omitempty"`
 	// Move is of the kind MoveVolume, whose Message says how far it is.
-	Move MoveProgress `cbor:"51,keyasint,omitempty" level:"5"`
+	Move MoveProgress `cbor:"51,keyasint,omitempty"`
 	// Draining counts the instances of Removals that have not left service yet.
-	Draining int32 `cbor:"52,keyasint,omitempty" level:"6"`
+	Draining int32 `cbor:"52,keyasint,omitempty"`
 }
 
 // Launching returns how many of the activity's instances are on their way into service.
@@ -120,8 +120,8 @@ const (
 	Rebalance      ActivityKind = "REBALANCE"
 	Refresh        ActivityKind = "REFRESH"
 	DeleteGroup    ActivityKind = "DELETE_GROUP"
-	ChangeWarmPool ActivityKind = "WARM_POOL"   // state level 2
-	MoveVolume     ActivityKind = "MOVE_VOLUME" // state level 5
+	ChangeWarmPool ActivityKind = "WARM_POOL"
+	MoveVolume     ActivityKind = "MOVE_VOLUME"
 )
 
 // ActivityStatus is the progress or result of an activity.
@@ -155,8 +155,8 @@ const (
 	TriggerCustom      TriggerKind = "CUSTOM"
 	TriggerHealthCheck TriggerKind = "HEALTH_CHECK"
 	TriggerSystem      TriggerKind = "SYSTEM"
-	TriggerRule        TriggerKind = "RULE"    // a continuous rule; state level 2
-	TriggerTraffic     TriggerKind = "TRAFFIC" // a group sleeps or wakes; state level 2
+	TriggerRule        TriggerKind = "RULE"    // a continuous rule
+	TriggerTraffic     TriggerKind = "TRAFFIC" // a group sleeps or wakes
 )
 
 // Outcome is the result of an activity for one instance.

@@ -50,7 +50,7 @@ func (s AlertSeverity) String() string {
 	return "WARNING"
 }
 
-// AlertLedger is what a notification target has been told of findings, and what it is about to be told. State level 4.
+// AlertLedger is what a notification target has been told of findings, and what it is about to be told.
 type AlertLedger struct {
 	Target UID `cbor:"1,keyasint,omitempty"`
 	// AllNamespaces is set if the entries may tell of more than the target's namespace.
@@ -58,14 +58,14 @@ type AlertLedger struct {
 	Entries       []AlertEntry `cbor:"3,keyasint,omitempty"` // by key
 	Sent          []AlertSent  `cbor:"4,keyasint,omitempty"` // the latest messages, the oldest first
 	// Ends are those that the target was told of recently, the oldest first. There are at most MaxAlertEntries.
-	Ends []AlertEnd `cbor:"5,keyasint,omitempty" level:"6"`
+	Ends []AlertEnd `cbor:"5,keyasint,omitempty"`
 }
 
 // AlertEnd remembers a finding that has ended, in case it returns.
 type AlertEnd struct {
-	Key     string `cbor:"1,keyasint,omitempty" level:"6"`
-	Time    Time   `cbor:"2,keyasint,omitempty" time:"since" level:"6"`
-	Returns int32  `cbor:"3,keyasint,omitempty" level:"6"` // of its entry
+	Key     string `cbor:"1,keyasint,omitempty"`
+	Time    Time   `cbor:"2,keyasint,omitempty" time:"since"`
+	Returns int32  `cbor:"3,keyasint,omitempty"` // of its entry
 }
 
 // AlertEntry follows one finding from its first sighting until its end is told.
@@ -84,7 +84,7 @@ type AlertEntry struct {
 	Told      AlertSeverity `cbor:"8,keyasint,omitempty"`
 	ToldTime  Time          `cbor:"9,keyasint,omitempty" time:"since"` // of the latest message with it; 0: none
 	// Returns is how often in a row the finding has come back soon after its end was told.
-	Returns int32 `cbor:"10,keyasint,omitempty" level:"6"`
+	Returns int32 `cbor:"10,keyasint,omitempty"`
 }
 
 // AlertSent is a message that counts against MaxAlertsPerHour.

@@ -5,10 +5,10 @@ import "github.com/asctl/as/internal/autoscaling/note"
 // BackupKey says whose data a backup has, in any cluster. Volume is the volume's id. Without one it is its name, or the
 // key has the group and the path of a volume that the group gets without naming it. The zero key is that of the state.
 type BackupKey struct {
-	Namespace string `cbor:"1,keyasint,omitempty" level:"5"`
-	Volume    string `cbor:"2,keyasint,omitempty" level:"5"`
-	Group     string `cbor:"3,keyasint,omitempty" level:"5"`
-	Path      string `cbor:"4,keyasint,omitempty" level:"5"`
+	Namespace string `cbor:"1,keyasint,omitempty"`
+	Volume    string `cbor:"2,keyasint,omitempty"`
+	Group     string `cbor:"3,keyasint,omitempty"`
+	Path      string `cbor:"4,keyasint,omitempty"`
 }
 
 // String names the data for people.
@@ -30,34 +30,34 @@ type BackupSummary struct {
 	Volume    string       `cbor:"4,keyasint,omitempty"` // the name that it had
 	Group     string       `cbor:"5,keyasint,omitempty"` // the id of the one that saved it
 	// Path is where Group got the volume without naming it. Below and Within are as in VolumeHome.
-	Path   string `cbor:"6,keyasint,omitempty" level:"6"`
-	Below  string `cbor:"7,keyasint,omitempty" level:"6"`
-	Within string `cbor:"8,keyasint,omitempty" level:"6"`
+	Path   string `cbor:"6,keyasint,omitempty"`
+	Below  string `cbor:"7,keyasint,omitempty"`
+	Within string `cbor:"8,keyasint,omitempty"`
 	// Left is set if Below has a later backup without this volume in it.
-	Left bool `cbor:"9,keyasint,omitempty" level:"6"`
+	Left bool `cbor:"9,keyasint,omitempty"`
 	// Former is set if the namespace has been deleted since. A stored one tells only of another cluster's deletion.
-	Former bool `cbor:"10,keyasint,omitempty" level:"6"`
+	Former bool `cbor:"10,keyasint,omitempty"`
 }
 
 // BackupTrial is what the trial restores of a volume's backups have shown. Backups are named by their times.
 type BackupTrial struct {
 	// These are of the last trial with a result. Setup is a digest of the image and the commands.
-	Time    Time      `cbor:"1,keyasint,omitempty" level:"6" time:"since"`
-	Backup  Time      `cbor:"2,keyasint,omitempty" level:"6" time:"history"`
-	Setup   string    `cbor:"3,keyasint,omitempty" level:"6"`
-	Failure note.Note `cbor:"4,keyasint,omitempty" level:"6"`
+	Time    Time      `cbor:"1,keyasint,omitempty" time:"since"`
+	Backup  Time      `cbor:"2,keyasint,omitempty" time:"history"`
+	Setup   string    `cbor:"3,keyasint,omitempty"`
+	Failure note.Note `cbor:"4,keyasint,omitempty"`
 	// These are of the last one that has succeeded.
-	PassTime Time `cbor:"5,keyasint,omitempty" level:"6" time:"history"`
-	Passed   Time `cbor:"6,keyasint,omitempty" level:"6" time:"history"`
+	PassTime Time `cbor:"5,keyasint,omitempty" time:"history"`
+	Passed   Time `cbor:"6,keyasint,omitempty" time:"history"`
 	// Obstacle is why the attempt at AttemptTime has had no result.
-	AttemptTime Time      `cbor:"7,keyasint,omitempty" level:"6" time:"since"`
-	Obstacle    note.Note `cbor:"8,keyasint,omitempty" level:"6"`
+	AttemptTime Time      `cbor:"7,keyasint,omitempty" time:"since"`
+	Obstacle    note.Note `cbor:"8,keyasint,omitempty"`
 	// Requested is set from a person's request until its trial begins. Reads has the id of the snapshot while one runs.
-	Requested bool   `cbor:"9,keyasint,omitempty" level:"6"`
-	Reads     string `cbor:"10,keyasint,omitempty" level:"6"`
+	Requested bool   `cbor:"9,keyasint,omitempty"`
+	Reads     string `cbor:"10,keyasint,omitempty"`
 }
 
-// BackupRecord is what the state knows about the backups of one key. It outlasts groups and a restore. State level 5.
+// BackupRecord is what the state knows about the backups of one key. It outlasts groups and a restore.
 type BackupRecord struct {
 	Key BackupKey `cbor:"1,keyasint,omitempty"`
 
@@ -79,17 +79,17 @@ type BackupRecord struct {
 	Released bool `cbor:"9,keyasint,omitempty"`
 
 	// Retries counts the scheduled runs that have failed in a row and may be repeated before the next time.
-	Retries int32 `cbor:"10,keyasint,omitempty" level:"6"`
+	Retries int32 `cbor:"10,keyasint,omitempty"`
 	// Warning is what the newest dump has said that it lacks.
-	Warning note.Note   `cbor:"11,keyasint,omitempty" level:"6"`
-	Trial   BackupTrial `cbor:"12,keyasint,omitempty" level:"6"`
+	Warning note.Note   `cbor:"11,keyasint,omitempty"`
+	Trial   BackupTrial `cbor:"12,keyasint,omitempty"`
 	// DeleteTime is when a namespace was deleted, in the records that volumes/backups/deletion.go describes.
-	DeleteTime Time `cbor:"13,keyasint,omitempty" level:"6" time:"history"`
+	DeleteTime Time `cbor:"13,keyasint,omitempty" time:"history"`
 	// RestoreObstacle is why the volume's host would have refused a restore into it, at the newest backup.
-	RestoreObstacle note.Note `cbor:"14,keyasint,omitempty" level:"6"`
+	RestoreObstacle note.Note `cbor:"14,keyasint,omitempty"`
 }
 
-// BackupRepository exists while the leader's configuration has a repository. State level 5.
+// BackupRepository exists while the leader's configuration has a repository.
 type BackupRepository struct {
 	// ID is a digest of the location, which may have a password.
 	ID string `cbor:"1,keyasint,omitempty"`
@@ -104,19 +104,19 @@ type BackupRepository struct {
 
 // VolumeSource is the backup from which a restore fills a volume.
 type VolumeSource struct {
-	Volume   string    `cbor:"1,keyasint,omitempty" level:"5"`
-	Key      BackupKey `cbor:"2,keyasint,omitempty" level:"5"` // of the volume; the backup may have another
-	Snapshot string    `cbor:"3,keyasint,omitempty" level:"5"`
-	IsDump   bool      `cbor:"4,keyasint,omitempty" level:"5"`
+	Volume   string    `cbor:"1,keyasint,omitempty"`
+	Key      BackupKey `cbor:"2,keyasint,omitempty"` // of the volume; the backup may have another
+	Snapshot string    `cbor:"3,keyasint,omitempty"`
+	IsDump   bool      `cbor:"4,keyasint,omitempty"`
 	// Writer is the exclusive group that has the volume at Path, if there is one.
-	Writer UID    `cbor:"5,keyasint,omitempty" level:"5"`
-	Path   string `cbor:"6,keyasint,omitempty" level:"5"`
+	Writer UID    `cbor:"5,keyasint,omitempty"`
+	Path   string `cbor:"6,keyasint,omitempty"`
 	// The volume's record gets these when the restore has succeeded, unless they are empty.
-	ID        string          `cbor:"7,keyasint,omitempty" level:"6"`
-	Hostnames WriterHostnames `cbor:"8,keyasint,omitempty" level:"6" text:"verbatim"`
+	ID        string          `cbor:"7,keyasint,omitempty"`
+	Hostnames WriterHostnames `cbor:"8,keyasint,omitempty" text:"verbatim"`
 	// Load reads the dump into LoadPath. Without it, the writer's policy says how.
-	Load     []string `cbor:"9,keyasint,omitempty" level:"6" text:"verbatim"`
-	LoadPath string   `cbor:"10,keyasint,omitempty" level:"6"`
+	Load     []string `cbor:"9,keyasint,omitempty" text:"verbatim"`
+	LoadPath string   `cbor:"10,keyasint,omitempty"`
 	// KeepsGoing is set if Load skips what fails.
-	KeepsGoing bool `cbor:"11,keyasint,omitempty" level:"6"`
+	KeepsGoing bool `cbor:"11,keyasint,omitempty"`
 }

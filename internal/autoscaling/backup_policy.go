@@ -20,26 +20,26 @@ const (
 
 // BackupPolicy says how a group's volumes are saved. Each zero field has a default.
 type BackupPolicy struct {
-	Method   BackupMethod `cbor:"1,keyasint,omitempty" level:"5"`
-	Cron     string       `cbor:"2,keyasint,omitempty" level:"5"`
-	TimeZone string       `cbor:"3,keyasint,omitempty" level:"5"`
-	Keep     *BackupKeep  `cbor:"4,keyasint,omitempty" level:"5"`
-	Dump     []string     `cbor:"5,keyasint,omitempty" level:"5" text:"verbatim"`
-	Restore  []string     `cbor:"6,keyasint,omitempty" level:"5" text:"verbatim"`
+	Method   BackupMethod `cbor:"1,keyasint,omitempty"`
+	Cron     string       `cbor:"2,keyasint,omitempty"`
+	TimeZone string       `cbor:"3,keyasint,omitempty"`
+	Keep     *BackupKeep  `cbor:"4,keyasint,omitempty"`
+	Dump     []string     `cbor:"5,keyasint,omitempty" text:"verbatim"`
+	Restore  []string     `cbor:"6,keyasint,omitempty" text:"verbatim"`
 	// DumpPath lies in the volume whose data the dump has.
-	DumpPath string `cbor:"7,keyasint,omitempty" level:"5"`
+	DumpPath string `cbor:"7,keyasint,omitempty"`
 	// Try says whether dumps get trial restores; nil: they do.
-	Try *bool `cbor:"8,keyasint,omitempty" level:"6"`
+	Try *bool `cbor:"8,keyasint,omitempty"`
 	// MayShrink says whether each size is accepted; nil: it is not.
-	MayShrink *bool `cbor:"9,keyasint,omitempty" level:"6"`
+	MayShrink *bool `cbor:"9,keyasint,omitempty"`
 }
 
 // BackupKeep says which backups stay: all of some hours, and the last ones of some days, weeks and months.
 type BackupKeep struct {
-	Hours   int32 `cbor:"1,keyasint,omitempty" level:"5"`
-	Daily   int32 `cbor:"2,keyasint,omitempty" level:"5"`
-	Weekly  int32 `cbor:"3,keyasint,omitempty" level:"5"`
-	Monthly int32 `cbor:"4,keyasint,omitempty" level:"5"`
+	Hours   int32 `cbor:"1,keyasint,omitempty"`
+	Daily   int32 `cbor:"2,keyasint,omitempty"`
+	Weekly  int32 `cbor:"3,keyasint,omitempty"`
+	Monthly int32 `cbor:"4,keyasint,omitempty"`
 }
 
 const maxBackupsKept = 10000

@@ -21,7 +21,7 @@ type BusyCheck struct {
 	// MaxBusyTime bounds a scale-in's wait for idle instances, and the time from the stop signal to the kill.
 	MaxBusyTime time.Duration `cbor:"5,keyasint,omitempty"`
 	// ReplaceSilent says that only a working worker answers the check, so that one which stops answering is replaced.
-	ReplaceSilent bool `cbor:"6,keyasint,omitempty" level:"7"`
+	ReplaceSilent bool `cbor:"6,keyasint,omitempty"`
 }
 
 // BusyCheckOf returns the check that the instance's version answers, or nil. g may be nil.

@@ -27,9 +27,9 @@ type MachineType struct {
 	MemoryMiB   int32   `cbor:"4,keyasint,omitempty"`
 	HourlyPrice float64 `cbor:"5,keyasint,omitempty"`
 	// Retired says that the type can no longer be rented in the zone. Machines that have it keep its size and price.
-	Retired bool `cbor:"6,keyasint,omitempty" level:"4"`
+	Retired bool `cbor:"6,keyasint,omitempty"`
 	// Architecture is as in Host.
-	Architecture string `cbor:"7,keyasint,omitempty" level:"4"`
+	Architecture string `cbor:"7,keyasint,omitempty"`
 }
 
 // Type returns the type as the zone has it, or else as another one does, if possible one that has not retired it. It is

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Certificate is a certificate for built-in pools, with the state of its orders. It needs state level 3.
+// Certificate is a certificate for built-in pools, with the state of its orders.
 type Certificate struct {
 	// ID is the host name if the certificate is ordered by ACME. The id of one's own has no dot.
 	ID        string         `cbor:"1,keyasint,omitempty"`
@@ -23,7 +23,7 @@ type Certificate struct {
 	Failure    OrderFailure     `cbor:"12,keyasint,omitempty"`              // zero: the last order succeeded
 	IssueTime  Time             `cbor:"13,keyasint,omitempty" time:"since"`
 
-	Namespace string `cbor:"14,keyasint,omitempty" level:"4"` // that has needed it last
+	Namespace string `cbor:"14,keyasint,omitempty"` // that has needed it last
 }
 
 // CertificateKey is a private key in PEM format, sealed with a master key.
@@ -55,11 +55,11 @@ type OrderFailure struct {
 // RetryTime returns when the order is tried again.
 func (f OrderFailure) RetryTime() Time { return f.Time.Add(f.Backoff) }
 
-// ACMEAccount is the cluster's key at an authority. It needs state level 3.
+// ACMEAccount is the cluster's key at an authority.
 type ACMEAccount struct {
 	Directory string         `cbor:"1,keyasint,omitempty"`
 	Key       CertificateKey `cbor:"2,keyasint,omitempty"` // bound to Directory
-	Orders    *OrderLog      `cbor:"3,keyasint,omitempty" level:"4"`
+	Orders    *OrderLog      `cbor:"3,keyasint,omitempty"`
 }
 
 // Resource returns the full name, to which the certificate's keys are bound.

@@ -22,9 +22,9 @@ type Cluster struct {
 	// Autopilot is nil until it is set.
 	Autopilot *Autopilot `cbor:"21,keyasint,omitempty"`
 	// SSHKey logs in to added hosts. It is nil until it is needed.
-	SSHKey *SSHKey `cbor:"22,keyasint,omitempty" level:"3"`
+	SSHKey *SSHKey `cbor:"22,keyasint,omitempty"`
 	// HostGroups has the uid of the latest host group of each provider, which may be deleted.
-	HostGroups map[string]string `cbor:"23,keyasint,omitempty" level:"3"`
+	HostGroups map[string]string `cbor:"23,keyasint,omitempty"`
 }
 
 // Autopilot has the settings for what the leader decides about nodes by itself.
@@ -61,11 +61,10 @@ type Hold struct {
 	// Foreign says that the state is another cluster's, whose machines cannot be adopted.
 	Foreign bool `cbor:"4,keyasint,omitempty"`
 	// TakeOver says that the cluster continues the saved one. Adoption then records the machines that are newer than the
-	// state as instances. State level 2.
-	TakeOver bool `cbor:"5,keyasint,omitempty" level:"2"`
-	// Displaces says that a foreign state has replaced groups of the cluster's own, whose machines may still run. State
-	// level 2.
-	Displaces bool `cbor:"6,keyasint,omitempty" level:"2"`
+	// state as instances.
+	TakeOver bool `cbor:"5,keyasint,omitempty"`
+	// Displaces says that a foreign state has replaced groups of the cluster's own, whose machines may still run.
+	Displaces bool `cbor:"6,keyasint,omitempty"`
 }
 
 // TakeOverCommand makes a new cluster continue a saved one.
@@ -129,7 +128,7 @@ func (n *Node) GivesUpVote() bool {
 	return n != nil && (n.Wish == WishNonvoter || n.Wish == WishRemoved)
 }
 
-// StateLevel says which kinds of records and which fields the state may have. A state without the
+// StateLevel says which versions can read the state, and which one leads it. A state without the
 // record has level 1. The record never gets new fields, because every version must be able to read
 // that it is too old.
 type StateLevel struct {
@@ -167,11 +166,11 @@ type ProviderStore struct {
 	// are all lost.
 	Gone bool `cbor:"4,keyasint,omitempty"`
 	// TakesHosts is set if callers add hosts to the provider. Without any host it has no capacity.
-	TakesHosts bool `cbor:"5,keyasint,omitempty" level:"3"`
+	TakesHosts bool `cbor:"5,keyasint,omitempty"`
 	// Catalog is set if the provider rents machines.
-	Catalog *Catalog `cbor:"6,keyasint,omitempty" level:"3"`
+	Catalog *Catalog `cbor:"6,keyasint,omitempty"`
 	// MeasuresMemory is set if the provider reports the bytes that its machines use, so that their groups get a need.
-	MeasuresMemory bool `cbor:"7,keyasint,omitempty" level:"7"`
+	MeasuresMemory bool `cbor:"7,keyasint,omitempty"`
 }
 
 // Orphan is a machine that has the cluster's tag but no record. It is deleted at
@@ -184,8 +183,8 @@ type Orphan struct {
 	FirstSeen   Time       `cbor:"4,keyasint,omitempty" time:"since"`
 	RemoveAfter Time       `cbor:"5,keyasint,omitempty" time:"deadline"`
 	// InstanceType and Zone determine the machine's price.
-	InstanceType string `cbor:"6,keyasint,omitempty" level:"3"`
-	Zone         string `cbor:"7,keyasint,omitempty" level:"3"`
+	InstanceType string `cbor:"6,keyasint,omitempty"`
+	Zone         string `cbor:"7,keyasint,omitempty"`
 }
 
 // StagedPart is a part of the state that a restore is about to put in place.

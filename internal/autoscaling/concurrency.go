@@ -8,7 +8,7 @@ import (
 )
 
 // ConditionGrowthDidNotHelp holds while a group does not grow from its queue, because more instances completed no more
-// requests. It needs state level 4.
+// requests.
 const ConditionGrowthDidNotHelp ConditionType = "GROWTH_DID_NOT_HELP"
 
 // Concurrency is how many requests each node's built-in balancer gives an instance at a time: a positive number, or

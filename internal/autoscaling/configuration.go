@@ -7,8 +7,8 @@ type Configuration struct {
 	Meta
 	Latest  int32 `cbor:"10,keyasint,omitempty"` // the newest version's number
 	Default int32 `cbor:"11,keyasint,omitempty"` // the version that DEFAULT means
-	// Deleted hides a configuration that instances or refreshes still need. Its id is free. State level 2.
-	Deleted bool `cbor:"12,keyasint,omitempty" level:"2"`
+	// Deleted hides a configuration that instances or refreshes still need. Its id is free.
+	Deleted bool `cbor:"12,keyasint,omitempty"`
 }
 
 // ConfigurationVersion is one immutable version. Configuration is the UID of the
@@ -21,12 +21,12 @@ type ConfigurationVersion struct {
 	Template      Template `cbor:"5,keyasint,omitempty"`
 	// HeedsCheck is what InstanceSpec.HeedsCheck becomes. Versions from before state level 2 were written without regard
 	// to such checks, and an upgrade must not have their instances replaced.
-	HeedsCheck bool `cbor:"6,keyasint,omitempty" level:"2"`
+	HeedsCheck bool `cbor:"6,keyasint,omitempty"`
 	// DialectFields is as in Meta. It is not part of Digest.
-	DialectFields map[string]string `cbor:"7,keyasint,omitempty" text:"verbatim" level:"2"`
+	DialectFields map[string]string `cbor:"7,keyasint,omitempty" text:"verbatim"`
 	// PinsImage has groups record what the image's tag resolves to; see ImagePin. The instances of an older version run
 	// images that nobody has recorded.
-	PinsImage bool `cbor:"8,keyasint,omitempty" level:"4"`
+	PinsImage bool `cbor:"8,keyasint,omitempty"`
 }
 
 // Template describes the machines to create.
@@ -45,12 +45,12 @@ type Template struct {
 	UserData       string            `cbor:"12,keyasint,omitempty" text:"verbatim"`
 	Labels         map[string]string `cbor:"13,keyasint,omitempty" text:"verbatim"` // of the machine
 	StopTimeout    time.Duration     `cbor:"14,keyasint,omitempty"`
-	ProviderConfig []byte            `cbor:"15,keyasint,omitempty"`           // canonical JSON object
-	HostSelector   map[string]string `cbor:"16,keyasint,omitempty"`           // labels that a host must have
-	SecretEnv      map[string]string `cbor:"17,keyasint,omitempty" level:"2"` // ids of secrets, by variable; needs state level 2
+	ProviderConfig []byte            `cbor:"15,keyasint,omitempty"` // canonical JSON object
+	HostSelector   map[string]string `cbor:"16,keyasint,omitempty"` // labels that a host must have
+	SecretEnv      map[string]string `cbor:"17,keyasint,omitempty"` // ids of secrets, by variable
 	// ImagePullSecret is the id of the secret with USER:PASSWORD for the registry of Image.
-	ImagePullSecret string `cbor:"18,keyasint,omitempty" level:"3"`
-	Files           []File `cbor:"19,keyasint,omitempty" level:"3"`
+	ImagePullSecret string `cbor:"18,keyasint,omitempty"`
+	Files           []File `cbor:"19,keyasint,omitempty"`
 }
 
 // InstanceType is an acceptable machine type and the capacity that one machine

@@ -31,7 +31,7 @@ type DemandSize struct {
 	// IsSlower is set if the group completed less than usually arrives, so that Rate is not its normal one.
 	IsSlower bool `cbor:"12,keyasint,omitempty"`
 	// Backlog is the number of waiting requests that Size is for, until they are gone.
-	Backlog float64 `cbor:"13,keyasint,omitempty" level:"5"`
+	Backlog float64 `cbor:"13,keyasint,omitempty"`
 }
 
 // IsYoung reports whether the demand size, which may be nil, has raised the desired capacity within YoungDemand.

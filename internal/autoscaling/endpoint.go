@@ -20,8 +20,8 @@ type Published struct {
 
 // FormerPorts are ports of its host that a machine has had, the last of them until that time. It is never changed.
 type FormerPorts struct {
-	Ports []uint16 `cbor:"1,keyasint,omitempty" level:"6"`
-	Until Time     `cbor:"2,keyasint,omitempty" level:"6" time:"history"`
+	Ports []uint16 `cbor:"1,keyasint,omitempty"`
+	Until Time     `cbor:"2,keyasint,omitempty" time:"history"`
 }
 
 // Equal reports whether both say the same. Either may be nil.

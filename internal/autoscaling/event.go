@@ -85,9 +85,9 @@ const (
 	EventNotificationTest     EventType = "NOTIFICATION_TEST"
 	EventMachineReleased      EventType = "MACHINE_RELEASED"
 	EventRebalanceStarted     EventType = "REBALANCE_REQUESTED"
-	EventRefreshChanged       EventType = "REFRESH_CHANGED" // state level 2
-	EventJobStarted           EventType = "JOB_STARTED"     // state level 3
-	EventJobEnded             EventType = "JOB_ENDED"       // state level 3
+	EventRefreshChanged       EventType = "REFRESH_CHANGED"
+	EventJobStarted           EventType = "JOB_STARTED"
+	EventJobEnded             EventType = "JOB_ENDED"
 	EventLeaderElected        EventType = "LEADER_ELECTED"
 	EventNodeChanged          EventType = "NODE_CHANGED"
 	EventHostChanged          EventType = "HOST_CHANGED" // a request about it

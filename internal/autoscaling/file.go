@@ -14,10 +14,10 @@ import (
 
 // File is a file that a machine has before it starts. The JSON names are part of digests.
 type File struct {
-	Path    string `cbor:"1,keyasint,omitempty" level:"3" json:"path"`
-	Content string `cbor:"2,keyasint,omitempty" level:"3" json:"content,omitempty" text:"file"`
-	Secret  string `cbor:"3,keyasint,omitempty" level:"3" json:"secret,omitempty"` // its id, in the place of Content
-	Mode    string `cbor:"4,keyasint,omitempty" level:"3" json:"mode,omitempty"`   // in octal, as it was given
+	Path    string `cbor:"1,keyasint,omitempty" json:"path"`
+	Content string `cbor:"2,keyasint,omitempty" json:"content,omitempty" text:"file"`
+	Secret  string `cbor:"3,keyasint,omitempty" json:"secret,omitempty"` // its id, in the place of Content
+	Mode    string `cbor:"4,keyasint,omitempty" json:"mode,omitempty"`   // in octal, as it was given
 }
 
 // Permissions returns the mode of a valid file.

@@ -63,36 +63,36 @@ type GroupSpec struct {
 	KeepUnknown bool `cbor:"38,keyasint,omitempty"`
 	// RebalanceDelay is how long the service leaves the zones alone after a host has come back; nil: 5 minutes.
 	RebalanceDelay *time.Duration `cbor:"39,keyasint,omitempty"`
-	// These three are nil unless a caller has set them. State level 2.
-	Rollout     *Rollout      `cbor:"40,keyasint,omitempty" level:"2"`
-	WarmPool    *WarmPoolSpec `cbor:"41,keyasint,omitempty" level:"2"`
-	ScaleToZero *ScaleToZero  `cbor:"42,keyasint,omitempty" level:"2"`
+	// These three are nil unless a caller has set them.
+	Rollout     *Rollout      `cbor:"40,keyasint,omitempty"`
+	WarmPool    *WarmPoolSpec `cbor:"41,keyasint,omitempty"`
+	ScaleToZero *ScaleToZero  `cbor:"42,keyasint,omitempty"`
 	// Exclusive never lets the group have two machines.
-	Exclusive bool `cbor:"43,keyasint,omitempty" level:"3"`
+	Exclusive bool `cbor:"43,keyasint,omitempty"`
 	// AllowJobs lets jobs run beside the instance of an exclusive group, while it has no volume.
-	AllowJobs bool `cbor:"51,keyasint,omitempty" level:"6"`
+	AllowJobs bool `cbor:"51,keyasint,omitempty"`
 	// HostGroup is set from its creation on if the instances are hosts.
-	HostGroup *HostGroup `cbor:"45,keyasint,omitempty" level:"3"`
+	HostGroup *HostGroup `cbor:"45,keyasint,omitempty"`
 	// ServiceNames are the names by which the machines of the namespace reach the instances.
-	ServiceNames []string `cbor:"46,keyasint,omitempty" level:"4"`
+	ServiceNames []string `cbor:"46,keyasint,omitempty"`
 	// SharedVolumes may be written by all groups of the namespace that list them.
-	SharedVolumes []string `cbor:"47,keyasint,omitempty" level:"4"`
+	SharedVolumes []string `cbor:"47,keyasint,omitempty"`
 	// Failover lets a group of max size 1, also an exclusive one, leave a machine without data behind on a lost host.
-	Failover bool `cbor:"48,keyasint,omitempty" level:"5"`
+	Failover bool `cbor:"48,keyasint,omitempty"`
 	// Backup is nil unless a caller has set it.
-	Backup *BackupPolicy `cbor:"49,keyasint,omitempty" level:"5"`
+	Backup *BackupPolicy `cbor:"49,keyasint,omitempty"`
 	// MaxConnections is how many connections an instance takes through the service names; 0: unknown.
-	MaxConnections int32 `cbor:"50,keyasint,omitempty" level:"5"`
+	MaxConnections int32 `cbor:"50,keyasint,omitempty"`
 	// BusyCheck is nil unless a caller has set it. An instance's own is BusyCheckOf.
-	BusyCheck *BusyCheck `cbor:"52,keyasint,omitempty" level:"6"`
+	BusyCheck *BusyCheck `cbor:"52,keyasint,omitempty"`
 	// SingleUse makes it a success if an instance ends after it has entered service.
-	SingleUse bool `cbor:"53,keyasint,omitempty" level:"6"`
+	SingleUse bool `cbor:"53,keyasint,omitempty"`
 	// MaxLaunchesPerHour is a hard bound on the group's launches; 0: there is none.
-	MaxLaunchesPerHour int32 `cbor:"54,keyasint,omitempty" level:"6"`
+	MaxLaunchesPerHour int32 `cbor:"54,keyasint,omitempty"`
 	// MaintenanceWindow is nil unless a caller has set it.
-	MaintenanceWindow *MaintenanceWindow `cbor:"55,keyasint,omitempty" level:"7"`
+	MaintenanceWindow *MaintenanceWindow `cbor:"55,keyasint,omitempty"`
 	// MemoryReservationMiB stands in for the measured MemoryNeed; 0: none. It limits nothing.
-	MemoryReservationMiB int32 `cbor:"56,keyasint,omitempty" level:"7"`
+	MemoryReservationMiB int32 `cbor:"56,keyasint,omitempty"`
 }
 
 // GroupStatus is the part of a group that the service maintains. Keys from 60.
@@ -115,14 +115,14 @@ type GroupStatus struct {
 	// StormHeld is set while the storm guard prevents replacements.
 	StormHeld bool `cbor:"70,keyasint,omitempty"`
 	// AllFailSince is set while all instances in service fail a check. StormEndTime is when that or a storm last ended.
-	AllFailSince Time `cbor:"121,keyasint,omitempty" time:"since" level:"6"`
-	StormEndTime Time `cbor:"122,keyasint,omitempty" time:"since" level:"6"`
+	AllFailSince Time `cbor:"121,keyasint,omitempty" time:"since"`
+	StormEndTime Time `cbor:"122,keyasint,omitempty" time:"since"`
 	// BusySurplusSince is set while capacity above desired stays because its instances are busy.
-	BusySurplusSince Time `cbor:"123,keyasint,omitempty" time:"since" level:"6"`
+	BusySurplusSince Time `cbor:"123,keyasint,omitempty" time:"since"`
 	// ResumeTime is when a pause or a suspension last ended during which people may have stopped and started its machines.
-	ResumeTime Time `cbor:"119,keyasint,omitempty" time:"since" level:"6"`
+	ResumeTime Time `cbor:"119,keyasint,omitempty" time:"since"`
 	// CheckChangeTime is when the group last got another probe, or another check by a pool.
-	CheckChangeTime Time `cbor:"124,keyasint,omitempty" time:"since" level:"6"`
+	CheckChangeTime Time `cbor:"124,keyasint,omitempty" time:"since"`
 	// FirstUse records when the group first used each configuration version.
 	// Termination policies compare these ages.
 	FirstUse []ConfigurationUse `cbor:"71,keyasint,omitempty"`
@@ -144,56 +144,56 @@ type GroupStatus struct {
 	// RebalanceAsked is set by a request to rebalance. It is cleared when the
 	// zones are even or no further move is possible.
 	RebalanceAsked bool `cbor:"79,keyasint,omitempty"`
-	// Refresh is the newest refresh; nil: the group has had none. State level 2.
-	Refresh *RefreshStatus `cbor:"80,keyasint,omitempty" level:"2"`
+	// Refresh is the newest refresh; nil: the group has had none.
+	Refresh *RefreshStatus `cbor:"80,keyasint,omitempty"`
 	// BorrowsConfiguration is set if a caller whose grant is limited to groups has chosen the configuration. Such a grant
-	// then does not extend to it. State level 2.
-	BorrowsConfiguration bool `cbor:"81,keyasint,omitempty" level:"2"`
-	// StandIns serve after a restore until instances do. State level 2.
-	StandIns []StandIn `cbor:"95,keyasint,omitempty" level:"2"`
+	// then does not extend to it.
+	BorrowsConfiguration bool `cbor:"81,keyasint,omitempty"`
+	// StandIns serve after a restore until instances do.
+	StandIns []StandIn `cbor:"95,keyasint,omitempty"`
 	// WarmFailures counts consecutive waves of failures in the warm pool, and WarmError is the last one. The pool is not
-	// filled before WarmRetryTime. State level 2.
-	WarmFailures  int32     `cbor:"90,keyasint,omitempty" level:"2"`
-	WarmError     note.Note `cbor:"91,keyasint,omitempty" level:"2"`
-	WarmRetryTime Time      `cbor:"92,keyasint,omitempty" time:"deadline" level:"2"`
+	// filled before WarmRetryTime.
+	WarmFailures  int32     `cbor:"90,keyasint,omitempty"`
+	WarmError     note.Note `cbor:"91,keyasint,omitempty"`
+	WarmRetryTime Time      `cbor:"92,keyasint,omitempty" time:"deadline"`
 	// Kept has the versions whose settings differ from the spec. Read them with For.
-	Kept []KeptSettings `cbor:"85,keyasint,omitempty" level:"3"`
+	Kept []KeptSettings `cbor:"85,keyasint,omitempty"`
 	// PreDeploys is zero unless the group has had a Rollout.PreDeploy.
-	PreDeploys PreDeployStatus `cbor:"86,keyasint,omitempty" level:"3"`
+	PreDeploys PreDeployStatus `cbor:"86,keyasint,omitempty"`
 	// WasteResetTime is when the cause of wasted machines may have been fixed. Those rented before no longer count.
-	WasteResetTime Time `cbor:"97,keyasint,omitempty" time:"since" level:"4"`
+	WasteResetTime Time `cbor:"97,keyasint,omitempty" time:"since"`
 	// Latency is set once a latency rule has been evaluated. A group has at most one.
-	Latency *LatencyStatus `cbor:"87,keyasint,omitempty" level:"3"`
+	Latency *LatencyStatus `cbor:"87,keyasint,omitempty"`
 	// DemandSize is set from when a queue asks for capacity until that has decayed.
-	DemandSize *DemandSize `cbor:"88,keyasint,omitempty" level:"4"`
+	DemandSize *DemandSize `cbor:"88,keyasint,omitempty"`
 	// Growth is set while a scale-out is judged, and while its failure limits the rules.
-	Growth *Growth `cbor:"114,keyasint,omitempty" level:"5"`
-	// VolumeRights is nil until the group names a volume at state level 4.
-	VolumeRights *VolumeRights `cbor:"99,keyasint,omitempty" level:"4"`
+	Growth *Growth `cbor:"114,keyasint,omitempty"`
+	// VolumeRights is nil until the group names a volume. A group of an older state may lack it.
+	VolumeRights *VolumeRights `cbor:"99,keyasint,omitempty"`
 	// Images has a pin for each of the last versions whose image the group has resolved, the newest last.
-	Images []ImagePin `cbor:"89,keyasint,omitempty" level:"4"`
+	Images []ImagePin `cbor:"89,keyasint,omitempty"`
 	// ForcedEnds has at most one entry of each kind.
-	ForcedEnds []ForcedEnd `cbor:"110,keyasint,omitempty" level:"4"`
+	ForcedEnds []ForcedEnd `cbor:"110,keyasint,omitempty"`
 	// Mismatches are where its images cannot run. They are forgotten together with its launch failures.
-	Mismatches []Mismatch `cbor:"111,keyasint,omitempty" level:"4"`
+	Mismatches []Mismatch `cbor:"111,keyasint,omitempty"`
 	// VolumeRestoreTime is when one of its volumes was restored last. Instances that failed before had other data.
-	VolumeRestoreTime Time `cbor:"112,keyasint,omitempty" time:"since" level:"5"`
+	VolumeRestoreTime Time `cbor:"112,keyasint,omitempty" time:"since"`
 	// Reservation is nil unless the group is exclusive, and has served since it last had the desired capacity 0.
-	Reservation *Reservation `cbor:"120,keyasint,omitempty" level:"6"`
-	// Footprint is nil until the group changes its desired capacity, or runs on hosts, at state level 7.
-	Footprint *Footprint `cbor:"116,keyasint,omitempty" level:"7"`
+	Reservation *Reservation `cbor:"120,keyasint,omitempty"`
+	// Footprint is nil until the group changes its desired capacity, or runs on hosts.
+	Footprint *Footprint `cbor:"116,keyasint,omitempty"`
 	// SingleUseStatus may be nil. Read it with Uses.
-	SingleUseStatus *SingleUseStatus `cbor:"125,keyasint,omitempty" level:"6"`
+	SingleUseStatus *SingleUseStatus `cbor:"125,keyasint,omitempty"`
 	// LaunchLog is written while the group has a MaxLaunchesPerHour.
-	LaunchLog LaunchLog `cbor:"126,keyasint,omitempty" level:"6"`
+	LaunchLog LaunchLog `cbor:"126,keyasint,omitempty"`
 	// ListeningDigest is that of the last version of which a port has accepted a connection for the service names.
-	ListeningDigest string `cbor:"127,keyasint,omitempty" level:"6"`
+	ListeningDigest string `cbor:"127,keyasint,omitempty"`
 	// AnsweredChecks has an entry for each version in use of which an instance has answered. Read it with Answered.
-	AnsweredChecks []AnsweredCheck `cbor:"100,keyasint,omitempty" level:"7"`
+	AnsweredChecks []AnsweredCheck `cbor:"100,keyasint,omitempty"`
 	// SilentReplacement is nil until a silent worker is replaced.
-	SilentReplacement *SilentReplacement `cbor:"101,keyasint,omitempty" level:"7"`
+	SilentReplacement *SilentReplacement `cbor:"101,keyasint,omitempty"`
 	// MemoryNeed is nil until an instance without a memory limit has been measured. Read it with lifecycle.MemoryNeedOf.
-	MemoryNeed *MemoryNeed `cbor:"113,keyasint,omitempty" level:"7"`
+	MemoryNeed *MemoryNeed `cbor:"113,keyasint,omitempty"`
 }
 
 // Maintenance bounds the effect of the service's own replacements (health,
@@ -291,7 +291,7 @@ const (
 	TerminateOldestConfiguration TerminationRule = "OLDEST_CONFIGURATION"
 	TerminateLeastBusy           TerminationRule = "LEAST_BUSY"
 	TerminateRandomSeeded        TerminationRule = "RANDOM_SEEDED"
-	TerminateClosestToNextHour   TerminationRule = "CLOSEST_TO_NEXT_INSTANCE_HOUR" // state level 3
+	TerminateClosestToNextHour   TerminationRule = "CLOSEST_TO_NEXT_INSTANCE_HOUR"
 )
 
 // BalancerRef is a pool of a load balancer with which the group's instances are
@@ -302,22 +302,21 @@ type BalancerRef struct {
 	Port         int32         `cbor:"3,keyasint,omitempty"`
 	Weight       int32         `cbor:"4,keyasint,omitempty"`
 	DrainTimeout time.Duration `cbor:"5,keyasint,omitempty"`
-	// Hostnames and HealthPath need state level 2, and a name with a path prefix needs level 5.
-	Hostnames  []string `cbor:"6,keyasint,omitempty" level:"2"` // see NormalHostname; none: the names that no group has
-	HealthPath string   `cbor:"7,keyasint,omitempty" level:"2"` // "": the pool's
+	Hostnames    []string      `cbor:"6,keyasint,omitempty"` // see NormalHostname; none: the names that no group has
+	HealthPath   string        `cbor:"7,keyasint,omitempty"` // "": the pool's
 	// SlowStart is the time in which a new instance's share rises to its weight.
-	SlowStart time.Duration `cbor:"8,keyasint,omitempty" level:"3"`
+	SlowStart time.Duration `cbor:"8,keyasint,omitempty"`
 	// Concurrency limits the requests that each node gives an instance at a time. The others wait in the balancer, and
 	// get 503 after QueueTimeout, unless that is 0.
-	Concurrency  Concurrency   `cbor:"9,keyasint,omitempty" level:"4"`
-	QueueTimeout time.Duration `cbor:"10,keyasint,omitempty" level:"4"`
-	Affinity     Affinity      `cbor:"11,keyasint,omitempty" level:"4"`
+	Concurrency  Concurrency   `cbor:"9,keyasint,omitempty"`
+	QueueTimeout time.Duration `cbor:"10,keyasint,omitempty"`
+	Affinity     Affinity      `cbor:"11,keyasint,omitempty"`
 	// RedirectHostnames get status 308 with MainHost.
-	RedirectHostnames []string `cbor:"12,keyasint,omitempty" level:"5"`
+	RedirectHostnames []string `cbor:"12,keyasint,omitempty"`
 	// RequestHeaders gives the program X-Request-Id and X-Request-Start.
-	RequestHeaders bool `cbor:"13,keyasint,omitempty" level:"5"`
+	RequestHeaders bool `cbor:"13,keyasint,omitempty"`
 	// HealthTimeout is how long the pool's check of an instance may take; 0: the pool's own timeout.
-	HealthTimeout time.Duration `cbor:"14,keyasint,omitempty" level:"6"`
+	HealthTimeout time.Duration `cbor:"14,keyasint,omitempty"`
 }
 
 // AccessListRef is an access list that contains the addresses of the group's
@@ -378,7 +377,7 @@ const (
 	ConditionWaitingForRemoval ConditionType = "WAITING_FOR_REMOVAL"
 	ConditionInstanceOverdue   ConditionType = "INSTANCE_OVERDUE"
 	ConditionZoneImbalance     ConditionType = "ZONE_IMBALANCE"
-	ConditionWarmPoolShort     ConditionType = "WARM_POOL_SHORT" // state level 2
+	ConditionWarmPoolShort     ConditionType = "WARM_POOL_SHORT"
 	ConditionDeletionWaiting   ConditionType = "DELETION_WAITING"
 	ConditionNotRolledOut      ConditionType = "NOT_ROLLED_OUT" // the group launches another version than it names
 )

@@ -2,7 +2,7 @@ package autoscaling
 
 import "github.com/asctl/as/internal/autoscaling/note"
 
-// The conditions that follow from a group's MaxConnections. State level 5.
+// The conditions that follow from a group's MaxConnections.
 const (
 	// ConditionConnectionsMayRunOut says that the group's clients can grow to more connections than it takes.
 	ConditionConnectionsMayRunOut ConditionType = "CONNECTIONS_MAY_RUN_OUT"

@@ -2,12 +2,12 @@ package autoscaling
 
 // Reservation is the capacity of one host that a group keeps between the end of an instance and the launch of the next.
 type Reservation struct {
-	Provider  string `cbor:"1,keyasint,omitempty" level:"6"`
-	Host      string `cbor:"2,keyasint,omitempty" level:"6"`
-	CPUMillis int32  `cbor:"3,keyasint,omitempty" level:"6"`
-	MemoryMiB int32  `cbor:"4,keyasint,omitempty" level:"6"`
+	Provider  string `cbor:"1,keyasint,omitempty"`
+	Host      string `cbor:"2,keyasint,omitempty"`
+	CPUMillis int32  `cbor:"3,keyasint,omitempty"`
+	MemoryMiB int32  `cbor:"4,keyasint,omitempty"`
 	// Further is the number of instances of that size beyond the first.
-	Further int32 `cbor:"5,keyasint,omitempty" level:"7"`
+	Further int32 `cbor:"5,keyasint,omitempty"`
 }
 
 // Size returns all that is reserved.
@@ -20,9 +20,9 @@ func (r *Reservation) Size() Resources {
 // groups out of its places.
 type Footprint struct {
 	// Capacity is the most that was in service since desired last fell.
-	Capacity int32 `cbor:"1,keyasint,omitempty" level:"7"`
+	Capacity int32 `cbor:"1,keyasint,omitempty"`
 	// Places are where it has served, for at most min_size.
-	Places []Reservation `cbor:"2,keyasint,omitempty" level:"7"`
+	Places []Reservation `cbor:"2,keyasint,omitempty"`
 	// StartTime is when a machine of the group was first seen running while its memory had not been measured.
-	StartTime Time `cbor:"3,keyasint,omitempty" time:"since" level:"7"`
+	StartTime Time `cbor:"3,keyasint,omitempty" time:"since"`
 }

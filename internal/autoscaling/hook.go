@@ -33,25 +33,25 @@ type LifecycleHook struct {
 	NotificationTarget string `cbor:"14,keyasint,omitempty"`
 	Metadata           string `cbor:"15,keyasint,omitempty" text:"verbatim"` // copied into the notice
 	// Job decides the result, in place of a program. JobGroup is the id of the group that runs it; empty: the hook's own.
-	Job      *JobSpec `cbor:"16,keyasint,omitempty" level:"6"`
-	JobGroup string   `cbor:"17,keyasint,omitempty" level:"6"`
+	Job      *JobSpec `cbor:"16,keyasint,omitempty"`
+	JobGroup string   `cbor:"17,keyasint,omitempty"`
 	// Causes limits a terminating hook to some removals; empty: all.
-	Causes []HookCause `cbor:"18,keyasint,omitempty" level:"6"`
+	Causes []HookCause `cbor:"18,keyasint,omitempty"`
 	// NextVersion is set while a launch job waits for its group to name another version.
-	NextVersion bool `cbor:"19,keyasint,omitempty" level:"6"`
+	NextVersion bool `cbor:"19,keyasint,omitempty"`
 	// OptionalInRepair lets an exclusive group launch a version that has served before, although the job fails.
-	OptionalInRepair bool `cbor:"20,keyasint,omitempty" level:"7"`
+	OptionalInRepair bool `cbor:"20,keyasint,omitempty"`
 
 	// Former has the launch jobs of earlier versions, the oldest first.
-	Former []FormerJob `cbor:"30,keyasint,omitempty" level:"6"`
+	Former []FormerJob `cbor:"30,keyasint,omitempty"`
 	// Failure is the last job that did not succeed.
-	Failure *HookFailure `cbor:"31,keyasint,omitempty" level:"6"`
+	Failure *HookFailure `cbor:"31,keyasint,omitempty"`
 	// Kept is the last instance that the hook has kept for inspection.
-	Kept InstanceID `cbor:"32,keyasint,omitempty" level:"6"`
+	Kept InstanceID `cbor:"32,keyasint,omitempty"`
 	// Limited is set if a caller whose grant is limited to groups has set the job.
-	Limited bool `cbor:"33,keyasint,omitempty" level:"6"`
+	Limited bool `cbor:"33,keyasint,omitempty"`
 	// Retired is set on what is left of a deleted hook: its former jobs, for a rollback.
-	Retired bool `cbor:"34,keyasint,omitempty" level:"6"`
+	Retired bool `cbor:"34,keyasint,omitempty"`
 }
 
 // Bounds of a hook.
@@ -86,7 +86,7 @@ type HookWait struct {
 	EndTime          Time          `cbor:"9,keyasint,omitempty" time:"since"`
 	EndedBy          string        `cbor:"10,keyasint,omitempty"` // "deadline" or another cause, else the principal
 	Metadata         string        `cbor:"11,keyasint,omitempty" text:"verbatim"`
-	Job              *WaitJob      `cbor:"12,keyasint,omitempty" level:"6"`
+	Job              *WaitJob      `cbor:"12,keyasint,omitempty"`
 }
 
 // Open reports whether the hook still holds the instance.

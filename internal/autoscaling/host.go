@@ -38,8 +38,8 @@ type Host struct {
 	// Fenced is set if a caller said that no machine of a lost host runs any more.
 	Fenced bool `cbor:"14,keyasint,omitempty"`
 	// Unconfirmed is set if the host is lost by its silence alone: neither a health check nor a caller has confirmed
-	// it. Groups to which a second instance might do harm wait for that. State level 4.
-	Unconfirmed bool `cbor:"25,keyasint,omitempty" level:"4"`
+	// it. Groups to which a second instance might do harm wait for that.
+	Unconfirmed bool `cbor:"25,keyasint,omitempty"`
 	// LostBefore is when the host was lost the last time before it responded again.
 	LostBefore Time `cbor:"15,keyasint,omitempty" time:"since"`
 	// Settings are what callers set; nil: nothing. A change makes new ones.
@@ -60,17 +60,17 @@ type Host struct {
 	// are lost, or are not there yet.
 	StoreChanged bool `cbor:"22,keyasint,omitempty"`
 	// Networks are the ranges from which the host alone assigns addresses, in CIDR notation with spaces between them.
-	// SharedAddress is set if its new machines are reached at the host's address instead. State level 2.
-	Networks      string `cbor:"23,keyasint,omitempty" level:"2"`
-	SharedAddress bool   `cbor:"24,keyasint,omitempty" level:"2"`
+	// SharedAddress is set if its new machines are reached at the host's address instead.
+	Networks      string `cbor:"23,keyasint,omitempty"`
+	SharedAddress bool   `cbor:"24,keyasint,omitempty"`
 	// Architecture is that of its CPU, as images name it, such as amd64; "": unknown.
-	Architecture string `cbor:"40,keyasint,omitempty" level:"4"`
+	Architecture string `cbor:"40,keyasint,omitempty"`
 	// ListedAddress is the IP address on which a host of the provider's settings publishes ports; see Address.
-	ListedAddress string `cbor:"45,keyasint,omitempty" level:"5"`
+	ListedAddress string `cbor:"45,keyasint,omitempty"`
 	// Added is zero unless a caller added the host.
-	Added AddedHost `cbor:"30,keyasint,omitempty" level:"3"`
+	Added AddedHost `cbor:"30,keyasint,omitempty"`
 	// Bought is zero unless the host belongs to a host group.
-	Bought BoughtHost `cbor:"31,keyasint,omitempty" level:"3"`
+	Bought BoughtHost `cbor:"31,keyasint,omitempty"`
 }
 
 // Conditions of hosts.
@@ -111,9 +111,9 @@ type HostDrain struct {
 	// Blocked is set when the deadline has passed and a volume holds a group there, or instances stay without Force.
 	Blocked bool `cbor:"6,keyasint,omitempty"`
 	// Remove has the host deleted once it is empty.
-	Remove bool `cbor:"7,keyasint,omitempty" level:"3"`
+	Remove bool `cbor:"7,keyasint,omitempty"`
 	// ForReboot says that the host comes back with its data, so what cannot move may stay.
-	ForReboot bool `cbor:"8,keyasint,omitempty" level:"6"`
+	ForReboot bool `cbor:"8,keyasint,omitempty"`
 }
 
 // Forces reports whether no instance may stay: not protected ones, nor those on standby or of groups that are paused or

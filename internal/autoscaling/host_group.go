@@ -18,7 +18,7 @@ type HostGroup struct {
 	ScaleInAfter       time.Duration `cbor:"5,keyasint,omitempty"`
 	AllowPublicAddress bool          `cbor:"6,keyasint,omitempty"`
 	// Namespaces may cause a rental and run on the hosts; nil: all.
-	Namespaces []string `cbor:"7,keyasint,omitempty" level:"4"`
+	Namespaces []string `cbor:"7,keyasint,omitempty"`
 }
 
 // Serves reports whether the namespace's instances may cause a rental and run on the hosts.

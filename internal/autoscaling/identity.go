@@ -24,6 +24,6 @@ type Meta struct {
 	UpdateTime    Time              `cbor:"7,keyasint,omitempty" time:"history"`
 	// Revision counts the changes that a user can see. It is the etag.
 	Revision uint64 `cbor:"8,keyasint,omitempty"`
-	// DialectFields is JSON text by dialect, without effect. A configuration has it in its versions. State level 2.
-	DialectFields map[string]string `cbor:"9,keyasint,omitempty" text:"verbatim" level:"2"`
+	// DialectFields is JSON text by dialect, without effect. A configuration has it in its versions.
+	DialectFields map[string]string `cbor:"9,keyasint,omitempty" text:"verbatim"`
 }

@@ -25,8 +25,8 @@ type Instance struct {
 	MachineID         string   `cbor:"14,keyasint,omitempty" text:"unique"`
 	MachineCreateTime Time     `cbor:"15,keyasint,omitempty" time:"since"`
 	Addresses         []string `cbor:"16,keyasint,omitempty" text:"unique"`
-	// Published is nil if all ports are reached at the main address. State level 2.
-	Published *Published `cbor:"61,keyasint,omitempty" level:"2"`
+	// Published is nil if all ports are reached at the main address.
+	Published *Published `cbor:"61,keyasint,omitempty"`
 
 	Balancers   []BalancerAttachment   `cbor:"20,keyasint,omitempty"`
 	AccessLists []AccessListAttachment `cbor:"21,keyasint,omitempty"`
@@ -62,25 +62,25 @@ type Instance struct {
 	// RunningSince is when the machine was first reported as running, while the
 	// instance waits for its min_uptime.
 	RunningSince Time `cbor:"55,keyasint,omitempty" time:"since"`
-	// ProtectedUntil ends the protection that others set, and SelfProtectedUntil the instance's own. State level 2.
-	ProtectedUntil     Time `cbor:"65,keyasint,omitempty" time:"deadline" level:"2"`
-	SelfProtectedUntil Time `cbor:"66,keyasint,omitempty" time:"deadline" level:"2"`
-	// ProtectionEventsSince is the state of AllowProtectionEvent. State level 2.
-	ProtectionEventsSince Time `cbor:"68,keyasint,omitempty" time:"since" level:"2"`
+	// ProtectedUntil ends the protection that others set, and SelfProtectedUntil the instance's own.
+	ProtectedUntil     Time `cbor:"65,keyasint,omitempty" time:"deadline"`
+	SelfProtectedUntil Time `cbor:"66,keyasint,omitempty" time:"deadline"`
+	// ProtectionEventsSince is the state of AllowProtectionEvent.
+	ProtectionEventsSince Time `cbor:"68,keyasint,omitempty" time:"since"`
 
 	// The fields of less than eight bytes are together: between larger ones, each would take eight.
 
 	State  InstanceState `cbor:"3,keyasint"`
 	Step   Step          `cbor:"4,keyasint,omitempty"` // the current sub-step of State
 	Health Health        `cbor:"5,keyasint,omitempty"`
-	// Check is the result of the platform's own check. State level 2.
-	Check MachineCheck `cbor:"62,keyasint,omitempty" level:"2"`
+	// Check is the result of the platform's own check.
+	Check MachineCheck `cbor:"62,keyasint,omitempty"`
 	// Attempts counts the attempts of the current step.
 	Attempts  int32 `cbor:"27,keyasint,omitempty"`
 	Protected bool  `cbor:"17,keyasint,omitempty"`
 	Entrusted bool  `cbor:"19,keyasint,omitempty"`
-	// OnlySelfProtected is set if only the instance's own protection, or that of its jobs, makes it Protected. State level 2.
-	OnlySelfProtected bool `cbor:"67,keyasint,omitempty" level:"2"`
+	// OnlySelfProtected is set if only the instance's own protection, or that of its jobs, makes it Protected.
+	OnlySelfProtected bool `cbor:"67,keyasint,omitempty"`
 	// Served is set once the instance has reached IN_SERVICE.
 	Served bool `cbor:"28,keyasint,omitempty"`
 	// MachineRunning is the latest report of the provider.
@@ -95,7 +95,7 @@ type Instance struct {
 	ProbeHealthy bool `cbor:"44,keyasint,omitempty"`
 	ProbeChecked bool `cbor:"46,keyasint,omitempty"`
 	// ProbeRedirected is set if that result was a redirect.
-	ProbeRedirected bool `cbor:"75,keyasint,omitempty" level:"3"`
+	ProbeRedirected bool `cbor:"75,keyasint,omitempty"`
 	// RunHooks makes hooks hold an attached or detached instance too.
 	RunHooks bool `cbor:"50,keyasint,omitempty"`
 	// Released is set when the machine has lost the cluster's tag and lives on.
@@ -106,10 +106,10 @@ type Instance struct {
 	// Adopted is set when an attached machine has the cluster's tag. The MachineID
 	// of an attached machine is known from the start.
 	Adopted bool `cbor:"54,keyasint,omitempty"`
-	// Canary is set until the wait for the canaries of a refresh has ended. State level 2.
-	Canary bool `cbor:"69,keyasint,omitempty" level:"2"`
-	// Warm is set while the instance belongs to the warm pool. State level 2.
-	Warm bool `cbor:"70,keyasint,omitempty" level:"2"`
+	// Canary is set until the wait for the canaries of a refresh has ended.
+	Canary bool `cbor:"69,keyasint,omitempty"`
+	// Warm is set while the instance belongs to the warm pool.
+	Warm bool `cbor:"70,keyasint,omitempty"`
 }
 
 // HasMachine reports whether the provider has a machine that belongs to the
@@ -156,7 +156,7 @@ const (
 	SourceBalancer HealthSource = "BALANCER"
 	SourceProbe    HealthSource = "PROBE"
 	SourceReport   HealthSource = "REPORT" // SetInstanceHealth: replaced at once
-	// SourceMachineCheck is the platform's own check. State level 2.
+	// SourceMachineCheck is the platform's own check.
 	SourceMachineCheck HealthSource = "MACHINE_CHECK"
 )
 
@@ -190,7 +190,7 @@ type BalancerAttachment struct {
 	Healthy      bool            `cbor:"7,keyasint,omitempty"` // the balancer's latest result
 	Checked      bool            `cbor:"8,keyasint,omitempty"` // the balancer has returned a result
 	// Redirected is set if that result was a redirect.
-	Redirected bool `cbor:"9,keyasint,omitempty" level:"3"`
+	Redirected bool `cbor:"9,keyasint,omitempty"`
 }
 
 // AccessListAttachment is an instance's entry in an access list, with the settings

@@ -15,8 +15,8 @@ type InstanceKey struct {
 	Number     uint32 `cbor:"1,keyasint,omitempty"` // from 1; a higher one is newer
 	Secret     []byte `cbor:"2,keyasint,omitempty"`
 	CreateTime Time   `cbor:"3,keyasint,omitempty" time:"history"`
-	// SealedBy is set only in backups: it is the id of the master key that has sealed Secret. State level 2.
-	SealedBy string `cbor:"4,keyasint,omitempty" level:"2"`
+	// SealedBy is set only in backups: it is the id of the master key that has sealed Secret.
+	SealedBy string `cbor:"4,keyasint,omitempty"`
 }
 
 const (

@@ -19,30 +19,30 @@ type InstanceSpec struct {
 	MemoryMiB int32 `cbor:"58,keyasint,omitempty"`
 	// TokenKey is the number of the key that signs the instance's token. 0: it has no token.
 	TokenKey uint32 `cbor:"60,keyasint,omitempty"`
-	// HeedsCheck makes the platform's own check count for the instance's health. State level 2.
-	HeedsCheck bool `cbor:"64,keyasint,omitempty" level:"2"`
+	// HeedsCheck makes the platform's own check count for the instance's health.
+	HeedsCheck bool `cbor:"64,keyasint,omitempty"`
 	// Joined is set while an instance of a host group has a host's record.
-	Joined bool `cbor:"85,keyasint,omitempty" level:"3"`
+	Joined bool `cbor:"85,keyasint,omitempty"`
 	// ParkMode is how the machine is, or was last, parked. It is empty unless the instance has belonged to the warm
-	// pool. State level 2.
-	ParkMode ParkMode `cbor:"80,keyasint,omitempty" level:"2"`
+	// pool.
+	ParkMode ParkMode `cbor:"80,keyasint,omitempty"`
 	// Job is set if the id is that of a job.
-	Job *Job `cbor:"81,keyasint,omitempty" level:"3"`
+	Job *Job `cbor:"81,keyasint,omitempty"`
 	// ImageDigest identifies the image of the machine, if its provider tells. ImageGone is set if the machine has it
 	// because the one that the group has pinned could not be had.
-	ImageDigest string `cbor:"86,keyasint,omitempty" level:"4"`
-	ImageGone   bool   `cbor:"87,keyasint,omitempty" level:"4"`
+	ImageDigest string `cbor:"86,keyasint,omitempty"`
+	ImageGone   bool   `cbor:"87,keyasint,omitempty"`
 	// NameUse is what the machine knows of service names.
-	NameUse NameUse `cbor:"101,keyasint,omitempty" level:"4"`
+	NameUse NameUse `cbor:"101,keyasint,omitempty"`
 	// Naming is nil unless the instance is behind the service names of its group, or joins them.
-	Naming *Naming `cbor:"100,keyasint,omitempty" level:"4"`
+	Naming *Naming `cbor:"100,keyasint,omitempty"`
 	// SurveyedIn is the incarnation of the cluster in which the machine of an exclusive group writes no volume without a
 	// record. A restored state may lack records, and has another incarnation.
-	SurveyedIn UID `cbor:"105,keyasint,omitempty" level:"5"`
+	SurveyedIn UID `cbor:"105,keyasint,omitempty"`
 	// StoppedFor is the job of the last backup for which the machine was stopped, to be started again.
-	StoppedFor InstanceID `cbor:"110,keyasint,omitempty" level:"6"`
+	StoppedFor InstanceID `cbor:"110,keyasint,omitempty"`
 	// FormerPorts is nil unless the machine has lost ports of its host, as by a stop.
-	FormerPorts *FormerPorts `cbor:"111,keyasint,omitempty" level:"6"`
+	FormerPorts *FormerPorts `cbor:"111,keyasint,omitempty"`
 }
 
 // ChangeSpec gives the instance a changed copy of its spec.

@@ -15,21 +15,21 @@ type Trouble struct {
 	MissingSince    Time         `cbor:"37,keyasint,omitempty" time:"since"`
 	Tried           []Placement  `cbor:"45,keyasint,omitempty"`
 	HealthMessage   note.Note    `cbor:"47,keyasint,omitempty"`
-	FailingSince    Time         `cbor:"63,keyasint,omitempty" time:"since" level:"2"` // state level 2
+	FailingSince    Time         `cbor:"63,keyasint,omitempty" time:"since"`
 
-	MemoryKills *MemoryKills `cbor:"88,keyasint,omitempty" level:"4"`
+	MemoryKills *MemoryKills `cbor:"88,keyasint,omitempty"`
 
-	WithdrawTime Time `cbor:"112,keyasint,omitempty" time:"since" level:"6"`
+	WithdrawTime Time `cbor:"112,keyasint,omitempty" time:"since"`
 
-	Finish    *Finish `cbor:"113,keyasint,omitempty" level:"6"`
-	ForcedOut bool    `cbor:"114,keyasint,omitempty" level:"6"`
+	Finish    *Finish `cbor:"113,keyasint,omitempty"`
+	ForcedOut bool    `cbor:"114,keyasint,omitempty"`
 
-	Unseen  bool `cbor:"115,keyasint,omitempty" level:"6"`
-	Revived bool `cbor:"116,keyasint,omitempty" level:"6"`
+	Unseen  bool `cbor:"115,keyasint,omitempty"`
+	Revived bool `cbor:"116,keyasint,omitempty"`
 
-	JobsUntil Time `cbor:"117,keyasint,omitempty" time:"deadline" level:"6"`
+	JobsUntil Time `cbor:"117,keyasint,omitempty" time:"deadline"`
 
-	LateTaskTime Time `cbor:"118,keyasint,omitempty" time:"since" level:"7"`
+	LateTaskTime Time `cbor:"118,keyasint,omitempty" time:"since"`
 }
 
 // noTrouble is never written.

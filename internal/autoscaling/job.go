@@ -23,16 +23,16 @@ type JobSpec struct {
 	// Timeout counts from the start of the command. 0 is DefaultJobTimeout.
 	Timeout time.Duration `cbor:"2,keyasint,omitempty"`
 	// InInstance runs the command in an instance that is in service.
-	InInstance bool `cbor:"3,keyasint,omitempty" level:"4"`
+	InInstance bool `cbor:"3,keyasint,omitempty"`
 	// OwnCommand runs what an instance of the version would run. Command is then empty.
-	OwnCommand bool `cbor:"4,keyasint,omitempty" level:"4"`
+	OwnCommand bool `cbor:"4,keyasint,omitempty"`
 	// EachChange runs a preDeploy job also for a version that has passed it before.
-	EachChange bool `cbor:"5,keyasint,omitempty" level:"5"`
+	EachChange bool `cbor:"5,keyasint,omitempty"`
 	// The other fields are for a hook's job in an instance. SecretEnv has the ids of secrets, by variable.
-	User       string            `cbor:"6,keyasint,omitempty" level:"6"`
-	WorkingDir string            `cbor:"7,keyasint,omitempty" level:"6"`
-	Env        map[string]string `cbor:"8,keyasint,omitempty" text:"verbatim" level:"6"`
-	SecretEnv  map[string]string `cbor:"9,keyasint,omitempty" level:"6"`
+	User       string            `cbor:"6,keyasint,omitempty"`
+	WorkingDir string            `cbor:"7,keyasint,omitempty"`
+	Env        map[string]string `cbor:"8,keyasint,omitempty" text:"verbatim"`
+	SecretEnv  map[string]string `cbor:"9,keyasint,omitempty"`
 }
 
 // TimeoutOrDefault returns how long the command may run.
@@ -83,12 +83,12 @@ type Job struct {
 	EntryPoint note.Note `cbor:"8,keyasint,omitempty"`
 	// Instance and Host are where a job with Spec.InInstance runs. Its record has no host, because it takes nothing of
 	// one, and its MachineID is the provider's id of the command.
-	Instance InstanceID `cbor:"9,keyasint,omitempty" level:"4"`
-	Host     string     `cbor:"10,keyasint,omitempty" level:"4"`
+	Instance InstanceID `cbor:"9,keyasint,omitempty"`
+	Host     string     `cbor:"10,keyasint,omitempty"`
 	// Backup is set if the job saves volumes. Host is then theirs.
-	Backup *BackupRun `cbor:"11,keyasint,omitempty" level:"5"`
+	Backup *BackupRun `cbor:"11,keyasint,omitempty"`
 	// Hook is set if an instance waits for the job.
-	Hook *HookRun `cbor:"12,keyasint,omitempty" level:"6"`
+	Hook *HookRun `cbor:"12,keyasint,omitempty"`
 }
 
 // JobState is the state of a job.
@@ -153,14 +153,14 @@ type PreDeployStatus struct {
 	Failure note.Note `cbor:"3,keyasint,omitempty"`
 	// Stale is set for a job with EachChange from a restore of the state or of a volume until the next refresh, which runs
 	// the job. Another version may have run since the backup.
-	Stale bool `cbor:"4,keyasint,omitempty" level:"5"`
+	Stale bool `cbor:"4,keyasint,omitempty"`
 	// Undone are those of Passed whose job ran before a volume of the namespace was restored or emptied. They may launch,
 	// and the next refresh to one of them runs its job again.
-	Undone []string `cbor:"5,keyasint,omitempty" level:"6"`
+	Undone []string `cbor:"5,keyasint,omitempty"`
 	// JobIsUndone is set if that has happened while Job ran. Its success does not count.
-	JobIsUndone bool `cbor:"6,keyasint,omitempty" level:"6"`
+	JobIsUndone bool `cbor:"6,keyasint,omitempty"`
 	// Image is that of the newest job that has got a machine. It outlasts the job's record.
-	Image *JobImage `cbor:"7,keyasint,omitempty" level:"6"`
+	Image *JobImage `cbor:"7,keyasint,omitempty"`
 }
 
 // JobImage is the image with which a job has run.

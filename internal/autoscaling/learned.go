@@ -13,7 +13,7 @@ const Slot = 5 * time.Minute
 const LearnedSlots = int(7*24*time.Hour/Slot) + 4
 
 // Learned is the state of a predictive rule at the end of a slot. With its LearnedSlots it is all that another leader
-// needs to continue. Loads have the metric's unit, so they do not depend on the target. State level 2.
+// needs to continue. Loads have the metric's unit, so they do not depend on the target.
 type Learned struct {
 	// Metric is the Fingerprint of the metric. What was learned from another one is void, and so are its slots.
 	Metric uint64 `cbor:"1,keyasint,omitempty"`

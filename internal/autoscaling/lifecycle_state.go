@@ -32,7 +32,7 @@ const (
 	TerminatingProceed                          // stop, access lists, delete
 	Terminated                                  // final
 	Warmed                                      // at rest in the warm pool
-	Parking                                     // before WARMED; it comes last because the numbers are stored. State level 2
+	Parking                                     // before WARMED; it comes last because the numbers are stored
 )
 
 // StateCount is one more than the highest state: the length of an array that is

@@ -19,8 +19,8 @@ const (
 	StepDelete        // TERMINATING_PROCEED: delete the machine
 	StepHooks         // *_WAIT, DETACHING with run_hooks, and PENDING before a backup: held by hooks
 	StepRelease       // DETACHING and TERMINATING_PROCEED: remove the cluster's tag from a machine that lives on
-	StepPark          // PARKING, and PENDING for a backup: park the machine. State level 2
-	StepBackup        // PENDING: stay stopped while a backup reads the volumes. State level 6
+	StepPark          // PARKING, and PENDING for a backup: park the machine
+	StepBackup        // PENDING: stay stopped while a backup reads the volumes
 )
 
 var stepNames = [...]string{

@@ -3,16 +3,16 @@ package autoscaling
 // MemoryNeed is the memory that an instance of a group without a limit is expected to use: the highest measured use of
 // one of its instances, plus a margin.
 type MemoryNeed struct {
-	MiB int32 `cbor:"1,keyasint,omitempty" level:"7"`
+	MiB int32 `cbor:"1,keyasint,omitempty"`
 	// Time is when MiB last changed.
-	Time Time `cbor:"2,keyasint,omitempty" time:"since" level:"7"`
+	Time Time `cbor:"2,keyasint,omitempty" time:"since"`
 	// Provider has measured it. It says nothing about the machines of another one.
-	Provider string `cbor:"3,keyasint,omitempty" level:"7"`
+	Provider string `cbor:"3,keyasint,omitempty"`
 	// Digest is that of the version that was deployed last, and DeployTime is when an instance of it was first measured.
-	Digest     string `cbor:"4,keyasint,omitempty" level:"7"`
-	DeployTime Time   `cbor:"5,keyasint,omitempty" time:"since" level:"7"`
+	Digest     string `cbor:"4,keyasint,omitempty"`
+	DeployTime Time   `cbor:"5,keyasint,omitempty" time:"since"`
 	// FirstDayMiB is what MiB was after that version's first day. Until then it equals MiB.
-	FirstDayMiB int32 `cbor:"6,keyasint,omitempty" level:"7"`
+	FirstDayMiB int32 `cbor:"6,keyasint,omitempty"`
 }
 
 // leastGrowthMiB is below any leak that matters. The few MiB of a small program double by chance.

@@ -15,7 +15,7 @@ type Namespace struct {
 	Meta
 	Quotas []Quota `cbor:"10,keyasint,omitempty"` // by name
 	// Marks has one for each project, the newest last.
-	Marks []ProjectMark `cbor:"11,keyasint,omitempty" level:"6"`
+	Marks []ProjectMark `cbor:"11,keyasint,omitempty"`
 }
 
 // Quota limits how much of something there may be.
@@ -36,10 +36,10 @@ const (
 	QuotaTasks          QuotaName = "tasks" // of each group: alarm tasks and scheduled tasks
 	QuotaHooks          QuotaName = "hooks" // of each group
 
-	QuotaHostnames QuotaName = "hostnames" // different ones in all groups; it needs state level 4
-	QuotaImageMiB  QuotaName = "imageMib"  // of the compressed layers of pushed images; it needs state level 5
+	QuotaHostnames QuotaName = "hostnames" // different ones in all groups
+	QuotaImageMiB  QuotaName = "imageMib"  // of the compressed layers of pushed images
 
-	QuotaMetricSources QuotaName = "metricSources" // it needs state level 6
+	QuotaMetricSources QuotaName = "metricSources"
 )
 
 // QuotaNames are the names of all quotas.

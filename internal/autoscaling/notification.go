@@ -13,12 +13,12 @@ type NotificationTarget struct {
 	// Disabled targets get nothing; what is due waits until its 24 hours end.
 	Disabled bool `cbor:"11,keyasint,omitempty"`
 
-	Findings FindingSeverity `cbor:"12,keyasint,omitempty" level:"4"`
+	Findings FindingSeverity `cbor:"12,keyasint,omitempty"`
 	// AllNamespaces adds the findings of the cluster and of other namespaces. Only admin@* controls such a target.
-	AllNamespaces bool  `cbor:"13,keyasint,omitempty" level:"4"`
-	Mail          *Mail `cbor:"14,keyasint,omitempty" level:"4"` // in place of Webhook
+	AllNamespaces bool  `cbor:"13,keyasint,omitempty"`
+	Mail          *Mail `cbor:"14,keyasint,omitempty"` // in place of Webhook
 	// Heartbeat is the time between two GETs of the webhook's URL. Such a target gets nothing else.
-	Heartbeat time.Duration `cbor:"15,keyasint,omitempty" level:"4"`
+	Heartbeat time.Duration `cbor:"15,keyasint,omitempty"`
 }
 
 // Webhook is an HTTP endpoint that receives CloudEvents, signed as Standard
@@ -29,9 +29,9 @@ type Webhook struct {
 	// secret also signs until it expires. There are at most two.
 	Secrets []WebhookSecret `cbor:"2,keyasint,omitempty"`
 	Timeout time.Duration   `cbor:"3,keyasint,omitempty"` // of one attempt
-	Format  WebhookFormat   `cbor:"4,keyasint,omitempty" level:"4"`
+	Format  WebhookFormat   `cbor:"4,keyasint,omitempty"`
 	// URLSecret is the id of a secret in the target's namespace that holds the URL, in place of URL.
-	URLSecret string `cbor:"5,keyasint,omitempty" level:"4"`
+	URLSecret string `cbor:"5,keyasint,omitempty"`
 }
 
 // WebhookSecret is a signing secret. The service returns it only once, in the
@@ -88,7 +88,7 @@ type Delivery struct {
 	Step          Step          `cbor:"16,keyasint,omitempty"`
 	Principal     string        `cbor:"17,keyasint,omitempty"`
 	// Alert takes the place of Message in an alert, and in the test of a target that gets alerts.
-	Alert *Alert `cbor:"30,keyasint,omitempty" level:"4"`
+	Alert *Alert `cbor:"30,keyasint,omitempty"`
 
 	Attempts  int32     `cbor:"20,keyasint,omitempty"`
 	NextTime  Time      `cbor:"21,keyasint,omitempty" time:"deadline"` // no attempt before it

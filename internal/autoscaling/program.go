@@ -14,7 +14,7 @@ type ProgramSettings struct {
 	DefaultWarmup time.Duration  `cbor:"5,keyasint,omitempty"`
 	LaunchTimeout time.Duration  `cbor:"6,keyasint,omitempty"`
 	MinUptime     *time.Duration `cbor:"7,keyasint,omitempty"`
-	BusyCheck     *BusyCheck     `cbor:"8,keyasint,omitempty" level:"6"`
+	BusyCheck     *BusyCheck     `cbor:"8,keyasint,omitempty"`
 }
 
 // ProgramPool is how a pool reaches and checks a program.

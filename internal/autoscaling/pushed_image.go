@@ -19,7 +19,7 @@ const (
 	imageHashDigits = 12
 )
 
-// PushedImage is a container image whose layers the nodes keep as files. It needs state level 5.
+// PushedImage is a container image whose layers the nodes keep as files.
 type PushedImage struct {
 	Namespace  string `cbor:"1,keyasint,omitempty"`
 	Repository string `cbor:"2,keyasint,omitempty"`

@@ -24,9 +24,9 @@ type Decision struct {
 	Winner          string           `cbor:"2,keyasint,omitempty"` // id of the rule
 	Clamp           string           `cbor:"3,keyasint,omitempty"` // the bound that limited it, such as MAX_SIZE
 	// IsOverloaded is set if requests were queueing in the balancers.
-	IsOverloaded bool `cbor:"4,keyasint,omitempty" level:"4"`
+	IsOverloaded bool `cbor:"4,keyasint,omitempty"`
 	// NewestFail is set if the instances of the last scale-out fail more than the others. A scale-in takes them first.
-	NewestFail bool `cbor:"5,keyasint,omitempty" level:"5"`
+	NewestFail bool `cbor:"5,keyasint,omitempty"`
 }
 
 // RuleState is what a continuous rule does.

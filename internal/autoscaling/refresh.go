@@ -29,7 +29,7 @@ const (
 )
 
 // RefreshStatus is a group's newest refresh. It replaces instances by new ones of Target, and goes back to Source if
-// they fail. Its methods that ask for a state accept nil. State level 2.
+// they fail. Its methods that ask for a state accept nil.
 type RefreshStatus struct {
 	ID     int32        `cbor:"1,keyasint,omitempty"` // from 1
 	State  RefreshState `cbor:"2,keyasint,omitempty"`
@@ -39,21 +39,21 @@ type RefreshStatus struct {
 	Fast   bool         `cbor:"6,keyasint,omitempty"` // without canaries and waits
 	// UnprovenTime is the start of the first refresh before this one since which none has succeeded or was wholly rolled back.
 	// Retries is set if instances of Target are left from that time. They prove nothing, so they are replaced, too.
-	UnprovenTime Time `cbor:"45,keyasint,omitempty" time:"since" level:"6"`
-	Retries      bool `cbor:"44,keyasint,omitempty" level:"6"`
+	UnprovenTime Time `cbor:"45,keyasint,omitempty" time:"since"`
+	Retries      bool `cbor:"44,keyasint,omitempty"`
 	// Warmup is how long a new instance is in service before it takes the place of an old one. Until then it is a canary.
-	Warmup time.Duration `cbor:"26,keyasint,omitempty" level:"3"`
+	Warmup time.Duration `cbor:"26,keyasint,omitempty"`
 	// PreDeployJob runs or ran with Target. With CancelAsked, the refresh is cancelled when the group's job ends.
-	PreDeployJob InstanceID `cbor:"27,keyasint,omitempty" level:"3"`
-	CancelAsked  bool       `cbor:"28,keyasint,omitempty" level:"3"`
+	PreDeployJob InstanceID `cbor:"27,keyasint,omitempty"`
+	CancelAsked  bool       `cbor:"28,keyasint,omitempty"`
 	// RedoesPreDeploy is set until the job has run again for a Target that the group launches or runs already.
-	RedoesPreDeploy bool `cbor:"40,keyasint,omitempty" level:"6"`
+	RedoesPreDeploy bool `cbor:"40,keyasint,omitempty"`
 	// EarlierSource is set if the refresh only repeats a preDeploy job. It is the Source of the deploy of Target.
-	EarlierSource VersionRef `cbor:"41,keyasint,omitempty" level:"6"`
+	EarlierSource VersionRef `cbor:"41,keyasint,omitempty"`
 	// EarlierImage is the pin that Target had before a refresh with All: this one, or one that it has superseded.
 	// RenewalTime is when that refresh started.
-	EarlierImage ImagePin `cbor:"29,keyasint,omitempty" level:"4"`
-	RenewalTime  Time     `cbor:"30,keyasint,omitempty" time:"since" level:"4"`
+	EarlierImage ImagePin `cbor:"29,keyasint,omitempty"`
+	RenewalTime  Time     `cbor:"30,keyasint,omitempty" time:"since"`
 
 	// Promoted is set when the last wait before BAKING has ended: the group launches Target from then on.
 	Promoted bool `cbor:"7,keyasint,omitempty"`
@@ -74,19 +74,19 @@ type RefreshStatus struct {
 	LastFailure note.Note `cbor:"16,keyasint,omitempty"`
 	// Finished counts the new workers that have exited with status 0 after some work. QuickExits counts those that did so
 	// right after their start.
-	Finished   int32 `cbor:"42,keyasint,omitempty" level:"6"`
-	QuickExits int32 `cbor:"43,keyasint,omitempty" level:"6"`
+	Finished   int32 `cbor:"42,keyasint,omitempty"`
+	QuickExits int32 `cbor:"43,keyasint,omitempty"`
 	// Progress is what the refresh waits for, and Cause why it does not go on to Target.
 	Progress note.Note      `cbor:"17,keyasint,omitempty"`
 	Cause    note.Note      `cbor:"18,keyasint,omitempty"`
 	Traffic  RefreshTraffic `cbor:"19,keyasint,omitempty"`
 	// Watch is nil until the baselines are taken. WatchWarning is why the refresh has succeeded without a comparison.
-	Watch        *RefreshWatch `cbor:"31,keyasint,omitempty" level:"5"`
-	WatchWarning note.Note     `cbor:"32,keyasint,omitempty" level:"5"`
+	Watch        *RefreshWatch `cbor:"31,keyasint,omitempty"`
+	WatchWarning note.Note     `cbor:"32,keyasint,omitempty"`
 	// Tasks is zero until the counters of a load rule have been read.
-	Tasks RefreshTasks `cbor:"46,keyasint,omitempty" level:"7"`
+	Tasks RefreshTasks `cbor:"46,keyasint,omitempty"`
 	// HadOpenPorts is set if the group's service names led to a port at the start. A gap then lasts until one is open.
-	HadOpenPorts bool `cbor:"33,keyasint,omitempty" level:"5"`
+	HadOpenPorts bool `cbor:"33,keyasint,omitempty"`
 
 	StartTime    Time `cbor:"20,keyasint,omitempty" time:"since"`
 	RollbackTime Time `cbor:"21,keyasint,omitempty" time:"since"`

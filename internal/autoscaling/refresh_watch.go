@@ -12,21 +12,21 @@ const MaxWatchedGroups = 64
 // RefreshWatch is what a refresh knows about the groups of Rollout.Watch.
 type RefreshWatch struct {
 	// Baselines has the responses from before the new version, for each group that existed and had a balancer.
-	Baselines []WatchBaseline `cbor:"1,keyasint,omitempty" level:"5"`
+	Baselines []WatchBaseline `cbor:"1,keyasint,omitempty"`
 	// Compared is set once a group has had enough requests to judge the new version.
-	Compared bool `cbor:"2,keyasint,omitempty" level:"5"`
+	Compared bool `cbor:"2,keyasint,omitempty"`
 	// Rise describes the errors of RiseGroup, until later responses confirm or refute it. RiseTime is when the last rise
 	// was seen. Earlier responses do not count again.
-	Rise      note.Note `cbor:"3,keyasint,omitempty" level:"5"`
-	RiseGroup string    `cbor:"4,keyasint,omitempty" level:"5"`
-	RiseTime  Time      `cbor:"5,keyasint,omitempty" level:"5" time:"since"`
+	Rise      note.Note `cbor:"3,keyasint,omitempty"`
+	RiseGroup string    `cbor:"4,keyasint,omitempty"`
+	RiseTime  Time      `cbor:"5,keyasint,omitempty" time:"since"`
 }
 
 // WatchBaseline counts the responses of a watched group.
 type WatchBaseline struct {
-	Group    string `cbor:"1,keyasint,omitempty" level:"5"`
-	Requests int64  `cbor:"2,keyasint,omitempty" level:"5"`
-	Errors   int64  `cbor:"3,keyasint,omitempty" level:"5"`
+	Group    string `cbor:"1,keyasint,omitempty"`
+	Requests int64  `cbor:"2,keyasint,omitempty"`
+	Errors   int64  `cbor:"3,keyasint,omitempty"`
 }
 
 // Equal reports whether both records have the same content.

@@ -15,9 +15,9 @@ type Rollout struct {
 	MaxLatencyFactor float64       `cbor:"8,keyasint"` // 0: latency is not compared
 	AutoRollback     bool          `cbor:"9,keyasint,omitempty"`
 	// PreDeploy has to succeed with each version before anything else of it starts.
-	PreDeploy *JobSpec `cbor:"10,keyasint,omitempty" level:"3"`
+	PreDeploy *JobSpec `cbor:"10,keyasint,omitempty"`
 	// Watch has the ids of groups of the namespace whose responses judge a refresh, too. They need not exist.
-	Watch []string `cbor:"11,keyasint,omitempty" level:"5"`
+	Watch []string `cbor:"11,keyasint,omitempty"`
 }
 
 // DefaultRollout returns the settings of a group that has none.

@@ -10,24 +10,22 @@ type Rule struct {
 	Disabled bool        `cbor:"11,keyasint,omitempty"`
 	Simple   *SimpleRule `cbor:"12,keyasint,omitempty"`
 
-	// The other fields need state level 2.
-
-	Step           *StepRule     `cbor:"13,keyasint,omitempty" level:"2"`
-	TargetTracking *TrackingRule `cbor:"14,keyasint,omitempty" level:"2"`
-	Load           *LoadRule     `cbor:"15,keyasint,omitempty" level:"2"`
-	Window         *WindowRule   `cbor:"16,keyasint,omitempty" level:"2"`
+	Step           *StepRule     `cbor:"13,keyasint,omitempty"`
+	TargetTracking *TrackingRule `cbor:"14,keyasint,omitempty"`
+	Load           *LoadRule     `cbor:"15,keyasint,omitempty"`
+	Window         *WindowRule   `cbor:"16,keyasint,omitempty"`
 
 	// These are for continuous rules only.
 
-	Spare      int32         `cbor:"17,keyasint,omitempty" level:"2"` // added to the recommendation
-	MaxScaleIn *ScaleInLimit `cbor:"18,keyasint,omitempty" level:"2"` // nil: no limit
-	WhenBlind  *BlindPolicy  `cbor:"19,keyasint,omitempty" level:"2"` // nil: HOLD
-	Observes   bool          `cbor:"20,keyasint,omitempty" level:"2"` // it recommends and changes nothing
+	Spare      int32         `cbor:"17,keyasint,omitempty"` // added to the recommendation
+	MaxScaleIn *ScaleInLimit `cbor:"18,keyasint,omitempty"` // nil: no limit
+	WhenBlind  *BlindPolicy  `cbor:"19,keyasint,omitempty"` // nil: HOLD
+	Observes   bool          `cbor:"20,keyasint,omitempty"` // it recommends and changes nothing
 
 	// Resets counts how often the rule was told to forget. What it has learned under a lower count is void.
-	Resets int64 `cbor:"21,keyasint,omitempty" level:"3"`
+	Resets int64 `cbor:"21,keyasint,omitempty"`
 	// IgnoresQueue is from_queue: false. See ScalesFromQueue.
-	IgnoresQueue bool `cbor:"22,keyasint,omitempty" level:"4"`
+	IgnoresQueue bool `cbor:"22,keyasint,omitempty"`
 }
 
 // AdjustmentType is the meaning of a rule's number.

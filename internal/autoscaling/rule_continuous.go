@@ -26,9 +26,9 @@ type TrackingRule struct {
 	ScaleInWindow  time.Duration `cbor:"7,keyasint,omitempty"`
 	DisableScaleIn bool          `cbor:"8,keyasint,omitempty"`
 	// TimeZone is that of the clocks which the load follows. "": UTC.
-	TimeZone string `cbor:"9,keyasint,omitempty" level:"3"`
+	TimeZone string `cbor:"9,keyasint,omitempty"`
 	// Latency is set in place of Target.
-	Latency *LatencyObjective `cbor:"10,keyasint,omitempty" level:"3"`
+	Latency *LatencyObjective `cbor:"10,keyasint,omitempty"`
 }
 
 // LoadRule keeps one instance for each PerInstance of a total, such as the length of a queue.
@@ -40,11 +40,11 @@ type LoadRule struct {
 	// IdleAfter is how long the metric must be 0 before the recommendation is.
 	IdleAfter time.Duration `cbor:"5,keyasint,omitempty"`
 	// Failed and Ended are queries for the source of Metric, or both empty. They count tasks, and only refreshes use them.
-	Failed string `cbor:"6,keyasint,omitempty" text:"lines" level:"7"`
-	Ended  string `cbor:"7,keyasint,omitempty" text:"lines" level:"7"`
+	Failed string `cbor:"6,keyasint,omitempty" text:"lines"`
+	Ended  string `cbor:"7,keyasint,omitempty" text:"lines"`
 	// These are set if the caller has left the field to AS. Period or ScaleInWindow is then 0.
-	AutoPeriod bool `cbor:"8,keyasint,omitempty" level:"7"`
-	AutoWindow bool `cbor:"9,keyasint,omitempty" level:"7"`
+	AutoPeriod bool `cbor:"8,keyasint,omitempty"`
+	AutoWindow bool `cbor:"9,keyasint,omitempty"`
 }
 
 // WindowRule keeps at least Capacity for Duration from each time of Cron.

@@ -8,7 +8,7 @@ import (
 // MaxSecretBytes bounds the value of a secret.
 const MaxSecretBytes = 64 << 10
 
-// Secret is a value for the environment of instances. The state has it only sealed. It needs state level 2.
+// Secret is a value for the environment of instances. The state has it only sealed.
 type Secret struct {
 	Namespace  string `cbor:"1,keyasint,omitempty"`
 	ID         string `cbor:"2,keyasint,omitempty"`

@@ -34,7 +34,7 @@ func (g *Group) DependsOn(id string) bool {
 	return slices.Contains(strings.Split(list.String(), ","), id)
 }
 
-// ConditionRelayFailing says that a host does not take the service names of the group's namespace. State level 4.
+// ConditionRelayFailing says that a host does not take the service names of the group's namespace.
 const ConditionRelayFailing ConditionType = "RELAY_FAILING"
 
 // The reasons of ConditionRelayFailing.

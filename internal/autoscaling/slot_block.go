@@ -26,7 +26,7 @@ type HistorySlot struct {
 	InService      int32
 }
 
-// RuleModel is what a predictive rule has learned, besides its slots. State level 2.
+// RuleModel is what a predictive rule has learned, besides its slots.
 type RuleModel struct {
 	Group   UID     `cbor:"1,keyasint,omitempty"`
 	Rule    string  `cbor:"2,keyasint,omitempty"` // its id
@@ -40,7 +40,7 @@ func (r *Rule) TracksSameMetric(other *Rule) bool {
 		r.TargetTracking.Metric.Fingerprint() == other.TargetTracking.Metric.Fingerprint()
 }
 
-// SlotBlock has the slots of one BlockLength: LearnedSlots of a rule, or HistorySlots of a group. State level 2.
+// SlotBlock has the slots of one BlockLength: LearnedSlots of a rule, or HistorySlots of a group.
 type SlotBlock struct {
 	Group  UID    `cbor:"1,keyasint,omitempty"`
 	Rule   string `cbor:"2,keyasint,omitempty"` // its id; empty: the group's history

@@ -19,8 +19,8 @@ type AlarmTask struct {
 	EvaluationPeriods int32         `cbor:"16,keyasint,omitempty"` // N
 	DatapointsToAlarm int32         `cbor:"17,keyasint,omitempty"` // M of N
 	Rules             []string      `cbor:"18,keyasint,omitempty"` // ids in the group
-	// FailsRefresh fails a refresh of the group during which the task enters ALARM. State level 2.
-	FailsRefresh bool `cbor:"19,keyasint,omitempty" level:"2"`
+	// FailsRefresh fails a refresh of the group during which the task enters ALARM.
+	FailsRefresh bool `cbor:"19,keyasint,omitempty"`
 
 	State       AlarmState `cbor:"30,keyasint,omitempty"`
 	StateReason note.Note  `cbor:"31,keyasint,omitempty"`
@@ -32,7 +32,7 @@ type AlarmTask struct {
 	// follows the cause.
 	Blind bool `cbor:"34,keyasint,omitempty"`
 	// BeganInRefresh is set if the last breach began during a refresh, or just after one that did not succeed.
-	BeganInRefresh bool `cbor:"35,keyasint,omitempty" level:"6"`
+	BeganInRefresh bool `cbor:"35,keyasint,omitempty"`
 }
 
 // SettleTime returns how long the alarm may still show instances that have left. A query may look back further than the
@@ -109,7 +109,7 @@ type ScheduledTask struct {
 	LaunchWindow time.Duration `cbor:"16,keyasint,omitempty"`
 	Rule         string        `cbor:"17,keyasint,omitempty"` // id in the group, or
 	Capacity     *Capacity     `cbor:"18,keyasint,omitempty"`
-	Job          *JobSpec      `cbor:"19,keyasint,omitempty" level:"3"` // in place of both
+	Job          *JobSpec      `cbor:"19,keyasint,omitempty"` // in place of both
 
 	// NextRun is the replicated cursor: the next run that is due. It is computed
 	// from the previous run and never from the current time. Never: there is no
@@ -121,8 +121,8 @@ type ScheduledTask struct {
 	RetryTime Time `cbor:"32,keyasint,omitempty" time:"cursor"`
 	// LastJob is the newest job that the task has started. JobFailure is set if the last one that ended failed or is
 	// UNKNOWN.
-	LastJob    InstanceID `cbor:"33,keyasint,omitempty" level:"3"`
-	JobFailure note.Note  `cbor:"34,keyasint,omitempty" level:"3"`
+	LastJob    InstanceID `cbor:"33,keyasint,omitempty"`
+	JobFailure note.Note  `cbor:"34,keyasint,omitempty"`
 }
 
 // Capacity is a set of sizes to apply at once. A nil size stays as it is.

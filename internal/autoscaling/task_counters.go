@@ -2,8 +2,8 @@ package autoscaling
 
 // TaskCounts counts the tasks of workers. Ended includes Failed.
 type TaskCounts struct {
-	Ended  int64 `cbor:"1,keyasint,omitempty" level:"7"`
-	Failed int64 `cbor:"2,keyasint,omitempty" level:"7"`
+	Ended  int64 `cbor:"1,keyasint,omitempty"`
+	Failed int64 `cbor:"2,keyasint,omitempty"`
 }
 
 // Plus returns the sum.
@@ -13,8 +13,8 @@ func (c TaskCounts) Plus(other TaskCounts) TaskCounts {
 
 // CounterReading has the values of a load rule's counters.
 type CounterReading struct {
-	CountersID uint64     `cbor:"1,keyasint,omitempty" level:"7"` // 0: there is no reading
-	Totals     TaskCounts `cbor:"2,keyasint,omitempty" level:"7"`
+	CountersID uint64     `cbor:"1,keyasint,omitempty"` // 0: there is no reading
+	Totals     TaskCounts `cbor:"2,keyasint,omitempty"`
 }
 
 // Since returns the tasks between two readings. It returns none if a counter has fallen, as when a worker takes its counts
@@ -30,14 +30,14 @@ func (r CounterReading) Since(earlier CounterReading) TaskCounts {
 // RefreshTasks is what a refresh knows about the tasks of its group.
 type RefreshTasks struct {
 	// Before counts tasks from before the new version, and During those by which it is judged.
-	Before TaskCounts `cbor:"1,keyasint,omitempty" level:"7"`
-	During TaskCounts `cbor:"2,keyasint,omitempty" level:"7"`
+	Before TaskCounts `cbor:"1,keyasint,omitempty"`
+	During TaskCounts `cbor:"2,keyasint,omitempty"`
 	// Last is the reading up to which they are counted. New and Old are how many instances could take tasks then.
-	Last CounterReading `cbor:"3,keyasint,omitempty" level:"7"`
-	New  int32          `cbor:"4,keyasint,omitempty" level:"7"`
-	Old  int32          `cbor:"5,keyasint,omitempty" level:"7"`
+	Last CounterReading `cbor:"3,keyasint,omitempty"`
+	New  int32          `cbor:"4,keyasint,omitempty"`
+	Old  int32          `cbor:"5,keyasint,omitempty"`
 	// AloneTime is when the last old instance ceased to take tasks.
-	AloneTime Time `cbor:"6,keyasint,omitempty" time:"since" level:"7"`
+	AloneTime Time `cbor:"6,keyasint,omitempty" time:"since"`
 }
 
 // CountersID identifies the rule's counters by their source and queries; 0: it has none. l may be nil.

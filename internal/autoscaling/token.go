@@ -13,9 +13,9 @@ type Token struct {
 	CreateTime Time   `cbor:"6,keyasint,omitempty" time:"history"`
 	CreatedBy  string `cbor:"7,keyasint,omitempty"` // a principal
 	// AccessKeyID is set if the token is an access key. Its text and its secret are derived from this id and from the
-	// master key MasterKeyID. Both need state level 2.
-	AccessKeyID string `cbor:"8,keyasint,omitempty" level:"2"`
-	MasterKeyID string `cbor:"9,keyasint,omitempty" level:"2"`
+	// master key MasterKeyID.
+	AccessKeyID string `cbor:"8,keyasint,omitempty"`
+	MasterKeyID string `cbor:"9,keyasint,omitempty"`
 }
 
 // Principal returns how the token's holder is recorded.

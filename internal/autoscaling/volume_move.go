@@ -4,21 +4,21 @@ import "github.com/asctl/as/internal/autoscaling/note"
 
 // VolumeMove is a copy of volumes to another host, which then becomes their home. Their records have equal values.
 type VolumeMove struct {
-	Target      string    `cbor:"1,keyasint,omitempty" level:"5"` // the id of a host
-	TargetStore string    `cbor:"2,keyasint,omitempty" level:"5"`
-	Phase       MovePhase `cbor:"3,keyasint,omitempty" level:"5"`
+	Target      string    `cbor:"1,keyasint,omitempty"` // the id of a host
+	TargetStore string    `cbor:"2,keyasint,omitempty"`
+	Phase       MovePhase `cbor:"3,keyasint,omitempty"`
 	// Activities has one for each group that follows the volumes. The first one identifies the move.
-	Activities []ActivityID `cbor:"4,keyasint,omitempty" level:"5"`
+	Activities []ActivityID `cbor:"4,keyasint,omitempty"`
 	// Volumes are the names of those to copy, from the end of the check on. Some may have no record.
-	Volumes   []string `cbor:"5,keyasint,omitempty" level:"5"`
-	SizeBytes int64    `cbor:"6,keyasint,omitempty" level:"5"` // of all that is copied, as far as it is known
-	StartTime Time     `cbor:"7,keyasint,omitempty" level:"5" time:"history"`
+	Volumes   []string `cbor:"5,keyasint,omitempty"`
+	SizeBytes int64    `cbor:"6,keyasint,omitempty"` // of all that is copied, as far as it is known
+	StartTime Time     `cbor:"7,keyasint,omitempty" time:"history"`
 	// Failures counts the attempts at this phase that have failed.
-	Failures int32 `cbor:"8,keyasint,omitempty" level:"5"`
+	Failures int32 `cbor:"8,keyasint,omitempty"`
 	// Problem is why the move reverts.
-	Problem note.Note `cbor:"9,keyasint,omitempty" level:"5"`
+	Problem note.Note `cbor:"9,keyasint,omitempty"`
 	// Sources make the move a restore, whose data comes from backups. Its target may be the volumes' own host.
-	Sources []VolumeSource `cbor:"10,keyasint,omitempty" level:"5"`
+	Sources []VolumeSource `cbor:"10,keyasint,omitempty"`
 }
 
 // IsRestore reports whether the data comes from backups.
@@ -52,11 +52,11 @@ func (m *VolumeMove) BackupSuffix() string {
 
 // MoveProgress is the part of an activity that follows a VolumeMove.
 type MoveProgress struct {
-	Percent int32 `cbor:"1,keyasint,omitempty" level:"5"`
+	Percent int32 `cbor:"1,keyasint,omitempty"`
 	// Result is set when the move has ended. The activity ends with it, once its instances have left.
-	Result ActivityStatus `cbor:"2,keyasint,omitempty" level:"5"`
+	Result ActivityStatus `cbor:"2,keyasint,omitempty"`
 	// IsRestore is set if the data comes from backups.
-	IsRestore bool `cbor:"3,keyasint,omitempty" level:"6"`
+	IsRestore bool `cbor:"3,keyasint,omitempty"`
 }
 
 // AwaitsMove reports whether the activity is of a move that has not ended.

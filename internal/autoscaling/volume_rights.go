@@ -1,6 +1,6 @@
 package autoscaling
 
-// VolumeOwner records whose a volume of one host is. It outlasts the group, and a restore. State level 4.
+// VolumeOwner records whose a volume of one host is. It outlasts the group, and a restore.
 type VolumeOwner struct {
 	Provider string `cbor:"1,keyasint,omitempty"`
 	Name     string `cbor:"2,keyasint,omitempty"`
@@ -9,7 +9,7 @@ type VolumeOwner struct {
 	Namespace string `cbor:"4,keyasint,omitempty"`
 	Group     string `cbor:"5,keyasint,omitempty"`
 	// Cleanup is set from the end of a move until the host has done it.
-	Cleanup VolumeCleanup `cbor:"6,keyasint,omitempty" level:"5"`
+	Cleanup VolumeCleanup `cbor:"6,keyasint,omitempty"`
 }
 
 // Is reports whether the group is the owner.

@@ -12,7 +12,7 @@ import (
 var alertLedgers = flat(
 	func(st *state) *table[string, *autoscaling.AlertLedger] { return &st.alertLedgers },
 	func(l *autoscaling.AlertLedger) key { return key{a: string(l.Target)} },
-).fromLevel(4)
+)
 
 // AlertLedger returns the ledger of a notification target, or nil.
 func (r Reader) AlertLedger(target autoscaling.UID) *autoscaling.AlertLedger {
@@ -23,7 +23,6 @@ func (r Reader) AlertLedger(target autoscaling.UID) *autoscaling.AlertLedger {
 // AlertLedgers returns the ledgers by the uid of their target.
 func (r Reader) AlertLedgers() iter.Seq[*autoscaling.AlertLedger] { return alertLedgers.all(r.st) }
 
-// PutAlertLedger panics below state level 4.
 func (tx *Tx) PutAlertLedger(l *autoscaling.AlertLedger) { tx.put(kindAlertLedger, l) }
 
 // DeleteAlertLedger deletes a ledger, if it exists.
@@ -31,7 +30,7 @@ func (tx *Tx) DeleteAlertLedger(target autoscaling.UID) {
 	tx.delete(kindAlertLedger, key{a: string(target)})
 }
 
-// DeliverAlert puts an alert into the target's outbox. It needs state level 4.
+// DeliverAlert puts an alert into the target's outbox.
 func (tx *Tx) DeliverAlert(t *autoscaling.NotificationTarget, a *autoscaling.Alert) {
 	tx.enqueue(&autoscaling.Delivery{
 		Target: t.UID, ID: tx.NewDeliveryID(), State: autoscaling.DeliveryPending, Namespace: t.Namespace,

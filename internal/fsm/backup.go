@@ -9,7 +9,7 @@ import (
 var backupRecords = flat(
 	func(st *state) *table[string, *autoscaling.BackupRecord] { return &st.backups },
 	func(b *autoscaling.BackupRecord) key { return backupKey(b.Key) },
-).fromLevel(5)
+)
 
 // backupKey joins the parts with spaces, because the log has a key as two lines of text. A space sorts before all
 // characters of a name.
@@ -39,14 +39,13 @@ func (r Reader) BackupRecords() iter.Seq[*autoscaling.BackupRecord] {
 
 func hasOnlyKey(b *autoscaling.BackupRecord) bool { return *b == autoscaling.BackupRecord{Key: b.Key} }
 
-// ChangeBackupRecord writes the record if the change has an effect. One that has only its key is deleted, or stays
-// empty below state level 6: an older follower would miss the deletion.
+// ChangeBackupRecord writes the record if the change has an effect. One that has only its key is deleted.
 func (tx *Tx) ChangeBackupRecord(k autoscaling.BackupKey, change func(*autoscaling.BackupRecord)) {
 	b := tx.BackupRecord(k)
 	change(&b)
 	switch {
 	case b == tx.BackupRecord(k):
-	case hasOnlyKey(&b) && tx.HasLevel(6):
+	case hasOnlyKey(&b):
 		tx.delete(kindBackup, backupKey(k))
 	default:
 		tx.put(kindBackup, &b)
@@ -58,7 +57,7 @@ const repositoryKey = "repository"
 var backupRepositories = flat(
 	func(st *state) *table[string, *autoscaling.BackupRepository] { return &st.repositories },
 	func(*autoscaling.BackupRepository) key { return key{a: repositoryKey} },
-).fromLevel(5)
+)
 
 // BackupRepository returns nil if the cluster has none.
 func (r Reader) BackupRepository() *autoscaling.BackupRepository {
@@ -66,8 +65,6 @@ func (r Reader) BackupRepository() *autoscaling.BackupRepository {
 	return b
 }
 
-// PutBackupRepository panics below state level 5.
 func (tx *Tx) PutBackupRepository(b *autoscaling.BackupRepository) { tx.put(kindRepository, b) }
 
-// DeleteBackupRepository needs state level 5.
 func (tx *Tx) DeleteBackupRepository() { tx.delete(kindRepository, key{a: repositoryKey}) }

@@ -10,22 +10,28 @@ import (
 
 func TestFollowersAgreeThatABackupRecordIsGone(t *testing.T) {
 	keys := []autoscaling.BackupKey{{}, {Namespace: "shop", Volume: "data"}, {Namespace: "shop", Group: "db", Path: "/my data"}}
-	for level, stored := range map[int32]int{5: len(keys), 6: 0} {
-		l := newLeader(t)
-		l.do(func(tx *Tx) { tx.RaiseStateLevel(level, "test") })
-		for _, k := range keys {
-			for _, released := range []bool{true, false} {
-				l.do(func(tx *Tx) { tx.ChangeBackupRecord(k, func(b *autoscaling.BackupRecord) { b.Released = released }) })
-			}
+	l := newLeader(t)
+	for _, k := range keys {
+		for _, released := range []bool{true, false} {
+			l.do(func(tx *Tx) { tx.ChangeBackupRecord(k, func(b *autoscaling.BackupRecord) { b.Released = released }) })
 		}
-		follower := replay(t, l.log)
-		if !bytes.Equal(snapshotOf(t, l.m), snapshotOf(t, follower)) {
-			t.Errorf("at level %d, the follower's state differs", level)
-		}
-		v := follower.View()
-		if listed := slices.Collect(v.BackupRecords()); len(listed) > 0 || v.CountRecords()["backup record"] != stored {
-			t.Errorf("at level %d, the follower lists %v, and stores %v", level, listed, v.CountRecords())
-		}
+	}
+	follower := replay(t, l.log)
+	if !bytes.Equal(snapshotOf(t, l.m), snapshotOf(t, follower)) {
+		t.Error("the follower's state differs")
+	}
+	if stored := follower.View().CountRecords()["backup record"]; stored != 0 {
+		t.Errorf("the follower stores %d records", stored)
+	}
+}
+
+func TestAnEmptyBackupRecordOfAnOlderStateIsNotListed(t *testing.T) {
+	l := newLeader(t)
+	l.do(func(tx *Tx) {
+		tx.put(kindBackup, &autoscaling.BackupRecord{Key: autoscaling.BackupKey{Namespace: "shop", Volume: "data"}})
+	})
+	if listed := slices.Collect(l.m.View().BackupRecords()); len(listed) > 0 {
+		t.Errorf("the state lists %v", listed)
 	}
 }
 

@@ -11,14 +11,12 @@ import (
 var certificates = flat(
 	func(st *state) *table[string, *autoscaling.Certificate] { return &st.certificates },
 	func(c *autoscaling.Certificate) key { return key{a: c.ID} },
-).fromLevel(3)
+)
 
 var acmeAccounts = permanent(flat(
 	func(st *state) *table[string, *autoscaling.ACMEAccount] { return &st.acmeAccounts },
 	func(a *autoscaling.ACMEAccount) key { return key{a: a.Directory} },
-)).fromLevel(3)
-
-func (r records[T]) fromLevel(level int32) records[T] { r.level = level; return r }
+))
 
 // Certificate returns a certificate, or nil.
 func (r Reader) Certificate(id string) *autoscaling.Certificate {
@@ -29,7 +27,6 @@ func (r Reader) Certificate(id string) *autoscaling.Certificate {
 // Certificates returns the certificates by id.
 func (r Reader) Certificates() iter.Seq[*autoscaling.Certificate] { return certificates.all(r.st) }
 
-// PutCertificate panics below state level 3.
 func (tx *Tx) PutCertificate(c *autoscaling.Certificate) { tx.put(kindCertificate, c) }
 
 // DeleteCertificate deletes a certificate, if it exists.
@@ -57,5 +54,4 @@ func (r Reader) MasterKeysInUse() []string {
 	return slices.Sorted(maps.Keys(ids))
 }
 
-// PutACMEAccount panics below state level 3.
 func (tx *Tx) PutACMEAccount(a *autoscaling.ACMEAccount) { tx.put(kindACMEAccount, a) }

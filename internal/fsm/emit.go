@@ -10,17 +10,13 @@ import (
 // Emit appends an event and fills in its Index, Time and Principal. It also puts one delivery for
 // each notification target that the group's notifications name for events of this type.
 // A notice of a lifecycle hook goes to the hook's own target, too (Details["target"]).
-// While the state is held, nothing is delivered. Until an upgrade is finalized, the message is stored as its sentence:
-// an older node may not know its code, and programs read events at any node.
+// While the state is held, nothing is delivered.
 func (tx *Tx) Emit(e autoscaling.Event) {
 	if e.Instance.IsJob() {
 		return // programs would take it for an instance; jobs have events of their own
 	}
 	e.Index, e.Time = tx.LastEvent()+1, tx.b.now
 	e.Principal = tx.Principal
-	if !tx.HasLevel(StateLevel) {
-		e.Message = e.Message.AsText()
-	}
 	tx.put(kindEvent, &e)
 	if e.Group != "" && tx.Hold() == nil {
 		tx.notify(&e)

@@ -14,7 +14,6 @@ func (c *check) refresh(s *shard) {
 	if f == nil {
 		return
 	}
-	c.must(c.HasLevel2(), "has a refresh below state level 2")
 	c.must(f.ID > 0, "the refresh has no number")
 	c.must(min(f.Owed, f.Replaced, f.Remaining, f.Skipped, f.Failures) >= 0, "a count of the refresh is negative: %+v", *f)
 	c.must(f.Runs() == (f.EndTime == 0), "the refresh is %s and has the end time %s", f.State, f.EndTime)

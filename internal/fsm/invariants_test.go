@@ -219,7 +219,6 @@ func TestEachBrokenInvariantIsReported(t *testing.T) {
 		"1 exist, the index by caller has 0":                          behind(func(st *state, _ *shard) { st.requestsOf = table[string, *autoscaling.Request]{} }),
 		"i-1 is a canary, but there has been no refresh":              instance("i-1", func(i *autoscaling.Instance) { i.Canary = true }),
 		"is a canary, but is not counted":                             instance(waiting, func(i *autoscaling.Instance) { i.Canary = true }),
-		"has a refresh below state level 2":                           refresh(autoscaling.RefreshStatus{}),
 		"the refresh is FAILED and has the end time never":            refresh(autoscaling.RefreshStatus{State: autoscaling.RefreshFailed}),
 		"the refresh is BAKING and has the wait time never":           refresh(autoscaling.RefreshStatus{State: autoscaling.RefreshBaking}),
 		"the refresh is approved, but does not wait":                  refresh(autoscaling.RefreshStatus{Approved: true}),

@@ -161,8 +161,6 @@ type records[T any] struct {
 	// and strings, which are all that is set. Without isPast it takes all of them.
 	putPast func(*state, key, codec.Encoded) error
 	isPast  func(*T) bool
-	// level is the state level that permits such records. 0: every one does.
-	level int32
 	// permanent records are never deleted on their own: remove only takes back a put.
 	permanent bool
 	// inGroup returns the records of a group, by id, for kinds of which a group has few.
@@ -177,7 +175,6 @@ type recordKind struct {
 	source    source
 	topic     topic
 	codec     *codec.Type
-	level     int32
 	permanent bool
 	once      bool // no record is ever written again
 	key       func(record any) key
@@ -207,7 +204,7 @@ func newKind[T any](number kind, name string, source source, topic topic, r reco
 		return record
 	}
 	k := &recordKind{
-		kind: number, name: name, source: source, topic: topic, codec: codec.TypeFor[T](), level: r.level, permanent: r.permanent,
+		kind: number, name: name, source: source, topic: topic, codec: codec.TypeFor[T](), permanent: r.permanent,
 		key:   func(record any) key { return r.key(record.(*T)) },
 		check: func(*state, any) error { return nil },
 		share: func(*state, any) {},

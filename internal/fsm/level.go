@@ -7,10 +7,9 @@ import (
 	"github.com/asctl/as/internal/fsm/codec"
 )
 
-// StateLevel is the highest state level that this version knows. A release that adds kinds of
-// records or fields raises it by one. A new kind states the level in its records value, and a new
-// field in a tag such as level:"3". A function that writes either asks Reader.HasLevel first.
-const StateLevel = 7
+// StateLevel is the level of the states that this version leads. It reads those of lower levels, too. A release that
+// adds kinds of records, fields or stored values raises it by one.
+const StateLevel = 8
 
 // HasLevel reports whether the records and fields of a state level may be written.
 func (r Reader) HasLevel(level int32) bool { return r.st.level().Level >= level }
@@ -43,12 +42,10 @@ func (st *state) level() autoscaling.StateLevel {
 	return autoscaling.StateLevel{Level: 1}
 }
 
-// StateLevel returns the level of the state. Within a transaction, records and fields of a higher
-// level must not be written.
+// StateLevel returns the level of the state. No decision may depend on it.
 func (r Reader) StateLevel() autoscaling.StateLevel { return r.st.level() }
 
-// RaiseStateLevel permits records and fields of the level. Every voter must know it: there is no way
-// back. The version is this node's.
+// RaiseStateLevel migrates the state: nodes that do not know the level stop at this entry. The version is this node's.
 func (tx *Tx) RaiseStateLevel(level int32, version string) {
 	tx.put(kindLevel, &autoscaling.StateLevel{Level: level, Version: version, Time: tx.Now()})
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/test/tier"
 )
 
@@ -18,37 +17,6 @@ func raised(t *testing.T) *leader {
 	l.m.Level = 2
 	l.do(func(tx *Tx) { tx.RaiseStateLevel(2, "v2") })
 	return l
-}
-
-func TestRecordsOfANewLevelWaitForIt(t *testing.T) {
-	tier.Long(t)
-	k := byNumber[kindBootstrap]
-	k.level = 2
-	defer func() { k.level = 0 }()
-	l := newLeader(t)
-	write := func(tx *Tx) {
-		if tx.StateLevel().Level >= 2 {
-			tx.PutBootstrap(&autoscaling.Bootstrap{Time: 1})
-		}
-	}
-	l.do(write)
-	if l.m.View().Bootstrap() != nil {
-		t.Error("the record was written at level 1")
-	}
-	func() {
-		defer func() {
-			if recover() == nil {
-				t.Error("a function that does not ask writes it")
-			}
-		}()
-		b := l.m.Begin(1, l.now, &l.ids)
-		_ = b.Run(func(tx *Tx) error { tx.PutBootstrap(&autoscaling.Bootstrap{Time: 1}); return nil })
-	}()
-	l.m.Level = 2
-	l.do(func(tx *Tx) { tx.RaiseStateLevel(2, "v2"); write(tx) })
-	if l.m.View().Bootstrap() == nil {
-		t.Error("the record was not written at level 2")
-	}
 }
 
 func TestAVersionThatIsTooOldNamesTheOneThatIsNeeded(t *testing.T) {

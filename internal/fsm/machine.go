@@ -35,8 +35,8 @@ type Machine struct {
 
 	subscriptions []*Subscription
 
-	watch        *watch // in tests only
-	checksLevels bool   // in tests only
+	watch      *watch // in tests only
+	checksKeys bool   // in tests only
 }
 
 // prepared is a sealed batch whose entry is not applied yet.

@@ -9,7 +9,7 @@ import (
 var metricSources = flat(
 	func(st *state) *table[string, *autoscaling.MetricSource] { return &st.sources },
 	func(s *autoscaling.MetricSource) key { return key{a: s.Namespace, b: s.ID} },
-).fromLevel(6)
+)
 
 // MetricSource returns a metric source of a namespace, or nil.
 func (r Reader) MetricSource(namespace, id string) *autoscaling.MetricSource {
@@ -30,7 +30,6 @@ func (r Reader) HasMetricSources(namespace string) bool {
 	return false
 }
 
-// PutMetricSource panics below state level 6.
 func (tx *Tx) PutMetricSource(s *autoscaling.MetricSource) { tx.put(kindMetricSource, s) }
 
 // DeleteMetricSource deletes a source, if it exists.

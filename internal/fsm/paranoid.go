@@ -7,11 +7,14 @@ import (
 
 // Paranoid makes Seal panic if a record was changed after it was put. It is for tests and
 // must be called before the first Begin. Each Seal checks the records of its own batch, and
-// in turn some of the last watchedRecords. It includes CheckLevels.
+// in turn some of the last watchedRecords. It includes CheckKeys.
 func (m *Machine) Paranoid() {
 	m.watch = &watch{}
-	m.CheckLevels()
+	m.CheckKeys()
 }
+
+// CheckKeys makes a delete panic if the log cannot carry its key. It is for tests and must be called before the first Begin.
+func (m *Machine) CheckKeys() { m.checksKeys = true }
 
 const (
 	watchedRecords = 16 << 10

@@ -9,7 +9,7 @@ import (
 var pushedImages = flat(
 	func(st *state) *table[string, *autoscaling.PushedImage] { return &st.images },
 	func(i *autoscaling.PushedImage) key { return key{a: i.Namespace, b: i.Name().ID()} },
-).fromLevel(5)
+)
 
 // PushedImage returns an image, or nil.
 func (r Reader) PushedImage(namespace, id string) *autoscaling.PushedImage {
@@ -22,7 +22,6 @@ func (r Reader) PushedImages(namespace string) iter.Seq[*autoscaling.PushedImage
 	return values(withPrefix(&r.st.images, r.st.mutable, prefix(namespace)))
 }
 
-// PutPushedImage panics below state level 5.
 func (tx *Tx) PutPushedImage(i *autoscaling.PushedImage) { tx.put(kindImage, i) }
 
 // DeletePushedImage deletes an image, if it exists.

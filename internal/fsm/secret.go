@@ -6,14 +6,10 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 )
 
-var secrets = func() records[autoscaling.Secret] {
-	r := flat(
-		func(st *state) *table[string, *autoscaling.Secret] { return &st.secrets },
-		func(s *autoscaling.Secret) key { return key{a: s.Namespace, b: s.ID} },
-	)
-	r.level = 2
-	return r
-}()
+var secrets = flat(
+	func(st *state) *table[string, *autoscaling.Secret] { return &st.secrets },
+	func(s *autoscaling.Secret) key { return key{a: s.Namespace, b: s.ID} },
+)
 
 // Secret returns a secret, or nil.
 func (r Reader) Secret(namespace, id string) *autoscaling.Secret {
@@ -26,7 +22,6 @@ func (r Reader) Secrets(namespace string) iter.Seq[*autoscaling.Secret] {
 	return values(withPrefix(&r.st.secrets, r.st.mutable, prefix(namespace)))
 }
 
-// PutSecret panics below state level 2.
 func (tx *Tx) PutSecret(s *autoscaling.Secret) { tx.put(kindSecret, s) }
 
 // DeleteSecret deletes a secret, if it exists.

@@ -24,17 +24,12 @@ type blockSeries struct {
 	blocks []*autoscaling.SlotBlock
 }
 
-func ofLevel2[T any](r records[T]) records[T] {
-	r.level = 2
-	return r
-}
-
-var ruleModels = ofLevel2(flat(
+var ruleModels = flat(
 	func(st *state) *table[string, *autoscaling.RuleModel] { return &st.models },
 	func(m *autoscaling.RuleModel) key { return groupChild(m.Group, m.Rule) },
-))
+)
 
-var slotBlocks = ofLevel2(records[autoscaling.SlotBlock]{
+var slotBlocks = records[autoscaling.SlotBlock]{
 	key: blockKey,
 	share: func(st *state, b *autoscaling.SlotBlock) {
 		if others := st.blocks(b.Group, b.Rule); len(others) > 0 {
@@ -48,7 +43,7 @@ var slotBlocks = ofLevel2(records[autoscaling.SlotBlock]{
 	all: func(st *state) iter.Seq[*autoscaling.SlotBlock] {
 		return under(st.series.all(st.mutable), func(s blockSeries) iter.Seq[*autoscaling.SlotBlock] { return each(s.blocks) })
 	},
-})
+}
 
 func blockKey(b *autoscaling.SlotBlock) key { return key{a: string(b.Group), b: b.Rule, n: b.Number} }
 

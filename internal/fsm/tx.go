@@ -73,12 +73,6 @@ func (tx *Tx) put(number kind, record any) {
 	k := byNumber[number]
 	size := k.codec.Repair(record)
 	err := k.check(tx.st, record)
-	if k.level > 1 && k.level > tx.st.level().Level { // the function did not ask StateLevel
-		err = fmt.Errorf("such a record needs state level %d", k.level)
-	}
-	if err == nil && tx.b.m.checksLevels {
-		err = checkFieldLevels(record, tx.st.level().Level)
-	}
 	var replaced any
 	if err == nil {
 		k.share(tx.st, record)
@@ -94,7 +88,7 @@ func (tx *Tx) put(number kind, record any) {
 // delete deletes a record of the kind, if there is one, to which no others belong.
 func (tx *Tx) delete(number kind, id key) {
 	if removed := byNumber[number].remove(tx.st, id); removed != nil {
-		if tx.b.m.checksLevels && text.CheckLine(id.a+id.b) != nil {
+		if tx.b.m.checksKeys && text.CheckLine(id.a+id.b) != nil {
 			panic(fmt.Sprintf("fsm: followers would read another key than %q, %q of the deleted %s", id.a, id.b, number))
 		}
 		tx.b.write(deletion(number, id), undo{record: removed})

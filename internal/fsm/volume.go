@@ -9,7 +9,7 @@ import (
 var volumeHomes = withMountIndex(flat(
 	func(st *state) *table[string, *autoscaling.VolumeHome] { return &st.volumeHomes },
 	func(v *autoscaling.VolumeHome) key { return key{a: v.Provider, b: v.Name} },
-)).fromLevel(3)
+))
 
 // withMountIndex keeps the table volumeMounts in step with the records.
 func withMountIndex(plain records[autoscaling.VolumeHome]) records[autoscaling.VolumeHome] {
@@ -51,18 +51,16 @@ func (r Reader) VolumesMountedBy(namespace, group string) iter.Seq[*autoscaling.
 	return values(withPrefix(&r.st.volumeMounts, r.st.mutable, name(namespace, group, "")))
 }
 
-// DeleteVolumeHome needs state level 5: an older node stops at it.
 func (tx *Tx) DeleteVolumeHome(provider, volume string) {
 	tx.delete(kindVolumeHome, key{a: provider, b: volume})
 }
 
-// PutVolumeHome panics below state level 3.
 func (tx *Tx) PutVolumeHome(v *autoscaling.VolumeHome) { tx.put(kindVolumeHome, v) }
 
 var volumeOwners = permanent(flat(
 	func(st *state) *table[string, *autoscaling.VolumeOwner] { return &st.volumeOwners },
 	func(o *autoscaling.VolumeOwner) key { return key{a: o.Provider, b: name(o.Name, o.Host)} },
-)).fromLevel(4)
+))
 
 // VolumeOwner returns whose a host's volume is, or nil if no group is known to have mounted it.
 func (r Reader) VolumeOwner(provider, volume, host string) *autoscaling.VolumeOwner {
@@ -73,5 +71,4 @@ func (r Reader) VolumeOwner(provider, volume, host string) *autoscaling.VolumeOw
 // VolumeOwners returns the owners of all volumes, by provider, name and host.
 func (r Reader) VolumeOwners() iter.Seq[*autoscaling.VolumeOwner] { return volumeOwners.all(r.st) }
 
-// PutVolumeOwner panics below state level 4.
 func (tx *Tx) PutVolumeOwner(o *autoscaling.VolumeOwner) { tx.put(kindVolumeOwner, o) }

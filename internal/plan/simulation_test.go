@@ -125,7 +125,7 @@ func newSimulation(t judge, seed uint64) *simulation {
 	}
 	s.ops.Ownership.Volumes = map[string]func([]byte) map[string]bool{"sim": autoscaling.Volumes}
 	s.reasons.Always = *reasonsFlag
-	s.machine.CheckLevels()
+	s.machine.CheckKeys()
 	s.cloud.started, s.cloud.stopping, s.cloud.ending = s.onStart, s.onStop, s.onEnd
 	s.check, s.old = s.checkState, time.Minute
 	s.do("bootstrap", func(tx *fsm.Tx) error {

@@ -107,18 +107,6 @@ func (n Note) String() string {
 	return b.String()
 }
 
-// AsText returns the note's sentence as a note without a code, which every version shows alike.
-func (n Note) AsText() Note {
-	if !n.isData() {
-		return n
-	}
-	s := text.Short(n.String(), text.MaxLine)
-	if strings.HasPrefix(s, dataBegins) {
-		return quoted(s)
-	}
-	return Note(s)
-}
-
 // Code returns the note's code, or "" if it is a text.
 func (n Note) Code() string {
 	if !n.isData() {

@@ -51,7 +51,7 @@ func NewAtLevel(level int32) *World {
 	codec.Remember() // each commit checks all invariants
 	p := NewPlatform()
 	w := &World{Machine: fsm.NewMachine(), Ops: control.Operations{Platform: p}, Platform: p, Now: Start, ZoneFull: map[string]bool{}}
-	w.Machine.CheckLevels()
+	w.Machine.CheckKeys()
 	w.MustDo(func(tx *fsm.Tx) error {
 		tx.PutCluster(&autoscaling.Cluster{ID: tx.NewUID(), Name: "test", Incarnation: tx.NewUID(), CreateTime: tx.Now()})
 		tx.RaiseStateLevel(level, "test")

@@ -60,7 +60,7 @@ func newNode(c *Cluster, id string) *Node {
 	n := &Node{cluster: c, ID: id, machine: fsm.NewMachine(), listen: bufconn.Listen(1 << 20), Samples: &Samples{}}
 	n.Requests = requestlog.New(time.Unix(1, 0))
 	n.machine.Level = fsm.StateLevel + 1 // see FinalizeUpgrade
-	n.machine.CheckLevels()
+	n.machine.CheckKeys()
 	return n
 }
 
