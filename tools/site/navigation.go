@@ -45,7 +45,7 @@ func checkListed(docs fs.FS, folder string, listed []string) error {
 			return err
 		}
 		for _, page := range pages {
-			if !slices.Contains(listed, page) && !hasMoved(page) {
+			if !slices.Contains(listed, page) {
 				return fmt.Errorf("%s has no line such as \"- [Title](page.md): what it has.\" for docs/%s",
 					path.Join("docs", folder, indexName), page)
 			}

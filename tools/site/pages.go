@@ -18,7 +18,7 @@ var codeOrLink = regexp.MustCompile("(?ms)^ *```.*?^ *```|`[^`\n]*`|\\]\\((\\.\\
 // copyPages copies the manual's pages and pictures into a directory.
 func copyPages(docs fs.FS, directory string) error {
 	return fs.WalkDir(docs, ".", func(name string, entry fs.DirEntry, err error) error {
-		if err != nil || hasMoved(name) {
+		if err != nil {
 			return err
 		}
 		target := filepath.Join(directory, name)
@@ -37,11 +37,6 @@ func copyPages(docs fs.FS, directory string) error {
 }
 
 func isPage(name string) bool { return path.Ext(name) == ".md" }
-
-// hasMoved reports whether a file only points on from a path that a released program prints.
-func hasMoved(name string) bool {
-	return isPage(name) && path.Dir(name) == "." && name != indexName
-}
 
 // linkToRepository makes those links of a page absolute that leave docs/.
 func linkToRepository(page, text string) string {
