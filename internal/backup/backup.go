@@ -19,10 +19,15 @@ import (
 // which may be nil, seals them. Index is a position of the log that the state includes. The state is encoded twice: for the
 // size and the checksum in the header, and then to be written.
 func Write(ctx context.Context, to io.Writer, state fsm.View, index uint64, master *secret.Keyring) error {
+	return write(to, state, index, master, func(w io.Writer) io.Writer { return throttle.NewWriter(ctx, w) })
+}
+
+// write encodes the state into the writers that paced returns.
+func write(to io.Writer, state fsm.View, index uint64, master *secret.Keyring, paced func(io.Writer) io.Writer) error {
 	state = state.WithoutKeys(sealKeys(state, master)...)
 	sum, size := sha256.New(), new(counter)
 	// The throttle comes last, so that hashing counts as work.
-	if err := state.Encode(io.MultiWriter(sum, size, throttle.NewWriter(ctx, io.Discard))); err != nil {
+	if err := state.Encode(io.MultiWriter(sum, size, paced(io.Discard))); err != nil {
 		return err
 	}
 	header := archive.Header{
@@ -40,7 +45,7 @@ func Write(ctx context.Context, to io.Writer, state fsm.View, index uint64, mast
 	if _, err := to.Write(lines); err != nil {
 		return fmt.Errorf("write the header: %w", err)
 	}
-	return state.Encode(throttle.NewWriter(ctx, to))
+	return state.Encode(paced(to))
 }
 
 // counter counts the bytes that are written to it.

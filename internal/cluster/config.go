@@ -43,12 +43,12 @@ type Config struct {
 	Join func(ctx context.Context) (map[string]string, error)
 	// AutoJoin has this node, while it leads, add nodes that ask to join.
 	AutoJoin bool
-	// AutoFinalize is how long after the last change of a voter's record this node, while it leads,
-	// raises the state level. 0: it waits for a request.
-	AutoFinalize time.Duration
 	// StateLevel is the highest state level that this node knows. 0: fsm.StateLevel. Tests run nodes of
 	// other versions with it.
 	StateLevel int32
+	// SaveOlderState writes a state to a file before this node migrates it, and returns the file's name. Index is a
+	// position of the log that the state includes. Nil: it fails.
+	SaveOlderState func(state fsm.View, index uint64) (string, error)
 	// Secrets are the cluster's secrets, with which nodes prove themselves to each
 	// other. Without any, every process that reaches RaftAddr is accepted as a node.
 	Secrets peer.Secrets
@@ -210,6 +210,9 @@ func (c *Config) check() error {
 		c.Exit = exitProcess
 	}
 	c.Pace = max(c.Pace, 1)
+	if c.SaveOlderState == nil {
+		c.SaveOlderState = func(fsm.View, uint64) (string, error) { return "", errors.ErrUnsupported }
+	}
 	if c.StateLevel == 0 {
 		c.StateLevel = fsm.StateLevel
 	}

@@ -23,14 +23,20 @@ const (
 func (n *Node) noteLeader() {
 	if n.CaughtUp() && n.leaderProblem() == "" {
 		n.ledAt.Store(int64(n.Now().Add(-n.sinceLeader())))
+		n.handingOverSince.Store(nil)
 	}
 }
 
+// lastLed returns when the cluster last had a leader. It must be read before the term's first entry replaces the stamp.
+func (n *Node) lastLed() autoscaling.Time {
+	return max(n.machine.View().Stamp(), autoscaling.Time(n.ledAt.Load()))
+}
+
 // discountDowntime postpones deadlines by the time for which the cluster has had no leader. It runs before the term's first
-// request and decision, and before any other entry replaces the stamp that it counts from.
-func (n *Node) discountDowntime(ctx context.Context, s *session) error {
+// request and decision.
+func (n *Node) discountDowntime(ctx context.Context, s *session, lastLed autoscaling.Time) error {
 	view := n.machine.View()
-	down := n.Now().Sub(max(view.Stamp(), autoscaling.Time(n.ledAt.Load())))
+	down := n.Now().Sub(lastLed)
 	if n.cfg.Postpone == nil || down < n.paced(minDowntime) {
 		return nil
 	}

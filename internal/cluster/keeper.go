@@ -16,7 +16,7 @@ import (
 )
 
 // keeper is a leader's work on membership during one term. Nothing else in the
-// cluster changes Raft's configuration, and the keeper waits for each change.
+// cluster changes Raft's configuration while it runs, and the keeper waits for each change.
 // With the barrier at the start of the term, the configuration that it sees is
 // therefore always a committed one.
 type keeper struct {
@@ -75,7 +75,7 @@ func (k *keeper) pass(ctx context.Context) {
 		case ctx.Err() != nil:
 			return
 		case leaves(s, record):
-			k.report(id, k.retire(ctx, s, record))
+			k.report(id, n.retire(ctx, s, record))
 		case id == n.cfg.NodeID:
 			k.report(id, cmp.Or(k.readdressSelf(s), k.recordDirectory(ctx, n.identity())))
 		case up:
@@ -89,7 +89,6 @@ func (k *keeper) pass(ctx context.Context) {
 		}
 	}
 	k.addNodes(ctx)
-	k.finalize(ctx)
 }
 
 func (k *keeper) report(id string, err error) {
@@ -110,8 +109,8 @@ func leaves(s raft.Server, record *autoscaling.Node) bool {
 }
 
 // retire demotes or removes a node.
-func (k *keeper) retire(ctx context.Context, s raft.Server, record *autoscaling.Node) error {
-	n, r := k.node, k.node.raft.Load()
+func (n *Node) retire(ctx context.Context, s raft.Server, record *autoscaling.Node) error {
+	r := n.raft.Load()
 	if s.Suffrage == raft.Voter { // another node may have failed since the request
 		if err := n.members().enoughWithout(record.ID, func(string) bool { return false }); err != nil {
 			return err

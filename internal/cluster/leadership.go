@@ -56,7 +56,7 @@ func (n *Node) supervise(ctx context.Context) {
 		case <-r.LeaderCh():
 		case <-n.mute.changed:
 		case <-retry.C:
-		case <-ended: // by itself: its barrier failed
+		case <-ended: // by itself: its barrier or the migration failed
 			stop()
 			retry.Reset(100 * time.Millisecond)
 			continue
@@ -113,7 +113,7 @@ func (n *Node) startSession(ctx context.Context, term uint64) *session {
 	return s
 }
 
-// lead runs one term: barrier, writer, the cluster's record, the leader's work.
+// lead runs one term: barrier, writer, migration, the cluster's record, the leader's work.
 func (n *Node) lead(ctx context.Context, s *session) {
 	log := n.log.With("term", s.term)
 	defer func() {
@@ -148,7 +148,11 @@ func (n *Node) lead(ctx context.Context, s *session) {
 		wg.Wait()
 	}
 	resume()
-	if err := n.discountDowntime(ctx, s); err != nil {
+	lastLed := n.lastLed()
+	if err := n.migrate(ctx, s, log); err != nil {
+		return
+	}
+	if err := n.discountDowntime(ctx, s, lastLed); err != nil {
 		log.Warn("not all deadlines were postponed", "error", err)
 	}
 	close(s.ready)
@@ -218,9 +222,6 @@ func (n *Node) announce(ctx context.Context, s *session) error {
 				ID: n.self.get().Cluster, Name: n.cfg.ClusterName, CreateTime: tx.Now(),
 				Incarnation: autoscaling.NextIncarnation(tx.Now(), tx.NewUID()),
 			})
-			if level := n.foundingLevel(); level > 1 {
-				tx.RaiseStateLevel(level, n.cfg.Record.Version)
-			}
 		}
 		putRecord(tx, n.cfg.Record)
 		tx.ClearStage()

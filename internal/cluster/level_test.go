@@ -4,7 +4,6 @@ import (
 	"context"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/bubble"
@@ -24,86 +23,7 @@ func (v versions) configure(cfg *cluster.Config) {
 	}
 }
 
-// exchange restarts a node with a version that knows the level, and waits until the state has its record.
-func exchange(c *clustertest.Cluster, v versions, m *clustertest.Member, level int32) {
-	c.Shutdown(m)
-	v[m.ID] = level
-	c.Start(m)
-	c.Eventually(m.ID+" has told its version", func() bool {
-		leader := c.Leader()
-		return leader.View().Node(m.ID).KnownLevel() == level && leader.Status().MayLose == 1
-	})
-}
-
-func finalize(c *clustertest.Cluster) error {
-	return c.Leader().FinalizeUpgrade(context.Background(), false)
-}
-
 func level(c *clustertest.Cluster) int32 { return c.Leader().View().StateLevel().Level }
-
-func TestNodesAreUpgradedOneByOneAndBackUntilTheLevelRises(t *testing.T) {
-	tier.Long(t)
-	bubble.Test(t, func(t *testing.T) {
-		v := versions{}
-		c := clustertest.New(t, clustertest.Options{Configure: v.configure})
-		c.Write(put("x", "1"))
-		if err := finalize(c); err != nil || level(c) != 1 {
-			t.Errorf("without an upgrade: %v, level %d", err, level(c))
-		}
-		leader, followers := c.Leader(), c.Followers()
-		exchange(c, v, followers[0], 2)
-		exchange(c, v, leader, 2)
-		err := finalize(c)
-		if wantReason(t, err, autoscaling.WrongState); !strings.Contains(err.Error(), followers[1].ID+" (version v1)") {
-			t.Error(err)
-		}
-		exchange(c, v, leader, 1) // back
-		exchange(c, v, leader, 2)
-		exchange(c, v, followers[1], 2)
-		c.Write(put("x", "2"))
-		if err := c.Leader().FinalizeUpgrade(context.Background(), true); err != nil || level(c) != 1 {
-			t.Errorf("dry run: %v, level %d", err, level(c))
-		}
-		if err := finalize(c); err != nil || level(c) != 2 {
-			t.Errorf("%v, level %d", err, level(c))
-		}
-		c.EnsureSame()
-
-		old := c.Followers()[0]
-		c.Shutdown(old)
-		v[old.ID] = 1
-		c.Start(old)
-		if err := c.Wait(old); err == nil || !strings.Contains(err.Error(), "start version v2 or a later one on this node") {
-			t.Errorf("a node that is too old ended with %v", err)
-		}
-		v[old.ID] = 2
-		c.Start(old)
-		c.EnsureSame()
-	})
-}
-
-func TestTheLevelRisesByItselfSomeTimeAfterTheLastUpgrade(t *testing.T) {
-	tier.Long(t)
-	bubble.Test(t, func(t *testing.T) {
-		v := versions{}
-		c := clustertest.New(t, clustertest.Options{Configure: func(cfg *cluster.Config) {
-			v.configure(cfg)
-			cfg.AutoFinalize = time.Minute
-		}})
-		c.Write(put("x", "1"))
-		for _, m := range append(c.Followers(), c.Leader()) {
-			exchange(c, v, m, 2)
-		}
-		time.Sleep(30 * time.Second)
-		if level(c) != 1 {
-			t.Error("it rose too early")
-		}
-		time.Sleep(40 * time.Second)
-		if level(c) != 2 {
-			t.Error("it did not rise")
-		}
-	})
-}
 
 func TestAVoterThatIsTooOldIsRefused(t *testing.T) {
 	tier.Long(t)

@@ -45,13 +45,21 @@ func handicapOf(s peer.State, ownLacks int) handicap {
 	return h
 }
 
+// bestLeader returns the node with the smallest handicap, and among those the one with the longest log.
+func bestLeader(among []peer.Peer, ownLacks int) peer.Peer {
+	return slices.MinFunc(among, func(a, b peer.Peer) int {
+		byHandicap := handicapOf(a.State, ownLacks).compare(handicapOf(b.State, ownLacks))
+		return cmp.Or(byHandicap, cmp.Compare(b.State.Last, a.State.Last))
+	})
+}
+
 // relief is a handover that would give the cluster a better leader. The zero value is none.
 type relief struct {
 	to, why string
 	urgent  bool // this node cannot do its work; otherwise it only runs short
 }
 
-// findRelief chooses the voter with the smallest handicap, and among those the one with the longest log.
+// findRelief chooses the best voter among those with a smaller handicap than this node.
 func (n *Node) findRelief() relief {
 	lacks, stuck, low := n.cfg.Lacks(), n.stuckConditions(), n.conditions.all()
 	own, why := handicap{lacks: len(lacks)}, ""
@@ -64,15 +72,13 @@ func (n *Node) findRelief() relief {
 	of := func(p peer.Peer) handicap { return handicapOf(p.State, own.lacks) }
 	voters := n.staying()
 	better := slices.DeleteFunc(n.peers.Peers(), func(p peer.Peer) bool {
-		mayLead := voters[p.ID] && p.Claim.Open && p.Up && p.State.Mute == ""
+		mayLead := voters[p.ID] && p.TakesPart()
 		return !mayLead || of(p).compare(own) >= 0
 	})
 	if len(better) == 0 {
 		return relief{}
 	}
-	best := slices.MinFunc(better, func(a, b peer.Peer) int {
-		return cmp.Or(of(a).compare(of(b)), cmp.Compare(b.State.Last, a.State.Last))
-	})
+	best := bestLeader(better, own.lacks)
 	if of(best).lacks < own.lacks {
 		return relief{to: best.ID, why: "this node lacks " + lacks[0], urgent: true}
 	}

@@ -61,8 +61,6 @@ type Config struct {
 	Join []string
 	// AutoJoin has this node, while it leads, add the nodes that ask to join.
 	AutoJoin bool
-	// AutoFinalize is how long after an upgrade this node, while it leads, raises the state level. 0: it waits for a request.
-	AutoFinalize time.Duration
 
 	// ClusterSecret is the source of the secret by which the nodes authenticate to each other.
 	ClusterSecret secret.Source
@@ -184,9 +182,6 @@ func (c *Config) Validate() error {
 	c.checkDialects(wrong)
 	if err := checkProfiles(c.PprofAddr); err != nil {
 		errs = append(errs, err)
-	}
-	if c.AutoFinalize < 0 {
-		wrong("auto-finalize: must not be negative")
 	}
 	if c.MaxConnections < 1 {
 		wrong("max-connections: must be at least 1, not %d", c.MaxConnections)

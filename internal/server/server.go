@@ -150,7 +150,7 @@ func (n *Node) build() error {
 			GRPCAddress: cmp.Or(c.AdvertiseGRPCAddr, c.GRPCAddr), HTTPAddress: cmp.Or(c.AdvertiseHTTPAddr, c.HTTPAddr),
 			Version: version.String(), ProvidersDigest: c.Providers.Digest(),
 		},
-		Join: n.joining(), AutoJoin: c.AutoJoin, AutoFinalize: c.AutoFinalize,
+		Join: n.joining(), AutoJoin: c.AutoJoin, SaveOlderState: n.saveOlderState,
 		DiskTimeout: c.DiskTimeout, Lead: n.lead, Postpone: upkeep.PostponeWaits,
 		Reports: func() []peer.Report { return poolReports(n.outside.edges) }, ReportsChanged: n.reports,
 		Problems: n.problems, Parcel: n.takeSamples, Reach: n.witness.Reach, MasterKeys: n.keys.IDs, Lacks: n.lacks,
@@ -259,6 +259,10 @@ func (n *Node) savedState() (fsm.View, uint64) {
 func (n *Node) writeState(ctx context.Context, to io.Writer) error {
 	state, index := n.savedState()
 	return backup.Write(ctx, to, state, index, &n.keys.Keyring)
+}
+
+func (n *Node) saveOlderState(state fsm.View, index uint64) (string, error) {
+	return backup.SaveOlderState(n.config.DataDir, state, index, &n.keys.Keyring)
 }
 
 // hasCurrentState reports whether the node leads or keeps up with a leader, in a cluster that has been bootstrapped.

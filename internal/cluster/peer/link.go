@@ -46,8 +46,8 @@ type Peer struct {
 	Failure     string        // why it is not up; empty until an attempt has failed
 }
 
-// takesPart reports whether Raft's messages reach the node.
-func (p Peer) takesPart() bool { return p.Up && p.Claim.Open && p.State.Mute == "" }
+// TakesPart reports whether Raft's messages reach the node.
+func (p Peer) TakesPart() bool { return p.Up && p.Claim.Open && p.State.Mute == "" }
 
 // link is this node's connection to one other node. It is dialled again whenever
 // it breaks.

@@ -270,7 +270,7 @@ func (s *Service) Tried(ctx context.Context, atMost time.Duration) {
 // it calls at every change and about every second. For a node that is not a peer
 // it returns true at once.
 func (s *Service) WaitOpen(id string, stop <-chan struct{}, while func() bool) bool {
-	if p, ok := s.Peer(id); !ok || p.takesPart() {
+	if p, ok := s.Peer(id); !ok || p.TakesPart() {
 		return true
 	}
 	changed, done := s.Watch()
@@ -278,7 +278,7 @@ func (s *Service) WaitOpen(id string, stop <-chan struct{}, while func() bool) b
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	for {
-		if p, ok := s.Peer(id); !ok || p.takesPart() {
+		if p, ok := s.Peer(id); !ok || p.TakesPart() {
 			return true
 		}
 		if !while() {
