@@ -69,24 +69,3 @@ func (t *NotificationTarget) NamedSecret() (id, field string) {
 	}
 	return "", ""
 }
-
-// Level4Field returns a field that is set and needs state level 4, or "".
-func (t *NotificationTarget) Level4Field() string {
-	switch {
-	case t.Findings != "":
-		return "findings"
-	case t.AllNamespaces:
-		return "all_namespaces"
-	case t.Heartbeat != 0:
-		return "heartbeat"
-	case t.Mail != nil:
-		return "mail"
-	case t.Webhook == nil:
-		return ""
-	case t.Webhook.Format != "":
-		return "webhook.format"
-	case t.Webhook.URLSecret != "":
-		return "webhook.url_secret"
-	}
-	return ""
-}

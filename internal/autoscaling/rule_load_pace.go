@@ -34,12 +34,6 @@ func (l *LoadRule) WindowInForce(launchTime time.Duration, isScaleInCostly bool)
 	return max(ShortestAutoWindow, min(autoWindowLaunches*launchTime, longestAutoWindow))
 }
 
-// WithFixedPace returns a copy that has DefaultRulePeriod and DefaultScaleInWindow in place of automatic values, as a
-// cluster below state level 7 stores it.
-func (l *LoadRule) WithFixedPace() *LoadRule {
-	return l.KeepingPaceOf(&LoadRule{Period: DefaultRulePeriod, ScaleInWindow: DefaultScaleInWindow})
-}
-
 // KeepingPaceOf returns a copy that stays with each fixed default of the stored rule, unless it sets another value.
 func (l *LoadRule) KeepingPaceOf(stored *LoadRule) *LoadRule {
 	next := *l

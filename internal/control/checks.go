@@ -92,7 +92,7 @@ func (o Operations) usableVersion(r fsm.Reader, g *autoscaling.Group,
 	if problem != nil {
 		return nil, problem
 	}
-	if err := o.Platform.ValidateTemplate(&v.Template, r.HasLevel2()); err != nil {
+	if err := o.Platform.ValidateTemplate(&v.Template); err != nil {
 		return nil, lifecycle.MissingDependency("configuration", note.VersionUnusable(lifecycle.RefOf(r, v).Name, v.Version, err))
 	}
 	if problem := o.checkSecretsOpen(r, g.Namespace, v); problem != nil {

@@ -72,7 +72,7 @@ func (o Operations) checkTemplate(r fsm.Reader, namespace string, t *autoscaling
 	if err := checkEnvLevel(r, t); err != nil {
 		return err
 	}
-	if err := o.Platform.ValidateTemplate(t, r.HasLevel2()); err != nil {
+	if err := o.Platform.ValidateTemplate(t); err != nil {
 		return &autoscaling.Error{Reason: autoscaling.InvalidArgument, Field: "provider", Message: err.Error()}
 	}
 	if field, ignored := o.Platform.UnusedField(t); field != "" && !ignored {

@@ -105,7 +105,7 @@ func (o Operations) RollbackGroup(tx *fsm.Tx, req GroupRequest) (*autoscaling.Gr
 			!lifecycle.ChangesImageByRollback(tx.Reader, g):
 			return autoscaling.Errorf(autoscaling.NoChange, "group %s already runs %s, as before refresh %d", g.ID, f.Source, f.ID)
 		}
-		if err := o.Platform.ValidateTemplate(&source.Template, true); err != nil {
+		if err := o.Platform.ValidateTemplate(&source.Template); err != nil {
 			return lifecycle.MissingDependency("configuration", note.VersionUnusable(f.Source.Name, source.Version, err))
 		}
 		if !f.Governs() { // the source's secrets may have been withdrawn since

@@ -24,9 +24,7 @@ func (o Operations) TestNotificationTarget(tx *fsm.Tx, req TestNotificationTarge
 	if err != nil {
 		return nil, err
 	}
-	if t.Level4Field() != "" {
-		forgetFailedTests(tx, t.UID)
-	}
+	forgetFailedTests(tx, t.UID)
 	if n := pendingTests(tx, t.UID); n >= autoscaling.MaxPendingTests {
 		err := autoscaling.Errorf(autoscaling.LimitExceeded,
 			"limit reached: %d tests of notification target %s are pending", n, t.ID)

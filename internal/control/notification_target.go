@@ -183,9 +183,6 @@ func checkTarget(tx *fsm.Tx, t *autoscaling.NotificationTarget) error {
 	if err := autoscaling.ValidateNotificationTarget(t); err != nil {
 		return err
 	}
-	if field := t.Level4Field(); field != "" && !tx.HasLevel(4) {
-		return needLevel(tx.Reader, 4, field)
-	}
 	if err := checkTargetSecret(tx, t); err != nil {
 		return err
 	}

@@ -25,7 +25,7 @@ func FindRule(r fsm.Reader, name ChildName) (*autoscaling.Group, *autoscaling.Ru
 
 // CreateRule creates a rule.
 func (o Operations) CreateRule(tx *fsm.Tx, req CreateChildRequest[autoscaling.Rule]) (*autoscaling.Rule, error) {
-	settleLoadPace(tx, &req.Record, nil)
+	settleLoadPace(&req.Record, nil)
 	r, err := rules.create(tx, req, o.checkRule)
 	if err != nil {
 		return nil, err
@@ -39,7 +39,7 @@ func (o Operations) UpdateRule(tx *fsm.Tx, req UpdateChildRequest[autoscaling.Ru
 	var before *autoscaling.Rule
 	r, err := rules.update(tx, req, func(tx *fsm.Tx, g *autoscaling.Group, r, was *autoscaling.Rule) error {
 		before = was
-		settleLoadPace(tx, r, was.Load)
+		settleLoadPace(r, was.Load)
 		return o.checkRule(tx, g, r, was)
 	})
 	if err != nil {
@@ -51,12 +51,8 @@ func (o Operations) UpdateRule(tx *fsm.Tx, req UpdateChildRequest[autoscaling.Ru
 }
 
 // settleLoadPace decides which of the values that a load rule leaves to AS are automatic. stored may be nil.
-func settleLoadPace(tx *fsm.Tx, rule *autoscaling.Rule, stored *autoscaling.LoadRule) {
-	switch {
-	case rule.Load == nil:
-	case !tx.HasLevel(7):
-		rule.Load = rule.Load.WithFixedPace()
-	case stored != nil:
+func settleLoadPace(rule *autoscaling.Rule, stored *autoscaling.LoadRule) {
+	if rule.Load != nil && stored != nil {
 		rule.Load = rule.Load.KeepingPaceOf(stored)
 	}
 }

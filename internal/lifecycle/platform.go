@@ -10,9 +10,8 @@ import (
 // on it, and with every check of a group.
 type Platform interface {
 	// ValidateTemplate returns an error if no machine can be made from the template: the
-	// provider is unknown, or its own check fails. The message is for the user. upgraded is whether the state has
-	// level 2.
-	ValidateTemplate(t *autoscaling.Template, upgraded bool) error
+	// provider is unknown, or its own check fails. The message is for the user.
+	ValidateTemplate(t *autoscaling.Template) error
 	// HasEndpoints reports whether machines of the template may be reachable only at the ports that it lists.
 	HasEndpoints(*autoscaling.Template) bool
 	// UnusedField returns the first field of the template that is set and that its provider

@@ -18,7 +18,7 @@ func TestOnlyDockerTakesFiles(t *testing.T) {
 	}}, nil)
 	for name, want := range map[string]string{"a": "<nil>", "b": `files: provider "b"`, "c": `files: provider "c"`} {
 		template := &autoscaling.Template{Provider: name, Image: "web", Files: []autoscaling.File{{Path: "/a"}}}
-		if err := p.ValidateTemplate(template, true); !strings.HasPrefix(fmt.Sprint(err), want) {
+		if err := p.ValidateTemplate(template); !strings.HasPrefix(fmt.Sprint(err), want) {
 			t.Errorf("%v; want %s", err, want)
 		}
 	}

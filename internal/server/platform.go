@@ -41,7 +41,7 @@ func newPlatform(o *outside, samples *metrics.Store) *platform {
 }
 
 // ValidateTemplate asks the provider, whose check is local; see checkTemplate.
-func (p *platform) ValidateTemplate(t *autoscaling.Template, upgraded bool) error {
+func (p *platform) ValidateTemplate(t *autoscaling.Template) error {
 	compute, err := providers.Configured("compute provider", p.outside.compute, t.Provider)
 	if err != nil {
 		return err
@@ -52,7 +52,7 @@ func (p *platform) ValidateTemplate(t *autoscaling.Template, upgraded bool) erro
 		return fmt.Errorf("files: provider %q cannot give files to its machines; the type docker can", t.Provider)
 	}
 	spec := plan.TemplateSpec(t)
-	spec.Endpoints = upgraded
+	spec.Endpoints = true
 	return compute.ValidateSpec(spec)
 }
 

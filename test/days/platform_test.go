@@ -10,14 +10,14 @@ import (
 // platform describes the providers to the operations: the cloud and the queue, and no pool or access list.
 type platform struct{ *metrics.Store }
 
-func (platform) HasCompute(name string) bool                        { return name == "cloud" }
-func (platform) ValidateTemplate(*autoscaling.Template, bool) error { return nil }
-func (platform) HasEndpoints(*autoscaling.Template) bool            { return false }
-func (platform) UnusedField(*autoscaling.Template) (string, bool)   { return "", false }
-func (platform) RunsJobs(string) bool                               { return true }
-func (platform) RunsJobsInInstances(string) bool                    { return true }
-func (platform) IsUnreachable(*autoscaling.Instance) bool           { return false }
-func (platform) KeepsNames(string) bool                             { return false }
+func (platform) HasCompute(name string) bool                      { return name == "cloud" }
+func (platform) ValidateTemplate(*autoscaling.Template) error     { return nil }
+func (platform) HasEndpoints(*autoscaling.Template) bool          { return false }
+func (platform) UnusedField(*autoscaling.Template) (string, bool) { return "", false }
+func (platform) RunsJobs(string) bool                             { return true }
+func (platform) RunsJobsInInstances(string) bool                  { return true }
+func (platform) IsUnreachable(*autoscaling.Instance) bool         { return false }
+func (platform) KeepsNames(string) bool                           { return false }
 
 func (platform) ParkModes(string) []autoscaling.ParkMode {
 	return []autoscaling.ParkMode{autoscaling.ParkPaused, autoscaling.ParkStopped}

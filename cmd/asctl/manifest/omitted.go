@@ -111,7 +111,8 @@ func (d *Document) meaning(m proto.Message) any {
 		var r autoscaling.Rule
 		_ = convert.Rule(m, &r)
 		if r.Load != nil { // an update that omits the fixed defaults keeps them
-			r.Load = r.Load.WithFixedPace()
+			fixed := autoscaling.LoadRule{Period: autoscaling.DefaultRulePeriod, ScaleInWindow: autoscaling.DefaultScaleInWindow}
+			r.Load = r.Load.KeepingPaceOf(&fixed)
 		}
 		return r
 	case *pb.AlarmTask:

@@ -43,7 +43,7 @@ func NewPlatform() *Platform {
 	}
 }
 
-func (p *Platform) ValidateTemplate(t *autoscaling.Template, _ bool) error {
+func (p *Platform) ValidateTemplate(t *autoscaling.Template) error {
 	err, known := p.Compute[t.Provider]
 	if !known {
 		return fmt.Errorf("there is no compute provider %q", t.Provider)

@@ -16,7 +16,7 @@ type platform struct{}
 
 func (platform) HasEndpoints(*autoscaling.Template) bool { return false }
 
-func (platform) ValidateTemplate(t *autoscaling.Template, _ bool) error {
+func (platform) ValidateTemplate(t *autoscaling.Template) error {
 	if t.Provider != "sim" {
 		return fmt.Errorf("there is no compute provider %q", t.Provider)
 	}

@@ -155,7 +155,7 @@ type AlarmTask struct {
 	// `ETAG_MISMATCH`).
 	Etag string `protobuf:"bytes,8,opt,name=etag,proto3" json:"etag,omitempty"`
 	// What other API dialects store with the resource, by dialect: JSON text of at most 16 KiB. It has no
-	// effect. Needs state level 2.
+	// effect.
 	DialectFields map[string]string `protobuf:"bytes,9,rep,name=dialect_fields,json=dialectFields,proto3" json:"dialect_fields,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Required. The metric that is compared with the threshold.
 	Metric *Metric `protobuf:"bytes,10,opt,name=metric,proto3" json:"metric,omitempty"`
@@ -169,8 +169,7 @@ type AlarmTask struct {
 	EvaluationPeriods *int32 `protobuf:"varint,14,opt,name=evaluation_periods,json=evaluationPeriods,proto3,oneof" json:"evaluation_periods,omitempty"`
 	// Number of these points that must breach the threshold; 1 to `evaluation_periods`, default `evaluation_periods`.
 	DatapointsToAlarm *int32 `protobuf:"varint,15,opt,name=datapoints_to_alarm,json=datapointsToAlarm,proto3,oneof" json:"datapoints_to_alarm,omitempty"`
-	// Ids or full names of rules of the same group; at most 20. A task without rules is evaluated and executes nothing;
-	// it needs state level 2.
+	// Ids or full names of rules of the same group; at most 20. A task without rules is evaluated and executes nothing.
 	Rules []string `protobuf:"bytes,16,rep,name=rules,proto3" json:"rules,omitempty"`
 	// A disabled task executes no rules. Default true.
 	Enabled *bool `protobuf:"varint,17,opt,name=enabled,proto3,oneof" json:"enabled,omitempty"`

@@ -850,10 +850,10 @@ type RestoreVolumesRequest struct {
 	FromCluster string `protobuf:"bytes,10,opt,name=from_cluster,json=fromCluster,proto3" json:"from_cluster,omitempty"`
 	// The names of further volumes, which are restored in the same stop if they have a group in common.
 	MoreVolumes []string `protobuf:"bytes,11,rep,name=more_volumes,json=moreVolumes,proto3" json:"more_volumes,omitempty"`
-	// Loads what it can of a dump by a built-in command. The activity's notes have the errors. Needs state level 6.
+	// Loads what it can of a dump by a built-in command. The activity's notes have the errors.
 	KeepGoing bool `protobuf:"varint,12,opt,name=keep_going,json=keepGoing,proto3" json:"keep_going,omitempty"`
 	// Which command reads a dump whose `backup.dump` the group no longer has: `present` for the group's `backup.restore`,
-	// or the digest of the command that is stored with the backup. The refusal shows both. A digest needs state level 6.
+	// or the digest of the command that is stored with the backup. The refusal shows both.
 	RunCommand    string `protobuf:"bytes,13,opt,name=run_command,json=runCommand,proto3" json:"run_command,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -34,7 +34,7 @@ const (
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
 // The backups in the cluster's restic repository. All methods but GetBackupStatus fail with `WRONG_STATE` if there is
-// no repository or it cannot be read, which may take a minute. They need state level 5.
+// no repository or it cannot be read, which may take a minute.
 type BackupServiceClient interface {
 	// Returns what the cluster knows about the backups of a namespace, which need not exist. It asks the hosts for their
 	// volumes, and does not read the repository.
@@ -52,7 +52,7 @@ type BackupServiceClient interface {
 	// cluster also gives the namespace the backups from before its deletion, until the new namespace has made one.
 	ReclaimBackups(ctx context.Context, in *ReclaimBackupsRequest, opts ...grpc.CallOption) (*ReclaimBackupsResponse, error)
 	// Asks for a restore of the volume's newest backup into a scratch volume, and of those of the kept volumes in it.
-	// GetBackupStatus has the results. Needs state level 6.
+	// GetBackupStatus has the results.
 	TryBackup(ctx context.Context, in *TryBackupRequest, opts ...grpc.CallOption) (*TryBackupResponse, error)
 	// Checks that a host can read and write the repository, and remove a snapshot. It fails within 30 seconds if the
 	// repository does not respond.
@@ -163,7 +163,7 @@ type BackupService_ReadStateBackupClient = grpc.ServerStreamingClient[ReadStateB
 // for forward compatibility.
 //
 // The backups in the cluster's restic repository. All methods but GetBackupStatus fail with `WRONG_STATE` if there is
-// no repository or it cannot be read, which may take a minute. They need state level 5.
+// no repository or it cannot be read, which may take a minute.
 type BackupServiceServer interface {
 	// Returns what the cluster knows about the backups of a namespace, which need not exist. It asks the hosts for their
 	// volumes, and does not read the repository.
@@ -181,7 +181,7 @@ type BackupServiceServer interface {
 	// cluster also gives the namespace the backups from before its deletion, until the new namespace has made one.
 	ReclaimBackups(context.Context, *ReclaimBackupsRequest) (*ReclaimBackupsResponse, error)
 	// Asks for a restore of the volume's newest backup into a scratch volume, and of those of the kept volumes in it.
-	// GetBackupStatus has the results. Needs state level 6.
+	// GetBackupStatus has the results.
 	TryBackup(context.Context, *TryBackupRequest) (*TryBackupResponse, error)
 	// Checks that a host can read and write the repository, and remove a snapshot. It fails within 30 seconds if the
 	// repository does not respond.

@@ -21,7 +21,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// How a group's volumes are saved, if the cluster has a backup repository. Needs state level 5.
+// How a group's volumes are saved, if the cluster has a backup repository.
 type BackupPolicy struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// `dump`, `stop`, `files` or `none`. The first two need an exclusive group. Default: `dump` if `dump` is set, `stop`
@@ -41,10 +41,10 @@ type BackupPolicy struct {
 	// volume. A group that has several and sets none gets the method `stop`.
 	DumpPath string `protobuf:"bytes,7,opt,name=dump_path,json=dumpPath,proto3" json:"dump_path,omitempty"`
 	// Whether dumps are restored into a scratch volume for a test: the first one, the first after a change of the image
-	// or the commands, and one each week. Default true. Needs state level 6.
+	// or the commands, and one each week. Default true.
 	Try *bool `protobuf:"varint,8,opt,name=try,proto3,oneof" json:"try,omitempty"`
 	// Whether a backup may have less than half the size of the one before, as that of a queue. Default false; true for
-	// Redis and Valkey in a Compose file. Needs state level 6.
+	// Redis and Valkey in a Compose file.
 	MayShrink     *bool `protobuf:"varint,9,opt,name=may_shrink,json=mayShrink,proto3,oneof" json:"may_shrink,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

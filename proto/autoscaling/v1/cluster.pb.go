@@ -604,7 +604,8 @@ type ClusterStatus struct {
 	// Difference between the cluster's time and the median of the nodes' clocks. It is negative while the clocks are
 	// ahead and the cluster does not follow them.
 	TimeAhead *durationpb.Duration `protobuf:"bytes,12,opt,name=time_ahead,json=timeAhead,proto3" json:"time_ahead,omitempty"`
-	// Grows with what the state can hold. A node whose version does not know the level cannot take part.
+	// The level of the cluster's state. It rises by itself when an upgraded node migrates the state. Nodes of a lower
+	// level then stop.
 	StateLevel int32 `protobuf:"varint,13,opt,name=state_level,json=stateLevel,proto3" json:"state_level,omitempty"`
 	// The held state beside what the providers list, for each group with instances or machines. Only in the responses of
 	// `RestoreSnapshot`, and of `ConfirmRestore` with `ADOPT`. `warnings` names the hosts that could not be listed.
@@ -1003,7 +1004,7 @@ type FinalizeUpgradeRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Appears in the logs only. Repeating the request changes nothing, so the response is not kept.
 	RequestId string `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	// Dry run: all checks are made, but nothing is changed.
+	// Makes no difference, since the request changes nothing.
 	ValidateOnly  bool `protobuf:"varint,2,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1665,7 +1666,7 @@ type ClusterStatus_Node struct {
 	Voter bool `protobuf:"varint,11,opt,name=voter,proto3" json:"voter,omitempty"`
 	// Committed log entries that the node has not applied, as far as the node that was asked knows.
 	Lag int64 `protobuf:"varint,12,opt,name=lag,proto3" json:"lag,omitempty"`
-	// The highest state level that the node's version knows.
+	// The state level of the node's version. The node leads only a state of this level, and also reads lower ones.
 	StateLevel    int32 `protobuf:"varint,13,opt,name=state_level,json=stateLevel,proto3" json:"state_level,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -59,9 +59,8 @@ type ClusterServiceClient interface {
 	// Takes the vote from a node. It keeps the state, serves requests and does not vote until it is promoted. Errors:
 	// `NOT_FOUND`; `WRONG_STATE` if the remaining voters could not elect a leader; `NO_LEADER`.
 	DemoteNode(ctx context.Context, in *DemoteNodeRequest, opts ...grpc.CallOption) (*ClusterStatus, error)
-	// Raises the state level to the highest one that all voters know, once all nodes are upgraded. There is no way back to
-	// an earlier version. Nothing is changed if the level cannot rise because all voters have the same version. Errors:
-	// `WRONG_STATE` if some voters are upgraded and others are not; `NO_LEADER`.
+	// Waits until an upgrade is complete, and changes nothing: upgraded nodes migrate the state by themselves. Errors:
+	// `WRONG_STATE` while a voter runs an older version; `NO_LEADER`.
 	FinalizeUpgrade(ctx context.Context, in *FinalizeUpgradeRequest, opts ...grpc.CallOption) (*ClusterStatus, error)
 	// Changes what the leader decides about nodes by itself. Fields that are not set stay as they are.
 	SetAutopilot(ctx context.Context, in *SetAutopilotRequest, opts ...grpc.CallOption) (*Autopilot, error)
@@ -291,9 +290,8 @@ type ClusterServiceServer interface {
 	// Takes the vote from a node. It keeps the state, serves requests and does not vote until it is promoted. Errors:
 	// `NOT_FOUND`; `WRONG_STATE` if the remaining voters could not elect a leader; `NO_LEADER`.
 	DemoteNode(context.Context, *DemoteNodeRequest) (*ClusterStatus, error)
-	// Raises the state level to the highest one that all voters know, once all nodes are upgraded. There is no way back to
-	// an earlier version. Nothing is changed if the level cannot rise because all voters have the same version. Errors:
-	// `WRONG_STATE` if some voters are upgraded and others are not; `NO_LEADER`.
+	// Waits until an upgrade is complete, and changes nothing: upgraded nodes migrate the state by themselves. Errors:
+	// `WRONG_STATE` while a voter runs an older version; `NO_LEADER`.
 	FinalizeUpgrade(context.Context, *FinalizeUpgradeRequest) (*ClusterStatus, error)
 	// Changes what the leader decides about nodes by itself. Fields that are not set stay as they are.
 	SetAutopilot(context.Context, *SetAutopilotRequest) (*Autopilot, error)

@@ -48,7 +48,7 @@ type Configuration struct {
 	// `ETAG_MISMATCH`).
 	Etag string `protobuf:"bytes,8,opt,name=etag,proto3" json:"etag,omitempty"`
 	// What other API dialects store with the resource, by dialect: JSON text of at most 16 KiB. It has no
-	// effect. It belongs to the version, but not to `digest`. Needs state level 2.
+	// effect. It belongs to the version, but not to `digest`.
 	DialectFields map[string]string `protobuf:"bytes,9,rep,name=dialect_fields,json=dialectFields,proto3" json:"dialect_fields,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Required. Name of the compute provider in the servers' configuration file.
 	Provider string `protobuf:"bytes,10,opt,name=provider,proto3" json:"provider,omitempty"`
@@ -959,7 +959,7 @@ type DeleteConfigurationRequest struct {
 	ValidateOnly bool `protobuf:"varint,3,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
 	// Also delete a configuration that only instances, refreshes or groups in state DELETING use. It disappears and frees
 	// its id and external names immediately, and those groups no longer name it. Its versions are stored as long as an
-	// instance or a refresh needs them, which needs state level 2.
+	// instance or a refresh needs them.
 	Deferred      bool `protobuf:"varint,4,opt,name=deferred,proto3" json:"deferred,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

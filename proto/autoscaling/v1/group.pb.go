@@ -727,7 +727,7 @@ type Group struct {
 	// `ETAG_MISMATCH`).
 	Etag string `protobuf:"bytes,8,opt,name=etag,proto3" json:"etag,omitempty"`
 	// What other API dialects store with the resource, by dialect: JSON text of at most 16 KiB. It has no
-	// effect. Needs state level 2.
+	// effect.
 	DialectFields map[string]string `protobuf:"bytes,9,rep,name=dialect_fields,json=dialectFields,proto3" json:"dialect_fields,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// The lowest desired capacity; 0 to 1000000, default 0.
 	MinSize *int32 `protobuf:"varint,10,opt,name=min_size,json=minSize,proto3,oneof" json:"min_size,omitempty"`
@@ -814,23 +814,21 @@ type Group struct {
 	// The group never runs two machines at a time. Needs `max_size` 1, and sets `replace_unknown` to false.
 	Exclusive bool `protobuf:"varint,47,opt,name=exclusive,proto3" json:"exclusive,omitempty"`
 	// Lets jobs run beside the instance of an exclusive group. It has no effect while the group has a volume. Default
-	// false. Needs state level 6.
+	// false.
 	AllowJobs bool `protobuf:"varint,75,opt,name=allow_jobs,json=allowJobs,proto3" json:"allow_jobs,omitempty"`
 	// Asks instances whether they work on a task. A scale-in takes idle ones, and an instance that must go may finish
-	// its task after its stop signal. Needs state level 6.
+	// its task after its stop signal.
 	BusyCheck *BusyCheck `protobuf:"bytes,76,opt,name=busy_check,json=busyCheck,proto3" json:"busy_check,omitempty"`
 	// Each instance takes one task and ends. An exit with status 0, or a power-off, after it has entered service is a
-	// success. Default false. Needs state level 6.
+	// success. Default false.
 	SingleUse bool `protobuf:"varint,77,opt,name=single_use,json=singleUse,proto3" json:"single_use,omitempty"`
 	// The group launches at most this many instances in any hour. A single-use group needs it on a provider that bills.
-	// Default 0: no bound. Needs state level 6.
+	// Default 0: no bound.
 	MaxLaunchesPerHour int32 `protobuf:"varint,78,opt,name=max_launches_per_hour,json=maxLaunchesPerHour,proto3" json:"max_launches_per_hour,omitempty"`
 	// When replacements for age and by `zone_rebalance` may begin. Default: at any time. Not for a single-use group.
-	// Needs state level 7.
 	MaintenanceWindow *MaintenanceWindow `protobuf:"bytes,79,opt,name=maintenance_window,json=maintenanceWindow,proto3" json:"maintenance_window,omitempty"`
 	// The memory in MiB that an instance is expected to use, in place of the measured need. It steers launches, limits
 	// nothing and restarts nothing. It has no effect if the configuration has `memory_mib`. Default 0: the measured need.
-	// Needs state level 7.
 	MemoryReservationMib int32 `protobuf:"varint,80,opt,name=memory_reservation_mib,json=memoryReservationMib,proto3" json:"memory_reservation_mib,omitempty"`
 	// Makes the instances hosts of a provider, and lets the service set the desired capacity. Needs `admin@*`. It cannot
 	// be added to a group or taken from it.
@@ -1477,7 +1475,7 @@ type BusyCheck struct {
 	// to 7 days. Default 1 hour.
 	MaxBusyTime *durationpb.Duration `protobuf:"bytes,5,opt,name=max_busy_time,json=maxBusyTime,proto3" json:"max_busy_time,omitempty"`
 	// Set it if only a working worker answers `command` or `http`. In a group with a `load` rule, a worker whose check has
-	// failed for 5 minutes is then replaced, if its version has answered before. Default false. Needs state level 7.
+	// failed for 5 minutes is then replaced, if its version has answered before. Default false.
 	ReplaceSilent bool `protobuf:"varint,6,opt,name=replace_silent,json=replaceSilent,proto3" json:"replace_silent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2091,7 +2089,7 @@ type DeleteGroupRequest struct {
 	// already, a repeated request ends them.
 	SkipHooks bool `protobuf:"varint,5,opt,name=skip_hooks,json=skipHooks,proto3" json:"skip_hooks,omitempty"`
 	// Refuses the deletion with `IN_USE` while an instance that is not leaving has a protection with an expiry
-	// (`has_protected_task`), also with `force`. Needs state level 7.
+	// (`has_protected_task`), also with `force`.
 	UnlessProtectedTask bool `protobuf:"varint,6,opt,name=unless_protected_task,json=unlessProtectedTask,proto3" json:"unless_protected_task,omitempty"`
 	unknownFields       protoimpl.UnknownFields
 	sizeCache           protoimpl.SizeCache
@@ -3424,7 +3422,7 @@ type Group_Balancer struct {
 	DrainTimeout *durationpb.Duration `protobuf:"bytes,5,opt,name=drain_timeout,json=drainTimeout,proto3" json:"drain_timeout,omitempty"`
 	// Names whose requests go to this group, such as `shop.example.com` or `*.example.com`; at most 100. Without any,
 	// the group gets the requests for all names that no group has. A name may end in a path prefix, as in
-	// `shop.example.com/api`, which needs state level 5. Only for the built-in balancer in mode http.
+	// `shop.example.com/api`. Only for the built-in balancer in mode http.
 	Hostnames []string `protobuf:"bytes,6,rep,name=hostnames,proto3" json:"hostnames,omitempty"`
 	// Path that the pool's health check requests from this group, in place of the pool's own. Only for the built-in
 	// balancer.
@@ -3434,22 +3432,22 @@ type Group_Balancer struct {
 	SlowStart *durationpb.Duration `protobuf:"bytes,8,opt,name=slow_start,json=slowStart,proto3" json:"slow_start,omitempty"`
 	// How many requests each node gives an instance at a time, while the others wait in the balancer: `"auto"`, which
 	// measures it, `"unlimited"`, or a number up to 1,000,000. Unset: `"auto"`, unless the pool has
-	// `max-requests-per-target`. Only for the built-in balancer in mode http. Needs state level 4.
+	// `max-requests-per-target`. Only for the built-in balancer in mode http.
 	Concurrency *structpb.Value `protobuf:"bytes,9,opt,name=concurrency,proto3" json:"concurrency,omitempty"`
 	// Time after which a request that waits in the balancer gets status 503; 0 to 3600 s, default 0: it waits as long as
-	// its client. Only for the built-in balancer in mode http. Needs state level 4.
+	// its client. Only for the built-in balancer in mode http.
 	QueueTimeout *durationpb.Duration `protobuf:"bytes,10,opt,name=queue_timeout,json=queueTimeout,proto3" json:"queue_timeout,omitempty"`
 	// What a client stays with; default VERSION. Other values than NONE are only for the built-in balancer in mode
-	// http. Needs state level 4.
+	// http.
 	Affinity Group_Balancer_Affinity `protobuf:"varint,11,opt,name=affinity,proto3,enum=autoscaling.v1.Group_Balancer_Affinity" json:"affinity,omitempty"`
 	// Names, such as `www.shop.example.com`, whose requests get status 308 with the first of `hostnames` that is no
-	// wildcard, and with their own path and query; at most 100, without wildcards or paths. Needs state level 5.
+	// wildcard, and with their own path and query; at most 100, without wildcards or paths.
 	RedirectHostnames []string `protobuf:"bytes,12,rep,name=redirect_hostnames,json=redirectHostnames,proto3" json:"redirect_hostnames,omitempty"`
 	// Gives each request the headers `X-Request-Id`, which `asctl group requests` shows, and `X-Request-Start`; default
-	// false. Only for the built-in balancer in mode http. Needs state level 5.
+	// false. Only for the built-in balancer in mode http.
 	RequestHeaders bool `protobuf:"varint,13,opt,name=request_headers,json=requestHeaders,proto3" json:"request_headers,omitempty"`
 	// Time that the pool's health check of this group's instances may take; 0 to 60 s, default 0: the pool's own timeout.
-	// Only for the built-in balancer. Needs state level 6.
+	// Only for the built-in balancer.
 	HealthTimeout *durationpb.Duration `protobuf:"bytes,14,opt,name=health_timeout,json=healthTimeout,proto3" json:"health_timeout,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

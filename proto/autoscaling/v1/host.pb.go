@@ -137,7 +137,7 @@ type Host struct {
 	Usage *Host_Usage `protobuf:"bytes,31,opt,name=usage,proto3" json:"usage,omitempty"`
 	// `ports_address` is neither private nor loopback, so the internet may reach the ports of its containers.
 	Public bool `protobuf:"varint,32,opt,name=public,proto3" json:"public,omitempty"`
-	// The IP address on which the ports of containers are published: `address`, or with state level 5 the one in the
+	// The IP address on which the ports of containers are published: `address`, or the one in the
 	// provider's settings.
 	PortsAddress string `protobuf:"bytes,33,opt,name=ports_address,json=portsAddress,proto3" json:"ports_address,omitempty"`
 	// The memory in MiB that its instances without a limit are expected to use, by the `memory_reservation_mib` or the
@@ -459,7 +459,7 @@ type HostGroup struct {
 	// Accepts machines without a private address, whose published ports the internet may reach.
 	AllowPublicAddress bool `protobuf:"varint,6,opt,name=allow_public_address,json=allowPublicAddress,proto3" json:"allow_public_address,omitempty"`
 	// The namespaces whose instances and jobs may cause a rental and run on these hosts; at most 100. Those of other
-	// namespaces wait for one of your own hosts. Default: all namespaces. It needs state level 4.
+	// namespaces wait for one of your own hosts. Default: all namespaces.
 	Namespaces    []string `protobuf:"bytes,7,rep,name=namespaces,proto3" json:"namespaces,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1516,7 +1516,7 @@ type DrainHostRequest struct {
 	// How many instances may leave the host at a time. 0: as many as their groups allow.
 	Parallel int32 `protobuf:"varint,7,opt,name=parallel,proto3" json:"parallel,omitempty"`
 	// The host comes back with its data. What can move is replaced on other hosts, and the rest stays. It cannot be
-	// combined with `force` or `deadline`. The host may be silent for 30 minutes before it is lost. Needs state level 6.
+	// combined with `force` or `deadline`. The host may be silent for 30 minutes before it is lost.
 	ForReboot     bool `protobuf:"varint,8,opt,name=for_reboot,json=forReboot,proto3" json:"for_reboot,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

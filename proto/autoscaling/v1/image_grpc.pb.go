@@ -31,7 +31,7 @@ const (
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
 // The nodes keep the container images that are pushed to them, and load them into the hosts' engines without a registry.
-// Only its own namespace can use an image. All methods need state level 5.
+// Only its own namespace can use an image.
 type ImageServiceClient interface {
 	// Stores an image. REST does not have this method. The first request has the image's configuration, and the first
 	// response names the layers that the cluster lacks. The caller then sends those, in that order. The last response has
@@ -103,7 +103,7 @@ func (c *imageServiceClient) DeleteImage(ctx context.Context, in *DeleteImageReq
 // for forward compatibility.
 //
 // The nodes keep the container images that are pushed to them, and load them into the hosts' engines without a registry.
-// Only its own namespace can use an image. All methods need state level 5.
+// Only its own namespace can use an image.
 type ImageServiceServer interface {
 	// Stores an image. REST does not have this method. The first request has the image's configuration, and the first
 	// response names the layers that the cluster lacks. The caller then sends those, in that order. The last response has

@@ -1804,7 +1804,7 @@ type RemoveInstancesRequest struct {
 	RequestId string `protobuf:"bytes,4,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// Dry run: all checks are made and the response is returned, but nothing is changed.
 	ValidateOnly bool `protobuf:"varint,5,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
-	// Does not wait for the tasks of the instances, and kills those that are finishing. Needs state level 6.
+	// Does not wait for the tasks of the instances, and kills those that are finishing.
 	Force         bool `protobuf:"varint,6,opt,name=force,proto3" json:"force,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1894,8 +1894,7 @@ type SetInstanceProtectionRequest struct {
 	RequestId string `protobuf:"bytes,4,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// Dry run: all checks are made and the response is returned, but nothing is changed.
 	ValidateOnly bool `protobuf:"varint,5,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
-	// With `protected`: the protection ends after this time, at most 48 hours. An instance's own token must set it. Needs
-	// state level 2.
+	// With `protected`: the protection ends after this time, at most 48 hours. An instance's own token must set it.
 	ExpireAfter   *durationpb.Duration `protobuf:"bytes,6,opt,name=expire_after,json=expireAfter,proto3" json:"expire_after,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2269,7 +2268,7 @@ type ExecInstanceRequest struct {
 	// The next part of the input, at most 32 KiB.
 	Stdin []byte `protobuf:"bytes,6,opt,name=stdin,proto3" json:"stdin,omitempty"`
 	// Only in the first message: who runs the command, as USER or USER:GROUP, by name or number. Default: the
-	// container's user. A node that does not know state level 5 ignores it.
+	// container's user.
 	User          string `protobuf:"bytes,7,opt,name=user,proto3" json:"user,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -224,7 +224,7 @@ type LifecycleHook struct {
 	// `ETAG_MISMATCH`).
 	Etag string `protobuf:"bytes,8,opt,name=etag,proto3" json:"etag,omitempty"`
 	// What other API dialects store with the resource, by dialect: JSON text of at most 16 KiB. It has no
-	// effect. Needs state level 2.
+	// effect.
 	DialectFields map[string]string `protobuf:"bytes,9,rep,name=dialect_fields,json=dialectFields,proto3" json:"dialect_fields,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// The point in the life of an instance at which the hook holds it.
 	Transition LifecycleHook_Transition `protobuf:"varint,10,opt,name=transition,proto3,enum=autoscaling.v1.LifecycleHook_Transition" json:"transition,omitempty"`
@@ -240,12 +240,11 @@ type LifecycleHook struct {
 	Metadata string `protobuf:"bytes,14,opt,name=metadata,proto3" json:"metadata,omitempty"`
 	// Runs at most once for each waiting instance: in it, or in a new machine of its version. A launch goes on after exit
 	// code 0, and fails after any other. A removal goes on after either. Without a job, a program completes the hook.
-	// Needs state level 6.
 	Job *JobSpec `protobuf:"bytes,15,opt,name=job,proto3" json:"job,omitempty"`
 	// Id of a group of the namespace, which may have size 0, in whose version the job gets its machine.
 	JobGroup string `protobuf:"bytes,16,opt,name=job_group,json=jobGroup,proto3" json:"job_group,omitempty"`
 	// Limits a TERMINATING hook to these removals, if any are given. Without a job and a target, UNHEALTHY keeps one failed
-	// instance at a time for `heartbeat_timeout`. Needs state level 6.
+	// instance at a time for `heartbeat_timeout`.
 	Causes []LifecycleHook_Cause `protobuf:"varint,17,rep,packed,name=causes,proto3,enum=autoscaling.v1.LifecycleHook_Cause" json:"causes,omitempty"`
 	// Lets a new or changed launch job begin with the next version that the group names, and is cleared then. `asctl apply`
 	// sets it when it also changes the version. Default false: the job begins with the present version.
@@ -254,7 +253,7 @@ type LifecycleHook struct {
 	// that it had, if any.
 	FirstVersion int32 `protobuf:"varint,19,opt,name=first_version,json=firstVersion,proto3" json:"first_version,omitempty"`
 	// Lets the instance of an exclusive group serve although its launch job has failed, if its version has served before,
-	// or its volume was restored, and it is not being deployed. A finding reports that. Default false. Needs state level 7.
+	// or its volume was restored, and it is not being deployed. A finding reports that. Default false.
 	OptionalInRepair bool `protobuf:"varint,20,opt,name=optional_in_repair,json=optionalInRepair,proto3" json:"optional_in_repair,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache

@@ -33,7 +33,6 @@ const (
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
 // Metric sources give the rules and alarms of a namespace numbers that other programs have, such as the length of a queue.
-// They need state level 6.
 type MetricSourceServiceClient interface {
 	// Does not connect, so the source may name a service that does not exist yet. Errors: `ALREADY_EXISTS`, also if the nodes'
 	// settings have the name; `LIMIT_EXCEEDED`; `DEPENDENCY_MISSING` if the source names a secret that does not exist.
@@ -122,7 +121,6 @@ func (c *metricSourceServiceClient) TestMetricSource(ctx context.Context, in *Te
 // for forward compatibility.
 //
 // Metric sources give the rules and alarms of a namespace numbers that other programs have, such as the length of a queue.
-// They need state level 6.
 type MetricSourceServiceServer interface {
 	// Does not connect, so the source may name a service that does not exist yet. Errors: `ALREADY_EXISTS`, also if the nodes'
 	// settings have the name; `LIMIT_EXCEEDED`; `DEPENDENCY_MISSING` if the source names a secret that does not exist.

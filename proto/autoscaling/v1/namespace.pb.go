@@ -49,8 +49,8 @@ type Namespace struct {
 	// namespace, and `rules`, `tasks` (alarm and scheduled tasks together) and `hooks` of each group. Without a quota there is no
 	// limit but the general one. `instances` counts those that exist, until their machines are confirmed gone. Where a quota
 	// is reached, requests are refused (`RESOURCE_EXHAUSTED`, `LIMIT_EXCEEDED`), and groups launch no more instances until
-	// there is room. `hostnames` counts the different host names of all groups, and needs state level 4. `imageMib`
-	// bounds the compressed layers of pushed images, in MiB, and needs state level 5. `metricSources` needs state level 6.
+	// there is room. `hostnames` counts the different host names of all groups. `imageMib`
+	// bounds the compressed layers of pushed images, in MiB.
 	Quotas map[string]int32 `protobuf:"bytes,10,rep,name=quotas,proto3" json:"quotas,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	// How many of `groups`, `instances`, `configurations`, `tokens`, `hostnames`, `imageMib` and `metricSources` the namespace has.
 	Usage map[string]int32 `protobuf:"bytes,11,rep,name=usage,proto3" json:"usage,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`

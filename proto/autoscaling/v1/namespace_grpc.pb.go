@@ -44,7 +44,7 @@ type NamespaceServiceClient interface {
 	// source, and for the namespace `default`. Its pushed images are deleted with it.
 	DeleteNamespace(ctx context.Context, in *DeleteNamespaceRequest, opts ...grpc.CallOption) (*emptypb.Empty, error)
 	// Gives a project to a command that changes it by several requests, as `asctl apply` does with a Compose file. A change
-	// with the header `as-mark: DIGEST` is refused once no project of its namespace has that digest. Needs state level 6.
+	// with the header `as-mark: DIGEST` is refused once no project of its namespace has that digest.
 	// Errors: `ABORTED`, `SUPERSEDED` if the project has another digest with a later start time.
 	MarkProject(ctx context.Context, in *MarkProjectRequest, opts ...grpc.CallOption) (*ProjectMark, error)
 }
@@ -133,7 +133,7 @@ type NamespaceServiceServer interface {
 	// source, and for the namespace `default`. Its pushed images are deleted with it.
 	DeleteNamespace(context.Context, *DeleteNamespaceRequest) (*emptypb.Empty, error)
 	// Gives a project to a command that changes it by several requests, as `asctl apply` does with a Compose file. A change
-	// with the header `as-mark: DIGEST` is refused once no project of its namespace has that digest. Needs state level 6.
+	// with the header `as-mark: DIGEST` is refused once no project of its namespace has that digest.
 	// Errors: `ABORTED`, `SUPERSEDED` if the project has another digest with a later start time.
 	MarkProject(context.Context, *MarkProjectRequest) (*ProjectMark, error)
 	mustEmbedUnimplementedNamespaceServiceServer()

@@ -178,7 +178,7 @@ type Rollout struct {
 	PreDeploy *JobSpec `protobuf:"bytes,10,opt,name=pre_deploy,json=preDeploy,proto3" json:"pre_deploy,omitempty"`
 	// Ids of groups of the namespace whose responses judge the refresh, too, such as a proxy in front of this group; at
 	// most 64. The refresh fails if the share of errors of one stays `max_error_percent` above that before the refresh.
-	// A group that does not exist is left out. Needs state level 5.
+	// A group that does not exist is left out.
 	Watch         []string `protobuf:"bytes,11,rep,name=watch,proto3" json:"watch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -303,10 +303,10 @@ type JobSpec struct {
 	// Default false.
 	InInstance bool `protobuf:"varint,3,opt,name=in_instance,json=inInstance,proto3" json:"in_instance,omitempty"`
 	// Runs what an instance would run: `command` and `args` of the configuration, or those of the image. It takes the
-	// place of `command`, and is only for `pre_deploy`. Default false. Needs state level 4.
+	// place of `command`, and is only for `pre_deploy`. Default false.
 	OwnCommand bool `protobuf:"varint,4,opt,name=own_command,json=ownCommand,proto3" json:"own_command,omitempty"`
 	// Runs whenever the group's version changes, also to an earlier one, unless instances still run that. A rollback
-	// runs no job. Only for `pre_deploy`. Default false: once for each version. Needs state level 5.
+	// runs no job. Only for `pre_deploy`. Default false: once for each version.
 	EachChange bool `protobuf:"varint,5,opt,name=each_change,json=eachChange,proto3" json:"each_change,omitempty"`
 	// `USER` or `USER:GROUP`. Only for a hook with `in_instance`. Default: the user of the instance's program.
 	User string `protobuf:"bytes,6,opt,name=user,proto3" json:"user,omitempty"`

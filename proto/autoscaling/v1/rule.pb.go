@@ -305,7 +305,7 @@ func (SimpleRule_Rounding) EnumDescriptor() ([]byte, []int) {
 
 // A way to change capacity. A triggered rule (`simple`, `step`) does nothing until a task or a caller executes it. A
 // continuous rule (`target_tracking`, `load`, `window`) recommends a capacity at all times and cannot be executed; the
-// group's desired capacity is the largest recommendation. All kinds but `simple` need state level 2.
+// group's desired capacity is the largest recommendation.
 type Rule struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// `namespaces/{namespace}/groups/{group}/rules/{rule}`. Ignored by Create, which builds it from the parent and the id.
@@ -324,7 +324,7 @@ type Rule struct {
 	// `ETAG_MISMATCH`).
 	Etag string `protobuf:"bytes,8,opt,name=etag,proto3" json:"etag,omitempty"`
 	// What other API dialects store with the resource, by dialect: JSON text of at most 16 KiB. It has no
-	// effect. Needs state level 2.
+	// effect.
 	DialectFields map[string]string `protobuf:"bytes,9,rep,name=dialect_fields,json=dialectFields,proto3" json:"dialect_fields,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Default true. A disabled rule cannot be executed.
 	Enabled *bool `protobuf:"varint,10,opt,name=enabled,proto3,oneof" json:"enabled,omitempty"`
@@ -339,7 +339,7 @@ type Rule struct {
 	// Of an enabled continuous rule, once the leader has evaluated it.
 	Status *Rule_Status `protobuf:"bytes,15,opt,name=status,proto3" json:"status,omitempty"`
 	// For target tracking and latency rules: whether the group also grows to the size that the queue in the built-in
-	// balancer asks for. Default true. The API shows true as unset. False needs state level 4.
+	// balancer asks for. Default true. The API shows true as unset.
 	FromQueue *bool `protobuf:"varint,16,opt,name=from_queue,json=fromQueue,proto3,oneof" json:"from_queue,omitempty"`
 	// Required.
 	//
@@ -701,7 +701,7 @@ type TargetTrackingRule struct {
 	// The rule never makes the group smaller.
 	DisableScaleIn bool `protobuf:"varint,8,opt,name=disable_scale_in,json=disableScaleIn,proto3" json:"disable_scale_in,omitempty"`
 	// The IANA name of the time zone whose clocks the load follows, so that the forecast moves with daylight saving time.
-	// Unset: UTC. Needs state level 3.
+	// Unset: UTC.
 	TimeZone      string `protobuf:"bytes,9,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -891,7 +891,7 @@ type LoadRule struct {
 	// How long the metric must be 0 before the recommendation is 0; 0 to 24 h, default 300 s.
 	IdleAfter *durationpb.Duration `protobuf:"bytes,5,opt,name=idle_after,json=idleAfter,proto3" json:"idle_after,omitempty"`
 	// A query for the source of `metric` that counts the tasks which have failed so far. With it and `ended`, a refresh
-	// fails if most tasks fail. Neither affects scaling. Needs state level 7.
+	// fails if most tasks fail. Neither affects scaling.
 	Failed string `protobuf:"bytes,6,opt,name=failed,proto3" json:"failed,omitempty"`
 	// A query for the same source that counts the tasks which have ended so far, the failed ones included.
 	Ended         string `protobuf:"bytes,7,opt,name=ended,proto3" json:"ended,omitempty"`

@@ -43,8 +43,8 @@ type RuleServiceClient interface {
 	// Returns the load that a predictive rule has seen in the last day, and what it expects for the next one. Errors:
 	// `WRONG_STATE` for other rules.
 	ForecastRule(ctx context.Context, in *ForecastRuleRequest, opts ...grpc.CallOption) (*ForecastRuleResponse, error)
-	// Makes a target tracking rule forget the load that it has seen, and with it its forecast and its reserve. Needs state
-	// level 3. Errors: `WRONG_STATE` for other rules.
+	// Makes a target tracking rule forget the load that it has seen, and with it its forecast and its reserve.
+	// Errors: `WRONG_STATE` for other rules.
 	ResetRule(ctx context.Context, in *ResetRuleRequest, opts ...grpc.CallOption) (*Rule, error)
 	// Errors: `FAILED_PRECONDITION`, `IN_USE` while a task executes the rule.
 	DeleteRule(ctx context.Context, in *DeleteRuleRequest, opts ...grpc.CallOption) (*emptypb.Empty, error)
@@ -156,8 +156,8 @@ type RuleServiceServer interface {
 	// Returns the load that a predictive rule has seen in the last day, and what it expects for the next one. Errors:
 	// `WRONG_STATE` for other rules.
 	ForecastRule(context.Context, *ForecastRuleRequest) (*ForecastRuleResponse, error)
-	// Makes a target tracking rule forget the load that it has seen, and with it its forecast and its reserve. Needs state
-	// level 3. Errors: `WRONG_STATE` for other rules.
+	// Makes a target tracking rule forget the load that it has seen, and with it its forecast and its reserve.
+	// Errors: `WRONG_STATE` for other rules.
 	ResetRule(context.Context, *ResetRuleRequest) (*Rule, error)
 	// Errors: `FAILED_PRECONDITION`, `IN_USE` while a task executes the rule.
 	DeleteRule(context.Context, *DeleteRuleRequest) (*emptypb.Empty, error)

@@ -36,7 +36,7 @@ const (
 // Tokens identify callers and permit them what their grants say. They are sent as `Authorization: Bearer TOKEN`.
 type TokenServiceClient interface {
 	// Returns the text of the token, or the secret of an access key, which is not shown again. Errors: `LIMIT_EXCEEDED`; for
-	// an access key `DEPENDENCY_MISSING` without a master key, and `WRONG_STATE` below state level 2.
+	// an access key `DEPENDENCY_MISSING` without a master key.
 	CreateToken(ctx context.Context, in *CreateTokenRequest, opts ...grpc.CallOption) (*Token, error)
 	GetToken(ctx context.Context, in *GetTokenRequest, opts ...grpc.CallOption) (*Token, error)
 	// Lists also those that have expired, for 30 days.
@@ -139,7 +139,7 @@ func (c *tokenServiceClient) WhoAmI(ctx context.Context, in *WhoAmIRequest, opts
 // Tokens identify callers and permit them what their grants say. They are sent as `Authorization: Bearer TOKEN`.
 type TokenServiceServer interface {
 	// Returns the text of the token, or the secret of an access key, which is not shown again. Errors: `LIMIT_EXCEEDED`; for
-	// an access key `DEPENDENCY_MISSING` without a master key, and `WRONG_STATE` below state level 2.
+	// an access key `DEPENDENCY_MISSING` without a master key.
 	CreateToken(context.Context, *CreateTokenRequest) (*Token, error)
 	GetToken(context.Context, *GetTokenRequest) (*Token, error)
 	// Lists also those that have expired, for 30 days.

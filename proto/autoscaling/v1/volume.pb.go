@@ -461,7 +461,7 @@ type ListVolumesRequest struct {
 	OrderBy string `protobuf:"bytes,6,opt,name=order_by,json=orderBy,proto3" json:"order_by,omitempty"`
 	// How fresh the groups and the list of hosts must be; default `LINEARIZABLE`.
 	Consistency Consistency `protobuf:"varint,7,opt,name=consistency,proto3,enum=autoscaling.v1.Consistency" json:"consistency,omitempty"`
-	// Leaves out `size_bytes`, for which the hosts read every directory of every volume. Needs state level 5.
+	// Leaves out `size_bytes`, for which the hosts read every directory of every volume.
 	SkipSizes     bool `protobuf:"varint,8,opt,name=skip_sizes,json=skipSizes,proto3" json:"skip_sizes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -16,7 +16,7 @@ type platform struct{ w *World }
 
 func (platform) HasEndpoints(*autoscaling.Template) bool { return false }
 
-func (p platform) ValidateTemplate(t *autoscaling.Template, _ bool) error {
+func (p platform) ValidateTemplate(t *autoscaling.Template) error {
 	if t.Provider != CloudName {
 		return fmt.Errorf("there is no compute provider %q", t.Provider)
 	}
