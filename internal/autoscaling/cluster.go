@@ -113,6 +113,10 @@ type Node struct {
 	// StateLevel is the highest state level that the node's version knows. It is left out if that
 	// is 1, see KnownLevel.
 	StateLevel int32 `cbor:"12,keyasint,omitempty"`
+
+	// OldestCertificate is the NotBefore, in Unix seconds, of the certificate that the node had when the leader
+	// recorded Directory. Older certificates of the id belong to a machine that was replaced. 0: all count.
+	OldestCertificate int64 `cbor:"13,keyasint,omitempty"`
 }
 
 // KnownLevel returns the highest state level that the node's version knows, as far as it told.
@@ -153,6 +157,7 @@ const (
 // Told returns the part of the record that comes from the node itself.
 func (n Node) Told() Node {
 	n.UpdateTime, n.Directory, n.Admitted, n.Wish, n.WishReason = 0, "", 0, "", ""
+	n.OldestCertificate = 0
 	return n
 }
 
