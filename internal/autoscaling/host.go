@@ -67,6 +67,8 @@ type Host struct {
 	Architecture string `cbor:"40,keyasint,omitempty"`
 	// ListedAddress is the IP address on which a host of the provider's settings publishes ports; see Address.
 	ListedAddress string `cbor:"45,keyasint,omitempty"`
+	// OtherAddresses are the further IP addresses of its interfaces, with spaces between them. Private ports admit them.
+	OtherAddresses string `cbor:"46,keyasint,omitempty"`
 	// Added is zero unless a caller added the host.
 	Added AddedHost `cbor:"30,keyasint,omitempty"`
 	// Bought is zero unless the host belongs to a host group.

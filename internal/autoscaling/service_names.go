@@ -41,6 +41,8 @@ const ConditionRelayFailing ConditionType = "RELAY_FAILING"
 const (
 	ReasonNamesNotSet = "NAMES_NOT_SET" // the host's writes fail
 	ReasonNamesLate   = "NAMES_LATE"    // a write is under way, and instances no longer wait for it
+	// ReasonNoConnection says that a host's relay has the group's names, and its connections to the group fail.
+	ReasonNoConnection = "NO_CONNECTION"
 )
 
 // Naming is how an instance stands behind the service names of its group. It is never changed.

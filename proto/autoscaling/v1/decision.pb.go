@@ -996,6 +996,8 @@ type Readiness_Doubt struct {
 	//     condition prevents them, or they pause after a loop, or nothing is launched, as on full hosts.
 	//   - `GROWING`: the minimum serves, but not yet all that the rules ask for.
 	//   - `RELAY_FAILING`: a host does not take the service names.
+	//   - `NO_CONNECTION`: the connections of a host's relay to the group fail, although the group listens.
+	//   - `RULE_MISSING`: the request's `rule` does not exist.
 	//   - `SOURCE_FAILING`, `RULE_BLIND`: the request's `rule` gets no number, or any rule has no data.
 	//   - `UNANSWERED`, `UNTRIED`: in a group with a `load` rule, no worker of the version has answered its busy check.
 	//     With the second, none is in service.
