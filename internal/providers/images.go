@@ -69,6 +69,8 @@ type ImageFacts struct {
 	Volumes      []string // clean paths, sorted
 	Ports        []int32  // TCP, sorted
 	Architecture string
+	WorkingDir   string
+	Program      string // the name of the file that its default command runs; the arguments may have credentials
 }
 
 // ImageInspector is implemented by compute providers that can describe the image that Ensure would choose on a host.

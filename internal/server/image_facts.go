@@ -50,7 +50,10 @@ func (f imageFinder) inspect(ctx context.Context, r fsm.Reader, q v1.ImageQuery)
 	if err != nil {
 		return &pb.ImageFacts{UnknownReason: text.Line(err.Error()), Pulling: errors.Is(err, errPulling)}
 	}
-	m := &pb.ImageFacts{Digest: facts.Digest, Ports: facts.Ports, Architecture: text.Line(facts.Architecture)}
+	m := &pb.ImageFacts{
+		Digest: facts.Digest, Ports: facts.Ports, Architecture: text.Line(facts.Architecture),
+		WorkingDir: text.Line(facts.WorkingDir), Program: text.Line(facts.Program),
+	}
 	for _, path := range facts.Volumes {
 		m.Volumes = append(m.Volumes, text.Line(path))
 	}

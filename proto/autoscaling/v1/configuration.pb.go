@@ -1281,7 +1281,11 @@ type ImageFacts struct {
 	// Why the fields above are not set. Empty if they are.
 	UnknownReason string `protobuf:"bytes,5,opt,name=unknown_reason,json=unknownReason,proto3" json:"unknown_reason,omitempty"`
 	// The pull goes on in the background. Repeat the call for its result; each call waits a few seconds.
-	Pulling       bool `protobuf:"varint,6,opt,name=pulling,proto3" json:"pulling,omitempty"`
+	Pulling bool `protobuf:"varint,6,opt,name=pulling,proto3" json:"pulling,omitempty"`
+	// The path of `WORKDIR`, or empty.
+	WorkingDir string `protobuf:"bytes,7,opt,name=working_dir,json=workingDir,proto3" json:"working_dir,omitempty"`
+	// The first word of `CMD` without its directory, such as `redis-server`, or empty.
+	Program       string `protobuf:"bytes,8,opt,name=program,proto3" json:"program,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1356,6 +1360,20 @@ func (x *ImageFacts) GetPulling() bool {
 		return x.Pulling
 	}
 	return false
+}
+
+func (x *ImageFacts) GetWorkingDir() string {
+	if x != nil {
+		return x.WorkingDir
+	}
+	return ""
+}
+
+func (x *ImageFacts) GetProgram() string {
+	if x != nil {
+		return x.Program
+	}
+	return ""
 }
 
 // A pool of a load balancer.
@@ -1741,7 +1759,7 @@ const file_autoscaling_v1_configuration_proto_rawDesc = "" +
 	"\x05group\x18\x03 \x01(\tB\x18\xbaH\x15r\x132\x11^[a-z0-9-]{0,63}$R\x05group\x12\x12\n" +
 	"\x04pull\x18\x04 \x01(\bR\x04pull\x12\x1f\n" +
 	"\vnew_version\x18\x05 \x01(\bR\n" +
-	"newVersion\"\xb9\x01\n" +
+	"newVersion\"\xf4\x01\n" +
 	"\n" +
 	"ImageFacts\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\x12\x18\n" +
@@ -1749,7 +1767,10 @@ const file_autoscaling_v1_configuration_proto_rawDesc = "" +
 	"\x05ports\x18\x03 \x03(\x05R\x05ports\x12\"\n" +
 	"\farchitecture\x18\x04 \x01(\tR\farchitecture\x12%\n" +
 	"\x0eunknown_reason\x18\x05 \x01(\tR\runknownReason\x12\x18\n" +
-	"\apulling\x18\x06 \x01(\bR\apulling\"s\n" +
+	"\apulling\x18\x06 \x01(\bR\apulling\x12\x1f\n" +
+	"\vworking_dir\x18\a \x01(\tR\n" +
+	"workingDir\x12\x18\n" +
+	"\aprogram\x18\b \x01(\tR\aprogram\"s\n" +
 	"\x04Pool\x12\x1a\n" +
 	"\bbalancer\x18\x01 \x01(\tR\bbalancer\x12\x12\n" +
 	"\x04pool\x18\x02 \x01(\tR\x04pool\x12)\n" +

@@ -41,14 +41,20 @@ func (p *Provider) checkDisposablePaths(paths disposablePaths, named []mount.Mou
 		return invalid("provider_config: disposablePaths needs state level 5: run `asctl cluster finalize-upgrade`")
 	}
 	for _, target := range paths {
-		isPlain := !strings.Contains(target, ":") && !strings.ContainsFunc(target, unicode.IsControl)
-		if !isPlain || !path.IsAbs(target) || path.Clean(target) == "/" {
-			return invalid("provider_config: disposablePaths: %q must be an absolute path below /, without a colon, "+
-				"such as /data", target)
-		}
 		if m := mountAt(named, path.Clean(target)); m != nil {
 			return invalid("provider_config: %s is in disposablePaths, and has volume %s: remove one of them",
 				target, m.Source)
+		}
+	}
+	return checkPaths("disposablePaths", paths)
+}
+
+// checkPaths checks the value of a key whose paths get volumes.
+func checkPaths(key string, paths []string) error {
+	for _, target := range paths {
+		isPlain := !strings.Contains(target, ":") && !strings.ContainsFunc(target, unicode.IsControl)
+		if !isPlain || !path.IsAbs(target) || path.Clean(target) == "/" {
+			return invalid("provider_config: %s: %q must be an absolute path below /, without a colon, such as /data", key, target)
 		}
 	}
 	return nil

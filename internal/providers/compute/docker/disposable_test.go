@@ -32,6 +32,12 @@ func TestDisposablePathsAreChecked(t *testing.T) {
 	}
 }
 
+func TestDataPathsAreChecked(t *testing.T) {
+	spec := providers.MachineSpec{Image: "db"}
+	spec.Config = []byte(`{"dataPaths": ["/data", "rows"]}`)
+	contracttest.WantError(t, new(Provider).ValidateSpec(spec), providers.InvalidConfiguration, `dataPaths: "rows" must be`)
+}
+
 func disposing(spec providers.MachineSpec, paths ...string) providers.MachineSpec {
 	x := orPanic(extrasOf(spec))
 	spec.Config = orPanic(json.Marshal(map[string]any{"volumes": x.Volumes, "disposablePaths": paths}))

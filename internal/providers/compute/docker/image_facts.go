@@ -2,6 +2,8 @@ package docker
 
 import (
 	"context"
+	"path"
+	"strings"
 
 	"github.com/moby/moby/api/types/image"
 
@@ -94,6 +96,10 @@ func (e *engine) factsOfImage(spec providers.MachineSpec, found *image.InspectRe
 		return facts, nil
 	}
 	facts.Volumes = volumePaths(found.Config.Volumes)
+	facts.WorkingDir = found.Config.WorkingDir
+	if words := strings.Fields(strings.Join(found.Config.Cmd, " ")); len(words) > 0 {
+		facts.Program = path.Base(words[0])
+	}
 	for _, port := range declaredPorts(found.Config.ExposedPorts) {
 		facts.Ports = append(facts.Ports, int32(port.Num()))
 	}

@@ -18,9 +18,10 @@ func TestTheFactsOfAnImageAreCleanAndSorted(t *testing.T) {
 	var found image.InspectResponse
 	succeed(t, json.Unmarshal([]byte(`{"Id": "a", "Architecture": "aarch64", "Config": {
 		"Volumes": {"/var//db/": {}, "data": {}, "/data": {}},
+		"WorkingDir": "/data", "Cmd": ["/bin/db --password word"],
 		"ExposedPorts": {"443/tcp": {}, "80": {}, "80/tcp": {}, "53/udp": {}, "x": {}}}}`), &found))
 	facts, err := (&engine{}).factsOfImage(providers.MachineSpec{Image: "app"}, &found)
-	if got := fmt.Sprint(facts); err != nil || got != "{ [/data /var/db] [80 443] arm64}" {
+	if got := fmt.Sprint(facts); err != nil || got != "{ [/data /var/db] [80 443] arm64 /data db}" {
 		t.Errorf("%s, %v", got, err)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/containerd/errdefs"
 	"github.com/moby/moby/api/types/mount"
 
+	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/providers"
 )
 
@@ -23,6 +24,8 @@ func (p *Provider) ProvideImage(ctx context.Context, host string, spec providers
 		spec.Image = chosen.name
 		declared, err := e.declaredVolumes(ctx, spec.Image)
 		if err == nil && spec.Exclusive {
+			x, _ := extrasOf(spec) // was validated
+			declared = autoscaling.WithDataPaths(declared, x.DataPaths)
 			_, err = e.mountsFor(ctx, "", spec)
 		}
 		return providers.Image{Volumes: declared}, err
@@ -60,7 +63,7 @@ func (e *engine) mountsFor(ctx context.Context, cluster string, spec providers.M
 	x, _ := extrasOf(spec) // was validated
 	c := mountChoice{
 		engine: e, by: writer{cluster, spec.Group}, image: spec.Image, disposable: x.DisposablePaths,
-		chosen: namedMounts(spec),
+		dataPaths: x.DataPaths, chosen: namedMounts(spec),
 	}
 	if spec.Exclusive {
 		return c.forExclusive(ctx)
@@ -82,6 +85,7 @@ type mountChoice struct {
 	by         writer
 	image      string
 	disposable disposablePaths
+	dataPaths  []string
 	records    mountRecords
 	chosen     []mount.Mount // without the kept volumes that come with these
 }
@@ -99,7 +103,7 @@ func (c *mountChoice) forExclusive(ctx context.Context) ([]mount.Mount, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, target := range declared {
+	for _, target := range autoscaling.WithDataPaths(declared, c.dataPaths) {
 		if mountAt(c.chosen, target) != nil || c.disposable.contains(target) {
 			continue
 		}

@@ -63,6 +63,7 @@ type extras struct {
 	KeepImage     *bool          `json:"keepImage"`    // see autoscaling.KeepsImage
 
 	DisposablePaths disposablePaths `json:"disposablePaths"`
+	DataPaths       []string        `json:"dataPaths"` // see autoscaling.WithDataPaths
 }
 
 // ValidateSpec checks what can be checked without the engines.
@@ -109,6 +110,9 @@ func (p *Provider) ValidateSpec(spec providers.MachineSpec) error {
 	if err := p.checkDisposablePaths(x.DisposablePaths, namedMounts(spec)); err != nil {
 		return err
 	}
+	if err := checkPaths("dataPaths", x.DataPaths); err != nil {
+		return err
+	}
 	return cmp.Or(p.checkRuntimeKeys(x), p.checkUlimits(x.Ulimits), p.checkProcessKeys(x), checkFilePaths(spec, path.Clean))
 }
 
@@ -137,7 +141,7 @@ func invalid(format string, args ...any) error {
 
 func extrasOf(spec providers.MachineSpec) (x extras, err error) {
 	return x, spec.DecodeConfig(&x, "docker", "network, volumes, user, healthcheck, healthCommand, init, shmSizeMib, "+
-		"extraHosts, ulimits, workingDir, hostname, stopSignal, entrypoint, portVariable, keepImage and disposablePaths")
+		"extraHosts, ulimits, workingDir, hostname, stopSignal, entrypoint, portVariable, keepImage, dataPaths and disposablePaths")
 }
 
 var volumeName = regexp.MustCompile(`^[a-zA-Z0-9][a-zA-Z0-9_.-]+$`)
