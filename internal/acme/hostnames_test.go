@@ -16,7 +16,6 @@ func TestCertificatesAreForHostsWithoutPrefixesAndForRedirectedNames(t *testing.
 		b := autoscaling.BalancerRef{Pool: "paths", Hostnames: []string{"a.test/api"}, RedirectHostnames: []string{"b.test"}}
 		g.Balancers = []autoscaling.BalancerRef{b}
 		w.write(func(tx *fsm.Tx) {
-			tx.RaiseStateLevel(fsm.StateLevel, "test")
 			tx.PutGroup(g)
 		})
 		got := slices.Sorted(maps.Keys(hostnameUsers(w.machine.View(), b)))

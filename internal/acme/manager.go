@@ -48,7 +48,7 @@ type Manager struct {
 
 	// Only the goroutine of Run uses these.
 	running  map[string]*job                 // by host name
-	logs     map[string]autoscaling.OrderLog // by directory; from level 4 on, the state has a copy
+	logs     map[string]autoscaling.OrderLog // by directory; the state has a copy
 	recorded map[string]bool                 // the needed names that have had a record
 }
 
@@ -106,7 +106,7 @@ func (m *Manager) finish(j *job) {
 // pass updates the records. It returns the jobs to start, and the time until the next pass.
 func (m *Manager) pass(ctx context.Context) ([]*job, time.Duration) {
 	view := m.Node.Machine().View()
-	if !view.HasLevel(3) || view.Hold() != nil {
+	if view.Hold() != nil {
 		return nil, idleInterval
 	}
 	m.updateLogs(ctx, view)
@@ -139,7 +139,7 @@ func (m *Manager) dueCalls(view fsm.View, needed map[string]demand) (due []renew
 		if c != nil || m.recorded[name] {
 			recorded[name] = true
 		}
-		call := renewal.NextCall(name, d.namespace, c, m.need(view.Reader, c, d), now)
+		call := renewal.NextCall(name, d.namespace, c, m.need(c, d), now)
 		if c == nil && m.recorded[name] { // an administrator has deleted it
 			call.Share = renewal.Exempt
 			call.First = true
@@ -170,7 +170,7 @@ func (m *Manager) prepare(ctx context.Context, calls []renewal.Call, needed map[
 		for n, call := range calls {
 			d := needed[call.Name]
 			c := tx.Certificate(call.Name)
-			need := m.need(tx.Reader, c, d)
+			need := m.need(c, d)
 			if c == nil {
 				c = &autoscaling.Certificate{ID: call.Name, Hostnames: []string{call.Name}, Namespace: need.Namespace}
 				tx.PutCertificate(c)

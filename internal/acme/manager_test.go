@@ -48,7 +48,6 @@ func inWorld(t *testing.T, test func(*world)) {
 			Uncovered: slices.Clone[[]string], Await: func(context.Context, string, uint64) error { return nil },
 		}
 		w.answers = func(name, token string) bool { return answers(w.machine.View(), name, token) }
-		w.Do(t.Context(), func(tx *fsm.Tx) error { tx.RaiseStateLevel(3, "test"); return nil })
 		w.setNames(shop)
 		test(w)
 	})
@@ -156,7 +155,7 @@ func killLeaderAt(w *world, point int) (killed bool) {
 			}
 		}
 	})
-	c.Write(func(tx *fsm.Tx) error { tx.RaiseStateLevel(fsm.StateLevel, "test"); return putGroup(shop)(tx) })
+	c.Write(putGroup(shop))
 	time.Sleep(15 * time.Second)
 	synctest.Wait()
 	if killed = requests >= point; killed {
@@ -301,12 +300,9 @@ func TestOrdersRecover(t *testing.T) {
 	})
 }
 
-func TestNothingIsOrderedDuringAnUpgradeOrARestore(t *testing.T) {
+func TestNothingIsOrderedDuringARestore(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.Do(t.Context(), func(tx *fsm.Tx) error { tx.PutCluster(&autoscaling.Cluster{Hold: &autoscaling.Hold{}}); return nil })
-		w.wantIssued(time.Hour, 0)
-		w.machine = fsm.NewMachine()
-		w.Do(t.Context(), func(tx *fsm.Tx) error { tx.RaiseStateLevel(2, "test"); return putGroup(shop)(tx) })
 		w.wantIssued(time.Hour, 0)
 	})
 }

@@ -65,15 +65,12 @@ func hostnameUsers(view fsm.View, pool autoscaling.BalancerRef) map[string][]str
 }
 
 // need returns what a demand means for a record, which may be nil.
-func (m *Manager) need(r fsm.Reader, c *autoscaling.Certificate, d demand) renewal.Need {
+func (m *Manager) need(c *autoscaling.Certificate, d demand) renewal.Need {
 	if d.pool == nil {
 		return renewal.Need{}
 	}
-	need := renewal.Need{Directory: d.pool.Directory, KeyLost: c != nil && m.Keys.Check(c.Key.KeyID) != nil}
-	if r.HasLevel(4) {
-		need.Namespace = d.namespace
-	}
-	return need
+	keyLost := c != nil && m.Keys.Check(c.Key.KeyID) != nil
+	return renewal.Need{Directory: d.pool.Directory, KeyLost: keyLost, Namespace: d.namespace}
 }
 
 // maintain brings the records without a running job up to date.
@@ -87,7 +84,7 @@ func (m *Manager) maintain(ctx context.Context, view fsm.View, needed map[string
 			return nil
 		}
 		c := r.Certificate(name)
-		return renewal.Maintain(c, m.need(r, c, needed[name]), now)
+		return renewal.Maintain(c, m.need(c, needed[name]), now)
 	}
 	var outdated []string
 	now := m.Node.Now()
@@ -127,9 +124,6 @@ func (m *Manager) updateLogs(ctx context.Context, view fsm.View) {
 		}
 		log.Limit = pool.MaxOrders
 		m.logs[pool.Directory] = autoscaling.ClampSince(&log, now).Recent(now)
-	}
-	if !view.HasLevel(4) {
-		return
 	}
 	for account := range view.ACMEAccounts() {
 		var log *autoscaling.OrderLog

@@ -18,8 +18,6 @@ func (w *world) write(change func(*fsm.Tx)) {
 	w.Do(w.t.Context(), func(tx *fsm.Tx) error { change(tx); return nil })
 }
 
-func (w *world) finalize() { w.write(func(tx *fsm.Tx) { tx.RaiseStateLevel(4, "test") }) }
-
 // setNamesOf gives the one group of another namespace these names.
 func (w *world) setNamesOf(namespace string, names ...string) {
 	g := &autoscaling.Group{Meta: autoscaling.Meta{UID: autoscaling.UID(namespace), Namespace: namespace, ID: "app"}}
@@ -59,44 +57,38 @@ func numbered(n int, domain string) (names []string) {
 }
 
 func TestANamespaceThatKeepsChangingItsNamesLeavesOrdersAndNoRecords(t *testing.T) {
-	for _, level := range []int32{3, 4} {
-		inWorld(t, func(w *world) {
-			if level == 4 {
-				w.finalize()
+	inWorld(t, func(w *world) {
+		w.setNames()
+		w.pool.MaxOrders = 30
+		w.answers = func(name, _ string) bool { return name == shop }
+		w.during(func() {
+			for round := range 50 {
+				w.setNamesOf("other", numbered(100, fmt.Sprint("r", round, ".other.test"))...)
+				time.Sleep(30 * time.Second)
 			}
-			w.setNames()
-			w.pool.MaxOrders = 30
-			w.answers = func(name, _ string) bool { return name == shop }
-			w.during(func() {
-				for round := range 50 {
-					w.setNamesOf("other", numbered(100, fmt.Sprint("r", round, ".other.test"))...)
-					time.Sleep(30 * time.Second)
-				}
-				if orders := w.ordersOf(".other.test"); orders != 20 || w.records() > 20 {
-					w.t.Errorf("level %d: %d orders, %d records", level, orders, w.records())
-				}
-				w.setNames(shop)
-				w.setNamesOf("other")
-				time.Sleep(10 * time.Second)
-				if c := w.record(); c == nil || !c.WasIssued() {
-					w.t.Errorf("level %d: the name of another namespace has %+v", level, c)
-				}
-				time.Sleep(62 * time.Minute)
-				if w.records() != 1 {
-					w.t.Errorf("level %d: %d records stay", level, w.records())
-				}
-			})
-			account := w.machine.View().ACMEAccount(w.pool.Directory)
-			if isStored := account.Orders != nil || w.record().Namespace != ""; isStored != (level == 4) {
-				w.t.Errorf("level %d: %+v, %+v", level, account.Orders, w.record())
+			if orders := w.ordersOf(".other.test"); orders != 20 || w.records() > 20 {
+				w.t.Errorf("%d orders, %d records", orders, w.records())
+			}
+			w.setNames(shop)
+			w.setNamesOf("other")
+			time.Sleep(10 * time.Second)
+			if c := w.record(); c == nil || !c.WasIssued() {
+				w.t.Errorf("the name of another namespace has %+v", c)
+			}
+			time.Sleep(62 * time.Minute)
+			if w.records() != 1 {
+				w.t.Errorf("%d records stay", w.records())
 			}
 		})
-	}
+		account := w.machine.View().ACMEAccount(w.pool.Directory)
+		if account.Orders == nil || w.record().Namespace == "" {
+			w.t.Errorf("%+v, %+v", account.Orders, w.record())
+		}
+	})
 }
 
 func TestAUsedShareOutlastsFailoversAndDelaysNoRenewal(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.finalize()
 		w.pool.MaxOrders = 12
 		w.lifetime = 90 * time.Minute
 		w.wantIssued(time.Minute, 1)
@@ -183,7 +175,6 @@ func TestDeletingARecordInterruptsItsOrder(t *testing.T) {
 
 func TestANamespaceKeepsOnlyItsLatestUnusedCertificates(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.finalize()
 		w.setNames("n1.other.test")
 		put := func(tx *fsm.Tx, name, namespace string, unused time.Duration) {
 			tx.PutCertificate(&autoscaling.Certificate{

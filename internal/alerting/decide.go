@@ -27,7 +27,7 @@ func Decide(r fsm.Reader, target autoscaling.UID, c Check) Decision {
 	if !Listens(t) || ScopeOf(t) != c.Scope {
 		return Decision{}
 	}
-	if !r.HasLevel(4) || r.Hold() != nil {
+	if r.Hold() != nil {
 		return Decision{}
 	}
 	was := r.AlertLedger(target)
@@ -48,9 +48,7 @@ func Decide(r fsm.Reader, target autoscaling.UID, c Check) Decision {
 		alert = d.tellWithinLimit(&ledger, n)
 	}
 	ledger.Entries = d.stored()
-	if r.HasLevel(6) {
-		ledger.Ends = d.ends
-	}
+	ledger.Ends = d.ends
 	if alert != nil {
 		alert.Cluster = r.Cluster().Name
 	} else if isSame(was, &ledger) {

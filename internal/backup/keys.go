@@ -16,11 +16,8 @@ func keyName(k *autoscaling.InstanceKey) string {
 }
 
 // sealKeys returns the keys for the tokens of instances in the form that may leave the cluster. There are none without a
-// master key, or while an older version must be able to read the file.
+// master key.
 func sealKeys(state fsm.View, master *secret.Keyring) (sealed []*autoscaling.InstanceKey) {
-	if !state.HasLevel2() {
-		return nil
-	}
 	for k := range state.InstanceKeys() {
 		if box, err := master.Seal(keyName(k), k.Secret); err == nil {
 			sealed = append(sealed, &autoscaling.InstanceKey{Number: k.Number, Secret: box.Box, CreateTime: k.CreateTime, SealedBy: box.KeyID})
@@ -49,4 +46,4 @@ func OpenKeys(saved fsm.View, master *secret.Keyring) (keys []*autoscaling.Insta
 	return keys, nil
 }
 
-var errNoKey = errors.New("the snapshot lacks their key, which is saved only with a master-key and after finalize-upgrade")
+var errNoKey = errors.New("the snapshot lacks their key, which is saved only with a master-key and from state level 2 on")

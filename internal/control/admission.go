@@ -53,7 +53,7 @@ func blockingActivity(tx *fsm.Tx, g *autoscaling.Group) *autoscaling.Activity {
 		switch a.Kind {
 		case autoscaling.ScaleOut, autoscaling.ScaleIn, autoscaling.Attach, autoscaling.Detach:
 			isRequested := a.Trigger.Kind != autoscaling.TriggerSystem && a.Trigger.Kind != autoscaling.TriggerHealthCheck
-			if isRequested && !lifecycle.HasLeftService(tx.Reader, a) {
+			if isRequested && !lifecycle.HasLeftService(a) {
 				return a
 			}
 		}

@@ -211,7 +211,7 @@ func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.
 		}
 		lifecycle.ContinueTrial(tx.Reader, g, &f)
 		if needsJob {
-			f.EarlierSource = lifecycle.EarlierSource(tx.Reader, before, &f)
+			f.EarlierSource = lifecycle.EarlierSource(before, &f)
 		}
 		cancelRefresh(tx, g, note.RefreshSuperseded(f.ID), false)
 	}

@@ -111,8 +111,6 @@ func (d Decider) apply(v Verdict) Verdict {
 		return d.awaitIdle(v)
 	case v.Action == Bounded:
 		return d.bound(v)
-	case v.Action == Standby && !d.r.HasLevel(6):
-		v.Action = Wait
 	}
 	return v
 }

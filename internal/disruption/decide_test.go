@@ -15,7 +15,6 @@ const now = controltest.Start
 
 // scene is an instance in service on a host, whose check answers busy if its group has one.
 type scene struct {
-	level  int32
 	g      autoscaling.Group
 	i      autoscaling.Instance
 	h      autoscaling.Host
@@ -26,7 +25,7 @@ type scene struct {
 type change func(*scene)
 
 func newScene(changes ...change) *scene {
-	s := &scene{level: fsm.StateLevel}
+	s := &scene{}
 	s.g.UID = "workers"
 	s.g.ID = "workers"
 	s.g.MaxInstanceLifetime = 6 * time.Hour
@@ -50,7 +49,7 @@ func (s *scene) answers(*autoscaling.Instance) autoscaling.BusyAnswer {
 // read calls f with a state that has the scene's records. Nothing is committed, so they need not be complete.
 func (s *scene) read(t *testing.T, f func(fsm.Reader)) {
 	t.Helper()
-	w := controltest.NewAtLevel(s.level)
+	w := controltest.New()
 	err := w.Machine.Begin(1, now, w.IDs()).Run(func(tx *fsm.Tx) error {
 		tx.PutGroup(&s.g)
 		tx.PutHost(&s.h)
@@ -179,7 +178,6 @@ func TestVerdictsOverTimeAndOfSeveralHolds(t *testing.T) {
 	idle := func(s *scene) { s.answer.State = autoscaling.Idle }
 	surplus := func(s *scene) { s.g.BusySurplusSince = now }
 	initial := func(s *scene) { s.i.State = autoscaling.Initial }
-	level5 := func(s *scene) { s.level = 5 }
 	failing := func(s *scene) {
 		s.answer.State = autoscaling.BusyUnknown
 		s.answer.Since = now.Add(-disruption.BusyFailureLimit)
@@ -212,7 +210,6 @@ func TestVerdictsOverTimeAndOfSeveralHolds(t *testing.T) {
 		{"a forced drain ends a protection", disruption.Drain, []change{protection, forcedSoon}, 0, "skip", time.Second},
 		{"age waits for the window", disruption.Age, []change{closedWindow}, 0, "wait", time.Hour},
 		{"and goes once it is open", disruption.Age, []change{closedWindow}, time.Hour, "go", 0},
-		{"level 5 has no standby for tasks", disruption.Rollback, []change{task, level5}, 0, "wait", time.Minute},
 	} {
 		v := newScene(c.scene...).decide(t, c.cause, c.after)
 		end := autoscaling.Never

@@ -9,7 +9,7 @@ const (
 	Go Action = iota
 	// Finish takes it out of service and sends its stop signal. It is killed once it is idle, or after `maxBusyTime`.
 	Finish
-	// Standby takes it out of service, and removes it when the hold ends. It waits instead below state level 6.
+	// Standby takes it out of service, and removes it when the hold ends.
 	Standby
 	// Bounded waits at most `maxBusyTime` for a busy check, the lifetime for single use, and 48 hours for a protection.
 	Bounded

@@ -283,7 +283,6 @@ func TestAClosedPortIsNeverAcceptedOfAVersionThatHasListened(t *testing.T) {
 
 func TestANewCheckIsADoubtUntilItHasPassedOrFailed(t *testing.T) {
 	s := newServingStory(t)
-	s.Write(func(tx *fsm.Tx) { tx.RaiseStateLevel(fsm.StateLevel, "test") })
 	setProbe := func(probe *autoscaling.Probe, types ...autoscaling.HealthType) {
 		s.Advance(time.Second)
 		s.MustDo(func(tx *fsm.Tx) error {
@@ -329,7 +328,6 @@ func TestANewCheckIsADoubtUntilItHasPassedOrFailed(t *testing.T) {
 
 func TestAPoolsCheckIsNewWithAnotherPathHostOrTimeout(t *testing.T) {
 	s := newServingStory(t)
-	s.Write(func(tx *fsm.Tx) { tx.RaiseStateLevel(fsm.StateLevel, "test") })
 	changePool := func(change func(*autoscaling.BalancerRef)) {
 		s.Advance(time.Hour)
 		s.MustDo(func(tx *fsm.Tx) error {

@@ -24,17 +24,12 @@ func WorkerDoubts(r fsm.Reader, g *autoscaling.Group, last disruption.Answers) [
 		if i.State != autoscaling.InService || g.CheckIDOf(r.ConfigurationVersion(i.Configuration, i.Version)) != check {
 			continue
 		}
-		answer := last(i)
-		hasAnswered := answer.Check == check && (answer.State == autoscaling.Busy || answer.State == autoscaling.Idle)
-		if hasAnswered && !r.HasLevel(7) { // nothing records it
-			return nil
-		}
 		if doubts == nil || i.StateTime < doubts[0].Since {
-			doubts = []Doubt{readiness.AnswerDoubt(answer.Message, asctl(g.Namespace, "instance list", g.ID, "--check-busy"))}
+			doubts = []Doubt{readiness.AnswerDoubt(last(i).Message, asctl(g.Namespace, "instance list", g.ID, "--check-busy"))}
 			doubts[0].Since = i.StateTime
 		}
 	}
-	if doubts != nil || !r.HasLevel(7) || g.Max == 0 {
+	if doubts != nil || g.Max == 0 {
 		return doubts
 	}
 	isStopped := g.State != autoscaling.GroupActive || slices.Contains(g.Suspended, autoscaling.ProcessAlarm)

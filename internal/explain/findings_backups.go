@@ -192,9 +192,6 @@ func UnsavedVolumeFindings(r fsm.Reader, namespace string, sees func(resource st
 		Problem: "these volumes have no backups, and are lost with their hosts: " + strings.Join(names, ", "),
 		Advice:  "give the cluster a repository with `asctl cluster up --backup-to`, or with `backup.repository`",
 	}
-	if !r.HasLevel(5) {
-		found.Advice += ", and run `asctl cluster finalize-upgrade`"
-	}
 	return []Finding{found.inSentences()}
 }
 

@@ -86,9 +86,6 @@ func orderFinding(r fsm.Reader, name string, missing bool, now autoscaling.Time)
 		found.Kind, found.Severity = "CERTIFICATE_PENDING", Notice
 		found.Problem = "the new certificate of " + name + " is on its way to the nodes"
 	case !missing:
-	case !r.HasLevel(3):
-		found.Kind, found.Next = "CERTIFICATE_PENDING", "it is ordered when the upgrade is finalized"
-		found.Command = "asctl cluster finalize-upgrade"
 	default:
 		found.Kind, found.Next = "CERTIFICATE_PENDING", "the leader orders one"
 	}

@@ -99,10 +99,8 @@ func (f *finder) unnamedVolume(g *autoscaling.Group, i *autoscaling.Instance, v 
 	if v.Below != "" {
 		found.Problem += ", not to volume " + v.Below
 	}
-	if g.Exclusive && f.HasLevel(5) { // it has a record
-		found.Severity = Notice
-	}
 	if g.Exclusive {
+		found.Severity = Notice // it has a record
 		found.Cause = fmt.Sprintf("the image declares VOLUME %s; to name the volume that has the data, add %q to volumes"+
 			" (in a Compose file, also declare it with `external: true`)", v.Path, v.Name+":"+v.Path)
 		found.Next = "the data is kept across deploys on that host, but a copy of the named volumes does not have it"

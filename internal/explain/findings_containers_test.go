@@ -27,9 +27,8 @@ func TestRemarksAboutContainersBecomeFindings(t *testing.T) {
 	} {
 		g, i := webGroup(), anInstance(autoscaling.InService, autoscaling.StepNone)
 		g.Exclusive = test.exclusive
-		st := withOutdatedInstance(t, true, webGroup())
+		st := withOutdatedInstance(t, webGroup())
 		st.do(t, func(tx *fsm.Tx) {
-			tx.RaiseStateLevel(3, "test")
 			tx.PutGroup(g)
 			v := *lifecycle.ConfigurationOf(tx.Reader, g)
 			v.Template.ProviderConfig = []byte(`{"volumes": ["pg:/data", "kept-2:/data/log"]}`)

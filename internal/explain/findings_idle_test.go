@@ -15,7 +15,6 @@ func TestSettingsThatLeaveJobsUndoneAreFound(t *testing.T) {
 	}{{0, "balancer", KindWarmWithoutBalancer}, {1, "push", KindSleepIgnoresLoad}, {1, "balancer", ""}} {
 		st := newState(t)
 		st.do(t, func(tx *fsm.Tx) {
-			tx.RaiseStateLevel(2, "test")
 			g := webGroup()
 			g.Min, g.Desired, g.Balancers = 0, 0, make([]autoscaling.BalancerRef, c.balancers)
 			g.WarmPool, g.ScaleToZero = &autoscaling.WarmPoolSpec{Size: 1}, &autoscaling.ScaleToZero{IdleTime: time.Minute}

@@ -48,7 +48,7 @@ func (f *finder) unrecorded(o *autoscaling.Orphan, machine, namespace string) {
 	case isAttachable && !lifecycle.Rents(f.Reader, o.Provider):
 		found.Next = attachOrRemove
 		found.Command = asctl("default", "instance", "attach", "GROUP", o.MachineID, "--entrusted")
-	case isAttachable && f.HasLevel(7): // it may be its users' own, so no command entrusts it
+	case isAttachable: // it may be its users' own, so no command entrusts it
 		found.Next = attachOrRemove
 	}
 	f.add(found)

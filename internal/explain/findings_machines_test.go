@@ -27,8 +27,8 @@ func offer(w *controltest.World, types ...autoscaling.MachineType) {
 }
 
 // newTypedHostWorld has a host group with the types old and new, whose provider has not told its catalog yet.
-func newTypedHostWorld(level int32) *controltest.World {
-	w := controltest.NewAtLevel(level)
+func newTypedHostWorld() *controltest.World {
+	w := controltest.New()
 	w.Platform.Compute["cloud"] = nil
 	w.MustDo(func(tx *fsm.Tx) error {
 		reports.RecordTakesHosts(tx, "sim", true)
@@ -59,7 +59,7 @@ func problemsOf(w *controltest.World, kind string) (problems string) {
 }
 
 func TestSizesAreNotMissedBeforeTheCatalogIsRead(t *testing.T) {
-	w := newTypedHostWorld(4)
+	w := newTypedHostWorld()
 	if got := HostWarning(w.View().Reader, w.Group("hosts")) + problemsOf(w, KindTypeNotOffered); got != "" {
 		t.Errorf("before the catalog: %s", got)
 	}
@@ -72,7 +72,7 @@ func TestSizesAreNotMissedBeforeTheCatalogIsRead(t *testing.T) {
 func TestAMachineKeepsTheSizeOfARetiredType(t *testing.T) {
 	onlyPriced := autoscaling.MachineType{Name: "old", HourlyPrice: 0.05}
 	for _, later := range [][]autoscaling.MachineType{{sizedType("new")}, {sizedType("new"), onlyPriced}} {
-		w := newTypedHostWorld(4)
+		w := newTypedHostWorld()
 		offer(w, sizedType("new"), sizedType("old"))
 		w.Write(func(tx *fsm.Tx) {
 			g := *tx.HostGroup("sim")
@@ -110,19 +110,8 @@ func TestAMachineKeepsTheSizeOfARetiredType(t *testing.T) {
 	}
 }
 
-func TestATypeThatIsDroppedAtLevel3IsNamed(t *testing.T) {
-	w := newTypedHostWorld(3)
-	withdrawn := sizedType("new")
-	withdrawn.Retired = true // a put would panic
-	offer(w, sizedType("new"), sizedType("old"))
-	offer(w, withdrawn)
-	if got := problemsOf(w, KindTypeNotOffered); !strings.Contains(got, "does not offer instance type old") {
-		t.Errorf("doctor says %q", got)
-	}
-}
-
 func TestAnUnrecordedMachineThatIsAHostIsEmptiedFirst(t *testing.T) {
-	w := newTypedHostWorld(4)
+	w := newTypedHostWorld()
 	offer(w, sizedType("old"))
 	w.Write(func(tx *fsm.Tx) {
 		tx.PutHost(&autoscaling.Host{Provider: "sim", ID: "i-1"})
@@ -135,7 +124,7 @@ func TestAnUnrecordedMachineThatIsAHostIsEmptiedFirst(t *testing.T) {
 }
 
 func TestManyMachinesAreCountedInFull(t *testing.T) {
-	w := newTypedHostWorld(4)
+	w := newTypedHostWorld()
 	offer(w, sizedType("old"))
 	var machines []autoscaling.Orphan
 	for n := range maxMachinesNamed + 3 {

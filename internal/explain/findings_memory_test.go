@@ -18,7 +18,6 @@ func TestANeedThatHasDoubledIsANotice(t *testing.T) {
 		g.Configuration = autoscaling.ConfigurationRef{ID: "leaking"}
 		g.MemoryNeed = &autoscaling.MemoryNeed{MiB: c.need, FirstDayMiB: 115, Provider: "containers"}
 		s.do(t, func(tx *fsm.Tx) {
-			tx.RaiseStateLevel(7, "test")
 			meta := autoscaling.Meta{Namespace: g.Namespace, ID: "leaking", UID: tx.NewUID()}
 			tx.PutConfiguration(&autoscaling.Configuration{Meta: meta, Latest: 1})
 			template := autoscaling.Template{Provider: "containers", MemoryMiB: c.limit}

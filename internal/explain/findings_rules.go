@@ -161,11 +161,8 @@ func (f *finder) blameReserve(found *Finding, g *autoscaling.Group, s *autoscali
 		found.Next = "the reserve is a multiple of the rule's headroom, which is " + formatNumber(t.Headroom)
 		found.Command = asctl(g.Namespace, "rule", "update", name,
 			"--headroom", formatNumber(autoscaling.DefaultHeadroom))
-	case f.HasLevel(3):
+	default:
 		found.Next = "the rule remembers a high load for a week; if that was an incident, make the rule forget it"
 		found.Command = asctl(g.Namespace, "rule", "reset", name)
-	default:
-		found.Next = "the rule remembers a high load for a week, and can be reset once the upgrade is finalized"
-		found.Command = asctl(g.Namespace, "rule", "update", name, "--predictive=false")
 	}
 }

@@ -84,17 +84,13 @@ func (f *finder) outdated(g *autoscaling.Group) {
 		return
 	}
 	name := autoscaling.GroupResource(g.Namespace, g.ID)
-	command := asctl(g.Namespace, "group", "refresh", g.ID, "--wait")
-	if !f.HasLevel2() {
-		command = asctl(g.Namespace, "instance", "remove", g.ID+"/"+string(lifecycle.FirstOutdated(f.Reader, g)), "--wait")
-	}
 	found := Finding{
 		Kind: KindOutdated, Severity: Notice, Resource: name, Group: name,
 		Problem: describeOutdated(f.Reader, g, n),
 		Cause:   "a changed configuration applies only to new instances",
 		Next:    "they stay until they are removed; each is then replaced by a new one",
 		Advice:  "to replace them after each change, set `rollout.onChange` to REFRESH",
-		Command: command,
+		Command: asctl(g.Namespace, "group", "refresh", g.ID, "--wait"),
 	}
 	if i := f.Instance(g.UID, lifecycle.FirstOutdated(f.Reader, g)); i != nil && disruption.MayHaveTask(f.Reader, g, i) {
 		found.Cause = "a deploy replaces no single-use instance that may have a task"

@@ -60,8 +60,7 @@ func editedGroups(t *autoscaling.Token, namespace string) (ids []string) {
 	return ids
 }
 
-// providers returns those of the configurations that the editor may change, by the rules of rpc.CheckConfiguration. It
-// ignores the state level, so that the warning comes before an upgrade is finalized.
+// providers returns those of the configurations that the editor may change, by the rules of rpc.CheckConfiguration.
 func (e groupEditor) providers(r fsm.Reader) (names []string) {
 	reached := slices.Clone(e.groups)
 	for _, id := range e.groups {

@@ -23,7 +23,6 @@ func (d deadHost) site(t *testing.T) *story {
 	s.want(1)
 	s.Drive()
 	s.Write(func(tx *fsm.Tx) {
-		tx.RaiseStateLevel(fsm.StateLevel, "test")
 		g := *s.Group("web")
 		h := autoscaling.Host{Provider: "sim", ID: "h1", Store: "s", UnreachableSince: tx.Now(), Problem: "no route"}
 		if d.group != nil {

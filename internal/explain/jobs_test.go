@@ -17,7 +17,6 @@ func TestExclusiveGroupWaitsForMachineUnknownToBackup(t *testing.T) {
 	g.Exclusive = true
 	i.Attempts, i.StatusReason = reportedAttempts, note.ExclusiveUnrecorded("m-10", "h3")
 	st.do(t, func(tx *fsm.Tx) {
-		tx.RaiseStateLevel(3, "test")
 		tx.PutGroup(g)
 		tx.PutInstance(i)
 		tx.PutOrphan(&autoscaling.Orphan{Provider: "sim", Instance: "i-0000000000000feed", MachineID: "m-10"})
@@ -41,9 +40,8 @@ func TestExclusiveGroupWaitsForItsHost(t *testing.T) {
 	g := webGroup()
 	g.Exclusive = true
 	g.Conditions = []autoscaling.Condition{{Type: autoscaling.ConditionNoCapacity, Time: start}}
-	st := withOutdatedInstance(t, true, webGroup())
+	st := withOutdatedInstance(t, webGroup())
 	st.do(t, func(tx *fsm.Tx) {
-		tx.RaiseStateLevel(3, "test")
 		tx.PutGroup(g)
 		v := *lifecycle.ConfigurationOf(tx.Reader, g)
 		v.Template.Provider, v.Template.ProviderConfig = "sim", []byte(`{"volumes": ["db:/data"]}`)

@@ -11,7 +11,7 @@ import (
 )
 
 // withOutdatedInstance returns a state in which the group has one instance of version 1 and names version 2.
-func withOutdatedInstance(t *testing.T, level2 bool, g *autoscaling.Group) *state {
+func withOutdatedInstance(t *testing.T, g *autoscaling.Group) *state {
 	const app = autoscaling.UID("00000000-0000-7000-8000-0000000000bb")
 	st := newState(t)
 	i := anInstance(autoscaling.InService, autoscaling.StepNone)
@@ -22,9 +22,6 @@ func withOutdatedInstance(t *testing.T, level2 bool, g *autoscaling.Group) *stat
 		f.Target = autoscaling.VersionRef{Configuration: app, Name: "app", Version: 2, Digest: "b"}
 	}
 	st.do(t, func(tx *fsm.Tx) {
-		if level2 {
-			tx.RaiseStateLevel(2, "test")
-		}
 		tx.PutConfiguration(&autoscaling.Configuration{Meta: autoscaling.Meta{UID: app, Namespace: "default", ID: "app"}, Latest: 2, Default: 1})
 		tx.PutConfigurationVersion(&autoscaling.ConfigurationVersion{Configuration: app, Version: 1, Digest: "a"})
 		tx.PutConfigurationVersion(&autoscaling.ConfigurationVersion{Configuration: app, Version: 2, Digest: "b"})
@@ -34,14 +31,11 @@ func withOutdatedInstance(t *testing.T, level2 bool, g *autoscaling.Group) *stat
 	return st
 }
 
-func TestOutdatedInstancesAreRefreshedWhereTheClusterCan(t *testing.T) {
-	for level2, want := range map[bool]string{
-		true: "asctl group refresh web --wait", false: "asctl instance remove web/i-00000000000000001 --wait",
-	} {
-		found := Findings(withOutdatedInstance(t, level2, webGroup()).reader(), "default", start)
-		if len(found) != 1 || found[0].Command != want {
-			t.Errorf("want %s, got\n%s", want, findingsText(found))
-		}
+func TestOutdatedInstancesAreRefreshed(t *testing.T) {
+	const want = "asctl group refresh web --wait"
+	found := Findings(withOutdatedInstance(t, webGroup()).reader(), "default", start)
+	if len(found) != 1 || found[0].Command != want {
+		t.Errorf("want %s, got\n%s", want, findingsText(found))
 	}
 }
 
@@ -65,7 +59,7 @@ func TestARefreshIsExplainedInPlaceOfOutdatedInstances(t *testing.T) {
 			message := note.RefreshNotRolledOut("app@1", 4, "app@2", string(c.refresh.State), c.refresh.Cause)
 			g.Conditions = []autoscaling.Condition{{Type: autoscaling.ConditionNotRolledOut, Message: message, Time: start}}
 		}
-		r := withOutdatedInstance(t, true, g).reader()
+		r := withOutdatedInstance(t, g).reader()
 		e, found := Group(r, g, start), Findings(r, "default", start)
 		sound(t, e)
 		if message := c.refresh.Message().String(); len(found) != 1 || !strings.Contains(text(e), message) ||
@@ -90,7 +84,7 @@ func TestTheWatchedGroupsOfARefreshAreExplained(t *testing.T) {
 		"fails unless the errors":                             running,
 		"not judged by the responses of proxy":                {State: autoscaling.RefreshSuccessful, EndTime: start, WatchWarning: warning},
 	} {
-		r := withOutdatedInstance(t, true, webGroup()).reader()
+		r := withOutdatedInstance(t, webGroup()).reader()
 		g := webGroup()
 		g.Refresh = &f
 		g.Rollout = &autoscaling.Rollout{Watch: []string{"admin", "proxy"}}

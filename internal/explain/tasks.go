@@ -35,7 +35,7 @@ func TaskObstacle(r fsm.Reader, g *autoscaling.Group, t *autoscaling.ScheduledTa
 // excludesScheduledJobs reports whether a job can run neither beside the group's instance nor in it, as in a container.
 func excludesScheduledJobs(r fsm.Reader, g *autoscaling.Group) bool {
 	v, _ := lifecycle.NamedVersion(r, g)
-	runsInContainer := v != nil && v.Template.Image != "" && r.HasLevel(4)
+	runsInContainer := v != nil && v.Template.Image != ""
 	return g.Exclusive && !runsInContainer && !lifecycle.RunsJobsBeside(r, g)
 }
 

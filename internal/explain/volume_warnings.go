@@ -92,7 +92,7 @@ func splitVolumes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configurati
 	for _, volume := range lifecycle.FollowedVolumes(r, g, v, "") {
 		home := volume.Home
 		switch {
-		case volume.State != volumes.Bound, !r.HasLevel(5):
+		case volume.State != volumes.Bound:
 		case cmp.Or(home.Namespace, home.Mount.Namespace) != g.Namespace:
 		case first == nil:
 			first = home
@@ -136,7 +136,7 @@ func DrainWarnings(r fsm.Reader, g *autoscaling.Group, provider, host string) (w
 // describeHolding returns why a volume keeps its group on a host, and the ways out.
 func describeHolding(r fsm.Reader, g *autoscaling.Group, home *autoscaling.VolumeHome) string {
 	why := note.VolumeStays(home.Name, home.Host).String()
-	if h := r.Host(home.Provider, home.Host); h == nil || h.IsSilent() || !r.HasLevel(5) {
+	if h := r.Host(home.Provider, home.Host); h == nil || h.IsSilent() {
 		return why
 	}
 	return fmt.Sprintf("%s; `%s` takes the data along", why, moveCommand(g, home))

@@ -13,9 +13,8 @@ import (
 func TestAGroupWithVolumesOnTwoHostsIsAdvisedToMoveOne(t *testing.T) {
 	g := webGroup()
 	g.Exclusive = true
-	st := withOutdatedInstance(t, true, webGroup())
+	st := withOutdatedInstance(t, webGroup())
 	st.do(t, func(tx *fsm.Tx) {
-		tx.RaiseStateLevel(5, "test")
 		tx.PutGroup(g)
 		v := *lifecycle.ConfigurationOf(tx.Reader, g)
 		v.Template.Provider = "sim"

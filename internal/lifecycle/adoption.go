@@ -103,7 +103,7 @@ func (l *launcher) instanceOf(m ListedMachine) *autoscaling.Instance {
 		MachineID: m.ID, MachineCreateTime: m.CreateTime, Addresses: m.Addresses, Published: m.Published, Check: m.Check,
 		CreateTime: min(m.CreateTime, l.tx.Now()),
 	}
-	if m.ImageDigest != "" && l.tx.HasLevel(4) {
+	if m.ImageDigest != "" {
 		i.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.ImageDigest = m.ImageDigest })
 	}
 	if l.tx.HasServiceNames(l.group.Namespace) { // it is newer than the state, which has the names

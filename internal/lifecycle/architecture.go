@@ -14,7 +14,7 @@ const maxMismatches = 200
 // RecordMismatch keeps the instance's version away from its host, whose architecture the image is not built for.
 func RecordMismatch(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID, host string) {
 	i := LiveInstance(tx, group, id)
-	if i == nil || i.Origin == autoscaling.OriginAttached || !tx.HasLevel(4) {
+	if i == nil || i.Origin == autoscaling.OriginAttached {
 		return
 	}
 	h := tx.Host(i.Provider, host)

@@ -10,7 +10,7 @@ import (
 // A backup stops an instance by taking it back to PENDING, where it stays counted. It passes the steps DRAIN, HOOKS, PARK and
 // BACKUP, and from START on those of any launch. If one of these fails, it is replaced.
 
-// BeginBackupStop takes an instance in service out of it for the job, which has its StopDeadline. It needs state level 6.
+// BeginBackupStop takes an instance in service out of it for the job, which has its StopDeadline.
 func BeginBackupStop(tx *fsm.Tx, i *autoscaling.Instance, job autoscaling.InstanceID) {
 	c := *i
 	c.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.StoppedFor = job })

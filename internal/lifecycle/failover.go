@@ -71,7 +71,7 @@ func NeedsSurvey(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bo
 // surveyAtLaunch returns the SurveyedIn of a new instance or job. inspect.LaunchCheck records the volumes of an exclusive
 // group's machine before it starts.
 func surveyAtLaunch(r fsm.Reader, g *autoscaling.Group) autoscaling.UID {
-	if !g.Exclusive || !r.HasLevel(5) {
+	if !g.Exclusive {
 		return ""
 	}
 	return r.Cluster().Incarnation

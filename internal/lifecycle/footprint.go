@@ -10,7 +10,7 @@ import (
 
 // SetDesired changes desired on the caller's own copy of the group. The footprint falls with it, and does not rise.
 func SetDesired(r fsm.Reader, g *autoscaling.Group, to int32) {
-	if r.HasLevel(7) && g.HostGroup == nil {
+	if g.HostGroup == nil {
 		f := *cmp.Or(g.Footprint, &autoscaling.Footprint{})
 		f.Capacity = min(to, servedCapacity(r, g))
 		if to == 0 {
@@ -27,7 +27,7 @@ func SetDesired(r fsm.Reader, g *autoscaling.Group, to int32) {
 // dueFootprint returns the footprint that the group should have: its present one, if that is right. It follows only
 // instances on hosts.
 func dueFootprint(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *autoscaling.Footprint {
-	if !r.HasLevel(7) || g.HostGroup != nil || !isOnHosts(r, g) {
+	if g.HostGroup != nil || !isOnHosts(r, g) {
 		return g.Footprint
 	}
 	was := cmp.Or(g.Footprint, &autoscaling.Footprint{})

@@ -9,11 +9,8 @@ import (
 )
 
 // CountForcedEnd adds ends to the group's count of their kind, from which findings follow. The count begins again
-// after a quiet time, and with another limit. Below state level 4, nothing is counted.
+// after a quiet time, and with another limit.
 func CountForcedEnd(tx *fsm.Tx, i *autoscaling.Instance, end autoscaling.ForcedEnd) {
-	if !tx.HasLevel(4) {
-		return
-	}
 	now := tx.Now()
 	end.Instance = i.ID
 	end.FirstTime = now

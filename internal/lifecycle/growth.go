@@ -17,8 +17,8 @@ import (
 // measurementWait is how long growth waits for a group's first measurement, from the start of its first machine.
 const measurementWait = 15 * time.Second
 
-// GrowthThreshold returns the capacity from which a further launch of the group is growth. Below state level 7, and
-// in a host group, it is at least the desired capacity.
+// GrowthThreshold returns the capacity from which a further launch of the group is growth. In a host group, it is at
+// least the desired capacity.
 func GrowthThreshold(r fsm.Reader, g *autoscaling.Group) int32 {
 	return max(g.Min, 1, servedCapacity(r, g))
 }
@@ -28,7 +28,7 @@ func IsGrowth(r fsm.Reader, g *autoscaling.Group) bool { return capacityBeforeGr
 
 // capacityBeforeGrowth returns how much the group can launch that is no growth.
 func capacityBeforeGrowth(r fsm.Reader, g *autoscaling.Group) int32 {
-	if owesCapacity(g) || g.HostGroup != nil || !r.HasLevel(7) {
+	if owesCapacity(g) || g.HostGroup != nil {
 		return math.MaxInt32
 	}
 	return max(0, GrowthThreshold(r, g)-recordedCapacity(r, g.UID))

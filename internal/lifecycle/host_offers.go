@@ -16,7 +16,7 @@ func WorkloadOf(r fsm.Reader, hosts *autoscaling.HostGroup, g *autoscaling.Group
 	w := hostplan.NewWorkload(g.Namespace+"/"+g.ID, &g.GroupSpec, v)
 	w.Mismatches = g.MismatchesOf(v)
 	w.NeedMiB = needOf(r, g, v)
-	w.HasGrown = r.HasLevel(7) && g.Desired > max(g.Min, 1)
+	w.HasGrown = g.Desired > max(g.Min, 1)
 	if !hosts.Serves(g.Namespace) {
 		w.FixedOnly = true
 		w.Unlisted = g.Namespace

@@ -9,15 +9,15 @@ import (
 )
 
 // Some programs file their data under the host name, so the records of an exclusive group's volumes have one. The first
-// machine gets none, and the records take the one that its engine has generated. That also covers a machine from before
-// state level 6.
+// machine gets none, and the records take the one that its engine has generated. That also covers a machine whose
+// records have none yet, as after an upgrade.
 
 // generatedHostnameLength is how much of a container's id its engine takes for the host name.
 const generatedHostnameLength = 12
 
 // hostnameHomes returns the records that have the host name of the version's machines. Shared volumes come last.
 func hostnameHomes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) []*autoscaling.VolumeHome {
-	if !g.Exclusive || v == nil || !r.HasLevel(6) {
+	if !g.Exclusive || v == nil {
 		return nil
 	}
 	named := slices.DeleteFunc(NamedHomes(r, g, v), func(home *autoscaling.VolumeHome) bool {

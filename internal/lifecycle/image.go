@@ -93,7 +93,7 @@ func inheritPin(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configuration
 // when that refresh turns back. g is the caller's own copy, and has its new refresh.
 func movePins(r fsm.Reader, g *autoscaling.Group, was *autoscaling.RefreshStatus) {
 	f := g.Refresh
-	if !f.All || !r.HasLevel(4) {
+	if !f.All {
 		return
 	}
 	isNew := was == nil || was.ID != f.ID

@@ -13,7 +13,7 @@ func HasRunTask(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) bool 
 
 // RecordPreDeployImage notes the image of a machine that has just been created, if that is for its group's preDeploy job.
 func RecordPreDeployImage(tx *fsm.Tx, job *autoscaling.Instance, imageID string) {
-	if imageID == "" || tx.Group(job.Group).PreDeploys.Job != job.ID || !tx.HasLevel(6) {
+	if imageID == "" || tx.Group(job.Group).PreDeploys.Job != job.ID {
 		return
 	}
 	tx.ChangeGroup(job.Group, func(g *autoscaling.Group) bool {

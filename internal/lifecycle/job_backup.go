@@ -81,7 +81,7 @@ func concludeBackup(tx *fsm.Tx, j *autoscaling.Instance) {
 				b.Failure = j.Job.Reason
 			}
 			switch isScheduled := j.Job.Caller == ""; {
-			case !isScheduled, !tx.HasLevel(6):
+			case !isScheduled:
 			case j.Job.Result == autoscaling.JobFailed && !j.Job.Backup.HasStopped:
 				b.Retries++
 			default:

@@ -46,7 +46,7 @@ func takesJob(r fsm.Reader, i *autoscaling.Instance, now autoscaling.Time) bool 
 	if i.State != autoscaling.InService || !i.MachineRunning || i.HostLost {
 		return false
 	}
-	if i.HasProtectedTask() || !r.HasLevel(6) {
+	if i.HasProtectedTask() {
 		return true
 	}
 	g := r.Group(i.Group)
@@ -83,7 +83,7 @@ func BindJob(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID, in *a
 	if j == nil || j.Step != autoscaling.StepCreate {
 		return
 	}
-	protects := j.Job.Hook == nil && tx.HasLevel(6)
+	protects := j.Job.Hook == nil
 	current := LiveInstance(tx, group, in.ID)
 	isLeaving := current == nil || !takesJob(tx.Reader, current, tx.Now())
 	if protects && isLeaving {

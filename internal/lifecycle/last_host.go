@@ -27,8 +27,7 @@ func LastServed(r fsm.Reader, g *autoscaling.Group) *autoscaling.Instance {
 }
 
 // lastHost returns the fixed host on which an exclusive group has served last, if that can take the version; or nil.
-// It may have volumes that bind nothing, but that a rollback gets again. Below state level 5, no kept volume binds.
-// Such a volume has no record then, so `cluster replace-host` does not list it.
+// It may have volumes that bind nothing, but that a rollback gets again.
 func lastHost(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *autoscaling.Host {
 	if !g.Exclusive || v == nil {
 		return nil

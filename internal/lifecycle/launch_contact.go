@@ -13,7 +13,7 @@ import (
 // NeedsContact reports whether the instance is launching, has started, and will end another one. A host has to join instead.
 func NeedsContact(r fsm.Reader, i *autoscaling.Instance) bool {
 	g := r.Group(i.Group)
-	return g != nil && g.HostGroup == nil && IsFirstLaunch(i) && i.MachineRunning && EndsPredecessor(i) && r.HasLevel(6)
+	return g != nil && g.HostGroup == nil && IsFirstLaunch(i) && i.MachineRunning && EndsPredecessor(i)
 }
 
 // IsFoundHealthy reports whether the probe, or a pool that has a check, has found the launching instance healthy.

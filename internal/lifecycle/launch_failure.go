@@ -151,7 +151,7 @@ func HasFailures(r fsm.Reader, g *autoscaling.Group) bool {
 // because what the group launches from has changed.
 func ResetLaunchFailures(tx *fsm.Tx, g *autoscaling.Group) {
 	g.LaunchFailures, g.LastLaunchError, g.Backoffs = 0, "", nil
-	if tx.HasLevel(4) && countsWaste(tx.Reader, g) {
+	if countsWaste(tx.Reader, g) {
 		g.WasteResetTime = tx.Now()
 	}
 	g.Mismatches = nil

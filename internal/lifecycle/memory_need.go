@@ -7,7 +7,7 @@ import (
 
 // MemoryNeedOf returns the MiB that an instance of the version counts with in the sum of needs: the group's reservation,
 // or else its measured need. That is 0 for a version with a limit, for nil, and if neither is known.
-// isUnmeasured reports that the group has neither, and that its provider will measure it. It is false below state level 7.
+// isUnmeasured reports that the group has neither, and that its provider will measure it.
 func MemoryNeedOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) (mib int32, isUnmeasured bool) {
 	switch {
 	case v == nil, v.Template.MemoryMiB > 0:
@@ -30,9 +30,6 @@ func MeasuredNeed(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *au
 
 // NeededOnHost returns the MiB that the instances on the host count with in the sum of needs.
 func NeededOnHost(r fsm.Reader, h *autoscaling.Host) (mib int64) {
-	if !r.HasLevel(7) {
-		return 0
-	}
 	for g := range r.LiveGroups() {
 		if need := countedNeed(r, g); need > 0 {
 			_, own := r.HostUse(g.UID, h.Provider, h.ID)

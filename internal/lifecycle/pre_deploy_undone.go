@@ -12,7 +12,7 @@ import (
 
 // UndoPreDeploys records that a volume of the namespace was restored or emptied, in all its groups but except.
 func UndoPreDeploys(tx *fsm.Tx, namespace string, except autoscaling.UID) {
-	if namespace == "" || !tx.HasLevel(5) {
+	if namespace == "" {
 		return
 	}
 	for _, g := range slices.Collect(tx.Groups(namespace)) {
@@ -20,7 +20,7 @@ func UndoPreDeploys(tx *fsm.Tx, namespace string, except autoscaling.UID) {
 		case g.PreDeploy() == nil, g.UID == except:
 		case repeatsAtSizeZero(g) && PendingPreDeploy(tx.Reader, g) == nil:
 			DoubtPreDeploy(tx, g.UID)
-		case tx.HasLevel(6):
+		default:
 			undone := *g
 			j := RunningPreDeploy(tx.Reader, g)
 			undone.PreDeploys.JobIsUndone = j != nil && JobMayHaveStarted(j)
@@ -81,10 +81,10 @@ func StopsToRedoPreDeploy(r fsm.Reader, g *autoscaling.Group) bool {
 }
 
 // EarlierSource returns that field for the refresh f, which runs a preDeploy job and follows before.
-func EarlierSource(r fsm.Reader, before, f *autoscaling.RefreshStatus) autoscaling.VersionRef {
+func EarlierSource(before, f *autoscaling.RefreshStatus) autoscaling.VersionRef {
 	onlyRepeats := !f.All && f.Source.Digest == f.Target.Digest && before.Target.Digest == f.Target.Digest
 	switch {
-	case !onlyRepeats || !r.HasLevel(6):
+	case !onlyRepeats:
 		return autoscaling.VersionRef{}
 	case before.Is(autoscaling.RefreshSuccessful):
 		return before.Source

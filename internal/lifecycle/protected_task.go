@@ -16,7 +16,7 @@ import (
 // before the instance gets a protection with an expiry. i is the caller's own copy.
 func RecordLateTask(tx *fsm.Tx, i *autoscaling.Instance) {
 	isLate := i.LifetimeUntil != autoscaling.Never && tx.Now() >= i.LifetimeUntil
-	if isLate && i.NextProtectionExpiry() == autoscaling.Never && tx.HasLevel(7) {
+	if isLate && i.NextProtectionExpiry() == autoscaling.Never {
 		i.ChangeTrouble(func(t *autoscaling.Trouble) { t.LateTaskTime = tx.Now() })
 	}
 }
@@ -68,8 +68,8 @@ func IsLeftoverCanary(g *autoscaling.Group, i *autoscaling.Instance) bool {
 	return !f.HasCanaries() || i.CreateTime < max(f.StartTime, f.RollbackTime)
 }
 
-// awaitsLeftoverCanary reports whether such a canary still uses the surge, as it does below state level 6. The other
-// workers go on taking tasks meanwhile.
+// awaitsLeftoverCanary reports whether such a canary still uses the surge. The other workers go on taking tasks
+// meanwhile.
 func awaitsLeftoverCanary(r fsm.Reader, g *autoscaling.Group) bool {
 	for i := range r.Instances(g.UID) {
 		if IsLeftoverCanary(g, i) && i.State.Counted() {

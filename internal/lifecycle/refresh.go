@@ -19,7 +19,7 @@ func SetRefresh(tx *fsm.Tx, g *autoscaling.Group, f autoscaling.RefreshStatus) {
 	g.Refresh = &f
 	movePins(tx.Reader, g, was)
 	isNew := was == nil || was.ID != f.ID
-	if isNew && tx.HasLevel(5) {
+	if isNew {
 		mayBeInGap := was.Is(autoscaling.RefreshCancelled) && was.HadOpenPorts
 		isStopped := len(g.ServiceNames) > 0 && ReturningInstance(tx.Reader, g) != nil
 		f.HadOpenPorts = mayBeInGap || isStopped || len(UsualPorts(tx.Reader, g)) > 0
@@ -158,7 +158,7 @@ func CountRefreshFailure(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) 
 		return
 	}
 	c, f := *g, *g.Refresh
-	if tx.HasLevel(6) && isFinishedWorker(g, i, reason, tx.Now()) {
+	if isFinishedWorker(g, i, reason, tx.Now()) {
 		countFinish(tx, &f, i, reason)
 	} else {
 		f.Failures++

@@ -30,7 +30,7 @@ func RemoveForRefresh(tx *fsm.Tx, g *autoscaling.Group, out []*autoscaling.Insta
 	SettleActivity(tx, opened.ID)
 }
 
-// withdrawBusy withdraws the instances that have a task, and returns the others. Below state level 6 they stay as they are.
+// withdrawBusy withdraws the instances that have a task, and returns the others.
 func withdrawBusy(tx *fsm.Tx, g *autoscaling.Group, all []*autoscaling.Instance, why note.Note) (idle []*autoscaling.Instance) {
 	for _, i := range all {
 		switch v := disruption.Confirm(tx, i, disruption.Rollback); {

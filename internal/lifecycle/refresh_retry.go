@@ -15,7 +15,7 @@ import (
 func ContinueTrial(r fsm.Reader, g *autoscaling.Group, f *autoscaling.RefreshStatus) {
 	before := g.Refresh
 	isUndone := before.Is(autoscaling.RefreshRolledBack) && before.Skipped == 0
-	if !r.HasLevel(6) || before.Is(autoscaling.RefreshSuccessful) || isUndone {
+	if before.Is(autoscaling.RefreshSuccessful) || isUndone {
 		return
 	}
 	f.UnprovenTime = cmp.Or(before.UnprovenTime, before.StartTime)

@@ -23,11 +23,10 @@ type RentalLimit struct {
 	Why  note.Note
 }
 
-// RentalLimitOf returns the limit of a group that has only wasted machines for an hour, or nil. Below state level 4
-// there is none, since no request could lift it.
+// RentalLimitOf returns the limit of a group that has only wasted machines for an hour, or nil.
 func RentalLimitOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *RentalLimit {
 	period := r.Catalog(ProviderOf(r, g)).BillingPeriod
-	if period <= 0 || !r.HasLevel(4) {
+	if period <= 0 {
 		return nil
 	}
 	var lastRental, trialEnd autoscaling.Time

@@ -28,7 +28,7 @@ func reserves(g *autoscaling.Group) bool {
 
 // dueReservation returns the reservation that the group should have: its present one, if that is right.
 func dueReservation(r fsm.Reader, g *autoscaling.Group) *autoscaling.Reservation {
-	if !reserves(g) || !r.HasLevel(6) {
+	if !reserves(g) {
 		return nil
 	}
 	if g.Reservation != nil && g.Refresh.Runs() { // a rollback needs the old size

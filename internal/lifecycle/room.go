@@ -87,7 +87,7 @@ func (m *Room) limits(h *autoscaling.Host) (all, own autoscaling.Resources) {
 func hasLimits(h *autoscaling.Host) bool { return h.Allocatable() != (autoscaling.Resources{}) }
 
 func (m *Room) claimOn(h *autoscaling.Host) claim {
-	if m.claims == nil && hasLimits(h) && m.r.HasLevel(7) {
+	if m.claims == nil && hasLimits(h) {
 		m.claims = map[hostKey]claim{}
 		for g := range m.r.Groups("") {
 			m.addClaims(g)

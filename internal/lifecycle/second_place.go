@@ -25,7 +25,7 @@ type site struct {
 
 // secondPlaceOn returns the second place of the host's provider if it is on that host, and otherwise the zero value.
 func (m *Room) secondPlaceOn(h *autoscaling.Host) secondPlace {
-	if !hasLimits(h) || !m.r.HasLevel(7) {
+	if !hasLimits(h) {
 		return secondPlace{}
 	}
 	if m.secondPlace == nil || m.secondPlace.provider != h.Provider {

@@ -48,7 +48,7 @@ func Republish(tx *fsm.Tx, c *autoscaling.Instance, published *autoscaling.Publi
 	was := *c
 	c.Published = published
 	losesPorts := was.SharesAddress() && len(was.Endpoints()) > 0 && !was.Published.Equal(published)
-	if !losesPorts || !tx.HasLevel(6) || !tx.HasServiceNames("") {
+	if !losesPorts || !tx.HasServiceNames("") {
 		return
 	}
 	former := portsSince(&was, relaysCurrentAt(tx.Reader, tx.Now()))

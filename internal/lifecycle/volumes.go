@@ -88,8 +88,7 @@ func RecordRunningVolumes(tx *fsm.Tx, was, g *autoscaling.Group) {
 		return
 	}
 	for _, home := range NamedHomes(tx.Reader, g, ConfigurationOf(tx.Reader, g)) {
-		// Below level 4, a launch would not know what a silent host has.
-		if IsVolumeTaken(tx.Reader, g, home) || home.Move != nil || !tx.HasLevel(4) {
+		if IsVolumeTaken(tx.Reader, g, home) || home.Move != nil {
 			continue
 		}
 		next := *home

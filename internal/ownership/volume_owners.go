@@ -12,13 +12,12 @@ import (
 // The recorded owner of a volume wins, whether or not its group exists.
 
 // bindsToForeignData reports whether one of the groups could start only with that host's volume, whose owner the caller
-// may not edit. Any other group goes to another host. Below state level 5 no record is deleted, so only a launch can
-// tell whether the volume still exists.
+// may not edit. Any other group goes to another host.
 func bindsToForeignData(tx *fsm.Tx, groups []*autoscaling.Group, m Mount) bool {
 	owner := tx.VolumeOwner(m.Provider, m.ID, m.Host)
 	home := tx.VolumeHome(m.Provider, m.ID)
 	host := tx.Host(m.Provider, m.Host)
-	if owner == nil || host == nil || !tx.HasLevel(5) || lifecycle.VolumeState(tx.Reader, home) != volumes.Bound {
+	if owner == nil || host == nil || lifecycle.VolumeState(tx.Reader, home) != volumes.Bound {
 		return false
 	}
 	follows := func(g *autoscaling.Group) bool {

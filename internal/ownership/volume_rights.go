@@ -105,7 +105,7 @@ func scopeOf(tx *fsm.Tx) autoscaling.EditScope {
 // followRights notes what groups mount before a change. The result records the caller's rights on those of them that
 // have got other volumes or hosts.
 func (p Policy) followRights(tx *fsm.Tx, before []*autoscaling.Group) func(after []*autoscaling.Group) {
-	if len(p.Volumes) == 0 || !tx.HasLevel(4) {
+	if len(p.Volumes) == 0 {
 		return func([]*autoscaling.Group) {}
 	}
 	index := p.newUses(tx.Reader)

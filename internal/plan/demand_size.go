@@ -12,14 +12,8 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 )
 
-const (
-	// demandSizeLevel is the state level that can store a demand size, and the setting that turns it off.
-	demandSizeLevel = 4
-	// growthLevel can also store a backlog, and the canary of scale-outs.
-	growthLevel = 5
-	// longestStop is how long the canary waits for an instance to stop. One on a lost host never does.
-	longestStop = 2 * time.Minute
-)
+// longestStop is how long the canary waits for an instance to stop. One on a lost host never does.
+const longestStop = 2 * time.Minute
 
 // Traffic is a sample of a group's balancers, without what the state knows.
 type Traffic struct {
@@ -29,11 +23,7 @@ type Traffic struct {
 
 // SeeTraffic takes a sample of the group's traffic. It reports whether to call Evaluate now.
 func (s *Rules) SeeTraffic(r fsm.Reader, group autoscaling.UID, now autoscaling.Time, t Traffic) (isUrgent bool) {
-	if !r.HasLevel(demandSizeLevel) {
-		return false
-	}
 	t.Serving = float64(r.Counts(group).Serving)
-	t.CountsInstances = t.CountsInstances && r.HasLevel(growthLevel)
 	if s.scaler.ComparesInstances() {
 		t.addInstances(r, group, now)
 	}
@@ -73,9 +63,6 @@ func (s *Rules) continueDemandSize(g *autoscaling.Group, now autoscaling.Time, s
 func (s *Rules) demandSize(r fsm.Reader, g *autoscaling.Group) Fact {
 	demand := s.scaler.DemandSize()
 	growth := s.scaler.Growth()
-	if !r.HasLevel(growthLevel) {
-		demand.Backlog = 0
-	}
 	if demand == *cmp.Or(g.DemandSize, &autoscaling.DemandSize{}) && growth == *cmp.Or(g.Growth, &autoscaling.Growth{}) {
 		return nil
 	}

@@ -28,8 +28,8 @@ type site struct {
 	machines  []providers.Machine
 }
 
-func newSite(t *testing.T, level int32, commands ...string) *site {
-	s := &site{Story: &script.Story{World: controltest.NewAtLevel(level)}, t: t, inventory: plan.Inventory{Provider: "sim", Lag: time.Hour}}
+func newSite(t *testing.T, commands ...string) *site {
+	s := &site{Story: &script.Story{World: controltest.New()}, t: t, inventory: plan.Inventory{Provider: "sim", Lag: time.Hour}}
 	s.do(commands...)
 	return s
 }
@@ -140,7 +140,7 @@ const webGroupOfTwo = "group web max=4 desired=2 configuration=app pools=edge/we
 
 func TestPoolsGetEndpointsAndListsTheSharedAddressOnce(t *testing.T) {
 	tier.Long(t)
-	s := newSite(t, 2, "configuration app ports=80", webGroupOfTwo)
+	s := newSite(t, "configuration app ports=80", webGroupOfTwo)
 	s.start("i1", "h1", published("10.0.0.11", 32001))
 	s.start("i2", "h1", published("10.0.0.11", 32002))
 	s.do("drive", "pause web")
@@ -180,7 +180,7 @@ func TestALaunchAtAnotherInstancesEndpointFails(t *testing.T) {
 		}, "no endpoint for port 80"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newSite(t, 2, "configuration app ports=80", "configuration worker",
+			s := newSite(t, "configuration app ports=80", "configuration worker",
 				"group first max=1 desired=1 "+c.first, "group second max=1 desired=1 "+c.second)
 			s.start("i1", "h1", c.m1)
 			s.start("i2", "h2", c.m2)
@@ -192,7 +192,7 @@ func TestALaunchAtAnotherInstancesEndpointFails(t *testing.T) {
 
 func TestAContainerMayPublishPortsAtItsBoughtHost(t *testing.T) {
 	tier.Long(t)
-	s := newSite(t, 3, "configuration app ports=80", "configuration host",
+	s := newSite(t, "configuration app ports=80", "configuration host",
 		"group hosts max=1 desired=1 configuration=host", webGroupOfTwo)
 	hosts := *s.World.Group("hosts")
 	hosts.HostGroup = &autoscaling.HostGroup{Provider: "sim"}
@@ -207,7 +207,7 @@ func TestAContainerMayPublishPortsAtItsBoughtHost(t *testing.T) {
 func TestALaunchWaitsForTheEndOfTheMachineWhoseAddressItGot(t *testing.T) {
 	tier.Long(t)
 	for _, ends := range []bool{true, false} {
-		s := newSite(t, 2, "configuration app ports=80", "group web max=4 desired=2 configuration=app pools=edge/web")
+		s := newSite(t, "configuration app ports=80", "group web max=4 desired=2 configuration=app pools=edge/web")
 		s.start("i1", "h1", at("172.17.0.2"))
 		s.start("i2", "h1", at("172.17.0.2"))
 		if i := s.InstanceNamed("i2"); i.Step != autoscaling.StepStart || !strings.Contains(i.StatusReason.String(), "is also where") {
@@ -228,7 +228,7 @@ func TestALaunchWaitsForTheEndOfTheMachineWhoseAddressItGot(t *testing.T) {
 
 func TestInstancesInServiceAtOneAddressAreAFinding(t *testing.T) {
 	tier.Long(t)
-	s := newSite(t, 2, "configuration app ports=80", webGroupOfTwo)
+	s := newSite(t, "configuration app ports=80", webGroupOfTwo)
 	s.start("i1", "h1", at("172.17.0.2"))
 	s.start("i2", "h2", at("172.17.0.3"))
 	s.do("drive")
@@ -252,7 +252,7 @@ func TestPortsThatAConfigurationWithEndpointsLacksAreRejected(t *testing.T) {
 			g.HealthCheck.Probe = &probe
 		}, "port 82 must be one of"},
 	} {
-		s := newSite(t, 2, "configuration app ports=80", "group web max=1 configuration=app health=PROBE")
+		s := newSite(t, "configuration app ports=80", "group web max=1 configuration=app health=PROBE")
 		s.Platform.Endpoints = true
 		err := s.Do(func(tx *fsm.Tx) error {
 			_, err := s.Ops.UpdateGroup(tx, controltest.EditGroup(tx.Reader, control.GroupName{Namespace: "default", ID: "web"}, c.edit))
@@ -287,36 +287,19 @@ func TestOverlappingNetworksAreAFinding(t *testing.T) {
 	}
 }
 
-func TestNothingNewIsStoredBelowLevel2(t *testing.T) {
+func TestAVersionFromBeforeLevel2DoesNotHeedTheCheck(t *testing.T) {
 	tier.Long(t)
-	s := newSite(t, 1, "configuration app ports=80", webGroupOfTwo)
+	s := newSite(t, "configuration app ports=80")
+	s.Write(func(tx *fsm.Tx) {
+		old := *tx.ConfigurationVersion(tx.ConfigurationByID("default", "app").UID, 1)
+		old.HeedsCheck = false
+		tx.PutConfigurationVersion(&old)
+	})
+	s.do(webGroupOfTwo)
 	checked := at("172.17.0.2")
 	checked.Check = providers.CheckFailing
 	s.start("i1", "h1", checked)
-	s.start("i2", "h1", published("10.0.0.11", 32001))
-	s.wantFailure("i2", "finalize-upgrade")
-	s.machines = s.machines[:1]
 	s.do("drive")
-	first := s.InstanceNamed("i1")
-	s.Write(func(tx *fsm.Tx) {
-		reports.RecordHosts(tx, "sim", []autoscaling.Host{{Provider: "sim", ID: "h1", Store: "one", Networks: "172.17.0.0/16", SharedAddress: true}})
-		reports.RecordTargetHealth(tx, reports.Health{Group: first.Group, Instance: first.ID, Provider: "edge", Pool: "web"})
-	})
-	if facts := s.list("i1", func(*providers.Machine) {}); facts != 0 {
-		t.Errorf("a listing leads to %d facts that cannot be stored", facts)
-	}
-	for _, i := range []*autoscaling.Instance{s.InstanceNamed("i1"), s.InstanceNamed("i2")} {
-		if i.Published != nil || i.Check != 0 || i.HeedsCheck || i.FailingSince() != 0 {
-			t.Errorf("%+v", i)
-		}
-	}
-	spec, err := plan.Spec(s.View().Reader, first)
-	if h := s.View().Host("sim", "h1"); h.Networks != "" || h.SharedAddress || spec.Endpoints || err != nil ||
-		s.View().ConfigurationVersion(first.Configuration, 1).HeedsCheck {
-		t.Errorf("host %+v, specification %+v, %v", h, spec, err)
-	}
-
-	s.Write(func(tx *fsm.Tx) { tx.RaiseStateLevel(2, "test") })
 	s.list("i1", func(*providers.Machine) {})
 	s.do("advance 2m", "drive")
 	if i := s.InstanceNamed("i1"); i.State != autoscaling.InService || i.Health != autoscaling.HealthHealthy {

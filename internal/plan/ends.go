@@ -11,7 +11,7 @@ import (
 
 // newKills returns the fact that processes of a running machine were killed for memory, or nil if all are recorded.
 func newKills(r fsm.Reader, i *autoscaling.Instance, m *providers.Machine) Fact {
-	if m.MemoryKills == nil || m.State != providers.MachineRunning || !reports.HasNewKills(r, i, m.MemoryKills.Last()) {
+	if m.MemoryKills == nil || m.State != providers.MachineRunning || !reports.HasNewKills(i, m.MemoryKills.Last()) {
 		return nil
 	}
 	kills := killReport(i, m)

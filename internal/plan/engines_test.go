@@ -25,7 +25,6 @@ type engineWorld struct {
 
 func newEngineWorld(t *testing.T, fixed ...string) *engineWorld {
 	w := &engineWorld{hostWorld: newHostWorld(t, 1)}
-	w.play("finalize")
 	w.record("hosts and types", func(tx *fsm.Tx) {
 		for _, id := range fixed {
 			tx.PutHost(&autoscaling.Host{Provider: "sim", ID: id, Capacity: autoscaling.Resources{CPUMillis: 4000}})

@@ -23,7 +23,7 @@ func onH3(settings string) string { return "DB exclusive on=h3 " + settings + ";
 
 func TestOnlyAGroupWithoutDataFailsOver(t *testing.T) {
 	tier.Long(t)
-	playVolumes(t, 5, "0s", map[string]string{
+	playVolumes(t, "0s", map[string]string{
 		"no data":              onH3("failover") + hasFailedOver + "; heal; 1m; ? db serves 1; - on h3:",
 		"without the field":    onH3("") + waitsOnH3,
 		"set later":            onH3("") + "; DB failover; 5m; ? starts [db@h3 db@h3]" + hasFailedOver,
@@ -43,21 +43,20 @@ func TestOnlyAGroupWithoutDataFailsOver(t *testing.T) {
 		"started while not exclusive": "no-survey; DB exclusive failover manual on=h3; DB exclusive=no; 1m; DB exclusive anywhere" +
 			waitsOnH3,
 	})
-	playVolumes(t, 4, "keeping", map[string]string{
-		"before the upgrade": onH3("") + "; DB failover; ! state level 5",
-		"after it":           onH3("") + "; finalize; DB failover; 10s" + hasFailedOver,
-		"with a kept volume": onH3("image=pg1") + "; finalize; DB failover; 10s" + waitsOnH3,
-		"not recorded yet":   onH3("image=pg1") + "; no-survey; finalize; DB failover" + waitsOnH3,
+	playVolumes(t, "old-release", map[string]string{
+		"after an upgrade":   onH3("") + "; new-release; DB failover; 10s" + hasFailedOver,
+		"with a kept volume": onH3("image=pg1") + "; new-release; DB failover; 10s" + waitsOnH3,
+		"not recorded yet":   onH3("image=pg1") + "; no-survey; new-release; DB failover" + waitsOnH3,
 	})
 }
 
 func TestASingleInstanceThatIsNotExclusiveFailsOverUnconfirmed(t *testing.T) {
 	tier.Long(t)
-	playVolumes(t, 5, "DB on=h3 manual; 1m; DB anywhere", map[string]string{
+	playVolumes(t, "DB on=h3 manual; 1m; DB anywhere", map[string]string{
 		"with the field": "DB failover" + hasFailedOver,
 		"without it":     "0s" + waitsOnH3,
 	})
-	playVolumes(t, 5, "DB on=h3 manual mount=data; 1m; DB anywhere", map[string]string{
+	playVolumes(t, "DB on=h3 manual mount=data; 1m; DB anywhere", map[string]string{
 		"with a volume": "DB failover" + waitsOnH3,
 	})
 }
@@ -73,8 +72,8 @@ func TestExplanationsSayWhetherAGroupFailsOver(t *testing.T) {
 		{"no-survey" + h3IsLost, "may have a volume that is not recorded yet", true},
 		{"default/db image=pg1; 3m" + h3IsLost, "has volume kept-1 there", true},
 	} {
-		w := newVolumeWorld(t, 1, 4, map[string]int{})
-		w.play("keeping; label h3 h3;" + strings.ReplaceAll(onH3("")+"; finalize; DB failover;", "DB", "default/db") + c.script)
+		w := newVolumeWorld(t, 1, map[string]int{})
+		w.play("old-release; label h3 h3;" + strings.ReplaceAll(onH3("")+"; new-release; DB failover;", "DB", "default/db") + c.script)
 		r := w.view().Reader
 		told := fmt.Sprint(explain.Group(r, r.GroupByID("default", "db"), w.now), explain.Findings(r, "", w.now))
 		if !strings.Contains(told, c.want) || strings.Contains(told, "--fenced") != c.needsFence {
@@ -86,7 +85,7 @@ func TestExplanationsSayWhetherAGroupFailsOver(t *testing.T) {
 func TestDeploysAndJobsGoOnAfterAFailover(t *testing.T) {
 	tier.Long(t)
 	const moved = "0s" + hostIsLost + "; 30s; ? starts [v1 v1], serving [v1], machines 2; "
-	playAll(t, 5, "deploy; create exclusive failover unbalanced; 1m", map[string]string{
+	playAll(t, "deploy; create exclusive failover unbalanced; 1m", map[string]string{
 		"the host returns":  moved + "heal; 1m; ? starts [v1 v1], serving [v1], machines 1",
 		"it returns early":  "silence; 30s; heal; 5m; ? starts [v1], serving [v1]",
 		"a second host":     moved + "2m" + hostIsLost + "; 30s; ? starts [v1 v1 v1], serving [v1], moves 2",
@@ -106,7 +105,7 @@ func TestADeploySurvivesTheLossOfItsHostAtAnyMoment(t *testing.T) {
 			scripts[fmt.Sprint(traits, seconds)] = fmt.Sprintf(`deploy; %ds; silence; 61s; lose-silent; 50s; ? serving [v;
 				4m; ? serving [v2], refresh SUCCESSFUL; heal; 2m; ? serving [v2], machines 1`, seconds)
 		}
-		playAll(t, 5, "deploy; create exclusive failover "+traits+"; 1m", scripts)
+		playAll(t, "deploy; create exclusive failover "+traits+"; 1m", scripts)
 	}
 }
 
@@ -130,7 +129,7 @@ func TestFailoverSimulation(t *testing.T) {
 	leftBehind := 0
 	for seed := range seedsOf(seedCounts{fixed: max(4, *jobSeedsFlag/10), new: 250}) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			w := newJobWorld(t, seed, 5, map[string]int{})
+			w := newJobWorld(t, seed, map[string]int{})
 			create := "create exclusive failover " + pick(w.deploys, "unbalanced", "migrating", "hooks", "mortal")
 			w.play("last 5s; deploy")
 			w.calm = w.oneIn(3)

@@ -34,7 +34,7 @@ func TestARentedHostWaitsForAJobInItsInstance(t *testing.T) {
 func TestAMoveLetsATerminatingJobUseItsVolume(t *testing.T) {
 	tier.Long(t)
 	for _, jobGroup := range []string{"", "tools"} {
-		w := newVolumeWorld(t, 1, 6, map[string]int{})
+		w := newVolumeWorld(t, 1, map[string]int{})
 		w.play("default/db mount=data share=data; 1m; default/tools n=0 mount=data share=data; ? starts [db@h0]")
 		w.addTerminatingJob("db", jobGroup, autoscaling.JobSpec{Command: []string{"save"}, Timeout: time.Minute})
 		w.do("move", func(tx *fsm.Tx) error { return beginMove(tx, w.ops) })
@@ -53,7 +53,7 @@ func TestAMoveLetsATerminatingJobUseItsVolume(t *testing.T) {
 
 func TestAMoveOutlastsAJobThatHangs(t *testing.T) {
 	tier.Long(t)
-	w := newVolumeWorld(t, 1, 6, map[string]int{})
+	w := newVolumeWorld(t, 1, map[string]int{})
 	w.play("default/db mount=data share=data; 1m")
 	w.addTerminatingJob("db", "", autoscaling.JobSpec{Command: []string{"save"}, Timeout: 2 * time.Hour})
 	w.do("move", func(tx *fsm.Tx) error { return beginMove(tx, w.ops) })
@@ -87,17 +87,17 @@ func (w *jobWorld) stopForBackup(tx *fsm.Tx) error {
 
 func TestHookJobsOfAGroupWithData(t *testing.T) {
 	tier.Long(t)
-	playAll(t, 6, withJobGroup+"create exclusive; 1m", map[string]string{
+	playAll(t, withJobGroup+"create exclusive; 1m", map[string]string{
 		"a deploy during a backup": "hook a inside; back-up; 1m; deploy; 5m; ? serving [v2], hooks [a:BACKUP a:DEPLOY]",
 		"a backup during a launch": "desired 0; 1m; hook up twin; quota 1; desired 1; 30s; back-up; ! another job",
 	})
-	playAll(t, 6, "unanswered; last 1m; volume; deploy; create exclusive empty; hook up1 inside; hook up2 inside", map[string]string{
+	playAll(t, "unanswered; last 1m; volume; deploy; create exclusive empty; hook up1 inside; hook up2 inside", map[string]string{
 		"a reboot between two jobs": "desired 1; 3s; for-reboot; 30s; complete CONTINUE; ? ready=false; 3m; ? ready=true",
 	})
 }
 
 func TestAMoveEndsAnInspection(t *testing.T) {
-	playAll(t, 6, "unanswered; volume; deploy; create exclusive; 1m; hook look plain UNHEALTHY", map[string]string{
+	playAll(t, "unanswered; volume; deploy; create exclusive; 1m; hook look plain UNHEALTHY", map[string]string{
 		"of a sick instance": "sick; 30s; ? waits 1.; move; 20s; ? machines 0",
 	})
 }
@@ -105,7 +105,7 @@ func TestAMoveEndsAnInspection(t *testing.T) {
 func TestJobsAroundTheStopForABackup(t *testing.T) {
 	tier.Long(t)
 	const restarted = "hooks [a:BACKUP up:BACKUP], serving [v1], records 1"
-	playAll(t, 6, withJobGroup+"create exclusive; 1m; last 1m; hook up inside; hook a inside", map[string]string{
+	playAll(t, withJobGroup+"create exclusive; 1m; last 1m; hook up inside; hook a inside", map[string]string{
 		"only those in the instance": `hook b twin; hook c inside OTHER; hook up2 twin; hook up3 plain; hook z plain;
 			back-up; 2m; end-backup; 30s; ? pool 0; 2m; ? ` + restarted,
 		"failures keep the machine": "exit 1; back-up; 2m; end-backup; 2m; ? failures [job, " + restarted,

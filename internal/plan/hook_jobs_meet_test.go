@@ -8,7 +8,7 @@ import (
 
 func TestHooksWithoutRoom(t *testing.T) {
 	tier.Long(t)
-	playAll(t, 6, withJobGroup+"create empty huge", map[string]string{
+	playAll(t, withJobGroup+"create empty huge", map[string]string{
 		"one launch makes room":  "quota 4; hook up twin; desired 6; 10m; ? pool 3",
 		"one removal makes room": "desired 4; 1m; quota 4; hook a twin; desired 0; 5m; ? 3 hooks, machines 0",
 		"nothing makes room":     "desired 4; 1m; quota 0; hook a twin; desired 0; 210s; ? 0 hooks, machines 0",
@@ -20,7 +20,7 @@ func TestHooksWithoutRoom(t *testing.T) {
 		"launches have turns": `desired 10; 1m; hook up inside; hook a inside; last 30m; desired 0; 1m;
 			last 5s; desired 1; 1m; ? pool 1`,
 	})
-	playAll(t, 6, "unanswered; deploy; twin empty unbalanced unlisted exclusive; create empty; hook a twin", map[string]string{
+	playAll(t, "unanswered; deploy; twin empty unbalanced unlisted exclusive; create empty; hook a twin", map[string]string{
 		"an exclusive group is taken": "last 50m; run-twin; 10s; desired 1; 1m; desired 0; 5m; ? waits 0., heartbeatTimeout",
 	})
 }
@@ -28,7 +28,7 @@ func TestHooksWithoutRoom(t *testing.T) {
 func TestAKeptInstanceGivesItsPlaceToALaunchJob(t *testing.T) {
 	tier.Long(t)
 	const replaced = "; sick; 100s; ? serving [v1], waits 0., records 2"
-	playAll(t, 6, withJobGroup+"create; 1m; hook look plain UNHEALTHY unhurried", map[string]string{
+	playAll(t, withJobGroup+"create; 1m; hook look plain UNHEALTHY unhurried", map[string]string{
 		"at the quota":        "hook up; quota 2" + replaced,
 		"in another group":    "hook up twin; quota 2" + replaced,
 		"on full hosts":       "run; 3s; shrink; 1m; hook up" + replaced,
@@ -42,7 +42,7 @@ func TestADeployKeepsItsInstanceWhileALaunchJobHasNoRoom(t *testing.T) {
 	tier.Long(t)
 	const waits = "; deploy; 4m; ? starts [v1], serving [v1]"
 	const deploys = "; deploy; 8m; ? serving [v2]"
-	playAll(t, 6, withJobGroup+"create; 1m", map[string]string{
+	playAll(t, withJobGroup+"create; 1m", map[string]string{
 		"full hosts":             "hook up; shrink" + waits + ", core free; 2h; ? serving [v1]",
 		"in another group":       "hook up twin; shrink" + waits,
 		"an exclusive group":     "set exclusive; hook up twin; shrink" + waits,
@@ -57,7 +57,7 @@ func TestADeployKeepsItsInstanceWhileALaunchJobHasNoRoom(t *testing.T) {
 
 func TestHookJobsThroughOtherChanges(t *testing.T) {
 	tier.Long(t)
-	playAll(t, 6, withJobGroup+"create; 1m; last 1m; hook a inside", map[string]string{
+	playAll(t, withJobGroup+"create; 1m; last 1m; hook a inside", map[string]string{
 		"a former group is gone": "hook up twin; hook up next; deploy; 5m; delete-twin; rollback; 5m; ? serving [v1]",
 		"it becomes exclusive":   "hook up only1; hook up inside only9 next; set exclusive; deploy; 12m; ? serving [v1], only1:",
 		"the group is pruned":    "hook b twin; desired 0; 30s; unhook b; delete-twin; 3m; ? 2 hooks, twin exists",
@@ -71,7 +71,7 @@ func TestHookJobsThroughOtherChanges(t *testing.T) {
 }
 
 func TestHookJobsKeepToRights(t *testing.T) {
-	playAll(t, 6, "unanswered; deploy; create; 1m", map[string]string{
+	playAll(t, "unanswered; deploy; create; 1m", map[string]string{
 		"an operator cancels none":    "hook a inside; desired 0; 20s; operator complete CONTINUE; ! only an editor",
 		"an entrusted machine":        "hook a inside; foreign entrusted; remove; 1m; ? 1 hooks",
 		"but not for a group's token": "limited hook a inside; foreign entrusted; remove; 1m; ? 0 hooks, is attached",

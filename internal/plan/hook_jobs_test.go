@@ -14,7 +14,7 @@ const withJobGroup = "unanswered; last 10s; deploy; twin empty unbalanced unlist
 
 func TestLaunchJobs(t *testing.T) {
 	tier.Long(t)
-	playAll(t, 6, withJobGroup+"create empty", map[string]string{
+	playAll(t, withJobGroup+"create empty", map[string]string{
 		"come before traffic, in order": `hook up3 twin; hook up1 inside; hook up2; desired 1; 30s; ? pool 0;
 			2m; ? hooks [up1:SCALE_OUT up2:SCALE_OUT up3:SCALE_OUT], serving [v1], machines 1`,
 		"need no heartbeat": "last 30m; hook up inside; desired 1; 29m; ? pool 0; 3m; ? serving [v1], records 1",
@@ -27,7 +27,7 @@ func TestLaunchJobs(t *testing.T) {
 		"reach a warm pool": "set large empty warm; 2m; hook up inside; desired 1; 2m; ? serving [v1], 2 hooks",
 		"run once if warm":  "hook up inside; set large empty warm; 2m; ? 1 hooks; quota 1; desired 1; 1m; ? 1 hooks, serving [v1]",
 	})
-	playAll(t, 6, withJobGroup+"create; 1m", map[string]string{
+	playAll(t, withJobGroup+"create; 1m", map[string]string{
 		"roll a deploy back": `hook up inside only9 next; deploy; 5m; ? ROLLED_BACK, hook up: job, exit status 127;
 			crash; 12m; ? serving [v1]`,
 		"spare older versions": "deploy; 3m; hook up inside only2; rollback; 3m; ? serving [v1], 0 hooks",
@@ -53,29 +53,28 @@ func TestAnExclusiveGroupIsRepairedWithoutAnOptionalLaunchJob(t *testing.T) {
 	tier.Long(t)
 	const failsLater = "hook up1 inside optional; desired 1; 2m; ? serving [v1]; exit 3;"
 	const opening = withJobGroup + "create empty exclusive;"
-	playAll(t, 7, opening+failsLater+"0s", map[string]string{
+	playAll(t, opening+failsLater+"0s", map[string]string{
 		"after a crash":        "crash; 3m; ? serving [v1], exit status 3",
 		"with its later jobs":  "hook up2 inside optional; crash; 3m; ? serving [v1], up2:UNHEALTHY",
 		"after a deploy":       "deploy; 8m; ? ROLLED_BACK, serving [v1]",
 		"after a prune":        "hook up2 inside next; prune-hook up1 next; deploy; 8m; ? ROLLED_BACK, serving [v1]",
 		"not with another job": "hook up2 inside; crash; 3m; ? pool 0",
 	})
-	playAll(t, 7, withJobGroup+"0s", map[string]string{
+	playAll(t, withJobGroup+"0s", map[string]string{
 		"not at its first start": "create empty exclusive; hook up1 inside optional; exit 3; desired 1; 3m; ? pool 0",
 		"nor another group":      "create; 1m; hook up1 inside optional; exit 3; crash; 3m; ? pool 0",
 	})
-	playAll(t, 6, opening+"0s", map[string]string{"nor at level 6": "hook up1 inside optional; ! level 7"})
 }
 
 func TestARollbackHasTheLaunchJobsOfItsContent(t *testing.T) {
 	tier.Long(t)
 	const rollsBack = "; 1m; deploy; 3m; rollback; 3m; ? serving [v1]"
-	playAll(t, 6, withJobGroup+"create; 1m; hook up inside only9; deploy; 3m", map[string]string{
+	playAll(t, withJobGroup+"create; 1m; hook up inside only9; deploy; 3m", map[string]string{
 		"changed after a revert": "revert 1; hook up inside" + rollsBack + ", up:DEPLOY up:DEPLOY]",
 		"changed with it":        "hook up inside next; revert 1" + rollsBack + ", up:DEPLOY up:DEPLOY]",
 		"pruned after it":        "revert 1; prune-hook up" + rollsBack + ", 1 hooks",
 	})
-	playAll(t, 6, withJobGroup+"create migrating; 2m; secret; hook up inside secret", map[string]string{
+	playAll(t, withJobGroup+"create migrating; 2m; secret; hook up inside secret", map[string]string{
 		"a version in between": `hook up inside only2 next; deploy; 4m; hook up inside only1 next; revert 1; 4m;
 			rollback; 4m; ? hooks [only2:DEPLOY only1:DEPLOY only2:DEPLOY]`,
 		"after a repeated preDeploy fails": `deploy; 4m; undo; exit 1; refresh; 3m; exit 0; prune-hook up;
@@ -87,7 +86,7 @@ func TestARollbackOfAPinHasTheLaunchJobOfItsVersion(t *testing.T) {
 	tier.Long(t)
 	const pins = "hook up inside only1 next; pin 1; 3m; ? serving [v1];"
 	const rollsBack = "; rollback; 3m; ? serving [v2], only2:DEPLOY]"
-	playAll(t, 6, withJobGroup+"deploy; create; 1m; hook up inside only2", map[string]string{
+	playAll(t, withJobGroup+"deploy; create; 1m; hook up inside only2", map[string]string{
 		"changed with the pin": pins + "0s" + rollsBack,
 		"changed after it":     "pin 1; 3m; hook up inside only1" + rollsBack,
 		"changed twice":        pins + "hook up inside only9" + rollsBack,
@@ -113,7 +112,7 @@ func prunesOf(hooks int) string {
 
 func TestAHundredLaunchJobsTakeTurns(t *testing.T) {
 	tier.Long(t)
-	playAll(t, 6, withJobGroup+"last 40s; create empty huge", map[string]string{
+	playAll(t, withJobGroup+"last 40s; create empty huge", map[string]string{
 		"ten at a time":     "hook up inside; desired 100; 30s; ? 10 hooks; 10m; ? 100 hooks, pool 100, records 100",
 		"with little space": "quota 22; hook up twin; desired 20; 12m; ? 20 hooks, pool 20, records 20",
 	})
@@ -121,7 +120,7 @@ func TestAHundredLaunchJobsTakeTurns(t *testing.T) {
 
 func TestTerminatingJobs(t *testing.T) {
 	tier.Long(t)
-	playAll(t, 6, withJobGroup+"create; 1m; hook a inside; hook b twin", map[string]string{
+	playAll(t, withJobGroup+"create; 1m; hook a inside; hook b twin", map[string]string{
 		"in a scale-in":      "desired 0; 2m; ? hooks [a:SCALE_IN b:SCALE_IN], machines 0",
 		"in a deploy":        "deploy; 4m; ? hooks [a:DEPLOY b:DEPLOY], serving [v2]",
 		"in a pause":         "hook c; remove; pause; 3m; ? hooks [a:OTHER b:OTHER c:OTHER]",
@@ -147,7 +146,7 @@ func TestTerminatingJobs(t *testing.T) {
 
 func TestAFailedInstanceIsKept(t *testing.T) {
 	tier.Long(t)
-	playAll(t, 6, withJobGroup+"create; 1m; hook look plain UNHEALTHY", map[string]string{
+	playAll(t, withJobGroup+"create; 1m; hook look plain UNHEALTHY", map[string]string{
 		"one at a time": `sick; 30s; ? waits 1., pool 1, machines 2; sick; 1m; ? waits 1., records 3, machines 2;
 			1m; ? machines 1; sick; 30s; ? waits 1.`,
 		"only if it runs":        "crash; 30s; ? waits 0., machines 1",
@@ -159,7 +158,7 @@ func TestAFailedInstanceIsKept(t *testing.T) {
 }
 
 func TestHookJobsThatCannotRunAreRefused(t *testing.T) {
-	playAll(t, 6, "0s", map[string]string{
+	playAll(t, "0s", map[string]string{
 		"missing group":     "deploy; create empty; hook a twin; ! group twin does not exist",
 		"on a cloud":        "provider vms; deploy; create empty; hook a inside; ! only the type docker; hook a; ! jobGroup",
 		"exclusive":         "deploy; create exclusive; hook a; ! exclusive; hook a inside",
@@ -168,9 +167,6 @@ func TestHookJobsThatCannotRunAreRefused(t *testing.T) {
 		"in two places":     "deploy; create; hook a inside twin; ! together",
 		"launch with cause": "deploy; create; hook up DEPLOY; ! only for the transition",
 	})
-	playAll(t, 5, "deploy; create", map[string]string{
-		"before an upgrade is final": "hook a; ! level 6; hook a plain UNHEALTHY; ! level 6; hook a plain",
-	})
 }
 
 // TestHookJobSimulation changes the leader at every step of the odd seeds. The world checks each start of a job.
@@ -178,7 +174,7 @@ func TestHookJobSimulation(t *testing.T) {
 	tier.Long(t, "simulations")
 	for seed := range seedsOf(seedCounts{fixed: 8, new: 60}) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
-			w := newJobWorld(t, seed, 6, map[string]int{})
+			w := newJobWorld(t, seed, map[string]int{})
 			w.play(withJobGroup + "last 2s; create large empty" + pick(w.deploys, "", " warm", " migrating"))
 			for _, id := range []string{"up", "up2", "a", "b"} {
 				w.play("hook " + id + pick(w.deploys, "", " inside", " twin"))

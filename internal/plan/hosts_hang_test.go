@@ -13,7 +13,7 @@ import (
 
 func TestRentedHostsThatHangAreGivenBack(t *testing.T) {
 	tier.Long(t)
-	playHosts(t, "finalize; hosts", map[string]string{
+	playHosts(t, "hosts", map[string]string{
 		"with workers": `web n=8; 20m; hang hosts; 50s; ? bought 2, started 8; 2m;
 			? hosts [4 4], web 8/8, bought 3, started 12, !HOST_UNREACHABLE`,
 		"at max_size": "hosts max=2; web n=8; 20m; hang hosts; 3m; ? hosts [4 4], web 8/8, bought 3, peak 2",

@@ -13,7 +13,7 @@ import (
 
 // unsized has a fixed host of 4,000 MiB, and the group web without limits. Two of its instances fit there, and four on
 // a rented host.
-const unsized = "finalize 7; hosts; small-fixed; web n=1 cpu=0 memory=0; 1m; needs web 1700"
+const unsized = "hosts; small-fixed; web n=1 cpu=0 memory=0; 1m; needs web 1700"
 
 func TestRefusedGrowthRents(t *testing.T) {
 	tier.Long(t)
@@ -63,7 +63,7 @@ func TestTheDrainOfAnUnusedHostWaitsForRoom(t *testing.T) {
 func TestALeakRentsUpToTheMaximumAndIsNamed(t *testing.T) {
 	tier.Long(t)
 	w := newHostWorld(t, 1)
-	w.play("finalize 7; hosts max=2; small-fixed; web n=2 cpu=0 memory=0; 1m")
+	w.play("hosts max=2; small-fixed; web n=2 cpu=0 memory=0; 1m")
 	var history autoscaling.MemoryHistory
 	for hour := range int64(96) {
 		used := (300 + 30*hour) << 20
@@ -79,7 +79,7 @@ func TestALeakRentsUpToTheMaximumAndIsNamed(t *testing.T) {
 // The cluster has grown before it measured needs.
 func TestOverfullHostsRentNothingForRepairsAndDeploys(t *testing.T) {
 	tier.Long(t)
-	const opening = "finalize 6; hosts; small-fixed; web n=5 cpu=0 memory=0; api n=2 cpu=1 memory=100; 1m; finalize 7; needs web 1700"
+	const opening = "hosts; small-fixed; web n=5 cpu=0 memory=0; api n=2 cpu=1 memory=100; 1m; needs web 1700"
 	playHosts(t, opening, map[string]string{
 		"at rest":  "1h; ? bought 0, started 7",
 		"a repair": "kill web; kill api; 5m; ? web 5/5, api 2/2, bought 0",

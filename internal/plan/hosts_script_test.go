@@ -1,7 +1,6 @@
 package plan_test
 
 import (
-	"cmp"
 	"reflect"
 	"slices"
 	"strings"
@@ -47,11 +46,8 @@ func (w *hostWorld) act(step string) (refusal error) {
 	case verb == "leader":
 		w.lead()
 		clear(w.passes)
-	case verb == "finalize":
-		w.record(step, func(tx *fsm.Tx) { tx.RaiseStateLevel(numberOf(cmp.Or(arg, "4")), "test") })
 	case verb == "busy", verb == "idle":
 		w.isBusy = verb == "busy"
-		w.record(step, func(tx *fsm.Tx) { tx.RaiseStateLevel(fsm.StateLevel, "test") })
 	case verb == "hourly":
 		w.bill(time.Hour)
 	case verb == "expect":
@@ -91,7 +87,6 @@ func (w *hostWorld) request(tx *fsm.Tx, verb, arg string) error {
 	case "scale":
 		return errorOf(o.SetDesiredCapacity(tx, control.SetDesiredCapacityRequest{Name: name, Desired: numberOf(option)}))
 	case "queue": // its demand size raises desired
-		tx.RaiseStateLevel(4, "test")
 		tx.PutRule(&autoscaling.Rule{
 			Meta: autoscaling.Meta{UID: "rule", Namespace: "default", ID: "fast"}, Group: w.named(id).UID,
 			TargetTracking: autoscaling.NewLatencyRule(time.Second),

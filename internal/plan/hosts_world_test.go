@@ -58,7 +58,6 @@ func newHostWorld(t judge, seed uint64) *hostWorld {
 	w.calm, w.check = true, w.observe
 	w.ops.Platform.(*controltest.Platform).Compute["cloud"] = nil
 	w.record("providers", func(tx *fsm.Tx) {
-		tx.RaiseStateLevel(3, "test")
 		tx.PutProviderStore(&autoscaling.ProviderStore{Provider: "cloud", Store: "store"})
 		reports.RecordTakesHosts(tx, "sim", true)
 	})

@@ -31,7 +31,7 @@ func launchSpec(g *autoscaling.Group, v *autoscaling.ConfigurationVersion, i *au
 	}
 	s.ExactImage = f.State == autoscaling.RefreshRollingBack && f.Source.Digest == v.Digest
 	hasPin := g.PinOf(v.Digest) != autoscaling.ImagePin{}
-	if !hasPin && f.All && f.Target.Digest == v.Digest && i.CreateTime >= f.StartTime { // as below state level 4
+	if !hasPin && f.All && f.Target.Digest == v.Digest && i.CreateTime >= f.StartTime { // the version pins no image
 		s.Version += "#" + refreshName(g)
 	}
 	return s

@@ -101,9 +101,6 @@ func (l *Listing) Covering(host string) *HostListing {
 func (v *Inventory) Compare(l Listing) (facts []Fact, strangers []providers.Machine) {
 	v.suspects = nil
 	changed := v.take(&l) || l.Now != v.state
-	if v.state != (fsm.View{}) && v.state.HasLevel2() != l.Now.HasLevel2() {
-		clear(v.agreeing) // the state can hold more of what is listed
-	}
 	listed, live := 0, 0
 	for g := range l.Now.LiveGroups() {
 		live++

@@ -3,7 +3,7 @@ package plan_test
 import "testing"
 
 func TestAnExclusiveGroupAllowsJobsWhileItHasNoVolume(t *testing.T) {
-	playAll(t, 6, "deploy; create exclusive; 2m; run; ! is exclusive; set allow-jobs", map[string]string{
+	playAll(t, "deploy; create exclusive; 2m; run; ! is exclusive; set allow-jobs", map[string]string{
 		"two at a time":        "run; run; 20s; ? jobs [RUNNING RUNNING]; 2m; ? starts [v1 job1 job1], serving [v1]",
 		"scheduled":            "schedule; 2m; ? starts [v1 job1, failure []",
 		"a deploy goes on":     "last 30m; run; 20s; deploy; 5m; ? jobs [RUNNING], serving [v2]",
@@ -12,6 +12,5 @@ func TestAnExclusiveGroupAllowsJobsWhileItHasNoVolume(t *testing.T) {
 		"a volume ends it":     "volume; deploy; 5m; run; ! is exclusive",
 		"then in the instance": "volume; deploy; 5m; schedule; 2m; ? starts [v1 v2, jobs [SUCCEEDED, machines 1, failure []",
 	})
-	playAll(t, 5, "deploy", map[string]string{"during an upgrade": "create exclusive allow-jobs; ! level 6"})
-	playVolumes(t, 6, "0s", map[string]string{"a kept volume": "DB exclusive allow-jobs image=pg1; 1m; DB job; ! is exclusive"})
+	playVolumes(t, "0s", map[string]string{"a kept volume": "DB exclusive allow-jobs image=pg1; 1m; DB job; ! is exclusive"})
 }

@@ -115,7 +115,7 @@ func (w *jobWorld) endSimCommands() (next autoscaling.Time) {
 
 func TestJobsInInstances(t *testing.T) {
 	tier.Long(t)
-	playAll(t, 4, "volume; deploy; create exclusive; 1m", map[string]string{
+	playAll(t, "volume; deploy; create exclusive; 1m", map[string]string{
 		"beside the instance": `run; ! exclusive; exec; 15s; ? jobs [RUNNING], machines 1, records 1, pool 1;
 			1m; ? jobs [SUCCEEDED], code 0, starts [v1 exec]`,
 		"fails":           "exit 3; last 0s; exec; 15s; ? jobs [FAILED], code 3",
@@ -133,10 +133,7 @@ func TestJobsInInstances(t *testing.T) {
 		"skips while the engine says that it runs": `last 10m; deaf; schedule-exec; 90s; kill; 5m;
 			? jobs [CANCELLED], failure [skipped, may still run; last 0s; 7m; ? [CANCELLED SUCCEEDED, failure []`,
 	})
-	playAll(t, 4, "provider local; deploy; create empty", map[string]string{
+	playAll(t, "provider local; deploy; create empty", map[string]string{
 		"other providers": "exec; ! only the type docker; schedule-exec; ! only the type docker",
-	})
-	playAll(t, 3, "deploy; create; 1m", map[string]string{
-		"before an upgrade is final": "exec; ! level; schedule-exec; ! level",
 	})
 }

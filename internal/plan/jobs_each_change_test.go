@@ -12,15 +12,12 @@ func TestATaskRunsAtEachChange(t *testing.T) {
 		"rollback and back":  "deploy; 2m; rollback; 2m; ? starts [job1 job2]; revert 1; 2m; ? starts [job1 job2 job1]",
 		"rollback and forth": "deploy; 2m; rollback; 2m; refresh; 2m; ? starts [job1 job2], refresh SUCCESSFUL",
 	}
-	playAll(t, 5, "deploy; create each-change empty; 2m", scripts)
-	playAll(t, 5, "volume; deploy; create each-change exclusive empty; 2m", scripts)
-	playAll(t, 5, "deploy", map[string]string{
+	playAll(t, "deploy; create each-change empty; 2m", scripts)
+	playAll(t, "volume; deploy; create each-change exclusive empty; 2m", scripts)
+	playAll(t, "deploy", map[string]string{
 		"is set later": `create migrating empty; 2m; deploy; 2m; revert 1; 2m; set each-change; 2m; ? starts [job1 job2];
 			deploy; 2m; revert 1; 2m; ? starts [job1 job2 job3 job1]`,
 		"with instances": "create each-change; 2m; deploy; 5m; revert 1; 5m; ? starts [job1 v1 job2 v2 job1 v1]",
 		"never left":     "create each-change; 2m; exit 1; deploy; 2m; revert 1; remove; 2m; ? starts [job1 v1 job2 v1]",
-	})
-	playAll(t, 4, "deploy", map[string]string{
-		"during an upgrade": "create each-change; ! level 5; create migrating; set each-change; ! level 5",
 	})
 }

@@ -15,15 +15,15 @@ import (
 	"github.com/asctl/as/test/tier"
 )
 
-func playAll(t *testing.T, level int32, opening string, scripts map[string]string) {
+func playAll(t *testing.T, opening string, scripts map[string]string) {
 	for name, script := range scripts {
-		t.Run(name, func(t *testing.T) { newJobWorld(t, 1, level, map[string]int{}).play(opening + ";" + script) })
+		t.Run(name, func(t *testing.T) { newJobWorld(t, 1, map[string]int{}).play(opening + ";" + script) })
 	}
 }
 
 func TestJobs(t *testing.T) {
 	tier.Long(t)
-	playAll(t, 3, "deploy; create empty sleepy hooks", map[string]string{
+	playAll(t, "deploy; create empty sleepy hooks", map[string]string{
 		"is no instance": `run; ? jobs [PENDING]; 15s; ? jobs [RUNNING], desired 0, records 0, pool 0; remove; ! j-;
 			1m; ? jobs [SUCCEEDED], code 0, records 0, machines 0; kill; ! has ended`,
 		"fails at once":   "exit 3; last 0s; run; 30s; ? jobs [FAILED], code 3, machines 0",
@@ -44,19 +44,14 @@ func TestJobs(t *testing.T) {
 		"skips runs":          "last 100s; exit 1; schedule; 130s; ? jobs [RUNNING], previous job; 45s; ? failure [job j-",
 		"skips while pending": `schedule; hang; 130s; ? jobs [PENDING], previous job; 55s; ? jobs [FAILED`,
 	})
-	playAll(t, 3, "provider vms; deploy", map[string]string{
+	playAll(t, "provider vms; deploy", map[string]string{
 		"other providers": "create migrating; ! vms runs no jobs; create empty; run; ! vms runs no; schedule; ! vms runs no",
-	})
-	playAll(t, 2, "volume; deploy", map[string]string{
-		"before an upgrade is final": `create exclusive; ! level; create migrating; ! level; create; run; ! level;
-			schedule; ! level; set exclusive; ! level; set migrating; ! level; release; ! no volume;
-			1m; deploy; 3m; ? serving [v2]`,
 	})
 }
 
 func TestPreDeployInANewGroup(t *testing.T) {
 	tier.Long(t)
-	playAll(t, 3, "deploy", map[string]string{
+	playAll(t, "deploy", map[string]string{
 		"needs refreshes": "create migrating manual; ! on_change",
 		"comes first": `create migrating; 20s; ? SCALE_OUT IN_PROGRESS, records 0; run; ! preDeploy;
 			1m; ? starts [job1 v1], SCALE_OUT SUCCESSFUL`,
@@ -73,7 +68,7 @@ func TestPreDeployInANewGroup(t *testing.T) {
 
 func TestPreDeployInARefresh(t *testing.T) {
 	tier.Long(t)
-	playAll(t, 3, "deploy; create migrating; 1m", map[string]string{
+	playAll(t, "deploy; create migrating; 1m", map[string]string{
 		"once a version": `deploy; 20s; ? refresh CANARY j-; 3m; ? refresh SUCCESSFUL; remove; 1m; refresh all; 3m;
 			revert 1; 3m; ? starts [job1 v1 job2 v2 v2 v2 v1]`,
 		"fails": `exit 1; deploy; 2h; ? starts [job1 v1 job2], ROLLED_BACK, exit status 1; remove; 1m; ? serving [v1];
@@ -93,7 +88,7 @@ func TestPreDeployInARefresh(t *testing.T) {
 
 func TestNoOldLaunchOutlastsAPreDeploy(t *testing.T) {
 	tier.Long(t)
-	w := newJobWorld(t, 1, 3, nil)
+	w := newJobWorld(t, 1, nil)
 	w.play("deploy never-up; create migrating; 1m; last 0s; deploy")
 	w.settle(w.runningRefresh)
 	if old := lifecycle.FirstOutdated(w.view().Reader, w.group()); old != "" {
@@ -103,7 +98,7 @@ func TestNoOldLaunchOutlastsAPreDeploy(t *testing.T) {
 
 func TestExclusiveGroups(t *testing.T) {
 	tier.Long(t)
-	playAll(t, 3, "volume; deploy; create exclusive; 1m", map[string]string{
+	playAll(t, "volume; deploy; create exclusive; 1m", map[string]string{
 		"settings":                 "set large; ! must be 1; set warm; ! two machines; set gapless; ! below 100",
 		"standby":                  "standby; ? allows no standby",
 		"attach":                   "attach; ? allows no standby",
@@ -129,7 +124,7 @@ func TestExclusiveGroups(t *testing.T) {
 		"bad while asleep":       "set migrating sleepy; desired 0; 1m; deploy crashes; 5m; ? ROLLED_BACK",
 		"protected from the gap": "set migrating; protect; deploy; 2h; ? starts [v1], ROLLED_BACK, is gone",
 	})
-	playAll(t, 3, "volume :ro; deploy", map[string]string{
+	playAll(t, "volume :ro; deploy", map[string]string{
 		"one group a volume":     "volume; deploy; create exclusive; twin exclusive; ! another exclusive group",
 		"the first one keeps it": "volume; deploy; create exclusive empty; twin exclusive; desired 1; 2m; ? starts [v2], another",
 		"a launch may run on":    "deploy never-up; create exclusive; 20s; silence; 10m; ? starts [v2], --fenced",
@@ -147,7 +142,7 @@ func TestTheMachineOfAJob(t *testing.T) {
 		{nil, nil, []string{"work"}},
 		{[]string{"serve"}, []string{"work"}, nil},
 	} {
-		w := newJobWorld(t, 1, 3, nil)
+		w := newJobWorld(t, 1, nil)
 		w.template.Command, w.template.Args = c.configured, []string{"--port=80"}
 		w.play("deploy; create migrating empty; 1m; run")
 		migration, _ := plan.Spec(w.view().Reader, w.jobs()[0])
@@ -177,7 +172,7 @@ func TestAJobFailsToStartOnlyIfThatIsCertain(t *testing.T) {
 		providers.StaleEpoch: autoscaling.JobUnknown, providers.Unauthorized: autoscaling.JobUnknown,
 		providers.NotFound: autoscaling.JobUnknown,
 	} {
-		w := newJobWorld(t, 1, 3, nil)
+		w := newJobWorld(t, 1, nil)
 		w.play("deploy; create empty unlisted; run; 1s")
 		j := *w.jobs()[0]
 		j.Attempts = 3
@@ -194,7 +189,7 @@ func TestAJobFailsToStartOnlyIfThatIsCertain(t *testing.T) {
 
 func TestAWaitingJobIsNotLaunchedAsAnInstance(t *testing.T) {
 	tier.Long(t)
-	w := newJobWorld(t, 1, 3, nil)
+	w := newJobWorld(t, 1, nil)
 	w.play("deploy; create empty; quota 1; last 1h; run; run; 30s; quota 2; desired 1")
 	group, id := w.group().UID, w.jobs()[1].ID
 	if p := plan.Glance(w.view().Reader, group, w.now, []autoscaling.InstanceID{id}); len(p.Decisions) > 0 {
@@ -209,7 +204,7 @@ func TestAWaitingJobIsNotLaunchedAsAnInstance(t *testing.T) {
 func TestTheRemovalOfAHostWaitsForTheVolumeOfAnIdleGroup(t *testing.T) {
 	tier.Long(t)
 	for script, waits := range map[string]bool{"1s": true, "release": false, "delete": false, "silence; fence": false} {
-		w := newJobWorld(t, 1, 3, nil)
+		w := newJobWorld(t, 1, nil)
 		w.play("volume; deploy; create exclusive; 1m; desired 0; 1m;" + script)
 		r := w.view().Reader
 		h := *r.Host("sim", w.host())

@@ -13,19 +13,18 @@ func TestAnUndonePreDeployRunsAtTheNextRefresh(t *testing.T) {
 		"a new version":   "undo; deploy; 5m; ? starts [job1 v1 job2 v2]" + isDone,
 		"with all":        "undo; refresh all; 5m; ? starts [job1 v1 job1 v1]" + isDone,
 	}
-	playAll(t, 6, "deploy; create migrating; 2m", keepsInstance)
-	playAll(t, 6, "deploy; create migrating exclusive allow-jobs; 2m", keepsInstance)
-	playAll(t, 6, "volume; deploy; create migrating exclusive allow-jobs; 2m", map[string]string{
+	playAll(t, "deploy; create migrating; 2m", keepsInstance)
+	playAll(t, "deploy; create migrating exclusive allow-jobs; 2m", keepsInstance)
+	playAll(t, "volume; deploy; create migrating exclusive allow-jobs; 2m", map[string]string{
 		"in a gap":       "undo; refresh; 5m; ? starts [job1 v1 job1 v1], serving [v1]" + isDone,
 		"fails in a gap": "undo; exit 1; refresh; 5m; ? starts [job1 v1 job1 v1], serving [v1], refresh FAILED",
 	})
-	playAll(t, 5, "deploy; create migrating; 2m", map[string]string{"during an upgrade": "undo; refresh; ! have the content"})
 }
 
 func TestAStartWithoutTheDataUndoesMigrations(t *testing.T) {
 	const isStale = "; 3m; ? db serves 1, cache is stale"
 	for _, job := range []string{"migrating", "each-change"} {
-		playVolumes(t, 6, "DB mount=data exclusive; 1m; CACHE n=0; CACHE "+job, map[string]string{
+		playVolumes(t, "DB mount=data exclusive; 1m; CACHE n=0; CACHE "+job, map[string]string{
 			"a deploy":     "DB image=v2; 3m; - is stale",
 			"another path": "DB mount=data+logs; 3m; - is stale",
 			"renamed":      "DB at=logs" + isStale,
@@ -39,7 +38,7 @@ func TestAStartWithoutTheDataUndoesMigrations(t *testing.T) {
 func TestARepeatedPreDeployKeepsTheWayBack(t *testing.T) {
 	const goesBack = "; 5m; rollback; 5m; ? serving [v1], refresh ROLLED_BACK"
 	for _, traits := range []string{"", "exclusive"} {
-		playAll(t, 6, "deploy; create migrating "+traits+"; 2m; deploy; 5m; undo", map[string]string{
+		playAll(t, "deploy; create migrating "+traits+"; 2m; deploy; 5m; undo", map[string]string{
 			"succeeded": "refresh" + goesBack,
 			"failed":    "exit 1; refresh; 5m; ? serving [v2]" + goesBack,
 			"retried":   "exit 1; refresh; 5m; exit 0; refresh" + goesBack,
@@ -49,7 +48,7 @@ func TestARepeatedPreDeployKeepsTheWayBack(t *testing.T) {
 
 func TestAPreDeployRunsAgainIfItsDataIsReplacedMeanwhile(t *testing.T) {
 	const isOvertaken = "; 20s; ? RUNNING; undo; 5m; ? refresh SUCCESSFUL, "
-	playAll(t, 6, "deploy", map[string]string{
+	playAll(t, "deploy", map[string]string{
 		"a deploy":     "create migrating; 2m; deploy" + isOvertaken + "v1 job2 job2 v2]",
 		"a repetition": "create migrating; 2m; undo; refresh" + isOvertaken + "v1 job1 job1]",
 		"a task":       "create each-change empty; 2m; deploy" + isOvertaken + "[job1 job2 job2]",
@@ -57,7 +56,7 @@ func TestAPreDeployRunsAgainIfItsDataIsReplacedMeanwhile(t *testing.T) {
 }
 
 func TestTheInstanceAfterARepeatedPreDeployIsJudged(t *testing.T) {
-	playAll(t, 6, "deploy; create migrating exclusive; 2m; undo", map[string]string{
+	playAll(t, "deploy; create migrating exclusive; 2m; undo", map[string]string{
 		"it cannot start": "last 2m; refresh all; 90s; ? RUNNING; full a; full b; 20m; heal; 30m; ? refresh ROLLED_BACK",
 	})
 }

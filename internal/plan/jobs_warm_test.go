@@ -8,7 +8,7 @@ import (
 
 func TestAWarmPoolIsPreemptedByJobs(t *testing.T) {
 	tier.Long(t)
-	playAll(t, 3, "deploy; create large warm; 3m; ? machines 3", map[string]string{
+	playAll(t, "deploy; create large warm; 3m; ? machines 3", map[string]string{
 		"on full hosts":  "shrink; run; 90s; ? jobs [SUCCEEDED]; 5m; ? machines 3",
 		"in the quota":   "quota 3; run; 90s; ? jobs [SUCCEEDED]; 5m; ? machines 3",
 		"for preDeploy":  "shrink; set migrating; deploy; 90s; ? jobs [SUCCEEDED]",

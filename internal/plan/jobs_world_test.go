@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
 )
@@ -41,7 +40,7 @@ type jobRun struct {
 	code int32
 }
 
-func newJobWorld(t judge, seed uint64, level int32, seen map[string]int) *jobWorld {
+func newJobWorld(t judge, seed uint64, seen map[string]int) *jobWorld {
 	w := &jobWorld{
 		deploys: newDeploys(t, seed, seen), duration: 30 * time.Second,
 		template: autoscaling.Template{Provider: "sim", Ports: []int32{80}, CPUMillis: 100},
@@ -50,7 +49,6 @@ func newJobWorld(t judge, seed uint64, level int32, seen map[string]int) *jobWor
 	}
 	w.command = w.followCommand
 	w.cloud.started, w.cloud.stopping, w.check, w.chains = w.onStart, w.onStop, w.checkSometimes, true
-	w.do("level", func(tx *fsm.Tx) error { tx.RaiseStateLevel(level, "test"); return nil })
 	w.addHosts()
 	w.calm = true
 	return w

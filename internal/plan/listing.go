@@ -26,7 +26,7 @@ func seen(v fsm.Reader, i *autoscaling.Instance, m *providers.Machine) Fact {
 		r := machineReport(i, m.Clean())
 		return func(tx *fsm.Tx) { reports.RecordMachineLaunched(tx, r, r) }
 	case m.State == providers.MachineRunning && (reports.HasMoved(i, m.Addresses) ||
-		reports.HasOtherEndpoints(v, i, publishedOf(m)) || reports.HasOtherCheck(v, i, machineChecks[m.Check])):
+		reports.HasOtherEndpoints(i, publishedOf(m)) || reports.HasOtherCheck(i, machineChecks[m.Check])):
 		r := machineReport(i, m.Clean())
 		return func(tx *fsm.Tx) {
 			reports.RecordAddresses(tx, r)

@@ -13,7 +13,7 @@ func TestOnlyALostHostRevokesAccessBeforeTheStop(t *testing.T) {
 	tier.Long(t)
 	for _, loss := range []string{"none", "presumed", "confirmed"} {
 		t.Run(loss, func(t *testing.T) {
-			w := newJobWorld(t, 1, 4, map[string]int{})
+			w := newJobWorld(t, 1, map[string]int{})
 			w.play("deploy; create; 1m; silence; desired 0; 2m")
 			switch loss {
 			case "presumed":

@@ -10,18 +10,17 @@ import (
 // deploy tells the instances of a running refresh apart, so that the built-in balancer can count the traffic of each
 // version and keep visitors with theirs. The zero value is that of a group without a running refresh.
 type deploy struct {
-	r             fsm.Reader
-	refresh       *autoscaling.RefreshStatus
-	goal          lifecycle.VersionMatcher
-	newer, older  string // the cohorts; "" in a rollback, which judges nothing
-	keepsVisitors bool
+	r            fsm.Reader
+	refresh      *autoscaling.RefreshStatus
+	goal         lifecycle.VersionMatcher
+	newer, older string // the cohorts; "" in a rollback, which judges nothing
 }
 
 func newDeploy(r fsm.Reader, g *autoscaling.Group) deploy {
 	if !g.Refresh.Runs() {
 		return deploy{}
 	}
-	d := deploy{r: r, refresh: g.Refresh, goal: lifecycle.MatchRefreshGoal(r, g.Refresh), keepsVisitors: r.HasLevel(4)}
+	d := deploy{r: r, refresh: g.Refresh, goal: lifecycle.MatchRefreshGoal(r, g.Refresh)}
 	if g.Refresh.Advances() {
 		d.newer, d.older = Cohorts(g)
 	}
@@ -40,7 +39,7 @@ func (d *deploy) cohortOf(i *autoscaling.Instance) string {
 
 // versionOf gives an instance the same name on the way to the target and back.
 func (d *deploy) versionOf(i *autoscaling.Instance) providers.TargetVersion {
-	if !d.keepsVisitors {
+	if d.refresh == nil {
 		return providers.TargetVersion{}
 	}
 	version := providers.TargetVersion{

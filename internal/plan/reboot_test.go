@@ -33,7 +33,7 @@ func TestADrainForARebootEndsAndCausesNoFailover(t *testing.T) {
 		isBack   = "; heal; 2m; ? db serves 1, IN_SERVICE on h3; - db@h0, db@h1, db@h4"
 		isDown   = "; ? Group db will be down: "
 	)
-	playVolumes(t, 6, "0s", map[string]string{
+	playVolumes(t, "0s", map[string]string{
 		"no data":        onH3("failover") + "; for-reboot h3; ? ready=false; 1m; ? ready=true, db serves 1; - on h3:, Group db",
 		"a named volume": onH3("failover mount=data") + drained + isDown + "its volume data" + isSilent + isBack,
 		"a kept volume":  onH3("failover image=pg1") + drained + isDown + "its volume" + isSilent + isBack + hasItsData,
@@ -52,16 +52,14 @@ func TestADrainForARebootEndsAndCausesNoFailover(t *testing.T) {
 func TestADrainForARebootIsRefusedWithWhatEmptiesTheHost(t *testing.T) {
 	tier.Long(t)
 	for name, c := range map[string]struct {
-		level   int32
 		request control.DrainHostRequest
 		earlier *autoscaling.HostDrain
 	}{
-		"state level 6": {level: 5},
-		"force":         {level: 6, request: control.DrainHostRequest{Force: true}},
-		"deadline":      {level: 6, request: control.DrainHostRequest{Deadline: controltest.Start}},
-		"being removed": {level: 6, earlier: &autoscaling.HostDrain{Remove: true}},
+		"force":         {request: control.DrainHostRequest{Force: true}},
+		"deadline":      {request: control.DrainHostRequest{Deadline: controltest.Start}},
+		"being removed": {earlier: &autoscaling.HostDrain{Remove: true}},
 	} {
-		w := controltest.NewAtLevel(c.level)
+		w := controltest.New()
 		c.request.HostRequest = hostRequest("h1")
 		c.request.ForReboot = true
 		err := w.Do(func(tx *fsm.Tx) error {
@@ -76,7 +74,7 @@ func TestADrainForARebootIsRefusedWithWhatEmptiesTheHost(t *testing.T) {
 
 func TestADrainForARebootWaitsForWork(t *testing.T) {
 	const waits = "; for-reboot; 1m; ? ready=false; 7m; ? ready=true"
-	playAll(t, 6, "last 5m", map[string]string{
+	playAll(t, "last 5m", map[string]string{
 		"a job in an instance that stays": "volume; deploy; create exclusive; 2m; exec; 20s" + waits + ", jobs [SUCCEEDED]",
 		"a protection that ends":          "deploy; create; 2m; busy" + waits + ", starts [v1 v1]",
 		"a job in one that moves":         "deploy; create; 2m; exec; 20s" + waits + ", jobs [SUCCEEDED], exec v1]",

@@ -174,9 +174,6 @@ func (d *deploys) verb(g *autoscaling.Group, what string, op func(*fsm.Tx, contr
 func (d *deploys) refresh(g *autoscaling.Group, all, fast bool) {
 	d.do(fmt.Sprintf("%s: person: refresh, all %v fast %v", g.ID, all, fast), func(tx *fsm.Tx) error {
 		warmup := time.Duration(g.Generation%2) * 20 * time.Second
-		if warmup > 0 && !tx.HasLevel(3) {
-			tx.RaiseStateLevel(3, "test")
-		}
 		_, err := d.ops.RefreshGroup(tx, control.RefreshGroupRequest{Name: nameOf(g), All: all, Fast: fast, Warmup: warmup})
 		return err
 	})

@@ -89,7 +89,6 @@ func newDeploys(t judge, seed uint64, seen map[string]int) *deploys {
 	d := &deploys{simulation: newSimulation(t, seed), seen: seen, crashTime: map[string]autoscaling.Time{}}
 	d.sick, d.old, d.before, d.check = map[string]bool{}, 2*time.Minute, d.view(), d.checkChange
 	d.cloud.started, d.hooksRun = d.onStart, map[hookRun]bool{}
-	d.do("level 2", func(tx *fsm.Tx) error { tx.RaiseStateLevel(2, "test"); return nil })
 	d.calm = true
 	return d
 }

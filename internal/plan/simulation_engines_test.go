@@ -48,7 +48,8 @@ func (d *disks) create(spec providers.MachineSpec, exclusive bool) {
 }
 
 func (s *simulation) launchCheck() *inspect.LaunchCheck {
-	return &inspect.LaunchCheck{Reader: s.view().Reader, Policy: s.ops.Ownership, Now: s.now, KeepsVolumes: s.disks.kept != nil}
+	keeps := s.disks.kept != nil && !s.disks.kept.unrecorded
+	return &inspect.LaunchCheck{Reader: s.view().Reader, Policy: s.ops.Ownership, Now: s.now, KeepsVolumes: keeps}
 }
 
 func (s *simulation) engines() inspect.Engines {

@@ -38,7 +38,6 @@ func TestHostSimulation(t *testing.T) {
 				w.act(w.oneOf("0s|10s|30s|1m|3m|11m"))
 			}
 			w.calm = true
-			w.play("finalize") // from which on a host that hangs needs nobody
 			w.play("restock; expect 0; hosts max=40; hosts image=good; web image=good; api image=good; db image=good")
 			w.checkComesToRest()
 			w.checkBuysOnce()
@@ -87,7 +86,7 @@ func (w *hostWorld) drawChange() string {
 }
 
 func (w *hostWorld) drawFault() string {
-	return w.oneOf("hang hosts|finalize|" +
+	return w.oneOf("hang hosts|0s|" +
 		"kill hosts|lose hosts|sicken hosts|kill web|sicken api|remove db|web image=crashes|" +
 		"sold-out medium|sold-out small|sold-out b|restock|restock|hosts max=2|hosts max=40|" +
 		"hosts image=never-joins|hosts image=runs-nothing|hosts image=mended")

@@ -35,11 +35,7 @@ func TestJobSimulation(t *testing.T) {
 	seen := map[string]int{}
 	for seed := range seedsOf(seedCounts{fixed: count, new: 300}, returningHostSeed, presumedLossSeed) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
-			level := int32(3)
-			if seed%3 == 0 {
-				level = 4
-			}
-			w := newJobWorld(t, seed, level, seen)
+			w := newJobWorld(t, seed, seen)
 			create := w.drawGroup(seed%4 >= 2)
 			w.calm = w.oneIn(3)
 			for range 300 {
@@ -94,7 +90,7 @@ var jobDisturbances = strings.Split("deploy,deploy,deploy,deploy exits,deploy cr
 func (w *jobWorld) disturb() {
 	g := w.group()
 	switch {
-	case w.view().HasLevel(4) && w.oneIn(20):
+	case w.oneIn(20):
 		w.act(pick(w.deploys, "exec", "exec", "exec", "exec 5s", "exec 5s", "schedule-exec", "kill", "deaf"))
 	case w.oneIn(6):
 		w.act(pick(w.deploys, jobDisturbances...))

@@ -29,7 +29,6 @@ func TestRentalSimulation(t *testing.T) {
 	for seed := range seedsOf(seedCounts{fixed: *rentalSeedsFlag, new: 80}, 700012) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			w := newRentalWorld(t, seed)
-			w.play("finalize")
 			w.disturb()
 			judged += w.judged
 			if w.excess != "" {
@@ -41,19 +40,6 @@ func TestRentalSimulation(t *testing.T) {
 	if judged == 0 && hasFixedSeeds() {
 		t.Error("the invariant never applied")
 	}
-}
-
-// Below state level 4, only the backoffs bound the rentals.
-func TestTheRentalSimulationNoticesAMissingLimit(t *testing.T) {
-	tier.Long(t)
-	for seed := range uint64(10) {
-		w := newRentalWorld(t, seed+1)
-		w.disturb()
-		if w.excess != "" {
-			return
-		}
-	}
-	t.Error("no seed has rented too many machines")
 }
 
 // rentalWorld is a hostWorld with a billing period and the cloud group "vms". It keeps its own account of rentals.

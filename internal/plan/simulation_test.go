@@ -130,6 +130,7 @@ func newSimulation(t judge, seed uint64) *simulation {
 	s.check, s.old = s.checkState, time.Minute
 	s.do("bootstrap", func(tx *fsm.Tx) error {
 		tx.PutCluster(&autoscaling.Cluster{ID: tx.NewUID(), Name: "test", Incarnation: tx.NewUID(), CreateTime: tx.Now()})
+		tx.RaiseStateLevel(fsm.StateLevel, "test")
 		_, _, err := s.ops.CreateConfiguration(tx, control.CreateConfigurationRequest{
 			Namespace: "default", NewMeta: control.NewMeta{ID: "app"}, Template: autoscaling.Template{Provider: "sim", Ports: []int32{80}, CPUMillis: 100},
 		})

@@ -28,7 +28,7 @@ func TestVolumeSimulation(t *testing.T) {
 	}
 	seen := map[string]int{}
 	for seed := range seedsOf(seedCounts{fixed: count, new: 100}, failedVolumeSeeds...) {
-		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) { newVolumeWorld(t, seed, levelOf(seed), seen).run() })
+		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) { newVolumeWorld(t, seed, seen).run() })
 	}
 	t.Log(seen)
 	if hasFixedSeeds() && seen[startsWithInherited] == 0 {
@@ -39,14 +39,6 @@ func TestVolumeSimulation(t *testing.T) {
 			t.Errorf("no seed had: %s", what)
 		}
 	}
-}
-
-// levelOf gives most seeds kept volumes, and some the state level of a cluster whose upgrade is not finalized.
-func levelOf(seed uint64) int32 {
-	if seed%4 == 0 {
-		return 4
-	}
-	return 5
 }
 
 // volumeFindings are in the messages of what launches find.

@@ -23,8 +23,7 @@ func Spec(r fsm.Reader, i *autoscaling.Instance) (providers.MachineSpec, error) 
 		return providers.MachineSpec{}, fmt.Errorf("version %d of the configuration of %s does not exist", i.Version, i.ID)
 	}
 	s := launchSpec(g, v, i)
-	s.Endpoints = r.HasLevel2()
-	s.Warm = i.Warm && r.HasLevel(3) // an older leader would resume the machine without telling its program
+	s.Warm = i.Warm
 	s.Instance = string(i.ID)
 	s.Namespace = g.Namespace
 	s.Group = "namespaces/" + g.Namespace + "/groups/" + g.ID

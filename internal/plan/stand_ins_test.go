@@ -12,7 +12,6 @@ import (
 
 func TestAStandInStaysInItsPoolDuringADeploy(t *testing.T) {
 	s := script.After("configuration web ports=80; group web min=1 max=5 configuration=web pools=edge/web; drive")
-	s.Write(func(tx *fsm.Tx) { tx.RaiseStateLevel(fsm.StateLevel, "test") })
 	s.MustDo(func(tx *fsm.Tx) error {
 		name := control.GroupName{Namespace: "default", ID: "web"}
 		_, err := s.Ops.RefreshGroup(tx, control.RefreshGroupRequest{Name: name, All: true})

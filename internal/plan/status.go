@@ -39,7 +39,6 @@ func (p *PoolStatus) Heard(v fsm.View) []Fact {
 			}
 			switch b.State {
 			case autoscaling.AttachmentActive:
-				status.Redirected = status.Redirected && v.HasLevel(3)
 				if f := p.opinion(v, i, b, status); f != nil {
 					facts = append(facts, f)
 				}

@@ -29,7 +29,7 @@ func TestAPortIsNotGivenAwayWhileARelayMayLeadThere(t *testing.T) {
 		"another host":                {"silence h1", "other/app on=h3", "[]"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newVolumeWorld(t, 1, 4, map[string]int{})
+			w := newVolumeWorld(t, 1, map[string]int{})
 			w.play("label h0 h0; label h3 h3; default/named n=0; default/db on=h0; 1m")
 			for _, m := range w.cloud.machines {
 				m.Endpoints = []providers.PortEndpoint{{Port: 5432, Address: "10.0.0.1:32768"}}

@@ -10,7 +10,7 @@ import (
 )
 
 func TestADeployWarnsOfAVolumeThatGoesWithTheInstance(t *testing.T) {
-	w := newVolumeWorld(t, 1, 6, map[string]int{})
+	w := newVolumeWorld(t, 1, map[string]int{})
 	deploy := func(image, expectation string) {
 		w.play("default/site keep-image image=" + image)
 		w.do("resolve the tag", func(tx *fsm.Tx) error {
@@ -37,7 +37,7 @@ func TestADeployWarnsOfAVolumeThatGoesWithTheInstance(t *testing.T) {
 }
 
 func TestAGainedVolumeHasTheHostnameOfItsFirstWriter(t *testing.T) {
-	w := newVolumeWorld(t, 1, 6, map[string]int{})
+	w := newVolumeWorld(t, 1, map[string]int{})
 	w.play("default/db exclusive; 1m; default/db image=pg1; 3m; ? db has kept-1")
 	want := lifecycle.LastServed(w.view().Reader, w.view().GroupByID("default", "db")).MachineID
 	if got := w.view().VolumeHome("sim", "kept-1").Hostnames.Of("db"); got != want {
@@ -46,7 +46,7 @@ func TestAGainedVolumeHasTheHostnameOfItsFirstWriter(t *testing.T) {
 }
 
 func TestAGainedNamedVolumeHasTheHostnameOfItsFirstWriter(t *testing.T) {
-	w := newVolumeWorld(t, 1, 6, map[string]int{})
+	w := newVolumeWorld(t, 1, map[string]int{})
 	w.play("label h0 h0; default/db exclusive on=h0; 1m")
 	volume := hostVolume{"h0", "data"}
 	w.check = func() {

@@ -14,7 +14,7 @@ const (
 
 func TestAKeptVolumeBindsItsGroup(t *testing.T) {
 	tier.Long(t)
-	playVolumes(t, 5, keptOnH3, map[string]string{
+	playVolumes(t, keptOnH3, map[string]string{
 		"a drain":                     "evict h3" + hasItsData + ", starts [db@h3 db@h3], db stays, asctl volume move kept-1",
 		"size 0":                      "DB n=0; 1m; evict h3; ? db stays; DB n=1" + hasItsData,
 		"a new group":                 "DB delete; 1m; ? VOLUME_UNUSED; cordon h3; DB exclusive" + hasItsData + "; - VOLUME_UNUSED",
@@ -40,19 +40,19 @@ func TestAKeptVolumeBindsItsGroup(t *testing.T) {
 func TestAnUpgradeRecordsKeptVolumes(t *testing.T) {
 	tier.Long(t)
 	const leftover = "evict h3; 3m; ? db has kept-2; uncordon h3; "
-	playVolumes(t, 4, "keeping; "+keptOnH3, map[string]string{
-		"running":            "finalize; 10s; evict h3" + hasItsData + ", starts [db@h3 db@h3]",
-		"before any survey":  "finalize; no-survey; evict h3" + hasItsData,
-		"a silent host":      "DB n=0; 1m; silence h3; finalize; DB n=1; 2m; ? new and empty; heal; 1m; ? VOLUME_EXISTS_TWICE",
-		"a leftover":         leftover + "finalize; 10s; DB image=pg2; 3m; ? db has kept-2, No group mounts volume kept-1",
-		"a leftover, size 0": leftover + "DB n=0; 1m; finalize; DB n=1; 3m; ? db has kept-2",
+	playVolumes(t, "old-release; "+keptOnH3, map[string]string{
+		"running":            "new-release; 10s; evict h3" + hasItsData + ", starts [db@h3 db@h3]",
+		"before any survey":  "new-release; no-survey; evict h3" + hasItsData,
+		"a silent host":      "DB n=0; 1m; silence h3; new-release; DB n=1; 2m; ? new and empty; heal; 1m; ? VOLUME_EXISTS_TWICE",
+		"a leftover":         leftover + "new-release; 10s; DB image=pg2; 3m; ? db has kept-2, No group mounts volume kept-1",
+		"a leftover, size 0": leftover + "DB n=0; 1m; new-release; DB n=1; 3m; ? db has kept-2",
 	})
 }
 
 func TestAPathKeepsItsVolumeOrAWarningNamesIt(t *testing.T) {
 	tier.Long(t)
 	const isFree = "; 3m; ? VOLUME_UNUSED; evict h3; 3m; ? db serves 1; - IN_SERVICE on h3"
-	playVolumes(t, 5, keptOnH3, map[string]string{
+	playVolumes(t, keptOnH3, map[string]string{
 		"disposable":     "DB disposable; 1s; ? no longer mounts volume kept-1" + isFree,
 		"not declared":   "DB image=v2; 1m; ? starts without volume kept-1" + isFree,
 		"declared again": "DB image=v2; 3m; DB image=pg2; 3m; evict h3" + hasItsData,
@@ -65,7 +65,7 @@ func TestAPathKeepsItsVolumeOrAWarningNamesIt(t *testing.T) {
 			? db serves 0, own is on host h3`,
 		"not exclusive": "DB exclusive=no; ? do not get volume kept-1" + isFree,
 	})
-	playVolumes(t, 5, "DB image=pg1 mount=data exclusive on=h3; 1m; DB anywhere; 2m", map[string]string{
+	playVolumes(t, "DB image=pg1 mount=data exclusive on=h3; 1m; DB anywhere; 2m", map[string]string{
 		"no longer named":  "DB unmount; 3m; drain h3; 5m; ? db has data, IN_SERVICE on h3, no longer names volume data",
 		"in a new cluster": "DB delete; 1m; forget; DB unmount exclusive; 3m; ? db has data, IN_SERVICE on h3",
 		"exclusive again": `DB n=0; 1m; DB exclusive=no; DB exclusive; cordon h3; DB unmount; 1m; DB n=1; 3m;
@@ -84,20 +84,20 @@ func TestAVolumeIsNotCreatedBlind(t *testing.T) {
 	tier.Long(t)
 	const twice = "; 2m; ? new and empty, host h3 does not; - TWICE; heal; 1m; ? VOLUME_EXISTS_TWICE, on host h3 (3.0 MiB"
 	const named = "DB mount=data exclusive; ? if it has volume data" + twice
-	playVolumes(t, 5, "stranger h3; stop-stranger; silence h3", map[string]string{
+	playVolumes(t, "stranger h3; stop-stranger; silence h3", map[string]string{
 		"the old one is chosen": named + "; DB n=0; 1m; prune h0; DB n=1; 2m; ? IN_SERVICE on h3; - TWICE",
 		"the new one is chosen": named + "; prune h3; 1m; - TWICE",
 		"shared":                "DB mount=data share=data n=2" + twice,
 		"no namesake":           "DB mount=logs exclusive; 2m; ? new and empty; heal; 1m; - TWICE",
 	})
-	playVolumes(t, 5, keptOnH3+"; DB delete; 1m; silence h3; forget", map[string]string{
+	playVolumes(t, keptOnH3+"; DB delete; 1m; silence h3; forget", map[string]string{
 		"kept": "DB exclusive" + twice + "; DB at=kept-1" + hasItsData + "; - TWICE",
 	})
 }
 
 func TestAGroupThatIsRefusedAVolumeDoesNotKeepItsOwnerFromIt(t *testing.T) {
 	tier.Long(t)
-	playVolumes(t, 4, "DB mount=data exclusive on=h0; 1m; DB delete; 1m", map[string]string{
+	playVolumes(t, "DB mount=data exclusive on=h0; 1m; DB delete; 1m", map[string]string{
 		"exclusive": `APP mount=data exclusive on=ssd; label h0 ssd; 2m; ? has not shared it;
 			DB by=admin anywhere exclusive; 3m; ? db serves 1, app serves 0`,
 	})

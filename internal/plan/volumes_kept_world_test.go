@@ -43,6 +43,8 @@ type keptDisks struct {
 	owed    map[groupPath]hostVolume // what each has last run with
 	givenUp map[hostVolume]bool
 	paused  bool // no survey runs between launches
+	// unrecorded makes the records of a state from before level 5, which has none of kept volumes.
+	unrecorded bool
 }
 
 func newKeptDisks() *keptDisks {
@@ -168,14 +170,14 @@ func (w *volumeWorld) checkInherits(spec providers.MachineSpec, late bool) {
 	if failsElsewhere {
 		return
 	}
-	if h := w.view().Host("sim", spec.Host); isChecked && w.view().HasLevel(5) && (h.Drain == nil || !h.Drain.Force) {
+	if h := w.view().Host("sim", spec.Host); isChecked && !w.disks.kept.unrecorded && (h.Drain == nil || !h.Drain.Force) {
 		k.owed[p] = got
 	}
 }
 
 // survey is the scheduler's, whose result is written some time after the hosts were asked.
 func (w *volumeWorld) survey() {
-	if !w.launchCheck().Surveys() || w.disks.kept.paused || w.chance(70) {
+	if !w.launchCheck().KeepsVolumes || w.disks.kept.paused || w.chance(70) {
 		return
 	}
 	for _, i := range inspect.UnsurveyedMachines(w.view().Reader, "sim") {
@@ -188,15 +190,27 @@ func (w *volumeWorld) survey() {
 	}
 }
 
+// forgetSurveys gives the instances the records of a state from before level 5.
+func forgetSurveys(tx *fsm.Tx) {
+	for _, g := range slices.Collect(tx.Groups("")) {
+		for _, i := range slices.Collect(tx.Instances(g.UID)) {
+			old := *i
+			old.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.SurveyedIn = "" })
+			tx.PutInstance(&old)
+		}
+	}
+}
+
 // actOnKept takes the steps that are about kept volumes, and reports whether this is one.
 func (w *volumeWorld) actOnKept(verb, host string) bool {
 	k := w.disks.kept
 	write := func(change func(tx *fsm.Tx)) { w.do(verb, func(tx *fsm.Tx) error { change(tx); return nil }) }
 	switch verb {
-	case "keeping":
-		w.disks.kept = newKeptDisks()
-	case "finalize":
-		write(func(tx *fsm.Tx) { tx.RaiseStateLevel(5, "test") })
+	case "old-release":
+		k.unrecorded = true
+	case "new-release":
+		k.unrecorded = false
+		write(forgetSurveys)
 	case "until": // the description has the word
 		for n := 0; n < 300 && !strings.Contains(w.describe(), host); n++ {
 			w.wait(time.Second)

@@ -22,7 +22,7 @@ func TestAFencedHostHoldsNoLaunch(t *testing.T) {
 		"not begun":      "0s",
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newVolumeWorld(t, 1, 4, map[string]int{})
+			w := newVolumeWorld(t, 1, map[string]int{})
 			w.play("label h0 h0; default/db mount=data exclusive on=h0; 1m; default/db n=0; 1m")
 			w.cloud.off["h0"] = true // the service has not noticed yet
 			w.play("default/db n=1; " + script + "; silence h0")
@@ -50,7 +50,7 @@ func TestAFencedHostHoldsNoLaunch(t *testing.T) {
 
 func TestAnOldInstanceSaysThatItWaitsForAnImage(t *testing.T) {
 	tier.Long(t)
-	w := newVolumeWorld(t, 1, 4, map[string]int{})
+	w := newVolumeWorld(t, 1, map[string]int{})
 	w.play("default/db mount=data exclusive manual mortal; 10s; unknown v2; default/db image=v2; 5m")
 	told := func() string {
 		return fmt.Sprint(explain.Group(w.view().Reader, w.view().GroupByID("default", "db"), w.now))

@@ -64,9 +64,12 @@ func (w *volumeWorld) act(step string) {
 		w.saved = w.view()
 	case "restore":
 		w.restore(arg != "abandon")
+	case "before-owners": // a state from before level 4 has neither owners nor rights
+		w.volumeUsers = w.ops.Ownership.Volumes
+		w.ops.Ownership.Volumes = nil
 	case "upgrade":
+		w.ops.Ownership.Volumes = w.volumeUsers
 		w.do("upgrade", func(tx *fsm.Tx) error {
-			tx.RaiseStateLevel(4, "test")
 			for _, g := range w.groups() {
 				w.ops.Ownership.AdoptVolumes(tx, g.UID)
 			}

@@ -61,9 +61,7 @@ func playShared(t *testing.T, start string, scripts map[string]string) {
 	for name, script := range scripts {
 		scripts[name] = names.Replace(script)
 	}
-	for _, level := range []int32{4, 5} {
-		playVolumes(t, level, names.Replace(start), scripts)
-	}
+	playVolumes(t, names.Replace(start), scripts)
 }
 
 func TestGroupsThatShareAVolumeChooseOneHost(t *testing.T) {
@@ -176,7 +174,7 @@ func TestSharedVolumeSimulation(t *testing.T) {
 	seen := map[string]int{}
 	for seed := range seedsOf(seedCounts{fixed: count, new: 80}, failedVolumeSeeds...) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
-			w := newVolumeWorld(t, seed, levelOf(seed), seen)
+			w := newVolumeWorld(t, seed, seen)
 			w.sharing = true
 			w.run()
 		})
@@ -209,7 +207,7 @@ func TestARollbackFindsAVolumeThatTheGroupNoLongerFollows(t *testing.T) {
 	tier.Long(t)
 	const returns = "; 5m; DB rollback; 5m; ? ROLLED_BACK, IN_SERVICE on h3; - SERVICE on h0, SERVICE on h1, SERVICE on h4"
 	const ownCopy = "DB mount=data share=data n=2 on=h3; 1m; DB anywhere; 5m; "
-	playVolumes(t, 5, "0s", map[string]string{
+	playVolumes(t, "0s", map[string]string{
 		"shared":    ownCopy + "DB unmount share=" + returns,
 		"read":      "CACHE mount=data share=data on=h3; 1m; DB mount=data:ro share=data n=2; 1m; DB unmount share=" + returns,
 		"exclusive": onH3("mount=data") + "; DB unmount on=h0; 3m; DB exclusive=no" + returns,
@@ -225,7 +223,7 @@ func TestARollbackFindsAVolumeThatTheGroupNoLongerFollows(t *testing.T) {
 func TestListingAVolumeDoesNotTakeItFromADeletedGroup(t *testing.T) {
 	tier.Long(t)
 	const returns = "; 1m; DB exclusive; 3m; ? db has data, db IN_SERVICE on h3"
-	playVolumes(t, 5, onH3("image=pg1 mount=data")+"; DB unmount; 3m; DB delete; 1m", map[string]string{
+	playVolumes(t, onH3("image=pg1 mount=data")+"; DB unmount; 3m; DB delete; 1m", map[string]string{
 		"the only copy": "CACHE on=h0; 1m; CACHE share=data" + returns,
 		"a second copy": "CACHE on=h0 mount=data; 1m; CACHE unmount; 3m; CACHE share=data; CACHE n=2" + returns,
 	})

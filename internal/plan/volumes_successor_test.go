@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
 
@@ -40,7 +39,7 @@ func TestTheHostnameGoesWithTheData(t *testing.T) {
 		"is not exclusive": {"DB mount=data share=data", "DB image=v2", "db", false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newVolumeWorld(t, 1, fsm.StateLevel, map[string]int{})
+			w := newVolumeWorld(t, 1, map[string]int{})
 			w.play(names.Replace("label h0 h0;" + test.start + "; 30s"))
 			first := w.lastServed("db")
 			was := w.hostnameOf("db")
@@ -54,7 +53,7 @@ func TestTheHostnameGoesWithTheData(t *testing.T) {
 }
 
 func TestARemovedVolumeIsMissedBeforeItsLastInstanceHasEnded(t *testing.T) {
-	playVolumes(t, 5, "DB mount=data share=data on=h1; 1m", map[string]string{
+	playVolumes(t, "DB mount=data share=data on=h1; 1m", map[string]string{
 		"a deploy": "rm h1; DB image=v2; 1m; ? was removed from host h1",
 	})
 }
@@ -67,7 +66,7 @@ func TestAnUndoneRenameReturnsToTheKeptVolume(t *testing.T) {
 			"? starts [db@h0 cache@h0], group cache has taken over volume kept-1; default/cache delete",
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newVolumeWorld(t, 1, 6, map[string]int{})
+			w := newVolumeWorld(t, 1, map[string]int{})
 			w.play("label h0 h0; default/db image=pg1 exclusive on=h0; 1m; ? db has kept-1")
 			want := w.hostnameOf("db")
 			volume := hostVolume{"h0", "kept-1"}

@@ -8,12 +8,12 @@ import (
 )
 
 // playVolumes runs each script in a world of its own, in which the hosts h0, h1 and h3 have their ids as labels.
-func playVolumes(t *testing.T, level int32, start string, scripts map[string]string) {
+func playVolumes(t *testing.T, start string, scripts map[string]string) {
 	t.Helper()
 	names := strings.NewReplacer("DB", "default/db", "CACHE", "default/cache", "APP", "other/app")
 	for name, script := range scripts {
 		t.Run(name, func(t *testing.T) {
-			w := newVolumeWorld(t, 1, level, map[string]int{})
+			w := newVolumeWorld(t, 1, map[string]int{})
 			w.play(names.Replace("label h0 h0; label h1 h1; label h3 h3;" + start + ";" + script))
 		})
 	}
@@ -23,40 +23,36 @@ func TestAnExclusiveGroupWaitsForAnyOtherWriter(t *testing.T) {
 	tier.Long(t)
 	const restored = "save; DB delete; 1m; CACHE mount=data exclusive; 1m; "
 	const waits = "; 20m; ? db serves 0, writes volume data on host h0; "
-	for _, level := range []int32{3, 4, 5} {
-		playVolumes(t, level, "DB mount=data exclusive; 1m; ? starts [db@h0]", map[string]string{
-			"forgotten by a restore": restored + "restore" + waits + "- timed out; reboot h0; 2m; ? db serves 1",
-			"abandoned":              restored + "restore abandon" + waits + "reboot h0; 2m; ? db serves 1",
-			"not the service's":      "reboot h0; stranger h0" + waits + "stop-stranger; 2m; ? db serves 1",
-			"an ordinary group":      "CACHE mount=data on=h0; 1m; ? cache serves 1, also writes; DB n=0; 1m; DB n=1" + waits + "0s",
-			"a reader is none":       "CACHE mount=data:ro on=h0; DB image=v2; 2m; ? refresh SUCCESSFUL; - also writes",
-			"a job":                  "DB n=0; 1m; stranger h0; DB job; 5m; ? job FAILED, writes volume data, starts [db@h0]",
-			"a preDeploy job":        "DB migrating; stranger h0; DB image=v2; 5m; ? writes volume data, starts [db@h0]",
-			"on another host":        "stranger h1; DB image=v2; 2m; ? starts [db@h0 db@h0]",
-		})
-	}
+	playVolumes(t, "DB mount=data exclusive; 1m; ? starts [db@h0]", map[string]string{
+		"forgotten by a restore": restored + "restore" + waits + "- timed out; reboot h0; 2m; ? db serves 1",
+		"abandoned":              restored + "restore abandon" + waits + "reboot h0; 2m; ? db serves 1",
+		"not the service's":      "reboot h0; stranger h0" + waits + "stop-stranger; 2m; ? db serves 1",
+		"an ordinary group":      "CACHE mount=data on=h0; 1m; ? cache serves 1, also writes; DB n=0; 1m; DB n=1" + waits + "0s",
+		"a reader is none":       "CACHE mount=data:ro on=h0; DB image=v2; 2m; ? refresh SUCCESSFUL; - also writes",
+		"a job":                  "DB n=0; 1m; stranger h0; DB job; 5m; ? job FAILED, writes volume data, starts [db@h0]",
+		"a preDeploy job":        "DB migrating; stranger h0; DB image=v2; 5m; ? writes volume data, starts [db@h0]",
+		"on another host":        "stranger h1; DB image=v2; 2m; ? starts [db@h0 db@h0]",
+	})
 }
 
 func TestAnExclusiveGroupStartsWhereItsDataIs(t *testing.T) {
 	tier.Long(t)
 	const twice = "DB on=h3 n=1; 1m; DB n=0; 1m; DB anywhere; DB exclusive n=1; 10m; ? db serves 0, hosts h1, h3 each; "
-	for _, level := range []int32{3, 4, 5} {
-		playVolumes(t, level, "DB mount=data on=h1; 1m; DB n=0; 1m; DB anywhere", map[string]string{
-			"becomes exclusive":  "DB exclusive n=1; 1m; ? starts [db@h1 db@h1]; - was removed",
-			"a new group":        "DB delete; 1m; CACHE mount=data exclusive; 1m; ? starts [db@h1 cache@h1]",
-			"a job":              "DB exclusive; DB job; 20s; ? starts [db@h1 db@h1]",
-			"out of reach":       "DB on=h0 exclusive n=1; 10m; ? is on host h1, starts [db@h1]; DB release; 2m; ? db@h0",
-			"chosen by selector": twice + "DB on=h1; 2m; ? starts [db@h1 db@h3 db@h1]",
-			"one is removed":     twice + "rm h1; 2m; ? starts [db@h1 db@h3 db@h3]",
-			"two volumes apart":  "DB mount=logs on=h3 n=1; 1m; DB n=0; 1m; DB mount=data+logs anywhere exclusive n=1; 5m; ? elsewhere",
-			"a deploy adds it":   "DB mount=logs on=h0 exclusive n=1; 1m; DB mount=data+logs; 10m; ? ROLLED_BACK, db serves 1",
-			"gone from its host": "DB exclusive n=1; 1m; DB n=0; 1m; stranger h3; rm h1; DB n=1; 5m; ? is gone from host h1",
-			"gone everywhere":    "DB exclusive n=1; 1m; reboot h1; rm h1; 2m; ? db serves 1, was removed from host h1",
-			"pruned at size 0":   "DB exclusive n=1; 1m; DB n=0; 1m; rm h1; DB n=1; 1m; ? was removed from host h1",
-			"kept apart":         "DB on=h1 n=1; 1m; CACHE mount=data on=h0 exclusive; 1m; ? cache@h0",
-		})
-	}
-	playVolumes(t, 4, "DB mount=data on=h1; 1m; DB n=0; 1m; DB anywhere", map[string]string{
+	playVolumes(t, "DB mount=data on=h1; 1m; DB n=0; 1m; DB anywhere", map[string]string{
+		"becomes exclusive":  "DB exclusive n=1; 1m; ? starts [db@h1 db@h1]; - was removed",
+		"a new group":        "DB delete; 1m; CACHE mount=data exclusive; 1m; ? starts [db@h1 cache@h1]",
+		"a job":              "DB exclusive; DB job; 20s; ? starts [db@h1 db@h1]",
+		"out of reach":       "DB on=h0 exclusive n=1; 10m; ? is on host h1, starts [db@h1]; DB release; 2m; ? db@h0",
+		"chosen by selector": twice + "DB on=h1; 2m; ? starts [db@h1 db@h3 db@h1]",
+		"one is removed":     twice + "rm h1; 2m; ? starts [db@h1 db@h3 db@h3]",
+		"two volumes apart":  "DB mount=logs on=h3 n=1; 1m; DB n=0; 1m; DB mount=data+logs anywhere exclusive n=1; 5m; ? elsewhere",
+		"a deploy adds it":   "DB mount=logs on=h0 exclusive n=1; 1m; DB mount=data+logs; 10m; ? ROLLED_BACK, db serves 1",
+		"gone from its host": "DB exclusive n=1; 1m; DB n=0; 1m; stranger h3; rm h1; DB n=1; 5m; ? is gone from host h1",
+		"gone everywhere":    "DB exclusive n=1; 1m; reboot h1; rm h1; 2m; ? db serves 1, was removed from host h1",
+		"pruned at size 0":   "DB exclusive n=1; 1m; DB n=0; 1m; rm h1; DB n=1; 1m; ? was removed from host h1",
+		"kept apart":         "DB on=h1 n=1; 1m; CACHE mount=data on=h0 exclusive; 1m; ? cache@h0",
+	})
+	playVolumes(t, "DB mount=data on=h1; 1m; DB n=0; 1m; DB anywhere", map[string]string{
 		"on a silent host":   "silence h1; DB exclusive n=1; 10m; ? starts [db@h1], is on host h1; heal; 2m; ? [db@h1 db@h1]",
 		"counted for doctor": "DB exclusive n=1; 1m; reboot h1; rm h1; 2m; ? counted VOLUME_REMOVED",
 		"another is silent":  "silence h4; DB exclusive n=1; 1m; ? starts [db@h1 db@h1]",
@@ -76,10 +72,10 @@ func TestAnExclusiveGroupStartsWhereItsDataIs(t *testing.T) {
 func TestNoLaunchMountsAVolumeThatItsEditorsMayNotShare(t *testing.T) {
 	tier.Long(t)
 	const refused = "; 5m; ? starts [db@h0], has not shared it; - blamed"
-	playVolumes(t, 4, "DB mount=data exclusive on=h0; 1m; DB anywhere; 2m; DB n=0; 1m; 0s", map[string]string{
+	playVolumes(t, "DB mount=data exclusive on=h0; 1m; DB anywhere; 2m; DB n=0; 1m; 0s", map[string]string{
 		"after a restore": "save; APP mount=data on=ssd; DB delete; 1m; restore; label h0 ssd; 2m; - app@",
 	})
-	playVolumes(t, 4, "DB mount=data exclusive zones=a; 1m", map[string]string{
+	playVolumes(t, "DB mount=data exclusive zones=a; 1m", map[string]string{
 		"a new label":     "APP mount=data on=ssd; label h0 ssd" + refused,
 		"a reader":        "APP mount=data:ro on=ssd; label h0 ssd" + refused,
 		"a job":           "APP mount=data on=ssd n=0; label h0 ssd; APP job" + refused,
@@ -98,14 +94,14 @@ func TestNoLaunchMountsAVolumeThatItsEditorsMayNotShare(t *testing.T) {
 		"a share ends": `APP by=admin mount=data on=h0; 1m; APP unmount; 3m; APP n=0; 1m; APP mount=data on=ssd;
 			label h0 ssd; APP n=1; 5m; ? app serves 0, has not shared it`,
 	})
-	playVolumes(t, 4, "DB by=admin mount=data on=ssd", map[string]string{
+	playVolumes(t, "DB by=admin mount=data on=ssd", map[string]string{
 		"the tenant came first": "APP mount=data on=h0; 1m; label h0 ssd; 5m; ? starts [app@h0], has not shared it",
 	})
 }
 
 func TestAnUpgradeKeepsWhatIsSharedAndNothingMore(t *testing.T) {
 	tier.Long(t)
-	playVolumes(t, 3, "DB mount=data on=h0; 1m; DB n=0; 1m", map[string]string{
+	playVolumes(t, "before-owners; DB mount=data on=h0; 1m; DB n=0; 1m", map[string]string{
 		"shared": "APP by=admin mount=data on=h0 n=0; upgrade; APP n=1; 1m; DB n=1; APP zones=a image=v2; 3m; - not shared",
 		"planted before its owner": `APP mount=logs on=ssd; upgrade; CACHE by=admin mount=logs on=h1; 1m; label h1 ssd; 5m;
 			? app serves 0, has not shared it`,
@@ -115,7 +111,7 @@ func TestAnUpgradeKeepsWhatIsSharedAndNothingMore(t *testing.T) {
 
 func TestAnExclusiveGroupStopsOnlyWhenTheNextImageIsThere(t *testing.T) {
 	tier.Long(t)
-	playVolumes(t, 3, "DB mount=data exclusive; 1m", map[string]string{
+	playVolumes(t, "DB mount=data exclusive; 1m", map[string]string{
 		"slow":         "pulling v2; DB image=v2; 2m; ? db serves 1, until host h0 has the new image; pulled; 2m; ? SUCCESSFUL",
 		"unknown":      "unknown v2; DB image=v2; 2m; ? starts [db@h0], db serves 1, ROLLED_BACK, no such image",
 		"preDeploy":    "DB migrating; unknown v2; DB image=v2; 2m; ? starts [db@h0], db serves 1, ROLLED_BACK",
@@ -128,7 +124,7 @@ func TestAnExclusiveGroupStopsOnlyWhenTheNextImageIsThere(t *testing.T) {
 func TestAnExclusiveGroupWithoutANamedVolumeStaysWhileItsHostCanTakeIt(t *testing.T) {
 	tier.Long(t)
 	const elsewhere = "; - @h0, @h1, @h4"
-	playVolumes(t, 4, "DB exclusive on=h3 manual; 1m; DB anywhere", map[string]string{
+	playVolumes(t, "DB exclusive on=h3 manual; 1m; DB anywhere", map[string]string{
 		"stopped":  "DB n=0; 1m; DB n=1; 1m; ? starts [db@h3 db@h3]",
 		"rebooted": "reboot h3; 3m; ? starts [db@h3 db@h3]",
 		"drained":  "drain h3; 3m; ? db serves 1; - IN_SERVICE on h3",
@@ -136,7 +132,7 @@ func TestAnExclusiveGroupWithoutANamedVolumeStaysWhileItsHostCanTakeIt(t *testin
 		"crashing": "DB image=crashes; reboot h3; 30m; ? db serves 0" + elsewhere,
 		"fenced":   "silence h3; 1m; fence h3; 5m; ? db serves 1; - IN_SERVICE on h3",
 	})
-	playVolumes(t, 4, "DB exclusive on=h3; 1m; DB anywhere; 2m", map[string]string{
+	playVolumes(t, "DB exclusive on=h3; 1m; DB anywhere; 2m", map[string]string{
 		"a deploy":     "DB image=v2; 2m; ? refresh SUCCESSFUL" + elsewhere,
 		"a rollback":   "DB image=crashes; 10m; ? ROLLED_BACK, db serves 1" + elsewhere,
 		"another host": "DB on=h1; 2m; ? IN_SERVICE on h1",

@@ -31,9 +31,11 @@ type volumeWorld struct {
 	invited  map[string]bool // volumes that a caller with rights in both namespaces has given to a group
 	released map[string]bool // volumes
 	starts   []string
+
+	volumeUsers map[string]func(providerConfig []byte) (writableByName map[string]bool) // of the policy, while it is set aside
 }
 
-func newVolumeWorld(t judge, seed uint64, level int32, seen map[string]int) *volumeWorld {
+func newVolumeWorld(t judge, seed uint64, seen map[string]int) *volumeWorld {
 	w := &volumeWorld{
 		simulation: newSimulation(t, seed), seen: seen, images: map[string]upkeep.ImageStatus{},
 		mounted: map[hostVolume][]string{}, written: map[hostVolume]bool{},
@@ -45,13 +47,10 @@ func newVolumeWorld(t judge, seed uint64, level int32, seen map[string]int) *vol
 	w.cloud.started = w.onStart
 	w.cloud.stopping = func(*providers.Machine) {}
 	w.cloud.ending = func(*providers.Machine) {}
-	w.do("level", func(tx *fsm.Tx) error {
-		tx.RaiseStateLevel(level, "test")
+	w.do("namespace", func(tx *fsm.Tx) error {
 		return errorOf(w.ops.CreateNamespace(tx, control.CreateNamespaceRequest{NewMeta: control.NewMeta{ID: "other"}}))
 	})
-	if level >= 5 {
-		w.disks.kept = newKeptDisks()
-	}
+	w.disks.kept = newKeptDisks()
 	w.addHosts()
 	w.calm = true
 	w.saved = w.view()

@@ -9,7 +9,7 @@ import (
 
 func TestWastedMachinesAreRentedSeldom(t *testing.T) {
 	tier.Long(t)
-	playHosts(t, "finalize; hourly", map[string]string{
+	playHosts(t, "hourly", map[string]string{
 		"hosts that fall silent": `hosts image=falls-silent spare=500 max=6; 4m; ? bought 2, MACHINES_WASTED;
 			? 2 machines in a row, they cost 0.1., stopped responding soon; 12h; ? bought 8`,
 		"hosts that die":          "hosts image=dies spare=500; 4m; ? bought 2; 12h; ? bought 8",
@@ -27,10 +27,7 @@ func TestWastedMachinesAreRentedSeldom(t *testing.T) {
 		"not if a host returns": `hosts spare=500; 2m; silence hosts; 2m; silence hosts; 1m; ? bought 2, MACHINES_WASTED;
 			respond hosts; web n=5; 2m; ? web 5/5`,
 	})
-	playHosts(t, "hourly", map[string]string{ // state level 3
-		"before the upgrade is final": "hosts image=falls-silent spare=500 max=6; 4m; ? bought 2; hosts image=2; 10s; ? bought 3",
-	})
-	playHosts(t, "finalize", map[string]string{
+	playHosts(t, "0s", map[string]string{
 		"unless billed by the second": "vms image=never-starts timeout=10s n=1; 2m; ? bought 5",
 	})
 }
@@ -41,7 +38,7 @@ func TestAFixedGroupRentsAgainImmediately(t *testing.T) {
 		"vms image=2": 3, "resume vms": 3, "vms timeout=20m": 3, "vms zones=b": 3, "scale vms 4; vms max=9": 0,
 	} {
 		w := newHostWorld(t, 1)
-		w.play("finalize; hourly; vms image=never-starts n=3; 6h; ? vms 0/3")
+		w.play("hourly; vms image=never-starts n=3; 6h; ? vms 0/3")
 		before := w.bought
 		w.play(change + "; 1m")
 		if w.bought-before != want {
@@ -52,7 +49,7 @@ func TestAFixedGroupRentsAgainImmediately(t *testing.T) {
 
 func TestOnlyListedNamespacesCauseRentals(t *testing.T) {
 	tier.Long(t)
-	playHosts(t, "finalize; hosts for=shop", map[string]string{
+	playHosts(t, "hosts for=shop", map[string]string{
 		"instances":       "web n=10 apart; 5m; ? bought 0, does not list namespace default; hosts for=default; 2m; ? web 10/10",
 		"jobs":            "web; run web 1m; 5m; ? bought 0",
 		"forecasts":       "fixed; web n=4; expect 9; 5m; ? bought 0, web 4/4",
@@ -61,10 +58,6 @@ func TestOnlyListedNamespacesCauseRentals(t *testing.T) {
 	})
 	w := newHostWorld(t, 1)
 	w.play("hosts")
-	if err := w.act("hosts for=shop"); err == nil || !strings.Contains(err.Error(), "needs state level 4") {
-		t.Errorf("at level 3: %v", err)
-	}
-	w.play("finalize")
 	if err := w.act("hosts for=shop,*"); err == nil || !strings.Contains(err.Error(), `"*" must be`) {
 		t.Errorf("with a pattern: %v", err)
 	}

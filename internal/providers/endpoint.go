@@ -40,20 +40,11 @@ func (m *Machine) cleanEndpoints() {
 	m.Endpoints = valid
 }
 
-// NeedsUpgrade returns the error about a key of provider_config that is rejected unless MachineSpec.Endpoints is set.
-func NeedsUpgrade(key string) error {
-	return Errorf(InvalidConfiguration, "provider_config: %s needs state level 2: run `asctl cluster finalize-upgrade`", key)
-}
-
 // CheckPortVariable returns an error if env sets PORT to another value than the provider does: the first of the ports.
 func (s MachineSpec) CheckPortVariable() error {
-	switch value, set := s.Variables()["PORT"]; {
-	case !set || len(s.Ports) == 0:
-		return nil
-	case value != strconv.Itoa(int(s.Ports[0])):
+	value, set := s.Variables()["PORT"]
+	if set && len(s.Ports) > 0 && value != strconv.Itoa(int(s.Ports[0])) {
 		return Errorf(InvalidConfiguration, "env: PORT is set by the provider, to the first of ports: %d", s.Ports[0])
-	case !s.Endpoints:
-		return Errorf(InvalidConfiguration, "env: PORT is set by the provider; repeating it needs state level 2")
 	}
 	return nil
 }

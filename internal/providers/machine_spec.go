@@ -32,9 +32,6 @@ type MachineSpec struct {
 	Config        []byte        // JSON object, checked by ValidateSpec
 	// Version differs for each version of each configuration. It is empty for those from before state level 2.
 	Version string
-	// Endpoints allows the machine to have endpoints and a shared address. It is false below state level 2, where providers
-	// also reject the keys of Config that nodes of that level do not know.
-	Endpoints bool
 	// Warm is set for a launch into the warm pool. Providers that can do so name a file in AS_WARM_FILE, which reads
 	// "true" until the first Resume and "false" from then on.
 	Warm bool `json:",omitempty"`

@@ -12,8 +12,6 @@ type PortRules struct {
 	OpenPorts []uint16
 	// NodesShareMachine is set if all nodes reach a host from the same address as the leader.
 	NodesShareMachine bool
-	// OlderNode is the id of a node that would not keep the rules current if it led. No port closes while there is one.
-	OlderNode string
 }
 
 // PortStatus is what this node has last found out about the private ports of a host.

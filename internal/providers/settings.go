@@ -50,9 +50,8 @@ type Dependencies struct {
 	EnsureSSHKey func(context.Context) (line string, err error)
 	// PushedImage returns the image with that reference in this node's state, or nil. It may be nil.
 	PushedImage func(reference string) *PushedImage
-	// ClusterAccess tells how machines reach the nodes, and HasLevel whether the state has a level. Both may be nil.
+	// ClusterAccess tells how machines reach the nodes. It may be nil.
 	ClusterAccess func() ClusterAccess
-	HasLevel      func(level int32) bool
 
 	// For metric sources. ServiceEndpoints returns those of the ready instances behind a port of a service name, or why
 	// there is none.

@@ -11,7 +11,7 @@ import (
 // IsAnswerNew reports whether ReportAnswer has something to write.
 func IsAnswerNew(r fsm.Reader, i *autoscaling.Instance, answer autoscaling.AnsweredCheck) bool {
 	g := r.Group(i.Group)
-	if g == nil || answer.ID == "" || !r.HasLevel(7) {
+	if g == nil || answer.ID == "" {
 		return false
 	}
 	return addsToRecord(g, answer) || g.SilentReplacement.Awaits(i)

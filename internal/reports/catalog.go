@@ -15,13 +15,6 @@ const maxRetired = 1000
 func CatalogToRecord(r fsm.Reader, provider string, offered autoscaling.Catalog) autoscaling.Catalog {
 	c := offered
 	c.Types = slices.Clone(offered.Types)
-	if !r.HasLevel(4) {
-		for n := range c.Types {
-			c.Types[n].Retired = false
-			c.Types[n].Architecture = ""
-		}
-		return c
-	}
 	type offer struct{ name, zone string }
 	isOffered := map[offer]bool{}
 	for _, t := range offered.Types {

@@ -16,7 +16,7 @@ type Health struct {
 	Pool     string
 	Healthy  bool
 	Message  note.Note
-	// Redirected is set if the check passed with a redirect. It needs state level 3.
+	// Redirected is set if the check passed with a redirect.
 	Redirected bool
 }
 
@@ -98,7 +98,7 @@ func recordHealth(tx *fsm.Tx, c *autoscaling.Instance, r Health) {
 
 // trackFailure keeps since when the instance fails a check. failed is whether a failure from before the change goes on counting.
 func trackFailure(tx *fsm.Tx, c *autoscaling.Instance, failed bool) {
-	if c.FailsCheck() == failed || !tx.HasLevel2() {
+	if c.FailsCheck() == failed {
 		return
 	}
 	since := tx.Now()

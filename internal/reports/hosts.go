@@ -59,13 +59,7 @@ func placeOnOnlyHost(tx *fsm.Tx, h *autoscaling.Host) {
 // instances it keeps its zone: theirs is recorded, and they cannot move.
 func ChangedHosts(r fsm.Reader, provider string, hosts []autoscaling.Host, now autoscaling.Time) (changed []autoscaling.Host) {
 	for _, h := range hosts {
-		if !r.HasLevel2() {
-			h.Networks, h.SharedAddress = "", false
-		}
-		if !r.HasLevel(4) {
-			h.Architecture = ""
-		}
-		if !r.HasLevel(5) || h.IsAdded() {
+		if h.IsAdded() {
 			h.ListedAddress = ""
 		}
 		was := r.Host(provider, h.ID)
@@ -124,7 +118,7 @@ func isOutdated(reported, recorded *autoscaling.Host) bool {
 	return isGone || reported.Added != recorded.Added
 }
 
-// RecordTakesHosts records whether callers add hosts to the provider. It needs state level 3.
+// RecordTakesHosts records whether callers add hosts to the provider.
 func RecordTakesHosts(tx *fsm.Tx, provider string, takes bool) {
 	s := autoscaling.ProviderStore{Provider: provider, Time: tx.Now()}
 	if was := tx.ProviderStore(provider); was != nil {

@@ -8,14 +8,14 @@ import (
 )
 
 // HasOtherCheck reports whether RecordMachineCheck has something to write.
-func HasOtherCheck(r fsm.Reader, i *autoscaling.Instance, check autoscaling.MachineCheck) bool {
-	return i.MachineRunning && i.Check != check && r.HasLevel2()
+func HasOtherCheck(i *autoscaling.Instance, check autoscaling.MachineCheck) bool {
+	return i.MachineRunning && i.Check != check
 }
 
 // RecordMachineCheck records a change of what the platform's own check finds.
 func RecordMachineCheck(tx *fsm.Tx, r Machine) {
 	i := lifecycle.LiveInstance(tx, r.Group, r.Instance)
-	if i == nil || !HasOtherCheck(tx.Reader, i, r.Check) {
+	if i == nil || !HasOtherCheck(i, r.Check) {
 		return
 	}
 	c := *i

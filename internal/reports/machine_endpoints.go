@@ -17,12 +17,10 @@ const (
 	handoverPause   = time.Second
 )
 
-// learnRunning copies into the instance what only a running machine has, as far as the state can hold it.
+// learnRunning copies into the instance what only a running machine has.
 func learnRunning(tx *fsm.Tx, c *autoscaling.Instance, r Machine) {
-	if tx.HasLevel2() {
-		lifecycle.Republish(tx, c, r.Published)
-		learnCheck(tx, c, r)
-	}
+	lifecycle.Republish(tx, c, r.Published)
+	learnCheck(tx, c, r)
 }
 
 // admitEndpoints reports whether the launch of a running machine goes on. Otherwise it has failed the launch, or lets
@@ -30,8 +28,6 @@ func learnRunning(tx *fsm.Tx, c *autoscaling.Instance, r Machine) {
 func admitEndpoints(tx *fsm.Tx, c *autoscaling.Instance, r Machine) bool {
 	other, problem := lifecycle.EndpointConflict(tx.Reader, c)
 	switch {
-	case r.Published != nil && !tx.HasLevel2():
-		problem = note.EndpointsTooEarly()
 	case other == nil:
 		problem = lifecycle.UnreachablePort(tx.Reader, c)
 		if hasRunBefore := c.Resumed() || c.Restarts(); hasRunBefore && problem == "" {
@@ -60,7 +56,7 @@ func admitEndpoints(tx *fsm.Tx, c *autoscaling.Instance, r Machine) bool {
 // RecordEndpoints records the endpoints of a running machine, which change when others restart it.
 func RecordEndpoints(tx *fsm.Tx, r Machine) {
 	i := lifecycle.LiveInstance(tx, r.Group, r.Instance)
-	if i == nil || !HasOtherEndpoints(tx.Reader, i, r.Published) {
+	if i == nil || !HasOtherEndpoints(i, r.Published) {
 		return
 	}
 	c := *i
@@ -73,8 +69,8 @@ func RecordEndpoints(tx *fsm.Tx, r Machine) {
 }
 
 // HasOtherEndpoints reports whether RecordEndpoints has something to write.
-func HasOtherEndpoints(r fsm.Reader, i *autoscaling.Instance, published *autoscaling.Published) bool {
-	return i.MachineRunning && !i.Published.Equal(published) && r.HasLevel2()
+func HasOtherEndpoints(i *autoscaling.Instance, published *autoscaling.Published) bool {
+	return i.MachineRunning && !i.Published.Equal(published)
 }
 
 func describeEndpoints(i *autoscaling.Instance) string {

@@ -30,15 +30,15 @@ type MemoryKills struct {
 }
 
 // HasNewKills reports whether a kill with the mark is still to be recorded. A job has its own result instead.
-func HasNewKills(r fsm.Reader, i *autoscaling.Instance, mark int64) bool {
-	return mark > i.MemoryKills().Mark && !i.ID.IsJob() && r.HasLevel(4)
+func HasNewKills(i *autoscaling.Instance, mark int64) bool {
+	return mark > i.MemoryKills().Mark && !i.ID.IsJob()
 }
 
 // RecordMemoryKills counts the kills that are new on the instance and its group. It does nothing shortly after the
 // last write: listings repeat the report until it is recorded.
 func RecordMemoryKills(tx *fsm.Tx, r MemoryKills) {
 	i := lifecycle.LiveInstance(tx, r.Group, r.Instance)
-	if i == nil || len(r.Marks) == 0 || !HasNewKills(tx.Reader, i, slices.Max(r.Marks)) {
+	if i == nil || len(r.Marks) == 0 || !HasNewKills(i, slices.Max(r.Marks)) {
 		return
 	}
 	was := i.MemoryKills()

@@ -54,7 +54,7 @@ func forgetChecks(tx *fsm.Tx, c *autoscaling.Instance) {
 	trackFailure(tx, c, failed)
 	c.ChangeTrouble(func(t *autoscaling.Trouble) {
 		t.HealthMessage = ""
-		t.Revived = tx.HasLevel(6)
+		t.Revived = true
 	})
 	endUnchecked(tx, c)
 }

@@ -146,7 +146,7 @@ func learnMachine(tx *fsm.Tx, c *autoscaling.Instance, r Machine) {
 		if c.MachineCreateTime == 0 {
 			c.MachineCreateTime = tx.Now()
 		}
-		if r.ImageDigest != "" && tx.HasLevel(4) {
+		if r.ImageDigest != "" {
 			c.ChangeSpec(func(s *autoscaling.InstanceSpec) {
 				s.ImageDigest = r.ImageDigest
 				s.ImageGone = r.ImageGone
@@ -160,7 +160,7 @@ func learnMachine(tx *fsm.Tx, c *autoscaling.Instance, r Machine) {
 	if len(c.Addresses) == 0 {
 		c.Addresses = r.Addresses
 	}
-	if c.Published == nil && tx.HasLevel2() {
+	if c.Published == nil {
 		c.Published = r.Published
 	}
 }

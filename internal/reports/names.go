@@ -43,7 +43,7 @@ func RecordOpenPorts(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceI
 		c.ChangeTrouble(func(t *autoscaling.Trouble) { t.HealthMessage = message })
 	}
 	lifecycle.PutInstance(tx, &c)
-	if v := tx.ConfigurationVersion(i.Configuration, i.Version); v != nil && len(ports) > 0 && tx.HasLevel(6) {
+	if v := tx.ConfigurationVersion(i.Configuration, i.Version); v != nil && len(ports) > 0 {
 		tx.ChangeGroup(group, func(g *autoscaling.Group) bool {
 			isNew := g.ListeningDigest != v.Digest
 			g.ListeningDigest = v.Digest

@@ -23,7 +23,7 @@ func RecordOrphan(tx *fsm.Tx, orphan autoscaling.Orphan) {
 	if orphan.RemoveAfter != 0 {
 		message = note.OrphanFound(orphan.MachineID, orphan.RemoveAfter)
 	}
-	putOrphan(tx, orphan)
+	tx.PutOrphan(&orphan)
 	if tx.Hold() != nil { // the confirmation may still adopt the machine
 		return
 	}
@@ -57,7 +57,7 @@ func RecordExtra(tx *fsm.Tx, extra autoscaling.Orphan, failure error) {
 		return
 	case failure != nil:
 		extra.FirstSeen, extra.RemoveAfter = tx.Now(), tx.Now()
-		putOrphan(tx, extra)
+		tx.PutOrphan(&extra)
 		e.Type, e.Message = autoscaling.EventOrphanFound, note.ExtraRemains(extra.MachineID, failure)
 	case known != nil:
 		tx.DeleteOrphan(extra.Provider, extra.Instance)
@@ -67,11 +67,4 @@ func RecordExtra(tx *fsm.Tx, extra autoscaling.Orphan, failure error) {
 	}
 	e.Instance, e.Subject = extra.Instance, extra.Provider
 	tx.Emit(e)
-}
-
-func putOrphan(tx *fsm.Tx, orphan autoscaling.Orphan) {
-	if !tx.HasLevel(3) {
-		orphan.InstanceType, orphan.Zone = "", ""
-	}
-	tx.PutOrphan(&orphan)
 }

@@ -16,7 +16,7 @@ func RecordProviderStore(tx *fsm.Tx, provider, store string) {
 	}
 }
 
-// RecordCatalog records what a provider offers, once its store is recorded. It needs state level 3.
+// RecordCatalog records what a provider offers, once its store is recorded.
 func RecordCatalog(tx *fsm.Tx, provider string, c autoscaling.Catalog) {
 	if was := tx.ProviderStore(provider); was != nil {
 		s := *was

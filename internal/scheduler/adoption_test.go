@@ -28,7 +28,6 @@ type outdated struct {
 func newOutdated(t *testing.T, desired int) *outdated {
 	cloud := newCloud(t)
 	o := &outdated{fixture: newFixture(t, options{cloud: cloud}), sim: cloud}
-	o.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(2, "test"); return nil })
 	o.configure()
 	o.lead()
 	o.g = o.group("web", 2, withPoolAndList)
@@ -74,7 +73,6 @@ func (o *outdated) loseAllData(t *testing.T) {
 	next.ops.Ownership = o.ops.Ownership
 	next.scheduler.Operations = next.ops
 	next.must(func(tx *fsm.Tx) error {
-		tx.RaiseStateLevel(2, "test")
 		tx.PutCluster(&autoscaling.Cluster{ID: "new", Name: "new", Incarnation: autoscaling.NextIncarnation(tx.Now(), "new")})
 		return nil
 	})
@@ -187,7 +185,6 @@ func TestATakeOverFollowsTheWarmPoolAsItIsNow(t *testing.T) {
 		cloud := newCloud(t)
 		o := &outdated{fixture: newFixture(t, options{cloud: cloud}), sim: cloud}
 		defer func() { o.resign() }()
-		o.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(2, "test"); return nil })
 		o.configure()
 		o.lead()
 		o.g = o.group("web", 0, func(s *autoscaling.GroupSpec) {
@@ -240,7 +237,7 @@ func TestATakeOverAdoptsMachinesThatWereParkedAfterTheBackup(t *testing.T) {
 		defer func() { o.resign() }()
 		o.configure()
 		o.lead()
-		o.g = o.warmGroup("web", 0, warmPool(2, false))
+		o.g = o.group("web", 0, warmPool(2, false))
 		o.waitForPool(o.g, 0, 2)
 		o.saved = o.View()
 		o.setDesired("web", 2)

@@ -22,7 +22,6 @@ func TestAlarmsWithStepRulesAgreeOnTheLargerSize(t *testing.T) {
 		g := f.group("web", 1, nil)
 		for id, bound := range map[string]float64{"early": 10, "late": 20} {
 			f.must(func(tx *fsm.Tx) error {
-				tx.RaiseStateLevel(fsm.StateLevel, "test")
 				_, err := f.ops.CreateRule(tx, control.CreateChildRequest[autoscaling.Rule]{
 					Parent: control.GroupName{Namespace: "default", ID: "web"}, NewMeta: control.NewMeta{ID: id},
 					Record: autoscaling.Rule{Step: &autoscaling.StepRule{

@@ -87,12 +87,11 @@ func TestAServiceRunsAgainAndNeverTwiceWheneverItsStopIsInterrupted(t *testing.T
 
 func TestAStopKeepsTheInstanceIfItCan(t *testing.T) {
 	for want, prepare := range map[string]func(*savingCloud){
-		"SUCCEEDED [rows], kept true, stopped true, retries 0":   asItIs,
-		"SUCCEEDED [], kept true, stopped true, retries 0":       func(c *savingCloud) { c.volumes["h1"] = savedVolume{} },
-		"SUCCEEDED [rows], kept false, stopped false, retries 0": func(c *savingCloud) { c.level = 5 },
-		"SUCCEEDED [rows], kept false, stopped true, retries 0":  func(c *savingCloud) { c.refusesResume = true },
-		"FAILED [], kept true, stopped true, retries 0":          func(c *savingCloud) { c.refusesPark = true },
-		"FAILED [], kept true, stopped false, retries 1":         func(c *savingCloud) { c.isBroken = true },
+		"SUCCEEDED [rows], kept true, stopped true, retries 0":  asItIs,
+		"SUCCEEDED [], kept true, stopped true, retries 0":      func(c *savingCloud) { c.volumes["h1"] = savedVolume{} },
+		"SUCCEEDED [rows], kept false, stopped true, retries 0": func(c *savingCloud) { c.refusesResume = true },
+		"FAILED [], kept true, stopped true, retries 0":         func(c *savingCloud) { c.refusesPark = true },
+		"FAILED [], kept true, stopped false, retries 1":        func(c *savingCloud) { c.isBroken = true },
 	} {
 		withSaving(t, prepare, func(t *testing.T, s *saving) {
 			was := s.instance()
@@ -245,10 +244,14 @@ func (s *saving) isReportedDown() bool {
 }
 
 func TestASuccessorGetsTheHostnameOfAMachineFromBeforeTheUpgrade(t *testing.T) {
-	withSaving(t, func(c *savingCloud) { c.level = 5 }, func(t *testing.T, s *saving) {
+	withSaving(t, asItIs, func(t *testing.T, s *saving) {
 		want := fmt.Sprintf("%.12s", s.instance().MachineID)
 		s.must(func(tx *fsm.Tx) error {
-			tx.RaiseStateLevel(6, "test")
+			for _, home := range slices.Collect(tx.VolumeHomes()) {
+				old := *home
+				old.Hostnames = ""
+				tx.PutVolumeHome(&old)
+			}
 			return nil
 		})
 		for _, replace := range []func(){s.crash, s.deploy} {

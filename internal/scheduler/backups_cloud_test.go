@@ -31,7 +31,6 @@ type savingCloud struct {
 	refusesPark   bool
 	refusesResume bool
 	transferErr   error
-	level         int32  // of the state
 	hostname      string // in the last specification
 	hostnames     []providers.VolumeHostname
 	beside        []providers.Volume // further volumes with the same content

@@ -37,7 +37,6 @@ func withSaving(t *testing.T, prepare func(*savingCloud), test func(*testing.T, 
 			Cloud:   cloudWithHosts(t, simHosts{"h1": {Zone: "a", MemoryMiB: 1000}, "h2": {Zone: "a", MemoryMiB: 1000}}),
 			volumes: map[string]savedVolume{"h1": {content: "rows"}}, before: map[string]savedVolume{}, contents: map[string]string{},
 		}
-		cloud.level = fsm.StateLevel
 		prepare(cloud)
 		s := &saving{fixture: hostedBy(t, cloud), cloud: cloud}
 		s.ops.Ownership.Volumes = map[string]func([]byte) map[string]bool{"sim": autoscaling.Volumes}
@@ -46,10 +45,6 @@ func withSaving(t *testing.T, prepare func(*savingCloud), test func(*testing.T, 
 			Location: "s3:bucket", StateInterval: time.Hour, WriteState: func(context.Context, io.Writer) error { return nil },
 			Settings: func() (providers.RepositorySettings, error) { return providers.RepositorySettings{}, nil },
 		}, s.scheduler.State, s.scheduler.Compute)
-		s.must(func(tx *fsm.Tx) error {
-			tx.RaiseStateLevel(cloud.level, "test")
-			return nil
-		})
 		s.lead()
 		defer func() { s.resign() }()
 		s.editApp(mountData)

@@ -245,7 +245,6 @@ func TestBusyInstanceFollowsServiceNamesWhileItFinishes(t *testing.T) {
 	testNames(t, func(t *testing.T, f namesFixture) {
 		db, web := f.withClients(0, nil)
 		f.must(func(tx *fsm.Tx) error {
-			tx.RaiseStateLevel(fsm.StateLevel, "test")
 			if _, err := f.ops.UpdateGroup(tx, controltest.EditGroup(tx.Reader, webGroup, checkedByMetric)); err != nil {
 				return err
 			}

@@ -121,10 +121,6 @@ func withTaskGroupOn(t *testing.T, hosts simHosts, size int32, change func(*auto
 	bubble.Test(t, func(t *testing.T) {
 		cloud := &taskCloud{Cloud: cloudWithHosts(t, hosts), doing: map[string]string{}, signals: map[string]int{}}
 		w := &taskGroup{fixture: newFixture(t, options{cloud: cloud}), taskCloud: cloud}
-		w.must(func(tx *fsm.Tx) error {
-			tx.RaiseStateLevel(fsm.StateLevel, "test")
-			return nil
-		})
 		w.configure()
 		w.lead()
 		defer func() { w.resign() }()

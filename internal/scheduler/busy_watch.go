@@ -89,8 +89,7 @@ func (a *askedInstance) pause(r fsm.Reader, g *autoscaling.Group, i *autoscaling
 		a.checkID = g.CheckIDOf(r.ConfigurationVersion(i.Configuration, i.Version))
 	}
 	isRecorded := g.Answered(a.checkID) != nil
-	hasAnswered := a.answer.Check == a.checkID && a.answer.State != autoscaling.BusyUnknown
-	awaitsFirst := a.checkID != "" && !isRecorded && (r.HasLevel(7) || !hasAnswered)
+	awaitsFirst := a.checkID != "" && !isRecorded
 	keepsFailing := a.answer.Check == a.checkID && disruption.IsSilent(a.answer)
 	if (awaitsFirst || g.SilentReplacement.Awaits(i)) && !keepsFailing {
 		return 0, true

@@ -21,7 +21,7 @@ func (t *term) keepCatalog(ctx context.Context, provider string, vendor provider
 	var known *autoscaling.Catalog
 	var due time.Time
 	for providers.Pause(ctx, t.Limits.ObserveInterval) == nil {
-		if h := t.observed[provider].host(""); !h.responds() || !t.State.View().HasLevel(3) {
+		if h := t.observed[provider].host(""); !h.responds() {
 			continue
 		}
 		if time.Now().After(due) {

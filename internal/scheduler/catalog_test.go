@@ -11,7 +11,6 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/bubble"
-	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/test/tier"
 )
@@ -49,10 +48,6 @@ func TestCatalogIsAskedSeldomAndWrittenWhenItDiffers(t *testing.T) {
 		}
 		f.lead()
 		defer f.resign()
-		after(time.Minute, 0, 0)
-		if err := f.Do(t.Context(), func(tx *fsm.Tx) error { tx.RaiseStateLevel(3, "test"); return nil }); err != nil {
-			t.Fatal(err)
-		}
 		after(time.Minute, 1, 0)
 		after(catalogRetry, 2, 1)
 		f.forgetMachines()

@@ -127,7 +127,6 @@ func inAttachWorld(t *testing.T, platform string, test func(*testing.T, *attachW
 	t.Setenv("FAKE_TOKEN", map[string]string{"hetzner": hetznertest.Token, "proxmox": proxmoxtest.Token}[platform])
 	bubble.Test(t, func(t *testing.T) {
 		w := &attachWorld{fixture: newFixture(t, options{}), faultyAPI: &faultyAPI{listings: map[string][]byte{}}}
-		w.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(7, "test"); return nil })
 		w.ops.Ownership.Clouds = map[string][]string{"sim": nil}
 		w.configure()
 		if platform == "proxmox" {

@@ -352,7 +352,6 @@ func TestCloudExclusiveGroupWaitsForAMachineThatStarts(t *testing.T) {
 		f.settles(time.Minute, 1)
 		f.copyServer("i-unknown")
 		f.change(func() { f.servers[1].State, f.servers[1].Labels["as.group"] = cloud.Starting, "db" })
-		f.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(3, "test"); return nil })
 		f.group("db", 1, func(s *autoscaling.GroupSpec) { s.Max, s.Exclusive = 1, true })
 		time.Sleep(30 * time.Second)
 		f.wantAtMost("create", 1)

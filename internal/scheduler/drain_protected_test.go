@@ -7,16 +7,11 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/control"
-	"github.com/asctl/as/internal/fsm"
 )
 
 func TestForcedDrainReplacesProtectedInstancesOnce(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		f := hosted(t, simHosts{"h1": {Zone: "default", Instances: 9}, "h2": {Zone: "default", Instances: 9}})
-		f.must(func(tx *fsm.Tx) error {
-			tx.RaiseStateLevel(6, "test")
-			return nil
-		})
 		f.lead()
 		defer func() { f.resign() }()
 		g := f.group("web", 4, func(s *autoscaling.GroupSpec) {

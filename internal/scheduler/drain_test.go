@@ -293,7 +293,6 @@ func TestForcedDrainDoesNotWaitForTheWarmupOfARefresh(t *testing.T) {
 		defer func() { f.resign() }()
 		time.Sleep(time.Hour)
 		f.must(func(tx *fsm.Tx) error {
-			tx.RaiseStateLevel(fsm.StateLevel, "test")
 			name := control.GroupName{Namespace: "default", ID: "web"}
 			_, err := f.ops.RefreshGroup(tx, control.RefreshGroupRequest{Name: name, All: true, Fast: true, Warmup: time.Hour})
 			return err

@@ -12,7 +12,6 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/explain"
-	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/test/tier"
 )
@@ -105,7 +104,6 @@ func withProgram(t *testing.T, hosts simHosts, p behavior, test func(*testing.T,
 	bubble.Test(t, func(t *testing.T) {
 		cloud := &programCloud{Compute: cloudWithHosts(t, hosts), program: p, started: map[string]time.Time{}, runs: map[string]behavior{}}
 		f := newFixture(t, options{cloud: cloud, quick: true})
-		f.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(fsm.StateLevel, "test"); return nil })
 		f.configure()
 		f.lead()
 		defer f.resign()

@@ -39,7 +39,6 @@ func newRestorable(t *testing.T, exclusive bool) *outdated {
 	cloud := cloudWithHosts(t, simHosts{"h1": {Zone: "a", MemoryMiB: 9000}, "h2": {Zone: "a", MemoryMiB: 9000}})
 	o := &outdated{fixture: hostedBy(t, mounting{cloud}), sim: cloud}
 	o.must(func(tx *fsm.Tx) error {
-		tx.RaiseStateLevel(3, "test")
 		mount := func(t *autoscaling.Template) { t.ProviderConfig = []byte(`{"volumes":["data:/data"]}`) }
 		name := control.ConfigurationName{Namespace: "default", ID: "app"}
 		_, _, err := o.ops.UpdateConfiguration(tx, controltest.EditConfiguration(tx.Reader, name, mount))
@@ -57,7 +56,6 @@ func (o *outdated) goBack(t *testing.T, way string) {
 	switch {
 	case strings.HasPrefix(way, "take over"):
 		o.loseAllData(t)
-		o.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(3, "test"); return nil })
 		o.replace(upkeep.TakeOver(o.saved, nil))
 	case strings.HasPrefix(way, "recover"):
 		o.replace(func(_ fsm.View, now autoscaling.Time, ids fsm.IDs) (fsm.View, func(*fsm.Tx) error, error) {

@@ -16,10 +16,9 @@ import (
 // neighbours is a fixture with several services on the same hosts.
 type neighbours struct{ *fixture }
 
-func withNeighbours(t *testing.T, level int32, hosts simHosts, test func(neighbours)) {
+func withNeighbours(t *testing.T, hosts simHosts, test func(neighbours)) {
 	bubble.Test(t, func(t *testing.T) {
 		n := neighbours{hosted(t, hosts)}
-		n.raiseLevel(level)
 		n.lead()
 		defer n.resign()
 		time.Sleep(n.scheduler.Limits.TakeoverGrace + time.Second)
@@ -29,10 +28,6 @@ func withNeighbours(t *testing.T, level int32, hosts simHosts, test func(neighbo
 
 func twoHostsIn(zones string) simHosts {
 	return simHosts{"h1": {Zone: zones[:1], MemoryMiB: 1024}, "h2": {Zone: zones[1:], MemoryMiB: 1024}}
-}
-
-func (n neighbours) raiseLevel(level int32) {
-	n.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(level, "test"); return nil })
 }
 
 // service creates a group with a configuration of its own, and waits for its minimum.
@@ -132,7 +127,7 @@ func (n neighbours) cacheAndWorkers() (cache, workers autoscaling.UID) {
 
 func TestGrowthFitsBesideWhatOthersNeed(t *testing.T) {
 	for _, zones := range []string{"aa", "ab"} {
-		withNeighbours(t, 7, twoHostsIn(zones), func(n neighbours) {
+		withNeighbours(t, twoHostsIn(zones), func(n neighbours) {
 			cache, workers := n.cacheAndWorkers()
 			n.setDesired("workers", 6)
 			n.serves(workers, 6)
@@ -152,7 +147,7 @@ func TestGrowthFitsBesideWhatOthersNeed(t *testing.T) {
 }
 
 func TestRefusedGrowthHoldsUpNothingElseOfItsGroup(t *testing.T) {
-	withNeighbours(t, 7, twoHostsIn("aa"), func(n neighbours) {
+	withNeighbours(t, twoHostsIn("aa"), func(n neighbours) {
 		cache, workers := n.cacheAndWorkers()
 		n.setDesired("workers", 10)
 		n.serves(workers, 7)
@@ -171,7 +166,7 @@ func TestRefusedGrowthHoldsUpNothingElseOfItsGroup(t *testing.T) {
 }
 
 func TestUpgradeOnOverfullHostsStrandsNothing(t *testing.T) {
-	withNeighbours(t, 6, twoHostsIn("aa"), func(n neighbours) {
+	withNeighbours(t, twoHostsIn("aa"), func(n neighbours) {
 		site := n.service("site", 1, 0, asSite)
 		sleeper := n.service("sleeper", 0, 0, asSite)
 		workers := n.service("workers", 1, 0, nil)
@@ -179,7 +174,14 @@ func TestUpgradeOnOverfullHostsStrandsNothing(t *testing.T) {
 		n.serves(workers, 6)
 		before := slices.Concat(n.instances(site), n.instances(workers))
 
-		n.raiseLevel(7)
+		n.must(func(tx *fsm.Tx) error { // a state from before level 7 has no footprints
+			for _, g := range slices.Collect(tx.Groups("")) {
+				old := *g
+				old.Footprint = nil
+				tx.PutGroup(&old)
+			}
+			return nil
+		})
 		for _, g := range []autoscaling.UID{site, sleeper, workers} {
 			n.needs(g, 500)
 		}
@@ -207,7 +209,7 @@ func TestUpgradeOnOverfullHostsStrandsNothing(t *testing.T) {
 }
 
 func TestGrowthLeavesThePlaceOfAGroupThatRestarts(t *testing.T) {
-	withNeighbours(t, 7, simHosts{"h1": {Zone: "a", CPUMillis: 2000}}, func(n neighbours) {
+	withNeighbours(t, simHosts{"h1": {Zone: "a", CPUMillis: 2000}}, func(n neighbours) {
 		api := n.service("api", 1, 500, nil)
 		workers := n.service("workers", 1, 500, nil)
 		n.setDesired("workers", 10)
@@ -224,7 +226,7 @@ func TestGrowthLeavesThePlaceOfAGroupThatRestarts(t *testing.T) {
 }
 
 func TestGrowthLeavesASecondPlaceForTheDeployOfASite(t *testing.T) {
-	withNeighbours(t, 7, simHosts{"h1": {Zone: "a", CPUMillis: 2000}, "h2": {Zone: "a", CPUMillis: 1000}}, func(n neighbours) {
+	withNeighbours(t, simHosts{"h1": {Zone: "a", CPUMillis: 2000}, "h2": {Zone: "a", CPUMillis: 1000}}, func(n neighbours) {
 		site := n.service("site", 1, 500, asSite)
 		n.service("blog", 1, 250, asSite)
 		workers := n.service("workers", 1, 250, nil)

@@ -46,13 +46,12 @@ func (p *fakePeer) AskAboutHost(context.Context, string, string, string) (autosc
 	return 0, errors.New("no route")
 }
 
-func testUnchecked(t *testing.T, name string, level int32, test func(*testing.T, *unchecked)) {
+func testUnchecked(t *testing.T, name string, test func(*testing.T, *unchecked)) {
 	t.Run(name, func(t *testing.T) {
 		bubble.Test(t, func(t *testing.T) {
 			host := sim.HostSettings{Zone: "default", Instances: 9}
 			u := &unchecked{sim: cloudWithHosts(t, simHosts{"h1": host, "h2": host, "h3": host}), peer: &fakePeer{}}
 			u.fixture = hostedBy(t, u.sim)
-			u.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(level, "test"); return nil })
 			u.peer.answer.Store(new(autoscaling.ReachFailed))
 			u.scheduler.Peers = u.peer
 			u.lead()
@@ -85,35 +84,27 @@ func (u *unchecked) expectWorkers(host string, want int, when string) {
 
 func TestWorkersOfADeadHostAreReplaced(t *testing.T) {
 	tier.Long(t)
-	testUnchecked(t, "after host-lost-after", 4, func(_ *testing.T, u *unchecked) {
+	testUnchecked(t, "after host-lost-after", func(_ *testing.T, u *unchecked) {
 		u.sim.SwitchOff("h1", true)
 		time.Sleep(providers.DefaultHostLostAfter - 10*time.Second)
 		u.expectWorkers("h1", 2, "before the time")
 		time.Sleep(20 * time.Second)
 		u.expectWorkers("h1", 3, "after it")
 	})
-	testUnchecked(t, "although a node died with it", 4, func(_ *testing.T, u *unchecked) {
+	testUnchecked(t, "although a node died with it", func(_ *testing.T, u *unchecked) {
 		u.peer.answer.Store(nil)
 		u.sim.SwitchOff("h1", true)
 		time.Sleep(afterLoss)
 		u.expectWorkers("h1", 3, "after the time")
 	})
-	testUnchecked(t, "by the next leader", 4, func(_ *testing.T, u *unchecked) {
+	testUnchecked(t, "by the next leader", func(_ *testing.T, u *unchecked) {
 		u.sim.SwitchOff("h1", true)
 		time.Sleep(time.Minute)
 		u.lead()
 		time.Sleep(afterLoss)
 		u.expectWorkers("h1", 3, "after the time")
 	})
-	testUnchecked(t, "once all nodes are upgraded", 3, func(_ *testing.T, u *unchecked) {
-		u.sim.SwitchOff("h1", true)
-		time.Sleep(2 * afterLoss)
-		u.expectWorkers("h1", 2, "at state level 3")
-		u.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(4, "test"); return nil })
-		time.Sleep(30 * time.Second)
-		u.expectWorkers("h1", 3, "at state level 4")
-	})
-	testUnchecked(t, "unless two hosts fall silent together", 4, func(t *testing.T, u *unchecked) {
+	testUnchecked(t, "unless two hosts fall silent together", func(t *testing.T, u *unchecked) {
 		u.sim.SwitchOff("h1", true)
 		u.sim.SwitchOff("h2", true)
 		time.Sleep(2 * afterLoss)
@@ -125,7 +116,7 @@ func TestWorkersOfADeadHostAreReplaced(t *testing.T) {
 
 func TestOtherNodesHaveASayAboutASilentHost(t *testing.T) {
 	tier.Long(t)
-	testUnchecked(t, "one reaches it", 4, func(t *testing.T, u *unchecked) {
+	testUnchecked(t, "one reaches it", func(t *testing.T, u *unchecked) {
 		u.peer.answer.Store(new(autoscaling.ReachSucceeded))
 		u.sim.SwitchOff("h1", true)
 		time.Sleep(2 * afterLoss)
@@ -138,7 +129,7 @@ func TestOtherNodesHaveASayAboutASilentHost(t *testing.T) {
 		time.Sleep(afterLoss)
 		u.expectWorkers("h1", 3, "long after any node has reached it")
 	})
-	testUnchecked(t, "an older one cannot tell", 4, func(t *testing.T, u *unchecked) {
+	testUnchecked(t, "one cannot tell", func(t *testing.T, u *unchecked) {
 		u.peer.answer.Store(new(autoscaling.ReachUnknown))
 		u.sim.SwitchOff("h1", true)
 		time.Sleep(2 * afterLoss)
@@ -147,7 +138,7 @@ func TestOtherNodesHaveASayAboutASilentHost(t *testing.T) {
 		}
 		u.expectWorkers("h1", 2, "without its answer")
 	})
-	testUnchecked(t, "a failing check needs no answer", 3, func(_ *testing.T, u *unchecked) {
+	testUnchecked(t, "a failing check needs no answer", func(_ *testing.T, u *unchecked) {
 		u.peer.answer.Store(new(autoscaling.ReachUnknown))
 		u.checksFail(u.serving("web", 3, checkedByPool), "h1")
 		u.sim.SwitchOff("h1", true)
@@ -170,7 +161,7 @@ func TestGroupsThatASecondInstanceMightHarmWaitForAPerson(t *testing.T) {
 		"a volume":            func(s *autoscaling.GroupSpec) { s.Configuration.ID = "data" },
 		"replace_unknown off": func(s *autoscaling.GroupSpec) { s.KeepUnknown = true },
 	} {
-		testUnchecked(t, name, 4, func(t *testing.T, u *unchecked) {
+		testUnchecked(t, name, func(t *testing.T, u *unchecked) {
 			u.must(func(tx *fsm.Tx) error {
 				_, _, err := u.ops.CreateConfiguration(tx, control.CreateConfigurationRequest{
 					Namespace: "default", NewMeta: control.NewMeta{ID: "data"},
@@ -193,7 +184,7 @@ func TestGroupsThatASecondInstanceMightHarmWaitForAPerson(t *testing.T) {
 			u.eventually(time.Minute, "it is replaced", func() bool { return u.elsewhere(g, first.Host) == 1 })
 		})
 	}
-	testUnchecked(t, "unless a check on the host fails", 4, func(t *testing.T, u *unchecked) {
+	testUnchecked(t, "unless a check on the host fails", func(t *testing.T, u *unchecked) {
 		web := u.serving("web", 3, checkedByPool)
 		g := u.serving("one", 1, maxOne)
 		host := u.instances(g)[0].Host
@@ -204,7 +195,7 @@ func TestGroupsThatASecondInstanceMightHarmWaitForAPerson(t *testing.T) {
 			t.Error(u.dump())
 		}
 	})
-	testUnchecked(t, "and their host keeps its power", 4, func(t *testing.T, u *unchecked) {
+	testUnchecked(t, "and their host keeps its power", func(t *testing.T, u *unchecked) {
 		fencer := &fencingCloud{Cloud: u.sim}
 		u.resign()
 		u.scheduler.Compute["sim"] = fencer
@@ -221,12 +212,11 @@ func TestGroupsThatASecondInstanceMightHarmWaitForAPerson(t *testing.T) {
 
 func TestAnExclusiveGroupFailsOverWithAMachineFromBeforeTheUpgrade(t *testing.T) {
 	tier.Long(t)
-	testUnchecked(t, "alone on its host", 4, func(t *testing.T, u *unchecked) {
+	testUnchecked(t, "alone on its host", func(t *testing.T, u *unchecked) {
 		u.setDesired("worker", 0)
 		g := u.serving("one", 1, func(s *autoscaling.GroupSpec) { s.Max, s.Exclusive = 1, true })
 		old := u.instances(g)[0]
 		u.must(func(tx *fsm.Tx) error {
-			tx.RaiseStateLevel(5, "test")
 			tx.ChangeGroup(g, func(g *autoscaling.Group) bool { g.Failover = true; return true })
 			return nil
 		})
@@ -243,7 +233,7 @@ func TestAnExclusiveGroupFailsOverWithAMachineFromBeforeTheUpgrade(t *testing.T)
 
 func TestAReplacedWorkerIsStoppedBeforeItIsRemovedWhenItsHostReturns(t *testing.T) {
 	tier.Long(t)
-	testUnchecked(t, "its machine ran on", 4, func(t *testing.T, u *unchecked) {
+	testUnchecked(t, "its machine ran on", func(t *testing.T, u *unchecked) {
 		old := u.on(u.workers, "h1")[0]
 		u.sim.SwitchOff("h1", true)
 		time.Sleep(afterLoss)
@@ -269,7 +259,7 @@ func TestAReplacedWorkerIsStoppedBeforeItIsRemovedWhenItsHostReturns(t *testing.
 
 func TestARestoredSilenceDoesNotMakeAHostLost(t *testing.T) {
 	tier.Long(t)
-	testUnchecked(t, "its time starts again", 4, func(t *testing.T, u *unchecked) {
+	testUnchecked(t, "its time starts again", func(t *testing.T, u *unchecked) {
 		u.sim.SwitchOff("h1", true)
 		time.Sleep(time.Minute)
 		saved := u.View()
@@ -289,7 +279,7 @@ func TestARestoredSilenceDoesNotMakeAHostLost(t *testing.T) {
 
 func TestAHostThatRebootsTwiceIsNotCordoned(t *testing.T) {
 	tier.Long(t)
-	testUnchecked(t, "without a check", 4, func(t *testing.T, u *unchecked) {
+	testUnchecked(t, "without a check", func(t *testing.T, u *unchecked) {
 		for range 2 {
 			u.sim.SwitchOff("h1", true)
 			u.eventually(afterLoss, "it is lost", func() bool { return u.hostIs("h1").LostSince != 0 })
@@ -301,7 +291,7 @@ func TestAHostThatRebootsTwiceIsNotCordoned(t *testing.T) {
 
 func TestAJobOnASilentHostHasUntilItsTimeout(t *testing.T) {
 	tier.Long(t)
-	testUnchecked(t, "and then holds up no other", 4, func(t *testing.T, u *unchecked) {
+	testUnchecked(t, "and then holds up no other", func(t *testing.T, u *unchecked) {
 		u.must(func(tx *fsm.Tx) error {
 			spec := autoscaling.JobSpec{Command: []string{"sleep", "7200"}, Timeout: 3 * afterLoss}
 			_, err := u.ops.RunJob(tx, control.RunJobRequest{Group: control.GroupName{Namespace: "default", ID: "worker"}, Spec: spec})
@@ -324,7 +314,7 @@ func TestAJobOnASilentHostHasUntilItsTimeout(t *testing.T) {
 
 func TestAWitnessListsTheHostItself(t *testing.T) {
 	tier.Long(t)
-	testUnchecked(t, "sim", 4, func(t *testing.T, u *unchecked) {
+	testUnchecked(t, "sim", func(t *testing.T, u *unchecked) {
 		cloud := &emptiedHost{Cloud: u.sim}
 		w := NewWitness(map[string]providers.Compute{"sim": cloud}, u.View)
 		go func() { _ = w.Run(t.Context()) }()

@@ -12,7 +12,7 @@ import (
 // recordTakesHosts lets placement know whether the provider has capacity without hosts.
 func (o *observer) recordTakesHosts(ctx context.Context) {
 	_, takes := o.compute.(providers.HostProber)
-	if v := o.t.State.View(); v.HasLevel(3) && v.TakesHosts(o.provider) != takes {
+	if o.t.State.View().TakesHosts(o.provider) != takes {
 		_ = o.t.record(ctx, func(tx *fsm.Tx) { reports.RecordTakesHosts(tx, o.provider, takes) }) // the next round retries
 	}
 }

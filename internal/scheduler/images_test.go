@@ -26,7 +26,6 @@ func TestHostsKeepTheImagesOfInstancesAndRollbacks(t *testing.T) {
 		f.lead()
 		defer f.resign()
 		f.must(func(tx *fsm.Tx) error {
-			tx.RaiseStateLevel(3, "test")
 			_, _, err := f.ops.CreateConfiguration(tx, control.CreateConfigurationRequest{
 				Namespace: "default", NewMeta: control.NewMeta{ID: "app"}, Template: autoscaling.Template{Provider: "sim"},
 			})

@@ -66,7 +66,6 @@ func testElastic(t *testing.T, name string, test func(*testing.T, *elastic)) {
 }
 
 func (e *elastic) connect() {
-	e.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(3, "test"); return nil })
 	e.scheduler.Compute["containers"] = e.containers
 	e.ops.Platform.(*controltest.Platform).Compute["containers"] = nil
 }

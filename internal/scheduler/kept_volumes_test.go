@@ -10,7 +10,6 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/bubble"
-	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
 	"github.com/asctl/as/test/tier"
@@ -59,7 +58,6 @@ func TestTheVolumesOfExclusiveGroupsAreKeptBeforeARemoval(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		cloud := &keepingCloud{Cloud: newCloud(t), kept: map[string]string{}}
 		f := newFixture(t, options{cloud: cloud})
-		f.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(3, "test"); return nil })
 		f.configure()
 		f.lead()
 		defer f.resign()

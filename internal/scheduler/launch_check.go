@@ -3,7 +3,6 @@ package scheduler
 import (
 	"context"
 	"slices"
-	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
@@ -72,17 +71,12 @@ func (t *term) engines(ctx context.Context, compute providers.Compute) inspect.E
 	}
 }
 
-// adoptVolumes records the rights of the groups that have named volumes before state level 4, as soon as the state has
-// that level. A restore, which may bring such groups back, starts a new term.
-func (t *term) adoptVolumes(ctx context.Context) {
+// adoptVolumes records the rights of the groups that have named volumes before state level 4. A restore, which may
+// bring such groups back, starts a new term.
+func (t *term) adoptVolumes(context.Context) {
 	policy := t.Operations.Ownership
 	if len(policy.Volumes) == 0 {
 		return
-	}
-	for !t.State.View().HasLevel(4) {
-		if providers.Pause(ctx, time.Second) != nil {
-			return
-		}
 	}
 	view := t.State.View()
 	for g := range view.Groups("") {

@@ -37,13 +37,12 @@ func (c *pulling) ListVolumes(ctx context.Context, host string, q providers.Volu
 	return c.Cloud.ListVolumes(ctx, host, q)
 }
 
-// newWithVolumes returns a leader at state level 3 whose provider has volumes, on one host.
+// newWithVolumes returns a leader whose provider has volumes, on one host.
 func newWithVolumes(t *testing.T) (*outdated, *pulling) {
 	cloud := &pulling{Cloud: cloudWithHosts(t, simHosts{"h1": {Zone: "a", MemoryMiB: 9000}})}
 	o := &outdated{fixture: hostedBy(t, cloud), sim: cloud.Cloud}
 	o.ops.Ownership.Volumes = map[string]func([]byte) map[string]bool{"sim": autoscaling.Volumes}
 	o.scheduler.Operations = o.ops
-	o.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(3, "test"); return nil })
 	o.lead()
 	return o, cloud
 }
@@ -128,7 +127,14 @@ func TestOnlyLaunchesWithVolumesListThemAndAnUpgradeGivesThemOwners(t *testing.T
 			t.Fatalf("machines %s, and %d listings", o.onHosts(), cloud.listings.Load())
 		}
 		o.editApp(mountData)
-		o.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(4, "test"); return nil })
+		o.resign()
+		o.must(func(tx *fsm.Tx) error { // a state from before level 4 has no rights
+			old := *tx.GroupByID("default", "plain")
+			old.VolumeRights = nil
+			tx.PutGroup(&old)
+			return nil
+		})
+		o.lead()
 		o.eventually(time.Minute, "it has an owner", func() bool { return o.View().VolumeOwner("sim", "data", "h1") != nil })
 	})
 }

@@ -22,10 +22,6 @@ func TestAgeWaitsForTheWindowAcrossLeadersAndSummerTime(t *testing.T) {
 		}
 		sleepUntil(25, 7, 0)
 		f := newFixture(t, options{})
-		f.must(func(tx *fsm.Tx) error {
-			tx.RaiseStateLevel(fsm.StateLevel, "test")
-			return nil
-		})
 		f.configure()
 		f.lead()
 		defer f.resign()

@@ -71,7 +71,6 @@ func TestTheCredentialsOfCommandsAreNotRecorded(t *testing.T) {
 					return string(sealed), nil
 				}
 				f.must(func(tx *fsm.Tx) error {
-					tx.RaiseStateLevel(4, "test")
 					for id, value := range map[string]string{"a": "hunter2", "b": "unused\na&b<secret\n", "host": "localhost", "port": "6379"} {
 						tx.PutSecret(&autoscaling.Secret{Namespace: "default", ID: id, Sealed: []byte(value)})
 					}

@@ -192,9 +192,6 @@ func (k *nameKeeper) reconcile(ctx context.Context, ns *namespaceNames) (err err
 // findLeftovers asks each host once in a term for which namespaces it has relays. An earlier leader may not have got
 // to remove them.
 func (k *nameKeeper) findLeftovers(ctx context.Context) {
-	if !k.t.State.View().HasLevel(4) {
-		return
-	}
 	for provider, keeper := range k.keepers {
 		for _, host := range k.t.observed[provider].responding() {
 			at := plan.NameHost{Provider: provider, Host: host}

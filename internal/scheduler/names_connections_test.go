@@ -6,9 +6,6 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/control"
-	"github.com/asctl/as/internal/control/controltest"
-	"github.com/asctl/as/internal/fsm"
 )
 
 // connect gives each instance of the group that many connections, and waits for the next count.
@@ -23,7 +20,6 @@ func (f namesFixture) connect(group autoscaling.UID, each, unknown int) {
 
 func TestConditionsFollowTheConnectionsToAService(t *testing.T) {
 	testNames(t, func(t *testing.T, f namesFixture) {
-		f.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(5, "test"); return nil })
 		db, web := f.withClients(1, func(s *autoscaling.GroupSpec) { s.MaxConnections = 99 })
 		bystander := f.group("bystander", 1, nil)
 		want := func(warning, reason string) {
@@ -74,7 +70,6 @@ func TestConditionsFollowTheConnectionsToAService(t *testing.T) {
 
 func TestANewLeaderEndsTheShortageOfAServiceThatIsGone(t *testing.T) {
 	testNames(t, func(t *testing.T, f namesFixture) {
-		f.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(5, "test"); return nil })
 		db, web := f.withClients(1, func(s *autoscaling.GroupSpec) { s.MaxConnections = 10 })
 		f.connect(web, 5, 0)
 		if f.View().Group(web).UsedUpConnections() == "" {
@@ -93,18 +88,4 @@ func TestANewLeaderEndsTheShortageOfAServiceThatIsGone(t *testing.T) {
 			}
 		}
 	})
-}
-
-func TestMaxConnectionsNeedsStateLevel5(t *testing.T) {
-	w := controltest.NewAtLevel(4)
-	spec := autoscaling.DefaultGroupSpec()
-	spec.MaxConnections = 97
-	request := control.CreateGroupRequest{Namespace: "default", NewMeta: control.NewMeta{ID: "db"}, Spec: spec}
-	err := w.Do(func(tx *fsm.Tx) error {
-		_, err := w.Ops.CreateGroup(tx, request)
-		return err
-	})
-	if err == nil || !strings.Contains(err.Error(), "max_connections needs state level 5") {
-		t.Errorf("the error is %v", err)
-	}
 }

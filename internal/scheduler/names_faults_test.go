@@ -9,7 +9,6 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/explain"
-	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/upkeep"
 	"github.com/asctl/as/test/tier"
@@ -153,7 +152,6 @@ func TestRestoreTakesNoTargetAway(t *testing.T) {
 					o.loseAllData(t)
 					*f.fixture = *o.fixture
 					f.scheduler.Accepts = f.relays.accepts
-					f.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(4, "test"); return nil })
 					restore = upkeep.TakeOver(saved, nil)
 				}
 				f.replace(restore)

@@ -174,7 +174,6 @@ func testNames(t *testing.T, test func(t *testing.T, f namesFixture)) {
 		c.listen(true)
 		f := namesFixture{hostedBy(t, c), c}
 		f.scheduler.Accepts = c.accepts
-		f.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(4, "test"); return nil })
 		f.editApp(func(t *autoscaling.Template) { t.Ports = []int32{5432} })
 		f.lead()
 		defer func() { f.resign() }()

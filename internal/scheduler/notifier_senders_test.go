@@ -14,15 +14,6 @@ import (
 	"github.com/asctl/as/test/tier"
 )
 
-// inNewOutbox is inOutbox at the state level that alerts need.
-func inNewOutbox(t *testing.T, test func(t *testing.T, f *fixture, r *receivers)) {
-	t.Helper()
-	inOutbox(t, func(t *testing.T, f *fixture, r *receivers) {
-		f.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(4, "test"); return nil })
-		test(t, f, r)
-	})
-}
-
 func (f *fixture) editTarget(id string, edit func(*autoscaling.NotificationTarget)) {
 	f.t.Helper()
 	f.must(func(tx *fsm.Tx) error {
@@ -50,7 +41,7 @@ func TestAReceiverThatFailsLosesNoAlertAndDelaysNoOther(t *testing.T) {
 	}
 	for name, fault := range map[string]func(context.Context, providers.Notice) error{"down": refuses, "slow": hangs, "429": throttles} {
 		t.Run(name, func(t *testing.T) {
-			inNewOutbox(t, func(t *testing.T, f *fixture, r *receivers) {
+			inOutbox(t, func(t *testing.T, f *fixture, r *receivers) {
 				bad, badURL := f.addTarget("bad")
 				good, _ := f.addTarget("good")
 				r.answer(badURL, fault)
@@ -79,7 +70,7 @@ func TestAReceiverThatFailsLosesNoAlertAndDelaysNoOther(t *testing.T) {
 
 func TestAURLIsReadFromItsSecretAtEachAttempt(t *testing.T) {
 	tier.Long(t)
-	inNewOutbox(t, func(t *testing.T, f *fixture, r *receivers) {
+	inOutbox(t, func(t *testing.T, f *fixture, r *receivers) {
 		f.scheduler.OpenSecret = func(_, _ string, sealed []byte) (string, error) { return string(sealed), nil }
 		set := func(value string) {
 			f.must(func(tx *fsm.Tx) error {
@@ -111,7 +102,7 @@ func TestAURLIsReadFromItsSecretAtEachAttempt(t *testing.T) {
 
 func TestHeartbeatsComeOnlyFromAWorkingLeader(t *testing.T) {
 	tier.Long(t)
-	inNewOutbox(t, func(t *testing.T, f *fixture, r *receivers) {
+	inOutbox(t, func(t *testing.T, f *fixture, r *receivers) {
 		_, url := f.addTarget("alive")
 		_, hanging := f.addTarget("hanging")
 		r.answer(hanging, hangs)

@@ -36,7 +36,6 @@ func (f cloudFixture) wantNamed(ids ...string) {
 func TestAnAbandonedServerIsNamedUntilItIsGone(t *testing.T) {
 	tier.Long(t)
 	onCloud(t, &memoryCloud{}, 2, func(_ *testing.T, f cloudFixture) {
-		f.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(3, "test"); return nil })
 		f.settles(time.Minute, 2)
 		saved := f.View()
 		f.setDesired("web", 3)

@@ -8,23 +8,15 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 )
-
-// privatePortsLevel is the first state level whose nodes keep the rules current. The state need not have it.
-const privatePortsLevel = 7
 
 // portRules returns who may connect to the machines of the providers with private ports.
 func portRules(r fsm.Reader, closers map[string]providers.PortCloser, poolPorts []uint16) *providers.PortRules {
 	rules := &providers.PortRules{OpenPorts: slices.Clone(poolPorts)}
 	machines := 0 // that have a node with an address
 	for node := range r.Nodes() {
-		mayLead := node.Version != "" && node.Wish != autoscaling.WishRemoved // the record of any other has no level
-		if mayLead && node.KnownLevel() < privatePortsLevel {
-			rules.OlderNode = node.ID
-		}
 		hosts, ports := splitAddresses(node.GRPCAddress, node.HTTPAddress, node.RaftAddress)
 		rules.Admitted = append(rules.Admitted, hosts...)
 		rules.OpenPorts = append(rules.OpenPorts, ports...)

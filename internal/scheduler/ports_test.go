@@ -101,9 +101,9 @@ func testPorts(t *testing.T, test func(*testing.T, namesFixture, *privateCloud))
 	})
 }
 
-func (f *fixture) addNode(id, ip string, level int32) {
+func (f *fixture) addNode(id, ip string) {
 	f.must(func(tx *fsm.Tx) error {
-		tx.PutNode(&autoscaling.Node{ID: id, GRPCAddress: ip + ":7400", HTTPAddress: "127.0.0.1:7480", Version: "test", StateLevel: level})
+		tx.PutNode(&autoscaling.Node{ID: id, GRPCAddress: ip + ":7400", HTTPAddress: "127.0.0.1:7480", Version: "test"})
 		return nil
 	})
 }
@@ -118,12 +118,12 @@ func TestLaunchesWaitUntilAllHostsAdmitANewNode(t *testing.T) {
 				}
 			}
 		}
-		f.addNode("n1", "10.0.0.1", 7)
+		f.addNode("n1", "10.0.0.1")
 		f.serving(6*time.Second, f.group("web", 1, nil), 1)
-		f.addNode("n2", "10.0.0.2", 6)
+		f.addNode("n2", "10.0.0.2")
 		time.Sleep(4 * time.Second)
 		c.with(func() {
-			if r := c.byHost["h1"]; r.OlderNode != "n2" || r.NodesShareMachine || !slices.Equal(r.OpenPorts, []uint16{7400, 40000}) {
+			if r := c.byHost["h1"]; r.NodesShareMachine || !slices.Equal(r.OpenPorts, []uint16{7400, 40000}) {
 				t.Errorf("h1 has %+v", r)
 			}
 		})
@@ -138,7 +138,7 @@ func TestAHostThatTakesNoRulesDelaysLaunchesOnlyOnce(t *testing.T) {
 	} {
 		testPorts(t, func(t *testing.T, f namesFixture, c *privateCloud) {
 			c.with(func() { c.fault = fault })
-			f.addNode("n1", "10.0.0.1", 7)
+			f.addNode("n1", "10.0.0.1")
 			web := f.group("web", 2, nil)
 			f.serving(wait+3*time.Second, web, 2)
 			time.Sleep(5 * time.Minute)
@@ -222,25 +222,5 @@ func TestTheSSHPortOfAnAddedHostStaysOpen(t *testing.T) {
 	})
 	if open := portRules(w.View().Reader, nil, nil).OpenPorts; !slices.Contains(open, 52222) {
 		t.Errorf("only %v stay open", open)
-	}
-}
-
-func TestOnlyANodeThatHasToldOfAnOlderVersionKeepsThePortsOpen(t *testing.T) {
-	for name, c := range map[string]struct {
-		node    autoscaling.Node
-		isOlder bool
-	}{
-		"current":             {autoscaling.Node{Version: "0.8.0", StateLevel: 7}, false},
-		"older":               {autoscaling.Node{Version: "0.7.0", StateLevel: 6}, true},
-		"announced":           {autoscaling.Node{RaftAddress: "10.0.0.4:7401", Wish: autoscaling.WishVoter}, false},
-		"removed":             {autoscaling.Node{Wish: autoscaling.WishRemoved}, false},
-		"older, and removing": {autoscaling.Node{Version: "0.7.0", StateLevel: 6, Wish: autoscaling.WishRemoved}, false},
-	} {
-		w := controltest.New()
-		c.node.ID = "n4"
-		w.Write(func(tx *fsm.Tx) { tx.PutNode(&c.node) })
-		if older := portRules(w.View().Reader, nil, nil).OlderNode; (older != "") != c.isOlder {
-			t.Errorf("%s: the older node is %q", name, older)
-		}
 	}
 }

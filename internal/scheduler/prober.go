@@ -202,8 +202,7 @@ func (p *prober) check(ctx context.Context, w *probed) {
 	if i == nil || (!healthy && !unhealthy) {
 		return
 	}
-	r := reports.Health{Group: w.group, Instance: w.id, Healthy: healthy}
-	r.Redirected = redirected && view.HasLevel(3)
+	r := reports.Health{Group: w.group, Instance: w.id, Healthy: healthy, Redirected: redirected}
 	if !healthy {
 		err = p.t.masker().Failure(i, err)
 		r.Message = note.ProbesFailed(cmp.Or(config.UnhealthyThreshold, autoscaling.DefaultUnhealthyThreshold), err)

@@ -16,7 +16,6 @@ import (
 func (f *fixture) protectSelf(i *autoscaling.Instance, d time.Duration) {
 	f.t.Helper()
 	f.must(func(tx *fsm.Tx) error {
-		tx.RaiseStateLevel(fsm.StateLevel, "test")
 		_, err := f.ops.SetInstanceProtection(tx, control.SetInstanceProtectionRequest{
 			Group: control.GroupName{Namespace: "default", ID: tx.Group(i.Group).ID}, Instances: []string{string(i.ID)},
 			Protected: true, ExpireAfter: &d, BySelf: true,

@@ -40,13 +40,10 @@ func newPVE(f *fixture) *pveFixture {
 	return &pveFixture{fixture: f, API: api, transport: api, addresses: "10.0.5.0/24"}
 }
 
-func onProxmox(t *testing.T, test func(*testing.T, *pveFixture)) { onProxmoxAtLevel(t, 6, test) }
-
-func onProxmoxAtLevel(t *testing.T, level int32, test func(*testing.T, *pveFixture)) {
+func onProxmox(t *testing.T, test func(*testing.T, *pveFixture)) {
 	t.Setenv("FAKE_TOKEN", proxmoxtest.Token)
 	bubble.Test(t, func(t *testing.T) {
 		f := newPVE(newFixture(t, options{}))
-		f.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(level, "test"); return nil })
 		f.configure()
 		f.editApp(usePVETemplate)
 		f.failOver()
@@ -378,7 +375,7 @@ func TestProxmoxReplacesSingleUseMachinesThatPowerOff(t *testing.T) {
 }
 
 func TestProxmoxMachineComesBackFromWorkOnStandby(t *testing.T) {
-	onProxmoxAtLevel(t, 5, func(t *testing.T, f *pveFixture) {
+	onProxmox(t, func(t *testing.T, f *pveFixture) {
 		g := f.group("web", 1, withPoolAndList)
 		f.serves(g, 1)
 		ids := []string{string(f.instances(g)[0].ID)}

@@ -43,7 +43,6 @@ func TestPullsWaitForTheKeyOfTheirSecret(t *testing.T) {
 		f.lead()
 		defer f.resign()
 		f.must(func(tx *fsm.Tx) error {
-			tx.RaiseStateLevel(3, "test")
 			tx.PutSecret(&autoscaling.Secret{Namespace: "default", ID: "login", Sealed: []byte("a:b")})
 			_, _, err := f.ops.CreateConfiguration(tx, control.CreateConfigurationRequest{
 				Namespace: "default", NewMeta: control.NewMeta{ID: "app"},

@@ -35,7 +35,6 @@ func TestARuleScalesAlthoughItsCountersCannotBeRead(t *testing.T) {
 		defer f.resign()
 		g := f.group("web", 1, func(s *autoscaling.GroupSpec) { s.Max = 3 })
 		f.must(func(tx *fsm.Tx) error {
-			tx.RaiseStateLevel(7, "test")
 			load := &autoscaling.LoadRule{
 				Metric:      autoscaling.Metric{Source: "queue", Statistic: autoscaling.StatisticAverage},
 				PerInstance: 1, Period: 2 * time.Second,

@@ -17,7 +17,6 @@ func (f *fixture) bakeNewVersion(web autoscaling.UID) {
 	f.eventually(5*time.Minute, "one serves", func() bool { return f.inState(web, autoscaling.InService) == 1 })
 	f.editApp(func(t *autoscaling.Template) { t.UserData = "#cloud-config" })
 	f.must(func(tx *fsm.Tx) error {
-		tx.RaiseStateLevel(fsm.StateLevel, "test")
 		_, err := f.ops.RefreshGroup(tx, control.RefreshGroupRequest{Name: webGroup})
 		return err
 	})
@@ -89,10 +88,6 @@ func TestBakeTimeEndsAlthoughNoInstanceLivesAsLong(t *testing.T) {
 		f := hostedBy(t, cloudWithHosts(t, simHosts{"h1": {Zone: "default", Instances: 9}}))
 		f.lead()
 		defer f.resign()
-		f.must(func(tx *fsm.Tx) error {
-			tx.RaiseStateLevel(fsm.StateLevel, "test")
-			return nil
-		})
 		web := f.group("web", 1, func(s *autoscaling.GroupSpec) {
 			s.MaxInstanceLifetime = 3 * time.Minute
 			s.Rollout = new(autoscaling.DefaultRollout())
@@ -121,10 +116,6 @@ func TestBakeTimeEndsInAGroupThatKeepsScaling(t *testing.T) {
 				f := hostedBy(t, cloudWithHosts(t, simHosts{"h1": {Zone: "default", Instances: 9}}))
 				f.lead()
 				defer f.resign()
-				f.must(func(tx *fsm.Tx) error {
-					tx.RaiseStateLevel(fsm.StateLevel, "test")
-					return nil
-				})
 				web := f.group("web", 1, withBakeTime(10*time.Minute))
 				f.bakeNewVersion(web)
 				for end := time.Now().Add(test.within); time.Now().Before(end); {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/bubble"
-	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/test/tier"
 )
@@ -47,10 +46,6 @@ func TestBakeTimeEndsWithAListingThatBeganAfterIt(t *testing.T) {
 				f.configure()
 				f.lead()
 				defer f.resign()
-				f.must(func(tx *fsm.Tx) error {
-					tx.RaiseStateLevel(fsm.StateLevel, "test")
-					return nil
-				})
 				web := f.group("web", 1, withBakeTime(time.Minute))
 				f.bakeNewVersion(web)
 				time.Sleep(f.View().Group(web).RefreshWaitEnd().Sub(f.Now()) - 10*time.Second)

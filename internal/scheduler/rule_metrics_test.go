@@ -20,7 +20,6 @@ func TestARuleAtMaxSizeShowsInGaugesSamplesAndFindingsAcrossLeaders(t *testing.T
 		slow := 15 * time.Second
 		f := newFixture(t, options{quick: true, limits: Limits{ObserveInterval: slow, UsageInterval: slow}})
 		f.configure()
-		f.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(2, "test"); return nil })
 		f.lead()
 		defer f.resign()
 		g := f.group("web", 1, func(s *autoscaling.GroupSpec) { s.Max = 2 })

@@ -71,7 +71,7 @@ func (s *queueingShop) condition() string {
 	return s.f.condition(s.f.web, autoscaling.ConditionGrowthDidNotHelp)
 }
 
-func withQueueingShop(t *testing.T, level int32, test func(*testing.T, *queueingShop)) {
+func withQueueingShop(t *testing.T, test func(*testing.T, *queueingShop)) {
 	limits := hoursOfRules
 	limits.UsageInterval = 2 * time.Second
 	spec := func(g *autoscaling.GroupSpec) {
@@ -85,10 +85,6 @@ func withQueueingShop(t *testing.T, level int32, test func(*testing.T, *queueing
 		f.resign()
 		f.scheduler.Balancers["edge"] = s
 		f.lead()
-		f.must(func(tx *fsm.Tx) error {
-			tx.RaiseStateLevel(level, "test")
-			return nil
-		})
 		f.createRule("web", "idle", tracks(80, false))
 		s.run(3 * time.Minute)
 		test(t, s)
@@ -97,7 +93,7 @@ func withQueueingShop(t *testing.T, level int32, test func(*testing.T, *queueing
 
 func TestAQueueSizesItsGroupAndOutlastsTheLeader(t *testing.T) {
 	tier.Long(t)
-	withQueueingShop(t, 4, func(t *testing.T, s *queueingShop) {
+	withQueueingShop(t, func(t *testing.T, s *queueingShop) {
 		s.offer(50, math.Inf(1))
 		s.run(10 * time.Second)
 		if s.f.desired() != 13 || s.f.status("idle").DemandSize != 13 {
@@ -134,7 +130,7 @@ func TestAQueueSizesItsGroupAndOutlastsTheLeader(t *testing.T) {
 
 func TestAFailoverAtTheStartOfASurgeStillTakesOneStep(t *testing.T) {
 	tier.Long(t)
-	withQueueingShop(t, 4, func(t *testing.T, s *queueingShop) {
+	withQueueingShop(t, func(t *testing.T, s *queueingShop) {
 		s.offer(50, math.Inf(1))
 		time.Sleep(3 * time.Second)
 		s.f.lead()
@@ -146,20 +142,9 @@ func TestAFailoverAtTheStartOfASurgeStillTakesOneStep(t *testing.T) {
 	})
 }
 
-func TestBeforeItsStateLevelAQueueIsOnlyMeasured(t *testing.T) {
-	tier.Long(t)
-	withQueueingShop(t, 3, func(t *testing.T, s *queueingShop) {
-		s.offer(50, math.Inf(1))
-		s.run(2 * time.Minute)
-		if s.f.desired() != 2 || s.metric(autoscaling.MetricQueued) == 0 {
-			t.Errorf("desired is %d, and %v requests are queued", s.f.desired(), s.metric(autoscaling.MetricQueued))
-		}
-	})
-}
-
 func TestALaunchInAnOverloadIsNoLaunchTime(t *testing.T) {
 	tier.Long(t)
-	withQueueingShop(t, 4, func(t *testing.T, s *queueingShop) {
+	withQueueingShop(t, func(t *testing.T, s *queueingShop) {
 		s.offer(50, math.Inf(1))
 		s.run(10 * time.Second)
 		s.f.resign() // nothing finishes the launches
@@ -197,7 +182,7 @@ func TestGrowthDidNotHelpEndsWithItsGrounds(t *testing.T) {
 		"off":       update(func(r *autoscaling.Rule) { r.IgnoresQueue = true }),
 	} {
 		t.Run(name, func(t *testing.T) {
-			withQueueingShop(t, 4, func(t *testing.T, s *queueingShop) {
+			withQueueingShop(t, func(t *testing.T, s *queueingShop) {
 				s.offer(5, 2)
 				s.run(4 * time.Minute)
 				if s.condition() == "" || s.f.desired() != 2 || s.f.countActivities(isScaleIn) != 1 {

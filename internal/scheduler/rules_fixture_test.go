@@ -51,7 +51,6 @@ func withRules(t *testing.T, o options, launch time.Duration, desired int32, cha
 
 func newRuleFixture(t testing.TB, o options) *fixture {
 	f := newFixture(t, o)
-	f.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(2, "test"); return nil })
 	f.configure()
 	return f
 }

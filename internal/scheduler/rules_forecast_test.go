@@ -61,7 +61,6 @@ func TestAHostGroupBuysForTheLeadersForecast(t *testing.T) {
 			f.createRule("api", "a", tracks(80, predictive))
 			f.serveUnevenly(12)
 			hosts := ruled{f.fixture, f.group("hosts", 0, sized("large", 8000))}
-			f.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(3, "test"); return nil })
 			hosts.changeGroup(func(g *autoscaling.Group) { g.HostGroup = &autoscaling.HostGroup{Provider: "sim"} })
 			f.serveUnevenly(2)
 			bought := hosts.countActivities(func(a *autoscaling.Activity) bool {

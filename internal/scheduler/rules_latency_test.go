@@ -101,7 +101,6 @@ func withSlowShop(t *testing.T, maxSize int32, test func(*testing.T, *slowShop))
 		f.resign()
 		f.scheduler.Balancers["edge"] = s
 		f.lead()
-		f.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(3, "test"); return nil })
 		f.createRule("web", "fast", autoscaling.Rule{TargetTracking: autoscaling.NewLatencyRule(time.Second)})
 		time.Sleep(2 * time.Minute)
 		test(t, s)

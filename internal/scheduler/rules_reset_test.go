@@ -24,7 +24,6 @@ func TestAResetRuleForgetsUnderThisLeaderAndTheNext(t *testing.T) {
 	tier.Long(t)
 	for _, failsOver := range []bool{false, true} {
 		withRules(t, options{limits: hoursOfRules, quick: true}, 0, 4, nil, func(t *testing.T, f ruled) {
-			f.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(3, "test"); return nil })
 			f.createRule("web", "cpu", tracks(80, true))
 			f.serve(200, 16*time.Minute)
 			if err := f.resetRule("cpu"); err != nil {
@@ -58,10 +57,8 @@ func TestResetAndTimeZoneAreRefusedWhereTheyCannotAct(t *testing.T) {
 			return refusal
 		}
 		for want, err := range map[string]error{
-			"resetting a rule needs state level 3": f.resetRule("cpu"),
-			"only target tracking rules learn":     f.resetRule("jobs"),
-			"time_zone needs state level 3":        createIn("Europe/Berlin"),
-			"not an IANA time zone":                createIn("Berlin"),
+			"only target tracking rules learn": f.resetRule("jobs"),
+			"not an IANA time zone":            createIn("Berlin"),
 		} {
 			if err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("got %v, want %q", err, want)

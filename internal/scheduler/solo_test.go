@@ -34,6 +34,7 @@ func newSolo(t testing.TB) *solo {
 	s := &solo{t: t, machine: fsm.NewMachine(), check: true}
 	s.must(func(tx *fsm.Tx) error {
 		tx.PutCluster(&autoscaling.Cluster{ID: tx.NewUID(), Name: "test", Incarnation: tx.NewUID(), CreateTime: tx.Now()})
+		tx.RaiseStateLevel(fsm.StateLevel, "test")
 		return nil
 	})
 	return s

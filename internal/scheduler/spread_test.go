@@ -31,7 +31,7 @@ func withSixGroups(t *testing.T, zones string, memory, desired int32, test func(
 				})
 				return err
 			})
-			f.warmGroup(id, desired, func(s *autoscaling.GroupSpec) {
+			f.group(id, desired, func(s *autoscaling.GroupSpec) {
 				s.Configuration.ID = id
 				s.Rollout = &autoscaling.Rollout{OnChange: true, Canaries: 1, MaxErrorPercent: 100}
 			})

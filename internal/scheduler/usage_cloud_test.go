@@ -36,7 +36,6 @@ func onHetzner(t *testing.T, size int32, test func(*testing.T, hetznerFixture)) 
 		f := hetznerFixture{api: hetznertest.New(time.Second), busy: map[int64]float64{}}
 		f.fixture = newFixture(t, options{quick: true, limits: limits})
 		f.must(func(tx *fsm.Tx) error {
-			tx.RaiseStateLevel(2, "test")
 			types := []autoscaling.InstanceType{{Type: "cx23", Weight: 1}}
 			_, _, err := f.ops.CreateConfiguration(tx, control.CreateConfigurationRequest{
 				Namespace: "default", NewMeta: control.NewMeta{ID: "app"},

@@ -17,7 +17,7 @@ import (
 func (o *observer) recordMeasuresMemory(ctx context.Context) {
 	reporter, ok := o.compute.(providers.MemoryReporter)
 	measures := ok && reporter.ReportsMemory()
-	if v := o.t.State.View(); v.HasLevel(7) && v.MeasuresMemory(o.provider) != measures {
+	if o.t.State.View().MeasuresMemory(o.provider) != measures {
 		_ = o.t.record(ctx, func(tx *fsm.Tx) { reports.RecordMeasuresMemory(tx, o.provider, measures) }) // the next round retries
 	}
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/bubble"
-	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
 )
@@ -40,7 +39,6 @@ func TestANeedIsMeasuredDuringTheWarmupAndOutlastsItsLeader(t *testing.T) {
 		cloud := &allocating{Compute: newCloud(t)}
 		cloud.mib.Store(100)
 		f := newFixture(t, options{cloud: cloud})
-		f.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(7, "test"); return nil })
 		f.configure()
 		f.lead()
 		defer f.resign()
@@ -66,24 +64,6 @@ func TestANeedIsMeasuredDuringTheWarmupAndOutlastsItsLeader(t *testing.T) {
 		time.Sleep(10 * time.Minute)
 		if got := f.scheduler.State.View().Group(g).MemoryNeed; got != stored {
 			t.Errorf("the new leader has written %+v over %+v", got, stored)
-		}
-	})
-}
-
-func TestNoNeedIsWrittenOrAwaitedBelowLevel7(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
-		cloud := &allocating{Compute: newCloud(t)}
-		cloud.mib.Store(100)
-		f := newFixture(t, options{cloud: cloud})
-		f.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(6, "test"); return nil })
-		f.configure()
-		f.lead()
-		defer f.resign()
-		g := f.group("web", 1, nil)
-		time.Sleep(time.Minute)
-		mib, isUnmeasured := f.need(g)
-		if mib != 0 || isUnmeasured || f.inState(g, autoscaling.InService) != 1 {
-			t.Errorf("need %d, unmeasured %t\n%s", mib, isUnmeasured, f.dump())
 		}
 	})
 }

@@ -123,10 +123,6 @@ func interruptMove(t *testing.T, after time.Duration, accident func(*fixture, *c
 	f := hostedBy(t, cloud)
 	f.ops.Ownership.Volumes = map[string]func([]byte) map[string]bool{"sim": autoscaling.Volumes}
 	f.scheduler.Operations = f.ops
-	f.must(func(tx *fsm.Tx) error {
-		tx.RaiseStateLevel(5, "test")
-		return nil
-	})
 	f.lead()
 	defer f.resign()
 	f.editApp(mountData)

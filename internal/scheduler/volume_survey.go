@@ -33,7 +33,7 @@ func (s *surveyor) run(ctx context.Context) {
 	s.asked = map[autoscaling.InstanceID]time.Time{}
 	for providers.Pause(ctx, s.t.Limits.ObserveInterval) == nil {
 		v := s.t.State.View()
-		if !v.HasLevel(5) || v.Hold() != nil {
+		if v.Hold() != nil {
 			continue
 		}
 		if s.keepsVolumes {

@@ -20,7 +20,7 @@ func TestAVictimWithOpenConnectionsIsNotFrozen(t *testing.T) {
 			f.configure()
 			f.lead()
 			defer f.resign()
-			g := f.warmGroup("web", 1, func(s *autoscaling.GroupSpec) { reusedOnly(s); s.WarmPool.Mode = mode })
+			g := f.group("web", 1, func(s *autoscaling.GroupSpec) { reusedOnly(s); s.WarmPool.Mode = mode })
 			f.waitForPool(g, 1, 0)
 			id := f.instances(g)[0].ID
 			f.balancer.set(func() { f.balancer.open[string(id)] = 1 })

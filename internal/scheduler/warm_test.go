@@ -34,12 +34,6 @@ func reusedOnly(s *autoscaling.GroupSpec) {
 	s.Max = 1
 }
 
-// warmGroup is group at the state level that warm pools need.
-func (f *fixture) warmGroup(id string, desired int32, change func(*autoscaling.GroupSpec)) autoscaling.UID {
-	f.must(func(tx *fsm.Tx) error { tx.RaiseStateLevel(2, "test"); return nil })
-	return f.group(id, desired, change)
-}
-
 func (f *fixture) waitForPool(g autoscaling.UID, serving, warmed int) {
 	f.t.Helper()
 	f.eventually(15*time.Minute, fmt.Sprintf("%d in service and %d warmed", serving, warmed), func() bool {
@@ -68,7 +62,7 @@ func TestNoTimerIsBetweenARaisedDesiredAndTheRegistrationOfAWarmInstance(t *test
 		f.configure()
 		f.lead()
 		defer f.resign()
-		g := f.warmGroup("web", 1, func(s *autoscaling.GroupSpec) { reusedOnly(s); s.MinUptime = new(5 * time.Second) })
+		g := f.group("web", 1, func(s *autoscaling.GroupSpec) { reusedOnly(s); s.MinUptime = new(5 * time.Second) })
 		f.waitForPool(g, 1, 0)
 		for range 3 {
 			f.setDesired("web", 0)
@@ -115,7 +109,7 @@ func TestANewLeaderContinuesEachStepOfTheWarmPool(t *testing.T) {
 					}
 					f.lead()
 					defer func() { f.resign() }()
-					g := f.warmGroup("web", 0, func(s *autoscaling.GroupSpec) { warmPool(1, false)(s); s.Max = 1 })
+					g := f.group("web", 0, func(s *autoscaling.GroupSpec) { warmPool(1, false)(s); s.Max = 1 })
 					if op == simtest.OpResume {
 						f.waitForPool(g, 0, 1)
 						f.setDesired("web", 1)
@@ -147,7 +141,7 @@ func TestANewLeaderContinuesToParkAReusedInstance(t *testing.T) {
 			f.configure()
 			f.lead()
 			defer func() { f.resign() }()
-			g := f.warmGroup("web", 1, reusedOnly)
+			g := f.group("web", 1, reusedOnly)
 			f.waitForPool(g, 1, 0)
 			f.lists.fail(providers.Errorf(providers.Unavailable, "down"))
 			f.setDesired("web", 0)
@@ -180,7 +174,7 @@ func TestMachinesThatCannotBeParkedOrResumedOrEndAreReplaced(t *testing.T) {
 		f.lead()
 		defer f.resign()
 		fail(simtest.OpPark, providers.Failed)
-		g := f.warmGroup("web", 0, warmPool(1, false))
+		g := f.group("web", 0, warmPool(1, false))
 		time.Sleep(10 * time.Minute)
 		if n := f.launched(g); n < 3 || n > 10 || f.condition(g, autoscaling.ConditionWarmPoolShort) == "" {
 			t.Fatalf("%d launches\n%s", n, f.dump())
@@ -209,7 +203,7 @@ func TestWarmInstancesLeaveDrainedAndSilentHosts(t *testing.T) {
 		f := hostedBy(t, cloud)
 		f.lead()
 		defer f.resign()
-		g := f.warmGroup("web", 0, warmPool(3, false))
+		g := f.group("web", 0, warmPool(3, false))
 		f.waitForPool(g, 0, 3)
 		f.drain("h1", nil)
 		cloud.SwitchOff("h2", true)
@@ -233,7 +227,7 @@ func TestWarmInstanceThatOthersResumeIsReplaced(t *testing.T) {
 		f := hostedBy(t, cloud)
 		f.lead()
 		defer f.resign()
-		g := f.warmGroup("web", 0, warmPool(1, false))
+		g := f.group("web", 0, warmPool(1, false))
 		f.waitForPool(g, 0, 1)
 		first := f.instances(g)[0]
 		cluster := f.scheduler.State.View().Cluster()
@@ -254,7 +248,7 @@ func TestWarmInstancesGiveWayOnFullHosts(t *testing.T) {
 		f := hosted(t, simHosts{"h1": {Zone: "default", MemoryMiB: 2000}, "h2": {Zone: "default", MemoryMiB: 2000}})
 		f.lead()
 		defer f.resign()
-		web := f.warmGroup("web", 0, warmPool(4, false))
+		web := f.group("web", 0, warmPool(4, false))
 		f.waitForPool(web, 0, 4)
 		api := f.group("api", 2, nil)
 		f.waitForPool(api, 2, 0)
@@ -296,7 +290,7 @@ func TestAnInstanceIsParkedWhenThePortOfItsBalancerAccepts(t *testing.T) {
 	f.configure()
 	f.lead()
 	defer f.resign()
-	g := f.warmGroup("web", 0, func(s *autoscaling.GroupSpec) { reusedOnly(s); s.Balancers[0].Port = int32(port) })
+	g := f.group("web", 0, func(s *autoscaling.GroupSpec) { reusedOnly(s); s.Balancers[0].Port = int32(port) })
 	wait := func(what string, so func(*autoscaling.Instance) bool) {
 		t.Helper()
 		for deadline := time.Now().Add(time.Minute); !slices.ContainsFunc(f.instances(g), so); time.Sleep(5 * time.Millisecond) {
@@ -333,7 +327,7 @@ func TestANewVersionReachesAnIdleWarmPool(t *testing.T) {
 		f.configure()
 		f.lead()
 		defer f.resign()
-		g := f.warmGroup("web", 0, warmPool(1, false))
+		g := f.group("web", 0, warmPool(1, false))
 		f.waitForPool(g, 0, 1)
 		time.Sleep(time.Minute)
 		f.newVersion("app")

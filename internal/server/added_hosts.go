@@ -89,8 +89,6 @@ func (n *Node) probeHost(ctx context.Context, h *autoscaling.Host, dryRun bool) 
 	return nil
 }
 
-func (n *Node) hasLevel(level int32) bool { return n.cluster.View().HasLevel(level) }
-
 func (n *Node) clusterAccess() providers.ClusterAccess {
 	access := providers.ClusterAccess{HasInternalName: true}
 	if n.certificates != nil {

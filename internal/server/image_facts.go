@@ -69,7 +69,7 @@ func (f imageFinder) find(ctx context.Context, r fsm.Reader, q plan.ImageQuery) 
 	if !ok {
 		return none, fmt.Errorf("provider %s cannot inspect images", q.Template.Provider)
 	}
-	if err := compute.ValidateSpec(providers.MachineSpec{Image: q.Template.Image, Endpoints: true}); err != nil {
+	if err := compute.ValidateSpec(providers.MachineSpec{Image: q.Template.Image}); err != nil {
 		return none, err
 	}
 	search, err := plan.SearchForImage(r, q, f.open)

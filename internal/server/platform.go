@@ -51,16 +51,12 @@ func (p *platform) ValidateTemplate(t *autoscaling.Template) error {
 	if len(t.Files) > 0 && !takesFiles {
 		return fmt.Errorf("files: provider %q cannot give files to its machines; the type docker can", t.Provider)
 	}
-	spec := plan.TemplateSpec(t)
-	spec.Endpoints = true
-	return compute.ValidateSpec(spec)
+	return compute.ValidateSpec(plan.TemplateSpec(t))
 }
 
 func (p *platform) HasEndpoints(t *autoscaling.Template) bool {
 	reporter, ok := p.outside.compute[t.Provider].(providers.EndpointReporter)
-	spec := plan.TemplateSpec(t)
-	spec.Endpoints = true
-	return ok && reporter.ReportsEndpoints(spec)
+	return ok && reporter.ReportsEndpoints(plan.TemplateSpec(t))
 }
 
 func (p *platform) UnusedField(t *autoscaling.Template) (field string, ignored bool) {

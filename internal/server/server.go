@@ -97,7 +97,7 @@ func New(config Config, log hclog.Logger) (*Node, error) {
 	reports := &peerReports{node: func() *cluster.Node { return n.cluster }, next: make(chan struct{})}
 	dependencies := providers.Dependencies{Logger: log, Metrics: n.registry, OpenSecret: n.keys.Open, SecretsOf: n.secretsOf}
 	dependencies.AddedHosts, dependencies.SSHKey, dependencies.EnsureSSHKey = n.addedHosts, n.sshKey, n.ensureSSHKey
-	dependencies.ClusterAccess, dependencies.HasLevel = n.clusterAccess, n.hasLevel
+	dependencies.ClusterAccess = n.clusterAccess
 	dependencies.RecordedMachine = n.recordedMachine
 	dependencies.IsLive = n.isLive
 	dependencies.IsPending = n.isPending

@@ -110,9 +110,6 @@ func (t *traffic) follow(change fsm.Change, view fsm.View) {
 		return
 	}
 	t.read = view.Cluster() != nil // the first leader may not have written it yet
-	for _, e := range t.edges {
-		e.Server.SetLimits(view.HasLevel(4))
-	}
 	touched := map[plan.SetKey]bool{}
 	if change.All || t.skipped {
 		for key := range t.pools {

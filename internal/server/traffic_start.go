@@ -60,7 +60,6 @@ func (t *traffic) serveSaved() {
 	t.certificates.set(t.saved.Certificates)
 	for key := range t.pools {
 		if targets, ok := t.saved.Pools[savedName(key)]; ok {
-			t.edges[key.Provider].Server.SetLimits(t.machine.View().HasLevel(4))
 			t.edges[key.Provider].Server.SetGroups(key.Name, t.saved.Groups[savedName(key)])
 			t.edges[key.Provider].Server.SetTargets(key.Name, 0, targets)
 		}

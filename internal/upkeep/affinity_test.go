@@ -7,8 +7,6 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
-	"github.com/asctl/as/internal/control/controltest"
-	"github.com/asctl/as/internal/control/controltest/story"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
@@ -49,17 +47,6 @@ func TestThePoolKnowsVersionsOnlyWhileARefreshRunsOrRollsBack(t *testing.T) {
 		if _, after := d.poolVersions(); after != (providers.TargetVersion{}) {
 			t.Errorf("%s: afterwards, it has %+v", name, after)
 		}
-	}
-}
-
-func TestThePoolKnowsNoVersionsBeforeLevel4(t *testing.T) {
-	d := deployment{story.Run(), t}
-	d.World = controltest.NewAtLevel(3)
-	d.run("configuration web ports=80 image=v1; group web min=2 max=4 configuration=web pools=edge/web")
-	d.run("advance 1m")
-	d.wantReason(d.refresh(true, false), "")
-	if canary, old := d.poolVersions(); canary.Name+old.Name != "" || !d.Group("web").Refresh.Runs() {
-		t.Errorf("the canary has %+v, the others %+v", canary, old)
 	}
 }
 

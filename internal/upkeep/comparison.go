@@ -142,7 +142,5 @@ func (c *Comparison) adopt(tx *fsm.Tx, hold *autoscaling.Hold) {
 		unknown = lifecycle.RecordInService(tx, group, unknown)
 		lifecycle.RecordWarmed(tx, group, parked)
 	}
-	if tx.HasLevel2() {
-		setStandIns(tx, group, slices.Concat(c.Ahead, unknown))
-	}
+	setStandIns(tx, group, slices.Concat(c.Ahead, unknown))
 }

@@ -12,7 +12,6 @@ func TestANewLeaderLooksAtAJobBeforeItTimesItOut(t *testing.T) {
 	w := newState(t)
 	job := &autoscaling.Job{Spec: autoscaling.JobSpec{Timeout: time.Minute}}
 	w.do(func(tx *fsm.Tx) {
-		tx.RaiseStateLevel(fsm.StateLevel, "test")
 		tx.PutInstance(&autoscaling.Instance{
 			InstanceSpec: &autoscaling.InstanceSpec{Group: "g", Job: job}, ID: "j-1",
 			State: autoscaling.InService, RunningSince: w.Now.Add(-time.Hour),

@@ -30,7 +30,6 @@ func TestDowntimePostponesOnlyWhatWaitsForTheService(t *testing.T) {
 		for _, i := range records(at) {
 			tx.PutInstance(i)
 		}
-		tx.RaiseStateLevel(2, "test")
 		g := *tx.Group("g")
 		g.CooldownUntil, g.Refresh = at, &autoscaling.RefreshStatus{State: autoscaling.RefreshBaking, WaitTime: at, ProgressTime: at}
 		tx.PutGroup(&g)

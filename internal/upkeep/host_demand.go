@@ -53,7 +53,7 @@ func takeCensus(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, foreca
 		}
 		if w := c.addGroup(tenant); w != nil {
 			w.Expected = c.instancesFor(tenant, expected-tenant.Desired)
-			w.ExpectsGrowth = r.HasLevel(7) && expected > lifecycle.GrowthThreshold(r, tenant)
+			w.ExpectsGrowth = expected > lifecycle.GrowthThreshold(r, tenant)
 		}
 	}
 	return c

@@ -106,7 +106,7 @@ func judgeLoss(r fsm.Reader, platform lifecycle.Platform, h *autoscaling.Host, n
 		return lossVerdict{Doubt: note.EngineDown(healthy)}
 	case unhealthy > 0:
 		return lossVerdict{Confirmed: true}
-	case awaitsData, !r.HasLevel(4):
+	case awaitsData:
 		return lossVerdict{Doubt: note.NoWitness()}
 	case s.Unanswered != "":
 		return lossVerdict{Doubt: note.NodeHasNotSaid(s.Unanswered)}

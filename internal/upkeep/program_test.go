@@ -9,7 +9,6 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control/controltest"
-	"github.com/asctl/as/internal/control/controltest/story"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
@@ -115,7 +114,6 @@ func TestApplyingTheOldManifestAgainMovesNoInstance(t *testing.T) {
 // partlyReverted begins to deploy another version with the host names and a longer launch timeout, and undoes only the version.
 func partlyReverted(t *testing.T, hostnames ...string) deployment {
 	d := onPort80(t)
-	d.Write(func(tx *fsm.Tx) { tx.RaiseStateLevel(fsm.StateLevel, "test") })
 	d.edit(func(g *autoscaling.GroupSpec) {
 		g.Balancers = []autoscaling.BalancerRef{{Provider: "edge", Pool: "web", Port: 80, Hostnames: []string{"a.example.com"}}}
 	})
@@ -228,14 +226,6 @@ func TestOldVersionGetsNeitherTheAddedPortNorTheAddedProbe(t *testing.T) {
 			t.Errorf("version %d is probed: %t\n%s", i.Version, probed, d.Out.String())
 		}
 	}
-}
-
-func TestNoSettingsAreKeptDuringAnUpgrade(t *testing.T) {
-	d := deployment{story.Run(), t}
-	d.World = controltest.NewAtLevel(2)
-	d.run("configuration web ports=80 image=v1; group web min=1 max=2 configuration=web pools=edge/web")
-	d.deployPort90()
-	d.wantTargets("v1:90/new")
 }
 
 func TestAVersionThatTheGroupDoesNotNameIsNoDeploy(t *testing.T) {

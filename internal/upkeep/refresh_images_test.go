@@ -264,17 +264,19 @@ func TestAGroupForgetsOldPins(t *testing.T) {
 }
 
 func TestAVersionFromBeforeLevel4FollowsItsTagUntilARefreshOfAll(t *testing.T) {
-	d := &tagged{deployment: deployment{&story.Story{World: controltest.NewAtLevel(3)}, t}, pushed: "A"}
+	d := &tagged{deployment: deployment{&story.Story{World: controltest.New()}, t}, pushed: "A"}
 	d.Launch = d.launch
-	d.run("configuration web ports=80 image=v1; group web min=0 max=20 desired=1 configuration=web cooldown=0s")
-	d.run("advance 1s")
-	d.wantReason(d.refresh(true, true), "")
-	d.wantImages("SUCCESSFUL: 1× pin ")
-	d.Write(func(tx *fsm.Tx) { tx.RaiseStateLevel(4, "test") })
+	d.run("configuration web ports=80 image=v1")
+	d.Write(func(tx *fsm.Tx) {
+		old := *tx.ConfigurationVersion(tx.ConfigurationByID("default", "web").UID, 1)
+		old.PinsImage = false
+		tx.PutConfigurationVersion(&old)
+	})
+	d.run("group web min=0 max=20 desired=1 configuration=web cooldown=0s")
 	d.run("set-desired web 2")
 	d.pushed = "B"
 	d.run("set-desired web 3; drive; advance 1s")
-	d.wantImages("SUCCESSFUL: 1× 1×A 1×B pin ")
+	d.wantImages(": 2×A 1×B pin ")
 	d.wantAdvice("IMAGES_DIFFER", "asctl group refresh web --all")
 	d.wantReason(d.refresh(true, true), "")
 	d.pushed = "C"

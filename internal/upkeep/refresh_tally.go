@@ -128,7 +128,7 @@ func (t *RefreshTally) decide(i *autoscaling.Instance, cause disruption.Cause) d
 	return disruption.Decide(t.r, t.g, i, cause, t.now)
 }
 
-// addUnwanted has the instance removed or withdrawn. Below state level 6 none can be withdrawn, so the refresh waits.
+// addUnwanted has the instance removed or withdrawn.
 func (t *RefreshTally) addUnwanted(i *autoscaling.Instance) {
 	switch {
 	case t.decide(i, disruption.Rollback).Action == disruption.Wait && !outlastsCancel(t.r, t.g, i, t.now):
@@ -203,7 +203,7 @@ func (t *RefreshTally) isUnwanted(i *autoscaling.Instance) bool {
 func isSurplusSuccessor(r fsm.Reader, g *autoscaling.Group, v disruption.Verdict) bool {
 	i := v.Instance()
 	isBusy := i.State == autoscaling.InService && v.ByProtection()
-	if !isBusy || i.Replaces == "" || !r.HasLevel(6) {
+	if !isBusy || i.Replaces == "" {
 		return false
 	}
 	predecessor := r.Instance(g.UID, i.Replaces)

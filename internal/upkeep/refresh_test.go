@@ -330,19 +330,6 @@ func TestVerbsOfARefreshAreRefusedWhenTheyMeanNothing(t *testing.T) {
 	d.want("2 SUCCESSFUL: 2×v2, launches v2")
 }
 
-func TestRefreshNeedsStateLevel2(t *testing.T) {
-	d := deployment{&story.Story{World: controltest.NewAtLevel(1)}, t}
-	d.run("configuration web image=v1; group web max=2 desired=1 configuration=web")
-	d.apply("v2")
-	d.wantReason(d.refresh(false, false), autoscaling.WrongState)
-	d.wantReason(d.Do(func(tx *fsm.Tx) error {
-		_, err := d.Ops.UpdateGroup(tx, controltest.EditGroup(tx.Reader, webGroup, func(g *autoscaling.GroupSpec) {
-			g.Rollout = new(autoscaling.DefaultRollout())
-		}))
-		return err
-	}), autoscaling.WrongState)
-}
-
 func TestTrafficIsBadOnlyWithEnoughEvidence(t *testing.T) {
 	type cohort = autoscaling.CohortTraffic
 	const ms = time.Millisecond

@@ -67,19 +67,17 @@ func TestWatchedGroupsAreChecked(t *testing.T) {
 		many = append(many, fmt.Sprint("g", n))
 	}
 	for _, c := range []struct {
-		level int32
 		watch []string
 		want  string
 	}{
-		{4, nil, "<nil>"},
-		{4, []string{"proxy"}, "rollout.watch needs state level 5"},
-		{5, many[1:], "<nil>"},
-		{5, many, "64"},
-		{5, []string{"other/proxy"}, "a group of the same namespace"},
-		{5, []string{""}, "must be the id"},
-		{5, []string{"proxy", "proxy"}, "more than once"},
+		{nil, "<nil>"},
+		{many[1:], "<nil>"},
+		{many, "64"},
+		{[]string{"other/proxy"}, "a group of the same namespace"},
+		{[]string{""}, "must be the id"},
+		{[]string{"proxy", "proxy"}, "more than once"},
 	} {
-		s := &story.Story{World: controltest.NewAtLevel(c.level)}
+		s := &story.Story{World: controltest.New()}
 		s.ExecAll("configuration web image=v1; group web max=1 configuration=web")
 		err := s.Do(func(tx *fsm.Tx) error {
 			_, err := s.Ops.UpdateGroup(tx, controltest.EditGroup(tx.Reader, webGroup, func(g *autoscaling.GroupSpec) {
@@ -89,7 +87,7 @@ func TestWatchedGroupsAreChecked(t *testing.T) {
 			return err
 		})
 		if !strings.Contains(fmt.Sprint(err), c.want) {
-			t.Errorf("%q at level %d: got %v, want %q", c.watch, c.level, err, c.want)
+			t.Errorf("%q: got %v, want %q", c.watch, err, c.want)
 		}
 	}
 }

@@ -23,7 +23,7 @@ func Restore(saved fsm.View) fsm.Replacement {
 		}
 		former := append(slices.Clone(c.AcceptedIncarnations), c.Incarnation)
 		if hold.Foreign {
-			former, hold.Displaces = nil, running.HasLevel2() && hasOwnGroups(running.Reader)
+			former, hold.Displaces = nil, hasOwnGroups(running.Reader)
 		} else if own := running.Hold(); own != nil {
 			hold.TakeOver = own.TakeOver // another backup of the cluster that is being taken over
 		}
@@ -53,10 +53,6 @@ func checkRestore(saved, running fsm.View) error {
 	}
 	if running.Cluster() == nil {
 		return autoscaling.Errorf(autoscaling.WrongState, "the cluster is being founded; retry in a moment")
-	}
-	if has, may := saved.StateLevel().Level, running.StateLevel().Level; has > may {
-		return autoscaling.Errorf(autoscaling.WrongState,
-			"the snapshot has state level %d, and the cluster has level %d: run \"asctl cluster finalize-upgrade\" first", has, may)
 	}
 	return nil
 }

@@ -13,7 +13,6 @@ import (
 func (w *stateAt) stateWithVolumeOn(host string) fsm.View {
 	w.Now = w.Now.Add(time.Hour)
 	w.do(func(tx *fsm.Tx) {
-		tx.RaiseStateLevel(5, "test")
 		tx.PutVolumeHome(&autoscaling.VolumeHome{Provider: "sim", Name: "data", Host: host})
 	})
 	return w.View()

@@ -80,7 +80,6 @@ func TestWhenASilentWorkerIsReplaced(t *testing.T) {
 		s := newSilentScene()
 		c.change(s)
 		err := fsm.NewMachine().Begin(1, silentNow, nil).Run(func(tx *fsm.Tx) error {
-			tx.RaiseStateLevel(fsm.StateLevel, "test")
 			tx.PutGroup(&s.g)
 			tx.PutHost(&s.host)
 			tx.PutConfiguration(&autoscaling.Configuration{Meta: autoscaling.Meta{UID: "worker", ID: "worker"}})

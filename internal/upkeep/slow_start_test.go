@@ -6,7 +6,6 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control/controltest"
-	"github.com/asctl/as/internal/control/controltest/story"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/plan"
@@ -41,12 +40,8 @@ func TestWokenInstanceAndCanaryStartSlowlyFromTheirEntryIntoService(t *testing.T
 	}
 }
 
-func TestSlowStartNeedsAFinishedUpgradeAndTheBuiltInBalancer(t *testing.T) {
-	d := deployment{story.Run(), t}
-	d.World = controltest.NewAtLevel(2)
-	d.run("group web min=0 max=1")
-	d.wantReason(d.setSlowStart(), autoscaling.WrongState)
-	d = newDeployment(t, "desired=0", nil)
+func TestSlowStartNeedsTheBuiltInBalancer(t *testing.T) {
+	d := newDeployment(t, "desired=0", nil)
 	d.Platform.Pools["edge/web"] = lifecycle.PoolStatus{CannotHold: true}
 	d.wantReason(d.setSlowStart(), autoscaling.InvalidArgument)
 }

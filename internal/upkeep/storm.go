@@ -66,7 +66,7 @@ func allFail(r fsm.Reader, g *autoscaling.Group) bool {
 // withStormGuard returns the group as guardStorm would leave it, which is g itself if nothing changes.
 func withStormGuard(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *autoscaling.Group {
 	storm := isStorm(r, g)
-	all := r.HasLevel(6) && allFail(r, g)
+	all := allFail(r, g)
 	if storm == g.StormHeld && all == (g.AllFailSince != 0) {
 		return g
 	}
@@ -76,7 +76,7 @@ func withStormGuard(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *a
 	if all {
 		guarded.AllFailSince = cmp.Or(g.AllFailSince, now)
 	}
-	if r.HasLevel(6) && !storm && !all {
+	if !storm && !all {
 		guarded.StormEndTime = now
 	}
 	return &guarded

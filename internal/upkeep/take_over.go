@@ -48,8 +48,6 @@ func checkTakeOver(saved fsm.View, running fsm.Reader) error {
 	}
 	hold := running.Hold()
 	switch {
-	case !running.HasLevel2():
-		return refuse(`a cluster can be taken over only at state level 2: run "asctl cluster finalize-upgrade" first`)
 	case saved.Hold() != nil && saved.Hold().Foreign:
 		return refuse("the snapshot holds the unconfirmed state of yet another cluster; take over a snapshot of that one")
 	case saved.Cluster().ID == running.Cluster().ID && hold != nil && hold.TakeOver:

@@ -6,8 +6,6 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/control/controltest"
-	"github.com/asctl/as/internal/control/controltest/story"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -155,33 +153,6 @@ func TestCooldownThatWasEndedDoesNotReturnWithTheEndOfItsScaleIn(t *testing.T) {
 	d.run("resume web; advance 1m")
 	if until := d.Group("web").CooldownUntil; until != 0 {
 		t.Errorf("the group cools down until %s", until)
-	}
-}
-
-func TestRefreshWaitsForABusyCanaryAtStateLevel5(t *testing.T) {
-	for want, turn := range map[autoscaling.RefreshState]func(deployment){
-		autoscaling.RefreshRolledBack: func(d deployment) { d.wantReason(d.call(d.Ops.RollbackGroup), "") },
-		autoscaling.RefreshSuccessful: func(d deployment) { d.apply("v3") },
-	} {
-		d := deployment{&story.Story{World: controltest.NewAtLevel(5)}, t}
-		d.run("configuration web ports=80 image=v1; group web max=2 desired=2 configuration=web")
-		d.edit(func(g *autoscaling.GroupSpec) { g.Rollout = new(autoscaling.DefaultRollout()) })
-		d.editRollout(func(r *autoscaling.Rollout) { r.OnChange = true })
-		d.apply("v2")
-		d.wantReason(d.protectSelf("i3", 3*time.Hour), "")
-		d.run("advance 1s")
-		turn(d)
-		d.run("advance 2h")
-		d.wantState(autoscaling.InService, "i3")
-		d.wantReason(d.protectSelf("i1", time.Second), "")
-		d.wantReason(d.protectSelf("i3", 0), "")
-		d.wantReason(d.protectSelf("i3", time.Hour), autoscaling.WrongState)
-		for range 5 {
-			d.run("advance 1m")
-		}
-		if f := d.Group("web").Refresh; f.State != want {
-			t.Errorf("%s (%s), want %s", f.State, f.Message(), want)
-		}
 	}
 }
 

@@ -2,7 +2,6 @@ package removals
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -17,7 +16,6 @@ import (
 type cause struct {
 	name   string
 	remark string
-	level  int32 // of the state; 0: the newest
 	edits  []edit
 	// before runs ahead of the group's creation, and prepare once its instances serve. Both may be nil.
 	before, prepare func(*world)
@@ -31,35 +29,23 @@ type edit = func(*autoscaling.GroupSpec)
 
 func causesByFile() map[string][]cause {
 	return map[string][]cause{
-		"scale-in":         {{name: "scale-in", begin: scaleIn}},
-		"rebalance":        {rebalancing},
-		"deploy":           deploys,
-		"deploy-level-5":   atLevel5(deploys),
-		"rollback":         rollbacks,
-		"rollback-level-5": atLevel5(rollbacks),
-		"age":              ages,
-		"age-level-5":      atLevel5(ages),
-		"drain":            drains,
-		"forced-drain":     forcedDrains,
-		"reboot":           reboots,
-		"health":           badHealth,
-		"sleep":            {sleeping},
-		"backup":           {backupByStop},
-		"move":             {volumeMove},
-		"rented-host":      rentedHosts,
-		"remove":           requests,
-		"deletion":         deletions,
-		"dev-node":         nodeEnds,
+		"scale-in":     {{name: "scale-in", begin: scaleIn}},
+		"rebalance":    {rebalancing},
+		"deploy":       deploys,
+		"rollback":     rollbacks,
+		"age":          ages,
+		"drain":        drains,
+		"forced-drain": forcedDrains,
+		"reboot":       reboots,
+		"health":       badHealth,
+		"sleep":        {sleeping},
+		"backup":       {backupByStop},
+		"move":         {volumeMove},
+		"rented-host":  rentedHosts,
+		"remove":       requests,
+		"deletion":     deletions,
+		"dev-node":     nodeEnds,
 	}
-}
-
-func atLevel5(causes []cause) []cause {
-	causes = slices.Clone(causes)
-	for n := range causes {
-		causes[n].name += " at state level 5"
-		causes[n].level = 5
-	}
-	return causes
 }
 
 // setUp creates the group web, and chooses its newest instance as the held one. It fails if the group is refused.

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -32,7 +31,7 @@ type transcript struct {
 
 // tell returns what follows the heading of a cell. With isLate, the hold begins while the replacement launches.
 func tell(c cause, h hold, isLate bool) string {
-	w := &world{World: controltest.NewAtLevel(cmp.Or(c.level, fsm.StateLevel))}
+	w := &world{World: controltest.New()}
 	w.values = map[string]string{}
 	if err := w.setUp(c, h); err != nil {
 		return fmt.Sprintf(": cannot exist: %v\n", err)

@@ -43,7 +43,7 @@ func CanOrder(name string) bool {
 type Need struct {
 	Directory string
 	KeyLost   bool   // no master key opens the key of the present certificate
-	Namespace string // for the record; "" below state level 4
+	Namespace string // for the record
 }
 
 func (n Need) isMet(c *autoscaling.Certificate, now autoscaling.Time) bool {

@@ -28,8 +28,8 @@ type leader struct {
 	commit func(write func() error) error
 }
 
-func newLeader(level int32) *leader {
-	return &leader{World: controltest.NewAtLevel(level), commit: func(write func() error) error { return write() }}
+func newLeader() *leader {
+	return &leader{World: controltest.New(), commit: func(write func() error) error { return write() }}
 }
 
 func (l *leader) Now() autoscaling.Time { return autoscaling.TimeOf(time.Now()) }
@@ -69,7 +69,7 @@ func TestNothingIsLookedForWithoutATargetAndEachScopeOnlyOnce(t *testing.T) {
 		old := newLeader(3)
 		old.put("events", autoscaling.NotificationTarget{})
 		old.lead(time.Hour)
-		l := newLeader(fsm.StateLevel)
+		l := newLeader()
 		l.put("disabled", autoscaling.NotificationTarget{Findings: autoscaling.FindingsError, Disabled: true})
 		l.lead(time.Hour)
 		l.put("a", forErrors)
@@ -86,7 +86,7 @@ func TestAWriteThatFailsOrLosesItsAnswerAndAPanicLeaveOneMessage(t *testing.T) {
 	for failing := range 2 {
 		for _, isWritten := range []bool{false, true} {
 			bubble.Test(t, func(t *testing.T) {
-				l := newLeader(fsm.StateLevel)
+				l := newLeader()
 				l.put("a", forErrors)
 				l.panics = 1
 				writes := -1
@@ -112,7 +112,7 @@ func TestAWriteThatFailsOrLosesItsAnswerAndAPanicLeaveOneMessage(t *testing.T) {
 
 func TestTheLedgerGoesWithItsTargetOrItsFindings(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
-		l := newLeader(fsm.StateLevel)
+		l := newLeader()
 		for _, id := range []string{"deleted", "kept", "events"} {
 			l.put(id, forErrors)
 		}

@@ -22,7 +22,7 @@ var (
 	failsIfHeld = effect{Waiting, Failed, 12 * time.Second}
 	// A program often exits while its database still starts, and the next attempts come after 5, 10 and 20 s.
 	failsLater = effect{Waiting, Failed, 30 * time.Second}
-	// A node below state level 5 takes a minute to see that a loop has ended.
+	// A crash loop may have ended before the group shows it.
 	failsLast = effect{Waiting, Failed, 90 * time.Second}
 	// A worker may take long to load its program.
 	failsIfSilent = effect{Waiting, Failed, 5 * time.Minute}

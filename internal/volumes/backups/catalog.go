@@ -43,15 +43,13 @@ func (c Catalog) Filed(r fsm.Reader, now autoscaling.Time) Catalog {
 		}
 	}
 	for n, s := range filed {
-		switch namespace := s.Key.Namespace; {
-		case s.Key == StateKey:
-		case !r.HasLevel(6): // a node of the earlier release may lead next
-			filed[n].Key = s.nameKey()
-		default:
-			filed[n].Left = s.hasLeft(newest[ownedVolume{s.Cluster, NameKey(namespace, s.Below)}])
-			filed[n].isDisowned = s.Time <= deleted[owner{s.Cluster, namespace}]
-			filed[n].Former = filed[n].isDisowned || s.Time <= deleteTime(r, namespace)
+		if s.Key == StateKey {
+			continue
 		}
+		namespace := s.Key.Namespace
+		filed[n].Left = s.hasLeft(newest[ownedVolume{s.Cluster, NameKey(namespace, s.Below)}])
+		filed[n].isDisowned = s.Time <= deleted[owner{s.Cluster, namespace}]
+		filed[n].Former = filed[n].isDisowned || s.Time <= deleteTime(r, namespace)
 	}
 	return filed
 }

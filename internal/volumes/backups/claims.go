@@ -21,7 +21,7 @@ type claims struct {
 func claimsOf(r fsm.Reader) claims {
 	c := claims{r: r}
 	for b := range r.BackupRecords() {
-		isKept := b.Newest.Path != "" // below state level 6, no summary has a path
+		isKept := b.Newest.Path != "" // a summary from before state level 6 has no path
 		if isKept && !b.Newest.Left && !isFormer(r, *b) {
 			c.lines = append(c.lines, *b)
 		}

@@ -23,7 +23,7 @@ func HasHadData(r fsm.Reader, n *autoscaling.Namespace) bool {
 			return true
 		}
 	}
-	// Its groups may have been deleted below state level 6.
+	// Its groups may have been deleted before state level 6.
 	isNew := func(g *autoscaling.Group) bool { return g.CreateTime >= n.CreateTime }
 	isOwn := func(owner *autoscaling.VolumeOwner) bool { return owner.Namespace == n.ID }
 	mayHaveRun := r.BackupRepository() == nil || slices.ContainsFunc(slices.Collect(r.DeletedGroups(n.ID, "")), isNew)
@@ -36,7 +36,7 @@ func RecordGroupDeletion(tx *fsm.Tx, g *autoscaling.Group) {
 	isOwn := func(owner *autoscaling.VolumeOwner) bool { return owner.Is(g) }
 	hasNamed := slices.ContainsFunc(slices.Collect(tx.VolumeOwners()), isOwn)
 	hasKept := len(slices.Collect(tx.VolumesMountedBy(g.Namespace, g.ID))) > 0
-	if hasVolume := hasNamed || hasKept; hasVolume && tx.HasLevel(6) {
+	if hasNamed || hasKept {
 		setDeletion(tx, lastUse(g.Namespace), tx.Now())
 	}
 }
@@ -47,7 +47,7 @@ func lastUse(namespace string) autoscaling.BackupKey { return NameKey(namespace,
 // RecordDeletion keeps the backups of a namespace from the next one of its name.
 func RecordDeletion(tx *fsm.Tx, namespace string) {
 	previous := tx.BackupRecord(lastDeletion(namespace)).DeleteTime
-	if tx.HasLevel(6) && previous < tx.Now() {
+	if previous < tx.Now() {
 		setDeletion(tx, deletionBefore(namespace, tx.Now()), previous)
 		setDeletion(tx, lastDeletion(namespace), tx.Now())
 	}

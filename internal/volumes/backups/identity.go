@@ -64,7 +64,7 @@ func (v Volume) hasID() bool { return v.Home != nil && v.Home.ID == IDOf(v.Key) 
 
 // unidentified returns the saved volumes that can get an id now. One that two namespaces save has the id of one.
 func unidentified(r fsm.Reader, saved []Volume) (found []Volume) {
-	if repository := r.BackupRepository(); !r.HasLevel(6) || repository == nil || !repository.Listed {
+	if repository := r.BackupRepository(); repository == nil || !repository.Listed {
 		return nil
 	}
 	isIdentified := map[*autoscaling.VolumeHome]bool{}
@@ -103,9 +103,6 @@ func newID(tx *fsm.Tx, namespace string) string { return IDOf(NameKey(namespace,
 // backups. One that this cluster has saved would still have its id. So one that has only the names of such backups gets
 // a new id, and cannot push them out.
 func separateNamesakes(tx *fsm.Tx) {
-	if !tx.HasLevel(6) {
-		return
-	}
 	before := savedVolumes(tx.Reader)
 	for _, record := range slices.Collect(tx.BackupRecords()) {
 		if record.SaveTime == 0 || record.Key == StateKey {

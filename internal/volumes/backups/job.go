@@ -186,7 +186,7 @@ func (run Run) Saved(tx *fsm.Tx, c Catalog, s Snapshot, warning string) error {
 		b.Released = b.Released && slices.ContainsFunc(slices.Collect(tx.VolumeHomes()), isReleased)
 		b.Retries = 0
 		b.Warning = ""
-		if warning != "" && tx.HasLevel(6) {
+		if warning != "" {
 			b.Warning = note.Text(warning)
 		}
 	})
@@ -200,9 +200,7 @@ func (run Run) Saved(tx *fsm.Tx, c Catalog, s Snapshot, warning string) error {
 
 // RecordRestoreObstacle records why a volume that has just been saved cannot take a restore; "": it can.
 func RecordRestoreObstacle(tx *fsm.Tx, key autoscaling.BackupKey, obstacle note.Note) {
-	if tx.HasLevel(6) {
-		tx.ChangeBackupRecord(key, func(b *autoscaling.BackupRecord) { b.RestoreObstacle = obstacle })
-	}
+	tx.ChangeBackupRecord(key, func(b *autoscaling.BackupRecord) { b.RestoreObstacle = obstacle })
 }
 
 // End gives the job its result, unless it has one. That also lets a stopped group start.

@@ -10,7 +10,7 @@ import (
 )
 
 func TestClustersFormALineIfNoneHasOutlivedItsSuccessor(t *testing.T) {
-	r := controltest.NewAtLevel(6).View().Reader
+	r := controltest.New().View().Reader
 	for saves, want := range map[string]bool{ // CLUSTER/NAMESPACE, the oldest first
 		"a/shop a/shop b/shop":            true,
 		"a/shop b/shop own/shop":          true,

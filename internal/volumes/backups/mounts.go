@@ -94,7 +94,7 @@ func (v Volume) pathOfInner(home *autoscaling.VolumeHome) string {
 		return ""
 	case home.Within != "":
 		return path.Join(v.Path, home.Within)
-	case strings.HasPrefix(home.Mount.Path, v.Path+"/"): // below state level 6
+	case strings.HasPrefix(home.Mount.Path, v.Path+"/"): // recorded before state level 6
 		return home.Mount.Path
 	}
 	return ""

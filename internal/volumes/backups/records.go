@@ -72,20 +72,17 @@ func RecordListing(tx *fsm.Tx, c Catalog, failure error) {
 func recordKey(tx *fsm.Tx, key autoscaling.BackupKey, backups Catalog) {
 	own := backups.By(string(tx.Cluster().ID)).Current()
 	tx.ChangeBackupRecord(key, func(b *autoscaling.BackupRecord) {
-		b.Newest = backups.Newest().summary(tx.Reader)
+		b.Newest = backups.Newest().summary()
 		b.SaveTime = own.until(tx.Now().Add(clockTolerance)).Newest().Time
-		b.Shrunk = own.shrunk().summary(tx.Reader)
+		b.Shrunk = own.shrunk().summary()
 		b.Released = b.Released && len(backups) > 0
 	})
 }
 
-// summary returns as much as the state's level allows.
-func (s Snapshot) summary(r fsm.Reader) autoscaling.BackupSummary {
-	if r.HasLevel(6) {
-		s.Former = s.isDisowned
-		return s.BackupSummary
-	}
-	return autoscaling.BackupSummary{Time: s.Time, SizeBytes: s.SizeBytes, Method: s.Method, Volume: s.Volume, Group: s.Group}
+// summary returns what the state records of the backup.
+func (s Snapshot) summary() autoscaling.BackupSummary {
+	s.Former = s.isDisowned
+	return s.BackupSummary
 }
 
 // RecordStateBackup records an attempt to save the state.

@@ -172,15 +172,11 @@ func (restore *Restore) prepareLoad(r fsm.Reader, options LoadOptions) (err erro
 		}
 	}
 	restore.reader, err = restore.Backup.chooseReader(restore.Group, options.Command)
-	isPlain := slices.Equal(restore.reader, restore.Group.BackupOrDefault().Restore) && !options.KeepsGoing
 	switch {
 	case err != nil:
 		return err
 	case options.KeepsGoing && dumps.Of(restore.reader) == "":
 		return autoscaling.FieldErrorf("keep_going", "needs a built-in command, and %s is read by your own", restore.Volume)
-	case !isPlain && !r.HasLevel(6):
-		return autoscaling.Errorf(autoscaling.WrongState, "to read the dump of %s in another way than by its group's "+
-			"`backup.restore`, the cluster needs state level 6: run `asctl cluster finalize-upgrade`", restore.Volume)
 	}
 	return nil
 }

@@ -23,7 +23,7 @@ func (p Restorer) Propose(tx *fsm.Tx, restores []Restore, hosts []*autoscaling.H
 		tx.PutVolumeHome(restore.record(tx.Reader))
 		m.Homes = append(m.Homes, tx.VolumeHome(m.Provider, restore.Name))
 		source := restore.source(tx.Reader, p.Load.Options)
-		if restore.isCopy && !restore.hasID() && tx.HasLevel(6) { // else its name would lead it to its predecessor's backups
+		if restore.isCopy && !restore.hasID() { // else its name would lead it to its predecessor's backups
 			source.ID = newID(tx, restore.Group.Namespace)
 		}
 		m.Sources = append(m.Sources, source)
@@ -56,9 +56,7 @@ func (restore *Restore) record(r fsm.Reader) *autoscaling.VolumeHome {
 	isKeptAnew := home.Kept && restore.Replaces == nil
 	if getsPlace := !hasData || isKeptAnew; getsPlace && restore.IsUnnamed {
 		home.Below = restore.below
-		if r.HasLevel(6) {
-			home.Within = restore.within
-		}
+		home.Within = restore.within
 	}
 	if hasData {
 		return home
@@ -88,9 +86,6 @@ func (restore *Restore) source(r fsm.Reader, options dumps.Options) autoscaling.
 	if writesAlone || restore.IsUnnamed || source.IsDump {
 		source.Writer = restore.Group.UID
 		source.Path = restore.Path
-	}
-	if !r.HasLevel(6) {
-		return source
 	}
 	source.Hostnames = backup.Hostnames
 	if !restore.isCopy {

@@ -36,12 +36,11 @@ func CheckStop(r fsm.Reader, g *autoscaling.Group) error {
 	return nil
 }
 
-// CanRestart reports whether a stop keeps the instance. It replaces one that has never served or has ended, and any
-// below state level 6, where an older leader could not start it again. It also replaces a worker, which may take a task
-// until its signal: only a removal lets it finish.
+// CanRestart reports whether a stop keeps the instance. It replaces one that has never served or has ended. It also
+// replaces a worker, which may take a task until its signal: only a removal lets it finish.
 func CanRestart(r fsm.Reader, i *autoscaling.Instance) bool {
 	isWorker := r.Group(i.Group).BusyCheckOf(i) != nil
-	return r.HasLevel(6) && i.Served && !i.Stopped && !i.HostLost && !isWorker
+	return i.Served && !i.Stopped && !i.HostLost && !isWorker
 }
 
 // HasOtherJob reports whether a stop would end a job of the group, or of its hooks.
@@ -67,7 +66,7 @@ func (run Run) Stop(tx *fsm.Tx) error {
 	staying := lifecycle.StayingInstances(tx.Reader, run.Group, 1)
 	err := run.change(tx, func(b *autoscaling.BackupRun) {
 		b.StopDeadline = tx.Now().Add(lifecycle.MaxBackupStop)
-		if len(staying) > 0 && tx.HasLevel(6) {
+		if len(staying) > 0 {
 			b.HasStopped = true
 		}
 	})

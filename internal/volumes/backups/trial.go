@@ -64,9 +64,6 @@ func (v Volume) changeTrial(tx *fsm.Tx, change func(*autoscaling.BackupTrial)) {
 
 // NextTrial returns the trial that is due, or nil. Those that people wait for come first.
 func NextTrial(r fsm.Reader, now autoscaling.Time) (next *Trial) {
-	if !r.HasLevel(6) {
-		return nil
-	}
 	for _, v := range savedVolumes(r) {
 		record := r.BackupRecord(v.Key)
 		record.Newest.Former = isFormer(r, record)
@@ -232,7 +229,7 @@ func (v Volume) FailsToRestore(record autoscaling.BackupRecord) bool {
 func (v Volume) proven(r fsm.Reader, c Catalog) autoscaling.Time {
 	record := r.BackupRecord(v.Key)
 	isTried := v.HasTrials() || v.FailsToRestore(record)
-	if !isTried || !r.HasLevel(6) {
+	if !isTried {
 		return 0
 	}
 	isOfFiles := func(s Snapshot) bool { return s.Method != autoscaling.BackupDump }

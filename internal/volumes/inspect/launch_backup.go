@@ -15,7 +15,7 @@ import (
 // getting the id of the one before it.
 func (l *launchCheck) awaitRestore() plan.Fact {
 	mayHaveBackups := l.Repository != "" || slices.ContainsFunc(l.names, l.hasID)
-	if !mayHaveBackups || l.m.Action != plan.Ensure || !l.Reader.HasLevel(5) {
+	if !mayHaveBackups || l.m.Action != plan.Ensure {
 		return nil
 	}
 	needs := backups.Needs(l.Reader, l.group, l.version)
@@ -56,7 +56,7 @@ func (l *launchCheck) hasID(volume string) bool {
 // volume that some host still has is not missing: a forced drain leaves it there, and so does an image without the path.
 func (l *launchCheck) mayCreate(n backups.Need) bool {
 	if n.IsUnnamed {
-		return l.Surveys() && backups.IsAwaited(n.Record) && !slices.ContainsFunc(n.Homes, l.isOnItsHost) && !l.getsUnrecorded(n)
+		return l.KeepsVolumes && backups.IsAwaited(n.Record) && !slices.ContainsFunc(n.Homes, l.isOnItsHost) && !l.getsUnrecorded(n)
 	}
 	isElsewhere := len(n.Homes) > 0 && n.Home.Host != l.i.Host
 	isOwnCopy := isElsewhere && !l.follows(n.Name)
@@ -94,7 +94,7 @@ func (l *launchCheck) isOnItsHost(home *autoscaling.VolumeHome) bool {
 // may have a backup. It asks for the image only if that matters.
 func (l *launchCheck) withDeclared(created []backups.Need) ([]backups.Need, error) {
 	dependsOnImage := func(n backups.Need) bool { return n.IsUnnamed && !n.ComesWithOuter() }
-	mayHaveAny := l.group.Exclusive && l.Surveys() && l.Repository != "" && !backups.IsListed(l.Reader, l.Repository)
+	mayHaveAny := l.group.Exclusive && l.KeepsVolumes && l.Repository != "" && !backups.IsListed(l.Reader, l.Repository)
 	if !mayHaveAny && !slices.ContainsFunc(created, dependsOnImage) {
 		return created, nil
 	}

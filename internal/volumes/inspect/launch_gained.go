@@ -20,7 +20,7 @@ import (
 func (c *LaunchCheck) mayGainVolume(m plan.Machine) bool {
 	g := c.group
 	isTarget := g.Refresh.Advances() && c.version != nil && c.version.Digest == g.Refresh.Target.Digest
-	if !isTarget || g.Exclusive || !c.Surveys() || m.Action != plan.Ensure || m.Instance.ID.IsJob() {
+	if !isTarget || g.Exclusive || !c.KeepsVolumes || m.Action != plan.Ensure || m.Instance.ID.IsJob() {
 		return false
 	}
 	if g.MustResolveImage(c.version) { // the launch is checked again once its tag is resolved

@@ -56,7 +56,7 @@ func (l *launchCheck) listedHostname(homes []*autoscaling.VolumeHome) (name stri
 // takeHostname gives the record of a discovered volume the name of the machine that writes it. The record would otherwise
 // get that of the last instance in service, whose image may not have had the volume.
 func (s *survey) takeHostname(home *autoscaling.VolumeHome, g *autoscaling.Group, v *providers.Volume) {
-	if home.Hostnames != "" || !s.HasLevel(6) {
+	if home.Hostnames != "" {
 		return
 	}
 	for _, user := range v.Users {

@@ -12,19 +12,16 @@ import (
 	"github.com/asctl/as/internal/providers"
 )
 
-// Surveys reports whether the state records the volumes that the provider's groups inherit.
-func (c *LaunchCheck) Surveys() bool { return c.KeepsVolumes && c.Reader.HasLevel(5) }
-
 // ChecksStart reports whether a machine needs another check between its creation and its start. Only then do its kept
 // volumes exist, and they are recorded before anything is written to them.
 func (c *LaunchCheck) ChecksStart(m plan.Machine) bool {
-	return c.Surveys() && c.Reader.Group(m.Instance.Group).Exclusive
+	return c.KeepsVolumes && c.Reader.Group(m.Instance.Group).Exclusive
 }
 
 // survey returns the fact that brings the records of the group's volumes up to date, or nil if they are.
 func (l *launchCheck) survey() plan.Fact {
 	own := l.Reader.Host(l.i.Provider, l.i.Host)
-	if !l.Surveys() || !l.group.FollowsVolumes() || own == nil {
+	if !l.KeepsVolumes || !l.group.FollowsVolumes() || own == nil {
 		return nil
 	}
 	s := survey{Reader: l.Reader, provider: l.i.Provider, engines: l.engines, launch: l.i}

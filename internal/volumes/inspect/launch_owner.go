@@ -99,7 +99,7 @@ func (l *launchCheck) refuseForeignVolume() plan.Fact {
 // one that it writes and that its owner has given up. r may be newer than the check: a changed record stays as it is.
 func (l *launchCheck) newOwners(r fsm.Reader) (changed []*autoscaling.VolumeOwner) {
 	h := r.Host(l.i.Provider, l.i.Host)
-	if h == nil || !r.HasLevel(4) {
+	if h == nil {
 		return nil
 	}
 	for _, name := range l.names {

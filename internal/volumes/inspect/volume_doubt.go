@@ -13,7 +13,7 @@ import (
 
 // doubtNewVolumes returns the fact that the launch creates volumes which a silent host may have, or nil.
 func (l *launchCheck) doubtNewVolumes() plan.Fact {
-	if !l.Surveys() || !l.group.FollowsVolumes() {
+	if !l.KeepsVolumes || !l.group.FollowsVolumes() {
 		return nil
 	}
 	doubt := lifecycle.DoubtOfNewVolume(l.Reader, l.i.Provider)

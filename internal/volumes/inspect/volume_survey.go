@@ -236,8 +236,6 @@ func (s *survey) describeMount(home *autoscaling.VolumeHome, v *providers.Volume
 	home.Kept = v.Kept != nil
 	if home.Kept {
 		home.Below = text.Line(v.Kept.Below)
-	}
-	if home.Kept && s.HasLevel(6) {
 		home.Within = text.Line(v.Kept.Within)
 	}
 }

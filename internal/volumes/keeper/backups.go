@@ -36,7 +36,7 @@ func (t *Term) KeepBackups(ctx context.Context) {
 	id := t.Repository.ID()
 	for backups.RepositoryID(t.State.View().Reader) != id && ctx.Err() == nil {
 		set := func(tx *fsm.Tx) { backups.SetRepository(tx, id) }
-		if !t.State.View().HasLevel(5) || t.record(ctx, set) != nil {
+		if t.record(ctx, set) != nil {
 			_ = providers.Pause(ctx, time.Second)
 		}
 	}

@@ -63,7 +63,7 @@ func (m *Metrics) Collect(c chan<- prometheus.Metric) {
 		gauge(m.backupAge, age(record.SaveTime))
 		gauge(m.overdue, oneIf(v.MissedRun(r, now) != 0))
 		gauge(m.trialFailed, oneIf(v.FailsToRestore(record)))
-		if v.HasTrials() && r.HasLevel(6) {
+		if v.HasTrials() {
 			gauge(m.trialAge, age(record.Trial.PassTime))
 		}
 	}

@@ -12,7 +12,6 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/text"
-	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/volumes/backups"
 )
@@ -61,13 +60,13 @@ func NewRepository(config Backups, state State, compute map[string]providers.Com
 // ID returns what the state calls the repository, or "" if this node has none.
 func (r *Repository) ID() string { return r.config.id() }
 
-// Check returns an error unless the cluster has a repository, and may use it.
+// Check returns an error unless the cluster has a repository.
 func (r *Repository) Check() error {
 	if r.ID() == "" {
 		return autoscaling.Errorf(autoscaling.WrongState, "the cluster has no backup repository: "+
 			"give it one with `asctl cluster up --backup-to`, or with `backup.repository` in the nodes' files")
 	}
-	return control.CheckBackupLevel(r.state.View().Reader)
+	return nil
 }
 
 // List returns all snapshots. If the records lack one of their volumes, the leader's loop lists them too.

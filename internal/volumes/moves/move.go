@@ -171,7 +171,7 @@ func (m *Move) changeActivities(tx *fsm.Tx, change func(*autoscaling.Activity)) 
 			if !a.AwaitsMove() {
 				return false
 			}
-			a.Move.IsRestore = m.IsRestore() && tx.HasLevel(6)
+			a.Move.IsRestore = m.IsRestore()
 			change(a)
 			return true
 		})

@@ -130,7 +130,6 @@ func TestAMoveThatCannotWorkIsRefused(t *testing.T) {
 		"is on host h1 already":       func(_ *world, req *control.VolumeRequest) { req.Host = "sim/h1" },
 		"follows a volume date":       func(_ *world, req *control.VolumeRequest) { req.Volume = "date" },
 		"no group of namespace other": func(_ *world, req *control.VolumeRequest) { req.Namespace = "other" },
-		"state level 5":               func(w *world, _ *control.VolumeRequest) { w.World = controltest.NewAtLevel(4) },
 		"is being moved to host h2":   func(w *world, _ *control.VolumeRequest) { w.moveUntil(autoscaling.MoveChecking, "data") },
 		"h1 does not": func(w *world, _ *control.VolumeRequest) {
 			w.editHost("h1", func(h *autoscaling.Host) { h.UnreachableSince = w.Now })

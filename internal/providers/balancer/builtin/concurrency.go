@@ -7,30 +7,10 @@ import (
 	"github.com/asctl/as/internal/providers"
 )
 
-// SetLimits turns the concurrency limits of all pools on or off. They are off until the cluster can store a group's preference
-// to do without them.
-func (s *Server) SetLimits(on bool) {
-	for _, p := range s.pools {
-		p.setLimits(on)
-	}
-}
-
-func (p *pool) setLimits(on bool) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.limits == on {
-		return
-	}
-	p.limits = on
-	p.collectCounts()
-	p.distribute(p.table.Load())
-	p.wakeQueues()
-}
-
 // concurrencyOf returns the setting of a target's gate, or 0 if only the pool's max-requests-per-target applies.
 func (p *pool) concurrencyOf(given providers.Target) autoscaling.Concurrency {
 	switch {
-	case !p.limits, p.config.Mode == ModeTCP:
+	case p.config.Mode == ModeTCP:
 		return 0
 	case given.Concurrency == 0 && p.config.MaxRequestsPerTarget == 0:
 		return autoscaling.ConcurrencyAuto

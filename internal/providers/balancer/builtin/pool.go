@@ -54,7 +54,6 @@ type pool struct {
 	gaps    map[string]time.Time // the start of each group's gap
 	cohorts map[string]*cohort
 	queues  map[string]*providers.Queue // by group
-	limits  bool                        // see Server.SetLimits
 	address string                      // that the pool listens on; empty: none yet
 	problem string                      // why the pool does not listen
 

@@ -99,7 +99,6 @@ func TestARowHasTheWaitInTheQueue(t *testing.T) {
 	given := s.Targets(web)
 	given[0].Concurrency = 1
 	given[0].QueueTimeout = timeout
-	s.SetLimits(true)
 	s.SetTargets(web, 2, given)
 	dialRaw(t, s.Addr(web)).send(getFor("shop.test"))
 	soon(t, "the target is full", func() bool { return open(s, "i-1") == 1 })

@@ -27,9 +27,8 @@ type clusterView struct {
 	onRequest bool
 }
 
-// cluster returns nothing below state level 3: an older leader that continues a launch would omit authorityFile.
 func (e *engine) cluster() (v clusterView) {
-	if e.node.ClusterAccess == nil || !e.node.HasLevel(3) {
+	if e.node.ClusterAccess == nil {
 		return v
 	}
 	access := e.node.ClusterAccess()

@@ -263,7 +263,4 @@ func TestUlimitsAreChecked(t *testing.T) {
 			t.Errorf("%s: %v, want %q", limits, err, want)
 		}
 	}
-	upgrading := new(Provider)
-	upgrading.added.HasLevel = func(level int32) bool { return level < 4 }
-	contracttest.WantError(t, validate(upgrading, `{"core": 0}`), providers.InvalidConfiguration, "finalize-upgrade")
 }

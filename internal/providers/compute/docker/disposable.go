@@ -35,11 +35,7 @@ func (paths disposablePaths) has(m mount.Mount) bool {
 	return paths.contains(m.Target) && anonymousName.MatchString(m.Source)
 }
 
-// checkDisposablePaths refuses the key below state level 5: a leader of an earlier release would keep those volumes.
-func (p *Provider) checkDisposablePaths(paths disposablePaths, named []mount.Mount) error {
-	if paths != nil && p.added.HasLevel != nil && !p.added.HasLevel(5) {
-		return invalid("provider_config: disposablePaths needs state level 5: run `asctl cluster finalize-upgrade`")
-	}
+func checkDisposablePaths(paths disposablePaths, named []mount.Mount) error {
 	for _, target := range paths {
 		if m := mountAt(named, path.Clean(target)); m != nil {
 			return invalid("provider_config: %s is in disposablePaths, and has volume %s: remove one of them",

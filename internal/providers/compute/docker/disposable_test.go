@@ -27,8 +27,6 @@ func TestDisposablePathsAreChecked(t *testing.T) {
 			continue
 		}
 		succeed(t, p.ValidateSpec(spec))
-		p.added.HasLevel = func(level int32) bool { return level < 5 }
-		contracttest.WantError(t, p.ValidateSpec(spec), providers.InvalidConfiguration, "state level 5")
 	}
 }
 

@@ -45,7 +45,7 @@ func TestFilesAreInTheContainerBeforeItStarts(t *testing.T) {
 	d := sharedDaemon(t)
 	p, spec := newProvider(t, d), nodeSpec(t, d)
 	e := p.engine(testHost)
-	e.node = nodeOf(3, "CA", true, "10.0.0.1")
+	e.node = nodeOf("CA", true, "10.0.0.1")
 	e.node.OpenSecret = func(_, _ string, sealed []byte) (string, error) { return strings.ToLower(string(sealed)), nil }
 	spec.Token, spec.Config = "asi_1", []byte(`{"init": true, "shmSizeMib": 128, "extraHosts": ["db:fd00::5"]}`)
 	spec.Files = []autoscaling.File{{Path: "/var/run/keys/a", Secret: "a", Mode: "0400"}, {Path: "/é b", Content: "x\r\n"}}
@@ -123,19 +123,15 @@ func TestOwnersAreNamesOrNumbers(t *testing.T) {
 
 func TestBadPathsAndKeysAreRefused(t *testing.T) {
 	for _, test := range []struct {
-		level              int32
 		path, config, want string
 	}{
-		{3, "/data/a", `{"volumes": ["data:/data/:ro"]}`, "on volume data"},
-		{3, "/etc/hosts", "", "manages /etc/hosts"},
-		{3, "/dev/shm/a", "", "manages /dev"},
-		{3, "/a", `{"shmSizeMib": -1}`, "number -1"},
-		{3, "/a", `{"extraHosts": ["db:example.com"]}`, "NAME:IP"},
-		{2, "/a", `{"init": false}`, "finalize-upgrade"},
-		{2, "/a", `{"extraHosts": []}`, "finalize-upgrade"},
+		{"/data/a", `{"volumes": ["data:/data/:ro"]}`, "on volume data"},
+		{"/etc/hosts", "", "manages /etc/hosts"},
+		{"/dev/shm/a", "", "manages /dev"},
+		{"/a", `{"shmSizeMib": -1}`, "number -1"},
+		{"/a", `{"extraHosts": ["db:example.com"]}`, "NAME:IP"},
 	} {
 		p, spec := &Provider{}, specOf(testInstance)
-		p.added.Dependencies = nodeOf(test.level, "", false)
 		spec.Files, spec.Config = []autoscaling.File{{Path: test.path}}, []byte(test.config)
 		contracttest.WantError(t, p.ValidateSpec(spec), providers.InvalidConfiguration, test.want)
 	}

@@ -19,7 +19,6 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/test/tier"
 )
 
@@ -124,7 +123,7 @@ func healthcheckCounts(t *testing.T, d *daemon, startPeriod time.Duration, runCh
 	setHealth(m.ID, "ok")
 	listed(t, p, testInstance, hasCheck(providers.CheckPassing, ""))
 
-	spec.Instance, spec.Config, spec.Endpoints = "i-0000000000000000b", []byte(`{"healthcheck": false}`), true
+	spec.Instance, spec.Config = "i-0000000000000000b", []byte(`{"healthcheck": false}`)
 	if m := launch(t, p, spec); m.Check != providers.CheckNone {
 		t.Errorf("turned off: %+v", m)
 	}
@@ -178,15 +177,4 @@ func TestAContainerThatTheEngineRestartsFails(t *testing.T) {
 		t.Fatal(err)
 	}
 	waitStopped(t, p)
-}
-
-func TestTheKeyHealthcheckNeedsTheUpgrade(t *testing.T) {
-	for _, config := range []string{`{"healthcheck": false}`, `{"healthcheck": true}`} {
-		spec := providers.MachineSpec{Image: testImage, Config: []byte(config)}
-		contracttest.WantError(t, new(Provider).ValidateSpec(spec), providers.InvalidConfiguration, "healthcheck needs state level 2")
-		spec.Endpoints = true
-		if err := new(Provider).ValidateSpec(spec); err != nil {
-			t.Error(err)
-		}
-	}
 }

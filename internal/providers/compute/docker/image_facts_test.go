@@ -40,7 +40,7 @@ func TestTheFactsAreThoseOfTheImageThatALaunchGets(t *testing.T) {
 		return facts.Digest
 	}
 	tag := r.spec("")
-	succeed(t, p.ValidateSpec(providers.MachineSpec{Image: tag.Image, Endpoints: true}))
+	succeed(t, p.ValidateSpec(providers.MachineSpec{Image: tag.Image}))
 	_, err := p.InspectImage(ctx, testHost, tag)
 	contracttest.WantError(t, err, providers.NotFound, "lacks image")
 	_, err = r.leader(t, pullNever).FetchImage(ctx, testHost, tag)

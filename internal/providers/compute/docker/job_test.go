@@ -28,7 +28,7 @@ func TestJobHasTheHostsAddressAndIgnoresALateStart(t *testing.T) {
 	tier.Real(t)
 	p := newProvider(t, sharedDaemon(t))
 	e, spec := p.engines[testHost], specOf("j-1", "migrate")
-	e.address, spec.Endpoints, spec.Job = netip.MustParseAddr("127.0.0.1"), true, &providers.JobSpec{}
+	e.address, spec.Job = netip.MustParseAddr("127.0.0.1"), &providers.JobSpec{}
 	orPanic(p.Ensure(t.Context(), fence(1), spec))
 	orPanic(p.Start(t.Context(), fence(1), testHost, "j-1"))
 	m := orPanic(p.List(t.Context(), testHost, fence(1).Cluster)).Machines[0]

@@ -102,10 +102,8 @@ func (e *engine) createFrom(ctx context.Context, fence providers.Fence, spec pro
 		return err
 	}
 	e.makePrivate(ctx, fence, options)
-	if spec.Endpoints {
-		if err := e.publish(ctx, options, spec); err != nil {
-			return err
-		}
+	if err := e.publish(ctx, options, spec); err != nil {
+		return err
 	}
 	if spec.Job != nil {
 		configureJob(options)

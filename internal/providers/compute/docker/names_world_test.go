@@ -105,7 +105,6 @@ func (s nameSite) spec(own ...string) providers.MachineSpec {
 	spec.Image = dockertest.RelayImage
 	spec.Command = []string{"sleep"}
 	spec.Host = s.host
-	spec.Endpoints = true
 	spec.Ports = []int32{80, 5432}
 	spec.Names = &providers.NameSpec{Namespace: s.namespace, Own: own}
 	return spec

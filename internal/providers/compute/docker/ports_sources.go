@@ -45,9 +45,6 @@ func (p *PrivatePorts) networks() (networks []netip.Prefix, errs []error) {
 // tableFor returns what the rules put into the host's table, or an openPorts if the host must have none.
 func (e *engine) tableFor(ctx context.Context, rules providers.PortRules) (portTable, error) {
 	table := portTable{openPorts: rules.OpenPorts}
-	if rules.OlderNode != "" {
-		return table, openPorts{"node " + rules.OlderNode + " runs an older version", "upgrade or remove that node"}
-	}
 	home, err := e.homeForTable(ctx)
 	if err != nil {
 		return table, err

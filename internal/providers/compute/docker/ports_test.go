@@ -81,13 +81,6 @@ func TestANameKeepsItsAddressesWhileItDoesNotResolve(t *testing.T) {
 	}
 }
 
-func TestAnOlderNodeKeepsThePortsOpen(t *testing.T) {
-	_, err := new(engine).tableFor(t.Context(), providers.PortRules{OlderNode: "n2"})
-	if open, _ := errors.AsType[openPorts](err); !strings.Contains(open.cause, "node n2") {
-		t.Errorf("got %v", err)
-	}
-}
-
 func TestAnotherClustersLoaderIsReplacedOnlyIfItProtectsNothing(t *testing.T) {
 	began := time.Unix(1_800_000_000, 0)
 	fence := providers.Fence{Cluster: "ours", Incarnation: string(autoscaling.NextIncarnation(autoscaling.TimeOf(began), "unique"))}

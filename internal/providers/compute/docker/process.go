@@ -72,15 +72,9 @@ func parseCheckTime(key, text string) (time.Duration, error) {
 // isOff reports whether a key that is true by default is set to false.
 func isOff(key *bool) bool { return key != nil && !*key }
 
-// checkProcessKeys checks the keys that nodes below state level 4 do not know, apart from ulimits.
-func (p *Provider) checkProcessKeys(x extras) error {
-	hasText := cmp.Or(x.WorkingDir, x.Hostname, x.StopSignal) != nil
-	hasSwitch := cmp.Or(x.Entrypoint, x.PortVariable, x.KeepImage) != nil
-	isSet := hasText || hasSwitch || x.HealthCommand != nil
+// checkProcessKeys checks the keys about the container's process, apart from ulimits.
+func checkProcessKeys(x extras) error {
 	switch {
-	case isSet && p.added.HasLevel != nil && !p.added.HasLevel(4):
-		return invalid("provider_config: healthCommand, workingDir, hostname, stopSignal, entrypoint, portVariable and " +
-			"keepImage need state level 4: run `asctl cluster finalize-upgrade`")
 	case x.WorkingDir != nil && !path.IsAbs(*x.WorkingDir):
 		return invalid("provider_config: workingDir %q must be an absolute path", *x.WorkingDir)
 	case x.Hostname != nil && !isHostname(*x.Hostname):

@@ -42,14 +42,12 @@ func TestTheKeysOfAProcessAreChecked(t *testing.T) {
 		`{"hostname": "a b"}`:                             "at most 64",
 		`{"hostname": "` + strings.Repeat("a", 65) + `"}`: "at most 64",
 	} {
-		p, spec := new(Provider), providers.MachineSpec{Image: "shop", Config: []byte(config), Endpoints: true}
+		p, spec := new(Provider), providers.MachineSpec{Image: "shop", Config: []byte(config)}
 		if want != "" {
 			contracttest.WantError(t, p.ValidateSpec(spec), providers.InvalidConfiguration, want)
 			continue
 		}
 		succeed(t, p.ValidateSpec(spec))
-		p.added.HasLevel = func(level int32) bool { return level < 4 }
-		contracttest.WantError(t, p.ValidateSpec(spec), providers.InvalidConfiguration, "state level 4")
 	}
 }
 

@@ -36,7 +36,7 @@ func publishing(t *testing.T, d *daemon, address string) *Provider {
 // serverOf returns the specification of a container that tells its instance on port 8080.
 func serverOf(instance string) providers.MachineSpec {
 	spec := specOf(instance, "listen", "8080")
-	spec.Ports, spec.Endpoints = []int32{9090, 8080}, true
+	spec.Ports = []int32{9090, 8080}
 	return spec
 }
 
@@ -144,7 +144,7 @@ func TestHostsWithDefaultNetworksAreReachedAtTheirAddresses(t *testing.T) {
 		t.Fatalf("%v: %s", err, out)
 	}
 	spec := serverOf(testInstance)
-	spec.Host, spec.Endpoints, spec.Config = "h2", false, []byte(`{"network": "routed"}`)
+	spec.Host, spec.Config = "h2", []byte(`{"network": "routed"}`)
 	wantAnswer(t, launch(t, p, spec).Addresses[0]+":8080", testInstance)
 }
 
@@ -189,13 +189,7 @@ func TestEndpointsFollowFromTheContainer(t *testing.T) {
 		t.Errorf("published at %v, want only %s", bindings, m.Endpoints[0].Address)
 	}
 
-	spec := serverOf("i-0000000000000000b")
-	spec.Endpoints, spec.Labels = false, map[string]string{labelAddress: "198.18.9.9"}
-	launch(t, p, spec)
-	if m := listed(t, p, spec.Instance, isRunning); m.SharedAddress || m.Endpoints != nil || m.Addresses[0] == bridgeAddress {
-		t.Errorf("without endpoints: %+v", m)
-	}
-	spec = serverOf("i-0000000000000000c")
+	spec := serverOf("i-0000000000000000c")
 	spec.Ports = nil
 	if m := launch(t, p, spec); !m.SharedAddress || m.Endpoints != nil || !slices.Equal(m.Addresses, []string{bridgeAddress}) {
 		t.Errorf("without ports: %+v", m)

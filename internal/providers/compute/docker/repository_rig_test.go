@@ -154,7 +154,6 @@ func (r *backupRig) objects(pattern string) []string {
 // script returns the specification of a machine that runs a script with a secret.
 func (r *backupRig) script(script string, volumes ...string) providers.MachineSpec {
 	spec := r.spec(resticttest.Image, volumes...)
-	spec.Endpoints = false
 	spec.Command = []string{"sh", "-ec", script}
 	spec.Secrets = map[string]providers.Secret{"PASSWORD": {Value: "hunter2-hunter2"}}
 	return spec

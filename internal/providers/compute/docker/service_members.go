@@ -50,8 +50,7 @@ func (e *engine) checkOwnNetwork(ctx context.Context, mode container.NetworkMode
 func (e *engine) moveToNames(
 	ctx context.Context, c *client.ContainerCreateOptions, cluster string, spec providers.MachineSpec,
 ) error {
-	isReachedAtHost := spec.Endpoints && e.address.IsValid()
-	if !isReachedAtHost || !c.HostConfig.NetworkMode.IsBridge() {
+	if !e.address.IsValid() || !c.HostConfig.NetworkMode.IsBridge() {
 		return nil
 	}
 	if spec.Names == nil {

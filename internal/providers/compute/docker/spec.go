@@ -90,9 +90,6 @@ func (p *Provider) ValidateSpec(spec providers.MachineSpec) error {
 	if err := spec.CheckPortVariable(); err != nil && !isOff(x.PortVariable) {
 		return err
 	}
-	if x.Healthcheck != nil && !spec.Endpoints {
-		return providers.NeedsUpgrade("healthcheck")
-	}
 	if isServiceNetwork(x.Network) {
 		return invalid("provider_config: network %q belongs to the service names of a namespace: choose another", x.Network)
 	}
@@ -103,29 +100,23 @@ func (p *Provider) ValidateSpec(spec providers.MachineSpec) error {
 		if _, err := mountOf(volume); err != nil {
 			return err
 		}
-		if strings.HasSuffix(volume, ":rw") && !spec.Endpoints {
-			return providers.NeedsUpgrade("a volume with :rw")
-		}
 	}
-	if err := p.checkDisposablePaths(x.DisposablePaths, namedMounts(spec)); err != nil {
+	if err := checkDisposablePaths(x.DisposablePaths, namedMounts(spec)); err != nil {
 		return err
 	}
 	if err := checkPaths("dataPaths", x.DataPaths); err != nil {
 		return err
 	}
-	return cmp.Or(p.checkRuntimeKeys(x), p.checkUlimits(x.Ulimits), p.checkProcessKeys(x), checkFilePaths(spec, path.Clean))
+	if _, err := x.Ulimits.parse(); err != nil {
+		return err
+	}
+	return cmp.Or(checkExtraHosts(x.ExtraHosts), checkProcessKeys(x), checkFilePaths(spec, path.Clean))
 }
 
 var hostName = regexp.MustCompile(`^[a-zA-Z0-9_][a-zA-Z0-9_.-]*$`)
 
-// checkRuntimeKeys checks init, shmSizeMib and extraHosts, which nodes below state level 3 do not know.
-func (p *Provider) checkRuntimeKeys(x extras) error {
-	isSet := x.Init != nil || x.ShmSizeMiB != nil || x.ExtraHosts != nil
-	if isSet && p.added.HasLevel != nil && !p.added.HasLevel(3) {
-		return invalid("provider_config: init, shmSizeMib and extraHosts need state level 3: " +
-			"run `asctl cluster finalize-upgrade`")
-	}
-	for _, entry := range x.ExtraHosts {
+func checkExtraHosts(entries []string) error {
+	for _, entry := range entries {
 		name, address, _ := strings.Cut(entry, ":")
 		isAddress := net.ParseIP(address) != nil || address == "host-gateway"
 		if !isAddress || !hostName.MatchString(name) {

@@ -8,8 +8,8 @@ import (
 )
 
 func TestASpecIsCheckedAsDockerWould(t *testing.T) {
-	port := func(value string, upgraded bool) providers.MachineSpec {
-		return providers.MachineSpec{Image: "shop", Ports: []int32{8080}, Env: map[string]string{"PORT": value}, Endpoints: upgraded}
+	port := func(value string) providers.MachineSpec {
+		return providers.MachineSpec{Image: "shop", Ports: []int32{8080}, Env: map[string]string{"PORT": value}}
 	}
 	writable := []byte(`{"volumes": ["data:/d:rw"]}`)
 	for _, c := range []struct {
@@ -22,11 +22,9 @@ func TestASpecIsCheckedAsDockerWould(t *testing.T) {
 		{providers.MachineSpec{Image: "Registry.example.com:5000/shop:V2"}, ""},
 		{providers.MachineSpec{Image: "shop@sha256:" + strings.Repeat("a", 64)}, ""},
 		{providers.MachineSpec{Image: strings.Repeat("a", 64)}, ""},
-		{port("8080", true), ""},
-		{port("80", true), "to the first of ports: 8080"},
-		{port("8080", false), "needs state level 2"},
-		{providers.MachineSpec{Image: "shop", Config: writable, Endpoints: true}, ""},
-		{providers.MachineSpec{Image: "shop", Config: writable}, "needs state level 2"},
+		{port("8080"), ""},
+		{port("80"), "to the first of ports: 8080"},
+		{providers.MachineSpec{Image: "shop", Config: writable}, ""},
 		{providers.MachineSpec{Image: "shop", Config: []byte(`{"volumes": ["data"]}`)}, "must be NAME:PATH"},
 	} {
 		if err := new(Provider).ValidateSpec(c.spec); (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {

@@ -39,9 +39,6 @@ func tagRecordName(tag, id string) string {
 // recordTag records the image that the tag names now, and removes the records that no longer hold. After an error,
 // the tag counts as moved by others until it is pulled again.
 func (e *engine) recordTag(ctx context.Context, tag, digest string) {
-	if e.node.HasLevel != nil && !e.node.HasLevel(4) {
-		return
-	}
 	records, err := e.client().VolumeList(ctx, client.VolumeListOptions{Filters: client.Filters{}.Add("label", labelTag)})
 	found, _ := e.findImage(ctx, tag) // after the list, so that none of its records is newer
 	if err != nil || found == nil {

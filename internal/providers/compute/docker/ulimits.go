@@ -66,15 +66,6 @@ func decodeUlimit(name string, value json.RawMessage) (_ container.Ulimit, isWel
 	return container.Ulimit{Name: name, Soft: *pair.Soft, Hard: *pair.Hard}, min(*pair.Soft, *pair.Hard) >= unlimited
 }
 
-// checkUlimits also refuses the key while a node may lead that does not know it.
-func (p *Provider) checkUlimits(u ulimits) error {
-	if u != nil && p.added.HasLevel != nil && !p.added.HasLevel(4) {
-		return invalid("provider_config: ulimits needs state level 4: run `asctl cluster finalize-upgrade`")
-	}
-	_, err := u.parse()
-	return err
-}
-
 // isUlimitRefused reports whether a start has failed because the runtime may not set a limit. It has no code for that.
 func isUlimitRefused(err error) bool {
 	return strings.Contains(err.Error(), "setting rlimit") || strings.Contains(err.Error(), "setrlimit")

@@ -145,7 +145,6 @@ func keptVolumeMoves(r *copyRig) {
 
 func writerStopsCopy(r *copyRig) {
 	spec := r.source.withData()
-	spec.Endpoints = false
 	launch(r.T, r.source.p, spec)
 	r.fails(r.copy(1), "writes volume data")
 	r.fails(r.mark(1, "source", providers.VolumeReplaced), "writes volume data")

@@ -65,7 +65,7 @@ type volumeRig struct {
 func (r *volumeRig) spec(image string, volumes ...string) providers.MachineSpec {
 	r.launches++
 	spec := specOf(fmt.Sprintf("i-%017x", r.launches))
-	spec.Image, spec.Exclusive, spec.Endpoints = image, true, true
+	spec.Image, spec.Exclusive = image, true
 	spec.Config, _ = json.Marshal(map[string]any{"volumes": volumes})
 	return spec
 }

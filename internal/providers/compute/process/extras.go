@@ -32,10 +32,6 @@ func checkProviderConfig(spec providers.MachineSpec) error {
 		return invalid("provider_config: a dynamic port stands for the first of ports, and there are none")
 	case x.Port != "" && spec.Env["PORT"] != "":
 		return invalid("env: PORT is set by the provider, to a dynamic port")
-	case x.Port != "" && !spec.Endpoints:
-		return providers.NeedsUpgrade("port")
-	case x.Expand && !spec.Endpoints:
-		return providers.NeedsUpgrade("expand")
 	}
 	texts := arguments(spec)
 	for _, value := range spec.Env {

@@ -23,7 +23,7 @@ func TestJobOutlivesItsNode(t *testing.T) {
 	first, second := newNode(t, directory), newNode(t, directory)
 	spec := specOf(testInstance, "sh", "-c", `printf 'a\0%s ' $BIND; until [ -e go ]; do sleep 0.01; done
 		if [ $(id -u) != 0 ]; then echo user; fi; exit 9`)
-	spec.Job, spec.Endpoints, spec.Config = &providers.JobSpec{}, true, []byte(`{"port": "dynamic", "expand": true}`)
+	spec.Job, spec.Config = &providers.JobSpec{}, []byte(`{"port": "dynamic", "expand": true}`)
 	spec.Env = map[string]string{"BIND": ":${PORT}"}
 	if os.Geteuid() == 0 {
 		first.runAs = &account{UID: 65534, GID: 65534}

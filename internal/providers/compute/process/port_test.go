@@ -12,7 +12,7 @@ import (
 
 func withConfig(instance, config string, command ...string) providers.MachineSpec {
 	spec := specOf(instance, command...)
-	spec.Ports, spec.Config, spec.Endpoints = []int32{8080, 9090}, []byte(config), true
+	spec.Ports, spec.Config = []int32{8080, 9090}, []byte(config)
 	return spec
 }
 
@@ -86,7 +86,6 @@ func TestBadPortSettingsAreRejected(t *testing.T) {
 		`port must be "dynamic", not "auto"`: func(s *providers.MachineSpec) { s.Config = []byte(`{"port":"auto"}`) },
 		`must have only port ("dynamic")`:    func(s *providers.MachineSpec) { s.Config = []byte(`{"port":8080}`) },
 		"there are none":                     func(s *providers.MachineSpec) { s.Ports = nil },
-		"port needs state level 2":           func(s *providers.MachineSpec) { s.Endpoints = false },
 		"${PORT} stands for the first port": func(s *providers.MachineSpec) {
 			s.Ports, s.Config, s.Args = nil, []byte(`{"expand":true}`), []string{"${PORT}"}
 		},
