@@ -33,7 +33,7 @@ func IsNextToLeave(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, 
 	isSkipped := disruption.Decide(r, g, i, disruption.Deploy, now).By(disruption.Protection)
 	if f := g.Refresh; f.Runs() && !isSkipped && f.Progress.SameCode(note.RefreshWaitsForProtection("")) {
 		goal := MatchRefreshGoal(r, f)
-		return i.Origin != autoscaling.OriginAttached && !goal.Matches(i) && !awaitsLeftoverCanary(r, g)
+		return i.Origin != autoscaling.OriginAttached && !goal.Matches(i)
 	}
 	if !disruption.NewDecider(r, g, now, nil).IsExpired(i) {
 		return false
@@ -66,17 +66,6 @@ func IsLeftoverCanary(g *autoscaling.Group, i *autoscaling.Instance) bool {
 	}
 	f := g.Refresh
 	return !f.HasCanaries() || i.CreateTime < max(f.StartTime, f.RollbackTime)
-}
-
-// awaitsLeftoverCanary reports whether such a canary still uses the surge. The other workers go on taking tasks
-// meanwhile.
-func awaitsLeftoverCanary(r fsm.Reader, g *autoscaling.Group) bool {
-	for i := range r.Instances(g.UID) {
-		if IsLeftoverCanary(g, i) && i.State.Counted() {
-			return true
-		}
-	}
-	return false
 }
 
 // StopsForVolumes reports whether a backup, a move or a restore has found the instance unprotected, and goes on to stop it.

@@ -35,7 +35,6 @@ type RefreshTally struct {
 	restarts     bool // it is not steady, and a finished worker awaits its successor
 
 	unwanted []autoscaling.InstanceID // leave without a replacement
-	awaited  *autoscaling.Instance    // is unwanted, but keeps its place until its task ends
 
 	capacity   int32                    // of the new instances
 	canaries   []autoscaling.InstanceID // in service
@@ -130,11 +129,7 @@ func (t *RefreshTally) decide(i *autoscaling.Instance, cause disruption.Cause) d
 
 // addUnwanted has the instance removed or withdrawn.
 func (t *RefreshTally) addUnwanted(i *autoscaling.Instance) {
-	switch {
-	case t.decide(i, disruption.Rollback).Action == disruption.Wait && !outlastsCancel(t.r, t.g, i, t.now):
-		t.awaited = i
-		t.remaining++
-	case len(t.unwanted) < lifecycle.Portion:
+	if len(t.unwanted) < lifecycle.Portion {
 		t.unwanted = append(t.unwanted, i.ID)
 	}
 }

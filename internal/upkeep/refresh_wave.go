@@ -145,8 +145,6 @@ func (d *refreshDecision) describeBlock() note.Note {
 		return lifecycle.DescribePreDeployWait(d.r, g)
 	case awaitsSingleUseCanary(g):
 		return note.CanaryAwaitsLaunch(d.obstacle.Note())
-	case d.awaited != nil:
-		return note.RefreshWaitsForProtection(d.awaited.ID)
 	case g.Exclusive && d.r.Counts(g.UID).Counted == 0 && lifecycle.BarrierOf(d.r, g) != nil:
 		return lifecycle.BarrierOf(d.r, g).Why
 	case !d.steady && lifecycle.HasCondition(g, autoscaling.ConditionWaitingForRemoval):

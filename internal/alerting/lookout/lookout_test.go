@@ -66,7 +66,7 @@ var forErrors = autoscaling.NotificationTarget{Findings: autoscaling.FindingsErr
 
 func TestNothingIsLookedForWithoutATargetAndEachScopeOnlyOnce(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
-		old := newLeader(3)
+		old := newLeader()
 		old.put("events", autoscaling.NotificationTarget{})
 		old.lead(time.Hour)
 		l := newLeader()

@@ -1,5 +1,5 @@
 // Package readiness decides whether a group is ready. It owns the effect of each doubt for each demand, and never reads the
-// state: the server passes in what it knows, and asctl what a node of an earlier release has sent.
+// state: the server passes in what it knows.
 package readiness
 
 import (

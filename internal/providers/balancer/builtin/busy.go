@@ -65,34 +65,20 @@ func (b *Balancer) IsBusy(pool, instance string) bool {
 	return hasWork && set.progress.silentFor(instance, good, time.Now()) < longestWork
 }
 
-// responseCounts are the counts that rise when an instance gives a good response. They are kept apart, because their
-// sum would also change when a node or another group comes or goes.
-type responseCounts map[responseCounter]uint64
-
-type responseCounter struct {
-	node  string
-	group string // "": it counts the instance's own responses
-}
+// responseCounts are the good responses of an instance, by node. They are kept apart, because their sum would also
+// change when a node comes or goes.
+type responseCounts map[string]uint64
 
 func (c responseCounts) add(r providers.NodeReport, instance string) {
-	for group, q := range r.Queues {
-		c[responseCounter{node: r.Node}] += q.Good[instance]
-		if len(q.Good) == 0 { // a node of an earlier release counts only by group
-			c[responseCounter{node: r.Node, group: group}] = uint64(q.Completed)
-		}
+	for _, q := range r.Queues {
+		c[r.Node] += q.Good[instance]
 	}
 }
 
-// exceed reports whether a count has risen. That of a group also appears when the group has lost its instances, so its
-// first value shows nothing.
+// exceed reports whether a count has risen.
 func (c responseCounts) exceed(before responseCounts) bool {
-	for counter, count := range c {
-		was, isKnown := before[counter]
-		hasRisen := isKnown && count > was
-		if counter.group == "" {
-			hasRisen = count > 0 && count != was // it starts from 0 when its node restarts
-		}
-		if hasRisen {
+	for node, count := range c {
+		if count > 0 && count != before[node] { // it starts from 0 when its node restarts
 			return true
 		}
 	}

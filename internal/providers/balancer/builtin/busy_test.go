@@ -102,17 +102,3 @@ func TestOnlyAResponseOfItsOwnGivesAHungInstanceAnotherMinute(t *testing.T) {
 		})
 	}
 }
-
-func TestANodeThatCountsOnlyByGroupStillShowsProgress(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
-		queues := map[string]providers.Queue{}
-		b := NewBalancer(map[string]PoolConfig{web: {}}, fixedReports{{Reachable: true, Busy: []string{"i-1"}, Queues: queues}}, nil)
-		for n := range 3 {
-			queues["web"] = providers.Queue{Completed: float64(n)}
-			if !b.IsBusy(web, "i-1") {
-				t.Errorf("it is not busy after %d minutes with responses", n)
-			}
-			time.Sleep(longestWork)
-		}
-	})
-}
