@@ -66,18 +66,16 @@ var forErrors = autoscaling.NotificationTarget{Findings: autoscaling.FindingsErr
 
 func TestNothingIsLookedForWithoutATargetAndEachScopeOnlyOnce(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
-		old := newLeader()
-		old.put("events", autoscaling.NotificationTarget{})
-		old.lead(time.Hour)
 		l := newLeader()
+		l.put("events", autoscaling.NotificationTarget{})
 		l.put("disabled", autoscaling.NotificationTarget{Findings: autoscaling.FindingsError, Disabled: true})
 		l.lead(time.Hour)
 		l.put("a", forErrors)
 		l.put("b", forErrors)
 		l.put("c", autoscaling.NotificationTarget{Findings: autoscaling.FindingsError, AllNamespaces: true})
 		l.lead(time.Second)
-		if len(old.scopes) > 0 || !slices.Equal(l.scopes, []string{"default", ""}) {
-			t.Errorf("it has looked for %q and %q", old.scopes, l.scopes)
+		if !slices.Equal(l.scopes, []string{"default", ""}) {
+			t.Errorf("it has looked for %q", l.scopes)
 		}
 	})
 }
