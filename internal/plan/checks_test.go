@@ -41,7 +41,7 @@ func (s *site) report(name, pool string, healthy bool) {
 
 func TestAnInstanceServesOnlyWhileItsMachineCheckPasses(t *testing.T) {
 	tier.Long(t)
-	s := newSite(t, 2, "configuration app ports=80", "group web max=4 desired=2 configuration=app pools=edge/web grace=0s")
+	s := newSite(t, "configuration app ports=80", "group web max=4 desired=2 configuration=app pools=edge/web grace=0s")
 	s.start("i1", "h1", checking("10.0.0.1", providers.CheckStarting))
 	s.start("i2", "h1", checking("10.0.0.2", providers.CheckPassing))
 	s.wantSets("10.0.0.2:80", "")
@@ -65,7 +65,7 @@ func TestAnInstanceServesOnlyWhileItsMachineCheckPasses(t *testing.T) {
 func TestALaunchWhoseMachineCheckNeverPassesSaysSo(t *testing.T) {
 	tier.Long(t)
 	for _, pools := range []string{"", "pools=edge/web"} {
-		s := newSite(t, 2, "configuration app ports=80", "group web max=4 desired=1 configuration=app "+pools)
+		s := newSite(t, "configuration app ports=80", "group web max=4 desired=1 configuration=app "+pools)
 		s.start("i1", "h1", checking("10.0.0.1", providers.CheckStarting))
 		s.list("i1", func(m *providers.Machine) { m.Check, m.Message = providers.CheckFailing, "no database" })
 		s.do("advance 11m")
@@ -76,7 +76,7 @@ func TestALaunchWhoseMachineCheckNeverPassesSaysSo(t *testing.T) {
 
 func TestMachineChecksThatAllFailAreAStorm(t *testing.T) {
 	tier.Long(t)
-	s := newSite(t, 2, "configuration app", "group web max=4 desired=3 configuration=app grace=0s")
+	s := newSite(t, "configuration app", "group web max=4 desired=3 configuration=app grace=0s")
 	names := []string{"i1", "i2", "i3"}
 	for _, name := range names {
 		s.start(name, "h1", checking("10.0.0."+name[1:], providers.CheckPassing))
@@ -98,7 +98,7 @@ func TestPoolsAvoidAnInstanceHoweverItFails(t *testing.T) {
 		"probe of suspended checks": func(s *site) { s.do("suspend web HEALTH_CHECK", "advance 1h"); s.report("i1", "", false) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newSite(t, 2, "configuration app ports=80",
+			s := newSite(t, "configuration app ports=80",
 				"group web max=4 desired=2 configuration=app pools=edge/web health=PROBE grace=5m", "drive", "pause web")
 			fail(s)
 			s.wantSets("10.0.0.1:80! 10.0.0.2:80", "")
@@ -108,7 +108,7 @@ func TestPoolsAvoidAnInstanceHoweverItFails(t *testing.T) {
 
 func TestDoctorReportsFailingChecksThatDoNotCount(t *testing.T) {
 	tier.Long(t)
-	s := newSite(t, 2, "configuration app ports=80", "group web max=4 desired=2 configuration=app pools=edge/web", "drive")
+	s := newSite(t, "configuration app ports=80", "group web max=4 desired=2 configuration=app pools=edge/web", "drive")
 	s.report("i1", "web", false)
 	s.do("advance 59s")
 	s.wantFinding(explain.KindCheckFailing, "")

@@ -23,7 +23,7 @@ func (s *site) whole(kind plan.SetKind) plan.Whole {
 
 func TestTheEntryOfASharedAddressStaysTheSameWhenAnInstanceEnds(t *testing.T) {
 	tier.Long(t)
-	s := newSite(t, 2, "configuration app ports=80", webGroupOfTwo)
+	s := newSite(t, "configuration app ports=80", webGroupOfTwo)
 	s.start("i1", "h1", published("10.0.0.11", 32001))
 	s.start("i2", "h1", published("10.0.0.11", 32002))
 	before := s.whole(plan.List).Entries
@@ -39,7 +39,7 @@ func TestAnInstanceWithoutATargetWaitsForNoDrain(t *testing.T) {
 	leave := func(s *site) { s.do("enter-standby web instances=i1 decrement") }
 	for name, steps := range map[string][]func(*site){"before the drain": {lose, leave}, "during the drain": {leave, lose}} {
 		t.Run(name, func(t *testing.T) {
-			s := newSite(t, 2, "configuration app ports=80", "group web max=4 desired=1 configuration=app pools=edge/web")
+			s := newSite(t, "configuration app ports=80", "group web max=4 desired=1 configuration=app pools=edge/web")
 			s.start("i1", "h1", published("10.0.0.11", 32001))
 			s.do("drive")
 			for _, step := range steps {
@@ -58,7 +58,7 @@ func TestAnInstanceWithoutATargetWaitsForNoDrain(t *testing.T) {
 
 func TestAMachineInItsMinimumUptimeKeepsItsEndpoint(t *testing.T) {
 	tier.Long(t)
-	s := newSite(t, 2, "configuration app ports=80", "group web max=4 desired=2 configuration=app pools=edge/web")
+	s := newSite(t, "configuration app ports=80", "group web max=4 desired=2 configuration=app pools=edge/web")
 	m := at("172.17.0.2")
 	m.MinUptime = time.Minute
 	s.start("i1", "h1", m)
@@ -72,7 +72,7 @@ func TestAMachineInItsMinimumUptimeKeepsItsEndpoint(t *testing.T) {
 
 func TestAConflictNamesNothingOfAnotherNamespace(t *testing.T) {
 	tier.Long(t)
-	s := newSite(t, 2, "configuration app ports=80", "group web max=1 desired=1 configuration=app")
+	s := newSite(t, "configuration app ports=80", "group web max=1 desired=1 configuration=app")
 	s.start("i1", "h1", at("172.17.0.2"))
 	spec := autoscaling.DefaultGroupSpec()
 	spec.Configuration.ID = "app"

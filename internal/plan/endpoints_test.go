@@ -276,7 +276,7 @@ func TestOverlappingNetworksAreAFinding(t *testing.T) {
 		{"172.17.0.0/16", true, true, ""},
 		{"172.18.0.0/16", false, false, ""},
 	} {
-		s := newSite(t, 2)
+		s := newSite(t)
 		s.Write(func(tx *fsm.Tx) {
 			reports.RecordHosts(tx, "sim", []autoscaling.Host{
 				{Provider: "sim", ID: "h1", Store: "one", Networks: "172.17.0.0/16", SharedAddress: c.shared1},

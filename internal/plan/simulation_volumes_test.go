@@ -66,7 +66,7 @@ func TestTheVolumeSimulationNoticesLaunchesWithoutACheck(t *testing.T) {
 					panic(r)
 				}
 			}()
-			w := newVolumeWorld(found, seed, 4, map[string]int{})
+			w := newVolumeWorld(found, seed, map[string]int{})
 			w.disks.blind = true
 			w.run()
 		}()

@@ -12,7 +12,7 @@ import (
 
 func TestAGroupWithoutZonesUsesThoseOfAllHosts(t *testing.T) {
 	tier.Long(t)
-	s := newSite(t, 2, "configuration app")
+	s := newSite(t, "configuration app")
 	hosts := func(zones ...string) {
 		var all []autoscaling.Host
 		for n, zone := range zones {
