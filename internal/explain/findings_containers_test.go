@@ -44,8 +44,12 @@ func TestRemarksAboutContainersBecomeFindings(t *testing.T) {
 			}
 			continue
 		}
-		if len(found) != 1 || found[0].Severity != Warning || !strings.Contains(found[0].Problem+found[0].Cause, test.want) {
-			t.Errorf("%s: %+v, want a warning with %q", name, found, test.want)
+		severity := Warning
+		if test.exclusive { // its volume has a record
+			severity = Notice
+		}
+		if len(found) != 1 || found[0].Severity != severity || !strings.Contains(found[0].Problem+found[0].Cause, test.want) {
+			t.Errorf("%s: %+v, want severity %v with %q", name, found, severity, test.want)
 		}
 	}
 }

@@ -276,7 +276,7 @@ func TestAVersionFromBeforeLevel4FollowsItsTagUntilARefreshOfAll(t *testing.T) {
 	d.run("set-desired web 2")
 	d.pushed = "B"
 	d.run("set-desired web 3; drive; advance 1s")
-	d.wantImages(" 2×A 1×B pin ")
+	d.wantImages("2×A 1×B pin ")
 	d.wantAdvice("IMAGES_DIFFER", "asctl group refresh web --all")
 	d.wantReason(d.refresh(true, true), "")
 	d.pushed = "C"
