@@ -102,7 +102,6 @@ func TestAClientWaitsForItsInstanceIfThatIsFullOrNotCheckedYet(t *testing.T) {
 	own := providers.Target{Instance: "own", Affinity: autoscaling.AffinityInstance, Concurrency: 1}
 	other := providers.Target{Instance: "other", Affinity: autoscaling.AffinityInstance, Concurrency: 1}
 	p := poolOf(PoolConfig{}, own, other)
-	p.setLimits(true)
 	p.observe(keyOf(other), providers.TargetHealthy)
 	p.observe(keyOf(own), providers.TargetUnhealthy) // it was still starting
 	pref := preference{home: tagOf("", "instance", "own"), stickiness: stickyFirm}

@@ -271,7 +271,6 @@ func TestOneVersionsVisitorsDoNotBlockTheOthers(t *testing.T) {
 		v1.Concurrency = autoscaling.Concurrency(1 - limit)
 		v2.Concurrency = v1.Concurrency
 		p := poolOf(PoolConfig{MaxRequestsPerTarget: limit}, v1, v2)
-		p.setLimits(true)
 		acquire := func(version string) (*target, error) {
 			v := p.arrive("", "", nil)
 			v.begin = time.Now().Add(-time.Minute)

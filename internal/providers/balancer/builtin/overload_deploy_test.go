@@ -80,7 +80,6 @@ func TestANewVersionGetsItsShareWhileTheOldOneHasRoom(t *testing.T) {
 		c.slow.Instance = "slow"
 		c.other.Instance = "other"
 		p := poolOf(PoolConfig{}, c.slow, c.other)
-		p.setLimits(true)
 		for _, each := range p.targets {
 			each.gate.inherit(1)
 			each.gate.test.running = true // so that none starts

@@ -437,7 +437,6 @@ func TestAPoolWithItsOwnLimitKeepsItUnlessTheGroupHasAConcurrency(t *testing.T) 
 	t.Parallel()
 	for concurrency, want := range map[autoscaling.Concurrency]int32{0: 2, 3: 3, autoscaling.ConcurrencyUnlimited: 5} {
 		p := limitedPool(2)
-		p.setLimits(true)
 		p.set(1, []providers.Target{{Instance: "a", Concurrency: concurrency}})
 		var taken int32
 		for range 5 {

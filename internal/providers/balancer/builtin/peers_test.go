@@ -86,7 +86,6 @@ func limitedTo(targets ...providers.Target) *pool {
 		targets[n].Concurrency = 1
 	}
 	p := poolOf(PoolConfig{}, targets...)
-	p.setLimits(true)
 	return p
 }
 
@@ -132,7 +131,6 @@ func TestACanaryWithoutATestHasTheOldVersionsLimit(t *testing.T) {
 	old := providers.Target{Instance: "old", Cohort: "old"}
 	canary := providers.Target{Instance: "canary", Cohort: "new"}
 	p := poolOf(PoolConfig{}, old)
-	p.setLimits(true)
 	p.find(keyOf(old)).gate.measured.Requests = 3
 	p.set(2, []providers.Target{old, canary})
 	if limit := p.find(keyOf(canary)).gate.limit.Load(); limit != 3 {
