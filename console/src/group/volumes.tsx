@@ -1,5 +1,5 @@
 import { Link } from "wouter";
-import { useCluster, useList } from "../api/queries";
+import { useList } from "../api/queries";
 import type { Group, Volume } from "../api/types";
 import { backupMethod } from "../format";
 import { Data, Section } from "../parts/basics";
@@ -36,7 +36,6 @@ function Listed({ group }: { group: string }) {
 }
 
 export function Volumes({ group }: { group: Group }) {
-  const knowsBackups = (useCluster().data?.stateLevel ?? 0) >= 5;
   const followsVolumes = group.exclusive || Boolean(group.sharedVolumes?.length);
-  return knowsBackups && followsVolumes && <Listed group={group.name ?? ""} />;
+  return followsVolumes && <Listed group={group.name ?? ""} />;
 }
