@@ -66,7 +66,7 @@ func (o Operations) ReportAlarm(tx *fsm.Tx, req AlarmReport) error {
 	a.StateReason, a.Blind = req.Evaluation.Reason, req.Evaluation.Blind
 	if a.State != req.Evaluation.State {
 		a.State, a.StateTime = req.Evaluation.State, tx.Now()
-		failsRefresh := a.State == autoscaling.AlarmAlarm && a.FailsRefresh && tx.HasLevel(6)
+		failsRefresh := a.State == autoscaling.AlarmAlarm && a.FailsRefresh
 		beginsInRefresh := failsRefresh && g.Refresh.MayHaveRaised(&a, tx.Now())
 		a.BeganInRefresh = beginsInRefresh || was.BlamesRefresh(tx.Now())
 		if a.State == autoscaling.AlarmOK {

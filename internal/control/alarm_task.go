@@ -70,16 +70,6 @@ func (o Operations) checkAlarm(tx *fsm.Tx, g *autoscaling.Group, a, was *autosca
 	if a.DatapointsToAlarm == 0 {
 		a.DatapointsToAlarm = a.EvaluationPeriods
 	}
-	if a.FailsRefresh {
-		if err := needLevel2(tx.Reader, "fails_refresh"); err != nil {
-			return err
-		}
-	}
-	if len(a.Rules) == 0 {
-		if err := needLevel2(tx.Reader, "an alarm task without rules"); err != nil {
-			return err
-		}
-	}
 	ids := slices.Clone(a.Rules)
 	for n, id := range a.Rules {
 		_, r, err := FindRule(tx.Reader, ChildName{g.Namespace, g.ID, id})
@@ -102,9 +92,6 @@ func (o Operations) checkAlarm(tx *fsm.Tx, g *autoscaling.Group, a, was *autosca
 		}
 	}
 	if err := o.checkMetricSource(tx.Reader, g, a.Metric); err != nil {
-		return err
-	}
-	if err := checkMetricLevel(tx.Reader, a.Metric); err != nil {
 		return err
 	}
 	switch {
@@ -142,7 +129,6 @@ func (o Operations) checkMetricSource(r fsm.Reader, g *autoscaling.Group, m auto
 		if err := source.CheckQuery(m.Query); err != nil {
 			return autoscaling.FieldErrorf("metric.query", "%v", err)
 		}
-		return checkRedisLevel(r, m.Query)
 	}
 	return nil
 }

@@ -10,9 +10,6 @@ const maxOwnCertificates = 5000
 
 // SetCertificate creates or replaces a certificate of one's own.
 func (o Operations) SetCertificate(tx *fsm.Tx, c *autoscaling.Certificate) (*autoscaling.Certificate, error) {
-	if err := needLevel(tx.Reader, 3, "a certificate"); err != nil {
-		return nil, err
-	}
 	own := func(yield func(*autoscaling.Certificate) bool) {
 		for other := range tx.Certificates() {
 			isCounted := other.IsOwn() && other.ID != c.ID

@@ -21,8 +21,7 @@ type childKind[T any] struct {
 	idField string                // of a request to create one
 	most    int                   // per group
 	quota   autoscaling.QuotaName // per group; "": none
-	// localNames says that external names are unique in the group, not in the namespace. Below state level 2 they are not,
-	// because older nodes would reject every change of a resource whose name is used twice.
+	// localNames says that external names are unique in the group, not in the namespace.
 	localNames bool
 
 	created, updated, deleted autoscaling.EventType
@@ -105,7 +104,7 @@ func (k *childKind[T]) create(tx *fsm.Tx, req CreateChildRequest[T], check check
 func (k *childKind[T]) createIn(tx *fsm.Tx, g *autoscaling.Group, m NewMeta, next T, check checkChild[T]) (*T, error) {
 	meta, group := k.identity(&next)
 	*meta, *group = newMeta(tx, g.Namespace, m), g.UID
-	if err := checkMeta(tx.Reader, k.idField, meta); err != nil {
+	if err := autoscaling.ValidateMeta(k.idField, meta); err != nil {
 		return nil, err
 	}
 	if k.get(tx.Reader, g.UID, meta.ID) != nil {
@@ -134,7 +133,7 @@ func (k *childKind[T]) update(tx *fsm.Tx, req UpdateChildRequest[T], check check
 	next := req.Record
 	meta, group := k.identity(&next)
 	*meta, *group = fixedMeta(*k.meta(was), *meta), g.UID
-	if err := checkMeta(tx.Reader, k.idField, meta); err != nil {
+	if err := autoscaling.ValidateMeta(k.idField, meta); err != nil {
 		return nil, err
 	}
 	if err := k.check(tx, g, &next, was, check); err != nil {
@@ -182,7 +181,7 @@ func (k *childKind[T]) check(tx *fsm.Tx, g *autoscaling.Group, next, was *T, che
 	if err := check(tx, g, next, was); err != nil {
 		return err
 	}
-	if k.localNames && tx.HasLevel2() {
+	if k.localNames {
 		return checkExternalNames(k.meta(next), metas(k.meta, k.all(tx.Reader, g.UID)))
 	}
 	children := func(group autoscaling.UID) iter.Seq[*T] { return k.all(tx.Reader, group) }

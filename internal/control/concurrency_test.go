@@ -14,41 +14,34 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 )
 
-func TestSettingsOfQueueAndAffinityNeedLevel4AndABuiltInPoolInModeHTTP(t *testing.T) {
+func TestSettingsOfQueueAndAffinityNeedABuiltInPoolInModeHTTP(t *testing.T) {
 	type ref = autoscaling.BalancerRef
 	type pool = lifecycle.PoolStatus
 	for _, c := range []struct {
-		level int32
-		ref   ref
-		pool  pool
-		want  string
+		ref  ref
+		pool pool
+		want string
 	}{
-		{3, ref{}, pool{}, "<nil>"},
-		{4, ref{Concurrency: 8, QueueTimeout: time.Hour}, pool{}, "<nil>"},
-		{3, ref{Concurrency: autoscaling.ConcurrencyAuto}, pool{}, "concurrency needs state level 4"},
-		{3, ref{QueueTimeout: time.Second, SlowStart: time.Second}, pool{}, "queue_timeout needs state level 4"},
-		{4, ref{Concurrency: 8}, pool{CannotHold: true}, "concurrency: needs a balancer of type builtin"},
-		{4, ref{Concurrency: 8, SlowStart: time.Second}, pool{TCP: true}, "concurrency: needs a pool in mode http"},
-		{4, ref{QueueTimeout: time.Second}, pool{TCP: true}, "queue_timeout: needs a pool in mode http"},
-		{4, ref{QueueTimeout: -time.Second}, pool{}, "queue_timeout: must be between"},
-		{4, ref{Concurrency: -3}, pool{}, "concurrency: must be auto, unlimited or"},
-		{4, ref{Affinity: autoscaling.AffinityInstance}, pool{}, "<nil>"},
-		{3, ref{Affinity: autoscaling.AffinityNone}, pool{}, "affinity needs state level 4"},
-		{4, ref{Affinity: autoscaling.AffinityNone}, pool{CannotHold: true}, "<nil>"},
-		{4, ref{Affinity: autoscaling.AffinityNone}, pool{TCP: true}, "<nil>"},
-		{4, ref{Affinity: autoscaling.AffinityVersion}, pool{CannotHold: true}, "affinity: needs a balancer of type builtin"},
-		{4, ref{Affinity: autoscaling.AffinityInstance}, pool{TCP: true}, "affinity: needs a pool in mode http"},
-		{6, ref{HealthTimeout: 3 * time.Second}, pool{}, "<nil>"},
-		{5, ref{HealthTimeout: 3 * time.Second}, pool{}, "health_timeout needs state level 6"},
-		{6, ref{HealthTimeout: 3 * time.Second}, pool{CannotHold: true}, "health_timeout: needs a balancer of type builtin"},
-		{5, ref{RequestHeaders: true}, pool{}, "<nil>"},
-		{4, ref{RequestHeaders: true, Concurrency: 8}, pool{}, "request_headers needs state level 5"},
-		{5, ref{RequestHeaders: true}, pool{CannotHold: true}, "request_headers: needs a balancer of type builtin"},
-		{5, ref{RequestHeaders: true}, pool{TCP: true}, "request_headers: needs a pool in mode http"},
-		{4, ref{Affinity: "CLIENT"}, pool{}, "affinity: must be version, instance or none"},
+		{ref{}, pool{}, "<nil>"},
+		{ref{Concurrency: 8, QueueTimeout: time.Hour}, pool{}, "<nil>"},
+		{ref{Concurrency: 8}, pool{CannotHold: true}, "concurrency: needs a balancer of type builtin"},
+		{ref{Concurrency: 8, SlowStart: time.Second}, pool{TCP: true}, "concurrency: needs a pool in mode http"},
+		{ref{QueueTimeout: time.Second}, pool{TCP: true}, "queue_timeout: needs a pool in mode http"},
+		{ref{QueueTimeout: -time.Second}, pool{}, "queue_timeout: must be between"},
+		{ref{Concurrency: -3}, pool{}, "concurrency: must be auto, unlimited or"},
+		{ref{Affinity: autoscaling.AffinityInstance}, pool{}, "<nil>"},
+		{ref{Affinity: autoscaling.AffinityNone}, pool{CannotHold: true}, "<nil>"},
+		{ref{Affinity: autoscaling.AffinityNone}, pool{TCP: true}, "<nil>"},
+		{ref{Affinity: autoscaling.AffinityVersion}, pool{CannotHold: true}, "affinity: needs a balancer of type builtin"},
+		{ref{Affinity: autoscaling.AffinityInstance}, pool{TCP: true}, "affinity: needs a pool in mode http"},
+		{ref{HealthTimeout: 3 * time.Second}, pool{}, "<nil>"},
+		{ref{HealthTimeout: 3 * time.Second}, pool{CannotHold: true}, "health_timeout: needs a balancer of type builtin"},
+		{ref{RequestHeaders: true}, pool{}, "<nil>"},
+		{ref{RequestHeaders: true}, pool{CannotHold: true}, "request_headers: needs a balancer of type builtin"},
+		{ref{RequestHeaders: true}, pool{TCP: true}, "request_headers: needs a pool in mode http"},
+		{ref{Affinity: "CLIENT"}, pool{}, "affinity: must be version, instance or none"},
 	} {
 		s := story.Run()
-		s.World = controltest.NewAtLevel(c.level)
 		s.Platform.Pools["edge/web"] = c.pool
 		s.ExecAll("group web min=0 max=1")
 		c.ref.Provider = "edge"
@@ -63,23 +56,6 @@ func TestSettingsOfQueueAndAffinityNeedLevel4AndABuiltInPoolInModeHTTP(t *testin
 		})
 		if !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%+v: got %v", c, err)
-		}
-	}
-}
-
-func TestMetricsOfTheQueueNeedLevel4(t *testing.T) {
-	for _, name := range []string{autoscaling.MetricQueued, autoscaling.MetricCompleted} {
-		metric := autoscaling.Metric{Source: autoscaling.MetricSourceBalancer, Name: name}
-		metric.Statistic = autoscaling.StatisticAverage
-		rule := autoscaling.Rule{Load: &autoscaling.LoadRule{Metric: metric, PerInstance: 5, Period: time.Second}}
-		for level, want := range map[int32]string{3: name + " needs state level 4", 4: "<nil>"} {
-			ofAlarm := newRuleBook(level, 100).putAlarm(metric)
-			ofRule := newRuleBook(level, 100).put("load", rule)
-			for _, err := range []error{ofAlarm, ofRule} {
-				if !strings.Contains(fmt.Sprint(err), want) {
-					t.Errorf("%s at level %d: %v", name, level, err)
-				}
-			}
 		}
 	}
 }

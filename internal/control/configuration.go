@@ -22,7 +22,7 @@ type CreateConfigurationRequest struct {
 func (o Operations) CreateConfiguration(tx *fsm.Tx, req CreateConfigurationRequest) (*autoscaling.Configuration,
 	*autoscaling.ConfigurationVersion, error) {
 	c := autoscaling.Configuration{Meta: newMeta(tx, req.Namespace, req.NewMeta), Latest: 1, Default: 1}
-	if err := checkMeta(tx.Reader, "configuration_id", &c.Meta); err != nil {
+	if err := autoscaling.ValidateMeta("configuration_id", &c.Meta); err != nil {
 		return nil, nil, err
 	}
 	n, err := FindNamespace(tx.Reader, c.Namespace)
@@ -66,12 +66,6 @@ func (o Operations) checkTemplate(r fsm.Reader, namespace string, t *autoscaling
 	if err := autoscaling.ValidateTemplate(t); err != nil {
 		return err
 	}
-	if len(t.Files) > 0 && !r.HasLevel(3) {
-		return needLevel(r, 3, "files")
-	}
-	if err := checkEnvLevel(r, t); err != nil {
-		return err
-	}
 	if err := o.Platform.ValidateTemplate(t); err != nil {
 		return &autoscaling.Error{Reason: autoscaling.InvalidArgument, Field: "provider", Message: err.Error()}
 	}
@@ -89,7 +83,7 @@ func checkConfigurationNames(tx *fsm.Tx, c *autoscaling.Configuration) error {
 func newVersion(tx *fsm.Tx, uid autoscaling.UID, version int32, t autoscaling.Template) *autoscaling.ConfigurationVersion {
 	return &autoscaling.ConfigurationVersion{
 		Configuration: uid, Version: version, Digest: autoscaling.DigestTemplate(&t), CreateTime: tx.Now(), Template: t,
-		HeedsCheck: tx.HasLevel2(), PinsImage: t.Image != "" && tx.HasLevel(4),
+		HeedsCheck: true, PinsImage: t.Image != "",
 	}
 }
 
@@ -122,7 +116,7 @@ func (o Operations) UpdateConfiguration(tx *fsm.Tx, req UpdateConfigurationReque
 	v := tx.ConfigurationVersion(was.UID, was.Latest)
 	c, template := *was, req.Template
 	c.Labels, c.ExternalNames, c.DialectFields = req.Labels, req.ExternalNames, req.DialectFields
-	if err := checkMeta(tx.Reader, "configuration_id", &c.Meta); err != nil {
+	if err := autoscaling.ValidateMeta("configuration_id", &c.Meta); err != nil {
 		return nil, nil, err
 	}
 	if err := checkConfigurationNames(tx, &c); err != nil {
@@ -209,9 +203,6 @@ func (o Operations) DeleteConfiguration(tx *fsm.Tx, req DeleteConfigurationReque
 		return err
 	}
 	if req.Deferred && lifecycle.NeedsVersions(tx.Reader, c) {
-		if err := needLevel2(tx.Reader, "a deferred deletion of a configuration in use"); err != nil {
-			return err
-		}
 		releaseID(tx, c)
 		hidden := *c
 		hidden.Deleted = true

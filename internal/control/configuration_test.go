@@ -21,8 +21,8 @@ import (
 var oldName = control.ConfigurationName{Namespace: "default", ID: "old"}
 
 // runningOld returns group web with two instances of configuration old.
-func runningOld(level int32) *story.Story {
-	s := &story.Story{World: controltest.NewAtLevel(level)}
+func runningOld() *story.Story {
+	s := &story.Story{World: controltest.New()}
 	s.ExecAll("configuration old image=v1 ports=80; configuration new image=v2 ports=80;" +
 		"group web max=5 desired=2 configuration=old pools=edge/web cooldown=0s; drive")
 	return s
@@ -62,7 +62,7 @@ func reload(t *testing.T, m *fsm.Machine) {
 }
 
 func TestADeferredDeletionFreesTheIDAndEndsWithTheLastInstance(t *testing.T) {
-	s := runningOld(2)
+	s := runningOld()
 	uid := s.View().ConfigurationByID("default", "old").UID
 	wantResult(t, s, "delete-configuration old deferred", "IN_USE: group web launches from")
 	wantResult(t, s, "update web configuration=new; delete-configuration old", "IN_USE: group web has instances")
@@ -101,7 +101,7 @@ func TestADeferredDeletionFreesTheIDAndEndsWithTheLastInstance(t *testing.T) {
 }
 
 func TestADeletingGroupGoesOnWithoutItsConfiguration(t *testing.T) {
-	s := runningOld(2)
+	s := runningOld()
 	wantResult(t, s, "delete web force; delete-configuration old", "IN_USE")
 	wantResult(t, s, "delete-configuration old deferred; configuration old; delete-configuration old", "")
 	g, r := s.Group("web"), s.View().Reader
@@ -121,7 +121,7 @@ func TestADeletingGroupGoesOnWithoutItsConfiguration(t *testing.T) {
 }
 
 func TestOnlyInstancesOfADeletedConfigurationKeepItsSecrets(t *testing.T) {
-	s, secret := runningOld(2), control.SecretName{Namespace: "default", ID: "db"}
+	s, secret := runningOld(), control.SecretName{Namespace: "default", ID: "db"}
 	s.MustDo(func(tx *fsm.Tx) error {
 		if _, err := s.Ops.SetSecret(tx, control.SetSecretRequest{Name: secret, KeyID: "k", Sealed: []byte("x")}); err != nil {
 			return err
@@ -142,12 +142,8 @@ func TestOnlyInstancesOfADeletedConfigurationKeepItsSecrets(t *testing.T) {
 	}
 }
 
-func TestADeferredDeletionNeedsLevel2OnlyToHide(t *testing.T) {
-	s := runningOld(1)
-	wantResult(t, s, "delete web force; delete-configuration old deferred", "needs state level 2")
-	if s.Group("web").Configuration.ID != "old" {
-		t.Error("the refusal changed the group")
-	}
+func TestADeferredDeletionDoesNotHideAnUnusedConfiguration(t *testing.T) {
+	s := runningOld()
 	wantResult(t, s, "delete-configuration new deferred", "")
 	if hidden := s.View().DeletedConfigurations(); len(hidden) > 0 || s.View().ConfigurationByID("default", "new") != nil {
 		t.Errorf("an unused configuration stays: %v", hidden)
@@ -155,8 +151,7 @@ func TestADeferredDeletionNeedsLevel2OnlyToHide(t *testing.T) {
 }
 
 func TestAnAlarmWithoutRulesChangesOnlyItsState(t *testing.T) {
-	wantResult(t, runningOld(1), "alarm web/high", "needs state level 2")
-	s := runningOld(2)
+	s := runningOld()
 	wantResult(t, s, "alarm web/high; report web/high 90; advance 2m; report web/high 90", "")
 	if g := s.Group("web"); g.Desired != 2 || s.View().AlarmTask(g.UID, "high").State != autoscaling.AlarmAlarm {
 		t.Errorf("desired %d, alarm %+v", g.Desired, s.View().AlarmTask(g.UID, "high"))

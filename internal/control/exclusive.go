@@ -55,9 +55,6 @@ func checkBecomesExclusive(r fsm.Reader, g *autoscaling.Group, old *autoscaling.
 	if !g.Exclusive || old.Exclusive {
 		return nil
 	}
-	if err := needLevel(r, 3, "exclusive"); err != nil {
-		return err
-	}
 	if c := r.Counts(g.UID); c.InstancesAndJobs()+c.ToLaunch > 1 {
 		return autoscaling.Errorf(autoscaling.WrongState, "group %s has %d instances and jobs, and can become exclusive with at most one: "+
 			"lower max_size first, or wait", g.ID, c.InstancesAndJobs()+c.ToLaunch)

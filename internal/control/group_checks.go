@@ -12,8 +12,7 @@ import (
 // recordNewCheck notes when the group, or an instance whose version has kept settings, gets another health check.
 // g is the caller's own copy.
 func recordNewCheck(tx *fsm.Tx, was, g *autoscaling.Group) {
-	isNew := hasNewCheck(was, g) || hasNewKeptCheck(tx.Reader, was, g)
-	if isNew && tx.HasLevel(6) {
+	if hasNewCheck(was, g) || hasNewKeptCheck(tx.Reader, was, g) {
 		g.CheckChangeTime = tx.Now()
 	}
 }

@@ -74,7 +74,7 @@ func (o Operations) fillNewGroup(tx *fsm.Tx, g autoscaling.Group, desired int32,
 }
 
 func (o Operations) checkNewGroup(tx *fsm.Tx, g *autoscaling.Group) error {
-	if err := checkMeta(tx.Reader, "group_id", &g.Meta); err != nil {
+	if err := autoscaling.ValidateMeta("group_id", &g.Meta); err != nil {
 		return err
 	}
 	n, err := FindNamespace(tx.Reader, g.Namespace)
@@ -116,7 +116,7 @@ func (o Operations) checkSpec(tx *fsm.Tx, g, was *autoscaling.Group) error {
 	if err := autoscaling.ValidateGroup(&g.GroupSpec); err != nil {
 		return err
 	}
-	if err := cmp.Or(checkGroupLevel(tx.Reader, &g.GroupSpec), o.checkHostGroup(tx, g, was)); err != nil {
+	if err := o.checkHostGroup(tx, g, was); err != nil {
 		return err
 	}
 	old := &autoscaling.GroupSpec{}
@@ -135,7 +135,7 @@ func (o Operations) checkSpec(tx *fsm.Tx, g, was *autoscaling.Group) error {
 			g.Configuration.ID = c.ID
 		}
 		if was == nil || g.Configuration.ID != was.Configuration.ID {
-			g.BorrowsConfiguration = tx.LimitedToGroups && tx.HasLevel2()
+			g.BorrowsConfiguration = tx.LimitedToGroups
 		}
 		if was == nil || g.Configuration != was.Configuration {
 			found, problem := o.usableVersion(tx.Reader, g, lifecycle.NamedVersion)

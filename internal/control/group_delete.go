@@ -38,11 +38,6 @@ func (o Operations) DeleteGroup(tx *fsm.Tx, req DeleteGroupRequest) (*autoscalin
 	if req.SkipHooks && !req.Force {
 		return nil, autoscaling.FieldErrorf("skip_hooks", "requires force: without it nothing is terminated")
 	}
-	if req.UnlessProtectedTask {
-		if err := needLevel(tx.Reader, 7, "unless_protected_task"); err != nil {
-			return nil, err
-		}
-	}
 	if g.State == autoscaling.GroupDeleting && req.SkipHooks && !g.SkipHooks {
 		return skipHooks(tx, g, req.name()), nil
 	}

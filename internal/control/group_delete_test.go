@@ -14,8 +14,8 @@ import (
 )
 
 // groupWithTask returns a story in which the second of two instances of web has a protected task.
-func groupWithTask(level int32) *story.Story {
-	s := &story.Story{World: controltest.NewAtLevel(level)}
+func groupWithTask() *story.Story {
+	s := &story.Story{World: controltest.New()}
 	s.ExecAll("configuration web; group web max=2 desired=2 configuration=web; drive")
 	s.MustDo(func(tx *fsm.Tx) error {
 		_, err := s.Ops.SetInstanceProtection(tx, control.SetInstanceProtectionRequest{
@@ -38,7 +38,7 @@ func deleteByForce(s *story.Story, unlessProtectedTask bool) (a *autoscaling.Act
 }
 
 func TestAProtectedTaskRefusesADeletionThatHonoursIt(t *testing.T) {
-	s := groupWithTask(fsm.StateLevel)
+	s := groupWithTask()
 	a, err := deleteByForce(s, true)
 	if err != nil {
 		t.Fatal(err)
@@ -63,19 +63,12 @@ func TestADeletionBeginsUnlessItHonoursATaskThatStays(t *testing.T) {
 		"the instance is already leaving": {"remove web instances=i2", true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := groupWithTask(fsm.StateLevel)
+			s := groupWithTask()
 			s.Exec(c.before)
 			a, err := deleteByForce(s, c.honours)
 			if err != nil || s.Group("web").State != autoscaling.GroupDeleting {
 				t.Errorf("activity %+v, error %v\n%s", a, err, s.Out.String())
 			}
 		})
-	}
-}
-
-func TestADeletionHonoursTasksOnlyFromLevel7(t *testing.T) {
-	s := groupWithTask(6)
-	if _, err := deleteByForce(s, true); err == nil || !strings.Contains(err.Error(), "unless_protected_task needs state level 7") {
-		t.Errorf("got %v", err)
 	}
 }

@@ -16,9 +16,6 @@ func (o Operations) checkRouting(tx *fsm.Tx, g *autoscaling.Group, old *autoscal
 			continue
 		}
 		field := fmt.Sprintf("balancers[%d].%s", n, b.RoutingField())
-		if err := needLevel2(tx.Reader, field); err != nil {
-			return err
-		}
 		switch pool := o.Platform.Pool(b.Provider, b.Pool); {
 		case pool.CannotHold:
 			return autoscaling.FieldErrorf(field, "needs a balancer of type builtin, and %s has another type", b.Provider)

@@ -7,7 +7,6 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
-	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/control/controltest/story"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
@@ -65,11 +64,6 @@ func TestHostnamesAndHealthPathsAreChecked(t *testing.T) {
 	if got := hosted("edge/web", "*.example.com").CheckHost(); got != "www.example.com" {
 		t.Errorf("a wildcard is checked as %s", got)
 	}
-
-	s = sleepy{&story.Story{World: controltest.NewAtLevel(1)}}
-	s.ExecAll("configuration web ports=80; group web min=0 max=5 configuration=web")
-	use("hostnames needs state level 2", hosted("edge/web", "a.b"))
-	use("health_path needs state level 2", checked("edge/web", "/up"))
 }
 
 func TestANamespaceCannotTakeTheHostnameOfAnother(t *testing.T) {

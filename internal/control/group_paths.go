@@ -9,20 +9,6 @@ import (
 	"github.com/asctl/as/internal/ownership"
 )
 
-// checkPathLevel refuses redirects and prefixes. An older node would take a name with a prefix for a host that no
-// request has, and send its requests to another group.
-func checkPathLevel(r fsm.Reader, g *autoscaling.GroupSpec) error {
-	for _, b := range g.Balancers {
-		if len(b.RedirectHostnames) > 0 {
-			return needLevel(r, 5, "redirect_hostnames")
-		}
-		if at := slices.IndexFunc(b.Hostnames, autoscaling.HasPathPrefix); at >= 0 {
-			return needLevel(r, 5, "the path in "+b.Hostnames[at])
-		}
-	}
-	return nil
-}
-
 // checkPrefixOwners refuses a new prefix of another namespace's host, whoever asks. n is the index of the entry.
 func checkPrefixOwners(r fsm.Reader, g *autoscaling.Group, n int, old *autoscaling.GroupSpec) error {
 	b := g.Balancers[n]

@@ -7,7 +7,6 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
-	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/control/controltest/story"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -72,15 +71,6 @@ func TestPrefixesAndRedirectsAreChecked(t *testing.T) {
 	second := routed("www.test/api", "")
 	second.Port = 81
 	wantRefusal(t, s.route(routed("a.test", "www.test"), second), "www.test is in hostnames too")
-}
-
-func TestPrefixesAndRedirectsNeedLevel5(t *testing.T) {
-	s := sleepy{&story.Story{World: controltest.NewAtLevel(4)}}
-	s.ExecAll(webWithoutPool)
-	wantRefusal(t, s.route(routed("a.test a.test/api", "")), "the path in a.test/api needs state level 5")
-	wantRefusal(t, s.createRouted("default", "api", routed("a.test/api", "")), "needs state level 5")
-	wantRefusal(t, s.route(routed("a.test", "www.test")), "redirect_hostnames needs state level 5")
-	wantRefusal(t, s.route(routed("a.test/", "")), "")
 }
 
 func TestAHostHasOneNamespaceAndOneUse(t *testing.T) {

@@ -24,7 +24,7 @@ func keepProgramSettings(tx *fsm.Tx, was, g *autoscaling.Group) {
 	before, after := was.ProgramSettings(), g.ProgramSettings()
 	unaffected := len(was.Kept) == 0 && reflect.DeepEqual(before, after)
 	named, _ := lifecycle.NamedVersion(tx.Reader, g)
-	if unaffected || named == nil || !tx.HasLevel(3) {
+	if unaffected || named == nil {
 		g.Kept = nil
 		return
 	}

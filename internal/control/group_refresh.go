@@ -23,12 +23,6 @@ type RefreshGroupRequest struct {
 // RefreshGroup starts a refresh, and cancels a running one.
 func (o Operations) RefreshGroup(tx *fsm.Tx, req RefreshGroupRequest) (*autoscaling.Group, error) {
 	return changeRefresh(tx, req.Name, func(g *autoscaling.Group) error {
-		if err := needLevel2(tx.Reader, "a refresh"); err != nil {
-			return err
-		}
-		if err := needLevel(tx.Reader, 3, "the warmup of a refresh"); err != nil && req.Warmup > 0 {
-			return err
-		}
 		if g.State == autoscaling.GroupPaused {
 			return autoscaling.Refusal(autoscaling.GroupIsPaused, note.GroupPaused(g.ID))
 		}

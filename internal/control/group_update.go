@@ -41,7 +41,7 @@ func (o Operations) UpdateGroup(tx *fsm.Tx, req UpdateGroupRequest) (*autoscalin
 	}
 	g := *was
 	g.Labels, g.ExternalNames, g.DialectFields, g.GroupSpec = req.Labels, req.ExternalNames, req.DialectFields, req.Spec
-	if err := checkMeta(tx.Reader, "group_id", &g.Meta); err != nil {
+	if err := autoscaling.ValidateMeta("group_id", &g.Meta); err != nil {
 		return nil, err
 	}
 	if err := o.checkSpec(tx, &g, was); err != nil {

@@ -16,16 +16,6 @@ import (
 
 // checkHookJob checks the job of a hook if it, or when it runs, changes. h is the caller's own copy. was may be nil.
 func (o Operations) checkHookJob(tx *fsm.Tx, g *autoscaling.Group, h, was *autoscaling.LifecycleHook) error {
-	if h.Job != nil || len(h.Causes) > 0 {
-		if err := needLevel(tx.Reader, 6, "a hook with a job or causes"); err != nil {
-			return err
-		}
-	}
-	if h.OptionalInRepair {
-		if err := needLevel(tx.Reader, 7, "optional_in_repair"); err != nil {
-			return err
-		}
-	}
 	was = cmp.Or(was, retiredHook(tx.Reader, g.UID, h.ID), &autoscaling.LifecycleHook{})
 	h.NextVersion = h.NextVersion && hasLaunchJob(h)
 	isSameJob := reflect.DeepEqual(h.Job, was.Job) && h.JobGroup == was.JobGroup && h.Transition == was.Transition

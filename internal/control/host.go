@@ -83,7 +83,7 @@ type DrainHostRequest struct {
 // DrainHost cordons a host. The passes over the groups then replace its instances.
 func (o Operations) DrainHost(tx *fsm.Tx, req DrainHostRequest) (*autoscaling.Host, error) {
 	return changeHost(tx, req.HostRequest, note.HostDrained(req.name(), req.Name.ID, req.Reason), func(h *autoscaling.Host) error {
-		if err := checkRebootDrain(tx.Reader, h, req); err != nil {
+		if err := checkRebootDrain(h, req); err != nil {
 			return err
 		}
 		h.Cordon()
@@ -107,7 +107,7 @@ func (o Operations) DrainHost(tx *fsm.Tx, req DrainHostRequest) (*autoscaling.Ho
 }
 
 // checkRebootDrain refuses a drain for a reboot together with anything that wants the host empty.
-func checkRebootDrain(r fsm.Reader, h *autoscaling.Host, req DrainHostRequest) error {
+func checkRebootDrain(h *autoscaling.Host, req DrainHostRequest) error {
 	switch {
 	case !req.ForReboot:
 		return nil
@@ -117,7 +117,7 @@ func checkRebootDrain(r fsm.Reader, h *autoscaling.Host, req DrainHostRequest) e
 	case h.IsBeingRemoved(), h.Bought.Leaving:
 		return hostRefusal(autoscaling.WrongState, h, "host %s is being removed, so nothing can stay there for a reboot", h.ID)
 	}
-	return needLevel(r, 6, "for_reboot")
+	return nil
 }
 
 // CancelHostDrain stops replacing the instances of a host, which stays cordoned.

@@ -22,7 +22,7 @@ type CreateHostRequest struct {
 // CheckNewHost returns why the host cannot be added, as far as the request shows: it also runs before the login.
 func CheckNewHost(r fsm.Reader, req CreateHostRequest) error {
 	h := &req.Host
-	if err := cmp.Or(needLevel(r, 3, "adding a host"), autoscaling.ValidateAddedHost(h)); err != nil {
+	if err := autoscaling.ValidateAddedHost(h); err != nil {
 		return err
 	}
 	if h.Added.HasPublicAddress() && !req.AllowPublicAddress {
@@ -156,9 +156,6 @@ type SetSSHKeyRequest struct{ Read, Key autoscaling.SSHKey }
 
 // SetSSHKey stores the key, unless a concurrent request has stored another.
 func (o Operations) SetSSHKey(tx *fsm.Tx, req SetSSHKeyRequest) (*autoscaling.Cluster, error) {
-	if err := needLevel(tx.Reader, 3, "the SSH key for hosts"); err != nil {
-		return nil, err
-	}
 	c := *tx.Cluster()
 	if was := cmp.Or(c.SSHKey, &autoscaling.SSHKey{}); was.Public == req.Read.Public && was.KeyID != req.Key.KeyID {
 		c.SSHKey = &req.Key

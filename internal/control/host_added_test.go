@@ -7,7 +7,6 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
-	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/control/controltest/story"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
@@ -129,10 +128,10 @@ func TestTheLastHostIsEmptiedForItsRemovalOnceItIsFenced(t *testing.T) {
 	}
 }
 
-func TestHostsOfTheFileAndOldLevelsAreRefused(t *testing.T) {
+func TestHostsOfTheFileAreRefused(t *testing.T) {
 	s, create := withHosts("a"), creating(addedHost("h1", ""))
 	for want, err := range map[string]error{
-		"host forget": s.Do(deleteFirstHost), "nodes' files": s.Do(create), "finalize-upgrade": controltest.NewAtLevel(2).Do(create),
+		"host forget": s.Do(deleteFirstHost), "nodes' files": s.Do(create),
 	} {
 		if !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("want %q, got %v", want, err)

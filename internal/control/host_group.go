@@ -27,11 +27,6 @@ func checkNoHostGroup(g *autoscaling.Group, what, why string) error {
 
 // checkHostGroup checks host_group against the state. was is nil for a new group.
 func (o Operations) checkHostGroup(tx *fsm.Tx, g, was *autoscaling.Group) error {
-	if g.HostGroup != nil && len(g.HostGroup.Namespaces) > 0 {
-		if err := needLevel(tx.Reader, 4, "host_group.namespaces"); err != nil {
-			return err
-		}
-	}
 	switch {
 	case was != nil && (g.HostGroup == nil) != (was.HostGroup == nil):
 		return autoscaling.FieldErrorf("host_group", "cannot be added to a group or taken from it: create another group")
@@ -56,7 +51,7 @@ func (o Operations) checkNewHostGroup(r fsm.Reader, g *autoscaling.Group) error 
 	case g.Desired != g.Min:
 		return checkNoHostGroup(g, "desired_capacity", followsNeed)
 	}
-	return needLevel(r, 3, "host_group")
+	return nil
 }
 
 // checkHostVersion refuses a host group a version, which may be nil, whose machines cannot be its hosts.

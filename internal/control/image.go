@@ -33,9 +33,6 @@ func FindImage(r fsm.Reader, name ImageID) (*autoscaling.PushedImage, error) {
 
 // CheckImage returns why the image cannot be recorded. A push asks before it receives any layer.
 func CheckImage(r fsm.Reader, i *autoscaling.PushedImage) error {
-	if err := needLevel(r, 5, "a pushed image"); err != nil {
-		return err
-	}
 	if hold := r.Hold(); hold != nil {
 		return hold.Refusal()
 	}

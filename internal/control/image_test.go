@@ -19,8 +19,8 @@ type imageWorld struct {
 	ops control.Operations
 }
 
-func newImageWorld(t *testing.T, level int32) imageWorld {
-	return imageWorld{controltest.NewAtLevel(level), t, control.Operations{Platform: controltest.NewPlatform()}}
+func newImageWorld(t *testing.T) imageWorld {
+	return imageWorld{controltest.New(), t, control.Operations{Platform: controltest.NewPlatform()}}
 }
 
 // someImage has a base layer of 5 MiB, and one of its own.
@@ -87,10 +87,8 @@ func referenceOf(digit string) string { return "as.internal/default/web:" + stri
 
 const succeeds = "<nil>"
 
-func TestAPushNeedsTheLevelAndAHostOfItsArchitecture(t *testing.T) {
-	newImageWorld(t, 4).push("needs state level 5", someImage("a", 1))
-
-	w := newImageWorld(t, 5)
+func TestAPushNeedsAHostOfItsArchitecture(t *testing.T) {
+	w := newImageWorld(t)
 	w.push(succeeds, someImage("a", 1))
 	w.Write(func(tx *fsm.Tx) { tx.PutHost(&autoscaling.Host{Provider: "sim", ID: "h1", Architecture: "arm64"}) })
 	w.push("built for amd64, and the hosts are arm64: build it with --platform linux/arm64", someImage("b", 1))
@@ -99,7 +97,7 @@ func TestAPushNeedsTheLevelAndAHostOfItsArchitecture(t *testing.T) {
 }
 
 func TestTheQuotaCountsASharedLayerOnce(t *testing.T) {
-	w := newImageWorld(t, 5)
+	w := newImageWorld(t)
 	limit := func(mib int32) {
 		quotas := []autoscaling.Quota{{Name: autoscaling.QuotaImageMiB, Limit: mib}}
 		w.Write(func(tx *fsm.Tx) {
@@ -121,7 +119,7 @@ func TestTheQuotaCountsASharedLayerOnce(t *testing.T) {
 }
 
 func TestAConfigurationNamesOnlyThePushedImagesOfItsNamespace(t *testing.T) {
-	w := newImageWorld(t, 5)
+	w := newImageWorld(t)
 	w.configure("was not pushed", referenceOf("a"))
 	w.configure("only the images that were pushed to it", "as.internal/other/web:aaaaaaaaaaaa")
 	w.configure(succeeds, "as.internal/other/web:1.2") // a registry may have that domain
@@ -130,7 +128,7 @@ func TestAConfigurationNamesOnlyThePushedImagesOfItsNamespace(t *testing.T) {
 }
 
 func TestAVersionWhoseImageIsDeletedCannotBeChosen(t *testing.T) {
-	w := newImageWorld(t, 5)
+	w := newImageWorld(t)
 	for _, digit := range []string{"a", "b", "c"} {
 		w.push(succeeds, someImage(digit, 1))
 		w.configure(succeeds, referenceOf(digit))
@@ -153,7 +151,7 @@ func TestAVersionWhoseImageIsDeletedCannotBeChosen(t *testing.T) {
 }
 
 func TestAnImageStaysWhileItCanRunAndOtherwiseForADay(t *testing.T) {
-	w := newImageWorld(t, 5)
+	w := newImageWorld(t)
 	for _, digit := range []string{"a", "b", "c", "d", "e"} {
 		w.push(succeeds, someImage(digit, 1))
 	}

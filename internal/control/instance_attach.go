@@ -32,9 +32,6 @@ func (o Operations) AttachInstances(tx *fsm.Tx, req AttachInstancesRequest) (*au
 	if err := checkNoHostGroup(g, "attach", ownsMachines); err != nil {
 		return nil, err
 	}
-	if err := o.checkCloudLevel(tx.Reader, lifecycle.ProviderOf(tx.Reader, g), "attach"); err != nil {
-		return nil, err
-	}
 	if err := checkNumber("machine_ids", "machine", len(req.MachineIDs), MaxBatch); err != nil {
 		return nil, err
 	}
@@ -71,14 +68,6 @@ func (o Operations) AttachInstances(tx *fsm.Tx, req AttachInstancesRequest) (*au
 	lifecycle.AttachMachines(tx, tx.Group(g.UID), activity, machines, req.Entrusted, req.RunHooks, a.action)
 	lifecycle.PutActivity(tx, activity)
 	return tx.Activity(activity.ID), nil
-}
-
-// checkCloudLevel refuses to move a cloud's machine while a node of an earlier release may lead, which could delete it.
-func (o Operations) checkCloudLevel(r fsm.Reader, provider, verb string) error {
-	if !o.Ownership.IsCloud(provider) {
-		return nil
-	}
-	return needLevel(r, 7, verb+" on provider "+provider)
 }
 
 // describeMachines returns the machine or how many there are.

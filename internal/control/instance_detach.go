@@ -1,8 +1,6 @@
 package control
 
 import (
-	"cmp"
-
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
@@ -64,7 +62,7 @@ func (o Operations) DetachInstances(tx *fsm.Tx, req DetachInstancesRequest) (*au
 func (o Operations) checkCloudDetach(tx *fsm.Tx, g *autoscaling.Group, instances []*autoscaling.Instance) error {
 	for _, i := range instances {
 		if o.Ownership.IsCloud(i.Provider) {
-			return cmp.Or(o.checkCloudLevel(tx.Reader, i.Provider, "detach"), o.Ownership.CheckSpending(tx, g, "detach instances"))
+			return o.Ownership.CheckSpending(tx, g, "detach instances")
 		}
 	}
 	return nil

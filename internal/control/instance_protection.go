@@ -81,9 +81,6 @@ func protectionEnd(tx *fsm.Tx, req SetInstanceProtectionRequest) (autoscaling.Ti
 	if err := autoscaling.ValidateProtection(req.Protected, *req.ExpireAfter); err != nil {
 		return 0, err
 	}
-	if err := needLevel2(tx.Reader, "expire_after"); err != nil {
-		return 0, err
-	}
 	return tx.Now().Add(*req.ExpireAfter), nil
 }
 

@@ -92,14 +92,9 @@ func TestProtectionsOfAnInstanceAndOfOthersAreApart(t *testing.T) {
 	}
 }
 
-func TestProtectionThatExpiresNeedsLevel2(t *testing.T) {
-	s := &story.Story{World: controltest.NewAtLevel(1)}
+func TestAnInstanceCannotEndAProtectionWithoutExpiry(t *testing.T) {
+	s := &story.Story{World: controltest.New()}
 	s.ExecAll(oneWorker)
-	for _, script := range []string{"other 5m", "self 5m"} {
-		if refusal := protectWorker(s, script); !strings.Contains(refusal, "finalize-upgrade") {
-			t.Errorf("%s: %q", script, refusal)
-		}
-	}
 	protectWorker(s, "self off; other on; self off")
 	if i := s.InstanceNamed("i1"); !i.Protected || i.OnlySelfProtected || i.NextProtectionExpiry() != 0 {
 		t.Errorf("%+v", i)

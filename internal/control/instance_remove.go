@@ -29,9 +29,6 @@ func (o Operations) RemoveInstances(tx *fsm.Tx, req RemoveInstancesRequest) (*au
 	if err != nil {
 		return nil, err
 	}
-	if err := needLevel(tx.Reader, 6, "force"); err != nil && req.Force {
-		return nil, err
-	}
 	var leaving, staying []*autoscaling.Instance
 	for _, i := range instances {
 		if req.Force && i.State.LeavingForGood() && !i.State.Final() {

@@ -69,7 +69,7 @@ func (o Operations) CancelJob(tx *fsm.Tx, req JobRequest) (*autoscaling.Instance
 // checkJobsAllowed returns an error unless the caller may choose a command for the group, and its provider runs it.
 func (o Operations) checkJobsAllowed(tx *fsm.Tx, g *autoscaling.Group) error {
 	provider := lifecycle.ProviderOf(tx.Reader, g)
-	return cmp.Or(o.Ownership.CheckJob(tx, g, provider), needLevel(tx.Reader, 3, "a job"), o.checkRunsJobs(provider))
+	return cmp.Or(o.Ownership.CheckJob(tx, g, provider), o.checkRunsJobs(provider))
 }
 
 func (o Operations) checkRunsJobs(provider string) error {

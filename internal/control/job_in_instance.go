@@ -14,8 +14,7 @@ func (o Operations) checkInInstanceAllowed(r fsm.Reader, g *autoscaling.Group, s
 	if !spec.InInstance {
 		return nil
 	}
-	err := cmp.Or(needLevel(r, 4, "in_instance"), checkNoHostGroup(g, "jobs", "run them in a group on its hosts"))
-	if err != nil {
+	if err := checkNoHostGroup(g, "jobs", "run them in a group on its hosts"); err != nil {
 		return err
 	}
 	if v, _ := lifecycle.NamedVersion(r, g); v != nil && !o.Platform.RunsJobsInInstances(v.Template.Provider) {

@@ -44,9 +44,6 @@ func FindMetricSource(r fsm.Reader, name MetricSourceName) (*autoscaling.MetricS
 
 // CreateMetricSource creates a source. The service that it names need not exist yet.
 func (o Operations) CreateMetricSource(tx *fsm.Tx, req CreateMetricSourceRequest) (*autoscaling.MetricSource, error) {
-	if err := needLevel(tx.Reader, 6, "a metric source"); err != nil {
-		return nil, err
-	}
 	n, err := FindNamespace(tx.Reader, req.Namespace)
 	if err != nil {
 		return nil, err
@@ -124,7 +121,7 @@ func (o Operations) checkSourceID(r fsm.Reader, s *autoscaling.MetricSource) err
 }
 
 func (o Operations) checkSource(tx *fsm.Tx, action string, s *autoscaling.MetricSource) error {
-	if err := checkMeta(tx.Reader, "metric_source_id", &s.Meta); err != nil {
+	if err := autoscaling.ValidateMeta("metric_source_id", &s.Meta); err != nil {
 		return err
 	}
 	if err := autoscaling.ValidateMetricSource(s); err != nil {

@@ -1,7 +1,6 @@
 package control_test
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -27,7 +26,7 @@ func (b ruleBook) putAlarm(m autoscaling.Metric) error {
 	})
 }
 
-func TestTextsThatOlderNodesMisreadNeedLevel2(t *testing.T) {
+func TestQueriesMayHaveLinesAndVariablesDots(t *testing.T) {
 	const query = "# all requests\nsum(\n\trate(requests_total[1m])\n)\n"
 	metric := autoscaling.Metric{Source: "prom", Query: query, Statistic: autoscaling.StatisticAverage}
 	for name, write := range map[string]func(ruleBook) error{
@@ -45,14 +44,11 @@ func TestTextsThatOlderNodesMisreadNeedLevel2(t *testing.T) {
 			})
 		},
 	} {
-		if err := write(newRuleBook(1, 100)); err == nil || !strings.Contains(err.Error(), "needs state level 2") {
-			t.Errorf("%s at level 1: %v", name, err)
-		}
-		if err := write(newRuleBook(2, 100)); err != nil {
-			t.Errorf("%s at level 2: %v", name, err)
+		if err := write(newRuleBook(100)); err != nil {
+			t.Errorf("%s: %v", name, err)
 		}
 	}
-	b := newRuleBook(2, 100)
+	b := newRuleBook(100)
 	if err := b.putAlarm(metric); err != nil {
 		t.Fatal(err)
 	}
@@ -67,7 +63,7 @@ func TestTextsThatOlderNodesMisreadNeedLevel2(t *testing.T) {
 // The API warns of it.
 func TestAnAlarmMaySumThePollsOfASource(t *testing.T) {
 	sum := autoscaling.Metric{Source: "queue", Statistic: autoscaling.StatisticSum}
-	if err := newRuleBook(2, 100).putAlarm(sum); err != nil {
+	if err := newRuleBook(100).putAlarm(sum); err != nil {
 		t.Error(err)
 	}
 }

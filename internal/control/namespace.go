@@ -146,26 +146,11 @@ func (o Operations) DeleteNamespace(tx *fsm.Tx, req DeleteNamespaceRequest) erro
 }
 
 func checkNamespace(tx *fsm.Tx, n *autoscaling.Namespace) error {
-	if err := checkMeta(tx.Reader, "namespace_id", &n.Meta); err != nil {
+	if err := autoscaling.ValidateMeta("namespace_id", &n.Meta); err != nil {
 		return err
 	}
 	if err := autoscaling.NormalizeQuotas(n.Quotas); err != nil {
 		return err
-	}
-	if _, limited := n.Quota(autoscaling.QuotaHostnames); limited {
-		if err := needLevel(tx.Reader, 4, "the quota hostnames"); err != nil {
-			return err
-		}
-	}
-	if _, limited := n.Quota(autoscaling.QuotaImageMiB); limited {
-		if err := needLevel(tx.Reader, 5, "the quota imageMib"); err != nil {
-			return err
-		}
-	}
-	if _, limited := n.Quota(autoscaling.QuotaMetricSources); limited {
-		if err := needLevel(tx.Reader, 6, "the quota metricSources"); err != nil {
-			return err
-		}
 	}
 	return checkExternalNames(&n.Meta, metas(func(n *autoscaling.Namespace) *autoscaling.Meta { return &n.Meta }, tx.Namespaces()))
 }

@@ -49,16 +49,6 @@ func checkNotification(tx *fsm.Tx, _ *autoscaling.Group, n, _ *autoscaling.Notif
 	if err := autoscaling.ValidateNotification(n); err != nil {
 		return err
 	}
-	for _, t := range []autoscaling.EventType{autoscaling.EventJobStarted, autoscaling.EventJobEnded} {
-		if err := needLevel(tx.Reader, 3, "the event type "+string(t)); err != nil && slices.Contains(n.EventTypes, t) {
-			return err
-		}
-	}
-	if slices.Contains(n.EventTypes, autoscaling.EventRefreshChanged) {
-		if err := needLevel2(tx.Reader, "the event type "+string(autoscaling.EventRefreshChanged)); err != nil {
-			return err
-		}
-	}
 	t, err := FindNotificationTarget(tx.Reader, NotificationTargetName{n.Namespace, n.Target})
 	if err != nil {
 		return lifecycle.MissingDependency("target", note.TargetMissing(n.Target, n.Namespace))

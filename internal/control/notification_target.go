@@ -46,7 +46,7 @@ func (o Operations) CreateNotificationTarget(tx *fsm.Tx,
 	req CreateNotificationTargetRequest) (*autoscaling.NotificationTarget, error) {
 	t := req.Target
 	t.Meta = newMeta(tx, req.Namespace, req.NewMeta)
-	if err := checkMeta(tx.Reader, "notification_target_id", &t.Meta); err != nil {
+	if err := autoscaling.ValidateMeta("notification_target_id", &t.Meta); err != nil {
 		return nil, err
 	}
 	n, err := FindNamespace(tx.Reader, t.Namespace)
@@ -177,7 +177,7 @@ func FindNotificationTarget(r fsm.Reader, name NotificationTargetName) (*autosca
 }
 
 func checkTarget(tx *fsm.Tx, t *autoscaling.NotificationTarget) error {
-	if err := checkMeta(tx.Reader, "notification_target_id", &t.Meta); err != nil {
+	if err := autoscaling.ValidateMeta("notification_target_id", &t.Meta); err != nil {
 		return err
 	}
 	if err := autoscaling.ValidateNotificationTarget(t); err != nil {

@@ -13,9 +13,6 @@ import (
 
 // checkGroupJobs checks the group's preDeploy if it changes, and all its commands if they get another configuration.
 func (o Operations) checkGroupJobs(tx *fsm.Tx, g *autoscaling.Group, old *autoscaling.GroupSpec) error {
-	if err := needLevel(tx.Reader, 5, "each_change"); err != nil && g.RepeatsPreDeploy() {
-		return err
-	}
 	if err := cmp.Or(checkBackupMethod(g, old), o.checkBackupCommands(tx, g, old), o.checkBusyCommand(tx, g, old)); err != nil {
 		return err
 	}

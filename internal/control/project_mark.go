@@ -18,7 +18,7 @@ type MarkProjectRequest struct {
 // mark, so a killed command blocks no other. The namespace's etag stays, since its settings do.
 func (o Operations) MarkProject(tx *fsm.Tx, req MarkProjectRequest) (mark autoscaling.ProjectMark, _ error) {
 	was, err := FindNamespace(tx.Reader, req.Namespace)
-	if err := cmp.Or(err, needLevel(tx.Reader, 6, "the mark of a project")); err != nil {
+	if err != nil {
 		return mark, err
 	}
 	now := tx.Now()

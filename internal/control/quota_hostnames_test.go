@@ -35,15 +35,6 @@ func TestTheQuotaOfHostnamesRefusesOnlyGrowth(t *testing.T) {
 	wantRefusal(t, use("a.test", "e.test"), "2 of 0 in use")
 }
 
-func TestTheQuotaOfHostnamesNeedsLevel4(t *testing.T) {
-	w := controltest.NewAtLevel(3)
-	wantRefusal(t, w.Do(func(tx *fsm.Tx) error {
-		quotas := []autoscaling.Quota{{Name: autoscaling.QuotaHostnames, Limit: 1}}
-		_, err := w.Ops.UpdateNamespace(tx, control.UpdateNamespaceRequest{ID: "default", Quotas: quotas})
-		return err
-	}), "the quota hostnames needs state level 4")
-}
-
 func TestOnlyOwnCertificatesCountAgainstTheirLimit(t *testing.T) {
 	w := controltest.New()
 	fill := func(format string, count int) {

@@ -67,9 +67,6 @@ func (o Operations) ResetRule(tx *fsm.Tx, req ChildRequest) (*autoscaling.Rule, 
 		return nil, autoscaling.Errorf(autoscaling.WrongState,
 			"rule %s of group %s has nothing to reset: only target tracking rules learn", was.ID, g.ID)
 	}
-	if err := needLevel(tx.Reader, 3, "resetting a rule"); err != nil {
-		return nil, err
-	}
 	next := *was
 	next.Resets++
 	return o.UpdateRule(tx, UpdateChildRequest[autoscaling.Rule]{Name: req.Name, Etag: req.Etag, Record: next})

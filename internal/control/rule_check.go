@@ -19,21 +19,6 @@ func (o Operations) checkRule(tx *fsm.Tx, g *autoscaling.Group, rule, was *autos
 			return err
 		}
 	}
-	if rule.Simple == nil {
-		if err := needLevel2(tx.Reader, "a "+kindField(rule)+" rule"); err != nil {
-			return err
-		}
-	}
-	if t := rule.TargetTracking; t != nil && t.TimeZone != "" {
-		if err := needLevel(tx.Reader, 3, "target_tracking.time_zone"); err != nil {
-			return err
-		}
-	}
-	if rule.IgnoresQueue {
-		if err := needLevel(tx.Reader, 4, "from_queue"); err != nil {
-			return err
-		}
-	}
 	if was == nil {
 		was = &autoscaling.Rule{}
 	} else if err := checkTasksCanExecute(tx, g, rule); err != nil {
@@ -45,9 +30,6 @@ func (o Operations) checkRule(tx *fsm.Tx, g *autoscaling.Group, rule, was *autos
 	if metric != nil && !reflect.DeepEqual(metric, before) {
 		if err := o.checkMetricSource(tx.Reader, g, *metric); err != nil {
 			return autoscaling.Within(kindField(rule), err)
-		}
-		if err := checkMetricLevel(tx.Reader, *metric); err != nil {
-			return err
 		}
 	}
 	if l := rule.Load; l != nil && l.CountersID() != was.Load.CountersID() {
@@ -63,9 +45,6 @@ func (o Operations) checkRule(tx *fsm.Tx, g *autoscaling.Group, rule, was *autos
 func (o Operations) checkCounters(r fsm.Reader, g *autoscaling.Group, l *autoscaling.LoadRule) error {
 	if l.Failed == "" {
 		return nil
-	}
-	if err := needLevel(r, 7, "load.failed"); err != nil {
-		return err
 	}
 	source, _ := o.sourceFor(r, g.Namespace, l.Metric.Source)
 	if autoscaling.HasNames(l.Metric.Source) || !source.TakesQueries {

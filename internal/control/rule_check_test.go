@@ -3,7 +3,6 @@ package control_test
 import (
 	"errors"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -18,8 +17,8 @@ type ruleBook struct{ *controltest.World }
 
 var ruleBookGroup = control.GroupName{Namespace: "default", ID: "web"}
 
-func newRuleBook(level, cpuMillis int32) ruleBook {
-	w := controltest.NewAtLevel(level)
+func newRuleBook(cpuMillis int32) ruleBook {
+	w := controltest.New()
 	w.MustDo(func(tx *fsm.Tx) error {
 		_, _, err := w.Ops.CreateConfiguration(tx, control.CreateConfigurationRequest{
 			Namespace: "default", NewMeta: control.NewMeta{ID: "web"},
@@ -97,20 +96,8 @@ func wantRuleField(t *testing.T, err error, field string) {
 	}
 }
 
-func TestOnlySimpleRulesAreAcceptedAtStateLevel1(t *testing.T) {
-	b := newRuleBook(1, 100)
-	wantRuleField(t, b.put("old", bookSimple()), "")
-	for _, r := range []autoscaling.Rule{bookStep(), bookCPU(80), bookLoad("queue"), bookWindow()} {
-		for _, id := range []string{"old", "new"} {
-			if err := b.put(id, r); err == nil || !strings.Contains(err.Error(), "asctl cluster finalize-upgrade") {
-				t.Errorf("%s, %+v: %v", id, r, err)
-			}
-		}
-	}
-}
-
 func TestTheSourceOfARuleIsCheckedWhenItsMetricChanges(t *testing.T) {
-	b := newRuleBook(2, 100)
+	b := newRuleBook(100)
 	wantRuleField(t, b.put("r", bookLoad("nowhere")), "load.metric.source")
 	wantRuleField(t, b.put("r", bookLoad("prom")), "load.metric.query")
 	r := bookLoad("queue")
@@ -121,13 +108,13 @@ func TestTheSourceOfARuleIsCheckedWhenItsMetricChanges(t *testing.T) {
 }
 
 func TestACPUTargetAbove100NeedsInstancesWithoutAnAllotment(t *testing.T) {
-	wantRuleField(t, newRuleBook(2, 100).put("r", bookCPU(100)), "")
-	wantRuleField(t, newRuleBook(2, 100).put("r", bookCPU(101)), "target_tracking.target")
-	wantRuleField(t, newRuleBook(2, 0).put("r", bookCPU(101)), "")
+	wantRuleField(t, newRuleBook(100).put("r", bookCPU(100)), "")
+	wantRuleField(t, newRuleBook(100).put("r", bookCPU(101)), "target_tracking.target")
+	wantRuleField(t, newRuleBook(0).put("r", bookCPU(101)), "")
 }
 
 func TestTasksNameOnlyRulesThatTheyCanExecute(t *testing.T) {
-	b := newRuleBook(2, 100)
+	b := newRuleBook(100)
 	wantRuleField(t, errors.Join(b.put("simple", bookSimple()), b.put("step", bookStep()), b.put("cpu", bookCPU(80))), "")
 	wantRuleField(t, b.alarm("step", "cpu"), "rules[1]")
 	wantRuleField(t, b.schedule("cpu"), "rule")
@@ -154,7 +141,7 @@ func TestNoScaleInCountsTheRulesThatAct(t *testing.T) {
 		"scale-in disabled": {[]autoscaling.Rule{onlyOut}, true},
 		"observing":         {[]autoscaling.Rule{bookSimple(), observing}, true},
 	} {
-		b := newRuleBook(2, 100)
+		b := newRuleBook(100)
 		for n, r := range c.rules {
 			wantRuleField(t, b.put(string(rune('a'+n)), r), "")
 		}

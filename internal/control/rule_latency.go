@@ -11,9 +11,6 @@ import (
 
 // checkNewLatencyRule refuses a latency rule for a group that has one, or whose requests it could not judge.
 func (o Operations) checkNewLatencyRule(r fsm.Reader, g *autoscaling.Group) error {
-	if err := needLevel(r, 3, "a latency rule"); err != nil {
-		return err
-	}
 	if other := latencyRuleOf(r, g); other != nil {
 		return autoscaling.FieldErrorf("latency",
 			"group %s already has the latency rule %s, and can have only one: update that rule", g.ID, other.ID)

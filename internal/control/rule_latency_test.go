@@ -51,7 +51,7 @@ func TestLatencyRuleNeedsOneBuiltInHTTPPool(t *testing.T) {
 	for pools, words := range map[string]string{
 		"": "not in 0", "http second": "not in 2", "tcp": "mode tcp", "foreign": "builtin", "http foreign": "builtin",
 	} {
-		b := newRuleBook(3, 0)
+		b := newRuleBook(0)
 		if err := b.setPools(pools); err != nil {
 			t.Fatal(err)
 		}
@@ -64,7 +64,7 @@ func TestLatencyRuleNeedsOneBuiltInHTTPPool(t *testing.T) {
 }
 
 func TestLatencyRuleIsRefusedByName(t *testing.T) {
-	b, rule := newRuleBook(3, 0), bookLatency(time.Second, 95)
+	b, rule := newRuleBook(0), bookLatency(time.Second, 95)
 	err := errors.Join(b.setPools("http"), b.put("cpu", bookCPU(80)), b.put("fast", rule),
 		b.put("fast", bookLatency(time.Minute, 99)))
 	if err != nil {
@@ -75,5 +75,4 @@ func TestLatencyRuleIsRefusedByName(t *testing.T) {
 	wantLatencyRefusal(t, b.put("second", rule), "latency", "only one")
 	wantLatencyRefusal(t, b.put("cpu", rule), "latency", "only one")
 	wantLatencyRefusal(t, b.schedule("fast"), "rule", "is a latency rule")
-	wantLatencyRefusal(t, newRuleBook(2, 0).put("fast", rule), "", "a latency rule")
 }

@@ -47,9 +47,6 @@ type SetSecretRequest struct {
 
 // SetSecret creates a secret or replaces its value. Groups whose launches failed, perhaps of the old value, try again.
 func (o Operations) SetSecret(tx *fsm.Tx, req SetSecretRequest) (*autoscaling.Secret, error) {
-	if err := needLevel2(tx.Reader, "a secret"); err != nil {
-		return nil, err
-	}
 	if err := autoscaling.ValidateMeta("name", &autoscaling.Meta{ID: req.Name.ID}); err != nil {
 		return nil, err
 	}
@@ -172,12 +169,6 @@ func secretsOf(v *autoscaling.ConfigurationVersion) []string {
 
 // checkSecrets checks the secrets of a new version. was is the version before, or nil.
 func checkSecrets(tx *fsm.Tx, namespace string, t *autoscaling.Template, was *autoscaling.ConfigurationVersion) error {
-	if t.ImagePullSecret != "" && !tx.HasLevel(3) {
-		return needLevel(tx.Reader, 3, "image_pull_secret")
-	}
-	if len(t.SecretEnv) > 0 && !tx.HasLevel2() {
-		return needLevel2(tx.Reader, "secret_env")
-	}
 	if err := checkAddedSecrets(tx, t, was); err != nil { // first, so that such a caller does not learn which secrets exist
 		return err
 	}

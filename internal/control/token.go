@@ -29,7 +29,7 @@ func (o Operations) CreateToken(tx *fsm.Tx, req CreateTokenRequest) (*autoscalin
 	if err := checkToken(req); err != nil {
 		return nil, err
 	}
-	if err := checkAccessKey(tx.Reader, req); err != nil {
+	if err := checkAccessKey(req); err != nil {
 		return nil, err
 	}
 	for t := range tx.Tokens() {
@@ -93,7 +93,7 @@ func checkToken(req CreateTokenRequest) error {
 }
 
 // checkAccessKey refuses an access key that does not select one namespace: the requests that it signs cannot name any.
-func checkAccessKey(r fsm.Reader, req CreateTokenRequest) error {
+func checkAccessKey(req CreateTokenRequest) error {
 	if req.AccessKeyID == "" {
 		return nil
 	}
@@ -105,7 +105,7 @@ func checkAccessKey(r fsm.Reader, req CreateTokenRequest) error {
 			return autoscaling.FieldErrorf("grants", "the grants of an access key must name one namespace, not %s and %s", first, g.Namespace)
 		}
 	}
-	return needLevel2(r, "access_key")
+	return nil
 }
 
 // FindToken looks a token up.

@@ -1,7 +1,6 @@
 package control
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -10,9 +9,6 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/volumes/backups"
 )
-
-// CheckBackupLevel refuses what needs backups while an upgrade is not finalized.
-func CheckBackupLevel(r fsm.Reader) error { return needLevel(r, 5, "a backup repository") }
 
 // BackUpVolumeRequest asks for a backup now.
 type BackUpVolumeRequest struct {
@@ -23,7 +19,7 @@ type BackUpVolumeRequest struct {
 // BackUpVolume starts the job that saves a volume.
 func (o Operations) BackUpVolume(tx *fsm.Tx, req BackUpVolumeRequest) (*autoscaling.Instance, error) {
 	v, err := backups.Find(tx.Reader, req.Namespace, req.Volume)
-	if err := cmp.Or(CheckBackupLevel(tx.Reader), err); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	switch {

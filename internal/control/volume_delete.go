@@ -28,9 +28,6 @@ type ListedVolume struct {
 // ChooseVolumeToDelete returns the copy that the request means, if it may be deleted. It writes nothing. A copy that
 // does not exist has only its record left.
 func (o Operations) ChooseVolumeToDelete(tx *fsm.Tx, req VolumeRequest, listed []ListedVolume) (ListedVolume, error) {
-	if err := needLevel(tx.Reader, 5, "deleting a volume"); err != nil {
-		return ListedVolume{}, err
-	}
 	if hold := tx.Hold(); hold != nil {
 		return ListedVolume{}, hold.Refusal()
 	}

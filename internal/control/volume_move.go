@@ -43,9 +43,6 @@ func (req VolumeRequest) isInNamespace(g *autoscaling.Group) bool {
 
 // MoveVolume begins to move a volume, with all that must be on one host with it.
 func (o Operations) MoveVolume(tx *fsm.Tx, req VolumeRequest) (*autoscaling.Activity, error) {
-	if err := needLevel(tx.Reader, 5, "moving a volume"); err != nil {
-		return nil, err
-	}
 	home, target, err := req.homeAndTarget(tx.Reader)
 	if err != nil {
 		return nil, err

@@ -61,7 +61,7 @@ type VolumeRestores struct {
 
 // RestoreVolumes begins a move from backups for each set of volumes that must be on one host.
 func (o Operations) RestoreVolumes(tx *fsm.Tx, req RestoreVolumesRequest) ([]VolumeRestores, error) {
-	if err := cmp.Or(CheckBackupLevel(tx.Reader), req.Validate()); err != nil {
+	if err := req.Validate(); err != nil {
 		return nil, err
 	}
 	req.Catalog = req.Catalog.Filed(tx.Reader, tx.Now())
@@ -201,8 +201,5 @@ func (o Operations) ReclaimBackups(tx *fsm.Tx, req ReclaimBackupsRequest) (none 
 
 // TryBackup asks for trials of a volume and the kept ones in it, and returns their names.
 func (o Operations) TryBackup(tx *fsm.Tx, req VolumeRequest) ([]string, error) {
-	if err := needLevel(tx.Reader, 6, "a trial of a backup"); err != nil {
-		return nil, err
-	}
 	return backups.RequestTrials(tx, req.Namespace, req.Volume)
 }

@@ -28,7 +28,7 @@ const (
 	newMaster = "the new master key, which is long enough"
 )
 
-// keyed is a cluster with access control and a master key, at state level 2. The leader creates keys, and the follower verifies them.
+// keyed is a cluster with access control and a master key. The leader creates keys, and the follower verifies them.
 type keyed struct {
 	*rpctest.Cluster
 	t      *testing.T
@@ -40,7 +40,6 @@ func startKeyed(t *testing.T) keyed {
 	k := keyed{t: t, master: &secret.Keyring{}}
 	k.setMaster(oldMaster)
 	k.Cluster = rpctest.Start(t, 2, withAuth, func(cfg *rpctest.Config) { cfg.Auth.Keys, cfg.V1.Keys = k.master, k.master })
-	k.Do(raiseLevel)
 	k.api = rpctest.NewClients(k.Nodes[0].Server.Channel())
 	return k
 }
@@ -158,8 +157,6 @@ func TestAccessKeysAreRefusedWithAReason(t *testing.T) {
 	}
 	refuses(rpctest.Start(t, 1), codes.FailedPrecondition, autoscaling.DependencyMissing, "no master-key is set", "a")
 	c := rpctest.Start(t, 1, withMasterKey)
-	refuses(c, codes.FailedPrecondition, autoscaling.WrongState, "state level 2", "a")
-	c.Do(raiseLevel)
 	refuses(c, codes.InvalidArgument, autoscaling.InvalidArgument, "one namespace, not *", "*")
 	refuses(c, codes.InvalidArgument, autoscaling.InvalidArgument, "one namespace, not *", "a", "*")
 	refuses(c, codes.InvalidArgument, autoscaling.InvalidArgument, "one namespace, not a and b", "a", "b")

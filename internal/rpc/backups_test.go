@@ -62,7 +62,6 @@ func TestBackupsOverREST(t *testing.T) {
 	c := rpctest.Start(t, 1, withRepository)
 	catalog, _ := listedRepository{}.List(t.Context())
 	c.Do(func(tx *fsm.Tx) error {
-		tx.RaiseStateLevel(5, "test")
 		backups.SetRepository(tx, "id")
 		backups.RecordListing(tx, catalog, nil)
 		return nil
@@ -77,7 +76,7 @@ func TestBackupsOverREST(t *testing.T) {
 		{"namespaces/default/backupStatus", "", `"released":[{`},
 		{"namespaces/default/backups:reclaim", `{"volumeIds": ["other/data"]}`, "NOT_FOUND"},
 		{"namespaces/default/backups:reclaim", `{"volumeIds": ["default/data"]}`, "{}"},
-		{"namespaces/default/volumes/data:tryBackup", `{}`, "needs state level 6"},
+		{"namespaces/default/volumes/none:tryBackup", `{}`, "NOT_FOUND"},
 		{"namespaces/default/backupStatus", "", `"missing":[{`},
 		{"namespaces/default/volumes/data:backUp", `{}`, "apply the project first"},
 		{"namespaces/default/volumes:restore", `{}`, "give either a volume or all"},

@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/rpc/rpctest"
 )
@@ -32,8 +31,6 @@ func TestACertificateIsStoredWithoutItsKey(t *testing.T) {
 		}
 	}
 	joined := map[string]any{"chain": append(cert, key...), "privateKey": key, "requestId": "once"}
-	call("PUT", "certificates/own", joined, "finalize-upgrade")
-	c.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(3, "test"); return nil })
 	call("PUT", "certificates/own", map[string]any{"chain": key, "privateKey": cert}, "cannot be used")
 	call("PUT", "certificates/own", map[string]any{"privateKey": string(key)}, "BASE64")
 	call("PUT", "certificates/shop.test", joined, "INVALID_ARGUMENT")

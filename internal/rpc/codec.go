@@ -181,7 +181,7 @@ func (c cloner) Copy(out, in any) error {
 		case proto.Message:
 			data, err := proto.Marshal(in)
 			if err != nil {
-				if refused := checkTexts(in, func() bool { return true }); refused != nil {
+				if refused := checkTexts(in); refused != nil {
 					return refused
 				}
 			}

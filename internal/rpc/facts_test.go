@@ -42,7 +42,6 @@ func TestOnlyAnEditorHasAnImagePulled(t *testing.T) {
 		}
 	})
 	c.Do(func(tx *fsm.Tx) error {
-		tx.RaiseStateLevel(4, "test")
 		target := &autoscaling.NotificationTarget{Meta: autoscaling.Meta{UID: tx.NewUID(), Namespace: "shop", ID: "chat"}}
 		target.AllNamespaces = true
 		target.Webhook = &autoscaling.Webhook{URLSecret: "chat"}
@@ -79,17 +78,13 @@ func TestAHostOfTheSettingsIsPublicByItsAddress(t *testing.T) {
 	c := rpctest.Start(t, 1)
 	n := c.Nodes[0]
 	for _, test := range []struct {
-		level    int32
 		address  string
 		isPublic bool
 	}{
-		{4, "192.0.2.1", false}, {5, "192.0.2.1", true}, {5, "10.0.0.1", false}, {5, "2001:db8::1", true},
-		{5, "", false}, {5, "127.0.0.1", false},
+		{"192.0.2.1", true}, {"10.0.0.1", false}, {"2001:db8::1", true},
+		{"", false}, {"127.0.0.1", false},
 	} {
 		c.Do(func(tx *fsm.Tx) error {
-			if !tx.HasLevel(test.level) {
-				tx.RaiseStateLevel(test.level, "test")
-			}
 			reports.RecordHosts(tx, "sim", []autoscaling.Host{{Provider: "sim", ID: "h1", Store: "s", ListedAddress: test.address}})
 			return nil
 		})
@@ -97,9 +92,9 @@ func TestAHostOfTheSettingsIsPublicByItsAddress(t *testing.T) {
 		findings := rpctest.OK[*pb.ListFindingsResponse](t)(n.Clients().ListFindings(t.Context(), &pb.ListFindingsRequest{Parent: "namespaces/-"}))
 		isFound := strings.Contains(findings.String(), "public address "+test.address)
 		if h.Address != "" {
-			t.Errorf("address = %s, by which older clients recognize an added host", h.Address)
+			t.Errorf("address = %s, which only an added host has", h.Address)
 		}
-		if h.Public != test.isPublic || isFound != test.isPublic || (h.PortsAddress == test.address) != (test.level == 5) {
+		if h.Public != test.isPublic || isFound != test.isPublic || h.PortsAddress != test.address {
 			t.Errorf("%+v: %v\n%v", test, h, findings)
 		}
 	}

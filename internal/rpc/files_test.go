@@ -9,14 +9,12 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc/rpctest"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
 func TestFilesAreCheckedAndKeptAsTheyAre(t *testing.T) {
 	c := rpctest.Start(t, 1, withAuth, withMasterKey)
-	c.Do(raiseLevel)
 	api, editor, limited := rpctest.NewClients(c.Nodes[0].Server.Channel()), as("editor@default"), as("editor@default/web")
 	rpctest.OK[*pb.Secret](t)(api.SetSecret(editor, &pb.SetSecretRequest{Name: dbSecret, Value: []byte("key")}))
 	rpctest.OK[*pb.Configuration](t)(api.CreateConfiguration(editor, &pb.CreateConfigurationRequest{
@@ -34,8 +32,6 @@ func TestFilesAreCheckedAndKeptAsTheyAre(t *testing.T) {
 		return got
 	}
 	largest := &pb.File{Path: "/etc/a", Content: strings.Repeat("\x1b\r\n.", 64<<10)}
-	update(editor, "finalize-upgrade", largest)
-	c.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(3, "test"); return nil })
 	for range 2 {
 		if got := update(editor, accepted, largest); got.Version != 2 || got.Files[0].Content != largest.Content {
 			t.Errorf("version %d has %d bytes", got.Version, len(got.Files[0].Content))

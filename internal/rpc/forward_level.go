@@ -50,14 +50,11 @@ var releasedLevels = sync.OnceValue(func() map[protoreflect.FullName]int32 {
 
 // checkLeaderKnows refuses a request of which the leader would ignore a part because it runs an earlier release.
 func (s *Server) checkLeaderKnows(r *route, leader Leader, message *Encoded) error {
-	state := s.node.View().Reader
-	if state.HasLevel(fsm.StateLevel) {
+	level := s.node.KnownLevel(leader.ID)
+	if level >= fsm.StateLevel {
 		return nil
 	}
-	older := olderLeader{level: s.node.KnownLevel(leader.ID), state: state}
-	if older.level >= fsm.StateLevel {
-		return nil
-	}
+	older := olderLeader{level: level, state: s.node.View().Reader}
 	unknown := string(r.descriptor.Name())
 	if older.knows(r.descriptor) {
 		request := r.newRequest()
@@ -70,8 +67,7 @@ func (s *Server) checkLeaderKnows(r *route, leader Leader, message *Encoded) err
 		return nil
 	}
 	return autoscaling.Errorf(autoscaling.WrongState,
-		"%s needs a newer version than the leader %s runs: upgrade all nodes, then run `asctl cluster finalize-upgrade`",
-		unknown, leader.ID)
+		"%s needs a newer version than the leader %s runs: upgrade all nodes", unknown, leader.ID)
 }
 
 // refuseForLeader returns the refusal, unless the request is denied or invalid: a leader reports that first.

@@ -52,7 +52,6 @@ func newHostTenants(t *testing.T) (w *tenants, instance *autoscaling.Instance) {
 	clear(w.policy.OnNodes)
 	clear(w.policy.Volumes)
 	w.cluster.Do(func(tx *fsm.Tx) error {
-		tx.RaiseStateLevel(3, "test")
 		tx.PutInstanceKey(&autoscaling.InstanceKey{Number: 1, Secret: []byte("secret")})
 		tx.PutSecret(&autoscaling.Secret{Namespace: "default", ID: "key"})
 		return nil

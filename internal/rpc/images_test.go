@@ -20,10 +20,6 @@ func putImage(tx *fsm.Tx, namespace string, n int) {
 func TestImagesOverREST(t *testing.T) {
 	c := rpctest.Start(t, 1)
 	c.Do(func(tx *fsm.Tx) error {
-		tx.RaiseStateLevel(5, "test")
-		return nil
-	})
-	c.Do(func(tx *fsm.Tx) error {
 		putImage(tx, "default", 1)
 		return nil
 	})

@@ -9,14 +9,12 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc/rpctest"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
 func TestAnInstanceProtectsOnlyItself(t *testing.T) {
 	c := rpctest.Start(t, 1, withAuth)
-	c.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(fsm.StateLevel, "test"); return nil })
 	api, operator := rpctest.NewClients(c.Nodes[0].Server.Channel()), as("operator@default")
 	names, tokens := createInstances(t, c, api, as("admin@*"))
 	self, own, other, hour := bearing(tokens[0]), names[:1], names[1:], durationpb.New(time.Hour)

@@ -74,7 +74,7 @@ func (s *Server) validate(m proto.Message) error {
 
 // checkRules checks texts, times, and the rules in the .proto files.
 func (s *Server) checkRules(m proto.Message) error {
-	if err := checkTexts(m, func() bool { return s.node.View().HasLevel2() }); err != nil {
+	if err := checkTexts(m); err != nil {
 		return err
 	}
 	if err := checkTimes(m); err != nil {

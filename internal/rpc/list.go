@@ -103,7 +103,7 @@ func List[R any, M proto.Message](req ListRequest, l Lister[R, M]) (Page[M], err
 	if l.Visible != nil {
 		l.Records = fsm.ListOf(slices.Collect(filtered(l.Records.From(0), l.Visible)))
 	}
-	p := pager[R, M]{Lister: l, skip: q.after.Skip + int(req.GetSkip()), size: pageSize(req)}
+	p := pager[R, M]{Lister: l, skip: int(req.GetSkip()), size: pageSize(req)}
 	records, passed, inOrder := l.inOrder(q)
 	switch {
 	case q.matches == nil && inOrder:

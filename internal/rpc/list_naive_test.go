@@ -14,7 +14,6 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 	"pgregory.net/rapid"
 
-	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc/rpctest"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -57,7 +56,6 @@ var parents = map[protoreflect.Name][]string{
 func TestPagesAreThoseOfANaiveList(t *testing.T) {
 	c := rpctest.Start(t, 1, withPools, func(cfg *rpctest.Config) { cfg.V1.Engines = fakeEngines{"h0": someVolumes(), "h7": someVolumes()} })
 	rpctest.SetUp(t, c.Nodes[0])
-	c.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(3, "test"); return nil })
 	for n := range 6 {
 		request := &pb.RunJobRequest{Parent: rpctest.Web, Command: []string{fmt.Sprint("job-", n)}}
 		rpctest.OK[*pb.Job](t)(pb.NewJobServiceClient(c.Nodes[0].Conn).RunJob(t.Context(), request))

@@ -11,7 +11,6 @@ import (
 // putEveryKind puts a few dozen records of every kind that has a list, with many equal
 // values. Group "web" and notification target "n01" have the records that belong to others.
 func putEveryKind(c *rpctest.Cluster) {
-	c.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(6, "test"); return nil })
 	c.Do(func(tx *fsm.Tx) error {
 		for i := range 30 {
 			putSome(tx, i)

@@ -2,7 +2,6 @@ package rpc_test
 
 import (
 	"context"
-	"encoding/base64"
 	"fmt"
 	"slices"
 	"strings"
@@ -141,10 +140,6 @@ func TestBadListsAreRefusedWithTheField(t *testing.T) {
 	manyGroups(t, api, 3)
 	ctx := context.Background()
 	token := rpctest.OK[*pb.ListGroupsResponse](t)(api.ListGroups(ctx, &pb.ListGroupsRequest{Parent: rpctest.Namespace, PageSize: 1})).GetNextPageToken()
-	content, _ := base64.RawURLEncoding.DecodeString(token)
-	withSkip := func(rows string) string {
-		return base64.RawURLEncoding.EncodeToString([]byte(strings.TrimSuffix(string(content), "}") + `,"s":` + rows + "}"))
-	}
 	for field, reqs := range map[string][]*pb.ListGroupsRequest{
 		"filter": {
 			{Filter: "colour = red"}, {Filter: "state = SLEEPING"}, {Filter: "max_size = many"}, {Filter: "("}, {Filter: "state"},
@@ -154,7 +149,7 @@ func TestBadListsAreRefusedWithTheField(t *testing.T) {
 		"order_by": {{OrderBy: "colour"}, {OrderBy: "zones"}, {OrderBy: "name sideways"}, {OrderBy: "name,,"}, {OrderBy: strings.Repeat("name,", 20) + "name"}},
 		"page_token": {
 			{PageToken: "x"}, {PageToken: token, Filter: "max_size > 1"}, {PageToken: token, OrderBy: "name"},
-			{PageToken: token, Parent: "namespaces/-"}, {PageToken: withSkip("-2")}, {PageToken: withSkip("9223372036854775807")},
+			{PageToken: token, Parent: "namespaces/-"},
 		},
 	} {
 		for _, req := range reqs {

@@ -10,7 +10,6 @@ import (
 	"google.golang.org/protobuf/types/known/fieldmaskpb"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers/metricsource/redis"
 	"github.com/asctl/as/internal/rpc/rpctest"
@@ -28,11 +27,7 @@ type sourceTenants struct {
 	sources pb.MetricSourceServiceClient
 }
 
-func withSources(w *tenants, level int32) sourceTenants {
-	w.cluster.Do(func(tx *fsm.Tx) error {
-		tx.RaiseStateLevel(level, "test")
-		return nil
-	})
+func withSources(w *tenants) sourceTenants {
 	s := sourceTenants{w, pb.NewMetricSourceServiceClient(w.cluster.Nodes[0].Server.Channel())}
 	w.want(s.setSecret(root, "db"), accepted)
 	w.want(s.setSecret(root, "other"), accepted)
@@ -69,9 +64,7 @@ func (w sourceTenants) delete(grant, id string) error {
 }
 
 func TestAMetricSourceKeepsEachFieldAndRefusesMistakes(t *testing.T) {
-	w := withSources(newTenants(t, withAuth, withMasterKey), 5)
-	w.want(w.create(root, "a", ownRedis), "state level 6")
-	w = withSources(w.tenants, 6)
+	w := withSources(newTenants(t, withAuth, withMasterKey))
 	for text, refusal := range map[string]string{
 		``:                                        "needs one of",
 		`redis {}`:                                "exactly one of",
@@ -105,7 +98,7 @@ func TestAMetricSourceKeepsEachFieldAndRefusesMistakes(t *testing.T) {
 }
 
 func TestOnlyAnAdministratorControlsAMetricSourceThatIsNotConfined(t *testing.T) {
-	w := withSources(newTenants(t, withAuth, withMasterKey), 6)
+	w := withSources(newTenants(t, withAuth, withMasterKey))
 	w.want(w.create("editor@default/web", "web", ownRedis), "PermissionDenied")
 	w.want(w.create(sourceEditor, "own", `redis {url_secret: "other"}`), accepted)
 	for id, text := range map[string]string{
@@ -131,7 +124,7 @@ func TestOnlyAnAdministratorControlsAMetricSourceThatIsNotConfined(t *testing.T)
 
 func TestAMetricSourceInUseStays(t *testing.T) {
 	hosts, _ := newHostTenants(t)
-	w := withSources(hosts, 6)
+	w := withSources(hosts)
 	w.want(w.create(sourceEditor, "a", `redis {url_secret: "key"}`), needsRoot)
 	w.want(w.create(sourceEditor, "a", ownRedis), accepted)
 	w.group(root, "default/web", "", accepted)
@@ -146,10 +139,6 @@ func TestAMetricSourceInUseStays(t *testing.T) {
 
 func TestMetricSourcesOverREST(t *testing.T) {
 	c := rpctest.Start(t, 1, withAudit(t, t.TempDir()))
-	c.Do(func(tx *fsm.Tx) error {
-		tx.RaiseStateLevel(6, "test")
-		return nil
-	})
 	const spec = `{"redis": {"url": "redis://redis"}}`
 	for _, test := range []struct{ method, path, body, want string }{
 		{"POST", "?namespaceId=shop", `{"quotas": {"metricSources": 1}}`, `"metricSources":0`},
@@ -184,26 +173,15 @@ func (nodesWithRedis) MetricSource(name string) lifecycle.MetricSource {
 	return lifecycle.MetricSource{Exists: name == "queues", TakesQueries: true, CheckQuery: func(string) error { return nil }}
 }
 
-func TestAMetricSourceOfTheNodesKeepsItsNameAndItsLevel(t *testing.T) {
+func TestAMetricSourceOfTheNodesKeepsItsName(t *testing.T) {
 	withRedis := func(cfg *rpctest.Config) { cfg.V1.Operations.Platform = nodesWithRedis{cfg.V1.Operations.Platform} }
-	w := withSources(newTenants(t, withAuth, withMasterKey, withRedis), 5)
-	w.group(root, "default/web", "", accepted)
-	watch := func(id, query string) error {
-		alarm := &pb.AlarmTask{Metric: &pb.Metric{Source: "queues", Query: query}, Comparison: pb.AlarmTask_GREATER_THAN, Threshold: new(1.0)}
-		return errorOf(w.api.CreateAlarmTask(as(root), &pb.CreateAlarmTaskRequest{Parent: rpctest.Web, AlarmTaskId: id, AlarmTask: alarm}))
-	}
-	w.want(watch("keys", `LLEN zdue + LLEN "a + HSUM b"`), accepted)
-	w.want(watch("due", `LLEN a + zdue "b"`), "state level 6")
-	w.want(watch("sum", "HSUM processes busy"), "state level 6")
-	w = withSources(w.tenants, 6)
-	w.want(watch("later", "ZDUE b"), accepted)
-	w.want(watch("string", "LLEN get + get b"), "a query with GET needs state level 7")
+	w := withSources(newTenants(t, withAuth, withMasterKey, withRedis))
 	w.want(w.create(root, "queues", ownRedis), "the nodes' settings have a metric source queues")
 }
 
 func TestTheCountersOfALoadRuleAreChecked(t *testing.T) {
 	withSyntax := func(cfg *rpctest.Config) { cfg.V1.Operations.CheckRedisQuery = redis.CheckQuery }
-	w := withSources(newTenants(t, withAuth, withMasterKey, withSyntax), 6)
+	w := withSources(newTenants(t, withAuth, withMasterKey, withSyntax))
 	w.group(root, "default/web", "", accepted)
 	w.want(w.create(root, "queues", ownRedis), accepted)
 	queue := &pb.Metric{Source: "queues", Query: "LLEN jobs"}
@@ -216,8 +194,6 @@ func TestTheCountersOfALoadRuleAreChecked(t *testing.T) {
 		}
 		return err
 	}
-	w.want(create(queue, "LLEN a", "LLEN b"), "load.failed needs state level 7")
-	w = withSources(w.tenants, 7)
 	w.want(create(queue, "GET a", ""), "load.ended: is required with failed")
 	w.want(create(queue, "", "GET b"), "load.failed: is required with ended")
 	w.want(create(queue, "GET a", "GET a"), "every task would count as failed")

@@ -59,7 +59,7 @@ type Leadership interface {
 	) (before, after autoscaling.Time, err error)
 	// ChangeNode records the role that a node is to have.
 	ChangeNode(ctx context.Context, change autoscaling.NodeChange) error
-	// FinalizeUpgrade raises the state level to the highest one that all voters know.
+	// FinalizeUpgrade waits until the state is migrated. It fails while a voter runs an older version.
 	FinalizeUpgrade(ctx context.Context, dryRun bool) error
 	// ReplaceState replaces what the service manages, in one transaction. Any failure before it
 	// leaves the old state.

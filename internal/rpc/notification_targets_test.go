@@ -26,9 +26,8 @@ type targetsAPI struct {
 	admin   context.Context
 }
 
-func startTargetsAPI(t *testing.T, level int32) targetsAPI {
+func startTargetsAPI(t *testing.T) targetsAPI {
 	c := rpctest.Start(t, 1, withAuth, withMasterKey)
-	c.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(level, "test"); return nil })
 	api := targetsAPI{Clients: rpctest.NewClients(c.Nodes[0].Server.Channel()), cluster: c, admin: as("admin@*")}
 	for _, name := range []string{dbSecret, rpctest.Namespace + "/secrets/other"} {
 		rpctest.OK[*pb.Secret](t)(api.SetSecret(api.admin, &pb.SetSecretRequest{Name: name, Value: []byte("planted")}))
@@ -71,7 +70,7 @@ func mailTarget(edit func(*pb.Mail)) *pb.NotificationTarget {
 }
 
 func TestOnlyAnAdministratorControlsATargetOfAllNamespaces(t *testing.T) {
-	api := startTargetsAPI(t, 4)
+	api := startTargetsAPI(t)
 	rpctest.OK[*pb.NotificationTarget](t)(nil, api.create(api.admin, "team", clusterWideTarget("db")))
 	rpctest.OK[*pb.NotificationTarget](t)(nil, api.create(api.admin, "plain", rpctest.Webhook()))
 	for _, grant := range []string{"editor@*", "admin@default"} {
@@ -100,7 +99,7 @@ func TestOnlyAnAdministratorControlsATargetOfAllNamespaces(t *testing.T) {
 }
 
 func TestInstancesNeverGetTheSecretOfATargetOfAllNamespaces(t *testing.T) {
-	api := startTargetsAPI(t, 4)
+	api := startTargetsAPI(t)
 	configure := func(secret string) error {
 		return errorOf(api.CreateConfiguration(api.admin, &pb.CreateConfigurationRequest{
 			Parent: rpctest.Namespace, ConfigurationId: "web", Configuration: &pb.Configuration{Provider: "sim", SecretEnv: map[string]string{"A": secret}},
@@ -113,13 +112,13 @@ func TestInstancesNeverGetTheSecretOfATargetOfAllNamespaces(t *testing.T) {
 }
 
 func TestATargetOfAllNamespacesTakesNoSecretThatAnEditorSends(t *testing.T) {
-	api := startTargetsAPI(t, 4)
+	api := startTargetsAPI(t)
 	rpctest.OK[*pb.NotificationTarget](t)(nil, api.create(as("editor@default"), "own", mailTarget(nil)))
 	rpctest.WantError(t, api.create(api.admin, "team", clusterWideTarget("db")), codes.InvalidArgument, autoscaling.InvalidArgument)
 }
 
 func TestATargetThatIsNarrowedForgetsItsAlerts(t *testing.T) {
-	api := startTargetsAPI(t, 4)
+	api := startTargetsAPI(t)
 	rpctest.OK[*pb.NotificationTarget](t)(nil, api.create(api.admin, "team", clusterWideTarget("db")))
 	api.cluster.Do(func(tx *fsm.Tx) error {
 		tx.DeliverAlert(tx.NotificationTargetByID("default", "team"), autoscaling.SampleAlert("main", tx.Now()))
@@ -137,7 +136,7 @@ func TestATargetThatIsNarrowedForgetsItsAlerts(t *testing.T) {
 }
 
 func TestEarlierClientsEraseNoFieldOfATarget(t *testing.T) {
-	api := startTargetsAPI(t, 4)
+	api := startTargetsAPI(t)
 	rpctest.OK[*pb.NotificationTarget](t)(nil, api.create(api.admin, "team", clusterWideTarget("db")))
 	rpctest.OK[*pb.NotificationTarget](t)(nil, api.create(api.admin, "mail", mailTarget(nil)))
 	for _, mask := range [][]string{nil, {"*"}, {"webhook"}, {"webhook.timeout"}} {
@@ -154,24 +153,8 @@ func TestEarlierClientsEraseNoFieldOfATarget(t *testing.T) {
 	}
 }
 
-func TestTheNewFieldsOfATargetNeedLevel4(t *testing.T) {
-	api := startTargetsAPI(t, 3)
-	findings, heartbeat := rpctest.Webhook(), rpctest.Webhook()
-	findings.Findings = pb.NotificationTarget_WARNING
-	heartbeat.Heartbeat = durationpb.New(time.Minute)
-	for _, m := range []*pb.NotificationTarget{
-		findings, heartbeat, mailTarget(nil), webhookTarget(&pb.Webhook{UrlSecret: "db"}),
-		webhookTarget(&pb.Webhook{Url: "https://hooks.example", Format: pb.Webhook_TEXT}),
-	} {
-		rpctest.WantError(t, api.create(api.admin, "new", m), codes.FailedPrecondition, autoscaling.WrongState)
-	}
-	if err := api.create(api.admin, "old", webhookTarget(&pb.Webhook{Url: "https://hooks.example", Format: pb.Webhook_CLOUDEVENTS})); err != nil {
-		t.Error(err)
-	}
-}
-
 func TestABadTargetIsRefusedWithoutQuotingAPassword(t *testing.T) {
-	api := startTargetsAPI(t, 4)
+	api := startTargetsAPI(t)
 	beating := func(m *pb.NotificationTarget, every time.Duration) *pb.NotificationTarget {
 		m.Heartbeat = durationpb.New(every)
 		return m

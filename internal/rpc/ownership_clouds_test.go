@@ -29,7 +29,6 @@ func TestCloudsServeAdministratorsAndTheirNamespaces(t *testing.T) {
 	first := []string{list.Instances[0].Name}
 	_, err := w.api.EnterStandby(as(staging), &pb.EnterStandbyRequest{Parent: name, Instances: first})
 	w.want(err, rents)
-	w.cluster.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(7, "test"); return nil })
 	_, err = w.api.DetachInstances(as(staging), &pb.DetachInstancesRequest{Parent: name, Instances: first})
 	w.want(err, rents)
 	for _, more := range []string{

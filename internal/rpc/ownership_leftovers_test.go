@@ -16,7 +16,6 @@ const (
 func newTenantsOnTwoHosts(t *testing.T) *tenants {
 	w := newTenants(t, withAuth)
 	w.cluster.Do(func(tx *fsm.Tx) error {
-		tx.RaiseStateLevel(fsm.StateLevel, "test")
 		tx.PutHost(&autoscaling.Host{Provider: "sim", ID: "a", Zone: "a"})
 		tx.PutHost(&autoscaling.Host{Provider: "sim", ID: "b", Zone: "b"})
 		return nil

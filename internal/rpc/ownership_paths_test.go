@@ -2,17 +2,11 @@ package rpc_test
 
 import (
 	"testing"
-
-	"github.com/asctl/as/internal/fsm"
 )
 
 func TestOwnersKeepThePathsAndRedirectsOfTheirHosts(t *testing.T) {
 	const othersGet = "whose requests another group gets"
 	w := newTenants(t, withAuth)
-	w.cluster.Do(func(tx *fsm.Tx) error {
-		tx.RaiseStateLevel(fsm.StateLevel, "test")
-		return nil
-	})
 	site := inPool(`hostnames: ["site.test", "site.test/docs"] redirect_hostnames: "www.test"`)
 	w.group(root, "default/site", site, accepted)
 	w.group(root, "default/shop", "", accepted)

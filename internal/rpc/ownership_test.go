@@ -47,7 +47,6 @@ func newTenants(t *testing.T, configure ...func(*rpctest.Config)) *tenants {
 		}},
 	}}
 	w.cluster = rpctest.Start(t, 1, append(configure, func(c *rpctest.Config) { c.V1.Operations.Ownership = w.policy })...)
-	w.cluster.Do(raiseLevel)
 	w.api = rpctest.NewClients(w.cluster.Nodes[0].Server.Channel())
 	rpctest.OK[any](t)(w.api.CreateNamespace(as(root), &pb.CreateNamespaceRequest{NamespaceId: "staging", Namespace: &pb.Namespace{}}))
 	return w

@@ -4,7 +4,6 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"hash/fnv"
-	"math"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -19,7 +18,6 @@ type position struct {
 	Key     Key      `json:"k"`
 	Values  []scalar `json:"v,omitempty"`
 	Total   int32    `json:"n,omitempty"` // of a filtered list, as counted before; 0: not counted
-	Skip    int      `json:"s,omitempty"` // rows left to skip, in tokens of the second release
 
 	given bool // there was a token
 }
@@ -53,7 +51,7 @@ func parsePageToken(req ListRequest, values int) (position, error) {
 		err = json.Unmarshal(text, &p)
 	}
 	switch {
-	case err != nil || p.Skip < 0 || p.Skip > math.MaxInt32 || len(p.Values) != values && p.Request == requestHash(req):
+	case err != nil || len(p.Values) != values && p.Request == requestHash(req):
 		return p, autoscaling.FieldErrorf("page_token", "must be a next_page_token that this list returned")
 	case p.Request != requestHash(req):
 		return p, autoscaling.FieldErrorf("page_token",

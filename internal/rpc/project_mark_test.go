@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc/rpctest"
 )
 
@@ -24,11 +23,6 @@ func TestAMarkHoldsAtEachNode(t *testing.T) {
 			}
 		}
 	}
-	post(":markProject", "", `{"project": "shop", "digest": "aa"}`, "state level 6")
-	c.Do(func(tx *fsm.Tx) error {
-		tx.RaiseStateLevel(6, "test")
-		return nil
-	})
 	const create = "/groups?groupId=web&validateOnly=true"
 	post(":markProject", "", `{"project": "shop", "digest": "aa", "startTime": "2999-01-01T00:00:00Z"}`, `"aa"`)
 	post(":markProject", "", `{"project": "blog", "digest": "cc"}`, `"cc"`)

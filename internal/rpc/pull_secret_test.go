@@ -9,14 +9,12 @@ import (
 	"google.golang.org/protobuf/types/known/fieldmaskpb"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc/rpctest"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
 func TestAPullSecretFollowsTheRulesOfSecrets(t *testing.T) {
 	c := rpctest.Start(t, 1, withAuth, withMasterKey)
-	c.Do(raiseLevel)
 	api, editor, limited := rpctest.NewClients(c.Nodes[0].Server.Channel()), as("editor@default"), as("editor@default/web")
 	rpctest.OK[*pb.Secret](t)(api.SetSecret(editor, &pb.SetSecretRequest{Name: dbSecret, Value: []byte("a:b")}))
 	rpctest.OK[*pb.Configuration](t)(api.CreateConfiguration(editor, &pb.CreateConfigurationRequest{
@@ -42,8 +40,6 @@ func TestAPullSecretFollowsTheRulesOfSecrets(t *testing.T) {
 			t.Errorf("%s with %q: %v; want %q", image, secret, err, refusal)
 		}
 	}
-	update(editor, "team/web:1", "db", "finalize-upgrade")
-	c.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(3, "test"); return nil })
 	update(editor, "team/web:1", "a:b", "not its value")
 	update(editor, "team/web:1", "none", "none")
 	update(limited, "team/web:1", "none", "cannot set image_pull_secret")

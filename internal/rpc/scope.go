@@ -92,7 +92,7 @@ func (c *Call) configurationID() string { return c.Resource[strings.LastIndex(c.
 
 // configuration returns the configuration of the call's namespace with the id or uid, or nil. own and foreign report
 // whether a group that the caller edits names it, and whether another one does. A borrowed configuration does not count,
-// or a grant could reach any by naming it; below state level 2, that is not recorded.
+// or a grant could reach any by naming it.
 func (c *Call) configuration(r fsm.Reader, id string) (found *autoscaling.Configuration, own, foreign bool) {
 	found, err := control.FindConfiguration(r, control.ConfigurationName{Namespace: c.Namespace(), ID: id})
 	if err != nil {
@@ -100,7 +100,7 @@ func (c *Call) configuration(r fsm.Reader, id string) (found *autoscaling.Config
 	}
 	for g := range r.GroupsUsing(found.UID) {
 		if g.State != autoscaling.GroupDeleted && !g.BorrowsConfiguration {
-			own, foreign = own || c.edits(g.ID) && r.HasLevel2(), foreign || !c.edits(g.ID)
+			own, foreign = own || c.edits(g.ID), foreign || !c.edits(g.ID)
 		}
 	}
 	return found, own, foreign
@@ -108,7 +108,6 @@ func (c *Call) configuration(r fsm.Reader, id string) (found *autoscaling.Config
 
 // CheckConfiguration refuses the editor of groups a configuration that none of them names, unless it has the name of one
 // and is unused. A change is also refused if another group names it.
-// Below state level 2, the editor reaches only a configuration that has the name of one of its groups.
 func (c *Call) CheckConfiguration(r fsm.Reader, change bool) error {
 	if c.decision != access.Own {
 		return nil

@@ -15,7 +15,6 @@ import (
 
 func TestTheEditorOfAGroupReachesOnlyItsConfiguration(t *testing.T) {
 	c := rpctest.Start(t, 1, withAuth)
-	c.Do(raiseLevel)
 	api := rpctest.NewClients(c.Nodes[0].Server.Channel())
 	const configurations = rpctest.Namespace + "/configurations/"
 	create := func(ctx context.Context, group, configuration string) error {

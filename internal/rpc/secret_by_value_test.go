@@ -24,7 +24,6 @@ func TestASecretThatIsNamedByItsValue(t *testing.T) {
 	}
 	useKeys(oldKey)
 	c := rpctest.Start(t, 1, withAuth, func(cfg *rpctest.Config) { cfg.V1.Keys = keys })
-	c.Do(raiseLevel)
 	api := rpctest.NewClients(c.Nodes[0].Server.Channel())
 	editor := as("editor@default")
 	set := func(value string, dryRun bool) *pb.Secret {

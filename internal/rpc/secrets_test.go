@@ -9,7 +9,6 @@ import (
 	"google.golang.org/protobuf/types/known/fieldmaskpb"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc/rpctest"
 	"github.com/asctl/as/internal/secret"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -22,8 +21,6 @@ func withMasterKey(cfg *rpctest.Config) {
 	_ = cfg.V1.Keys.Set(strings.Repeat("k", 32))
 }
 
-func raiseLevel(tx *fsm.Tx) error { tx.RaiseStateLevel(2, "test"); return nil }
-
 func TestSecretsAreRefusedWithAReason(t *testing.T) {
 	ctx, set := context.Background(), &pb.SetSecretRequest{Name: dbSecret, Value: []byte("planted"), RequestId: "once"}
 	_, err := rpctest.Start(t, 1).Nodes[0].Clients().SetSecret(ctx, set)
@@ -35,11 +32,6 @@ func TestSecretsAreRefusedWithAReason(t *testing.T) {
 	create := &pb.CreateConfigurationRequest{
 		Parent: rpctest.Namespace, ConfigurationId: "web", Configuration: &pb.Configuration{Provider: "sim", SecretEnv: map[string]string{"A": "db"}},
 	}
-	_, err = api.SetSecret(ctx, set)
-	rpctest.WantError(t, err, codes.FailedPrecondition, autoscaling.WrongState)
-	_, err = api.CreateConfiguration(ctx, create)
-	rpctest.WantError(t, err, codes.FailedPrecondition, autoscaling.WrongState)
-	c.Do(raiseLevel)
 	_, err = api.CreateConfiguration(ctx, create)
 	rpctest.WantError(t, err, codes.FailedPrecondition, autoscaling.DependencyMissing)
 
@@ -85,7 +77,6 @@ func TestSecretsAreRefusedWithAReason(t *testing.T) {
 
 func TestAGrantForAGroupReachesNoFurtherSecret(t *testing.T) {
 	c := rpctest.Start(t, 1, withAuth, withMasterKey)
-	c.Do(raiseLevel)
 	api, editor, limited := rpctest.NewClients(c.Nodes[0].Server.Channel()), as("editor@default"), as("editor@default/web")
 	rpctest.OK[*pb.Secret](t)(api.SetSecret(editor, &pb.SetSecretRequest{Name: dbSecret, Value: []byte("x")}))
 	for id, secrets := range map[string]map[string]string{"web": {"A": "db"}, "other": {"A": "db", "B": "db"}} {

@@ -54,39 +54,26 @@ func isVerbatim(f protoreflect.FieldDescriptor) bool {
 	return isProgramText || isUserLabel
 }
 
-// textRules are the rules for the strings of requests.
-type textRules struct{ verbatim bool }
-
-// checkTexts refuses a request with a string that is not text, and names its field. Verbatim text needs state level 2,
-// because nodes of level 1 would escape it, and their state would differ.
-func checkTexts(m proto.Message, hasLevel2 func() bool) error {
-	path, problem := textRules{}.badText(m.ProtoReflect())
-	if problem == nil {
-		return nil
-	}
-	d := m.ProtoReflect().Descriptor()
-	if path, problem := (textRules{verbatim: true}).badText(m.ProtoReflect()); problem != nil {
-		return autoscaling.FieldErrorf(withinResource(d, path), "%s", problem)
-	}
-	if !hasLevel2() {
-		return autoscaling.Errorf(autoscaling.WrongState,
-			"%s: a control character needs state level 2: run `asctl cluster finalize-upgrade`", withinResource(d, path))
+// checkTexts refuses a request with a string that is not text, and names its field.
+func checkTexts(m proto.Message) error {
+	if path, problem := badText(m.ProtoReflect()); problem != nil {
+		return autoscaling.FieldErrorf(withinResource(m.ProtoReflect().Descriptor(), path), "%s", problem)
 	}
 	return nil
 }
 
-func (r textRules) checkText(f protoreflect.FieldDescriptor, s string) error {
+func checkText(f protoreflect.FieldDescriptor, s string) error {
 	switch {
 	case text.Plain(s) && len(s) <= text.MaxLine:
 		return nil
 	case f.FullName() == fileContent:
 		return text.CheckFile(s)
-	case r.verbatim && isVerbatim(f):
+	case isVerbatim(f):
 		return text.CheckVerbatim(s)
 	case multiline[f.FullName()]:
 		return text.CheckLines(s)
 	case f.Name() == "cron" && strings.Contains(s, "\t"):
-		return r.checkText(f, convert.Cron(s))
+		return checkText(f, convert.Cron(s))
 	case strings.HasSuffix(s, "\n") && text.CheckLine(strings.TrimRight(s, "\r\n")) == nil:
 		return errors.New("must not end with a line break; in YAML, begin a block with |- or >-")
 	}
@@ -96,7 +83,7 @@ func (r textRules) checkText(f protoreflect.FieldDescriptor, s string) error {
 // badText returns the path and the problem of the first string that is not text. Fields come in
 // the order of their declaration and maps in that of their keys, so that a request always gets the
 // same error.
-func (r textRules) badText(m protoreflect.Message) (path string, problem error) {
+func badText(m protoreflect.Message) (path string, problem error) {
 	fields := m.Descriptor().Fields()
 	for i := range fields.Len() {
 		f := fields.Get(i)
@@ -105,15 +92,15 @@ func (r textRules) badText(m protoreflect.Message) (path string, problem error) 
 		}
 		switch v := m.Get(f); {
 		case f.IsMap():
-			path, problem = r.badTextInMap(f, v.Map())
+			path, problem = badTextInMap(f, v.Map())
 		case f.IsList():
 			for i := 0; problem == nil && i < v.List().Len(); i++ {
-				if path, problem = r.badTextIn(f, f, v.List().Get(i)); problem != nil {
+				if path, problem = badTextIn(f, f, v.List().Get(i)); problem != nil {
 					path = fmt.Sprintf("[%d]%s", i, path)
 				}
 			}
 		default:
-			path, problem = r.badTextIn(f, f, v)
+			path, problem = badTextIn(f, f, v)
 		}
 		if problem != nil {
 			return string(f.Name()) + path, problem
@@ -123,7 +110,7 @@ func (r textRules) badText(m protoreflect.Message) (path string, problem error) 
 }
 
 // badTextInMap is badText for the keys and values of a map.
-func (r textRules) badTextInMap(f protoreflect.FieldDescriptor, m protoreflect.Map) (path string, problem error) {
+func badTextInMap(f protoreflect.FieldDescriptor, m protoreflect.Map) (path string, problem error) {
 	first := ""
 	m.Range(func(k protoreflect.MapKey, v protoreflect.Value) bool {
 		key := k.String()
@@ -131,12 +118,12 @@ func (r textRules) badTextInMap(f protoreflect.FieldDescriptor, m protoreflect.M
 			return true
 		}
 		if f.MapKey().Kind() == protoreflect.StringKind {
-			if bad := r.checkText(f.MapKey(), key); bad != nil {
+			if bad := checkText(f.MapKey(), key); bad != nil {
 				first, path, problem = key, ": key", bad
 				return true
 			}
 		}
-		if inner, bad := r.badTextIn(f.MapValue(), f, v); bad != nil {
+		if inner, bad := badTextIn(f.MapValue(), f, v); bad != nil {
 			first, path, problem = key, "["+key+"]"+inner, bad
 		}
 		return true
@@ -145,12 +132,12 @@ func (r textRules) badTextInMap(f protoreflect.FieldDescriptor, m protoreflect.M
 }
 
 // badTextIn is badText for one value of the kind of f. It belongs to the field named.
-func (r textRules) badTextIn(f, named protoreflect.FieldDescriptor, v protoreflect.Value) (path string, problem error) {
+func badTextIn(f, named protoreflect.FieldDescriptor, v protoreflect.Value) (path string, problem error) {
 	switch f.Kind() {
 	case protoreflect.StringKind:
-		return "", r.checkText(named, v.String())
+		return "", checkText(named, v.String())
 	case protoreflect.MessageKind, protoreflect.GroupKind:
-		if path, problem = r.badText(v.Message()); problem != nil {
+		if path, problem = badText(v.Message()); problem != nil {
 			return "." + path, problem
 		}
 	}

@@ -66,7 +66,7 @@ func TestEveryStringOfEveryRequestIsChecked(t *testing.T) {
 		for _, request := range requests() {
 			eachStringField(request.ProtoReflect().Type(), s, 6, func(path string, f protoreflect.FieldDescriptor, m protoreflect.Message) {
 				seen[f.FullName()] = true
-				err := checkTexts(m.Interface(), level2)
+				err := checkTexts(m.Interface())
 				isFile := f.FullName() == fileContent && text.CheckFile(s) == nil
 				if isFile || multiline[f.FullName()] && text.CheckLines(s) == nil || isVerbatim(f) && text.CheckVerbatim(s) == nil {
 					if err != nil {
@@ -104,35 +104,30 @@ func TestTheErrorOfATextNamesItsField(t *testing.T) {
 	}}
 	const want = `env[A]: byte 2 is NUL, which is not allowed`
 	for range 20 { // maps are visited in random order
-		if err := checkTexts(m, level2); err == nil || err.Error() != want {
+		if err := checkTexts(m); err == nil || err.Error() != want {
 			t.Fatalf("%v, want %s", err, want)
 		}
 	}
 }
 
 func TestALineBreakAtTheEndIsExplained(t *testing.T) {
-	err := checkTexts(&pb.CreateConfigurationRequest{Configuration: &pb.Configuration{Image: "shop:2\n"}}, level2)
+	err := checkTexts(&pb.CreateConfigurationRequest{Configuration: &pb.Configuration{Image: "shop:2\n"}})
 	if err == nil || !strings.Contains(err.Error(), "image: must not end with a line break") {
 		t.Error(err)
 	}
 }
 
-func level2() bool { return true }
-
-func TestControlCharactersForMachinesNeedStateLevel2(t *testing.T) {
+func TestTextsForMachinesMayHaveControlCharacters(t *testing.T) {
 	for _, c := range []*pb.Configuration{
 		{Env: map[string]string{"A": "\x1b[31m"}}, {UserData: "\x1b"}, {Args: []string{"\a"}}, {Labels: map[string]string{"a": "b\nc"}},
 	} {
 		m := &pb.CreateConfigurationRequest{Configuration: c}
-		if err := checkTexts(m, level2); err != nil {
+		if err := checkTexts(m); err != nil {
 			t.Errorf("%v: %v", c, err)
-		}
-		if err := checkTexts(m, func() bool { return false }); err == nil || !strings.Contains(err.Error(), "finalize-upgrade") {
-			t.Errorf("%v at level 1: %v", c, err)
 		}
 	}
 	host := &pb.UpdateHostRequest{Host: &pb.Host{Labels: map[string]string{"a": "b\nc"}}}
-	if checkTexts(host, level2) == nil {
+	if checkTexts(host) == nil {
 		t.Error("the label of a host, which is stored as a line, may have a line break")
 	}
 }

@@ -71,7 +71,6 @@ func TestCallersSeeOnlyTheVolumesOfTheirGroups(t *testing.T) {
 		MinSize: new(int32(0)), MaxSize: new(int32(1)), Configuration: &pb.Group_ConfigurationReference{Name: "web"},
 	}}))
 	c.Do(func(tx *fsm.Tx) error {
-		tx.RaiseStateLevel(3, "test")
 		tx.PutHost(&autoscaling.Host{Provider: "sim", ID: "h1"})
 		tx.PutHost(&autoscaling.Host{Provider: "sim", ID: "h2"})
 		tx.PutVolumeHome(&autoscaling.VolumeHome{Provider: "sim", Name: "away", Host: "h2", Group: tx.GroupByID("default", "web").UID})
@@ -143,7 +142,6 @@ func TestVolumesAreChangedOverREST(t *testing.T) {
 	engines := fakeEngines{"h1": {{Name: "old_1.x"}}}
 	c := rpctest.Start(t, 1, func(cfg *rpctest.Config) { cfg.V1.Engines = engines })
 	c.Do(func(tx *fsm.Tx) error {
-		tx.RaiseStateLevel(5, "test")
 		tx.PutHost(&autoscaling.Host{Provider: "sim", ID: "h1"})
 		return nil
 	})
@@ -190,7 +188,6 @@ func TestEditorsDeleteOnlyTheVolumesOfTheirNamespace(t *testing.T) {
 	}}
 	c := rpctest.Start(t, 1, withAuth, func(cfg *rpctest.Config) { cfg.V1.Engines = engines })
 	c.Do(func(tx *fsm.Tx) error {
-		tx.RaiseStateLevel(5, "test")
 		tx.PutHost(&autoscaling.Host{Provider: "sim", ID: "h1"})
 		tx.PutVolumeHome(&autoscaling.VolumeHome{Provider: "sim", Name: "lost", Host: "gone"})
 		return nil

@@ -41,7 +41,7 @@ func TestAnAccessKeySurvivesARestoreAndItsSecretsAreNowhere(t *testing.T) {
 		must(err)
 		t.Cleanup(func() { log.Close() })
 		n, stop := runWithLogger(t, c, hclog.New(&hclog.LoggerOptions{Output: log, Level: hclog.Trace}))
-		await(t, ctx, "there is a first secret", func() bool { return n.bootstrapSecret() != "" && n.cluster.View().HasLevel2() })
+		await(t, ctx, "there is a first secret", func() bool { return n.bootstrapSecret() != "" })
 		bearing := func(token string) context.Context {
 			return metadata.AppendToOutgoingContext(ctx, "authorization", "Bearer "+token)
 		}

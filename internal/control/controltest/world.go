@@ -44,17 +44,14 @@ type World struct {
 }
 
 // New returns an empty cluster named "test".
-func New() *World { return NewAtLevel(fsm.StateLevel) }
-
-// NewAtLevel returns an empty cluster whose state has the level.
-func NewAtLevel(level int32) *World {
+func New() *World {
 	codec.Remember() // each commit checks all invariants
 	p := NewPlatform()
 	w := &World{Machine: fsm.NewMachine(), Ops: control.Operations{Platform: p}, Platform: p, Now: Start, ZoneFull: map[string]bool{}}
 	w.Machine.CheckKeys()
 	w.MustDo(func(tx *fsm.Tx) error {
 		tx.PutCluster(&autoscaling.Cluster{ID: tx.NewUID(), Name: "test", Incarnation: tx.NewUID(), CreateTime: tx.Now()})
-		tx.RaiseStateLevel(level, "test")
+		tx.RaiseStateLevel(fsm.StateLevel, "test")
 		return nil
 	})
 	return w

@@ -67,14 +67,14 @@ func TestRESTAnswersAsRecorded(t *testing.T) {
 		"PUT /v1/{name=certificates/*}":    true,
 		"GET /v1/certificates":             true,
 		"DELETE /v1/{name=certificates/*}": true,
-		// They need state level 6: see TestMetricSourcesOverREST.
+		// See TestMetricSourcesOverREST.
 		"POST /v1/{parent=namespaces/*}/metricSources":                true,
 		"GET /v1/{parent=namespaces/*}/metricSources":                 true,
 		"GET /v1/{name=namespaces/*/metricSources/*}":                 true,
 		"PATCH /v1/{metric_source.name=namespaces/*/metricSources/*}": true,
 		"DELETE /v1/{name=namespaces/*/metricSources/*}":              true,
 		"POST /v1/{name=namespaces/*/metricSources/*}:test":           true,
-		// It needs state level 6: see TestBusyChecksOverREST.
+		// See TestBusyChecksOverREST.
 		"POST /v1/{parent=namespaces/*/groups/*}/instances:checkBusy": true,
 		// They need a push: see TestImagesOverREST.
 		"GET /v1/{name=namespaces/*/images/*}":    true,

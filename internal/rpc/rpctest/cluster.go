@@ -78,6 +78,7 @@ func (c *Cluster) start(nodes int, configure []func(*Config)) {
 	}
 	c.Do(func(tx *fsm.Tx) error {
 		tx.PutCluster(&autoscaling.Cluster{ID: tx.NewUID(), Name: "main", Incarnation: tx.NewUID(), CreateTime: tx.Now()})
+		tx.RaiseStateLevel(fsm.StateLevel, "test")
 		return nil
 	})
 }

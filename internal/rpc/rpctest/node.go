@@ -59,7 +59,6 @@ type Node struct {
 func newNode(c *Cluster, id string) *Node {
 	n := &Node{cluster: c, ID: id, machine: fsm.NewMachine(), listen: bufconn.Listen(1 << 20), Samples: &Samples{}}
 	n.Requests = requestlog.New(time.Unix(1, 0))
-	n.machine.Level = fsm.StateLevel + 1 // see FinalizeUpgrade
 	n.machine.CheckKeys()
 	return n
 }
@@ -213,13 +212,8 @@ func (n *Node) ChangeNode(ctx context.Context, c autoscaling.NodeChange) error {
 	})
 }
 
-// FinalizeUpgrade raises the state level by one.
-func (n *Node) FinalizeUpgrade(ctx context.Context, dryRun bool) error {
-	if dryRun {
-		return nil
-	}
-	return n.Do(ctx, func(tx *fsm.Tx) error { tx.RaiseStateLevel(tx.StateLevel().Level+1, "test"); return nil })
-}
+// FinalizeUpgrade has nothing to wait for, since the state has the newest level.
+func (n *Node) FinalizeUpgrade(context.Context, bool) error { return nil }
 
 func (n *Node) ReplaceState(ctx context.Context, replace fsm.Replacement) error {
 	next, finish, err := replace(n.View(), n.Now(), ids{n.cluster})
@@ -248,7 +242,7 @@ func (n *Node) Status() autoscaling.ClusterStatus {
 		s.Nodes = append(s.Nodes, autoscaling.NodeStatus{
 			ID: m.ID, Voter: true, Health: autoscaling.NodeHealthy,
 			GRPCAddress: m.ID, HTTPAddress: m.ID + ":7480", RaftAddress: m.ID + ":7490",
-			AppliedIndex: m.applied.Load(), LastContact: time.Unix(1, 0), Version: "test", StateLevel: 2,
+			AppliedIndex: m.applied.Load(), LastContact: time.Unix(1, 0), Version: "test", StateLevel: fsm.StateLevel,
 		})
 	}
 	return s

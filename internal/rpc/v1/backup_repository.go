@@ -14,7 +14,7 @@ import (
 type Repository interface {
 	// ID is "" if there is none.
 	ID() string
-	// Check returns an error unless there is one, and the state level allows it.
+	// Check returns an error unless there is one.
 	Check() error
 	List(ctx context.Context) (backups.Catalog, error)
 	Read(ctx context.Context, id string, to io.Writer) error

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc/rpctest"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -75,19 +76,12 @@ func TestTheLeaderRecordsTheRolesOfNodes(t *testing.T) {
 	}
 }
 
-func TestAnUpgradeIsFinalizedByTheLeader(t *testing.T) {
+func TestFinalizingAnUpgradeReturnsTheLevels(t *testing.T) {
 	c := rpctest.Start(t, 2)
 	api := c.Nodes[1].Clients() // forwarded
-	ctx := context.Background()
-	for _, step := range []struct {
-		dryRun bool
-		want   int32
-	}{{true, 1}, {false, 2}} {
-		rpctest.OK[*pb.ClusterStatus](t)(api.FinalizeUpgrade(ctx, &pb.FinalizeUpgradeRequest{ValidateOnly: step.dryRun}))
-		s := rpctest.OK[*pb.ClusterStatus](t)(c.Nodes[0].Clients().GetClusterStatus(ctx, &pb.GetClusterStatusRequest{}))
-		if s.GetStateLevel() != step.want || s.GetNodes()[1].GetStateLevel() != 2 {
-			t.Errorf("dry run %v: %v", step.dryRun, s)
-		}
+	s := rpctest.OK[*pb.ClusterStatus](t)(api.FinalizeUpgrade(t.Context(), &pb.FinalizeUpgradeRequest{}))
+	if s.GetStateLevel() != fsm.StateLevel || s.GetNodes()[1].GetStateLevel() != fsm.StateLevel {
+		t.Errorf("the status is %v", s)
 	}
 }
 

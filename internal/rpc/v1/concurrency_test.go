@@ -7,7 +7,6 @@ import (
 
 	"google.golang.org/protobuf/encoding/protojson"
 
-	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc/rpctest"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -15,7 +14,6 @@ import (
 func TestConcurrencyIsAWordOrAWholeNumber(t *testing.T) {
 	c := rpctest.Start(t, 1)
 	api := rpctest.SetUp(t, c.Nodes[0])
-	c.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(4, "test"); return nil })
 	const nonsense = "balancers[0].concurrency: must be auto, unlimited or a whole number"
 	for n, c := range [][2]string{
 		{`8`, "8"}, {`"8"`, "8"}, {`"Auto"`, "auto"}, {`"unlimited"`, "unlimited"}, {`null`, "<nil>"},
@@ -41,7 +39,7 @@ func TestConcurrencyIsAWordOrAWholeNumber(t *testing.T) {
 	}
 }
 
-func TestFromQueueNeedsLevel4AndATrackingRule(t *testing.T) {
+func TestFromQueueNeedsATrackingRule(t *testing.T) {
 	c := rpctest.Start(t, 1)
 	api := rpctest.SetUp(t, c.Nodes[0])
 	want := func(kind, text string) {
@@ -56,9 +54,6 @@ func TestFromQueueNeedsLevel4AndATrackingRule(t *testing.T) {
 		}
 	}
 	const tracking = `"targetTracking": {"metric": {"name": "jobs"}, "target": 5}`
-	c.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(3, "test"); return nil })
-	want(tracking, "from_queue needs state level 4")
-	c.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(4, "test"); return nil })
 	want(`"load": {"metric": {"name": "jobs"}, "perInstance": 5}`, "only target_tracking and latency rules")
 	want(tracking, "<nil>")
 }

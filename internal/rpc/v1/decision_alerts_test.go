@@ -129,7 +129,6 @@ func BenchmarkAlertCheck(b *testing.B) {
 
 // fillIdleCluster adds a target for findings, and copies of the group web with instances in service.
 func fillIdleCluster(tx *fsm.Tx, groups, size int) error {
-	tx.RaiseStateLevel(fsm.StateLevel, "test")
 	tx.PutNotificationTarget(&autoscaling.NotificationTarget{
 		Meta:     autoscaling.Meta{UID: tx.NewUID(), Namespace: "default", ID: "alerts"},
 		Findings: autoscaling.FindingsWarning, AllNamespaces: true,

@@ -9,7 +9,6 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/metrics"
 	"github.com/asctl/as/internal/rpc"
 	"github.com/asctl/as/internal/rpc/rpctest"
@@ -47,7 +46,6 @@ func TestFindingsAndTheExplanationAgreeOnFailingRequests(t *testing.T) {
 
 func TestDoubtfulMetricsOfRulesGetAWarning(t *testing.T) {
 	cluster := rpctest.Start(t, 1)
-	cluster.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(2, "test"); return nil })
 	api := rpctest.SetUp(t, cluster.Nodes[0])
 	rpctest.OK[*pb.Group](t)(api.CreateGroup(t.Context(), &pb.CreateGroupRequest{
 		Parent: rpctest.Namespace, GroupId: "jobs", Group: &pb.Group{MinSize: new(int32(0)), MaxSize: new(int32(2))},

@@ -16,7 +16,7 @@ import (
 // confirmTimeout bounds the wait for the engines. Docker delays an inspection while it cleans up after the container's exit.
 const confirmTimeout = 2 * time.Second
 
-// readiness gives the verdict. Without a demand it has only the doubts that clients of earlier releases weigh themselves.
+// readiness gives the verdict. Without a demand it has only the doubts.
 func (s decisionService) readiness(
 	ctx context.Context, r fsm.Reader, g *autoscaling.Group, req *pb.ExplainGroupRequest, findings []explain.Finding, now autoscaling.Time,
 ) *pb.Readiness {

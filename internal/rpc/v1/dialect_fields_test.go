@@ -13,7 +13,6 @@ import (
 	"google.golang.org/protobuf/types/known/structpb"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/rpc/rpctest"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -37,11 +36,6 @@ func newWebTier(t *testing.T) webTier {
 	return w
 }
 
-func (w webTier) atLevel2() webTier {
-	w.cluster.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(2, "test"); return nil })
-	return w
-}
-
 func (w webTier) configure(m *pb.Configuration, paths ...string) (*pb.Configuration, error) {
 	m.Name = webConfiguration
 	return w.UpdateConfiguration(w.t.Context(), &pb.UpdateConfigurationRequest{
@@ -59,7 +53,7 @@ func (w webTier) group() *pb.Group {
 }
 
 func TestDialectFieldsBelongToTheVersionButNotToItsDigest(t *testing.T) {
-	w, ok := newWebTier(t).atLevel2(), rpctest.OK[*pb.Configuration](t)
+	w, ok := newWebTier(t), rpctest.OK[*pb.Configuration](t)
 	first := ok(w.GetConfiguration(t.Context(), &pb.GetConfigurationRequest{Name: webConfiguration}))
 	for range 2 {
 		got := ok(w.configure(&pb.Configuration{DialectFields: keptKey}, "dialect_fields"))
@@ -80,7 +74,7 @@ func TestDialectFieldsBelongToTheVersionButNotToItsDigest(t *testing.T) {
 	}
 }
 
-func TestDialectFieldsAreStoredFromLevel2AndOutlastOtherUpdates(t *testing.T) {
+func TestDialectFieldsAreStoredAndOutlastOtherUpdates(t *testing.T) {
 	type holder interface{ GetDialectFields() map[string]string }
 	ctx, w := context.Background(), newWebTier(t)
 	rule, alarm, task := addOne(), rpctest.BusyAlarm(), rpctest.NightTask()
@@ -121,11 +115,6 @@ func TestDialectFieldsAreStoredFromLevel2AndOutlastOtherUpdates(t *testing.T) {
 			})
 		},
 	}
-	for n := 0; n < len(calls); n += 2 {
-		_, err := calls[n]()
-		rpctest.WantError(t, err, codes.FailedPrecondition, autoscaling.WrongState)
-	}
-	w.atLevel2()
 	for n, call := range calls {
 		if got, err := call(); err != nil || !maps.Equal(got.GetDialectFields(), keptKey) {
 			t.Errorf("call %d: %v, %v", n, got, err)
@@ -133,15 +122,8 @@ func TestDialectFieldsAreStoredFromLevel2AndOutlastOtherUpdates(t *testing.T) {
 	}
 }
 
-func TestLongLabelsNeedLevel2AndReachTheMachines(t *testing.T) {
+func TestLongLabelsReachTheMachines(t *testing.T) {
 	w, key, value := newWebTier(t), strings.Repeat("é", 128), strings.Repeat("ü", 256)
-	for _, m := range []*pb.Group{
-		{Labels: map[string]string{key: ""}}, {Labels: map[string]string{"a": strings.Repeat("v", 256)}}, {PropagatedLabels: []string{key}},
-	} {
-		_, err := w.change(m)
-		rpctest.WantError(t, err, codes.FailedPrecondition, autoscaling.WrongState)
-	}
-	w.atLevel2()
 	for _, labels := range []map[string]string{{key + "k": ""}, {"a": value + "v"}} {
 		_, err := w.change(&pb.Group{Labels: labels})
 		rpctest.WantError(t, err, codes.InvalidArgument, autoscaling.InvalidArgument)
@@ -199,8 +181,6 @@ func TestExternalNamesOfChildrenAreUniqueInTheirGroupExceptThoseOfAlarms(t *test
 		}
 	}
 	create(rpctest.Web, "a", codes.OK)
-	create(rpctest.Other, "a", codes.AlreadyExists) // older nodes could change neither
-	w.atLevel2()
 	create(rpctest.Other, "a", codes.OK)
 	create(rpctest.Other, "b", codes.AlreadyExists)
 	rpctest.OK[*pb.AlarmTask](t)(w.CreateAlarmTask(ctx, &pb.CreateAlarmTaskRequest{Parent: rpctest.Web, AlarmTaskId: "a", AlarmTask: alarm}))
@@ -209,7 +189,7 @@ func TestExternalNamesOfChildrenAreUniqueInTheirGroupExceptThoseOfAlarms(t *test
 }
 
 func TestADeferredDeletionHidesTheConfigurationAndFreesItsNames(t *testing.T) {
-	ctx, w, names := context.Background(), newWebTier(t).atLevel2(), map[string]string{"aws": "Web"}
+	ctx, w, names := context.Background(), newWebTier(t), map[string]string{"aws": "Web"}
 	old := rpctest.OK[*pb.Configuration](t)(w.configure(&pb.Configuration{ExternalNames: names}))
 	rpctest.OK[*pb.Activity](t)(w.DeleteGroup(ctx, &pb.DeleteGroupRequest{Name: rpctest.Web, Force: true}))
 	for _, dry := range []bool{true, false} {

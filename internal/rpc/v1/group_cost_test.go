@@ -16,7 +16,6 @@ func cloudGroup(t *testing.T) (*rpctest.Cluster, func(request, body string, text
 	c := rpctest.Start(t, 1, func(c *rpctest.Config) {
 		c.V1.Operations.Ownership.Clouds = map[string][]string{"sim": nil}
 	})
-	c.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(2, "test"); return nil })
 	expect := restChecker(t, c.Nodes[0])
 	expect("POST ~/configurations?configurationId=web", `{"provider": "sim"}`, "<200>")
 	expect("POST ~/groups?groupId=web", `{"maxSize": 4, "desiredCapacity": 4, "configuration": {"name": "web"}}`, "<200>")
@@ -27,11 +26,9 @@ func TestCloudGroupHasACostAndEndsByPaidPeriod(t *testing.T) {
 	const policy = `{"terminationPolicies": ["CLOSEST_TO_NEXT_INSTANCE_HOUR"]}`
 	for period, victim := range map[time.Duration]int{0: 1, 24 * time.Hour: 2, 15 * time.Minute: 0} {
 		c, expect := cloudGroup(t)
-		expect("PATCH ~/groups/web", policy, "finalize-upgrade")
 		expect("GET ~/groups/web", "", "<200>", `!"hourly"`)
 		var ids []string
 		c.Do(func(tx *fsm.Tx) error {
-			tx.RaiseStateLevel(3, "test")
 			reports.RecordProviderStore(tx, "sim", "project")
 			reports.RecordCatalog(tx, "sim", autoscaling.Catalog{
 				Currency: "EUR", BillingPeriod: period,
@@ -50,7 +47,6 @@ func TestCloudGroupHasACostAndEndsByPaidPeriod(t *testing.T) {
 		})
 		expect("GET ~/groups/web", "", `"hourly":0.3,`, `"currency":"EUR"`, `"unpricedMachines":1`)
 		expect("GET ~/findings", "", "costs 0.2 EUR an hour", "remove-machine sim 7", "!attach")
-		expect("POST ~/groups/web/instances:detach", `{"instances": ["`+ids[0]+`"]}`, "detach on provider sim needs state level 7")
 		expect("PATCH ~/groups/web", policy, "<200>")
 		expect("POST ~/groups/web:setDesiredCapacity", `{"desiredCapacity": 2}`,
 			"paid period", ids[victim], "!"+ids[(victim+1)%3], "!"+ids[(victim+2)%3])
@@ -75,10 +71,6 @@ func TestCloudThatMeasuresCPUIsWarnedOnlyOfOtherMetrics(t *testing.T) {
 	c := rpctest.Start(t, 1, func(c *rpctest.Config) {
 		c.V1.Operations.Ownership.Clouds = map[string][]string{"sim": nil}
 		c.V1.CloudsWithCPU = map[string]bool{"sim": true}
-	})
-	c.Do(func(tx *fsm.Tx) error {
-		tx.RaiseStateLevel(2, "test")
-		return nil
 	})
 	const alarm = `{"comparison": "GREATER_THAN", "threshold": 80, "metric": {"source": "provider", "name": `
 	expect := restChecker(t, c.Nodes[0])

@@ -10,7 +10,6 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc/rpctest"
 	"github.com/asctl/as/internal/secret"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -24,10 +23,6 @@ func startForHosts(t *testing.T, master *secret.Keyring) (*rpctest.Node, pb.Host
 			h.Store = h.Added.SSHAddress
 			return nil
 		}
-	})
-	c.Do(func(tx *fsm.Tx) error {
-		tx.RaiseStateLevel(3, "test")
-		return nil
 	})
 	return c.Nodes[0], pb.NewHostServiceClient(c.Nodes[0].Conn)
 }

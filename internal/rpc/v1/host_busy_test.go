@@ -44,7 +44,6 @@ func TestReadingAHostAsksTheWorkersThatStayForItsReboot(t *testing.T) {
 	rpctest.SetUp(t, c.Nodes[0])
 	c.AddHosts()
 	c.Do(func(tx *fsm.Tx) error {
-		tx.RaiseStateLevel(6, "test")
 		g := *tx.GroupByID("default", "web")
 		g.BusyCheck = &autoscaling.BusyCheck{Metric: "busy", MaxBusyTime: time.Hour}
 		tx.PutGroup(&g)

@@ -19,8 +19,6 @@ func startHostGroup(t *testing.T) (c *rpctest.Cluster, expect func(string, strin
 	})
 	expect = restChecker(t, c.Nodes[0])
 	expect("POST ~/configurations?configurationId=host", `{"provider": "sim", "cpuMillis": 2000, "memoryMib": 4096}`, "<200>")
-	expect("POST ~/groups?groupId=hosts", hostGroupBody, "finalize-upgrade")
-	c.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(3, "test"); return nil })
 	expect("PATCH ~", `{"quotas": {"groups": 0, "instances": 0}}`, "<200>")
 	expect("POST ~/groups?groupId=hosts", hostGroupBody, `"maxHealthyPercent":101`, `"600s"`, `"memoryMib":256`)
 	expect("PATCH ~", `{"quotas": {"groups": 1, "instances": 1}}`, "<200>")
@@ -44,8 +42,6 @@ func TestAHostGroupCountsForNoQuota(t *testing.T) {
 func TestAHostGroupTakesAMaintenanceWindow(t *testing.T) {
 	c, expect, _ := startHostGroup(t)
 	const update, window = "PATCH ~/groups/hosts", `{"maintenanceWindow": {"cron": "0 3 * * *", "duration": "7200s"}}`
-	expect(update, window, "needs state level 7")
-	c.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(7, "test"); return nil })
 	expect(update, window, "<200>")
 	want := autoscaling.MaintenanceWindow{Cron: "0 3 * * *", TimeZone: "UTC", Duration: 2 * time.Hour}
 	if w := c.Nodes[0].View().HostGroup("box").MaintenanceWindow; w == nil || *w != want {

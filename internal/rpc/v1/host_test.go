@@ -31,7 +31,6 @@ func TestHostsAreCordonedDrainedAndForgotten(t *testing.T) {
 	c.Do(func(tx *fsm.Tx) error {
 		protected.Group, protected.CreateTime = tx.GroupByID("default", "web").UID, tx.Now()
 		tx.PutInstance(&protected)
-		tx.RaiseStateLevel(6, "test")
 		return nil
 	})
 	const h1, h2 = "hosts/sim/h1", "hosts/sim/h2"

@@ -4,13 +4,11 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc/rpctest"
 )
 
 func startWithDatabase(t *testing.T) func(request, body string, texts ...string) string {
 	c := rpctest.Start(t, 1)
-	c.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(4, "test"); return nil })
 	c.AddHosts()
 	expect := restChecker(t, c.Nodes[0])
 	expect("POST ~/configurations?configurationId=db", `{"provider": "sim"}`, "<200>")

@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc/rpctest"
 	v1 "github.com/asctl/as/internal/rpc/v1"
 )
@@ -40,7 +39,6 @@ func TestJobsOverREST(t *testing.T) {
 			return v1.Log{ReadCloser: io.NopCloser(strings.NewReader(fmt.Sprint(o.Tail, " lines of ", i.ID)))}, nil
 		}
 	})
-	c.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(3, "test"); return nil })
 	c.AddHosts()
 	expect := restChecker(t, c.Nodes[1])
 	expect("POST ~/configurations?configurationId=web", `{"provider": "sim"}`, "<200>")
@@ -63,7 +61,6 @@ func TestJobsOverREST(t *testing.T) {
 
 func TestAVolumeHoldsOnlyAnExclusiveGroup(t *testing.T) {
 	c := rpctest.Start(t, 1)
-	c.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(3, "test"); return nil })
 	c.AddHosts()
 	expect := restChecker(t, c.Nodes[0])
 	const volume, warning = `{"providerConfig": {"volumes": ["data:/data"]}}`, "group db writes volume data"

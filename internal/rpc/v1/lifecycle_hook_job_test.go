@@ -3,7 +3,6 @@ package v1_test
 import (
 	"testing"
 
-	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc/rpctest"
 )
 
@@ -20,10 +19,6 @@ func TestDeletingTheGroupOfAFormerJobWarns(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := rpctest.Start(t, 1)
-			c.Do(func(tx *fsm.Tx) error {
-				tx.RaiseStateLevel(6, "test")
-				return nil
-			})
 			c.AddHosts()
 			expect := restChecker(t, c.Nodes[0])
 			for _, id := range []string{"web", "tools", "other"} {

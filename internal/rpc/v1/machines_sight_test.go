@@ -21,7 +21,6 @@ import (
 // rent gives the nth instance of web a machine at the provider old, which is not in the node's settings.
 func rent(c *rpctest.Cluster, n int, machineID string) {
 	c.Do(func(tx *fsm.Tx) error {
-		tx.RaiseStateLevel(3, "test")
 		reports.RecordProviderStore(tx, "old", "project")
 		reports.RecordCatalog(tx, "old", autoscaling.Catalog{
 			Currency: "EUR", Types: []autoscaling.MachineType{{Name: autoscaling.DefaultMachineType, HourlyPrice: 0.1}},
@@ -66,7 +65,6 @@ func TestTheMachinesOfARemovedProviderStayInSightThroughARestore(t *testing.T) {
 func TestTheFirstSSHKeyIsCreatedAlthoughSimulatedHostsHaveJoined(t *testing.T) {
 	c := rpctest.Start(t, 1, func(c *rpctest.Config) { c.V1.Keys = setMasterKeys(t, new(secret.Keyring), secret.NewKey()) })
 	c.Do(func(tx *fsm.Tx) error {
-		tx.RaiseStateLevel(3, "test")
 		added := autoscaling.AddedHost{Address: "127.0.0.2", SSHAddress: "simulated:22"}
 		tx.PutHost(&autoscaling.Host{Provider: "sim", ID: "i-1", Added: added})
 		return nil

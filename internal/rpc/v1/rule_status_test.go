@@ -28,7 +28,6 @@ const busyRule = rpctest.Web + "/rules/busy"
 
 // withBusyRule creates group "web" with the predictive rule "busy", and returns the clients of the last node.
 func withBusyRule(t *testing.T, c *rpctest.Cluster) (rpctest.Clients, *autoscaling.Rule) {
-	c.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(2, "test"); return nil })
 	api := rpctest.SetUp(t, c.Nodes[len(c.Nodes)-1])
 	rpctest.OK[*pb.Rule](t)(api.CreateRule(t.Context(), &pb.CreateRuleRequest{Parent: rpctest.Web, RuleId: "busy", Rule: &pb.Rule{
 		Kind: &pb.Rule_TargetTracking{TargetTracking: &pb.TargetTrackingRule{Metric: &pb.Metric{Name: "busy"}, Target: new(80.0)}},

@@ -11,10 +11,6 @@ import (
 // startDatabase returns a cluster whose exclusive group db runs with volume old on h1.
 func startDatabase(t *testing.T) *rpctest.Cluster {
 	c := rpctest.Start(t, 1)
-	c.Do(func(tx *fsm.Tx) error {
-		tx.RaiseStateLevel(5, "test")
-		return nil
-	})
 	c.AddHosts()
 	expect := restChecker(t, c.Nodes[0])
 	expect("POST ~/configurations?configurationId=db",

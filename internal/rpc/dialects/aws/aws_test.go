@@ -10,12 +10,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc/dialects"
 	"github.com/asctl/as/internal/rpc/rpctest"
 )
 
-// fixture is one node at state level 2 that serves the dialect without access control. Its platform has the provider
+// fixture is one node that serves the dialect without access control. Its platform has the provider
 // "sim" and the pool "edge/web". Cluster.Drive moves the instances on.
 type fixture struct {
 	*rpctest.Cluster
@@ -27,7 +26,6 @@ type fixture struct {
 func newFixture(t testing.TB, configure ...func(*rpctest.Config)) *fixture {
 	t.Helper()
 	c := rpctest.Start(t, 1, configure...)
-	c.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(2, "test"); return nil })
 	config := dialects.Config{
 		Enabled: []string{"aws"}, Compute: "sim", Balancer: "edge", AccessList: "files",
 		Aliases: map[string]string{"us-east-1a": "a", "us-east-1b": "b", "subnet-0a": "a", "subnet-0b": "b", "front": "web"},

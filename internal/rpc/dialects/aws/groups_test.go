@@ -11,7 +11,6 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/fieldmaskpb"
 
-	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc/dialects"
 	"github.com/asctl/as/internal/rpc/rpctest"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -141,9 +140,6 @@ func TestGroupSettingsActAndAreReadBack(t *testing.T) {
 		for _, how := range []string{"create", "update"} {
 			t.Run(how+" "+tc.members, func(t *testing.T) {
 				f := newGroupFixture(t)
-				if strings.Contains(tc.members, "ClosestToNextInstanceHour") {
-					f.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(3, "test"); return nil })
-				}
 				if members := strings.Fields(tc.members); how == "create" {
 					f.create("web", members...)
 				} else {
@@ -204,7 +200,6 @@ func TestGroupUpdateLeavesWhatOnlyAsctlCanSet(t *testing.T) {
 func TestGroupUpdateLeavesTheFieldsOfWorkers(t *testing.T) {
 	f := newGroupFixture(t)
 	f.create("web")
-	f.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(6, "test"); return nil })
 	workers := &pb.Group{BusyCheck: &pb.BusyCheck{Metric: "busy"}, SingleUse: true, MaxLaunchesPerHour: 60}
 	f.edit(workers, "busy_check", "single_use", "max_launches_per_hour")
 	f.do("UpdateAutoScalingGroup", groupWeb, "MinSize=3")

@@ -3,14 +3,12 @@ package aws
 import (
 	"testing"
 
-	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc/rpctest"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
 func TestATaskWithAJobIsNoScheduledAction(t *testing.T) {
 	f, task := newPolicyFixture(t), rpctest.NightTask()
-	f.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(3, "test"); return nil })
 	task.Action = &pb.ScheduledTask_Job{Job: &pb.JobSpec{Command: []string{"true"}}}
 	request := &pb.CreateScheduledTaskRequest{Parent: rpctest.Web, ScheduledTaskId: "night", ScheduledTask: task}
 	rpctest.OK[*pb.ScheduledTask](t)(f.api.CreateScheduledTask(t.Context(), request))
@@ -22,7 +20,6 @@ func TestATaskWithAJobIsNoScheduledAction(t *testing.T) {
 
 func TestAHookKeepsItsJobAndCauses(t *testing.T) {
 	f := newPolicyFixture(t)
-	f.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(6, "test"); return nil })
 	request := &pb.CreateLifecycleHookRequest{Parent: rpctest.Web, LifecycleHookId: "save", LifecycleHook: &pb.LifecycleHook{
 		Transition: pb.LifecycleHook_TERMINATING, Job: &pb.JobSpec{Command: []string{"true"}},
 		Causes: []pb.LifecycleHook_Cause{pb.LifecycleHook_DEPLOY},

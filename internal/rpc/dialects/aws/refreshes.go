@@ -20,7 +20,6 @@ const (
 	refreshCall   = "refresh_call"   // tells a retry from another call
 	refreshAfter  = "refresh_after"  // the id of the refresh before it
 	refreshUnused = "refresh_unused" // the time, if there was nothing to replace: natively no refresh starts then
-	refreshCold   = "refresh_cold"   // why it does not wait for its warm-up
 )
 
 var refreshStatuses = map[pb.Refresh_State]string{
@@ -109,7 +108,6 @@ func (in refreshRequest) prepare(ctx context.Context, c *call, g *pb.Group) (sta
 	c.SetNote(g, refreshCall, c.NewID("call"))
 	c.SetNote(g, refreshAfter, newest)
 	c.SetNote(g, refreshUnused, "")
-	c.SetNote(g, refreshCold, "")
 	return false, setConfiguration(ctx, c, g, "", in.DesiredConfiguration.LaunchTemplate)
 }
 
@@ -134,17 +132,10 @@ func startRefresh(ctx context.Context, c *call, in refreshRequest) (refreshResul
 func (in refreshRequest) start(ctx context.Context, c *call, g *pb.Group) (*pb.Group, error) {
 	request := &pb.RefreshGroupRequest{Name: g.GetName(), All: !in.Preferences.SkipMatching, Warmup: in.Preferences.warmup(g)}
 	_, err := c.Groups.RefreshGroup(ctx, request)
-	cold := ""
-	if needsUpgrade := request.Warmup != nil && dialects.Is(err, autoscaling.WrongState); needsUpgrade {
-		cold = "the warm-up is ignored until `asctl cluster finalize-upgrade`"
-		request.Warmup = nil
-		_, err = c.Groups.RefreshGroup(ctx, request)
-	}
 	if err := dialects.Unless(err, autoscaling.NoChange); err != nil {
 		return g, err
 	}
 	return dialects.Update(ctx, c, request.Name, func(g *pb.Group) error {
-		c.SetNote(g, refreshCold, cold)
 		if c.Note(g, refreshAfter) == refreshID(g, g.GetRefresh().GetId()) {
 			c.SetNote(g, refreshUnused, time.Now().UTC().Format(time.RFC3339Nano))
 		}
@@ -200,7 +191,6 @@ func refreshOf(c *call, g *pb.Group) refreshDescription {
 		reasons := []string{f.GetMessage()}
 		if err != nil && after == refreshID(g, f.GetId()-1) { // else asctl has started it
 			c.Recall(g, &d.refreshSettings)
-			reasons = append(reasons, c.Note(g, refreshCold))
 		}
 		if n := f.GetSkipped(); n > 0 {
 			reasons = append(reasons, fmt.Sprintf("%d of the instances were skipped: they are protected, on standby or attached", n))

@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/asctl/as/internal/fsm"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -125,21 +124,16 @@ func TestTheLimitsOfARefreshAreNotThoseOfItsGroup(t *testing.T) {
 
 func TestARefreshWaitsOnlyForAWarmupThatWasSent(t *testing.T) {
 	for _, c := range []struct {
-		level                      int32
 		group, preferences, reason string
 	}{
-		{3, "HealthCheckGracePeriod=300", "", ""},
-		{3, "DefaultCooldown=300", "Preferences.InstanceWarmup=40", "warm-up of 40s"},
-		{3, "DefaultInstanceWarmup=50", "", "warm-up of 50s"},
-		{3, "DefaultInstanceWarmup=50", "Preferences.InstanceWarmup=0", ""},
-		{3, "DefaultCooldown=300", "Preferences.InstanceWarmup=-1", ""},
-		{3, "DefaultCooldown=300", "Preferences.InstanceWarmup=2000000000", "warm-up of "},
-		{2, "DefaultCooldown=300", "Preferences.InstanceWarmup=40", "finalize-upgrade"},
+		{"HealthCheckGracePeriod=300", "", ""},
+		{"DefaultCooldown=300", "Preferences.InstanceWarmup=40", "warm-up of 40s"},
+		{"DefaultInstanceWarmup=50", "", "warm-up of 50s"},
+		{"DefaultInstanceWarmup=50", "Preferences.InstanceWarmup=0", ""},
+		{"DefaultCooldown=300", "Preferences.InstanceWarmup=-1", ""},
+		{"DefaultCooldown=300", "Preferences.InstanceWarmup=2000000000", "warm-up of "},
 	} {
 		f := policyFixture{newGroupFixture(t)}
-		if c.level == 3 {
-			f.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(3, "test"); return nil })
-		}
 		f.serving("web", 2, c.group)
 		body := formBody("StartInstanceRefresh", append(strings.Fields(c.preferences), groupWeb)...)
 		f.serve(signedRequest("autoscaling", "/", body, "Amz-Sdk-Invocation-Id", "one"))

@@ -55,11 +55,6 @@ func TestAWriteThatNeedsMoreThanTheServersHaveSaysWhy(t *testing.T) {
 	g.create("web")
 	g.handler = dialects.NewHandler(g.Nodes[0].Server, dialects.Config{Enabled: []string{"aws"}}, Dialect())
 	g.refused("ValidationError", "provider", "autoscaling", "AttachLoadBalancers", groupWeb, "LoadBalancerNames.member.1=web")
-
-	atLevel1 := rpctest.Start(t, 1).Nodes[0].Server
-	f.handler = dialects.NewHandler(atLevel1, dialects.Config{Enabled: []string{"aws"}, Compute: "sim"}, Dialect())
-	f.refused("ValidationError", "level", "autoscaling", "CreateLaunchConfiguration", create...)
-	f.wantParts(f.ok("autoscaling", "DescribeLaunchConfigurations"), "!<member>")
 }
 
 // answers checks that a request gets a response of its protocol, and no error of the server.

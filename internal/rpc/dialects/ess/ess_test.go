@@ -19,7 +19,6 @@ import (
 	"github.com/google/uuid"
 	"google.golang.org/protobuf/types/known/fieldmaskpb"
 
-	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc/dialects"
 	"github.com/asctl/as/internal/rpc/rpctest"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -30,7 +29,7 @@ const (
 	ariPrefix = "ari:acs:ess:cn-hangzhou:000000000000:scalingrule/"
 )
 
-// fixture is one node at state level 2 that serves the dialect without access control.
+// fixture is one node that serves the dialect without access control.
 type fixture struct {
 	*rpctest.Cluster
 	t       testing.TB
@@ -41,7 +40,6 @@ type fixture struct {
 
 func newFixture(t testing.TB) *fixture {
 	c := rpctest.Start(t, 1)
-	c.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(2, "test"); return nil })
 	config := dialects.Config{
 		Enabled: []string{"ess"}, Compute: "sim", Balancer: "edge", AccessList: "files",
 		Aliases: map[string]string{"vsw-a": "a", "vsw-a2": "a", "vsw-b": "b", "lb-1": "web", "rsp-1": "edge/web", "rm-1": "web"},

@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc"
 	"github.com/asctl/as/internal/rpc/dialects"
 	"github.com/asctl/as/internal/rpc/rpctest"
@@ -23,7 +22,7 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// fixture is one node at state level 2 that serves the dialect. Its platform has the provider "sim" and the pool "edge/web".
+// fixture is one node that serves the dialect. Its platform has the provider "sim" and the pool "edge/web".
 type fixture struct {
 	*rpctest.Cluster
 	t       testing.TB
@@ -34,7 +33,6 @@ type fixture struct {
 func newFixture(t testing.TB, configure ...func(*rpctest.Config)) *fixture {
 	t.Helper()
 	c := rpctest.Start(t, 1, configure...)
-	c.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(2, "test"); return nil })
 	config := dialects.Config{
 		Enabled: []string{"huawei"}, Compute: "sim", Balancer: "edge",
 		Aliases: map[string]string{"eu-de-01": "a", "eu-de-02": "b", "pool-1": "web"},
