@@ -79,7 +79,7 @@ func (r *clusterRun) asctl(args ...string) *exec.Cmd {
 }
 
 func (r *clusterRun) apply(manifest string, flags ...string) {
-	r.must(retryFor(r.Context(), func() error { // until the cluster has the state level
+	r.must(retryFor(r.Context(), func() error { // until the cluster has a leader
 		cmd := r.asctl(append([]string{"apply", "-f", "-"}, flags...)...)
 		cmd.Stdin = strings.NewReader(manifest)
 		if out, err := cmd.CombinedOutput(); err != nil {

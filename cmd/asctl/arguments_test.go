@@ -18,7 +18,7 @@ var accepted = []string{
 	"group set-desired web 0 --honor-cooldown", "group adjust web 2", "group adjust web -- -30%", "group adjust web --adjustment -1",
 	"group rebalance web --honor-cooldown", "group suspend web launch,terminate alarm",
 	"rule execute ari:as:main:default:rule/web/add-two --metric-value 0",
-	"instance set-health web/i-1 healthy", "instance enter-standby web i-1 i-2", "instance remove web/i-1 web/i-2 --decrement-desired",
+	"instance set-health web/i-1 healthy", "instance enter-standby web i-1 i-2", "instance remove web/i-1 web/i-2 --decrement",
 	"instance detach web/i-1 --run-hooks --decrement", "instance attach web 1@127.0.0.2 2@[::1] --entrusted --run-hooks",
 	"hook complete web --token t --result continue", "hook complete web --hook h --activity web/42 --result rollback",
 	"hook complete web --hook web/h --instance web/i-1 --result ABANDON", "hook heartbeat web --token t",

@@ -11,7 +11,6 @@ import (
 
 	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/command"
-	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/test/tier"
 )
 
@@ -42,10 +41,8 @@ type pipeline struct {
 func newPipeline(t *testing.T) *pipeline { return pipelineOf(t, releaseFile) }
 
 // pipelineOf applies release 1 of the file.
-func pipelineOf(t *testing.T, file string) *pipeline { return pipelineAtLevel(t, fsm.StateLevel, file) }
-
-func pipelineAtLevel(t *testing.T, level int32, file string) *pipeline {
-	p := &pipeline{composeWorld: newComposeWorldAtLevel(t, level, false), t: t, file: file, variables: map[string]string{}}
+func pipelineOf(t *testing.T, file string) *pipeline {
+	p := &pipeline{composeWorld: newComposeWorld(t, false), t: t, file: file, variables: map[string]string{}}
 	if err := p.useToken(func(name, value string) { p.variables[name] = value }, "admin", "*"); err != nil {
 		t.Fatal(err)
 	}

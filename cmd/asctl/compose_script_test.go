@@ -119,16 +119,12 @@ type composeWorld struct {
 func worldOf(ts *testscript.TestScript) *composeWorld { return ts.Value("world").(*composeWorld) }
 
 func newComposeWorld(t testing.TB, hasRepository bool) *composeWorld {
-	return newComposeWorldAtLevel(t, fsm.StateLevel, hasRepository)
-}
-
-func newComposeWorldAtLevel(t testing.TB, level int32, hasRepository bool) *composeWorld {
-	return startComposeWorld(t, rpctest.Start, level, hasRepository)
+	return startComposeWorld(t, rpctest.Start, hasRepository)
 }
 
 type clusterStarter = func(testing.TB, int, ...func(*rpctest.Config)) *rpctest.Cluster
 
-func startComposeWorld(t testing.TB, start clusterStarter, level int32, hasRepository bool) *composeWorld {
+func startComposeWorld(t testing.TB, start clusterStarter, hasRepository bool) *composeWorld {
 	w := &composeWorld{keys: &secret.Keyring{}, faults: map[string]string{}}
 	if err := w.keys.Set(secret.NewKey()); err != nil {
 		t.Fatal(err)
@@ -155,7 +151,7 @@ func startComposeWorld(t testing.TB, start clusterStarter, level int32, hasRepos
 		cfg.Auth = rpc.Auth{Enabled: true, Cluster: "main"}
 	})
 	w.Do(func(tx *fsm.Tx) error {
-		tx.RaiseStateLevel(level, "test")
+		tx.RaiseStateLevel(fsm.StateLevel, "test")
 		tx.PutHost(&autoscaling.Host{Provider: "sim", ID: "h1", Zone: autoscaling.DefaultZone, Store: "disk"})
 		return nil
 	})

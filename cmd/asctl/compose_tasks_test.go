@@ -126,16 +126,6 @@ func TestAnOrphanStaysForATaskThatBeginsAfterTheCheck(t *testing.T) {
 	}
 }
 
-func TestOrphansAreDeletedAtStateLevel6(t *testing.T) {
-	t.Parallel()
-	const web = "  web: {image: web}\n"
-	p := pipelineAtLevel(t, 6, taskProject+web+"  worker: {image: app}\n")
-	p.file = taskProject + web
-	if output := p.must("apply -f - --remove-orphans", "1"); !strings.Contains(output, "group/worker deleted") {
-		t.Errorf("the worker stays:\n%s", output)
-	}
-}
-
 func TestGroupDeleteCanHonourAProtectedTask(t *testing.T) {
 	t.Parallel()
 	const remove = "group delete worker -n shop --force --yes --unless-protected-task"

@@ -46,6 +46,8 @@ type fake struct {
 	events   []*pb.Event
 	endWatch error
 
+	judge judge
+
 	requests []string
 	seen     []proto.Message
 	metadata metadata.MD
@@ -89,6 +91,7 @@ func (f *fake) handle(_ any, stream grpc.ServerStream) error {
 		return f.watch(stream, request.(*pb.WatchEventsRequest))
 	}
 	response, err := f.respond(method, request)
+	response, err = f.addVerdict(request, response, err)
 	if err != nil {
 		return err
 	}
@@ -150,6 +153,8 @@ func (f *fake) respond(method string, request proto.Message) (proto.Message, err
 	switch method {
 	case "GetClusterStatus":
 		return threeNodes(), nil
+	case "GetBackupStatus":
+		return &pb.BackupStatus{}, nil
 	case "ListConfigurationVersions": // the stored version, or else one without an image
 		stored := &pb.Configuration{}
 		if i := f.find(field("parent").String()); i >= 0 {

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/types/known/structpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/asctl/as/cmd/asctl/client"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -107,11 +108,11 @@ func webTier() []proto.Message {
 
 func threeNodes() *pb.ClusterStatus {
 	return &pb.ClusterStatus{
-		ClusterId: "0190a5d2-0000-7000-8000-0000000000aa", Leader: "n1", Term: 4, CommitIndex: 120, MayLose: 1, StateLevel: 1,
+		ClusterId: "0190a5d2-0000-7000-8000-0000000000aa", Leader: "n1", Term: 4, CommitIndex: 120, MayLose: 1, StateLevel: client.StateLevel,
 		Autopilot: &pb.Autopilot{StabilizationTime: durationpb.New(5 * time.Second)},
 		Nodes: []*pb.ClusterStatus_Node{
-			{Id: "n1", Voter: true, StateLevel: 2, Role: pb.ClusterStatus_Node_LEADER, Health: pb.ClusterStatus_Node_HEALTHY, GrpcAddress: "127.0.0.1:7400", HttpAddress: "127.0.0.1:7480", RaftAddress: "127.0.0.1:7490", AppliedIndex: 120, LastContact: timestamppb.New(now), Version: "v0.2.0"},
-			{Id: "n2", Lag: 30, StateLevel: 1, Role: pb.ClusterStatus_Node_FOLLOWER, Health: pb.ClusterStatus_Node_UNHEALTHY, GrpcAddress: "127.0.0.1:7401", HttpAddress: "127.0.0.1:7481", RaftAddress: "127.0.0.1:7491", AppliedIndex: 90, LastContact: at(0), Version: "v0.2.0"},
+			{Id: "n1", Voter: true, StateLevel: client.StateLevel, Role: pb.ClusterStatus_Node_LEADER, Health: pb.ClusterStatus_Node_HEALTHY, GrpcAddress: "127.0.0.1:7400", HttpAddress: "127.0.0.1:7480", RaftAddress: "127.0.0.1:7490", AppliedIndex: 120, LastContact: timestamppb.New(now), Version: "v0.2.0"},
+			{Id: "n2", Lag: 30, StateLevel: client.StateLevel, Role: pb.ClusterStatus_Node_FOLLOWER, Health: pb.ClusterStatus_Node_UNHEALTHY, GrpcAddress: "127.0.0.1:7401", HttpAddress: "127.0.0.1:7481", RaftAddress: "127.0.0.1:7491", AppliedIndex: 90, LastContact: at(0), Version: "v0.2.0"},
 		},
 		Warnings: []string{"n2 has other providers than n1"},
 	}

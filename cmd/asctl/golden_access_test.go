@@ -68,8 +68,5 @@ func TestAccessKeyCommands(t *testing.T) {
 		}},
 		{"access_key_without_secret", creates(""), []string{create + " -o env", create + " --dry-run", create + " --dry-run -o env"}},
 		{"access_key_malformed", creates("two words"), []string{create + " -o env"}},
-		{"access_key_old_leader", func() *fake {
-			return newFake().answer("CreateToken", &pb.Token{Name: key.Name, Token: "as_1a2b3c4d_made-by-the-fake-server"}, nil)
-		}, []string{create}},
 	})
 }

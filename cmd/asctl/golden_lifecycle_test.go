@@ -75,7 +75,7 @@ func TestLifecycleCommands(t *testing.T) {
 		}, []string{
 			"instance attach web 4711@127.0.0.2 4712@127.0.0.3 --entrusted", "instance attach web 4711@127.0.0.2 --run-hooks -o name --dry-run", "instance attach web",
 			"instance detach web/i-1 web/i-2 --decrement", "instance detach web i-1 --run-hooks", "instance detach web",
-			"instance enter-standby web i-1 i-2 --decrement-desired", "instance enter-standby web/i-1", "instance exit-standby web/i-1 -o json", "instance exit-standby web i-1 --decrement",
+			"instance enter-standby web i-1 i-2 --decrement", "instance enter-standby web/i-1", "instance exit-standby web/i-1 -o json", "instance exit-standby web i-1 --decrement",
 			"instance remove web/i-1 --decrement", "instance released", "instance released -o wide", "instance describe web/" + heldID, "activity describe web/44",
 			"group rebalance web",
 		}},

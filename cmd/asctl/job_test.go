@@ -46,7 +46,7 @@ func TestJobRunSendsItsCommandAsTyped(t *testing.T) {
 	command := []string{"sh", "-c", "a, b", "", "-1", "@x", "--wait"}
 	f := newFake().answer("RunJob", &pb.Job{Name: webGroup + "/jobs/j-1"}, nil)
 	r := run(t, f, "", append([]string{"job", "run", "web", "-d", "--request-id", "r", "--"}, command...)...)
-	if r.code != 0 || !proto.Equal(f.seen[0], &pb.RunJobRequest{Parent: webGroup, RequestId: "r", Command: command}) {
+	if r.code != 0 || !proto.Equal(f.seen[1], &pb.RunJobRequest{Parent: webGroup, RequestId: "r", Command: command}) {
 		t.Errorf("sent %v: %s", f.recorded(), &r.err)
 	}
 }

@@ -95,16 +95,3 @@ func TestANewServiceGetsItsMaintenanceWindow(t *testing.T) {
 	p.must("apply -f -", "1")
 	p.wantWindow("jobs", "0 3 * * * (Europe/Berlin) for 2h0m0s")
 }
-
-func TestOnlyAManifestWithAMaintenanceWindowNeedsStateLevel7(t *testing.T) {
-	t.Parallel()
-	p := pipelineAtLevel(t, 6, windowProject)
-	p.file = windowGroup + "  " + nightlyWindow
-	p.wantRefusal("apply -f -", "needs state level 7")
-	p.file = windowGroup
-	p.must("apply -f -", "1")
-	p.file = windowGroup + "  minSize: 1"
-	p.must("apply -f - --prune", "1")
-	p.file = windowGroup + "  " + nightlyWindow
-	p.wantRefusal("apply -f -", "needs state level 7")
-}

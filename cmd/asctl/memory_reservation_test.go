@@ -38,10 +38,3 @@ func TestFlagsManifestsAndComposeSetAMemoryReservation(t *testing.T) {
 	p.must(update+"0", "1")
 	p.wantReservation("batch", "")
 }
-
-func TestAMemoryReservationNeedsStateLevel7ButAComposeFileDoesNot(t *testing.T) {
-	t.Parallel()
-	p := pipelineAtLevel(t, 6, "name: shop\nservices:\n  web: {image: web, mem_reservation: 64m}\n")
-	p.wantReservation("web", "")
-	p.wantRefusal("group update web -n shop --memory-reservation-mib 64", "needs state level 7")
-}

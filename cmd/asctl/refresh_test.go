@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -201,10 +200,6 @@ func TestApplyReportsTheRefreshesOfGroupsThatUseItsConfigurations(t *testing.T) 
 				t.Errorf("exit code %d, stderr:\n%s", r.code, got)
 			}
 		})
-	}
-	old := newFake().answer("ListGroups", nil, status.Error(codes.InvalidArgument, "unknown field refresh"))
-	if r := run(t, old, configuration, "apply", "-f", "-", "--wait"); r.code != 0 || r.err.String() != target {
-		t.Errorf("with a server that has no refreshes: exit code %d, stderr %q", r.code, r.err.String())
 	}
 }
 

@@ -16,7 +16,12 @@ import (
 
 // leaderless is a node that responds, but knows no leader.
 func leaderless(reason string) *fake {
+	var level int32 // as on a node that has yet to catch up
+	if reason == "OUTCOME_UNKNOWN" {
+		level = newLevel
+	}
 	f := newFake().answer("GetClusterStatus", &pb.ClusterStatus{
+		StateLevel: level,
 		Nodes:      []*pb.ClusterStatus_Node{{Id: "n1"}},
 		Conditions: []*pb.Condition{{Type: "NO_LEADER", Status: pb.Condition_TRUE, Message: "node n1 reaches 1 of 3 nodes, and 2 are needed"}},
 	}, nil)
@@ -51,7 +56,7 @@ func TestWithoutALeaderTheStateOfEachNodeIsShownAndAnUnknownChangeCanBeRepeated(
 	}
 	bubble.Test(t, func(t *testing.T) {
 		r := run(t, leaderless("OUTCOME_UNKNOWN"), "", "--timeout", "300ms", "group", "set-desired", "web", "5")
-		id := r.fake.seen[0].(*pb.SetDesiredCapacityRequest).RequestId
+		id := r.fake.seen[1].(*pb.SetDesiredCapacityRequest).RequestId
 		if want := "  repeat the command with --request-id " + id + ": the change is made at most once\n"; !strings.HasSuffix(r.err.String(), want) {
 			t.Errorf("stderr:\n%s\nwant at the end %s", r.err.String(), want)
 		}

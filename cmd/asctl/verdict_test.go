@@ -175,7 +175,7 @@ func (s situation) run(t *testing.T, way string, test func(*verdictWorld)) {
 	t.Run(s.name+"/"+way, func(t *testing.T) {
 		t.Parallel()
 		bubble.Test(t, func(t *testing.T) {
-			w := &verdictWorld{composeWorld: startComposeWorld(t, rpctest.StartInBubble, fsm.StateLevel, false), t: t}
+			w := &verdictWorld{composeWorld: startComposeWorld(t, rpctest.StartInBubble, false), t: t}
 			w.variables = map[string]string{"AS_NAMESPACE": "default"}
 			if err := w.useToken(func(name, value string) { w.variables[name] = value }, "admin", "*"); err != nil {
 				t.Fatal(err)

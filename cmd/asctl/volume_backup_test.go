@@ -1,7 +1,6 @@
 package main
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -85,22 +84,5 @@ func TestTheReleaseOfAGroupThatDoesNotExistYetIsNotWaitedFor(t *testing.T) {
 	r := run(t, f, "", "group", "release-volume", "web", "--yes", "--wait")
 	if r.code != 0 || r.out.String() != "group/web released from its volumes\n" {
 		t.Errorf("exit code %d: %s%s", r.code, r.out.String(), r.err.String())
-	}
-}
-
-func TestAnOlderClusterGetsAManifestWithoutItsBackupPolicy(t *testing.T) {
-	const group = "{kind: Group, metadata: {name: web}, spec: {maxSize: 1, backup: {method: files}}}"
-	for level, method := range map[int32]string{4: "", 5: "files"} {
-		f := newFake().answer("GetClusterStatus", &pb.ClusterStatus{StateLevel: level}, nil)
-		for _, verb := range []string{"apply", "diff"} {
-			r := run(t, f, group, verb, "-f", "-")
-			warns := strings.Contains(r.err.String(), "backup of web is left out")
-			if r.code != 0 || warns != (method == "") {
-				t.Fatalf("level %d: %s exits with %d: %s", level, verb, r.code, r.err.String())
-			}
-		}
-		if got := f.resources[0].(*pb.Group).Backup.GetMethod(); got != method {
-			t.Errorf("level %d: the method is %q, want %q", level, got, method)
-		}
 	}
 }

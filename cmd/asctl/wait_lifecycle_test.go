@@ -124,7 +124,8 @@ func TestPendingActionsAreWatchedAsTheyComeAndGo(t *testing.T) {
 func TestEachDeadLetterIsSentAgainOnce(t *testing.T) {
 	f := newFake().answer("RedeliverDeadLetters", &pb.RedeliverDeadLettersResponse{Count: proto.Int32(2), Left: proto.Int32(3)}, nil)
 	r := run(t, f, "", "notification-target", "redeliver", "ops", "--all")
-	if r.code != 0 || len(f.requests) != 3 || !strings.Contains(r.out.String(), "dead letters sent again: 6") {
+	changes, _ := countCalls(f)
+	if r.code != 0 || changes != 3 || !strings.Contains(r.out.String(), "dead letters sent again: 6") {
 		t.Errorf("exit code %d, %d requests, output %q, stderr:\n%s", r.code, len(f.requests), r.out.String(), r.err.String())
 	}
 }

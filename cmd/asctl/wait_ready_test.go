@@ -23,49 +23,31 @@ func doubting(doubts ...string) (all []*pb.Explanation) {
 	return all
 }
 
-// withoutDoubts returns the explanations of an older server.
-func withoutDoubts(sentences ...string) []*pb.Explanation {
-	all := doubting("", "", "")
-	for _, e := range all {
-		e.Readiness = nil
-		for _, s := range sentences {
-			e.Statements = append(e.Statements, &pb.Statement{Text: s})
-		}
-	}
-	return all
-}
-
 func TestWaitBelievesTheExplanationMoreThanTheCounts(t *testing.T) {
 	const failure = "group web: the reason\n  the command"
-	silent := withoutDoubts("Host h2 does not respond, and has 1 instance of the group.", "The group does not start elsewhere without you.")
-	crashing := []*pb.Finding{{Kind: "INSTANCES_CRASHING", Severity: pb.Finding_ERROR, Cause: "It exited."}}
 	for _, test := range []struct {
 		name         string
 		explanations []*pb.Explanation
-		findings     []*pb.Finding
 		code         int
 		err          string
 	}{
-		{"a host returns", doubting("HOST_SILENT", "HOST_SILENT", ""), nil, 0, "the reason"},
-		{"a host stays silent", doubting("HOST_SILENT"), nil, 124, "is not ready (the reason)"},
-		{"a host is needed", doubting("HOST_NEEDED", "HOST_NEEDED"), nil, 1, failure},
-		{"a host is late", doubting("HOST_LATE", ""), nil, 0, "group web: the reason"},
-		{"a host stays late", doubting(slices.Repeat([]string{"HOST_LATE"}, 4)...), nil, 0, "the reason; going on without its answer"},
-		{"a late host has died", doubting("HOST_LATE", "HOST_LATE", "HOST_NEEDED", "HOST_NEEDED"), nil, 1, failure},
-		{"a container is stopped", doubting("MACHINE_DOWN", ""), nil, 0, "group web: the reason"},
-		{"a loop goes on", doubting("CRASH_LOOP/a", "CRASH_LOOP/b"), nil, 1, failure},
-		{"a loop has ended", doubting("CRASH_LOOP/a", "CRASH_LOOP/a", ""), nil, 0, "the reason"},
-		{"workers may exit", doubting("EXIT_LOOP/a", "EXIT_LOOP/b"), nil, 0, ""},
-		{"instances may be old", doubting("OUTDATED", "OUTDATED"), nil, 0, ""},
-		{"a newer server", doubting("UNHEARD_OF"), nil, 0, ""},
-		{"an older server", withoutDoubts(), nil, 0, ""},
-		{"its silent host", silent, nil, 1, "Host h2 does not respond"},
-		{"its loop", withoutDoubts(), crashing, 1, "It exited."},
+		{"a host returns", doubting("HOST_SILENT", "HOST_SILENT", ""), 0, "the reason"},
+		{"a host stays silent", doubting("HOST_SILENT"), 124, "is not ready (the reason)"},
+		{"a host is needed", doubting("HOST_NEEDED", "HOST_NEEDED"), 1, failure},
+		{"a host is late", doubting("HOST_LATE", ""), 0, "group web: the reason"},
+		{"a host stays late", doubting(slices.Repeat([]string{"HOST_LATE"}, 4)...), 0, "the reason; going on without its answer"},
+		{"a late host has died", doubting("HOST_LATE", "HOST_LATE", "HOST_NEEDED", "HOST_NEEDED"), 1, failure},
+		{"a container is stopped", doubting("MACHINE_DOWN", ""), 0, "group web: the reason"},
+		{"a loop goes on", doubting("CRASH_LOOP/a", "CRASH_LOOP/b"), 1, failure},
+		{"a loop has ended", doubting("CRASH_LOOP/a", "CRASH_LOOP/a", ""), 0, "the reason"},
+		{"workers may exit", doubting("EXIT_LOOP/a", "EXIT_LOOP/b"), 0, ""},
+		{"instances may be old", doubting("OUTDATED", "OUTDATED"), 0, ""},
+		{"a newer server", doubting("UNHEARD_OF"), 0, ""},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
 			f := newFake(refreshing(pb.Refresh_SUCCESSFUL, 4, "", withInService(5)), &pb.Instance{Name: webGroup + "/instances/i-1"})
-			inTurn(f, "ExplainGroup", test.explanations...).answer("ListFindings", &pb.ListFindingsResponse{Findings: test.findings}, nil)
+			inTurn(f, "ExplainGroup", test.explanations...)
 			timeout := "1m"
 			if test.code == 124 {
 				timeout = "2s"
@@ -81,6 +63,7 @@ func TestWaitBelievesTheExplanationMoreThanTheCounts(t *testing.T) {
 func TestTheWaitForARefreshPrintsWarnings(t *testing.T) {
 	wave := activity(webGroup, 7, pb.Activity_REFRESH, pb.Activity_SUCCESSFUL)
 	wave.Notes = []string{"warning: the group starts without volume data"}
+	wave.NoteKinds = []*pb.Activity_NoteKind{{IsWarning: true}}
 	ended := refreshing(pb.Refresh_SUCCESSFUL, 4, "", func(g *pb.Group) { g.Refresh.WatchWarning = "nothing was compared" })
 	f := newFake(ended).answer("RefreshGroup", refreshing(pb.Refresh_CANARY, 0, ""), nil)
 	inTurn(f, "ListActivities", &pb.ListActivitiesResponse{}, &pb.ListActivitiesResponse{Activities: []*pb.Activity{wave}})

@@ -86,7 +86,7 @@ func TestInterruptedWaitDetachesWith130AndCancelsNothing(t *testing.T) {
 	if r.code != 130 || !strings.HasSuffix(r.err.String(), "asctl: detached; activity web/43 goes on: asctl activity get web/43 --wait\n") {
 		t.Errorf("exit code %d, stderr %q", r.code, r.err.String())
 	}
-	for _, request := range f.recorded() {
+	for _, request := range f.recorded()[1:] { // after the cluster's status
 		if !strings.HasPrefix(request, "SetDesiredCapacity") && !strings.HasPrefix(request, "GetActivity") && !strings.HasPrefix(request, "ListInstances") {
 			t.Errorf("sent %s", request)
 		}

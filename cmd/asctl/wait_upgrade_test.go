@@ -8,6 +8,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/asctl/as/cmd/asctl/client"
 	"github.com/asctl/as/internal/bubble"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -25,7 +26,7 @@ func restartingCluster() *fake {
 		case 2:
 			node.Health = pb.ClusterStatus_Node_UNHEALTHY
 		}
-		return &pb.ClusterStatus{Leader: "n1", Nodes: []*pb.ClusterStatus_Node{node}}, nil
+		return &pb.ClusterStatus{Leader: "n1", StateLevel: client.StateLevel, Nodes: []*pb.ClusterStatus_Node{node}}, nil
 	}
 	return f
 }

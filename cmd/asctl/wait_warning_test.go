@@ -20,6 +20,7 @@ func TestWaitPrintsTheWarningsOfALaunchOnce(t *testing.T) {
 			running := scaleOut(pb.Activity_IN_PROGRESS, 0, 0)
 			ended := scaleOut(pb.Activity_SUCCESSFUL, 100, 3)
 			ended.Notes = []string{warning}
+			ended.NoteKinds = []*pb.Activity_NoteKind{{IsWarning: true}}
 			f := progressing(newFake(), running, ended)
 			f.answers["ListActivities"] = func(proto.Message) (proto.Message, error) {
 				return &pb.ListActivitiesResponse{Activities: []*pb.Activity{running}}, nil

@@ -39,6 +39,8 @@ type App struct {
 	Flags Flags
 	// Converges reports that the command can be repeated as it is, without a request id. It is set before Connect.
 	Converges bool
+	// ChangesOlderNodes reports that the command may change a cluster that is older than asctl. It is set before Connect.
+	ChangesOlderNodes bool
 	// OmitsWrites reports that the command sums up what it creates and updates, so Done prints only other changes.
 	OmitsWrites bool
 
@@ -73,6 +75,8 @@ func (a *App) ConnectTo(addresses []string) (*client.Cluster, error) {
 		DryRun:    a.Flags.DryRun,
 		Notice:    func(text string) { a.Note("%s", text) },
 		Dial:      a.Dial,
+
+		RefusesOlderNodes: !a.ChangesOlderNodes,
 	}
 	var err error
 	if options.TLS, err = a.TLSFiles().Config(); err != nil {
@@ -104,6 +108,15 @@ func (a *App) Call(ctx context.Context, method string, request proto.Message) (p
 		return nil, &requestError{error: err, request: request}
 	}
 	return response, nil
+}
+
+// AdmitChanges returns the error that the command's first change would get from a cluster that is older than asctl.
+func (a *App) AdmitChanges(ctx context.Context) error {
+	conn, err := a.Connect()
+	if err != nil {
+		return err
+	}
+	return conn.AdmitChanges(ctx)
 }
 
 // Note writes a line for people to standard error.

@@ -81,6 +81,8 @@ func ExitCode(err error) int {
 		return exit.Code
 	case errors.As(err, &usage):
 		return ExitUsage
+	case errors.Is(err, client.ErrOlderNodes):
+		return ExitConflict
 	case errors.Is(err, context.Canceled):
 		return ExitInterrupted
 	}

@@ -64,7 +64,7 @@ func (m *moving) read(ctx context.Context, conn grpc.ClientConnInterface, activi
 			continue // it has arrived
 		}
 		m.reason = cmp.Or(m.reason, reasonOf(i, now))
-		m.isHeld = m.isHeld || statusCode(i) == "LAUNCH_WAITS"
+		m.isHeld = m.isHeld || i.StatusCode == "LAUNCH_WAITS"
 		what := stageOf(i)
 		if counts[what] == 0 {
 			order = append(order, what)
@@ -87,7 +87,7 @@ func stageOf(i *pb.Instance) string {
 	if mayFinish(i) {
 		return finishingStage
 	}
-	if i.State == pb.Instance_PENDING && statusCode(i) == "LAUNCH_WAITS" {
+	if i.State == pb.Instance_PENDING && i.StatusCode == "LAUNCH_WAITS" {
 		return i.StatusReason
 	}
 	return strings.TrimSuffix(i.State.String(), "_PROCEED") // which only says that no hook holds it

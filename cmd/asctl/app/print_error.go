@@ -78,7 +78,7 @@ func hints(s *status.Status, request *requestError) []string {
 	var lines []string
 	isFromNode := client.Reason(s.Err()) != "" // gRPC gives the 404 of any web server the same code
 	if s.Code() == codes.Unimplemented && isFromNode {
-		lines = append(lines, "the server is older than this asctl: upgrade all nodes, and run asctl cluster finalize-upgrade")
+		lines = append(lines, "the node is older than this asctl: "+client.HowToUpgrade)
 	}
 	for _, detail := range s.Details() {
 		switch d := detail.(type) {

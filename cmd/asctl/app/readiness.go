@@ -209,8 +209,8 @@ func (r *Readiness) warnOfEarlierJobs(a *pb.Activity) {
 	if r.refresh == nil || a.Kind != pb.Activity_REFRESH || a.StartTime.AsTime().Before(r.refresh.StartTime.AsTime()) {
 		return
 	}
-	for n := range a.Notes {
-		if kindOfNote(a, n).Code == "HOOK_JOB_FAILED" {
+	for n, kind := range a.NoteKinds {
+		if kind.Code == "HOOK_JOB_FAILED" {
 			r.warn(warningIn(a, n))
 		}
 	}
@@ -231,7 +231,7 @@ func (r *Readiness) launchDelay(ctx context.Context, g *pb.Group) string {
 		if stageOf(i) == i.StatusReason {
 			return i.StatusReason
 		}
-		hasJustStarted := statusCode(i) == "MUST_STAY_UP"
+		hasJustStarted := i.StatusCode == "MUST_STAY_UP"
 		if reason := reasonOf(i, r.app.Now()); reason != "" && !hasJustStarted {
 			return reason
 		}

@@ -10,8 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/asctl/as/cmd/asctl/client"
@@ -54,7 +52,6 @@ type readyCheck struct {
 	last    verdict
 	next    time.Time
 	outline string
-	older   olderServer
 }
 
 // verdict is a Readiness as a wait needs it.
@@ -179,11 +176,11 @@ func (c *readyCheck) read(ctx context.Context, g *pb.Group) (*pb.Explanation, er
 		GraceStartTime: cmp.Or(c.troubled, future),
 	}
 	e, err := pb.NewDecisionServiceClient(c.app.conn).ExplainGroup(ctx, request)
-	if err != nil && status.Code(err) != codes.Unimplemented {
+	if err != nil {
 		return nil, err
 	}
 	if e.GetReadiness().GetState() == pb.Readiness_STATE_UNSPECIFIED {
-		return c.older.judge(ctx, c.app, g, request, e)
+		return nil, fmt.Errorf("%w, and cannot say whether a group is ready: %s", client.ErrOlderNodes, client.HowToUpgrade)
 	}
 	return e, nil
 }

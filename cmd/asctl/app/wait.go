@@ -104,7 +104,7 @@ func (a *App) showWarnings(activity *pb.Activity) {
 
 // warningIn returns the activity's nth note as a warning, or "" if it is none.
 func warningIn(activity *pb.Activity, n int) string {
-	if !kindOfNote(activity, n).IsWarning {
+	if n >= len(activity.NoteKinds) || !activity.NoteKinds[n].IsWarning {
 		return ""
 	}
 	return "warning: " + strings.TrimPrefix(activity.Notes[n], "warning: ")

@@ -37,7 +37,7 @@ func (a *App) NameFinishing(ctx context.Context, g *pb.Group) {
 }
 
 // mayFinish reports whether the instance is finishing, and no caller has forced its removal.
-func mayFinish(i *pb.Instance) bool { return i.Finishing && statusCode(i) != "FORCED_OUT_BY" }
+func mayFinish(i *pb.Instance) bool { return i.Finishing && i.StatusCode != "FORCED_OUT_BY" }
 
 // waitsForTask says why the removal of a finishing instance takes long, and how to end it.
 func waitsForTask(i *pb.Instance) string {

@@ -24,9 +24,6 @@ func (a *App) WaitUntilServing(ctx context.Context, g *pb.Group, goal Goal) (*pb
 	if err != nil {
 		return nil, err
 	}
-	if g.Counts == nil { // the first release has none
-		return g, nil
-	}
 	goal.Demand = cmp.Or(goal.Demand, demandOf(g))
 	w := servingWait{readyCheck: a.checkOf(g.Name, goal)}
 	v, err := w.await(ctx, func(v verdict) error { return w.follow(ctx, v) })

@@ -35,9 +35,6 @@ func Apply(ctx context.Context, c *app.App, documents []*manifest.Document, prun
 	if err := a.AwaitDeletions(ctx); err != nil {
 		return err
 	}
-	if err := a.omitUnknownPolicies(ctx); err != nil {
-		return err
-	}
 	if err := a.Plan(ctx); err != nil {
 		return err
 	}

@@ -8,7 +8,6 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/client"
 	"github.com/asctl/as/cmd/asctl/manifest"
 	"github.com/asctl/as/cmd/asctl/output"
@@ -65,7 +64,7 @@ func IsFreedBy(gone []string, hooks []*pb.LifecycleHook, runner string, err erro
 		if !slices.Contains(gone, user) && !slices.Contains(gone, h.Name) {
 			return false
 		}
-		isFreed = isFreed || app.RefusingHook(err) == output.Last(h.Name)
+		isFreed = isFreed || refusingHook(err) == output.Last(h.Name)
 	}
 	return isFreed
 }

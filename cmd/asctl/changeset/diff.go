@@ -32,9 +32,6 @@ func Diff(ctx context.Context, c *app.App, documents []*manifest.Document, prune
 		return err
 	}
 	a := Applier{App: c, Conn: conn, Documents: documents, Prune: prune, WithGroup: map[string]bool{}}
-	if err := a.omitUnknownPolicies(ctx); err != nil {
-		return err
-	}
 	if err := a.Plan(ctx); err != nil {
 		return err
 	}

@@ -103,8 +103,11 @@ func (a *Applier) changesRunner(name string) bool {
 
 // isMisfit reports whether the server has found that the job of the hook and its runner do not suit each other.
 func isMisfit(err error, hook string) bool {
-	return client.Reason(err) == "WRONG_STATE" && app.RefusingHook(err) == output.Last(hook)
+	return client.Reason(err) == "WRONG_STATE" && refusingHook(err) == output.Last(hook)
 }
+
+// refusingHook returns the id of the hook for whose job a request was refused, or "".
+func refusingHook(err error) string { return client.Info(err).GetMetadata()["hook"] }
 
 // IsCuredByOthers reports whether a step is refused only for the present state of a hook or a runner that the steps change.
 func (a *Applier) IsCuredByOthers(s *Step, err error) bool {

@@ -6,14 +6,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/compose/data"
-	"github.com/asctl/as/cmd/asctl/manifest"
 	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/cmd/asctl/resource"
 	"github.com/asctl/as/internal/autoscaling"
@@ -169,29 +167,5 @@ func (m *manifestBackups) restoreAll(ctx context.Context) error {
 			return err
 		}
 	}
-	return nil
-}
-
-// omitUnknownPolicies takes the field backup from the documents if the cluster would refuse it. convert prints it for
-// databases, and does not know the cluster.
-func (a *Applier) omitUnknownPolicies(ctx context.Context) error {
-	isOfPolicy := func(path string) bool { return strings.HasPrefix(path+".", "backup.") }
-	lacksPolicy := func(d *manifest.Document) bool { return !slices.ContainsFunc(d.Paths, isOfPolicy) }
-	documents := slices.DeleteFunc(slices.Clone(a.Documents), lacksPolicy)
-	if len(documents) == 0 {
-		return nil
-	}
-	state, err := pb.NewClusterServiceClient(a.Conn).GetClusterStatus(ctx, &pb.GetClusterStatusRequest{})
-	if err != nil || state.StateLevel >= 5 {
-		return UnlessWithheld(err)
-	}
-	var names []string
-	for _, d := range documents {
-		d.Spec.(*pb.Group).Backup = nil
-		d.Paths = slices.DeleteFunc(d.Paths, isOfPolicy)
-		names = append(names, d.Name)
-	}
-	a.Note("warning: the field backup of %s is left out, since it needs state level 5: "+
-		"apply again after asctl cluster finalize-upgrade", strings.Join(names, ", "))
 	return nil
 }

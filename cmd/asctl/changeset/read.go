@@ -26,9 +26,9 @@ func ListByID[M proto.Message](ctx context.Context, conn grpc.ClientConnInterfac
 	return byID, err
 }
 
-// UnlessWithheld returns nil if the caller may not make the call, or the servers are too old for it.
+// UnlessWithheld returns nil if the caller may not make the call, or the cluster's state does not permit it.
 func UnlessWithheld(err error) error {
-	if slices.Contains([]codes.Code{codes.PermissionDenied, codes.Unimplemented, codes.FailedPrecondition}, status.Code(err)) {
+	if slices.Contains([]codes.Code{codes.PermissionDenied, codes.FailedPrecondition}, status.Code(err)) {
 		return nil
 	}
 	return err

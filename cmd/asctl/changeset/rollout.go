@@ -65,7 +65,7 @@ func (r *Rollout) Groups(ctx context.Context, filter string) ([]*pb.Group, error
 		switch status.Code(err) {
 		case codes.OK:
 		case codes.InvalidArgument, codes.NotFound, codes.PermissionDenied:
-			continue // the server is too old to have refreshes, or it refuses the change, too, and says why
+			continue // the server refuses the change, too, and says why
 		default:
 			return nil, err
 		}

@@ -49,6 +49,8 @@ type Options struct {
 	Converges bool
 	// DryRun makes the server check each change without making it.
 	DryRun bool
+	// RefusesOlderNodes keeps changes from a cluster that is older than asctl; see AdmitChanges.
+	RefusesOlderNodes bool
 	// Notice is called once, when a call needs several attempts.
 	Notice func(string)
 	// Dial replaces the network in tests.
@@ -65,6 +67,8 @@ type Cluster struct {
 	changes int // number of requests that were given an id
 	noticed bool
 	warned  []string
+
+	admission admission
 }
 
 type node struct {
@@ -116,6 +120,11 @@ func (c *Cluster) Close() error {
 // NewStream opens a stream at the first node that accepts connections, beginning with the one that answered last. It
 // does not resume a stream that breaks; Follow does, for events.
 func (c *Cluster) NewStream(ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption) (grpc.ClientStream, error) {
+	if desc.ClientStreams { // the others only read
+		if err := c.admit(ctx, method); err != nil {
+			return nil, err
+		}
+	}
 	ctx = c.authorize(ctx)
 	f := failure{attempts: map[int]attempt{}}
 	for range c.nodes {

@@ -42,6 +42,11 @@ func (c *Cluster) Invoke(ctx context.Context, method string, args, reply any, op
 
 func (c *Cluster) invoke(ctx context.Context, method string, args, reply any, opts []grpc.CallOption) error {
 	s := c.stamp(method, args)
+	if s.change {
+		if err := c.admit(ctx, method); err != nil {
+			return err
+		}
+	}
 	ctx = c.authorize(ctx)
 	start := time.Now()
 	patience := cmp.Or(c.options.Timeout, longCalls[method], callPatience)
@@ -112,6 +117,9 @@ func (c *Cluster) try(ctx context.Context, method string, args, reply any, opts 
 	var header metadata.MD
 	err := conn.Invoke(ctx, method, args, reply, append(slices.Clip(opts), grpc.Header(&header))...)
 	c.passWarnings(header["as-warning"], opts)
+	if err == nil {
+		err = checkConclusive(reply, opts)
+	}
 	if !connected {
 		conn.ResetConnectBackoff()
 	}

@@ -76,10 +76,6 @@ func createAccessKeyVerb() verb {
 func showNewAccessKey(_ context.Context, c *call, m proto.Message) error {
 	t := m.(*pb.Token)
 	switch {
-	case !t.AccessKey && c.Flags.DryRun:
-		return errors.New("the leader is too old for access keys")
-	case !t.AccessKey:
-		return fmt.Errorf("the leader is too old for access keys, and has created a token instead: run asctl token revoke %s", t.Name)
 	case c.Flags.Format == output.JSON || c.Flags.Format == output.YAML:
 		return c.Printer().One(t, nil)
 	case c.Flags.DryRun && c.Flags.Format == envFormat:

@@ -93,6 +93,9 @@ func transferLeadership(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
+	if client.AwaitsMigration(after) {
+		c.Note("note: %s is upgraded, so it hands the leadership back while an older voter works", after.Leader)
+	}
 	if c.Flags.FormatGiven {
 		return showCluster(ctx, c, after)
 	}

@@ -20,7 +20,8 @@ const upHelp = `Each of one, three or five hosts becomes a node and a Docker hos
 password. It checks all hosts before it changes one; --dry-run prints the steps.
 
 Running it again finishes what was interrupted, renews certificates, and applies another asserver or your settings in
-~/.config/as/clusters/NAME/asserver.yaml, one node at a time. It removes no node and no host.
+~/.config/as/clusters/NAME/asserver.yaml, one node at a time. It removes no node and no host. An asserver of an
+earlier release than asctl is refused. After an upgrade to a new state level, the way back is a snapshot, which the run names.
 
 The flags of ACME, --virtual-ip, --behind and --proxy-protocol are remembered. To turn the last three off, give
 --virtual-ip none, --behind none or --proxy-protocol=false.

@@ -92,6 +92,7 @@ func New(a *app.App) *cobra.Command {
 	})
 	root.SetHelpCommand(helpCommand(root))
 	root.PersistentPreRunE = func(c *cobra.Command, _ []string) error {
+		a.ChangesOlderNodes = changesOlderNodes(c)
 		return app.Usage(a.Flags.Read(c.Flags(), strings.Fields(c.Annotations[ownFormats])...))
 	}
 	for _, n := range nouns() {

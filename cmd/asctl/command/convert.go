@@ -2,6 +2,7 @@ package command
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -58,9 +59,7 @@ func convertCompose(ctx context.Context, c *call, files []string, flags *driver.
 		fmt.Fprintln(&text, strings.TrimSpace("# "+strings.ReplaceAll(output.Escape(project.MaskText(line)), "\n", " ")))
 	}
 	for _, s := range project.Services {
-		for _, warning := range s.LeaveOutLevel7() {
-			c.Note("warning: %s: %s: %s", s.At, s.Name, warning)
-		}
+		s.Group.MemoryReservationMib = cmp.Or(s.Group.MemoryReservationMib, s.MemoryReservationMiB)
 		manifests, err := s.Masked().Manifest(project.Namespace, nil)
 		if err != nil {
 			return err
@@ -78,10 +77,6 @@ func convertCompose(ctx context.Context, c *call, files []string, flags *driver.
 		if s.IsUnbuilt() {
 			c.Note("warning: %s: %s: its image %s lacks a hash: build the image, and put in what asctl image push prints",
 				s.At, s.Name, s.Configuration.Image)
-		}
-		if s.MemoryReservationMiB > 0 {
-			c.Note("warning: %s: %s: its memory reservation is left out, as older clusters refuse it; "+
-				"to keep it, add x-as: {group: {memoryReservationMib: %d}}", s.At, s.Name, s.MemoryReservationMiB)
 		}
 		if len(s.Credentials) > 0 {
 			c.Note("warning: %s: %s", s.At, maskedNote(s))

@@ -49,11 +49,6 @@ func deleteAll(ctx context.Context, c *call, k *resource.Kind, names []string, h
 	if err != nil {
 		return err
 	}
-	if how.UnlessProtectedTask {
-		if err := resource.NeedLevel(ctx, conn, 7, "--unless-protected-task"); err != nil {
-			return err
-		}
-	}
 	counted := how.Force && c.WillAsk()
 	if err := c.Confirm(ctx, deletionQuestion(ctx, conn, k, names, counted)); err != nil {
 		return err

@@ -99,7 +99,7 @@ func showExplanation(_ context.Context, c *call, m proto.Message) error {
 	}
 	var b strings.Builder
 	writeOverview(&b, e)
-	// An instance has no overview, nor has a group on a server of an earlier version.
+	// An instance has no overview.
 	if verbose, _ := c.command.Flags().GetBool("verbose"); verbose || len(e.Overview) == 0 {
 		writeStatements(&b, e)
 	}

@@ -25,7 +25,6 @@ func (c *call) addFields(fields []resource.Field) {
 		value := resource.NewValue(field, c.request, c.ReadFile)
 		c.values = append(c.values, value)
 		flag := c.command.Flags().VarPF(value, field.Flag, "", field.Usage)
-		flag.Hidden = field.Hidden
 		if value.IsBool() {
 			flag.NoOptDefVal = "true"
 		}

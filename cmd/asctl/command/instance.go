@@ -18,7 +18,6 @@ func instanceVerbs() []verb {
 	decrement := []resource.Field{
 		{Flag: "decrement", Path: "decrement_desired",
 			Usage: "reduce desired capacity instead of launching replacements"},
-		{Flag: "decrement-desired", Path: "decrement_desired", Usage: "the same as --decrement", Hidden: true},
 	}
 	runHooks := resource.Field{Flag: "run-hooks", Path: "run_hooks", Usage: "let the group's terminating hooks hold the instances"}
 	force := resource.Field{Flag: "force", Path: "force", Usage: "do not wait for their tasks, and kill those that are finishing"}

@@ -13,7 +13,6 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/asctl/as/cmd/asctl/app"
-	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -52,25 +51,7 @@ func (x *execution) readCommand(c *call, words []string) error {
 	return nil
 }
 
-// execUserLevel is the state level from which every node knows the user of a command.
-const execUserLevel = 5
-
-// checkUser refuses --user if a node might ignore it, and run the command as the container's user.
-func (x *execution) checkUser(ctx context.Context, c *call) error {
-	if x.first.User == "" {
-		return nil
-	}
-	conn, err := c.Connect()
-	if err != nil {
-		return err
-	}
-	return resource.NeedLevel(ctx, conn, execUserLevel, "--user")
-}
-
 func (x *execution) run(ctx context.Context, c *call) error {
-	if err := x.checkUser(ctx, c); err != nil {
-		return err
-	}
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	if x.first.Terminal && x.interactive && c.InTerminal {

@@ -82,30 +82,6 @@ func isManifest(path string) bool {
 	return slices.Contains([]string{".yaml", ".yml", ".json"}, strings.ToLower(filepath.Ext(path)))
 }
 
-// onlyHidden returns the hidden manifests of directories that have no others, which the second release has read. That
-// release has neither -R nor --prune.
-func onlyHidden(c *call, names []string) (paths []string) {
-	if flags := c.command.Flags(); flags.Changed("recursive") || flags.Changed("prune") {
-		return nil
-	}
-	for _, name := range names {
-		entries, err := os.ReadDir(c.Path(name))
-		if err != nil { // it is a file, or manifestFiles reports it
-			return nil
-		}
-		for _, e := range entries {
-			if e.IsDir() || !isManifest(e.Name()) {
-				continue
-			}
-			if !strings.HasPrefix(e.Name(), ".") {
-				return nil
-			}
-			paths = append(paths, filepath.Join(name, e.Name()))
-		}
-	}
-	return paths
-}
-
 // manifestFile is a file that was read as a manifest.
 type manifestFile struct {
 	path      string

@@ -28,11 +28,6 @@ func loadManifests(c *call, files []string, isForCluster bool) ([]*manifest.Docu
 	if len(files) == 0 {
 		return nil, app.Usagef("-f FILE is required")
 	}
-	if hidden := onlyHidden(c, files); len(hidden) > 0 {
-		defer c.Note("warning: hidden files are read only while there are no others; name them with -f: %s",
-			strings.Join(hidden, ", "))
-		files = hidden
-	}
 	var documents []*manifest.Document
 	var problems manifest.Problems
 	var parsed []*manifestFile

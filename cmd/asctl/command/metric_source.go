@@ -3,7 +3,6 @@ package command
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -62,14 +61,14 @@ func checkOneSourceType(c *call) error {
 	return nil
 }
 
-// exportSource writes a source unless it is in the nodes' settings, as all are with an older server or leader.
+// exportSource writes a source unless it is in the nodes' settings.
 func (e *exporter) exportSource(ctx context.Context, namespace, id string) error {
 	err := e.export(ctx, resource.MetricSources, autoscaling.MetricSourceResource(namespace, id))
 	if status.Code(err) == codes.PermissionDenied {
 		e.Note("metric source %s is left out: you may not view the sources of the namespace", id)
 		return nil
 	}
-	if slices.Contains([]codes.Code{codes.NotFound, codes.Unimplemented, codes.FailedPrecondition}, status.Code(err)) {
+	if status.Code(err) == codes.NotFound {
 		return nil
 	}
 	return err

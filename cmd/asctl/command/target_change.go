@@ -8,8 +8,6 @@ import (
 	"strings"
 
 	"github.com/google/uuid"
-	"google.golang.org/genproto/googleapis/rpc/errdetails"
-	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/asctl/as/cmd/asctl/app"
@@ -196,16 +194,8 @@ func (t *targetChange) hideURL(ctx context.Context, w *pb.Webhook) error {
 	return nil
 }
 
-// lacksMasterKey reports whether a secret was refused for that reason. An older server says so only in its text.
-func lacksMasterKey(err error) bool {
-	refusal := status.Convert(err)
-	for _, detail := range refusal.Details() {
-		if info, ok := detail.(*errdetails.ErrorInfo); ok && info.Metadata["missing"] != "" {
-			return info.Metadata["missing"] == "MASTER_KEY"
-		}
-	}
-	return strings.Contains(refusal.Message(), "no master-key is set")
-}
+// lacksMasterKey reports whether a secret was refused for that reason.
+func lacksMasterKey(err error) bool { return client.Info(err).GetMetadata()["missing"] == "MASTER_KEY" }
 
 // finish removes the new secret if the target's change has failed. If that change was made after all, the secret is in
 // use, and stays.

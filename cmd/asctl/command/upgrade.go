@@ -3,13 +3,15 @@ package command
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"google.golang.org/protobuf/proto"
+	"github.com/spf13/cobra"
 
 	"github.com/asctl/as/cmd/asctl/app"
+	"github.com/asctl/as/cmd/asctl/client"
 	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -27,25 +29,66 @@ Exit codes: 0 go on, 4 wait, 124 --wait timed out.`,
 			run:      checkUpgrade,
 		},
 		{
-			name: "finalize-upgrade", short: "Let the cluster use what is new in the version that all nodes have",
-			long: `Until then, nodes can go back to the earlier version. Afterwards nodes of earlier versions refuse to start. The command
-is refused while some nodes are upgraded and others are not.`,
+			name: "finalize-upgrade", short: "Wait until an upgrade is complete",
+			long: `The cluster migrates its state by itself when the last older node has stopped. This command waits for that.
+
+Exit codes: 0 the state has the level of all voters, 4 some voters are upgraded and others are not, 124 timed out.`,
 			examples: []string{"cluster finalize-upgrade"},
-			method:   "FinalizeUpgrade",
-			show: func(ctx context.Context, c *call, m proto.Message) error {
-				defer noteTokens(ctx, c)
-				if c.Flags.FormatGiven {
-					return showCluster(ctx, c, m)
-				}
-				text := "the cluster has " + stateLevel(m.(*pb.ClusterStatus))
-				if c.Flags.DryRun {
-					text = "the upgrade can be finalized"
-				}
-				_, err := fmt.Fprintln(c.Out, text)
-				return err
-			},
+			method:   "FinalizeUpgrade", run: finalizeUpgrade,
 		},
 	}
+}
+
+// changesOlderNodes reports whether the command is one of those that save, repair and upgrade a cluster of any version.
+func changesOlderNodes(c *cobra.Command) bool {
+	for c.HasParent() && c.Parent().HasParent() {
+		c = c.Parent()
+	}
+	return slices.Contains([]string{"cluster", "snapshot", "host"}, c.Name())
+}
+
+func finalizeUpgrade(ctx context.Context, c *call) error {
+	status, err := c.ReadCluster(ctx, migrationObstacles)
+	if err == nil && len(migrationObstacles(status)) > 0 {
+		c.Flags.Wait = true
+		status, err = c.ReadCluster(ctx, migrationObstacles)
+	}
+	if err != nil {
+		return err
+	}
+	if client.OlderNodeLeads(status) && hasUpgradedVoter(status) { // that leader might raise the state to its own level, and succeed
+		return app.Exit{Code: app.ExitConflict, Err: fmt.Errorf("the state is not migrated until these nodes are upgraded, too: %s",
+			client.OlderNodes(status))}
+	}
+	m, err := c.Call(ctx, "FinalizeUpgrade", c.request)
+	if err != nil {
+		return err
+	}
+	defer noteTokens(ctx, c)
+	status = m.(*pb.ClusterStatus)
+	if client.OlderNodeLeads(status) {
+		c.Note("warning: %v: %s", client.ErrOlderNodes, client.HowToUpgrade)
+	}
+	if c.Flags.FormatGiven {
+		return showCluster(ctx, c, status)
+	}
+	_, err = fmt.Fprintln(c.Out, "the cluster has "+stateLevel(status))
+	return err
+}
+
+// migrationObstacles returns why it is open whether the state will be migrated now.
+func migrationObstacles(status *pb.ClusterStatus) []string {
+	switch {
+	case client.AwaitsMigration(status):
+		return []string{fmt.Sprintf("node %s has yet to migrate the state, or to hand over to an older node", status.Leader)}
+	case status.Leader == "" && !client.IsMigrated(status) && hasUpgradedVoter(status):
+		return []string{"there is no leader"}
+	}
+	return nil
+}
+
+func hasUpgradedVoter(status *pb.ClusterStatus) bool {
+	return slices.ContainsFunc(status.Nodes, func(n *pb.ClusterStatus_Node) bool { return n.Voter && client.IsUpgraded(n) })
 }
 
 // stateLevel returns the level of the state and those that the voters know.
@@ -99,8 +142,9 @@ func checkUpgrade(ctx context.Context, c *call) error {
 		}
 	default:
 		fmt.Fprintf(c.Out, "the next node may be upgraded; %s, which leads, comes last\n", status.Leader)
-		if upgraded(status) {
-			fmt.Fprintln(c.Out, `all voters are upgraded: run "asctl cluster finalize-upgrade" once you will not go back`)
+		if !client.IsMigrated(status) {
+			fmt.Fprintln(c.Out, "still to upgrade: "+output.Escape(client.OlderNodes(status)))
+			fmt.Fprintln(c.Out, client.WayBack())
 		}
 	}
 	if len(obstacles) > 0 {
@@ -114,9 +158,14 @@ func upgradeObstacles(status *pb.ClusterStatus) []string {
 	if status.Leader == "" {
 		return []string{"there is no leader"}
 	}
-	var found []string
+	found := migrationObstacles(status)
 	for _, n := range status.Nodes {
-		if n.Health != pb.ClusterStatus_Node_HEALTHY {
+		switch {
+		case n.Health == pb.ClusterStatus_Node_HEALTHY:
+		case n.Version != "" && n.StateLevel < status.StateLevel:
+			found = append(found, fmt.Sprintf("node %s is %s, and its version %s cannot read the state: upgrade it now, or remove it",
+				n.Id, n.Health, n.Version))
+		default:
 			found = append(found, fmt.Sprintf("node %s is %s", n.Id, n.Health))
 		}
 	}
@@ -133,14 +182,4 @@ func voters(status *pb.ClusterStatus) (n int) {
 		}
 	}
 	return n
-}
-
-// upgraded reports whether all voters know a higher level than that of the state.
-func upgraded(status *pb.ClusterStatus) bool {
-	for _, n := range status.Nodes {
-		if n.Voter && n.StateLevel <= status.StateLevel {
-			return false
-		}
-	}
-	return true
 }

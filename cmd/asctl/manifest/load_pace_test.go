@@ -8,6 +8,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/asctl/as/cmd/asctl/resource"
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc/rpctest"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -16,7 +18,7 @@ import (
 func TestAStoredLoadRuleKeepsItsPaceThroughAnUpgrade(t *testing.T) {
 	const spec = "load: {metric: {name: jobs}, perInstance: 5}"
 	cluster := rpctest.Start(t, 1)
-	cluster.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(6, "test"); return nil })
+	cluster.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(fsm.StateLevel, "test"); return nil })
 	node := cluster.Nodes[0]
 	rpctest.SetUp(t, node)
 	p := pruner{T: t, node: node, kind: resource.Rules}
@@ -28,9 +30,20 @@ func TestAStoredLoadRuleKeepsItsPaceThroughAnUpgrade(t *testing.T) {
 	}
 	period, window := durationpb.New(15*time.Second), durationpb.New(time.Minute)
 	p.apply(spec)
-	expect("below level 7", period, window)
+	cluster.Do(func(tx *fsm.Tx) error { // as releases before 0.8.0 have stored it
+		name := control.ChildName{Namespace: "default", Group: "web", ID: "x"}
+		_, stored, err := control.FindRule(tx.Reader, name)
+		if err != nil {
+			return err
+		}
+		rule := *stored
+		rule.Load = stored.Load.KeepingPaceOf(&autoscaling.LoadRule{Period: period.AsDuration(), ScaleInWindow: window.AsDuration()})
+		tx.PutRule(&rule)
+		return nil
+	})
+	p.current = rpctest.OK[proto.Message](t)(p.kind.Get(t.Context(), node.Conn, rpctest.Web+"/rules/x", pb.Consistency_LINEARIZABLE))
+	expect("as it was stored", period, window)
 
-	cluster.Do(func(tx *fsm.Tx) error { tx.RaiseStateLevel(7, "test"); return nil })
 	if _, paths := p.plan(spec); len(paths) > 0 {
 		t.Errorf("after the upgrade, %v differ", paths)
 	}

@@ -2,7 +2,6 @@ package resource
 
 import (
 	"context"
-	"fmt"
 	"reflect"
 
 	"google.golang.org/grpc"
@@ -47,25 +46,7 @@ func (k *Kind) Create(ctx context.Context, conn grpc.ClientConnInterface, name s
 	r := request.ProtoReflect()
 	r.Set(field, protoreflect.ValueOfMessage(m.ProtoReflect()))
 	r.Set(r.Descriptor().Fields().ByName(field.Name()+"_id"), protoreflect.ValueOfString(id))
-	created, err := client.Call(ctx, conn, method, request)
-	setting := level7Setting(m)
-	if err == nil && setting != "" && level7Setting(created) == "" { // an update names it in its mask, which every node checks
-		return nil, fmt.Errorf("an older node has dropped the %s of group %s: upgrade all nodes, "+
-			"run `asctl cluster finalize-upgrade`, and then set it", setting, id)
-	}
-	return created, err
-}
-
-// level7Setting names a setting of a group that older nodes do not know, or returns "".
-func level7Setting(m proto.Message) string {
-	g, _ := m.(*pb.Group)
-	switch {
-	case g.GetMaintenanceWindow() != nil:
-		return "maintenance window"
-	case g.GetMemoryReservationMib() != 0:
-		return "memory reservation"
-	}
-	return ""
+	return client.Call(ctx, conn, method, request)
 }
 
 // Update changes the fields of a resource that the paths name. The resource has its full name.

@@ -33,8 +33,6 @@ type Field struct {
 	FromFile, Trimmed bool
 	// CreateOnly fields cannot be updated.
 	CreateOnly bool
-	// Hidden flags work but are not in help.
-	Hidden bool
 	// Of is the kind whose names the value can be, for completion.
 	Of *Kind
 	// Except is a value of the enum that the field does not accept.

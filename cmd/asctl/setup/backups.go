@@ -29,9 +29,6 @@ const (
 	credentialsFile = "backup-credentials"
 )
 
-// backupLevel is the state level from which a cluster can have a repository.
-const backupLevel = 5
-
 // Backups are the flags of the backup repository. A zero field was not given.
 type Backups struct {
 	// Location is restic's name of the repository, or None.
@@ -186,16 +183,6 @@ func (r *repository) addKeys(settings mapping) map[string][]byte {
 		files[credentialsFile] = r.credentials
 	}
 	return files
-}
-
-// checkBackupLevel refuses a repository for a cluster that would ignore it.
-func (u *up) checkBackupLevel() error {
-	isAdded := u.repository.location != "" && u.repository.saved.Location == ""
-	if isAdded && u.leader != "" && u.status.StateLevel < backupLevel {
-		return fmt.Errorf("--backup-to needs state level %d, and the cluster has %d: run this without the flag, "+
-			"then \"asctl cluster finalize-upgrade\", and then this again", backupLevel, u.status.StateLevel)
-	}
-	return nil
 }
 
 // compareRepository keeps an outdated copy of the directory from turning off a node's backups, or replacing their password.

@@ -38,8 +38,6 @@ func (w *world) testRepository(create bool, reply *pb.TestBackupRepositoryRespon
 }
 
 func (w *world) giveBackupFlags() {
-	w.release("level 5")
-	w.level = 5
 	w.options.Backups = Backups{Location: bucket, Credentials: []byte("KEY=first")}
 }
 
@@ -130,7 +128,6 @@ func TestWrongBackupFlagsChangeNothing(t *testing.T) {
 			"needs a repository":           {Credentials: []byte("A=b")},
 			"has no variable":              {Location: bucket, Credentials: []byte{}},
 			"--backup-credentials: line 1": {Location: bucket, Credentials: []byte("A")},
-			"finalize-upgrade":             {Location: bucket, Credentials: []byte("A=b")},
 		} {
 			w.wantRefusal(w.upWithBackups(flags), want)
 		}

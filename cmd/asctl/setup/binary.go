@@ -16,9 +16,6 @@ import (
 	"sync"
 )
 
-// leastLevel is the state level from which hosts and certificates are in the state.
-const leastLevel = 3
-
 // architectures are the usual ones, by the output of "uname -m". On others, the upload finds a wrong binary.
 var architectures = map[string]struct {
 	goarch  string

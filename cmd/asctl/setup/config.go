@@ -57,7 +57,7 @@ func (u *up) configure(n *node) (nodeConfig, error) {
 	if u.hostLostAfter != "" {
 		containers["host-lost-after"] = u.hostLostAfter
 	}
-	u.addPortsKey(containers, n)
+	u.addPortsKey(containers)
 	settings := mapping{
 		"node-id": n.id, "cluster-name": u.Name, "data-dir": "/var/lib/as",
 		"grpc-addr": ":" + grpcPort, "advertise-grpc-addr": endpoint(n.address, grpcPort),
@@ -122,7 +122,7 @@ func (u *up) pools(n *node, files map[string][]byte) mapping {
 		acme["ca-file"], files["acme-ca.pem"] = "acme-ca.pem", []byte(u.ACME.CA)
 	}
 	web := mapping{"mode": "http", "listen": ":443", "redirect-from": ":80", "tls": tls}
-	u.addDoorKeys(web, n)
+	u.addDoorKeys(web)
 	pools := mapping{"web": web}
 	switch {
 	case autoscaling.IsPrivateAddress(n.address):

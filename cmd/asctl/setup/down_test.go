@@ -131,7 +131,7 @@ func TestARemovalIsRefusedBeforeAnythingChanges(t *testing.T) {
 		{"host of another cluster", []int{5}, func(w *laterWorld) { w.host(5).authorized = "theirs" }},
 		{"docker rm -f as-i-2", []int{4}, func(w *laterWorld) { w.containers["10.0.0.4"] = "as-i-2|running|i-2|other" }},
 		{"volume data of group redis keeps", []int{4}, func(w *laterWorld) { w.putRedisOn("h4") }},
-		{"asctl volume move " + keptRedis, []int{4}, func(w *laterWorld) { w.keepForRedis(redisGroup) }},
+		{"asctl volume move " + keptRedis, []int{4}, func(w *laterWorld) { w.becomeOlder(); w.keepForRedis(redisGroup) }},
 		{"Docker does not run", all, func(w *laterWorld) { w.host(2).engine = "stopped" }},
 		{"it is rented", []int{4}, func(w *laterWorld) { w.records[hostsParent+"/h4"].Bought = &pb.BoughtHost{} }},
 		{"cancelled", all, func(w *laterWorld) { w.declines = true }},

@@ -7,11 +7,9 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/asctl/as/cmd/asctl/client"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
-
-// keptVolumesLevel is the state level from which a cluster knows its kept volumes, and can move volumes.
-const keptVolumesLevel = 5
 
 var (
 	keptVolume = regexp.MustCompile(`^([0-9a-f]{64}|kept-.+-[0-9a-f]{16})$`)
@@ -55,11 +53,11 @@ func (v heldVolume) namespaceFlag() string {
 
 // checkLeavesNoData returns an error if a group needs a volume of a host that leaves a running cluster.
 func (d *down) checkLeavesNoData(l *leaver, groups []*pb.Group) error {
-	knowsKept := d.status.StateLevel >= keptVolumesLevel
+	isCurrent := client.IsMigrated(d.status) // an older cluster may not know its kept volumes
 	refuse := func(v heldVolume, giveUp string) error {
 		move := strconv.Quote(v.moveCommand())
-		if !knowsKept {
-			move += " once the cluster is upgraded and finalized"
+		if !isCurrent {
+			move += " once the cluster is upgraded"
 		}
 		return fmt.Errorf("%s keeps that group on this host: move it with %s, or leave it behind with %q", v, move, giveUp)
 	}
@@ -69,7 +67,7 @@ func (d *down) checkLeavesNoData(l *leaver, groups []*pb.Group) error {
 	for _, kept := range l.engine.kept {
 		group := first(groups, func(g *pb.Group) bool { return g.Name == kept.group })
 		isInUse := group.GetExclusive() && slices.Contains(l.engine.groups, kept.group)
-		if isInUse && !knowsKept && kept.below == "" { // one in a named volume was released with that
+		if isInUse && !isCurrent && kept.below == "" { // one in a named volume was released with that
 			return refuse(kept.heldVolume, "asctl host drain --force "+shortHost(l.record))
 		}
 	}

@@ -36,8 +36,6 @@ func newClusterRecord() record {
 
 const (
 	readyPath = "/_as/ready"
-	// doorLevel is the state level of the first asserver that knows the keys of addDoorKeys, beside trusted-proxies.
-	doorLevel = 4
 	// keepalivedDelay outlasts two failed checks of keepalived, and the move of the address.
 	keepalivedDelay = 5 * time.Second
 	// balancerDelay outlasts three checks of a balancer that checks every 5 s.
@@ -151,16 +149,13 @@ func (u *up) checkRecord(n *node) error {
 	return fmt.Errorf(format, flags, u.dir.path(clusterFile))
 }
 
-// addDoorKeys adds the keys of the front door to the pool "web", as far as the node's asserver knows them.
-func (u *up) addDoorKeys(web mapping, n *node) {
-	knowsKeys := n.level >= doorLevel
+// addDoorKeys adds the keys of the front door to the pool "web".
+func (u *up) addDoorKeys(web mapping) {
 	if u.Door.Behind != nil {
 		web["trusted-proxies"] = u.Door.proxies()
-	}
-	if u.Door.Behind != nil && knowsKeys {
 		web["forwarded-headers"] = "replace"
 	}
-	if !u.Door.followsNodes() || !knowsKeys {
+	if !u.Door.followsNodes() {
 		return
 	}
 	web["ready-path"] = readyPath
@@ -174,18 +169,6 @@ func (u *up) addDoorKeys(web mapping, n *node) {
 	default:
 		web["stop-delay"] = keepalivedDelay.String()
 	}
-}
-
-// checkLevel refuses an asserver that knows no repository, or would take each PROXY header for a broken request.
-func (u *up) checkLevel(n *node) error {
-	if u.repository.location != "" && n.level < backupLevel {
-		return errors.New("this asserver is too old for backups: give a newer one with --asserver, or add --backup-to none")
-	}
-	if u.Door.hasProxyProtocol() && n.level < doorLevel {
-		return errors.New("this asserver is too old for the PROXY protocol: give a newer one with --asserver, " +
-			"or turn the protocol off in your balancer and add --proxy-protocol=false")
-	}
-	return nil
 }
 
 // webPool is what the front door relies on of the pool "web", after the user's own settings have been merged.
@@ -224,10 +207,6 @@ func (u *up) doorWarnings() (warnings []string) {
 		}
 		warnings = append(warnings, fmt.Sprintf("--behind includes %s, so the hosts and their containers %s: "+
 			"name only the balancer's addresses", n.address, harm))
-	}
-	if u.Door.followsNodes() && n.level < doorLevel {
-		warnings = append(warnings, "this asserver does not answer "+readyPath+" and redirects all requests to port 80, "+
-			"so some requests fail while a node restarts, and a balancer must check and use port 443")
 	}
 	return warnings
 }

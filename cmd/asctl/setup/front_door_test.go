@@ -78,7 +78,6 @@ func TestAnOlderClusterKeepsItsSettingsAndGetsAWarning(t *testing.T) {
 
 func TestTheFlagsOfABalancerAreRememberedAndCanBeTakenBack(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.release("level 4")
 		w.upWith(behind(true, "10.0.1.0/28"))
 		w.checkComplete()
 		w.wantSettings("trusted-proxies: - 10.0.1.0/28", "proxy-protocol: true", "ready-path: /_as/ready", "stop-delay: 20s")
@@ -103,7 +102,6 @@ func TestTheFlagsOfABalancerAreRememberedAndCanBeTakenBack(t *testing.T) {
 func TestAnOutdatedCopyOfTheDirectoryDoesNotLockOutTheBalancer(t *testing.T) {
 	for _, outdated := range []string{"", "behind: [none]", "behind: [10.0.1.2]", "{behind: [10.0.1.3], proxy-protocol: true}"} {
 		inWorld(t, 1, func(w *world) {
-			w.release("level 4")
 			w.upWith(behind(true, "10.0.1.2"))
 			w.write(clusterFile, outdated)
 			w.want(fmt.Sprint(w.up()), []string{"it has --behind 10.0.1.2 --proxy-protocol=true, unlike"})
@@ -120,7 +118,6 @@ func TestAnOutdatedCopyOfTheDirectoryDoesNotLockOutTheBalancer(t *testing.T) {
 
 func TestOwnSettingsWinOverTheFrontDoor(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.release("level 4")
 		w.write(settingsFile, `providers:
   compute: {containers: {host-lost-after: 3m}}
   balancer: {edge: {pools: {web: {trusted-proxies: [10.0.2.2], ready-path: /lb, stop-delay: 45s}}}}`)
@@ -130,29 +127,8 @@ func TestOwnSettingsWinOverTheFrontDoor(t *testing.T) {
 	})
 }
 
-func TestADowngradeLeavesOutTheKeysThatTheBinaryLacks(t *testing.T) {
-	inWorld(t, 3, func(w *world) {
-		w.release("level 4")
-		w.upWith(behind(true, "10.0.1.2"))
-		w.release("level 3")
-		if err := w.up(); !strings.Contains(fmt.Sprint(err), "--proxy-protocol=false") || w.where("install") != nil {
-			t.Errorf("%v after %q", err, w.effects)
-		}
-		w.upWith(behind(false))
-		w.checkComplete()
-		w.wantSettings("trusted-proxies: - 10.0.1.2", "!ready-path", "!stop-delay", "!forwarded-headers")
-		w.wantOutput("does not answer /_as/ready")
-
-		w.release("level 4")
-		w.mustUp()
-		w.wantSettings("ready-path", "stop-delay")
-		w.checkComplete()
-	})
-}
-
 func TestANodeStopsOnlyWhenABalancerCanHaveTakenTheOthersBack(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.release("level 4")
 		w.upWith(behind(false, "10.0.1.2"))
 		previous := w.host(1).readyAt // of the run before
 		w.write(settingsFile, "log-level: debug")

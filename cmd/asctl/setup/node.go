@@ -36,8 +36,6 @@ type node struct {
 	// Its clock is ahead of this computer's by an amount between these two.
 	leastAhead, mostAhead time.Duration
 
-	// level is the highest state level of its asserver: of the installed one, until another is uploaded.
-	level int
 	// servesSince is the time from which a balancer's checks of it can have passed.
 	servesSince time.Time
 
@@ -77,7 +75,6 @@ func (u *up) inspectNode(ctx context.Context, n *node) error {
 	if err := cmp.Or(n.checkLogin(), n.readClock(ctx)); err != nil {
 		return err
 	}
-	n.level, _ = strconv.Atoi(n.facts["installed-level"]) // earlier versions do not tell theirs
 	n.readUptime()
 	n.installed = u.authorities.known().Overlaps(n.trusted())
 	used := n.facts.has(authorityFile) || n.facts.has("data") || n.running()

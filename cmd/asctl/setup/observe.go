@@ -29,7 +29,7 @@ func (u *up) observe(ctx context.Context) error {
 	if u.amend != nil {
 		u.amend()
 	}
-	if err := cmp.Or(u.checkLine(), u.identify(), u.checkRetirement(), u.checkCount(), u.checkBackupLevel()); err != nil {
+	if err := cmp.Or(u.checkLine(), u.identify(), u.checkRetirement(), u.checkCount(), u.checkRepositoryIsKnown()); err != nil {
 		return err
 	}
 	if err := u.check(checkHost, u.checkBeforeNetwork); err != nil {
@@ -50,6 +50,7 @@ func (u *up) observe(ctx context.Context) error {
 		u.members[n.id] = n.address
 	}
 	u.needsContext = u.contextDiffers()
+	u.migrates = !u.keepsBuild && u.hasOlderState()
 	if _, err := u.configure(u.nodes[0]); err != nil { // once, and not for each host
 		return err
 	}
@@ -198,6 +199,11 @@ func (u *up) compareNode(n *node) error {
 		rebuild:     u.exists && !n.installed && !u.lacksMember(n),
 		recovery:    n.running() && !n.ready(),
 		engine:      n.engineSteps(),
+	}
+	if !n.needs.binary { // any other is checked after its upload
+		if err := u.checkLevel(n.binary, n.facts["installed-level"]); err != nil {
+			return err
+		}
 	}
 	n.needs.nftables = u.wantedPorts(n).Private && n.lacksNftables()
 	n.needs.privateAddress = n.lacksPrivateAddress()

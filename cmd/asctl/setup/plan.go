@@ -25,6 +25,7 @@ const (
 	saveContext     action = "save the context"
 	endBootstrap    action = "turn off bootstrapping"
 	restartNode     action = "update and restart the node"
+	awaitMigration  action = "wait until the state is migrated"
 	addNode         action = "add the node"
 	awaitNode       action = "wait until the node is ready"
 	addHost         action = "add the host"
@@ -63,6 +64,8 @@ type situation struct {
 	// leader is the id of the leader, if there is one. exists reports that there has ever been one.
 	leader string
 	exists bool
+	// migrates reports that the nodes get a higher state level than the cluster has.
+	migrates bool
 	// What the cluster's directory and the contexts need.
 	needsAuthority, needsAdmin, needsACME, needsDoor, needsContext bool
 	needsPassword, needsBackups, needsPorts                        bool
@@ -139,6 +142,7 @@ func (s situation) plan() (preparation, changes plan) {
 		return comesUp && !n.restart && !n.membership
 	})
 	changes.inTurn(restartNode, s.restartOrder(), func(n needs) bool { return n.restart })
+	changes.once(awaitMigration, s.migrates) // so that an upgraded node gets the changes below
 	// By now, the file of a single node says to join.
 	changes.inTurn(addNode, s.nodes, func(n needs) bool { return n.membership })
 	changes.together(awaitNode, s.nodes, func(n needs) bool { return n.membership })

@@ -24,8 +24,6 @@ const (
 const (
 	// portsFile has the portsSetting. It is no part of clusterFile, which an older asctl rewrites without what it does not know.
 	portsFile = "ports.yaml"
-	// portsLevel is the state level of the first asserver that knows the key private-ports.
-	portsLevel = 7
 	// portsLoader is the container that loads a host's table.
 	portsLoader = "as-private-ports"
 
@@ -94,9 +92,9 @@ func (u *up) readPorts() error {
 	return err
 }
 
-// addPortsKey adds the setting to the provider "containers", if the node's asserver knows it.
-func (u *up) addPortsKey(containers mapping, n *node) {
-	if !u.ports.Private || n.level < portsLevel {
+// addPortsKey adds the setting to the provider "containers".
+func (u *up) addPortsKey(containers mapping) {
+	if !u.ports.Private {
 		return
 	}
 	key := mapping{}
@@ -127,7 +125,7 @@ func portsIn(settings []byte) portsSetting {
 
 func (n *node) writtenPorts() portsSetting { return portsIn([]byte(n.facts[writtenFile])) }
 
-// wantedPorts returns what a node is to have, also one whose new asserver has not been uploaded yet.
+// wantedPorts returns what a node is to have.
 func (u *up) wantedPorts(n *node) portsSetting {
 	if n.config.ports.Private {
 		return n.config.ports
@@ -146,32 +144,6 @@ func (u *up) checkPortsRecord(n *node) error {
 	}
 	return fmt.Errorf("it has --private-ports --allow-from %s, unlike %s: get the current copy of that file, "+
 		"or run cluster up with the flags that you want", cmp.Or(strings.Join(written.Allow, ","), None), u.dir.path(portsFile))
-}
-
-// settlePorts comes after the uploads, which tell whether the asserver knows private ports. A cluster that cannot have
-// them remembers that, so that no upgrade closes its ports unasked.
-func (u *up) settlePorts() error {
-	old := first(u.nodes, func(n *node) bool {
-		isKnown := n.uploaded || !n.needs.binary
-		return isKnown && n.level < portsLevel
-	})
-	switch {
-	case old == nil:
-		return nil
-	case slices.ContainsFunc(u.nodes, func(n *node) bool { return n.writtenPorts().Private }):
-		return errors.New("this asserver is too old for private ports, and could not remove their rules from the hosts: " +
-			"first run cluster up with --private-ports=false and the asserver that the nodes have now")
-	case !u.ports.Private:
-		return nil
-	case u.Ports.isGiven():
-		return errors.New("this asserver is too old for private ports: give a newer one with --asserver, " +
-			"or leave out --private-ports and --allow-from")
-	}
-	u.ports.Private = false
-	if u.DryRun {
-		return nil
-	}
-	return u.dir.writeYAML(portsFile, u.ports)
 }
 
 // confirmPorts says what private ports will close, and asks if the cluster runs without them.
@@ -284,8 +256,6 @@ func (u *up) describePorts() {
 		u.Print("warning: private-ports in %s wins over the flags", u.dir.path(settingsFile))
 	}
 	switch {
-	case !inEffect.Private && u.nodes[0].level < portsLevel:
-		u.Print("Ports    of instances are open to the hosts' network; a newer asserver can close them")
 	case !inEffect.Private:
 		u.Print("Ports    of instances are open to the hosts' network; to close them, run this again with --private-ports")
 	case len(inEffect.Allow) == 0:

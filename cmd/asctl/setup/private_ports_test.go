@@ -38,14 +38,13 @@ func (w *world) wantPortsRefused(flags Ports, text string) {
 
 // startOlderCluster leaves a cluster and a directory as version 0.7.0 does.
 func (w *world) startOlderCluster() {
-	w.release("level 6")
-	w.mustUp()
+	w.upWithPorts(privatePorts(false))
+	w.runOlderRelease()
 	os.Remove(w.dir().path(portsFile))
 }
 
 func TestANewClusterHasPrivatePortsAndRemembersWhomTheyAdmit(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.release("level 7")
 		w.write(settingsFile, "nonsense: 1") // the first run fails after it has created the directory
 		w.want(fmt.Sprint(w.up()), []string{"nonsense"})
 		w.write(settingsFile, "")
@@ -86,7 +85,6 @@ func TestAnOlderClusterKeepsItsOpenPortsUntilItIsToldWhatCloses(t *testing.T) {
 			{Name: "namespaces/shop/groups/redis/instances/i-1", Provider: "containers", Endpoints: []*pb.Instance_Endpoint{{Address: "10.0.0.2:32768"}}},
 			{Name: "namespaces/shop/groups/vm/instances/i-2", Provider: "cloud", Endpoints: []*pb.Instance_Endpoint{{Address: "10.0.1.2:80"}}},
 		}
-		w.release("level 7")
 		w.mustUp()
 		w.wantOutput("!nftables", "run this again with --private-ports")
 		w.checkComplete()
@@ -124,7 +122,6 @@ func TestHostAddNamesTheOwnersPortsThatClose(t *testing.T) {
 func TestOneRunUpgradesAndClosesThePorts(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.startOlderCluster()
-		w.release("level 7")
 		w.upWithPorts(privatePorts(true))
 		w.want(fmt.Sprint(w.questions), []string{"Close these ports?"})
 		w.checkComplete()
@@ -132,33 +129,9 @@ func TestOneRunUpgradesAndClosesThePorts(t *testing.T) {
 	})
 }
 
-func TestAnAsserverThatLacksPrivatePortsNeverGetsTheKey(t *testing.T) {
-	inWorld(t, 3, func(w *world) {
-		w.release("level 6")
-		w.mustUp()
-		w.wantSettings("!private-ports")
-		w.wantPortsRefused(privatePorts(true), "too old for private ports: give a newer one")
-
-		w.release("level 7")
-		w.mustUp()
-		w.wantSettings("!private-ports") // an upgrade closes nothing
-
-		w.upWithPorts(privatePorts(true))
-		w.release("level 6")
-		w.wantPortsRefused(Ports{}, "first run cluster up with --private-ports=false")
-		w.wantPortsRefused(privatePorts(false), "first run cluster up with --private-ports=false")
-		w.release("level 7")
-		w.upWithPorts(privatePorts(false))
-		w.release("level 6")
-		w.mustUp()
-		w.checkComplete()
-	})
-}
-
 func TestAnOutdatedCopyOfTheDirectoryChangesNoPrivatePorts(t *testing.T) {
 	for _, outdated := range []string{"private: false", "private: true", "{private: true, allow: [10.0.0.51/32]}"} {
 		inWorld(t, 1, func(w *world) {
-			w.release("level 7")
 			w.upWithPorts(Ports{AllowFrom: []string{"10.0.0.50"}})
 			w.write(portsFile, outdated)
 			w.wantPortsRefused(Ports{}, "it has --private-ports --allow-from 10.0.0.50/32, unlike")
@@ -170,7 +143,6 @@ func TestAnOutdatedCopyOfTheDirectoryChangesNoPrivatePorts(t *testing.T) {
 
 func TestOwnSettingsWinOverTheFlagsOfPrivatePorts(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
-		w.release("level 7")
 		w.mustUp()
 		w.write(settingsFile, "providers: {compute: {containers: {private-ports: {allow: [10.0.2.0/24]}}}}")
 		w.mustUp()
@@ -200,7 +172,6 @@ func TestAMalformedNetworkIsRefusedBeforeAnyLogin(t *testing.T) {
 
 func TestAHostWithoutNftablesJoinsWithAWarning(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
-		w.release("level 7")
 		w.host(1).facts["nftables"] = "missing"
 		w.host(1).facts["no-mirror"] = ""
 		w.mustUp()

@@ -10,9 +10,6 @@ import (
 
 // restorable returns those of the volumes that have a backup.
 func (r *replacement) restorable(ctx context.Context, volumes []heldVolume) ([]heldVolume, error) {
-	if r.cluster.StateLevel < backupLevel {
-		return nil, nil
-	}
 	api := pb.NewBackupServiceClient(r.conn)
 	statuses := map[string]*pb.BackupStatus{}
 	var found []heldVolume

@@ -51,6 +51,7 @@ func (r *replacement) replaceNode(ctx context.Context) error {
 		return err
 	}
 	r.inherit(successor.host)
+	r.announceMigration()
 	if err := r.confirmReplacement(ctx, restartQuestion(others)); err != nil {
 		return err
 	}
@@ -163,6 +164,7 @@ func (r *replacement) useClusterBuild(ctx context.Context) error {
 	if r.Asserver != "" {
 		return nil
 	}
+	r.keepsBuild = true
 	for _, n := range r.nodes {
 		architecture := n.facts["architecture"]
 		source := first(r.nodes, func(other *node) bool { return other.facts["architecture"] == architecture })
@@ -252,7 +254,7 @@ func (r *replacement) exchange(ctx context.Context, successor *node, changes pla
 	var joining, restarts, saving plan
 	for _, stage := range changes {
 		switch what := stage[0].action; {
-		case what == restartNode:
+		case what == restartNode, what == awaitMigration:
 			restarts = append(restarts, stage)
 		case what == saveContext:
 			saving = append(saving, stage)

@@ -52,7 +52,7 @@ func TestAReplacementIsFinishedAfterAnInterruptionAtAnyStep(t *testing.T) {
 				w.records[hostsParent+"/"+old].Labels = map[string]string{"disk": "ssd"}
 				w.putRedisOn(old)
 				w.cutPower(c.old)
-				w.release("level 4") // on this computer only
+				w.release(nextBuild) // on this computer only
 				if c.prepare != nil {
 					c.prepare(w)
 				}
@@ -85,7 +85,7 @@ func (w *laterWorld) checkReplaced(nodes, host string) {
 	if saved := w.savedContexts().Contexts["main"]["addr"]; saved != strings.Join(addresses, ",") {
 		w.t.Errorf("the context has %s", saved)
 	}
-	w.release("level 3")
+	w.release(thisBuild)
 	w.mustUp()
 	if w.effects != nil || !slices.Contains(w.output, "nothing to change") {
 		w.t.Errorf("cluster up with the nodes' build then does %q", w.output)
@@ -104,7 +104,7 @@ func TestAReplacementIsRefusedBeforeAnythingChanges(t *testing.T) {
 		"has no leader":                             func(w *laterWorld, _ *ReplaceOptions) { w.cutPower(2) },
 		"root@10.0.0.2 was a guess":                 func(w *laterWorld, _ *ReplaceOptions) { w.host(2).facts["user"] = "ops" },
 		"none of the other nodes":                   func(_ *laterWorld, o *ReplaceOptions) { o.Targets = []string{o.New} },
-		"different builds":                          func(w *laterWorld, _ *ReplaceOptions) { w.host(2).binary = "level 4" },
+		"different builds":                          func(w *laterWorld, _ *ReplaceOptions) { w.host(2).binary = nextBuild },
 		"node of another cluster":                   func(w *laterWorld, _ *ReplaceOptions) { w.host(5).data = true },
 		"host of another cluster":                   func(w *laterWorld, _ *ReplaceOptions) { w.host(5).authorized = "theirs" },
 		"is also that of":                           func(w *laterWorld, _ *ReplaceOptions) { w.host(5).facts["hostname"] = "h1" },
@@ -179,7 +179,7 @@ func TestAVolumeIsReleasedOnlyOnRequestAndOnlyIfItIsLost(t *testing.T) {
 func TestAnotherBuildIsAnnouncedAndReachesTheOthersAfterTheNewNode(t *testing.T) {
 	withCluster(t, func(w *laterWorld) {
 		w.cutPower(3)
-		w.release("level 4")
+		w.release(nextBuild)
 		o := ReplaceOptions{Old: "h3", New: "root@" + w.host(5).address}
 		o.Asserver = w.options.Asserver
 		o.DryRun = true

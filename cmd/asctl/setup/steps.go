@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -86,6 +85,8 @@ func (u *up) do(ctx context.Context, s step) (err error) {
 		return u.install(ctx, n, false)
 	case restartNode:
 		return u.restart(ctx, n)
+	case awaitMigration:
+		return u.awaitCluster(ctx, u.place(s), checkMigrated)
 	case addNode:
 		request := &pb.AddNodeRequest{NodeId: n.id, RaftAddress: endpoint(n.address, raftPort)}
 		_, err = pb.NewClusterServiceClient(u.conn).AddNode(ctx, request)
@@ -147,11 +148,9 @@ func (u *up) upload(ctx context.Context, n *node) error {
 	if n.facts.has("failure") {
 		return fmt.Errorf("%s does not run there (%s): %s", n.binary.path, lastLines(n.facts["failure"], 1), howToBuild(n.facts["architecture"]))
 	}
-	level, _ := strconv.Atoi(n.facts["level"]) // earlier versions do not tell theirs
-	if needed := max(leastLevel, int(u.status.GetStateLevel())); level < needed {
-		return fmt.Errorf("%s lacks state level %d, which the cluster needs: give a newer one with --asserver", n.binary.path, needed)
+	if err := u.checkLevel(n.binary, n.facts["level"]); err != nil {
+		return err
 	}
-	n.level = level
 	n.uploaded = true
 	return nil
 }
@@ -169,9 +168,6 @@ var mergedPosition = regexp.MustCompile(`/etc/as\.new/asserver\.yaml: |line \d+:
 
 // validate stages the node's files, and has the binary that will read them check them.
 func (u *up) validate(ctx context.Context, n *node) error {
-	if err := u.checkLevel(n); err != nil {
-		return err
-	}
 	config, err := u.configure(n)
 	if err != nil {
 		return err

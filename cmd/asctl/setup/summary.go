@@ -47,9 +47,7 @@ func (u *up) summarize(ctx context.Context) {
 	u.describeRepository()
 	u.describeStops(ctx)
 	u.Print("Back up  %s, which has the keys to the cluster and its backups", u.dir)
-	if slices.ContainsFunc(status.GetNodes(), func(m *pb.ClusterStatus_Node) bool { return m.StateLevel > status.StateLevel }) {
-		u.Print("Upgrade  once you will not go back: asctl cluster finalize-upgrade")
-	}
+	u.describeUpgrade(status)
 	u.Print("Alerts   asctl notification-target create team --url SLACK_WEBHOOK --format slack --findings error; --help also shows mail")
 	u.describeRotation(status)
 }

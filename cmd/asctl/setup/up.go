@@ -52,6 +52,9 @@ type up struct {
 	// for the number of nodes.
 	amend func()
 
+	// keepsBuild reports that the run installs the asserver that the nodes have, of whichever release.
+	keepsBuild bool
+
 	// What this computer had at the start.
 	dir         directory
 	binaries    *binaries
@@ -102,6 +105,7 @@ func (u *up) run(ctx context.Context) error {
 	if err := u.observe(ctx); err != nil {
 		return err
 	}
+	u.announceMigration()
 	if err := u.confirmRetirement(ctx); err != nil {
 		return err
 	}
@@ -133,9 +137,6 @@ func (u *up) run(ctx context.Context) error {
 // prepare takes the steps that change nothing that a host uses, and cleans up if one fails.
 func (u *up) prepare(ctx context.Context, preparation plan) error {
 	err := u.execute(ctx, preparation)
-	if err == nil {
-		err = u.settlePorts()
-	}
 	if err != nil {
 		u.discard(ctx)
 	}

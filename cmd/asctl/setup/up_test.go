@@ -19,13 +19,14 @@ func inWorld(t *testing.T, hosts int, test func(*world)) {
 var stories = map[string]func(*world){
 	"three hosts": func(w *world) { w.options.ACME.Email = "ops@shop.test" },
 	"one host":    func(w *world) { w.line(1) },
-	"upgrade":     func(w *world) { w.mustUp(); w.release("level 4") },
+	"upgrade":     func(w *world) { w.mustUp(); w.release(nextBuild) },
+	"migration":   (*world).runOlderRelease,
 	"settings":    func(w *world) { w.mustUp(); w.write(settingsFile, "log-level: debug") },
-	"growth":      func(w *world) { w.line(1); w.mustUp(); w.line(3); w.release("level 4") },
+	"growth":      func(w *world) { w.line(1); w.mustUp(); w.line(3); w.release(nextBuild) },
 	"rebuild": func(w *world) {
 		w.mustUp()
 		w.installAnew(2, "second").facts["hostname"] = "debian"
-		w.release("level 4")
+		w.release(nextBuild)
 	},
 	"backups":         func(w *world) { w.line(1); w.giveBackupFlags() },
 	"virtual address": func(w *world) { w.line(1); w.upWithVirtualIP(); w.line(3) },
@@ -176,7 +177,9 @@ func TestRefusalsChangeNoHost(t *testing.T) {
 		"1, 3 or 5 nodes, not 2":                                         func(w *world) { w.line(2) },
 		"1, 3 or 5 nodes, not 4":                                         func(w *world) { w.mustUp(); w.line(4) },
 		"Let's Encrypt rejects":                                          func(w *world) { w.options.ACME.Email = "ops@Example.com" },
-		"lacks state level 3":                                            func(w *world) { w.mustUp(); w.release("level 2") },
+		"which the cluster needs":                                        func(w *world) { w.mustUp(); w.release("level 2") },
+		"is of an earlier release":                                       func(w *world) { w.release(olderBuild) },
+		"run the asctl of that release":                                  func(w *world) { w.runOlderRelease(); w.release(olderBuild) },
 		"+log-level: debug":                                              func(w *world) { w.mustUp(); fact("edited", "+log-level: debug")(w) },
 		"none of these hosts has the data":                               func(w *world) { w.mustUp(); w.options.Targets = []string{"root@" + w.host(4).address} },
 		"is one of several nodes":                                        func(w *world) { w.mustUp(); w.line(1); w.host(1).process = nil },
@@ -235,8 +238,8 @@ providers:
 		w.mustUp()
 		text := strings.Join(strings.Fields(w.host(1).files[settingsFile]), " ")
 		for _, want := range []string{
-			"audit-file: audit.jsonl backup-directory: /mnt/backup", "containers: host-lost-after: 60s type: docker", `redis: listen: "10.0.0.1:6379" mode: tcp`,
-			`other: listen: ":1" mode: tcp`, "web: health-check: host: 1.10 listen: :443", "file: own-my+token",
+			"audit-file: audit.jsonl backup-directory: /mnt/backup", "containers: host-lost-after: 60s private-ports: {} type: docker", `redis: listen: "10.0.0.1:6379" mode: tcp`,
+			`other: listen: ":1" mode: tcp`, "web: forwarded-headers: replace health-check: host: 1.10 listen: :443", "file: own-my+token",
 		} {
 			if !strings.Contains(text, want) {
 				t.Errorf("no %q in %s", want, text)

@@ -89,7 +89,7 @@ func (w *world) holders() (names []string) {
 
 func (w *world) upWithVirtualIP() {
 	w.t.Helper()
-	w.release("level 4")
+	w.release(nextBuild)
 	w.upWith(FrontDoor{VirtualIP: virtual})
 }
 
@@ -210,7 +210,7 @@ func TestARefusedVirtualAddressChangesNothing(t *testing.T) {
 		}},
 	} {
 		inWorld(t, 3, func(w *world) {
-			w.release("level 4")
+			w.release(nextBuild)
 			w.mustUp()
 			if c.prepare != nil {
 				c.prepare(w)

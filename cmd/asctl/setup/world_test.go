@@ -68,12 +68,25 @@ type fakeHost struct {
 	fakeNetwork
 }
 
+// The content of an asserver is "level", its state level, and any further words.
+var (
+	olderBuild = fmt.Sprint("level ", client.StateLevel-1)
+	thisBuild  = fmt.Sprint("level ", client.StateLevel)
+	nextBuild  = thisBuild + " mended"
+)
+
+func levelOf(build string) int32 {
+	var level int32
+	fmt.Sscanf(build, "level %d", &level)
+	return level
+}
+
 func newWorld(t *testing.T, hosts int) *world {
 	w := &world{t: t, home: t.TempDir(), hosts: map[string]*fakeHost{}, members: map[string]string{}, records: map[string]*pb.Host{}, left: -1}
 	w.options = Options{Name: "main", Asserver: filepath.Join(w.home, "asserver")}
 	w.repositories = map[string]string{}
-	w.level = 3
-	w.release("level 3")
+	w.level = client.StateLevel
+	w.release(thisBuild)
 	w.line(hosts)
 	return w
 }
@@ -289,7 +302,7 @@ func (h *fakeHost) healthy() bool {
 
 func (h *fakeHost) inspect() facts {
 	found := facts{"engine": h.engine, "binary": checksum([]byte(h.binary)), "time": fmt.Sprint(time.Now().UnixNano())}
-	found["installed-level"], found["uptime"] = strings.TrimPrefix(h.binary, "level "), fmt.Sprint(int(time.Since(h.readyAt).Seconds()))
+	found["installed-level"], found["uptime"] = fmt.Sprint(levelOf(h.binary)), fmt.Sprint(int(time.Since(h.readyAt).Seconds()))
 	for name, content := range h.files {
 		found[name], found["enabled"] = content, ""
 		found["checksums"] += checksum([]byte(content)) + "  ./" + name + "\n"
@@ -315,9 +328,12 @@ func (h *fakeHost) inspect() facts {
 }
 
 func (w *world) status() *pb.ClusterStatus {
+	w.migrate()
 	s := &pb.ClusterStatus{StateLevel: w.level, MayLose: -int32(len(w.members)/2 + 1)}
 	for _, id := range slices.Sorted(maps.Keys(w.members)) {
 		n := &pb.ClusterStatus_Node{Id: id, RaftAddress: w.members[id], Voter: true}
+		n.StateLevel = levelOf(w.at(n.RaftAddress).binary)
+		n.Version = fmt.Sprint("v", n.StateLevel)
 		if w.at(n.RaftAddress).healthy() {
 			n.Health = pb.ClusterStatus_Node_HEALTHY
 			s.MayLose++
@@ -348,6 +364,9 @@ func (w *world) Invoke(_ context.Context, _ string, request, reply any, _ ...grp
 	case *pb.GetClusterStatusRequest:
 		respond(w.status())
 	case *pb.TestBackupRepositoryRequest:
+		if w.level < client.StateLevel {
+			w.t.Error("the repository is tested before the state is migrated")
+		}
 		return w.testRepository(r.Create, reply.(*pb.TestBackupRepositoryResponse))
 	case *pb.ListInstancesRequest:
 		respond(&pb.ListInstancesResponse{Instances: w.listedInstances})

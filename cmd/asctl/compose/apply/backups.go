@@ -20,7 +20,7 @@ type Restore struct {
 
 // Backups is what is known about those of a namespace.
 type Backups struct {
-	// Status is nil if the servers are too old for it, or the caller may not see it.
+	// Status is nil if the caller may not see it.
 	Status *pb.BackupStatus
 	// Found has the repository's backups, the oldest first. It is nil unless --restore or the plan needs it.
 	Found []*pb.Backup
@@ -105,7 +105,7 @@ func (c BackupCheck) refuseEmptyStarts(p *BackupPlan) {
 func (c BackupCheck) planRestores(p *BackupPlan) {
 	switch {
 	case c.Status == nil:
-		p.refuse("--restore needs a cluster with state level 5, and a role in the whole namespace %s", c.Namespace)
+		p.refuse("--restore needs a role in the whole namespace %s", c.Namespace)
 	case !c.Status.HasRepository:
 		p.refuse("--restore: the cluster has no backup repository; give it one with asctl cluster up --backup-to")
 	case !c.Status.Listed:

@@ -66,7 +66,7 @@ func TestOnlyANewVolumeWaitsForTheFirstListing(t *testing.T) {
 
 func TestARestoreNeedsBackupsOfTheNamespace(t *testing.T) {
 	for refusal, status := range map[string]*pb.BackupStatus{
-		"state level 5":                  nil,
+		"a role in the whole namespace":  nil,
 		"--backup-to":                    {},
 		"cannot be read: wrong password": {HasRepository: true, Problem: "wrong password"},
 		"no backup of namespace shop":    {HasRepository: true, Listed: true},

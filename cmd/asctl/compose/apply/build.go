@@ -43,13 +43,8 @@ func (p *planner) noteBuilds() {
 	for _, s := range p.project.Builds() {
 		names = append(names, s.Name)
 	}
-	switch list := strings.Join(names, ", "); {
-	case len(names) == 0, p.HasBuilt:
-	case !p.HasLevel5:
-		p.refuse("the images of %s need a build, which needs state level 5: upgrade the cluster with asctl cluster up, "+
-			"or name images of a registry with --image SERVICE=IMAGE", list)
-	default:
-		p.note("not checked: the builds of %s; the images that run are taken for unchanged", list)
+	if len(names) > 0 && !p.HasBuilt {
+		p.note("not checked: the builds of %s; the images that run are taken for unchanged", strings.Join(names, ", "))
 	}
 }
 

@@ -95,12 +95,10 @@ func TestAForgottenBuildFlagIsRefused(t *testing.T) {
 	w.want(w.plan(services).Refusals, "")
 }
 
-func TestABuildInPlaceOfAPullGetsAWarningAndNeedsTheLevel(t *testing.T) {
+func TestABuildInPlaceOfAPullGetsAWarning(t *testing.T) {
 	w := newWorld(t)
 	w.run(`web: {image: "registry.test/shop:1"}`)
 	w.want(w.plan(`web: {build: .}`).Warnings, "service web runs registry.test/shop:1, and gets an image that is built")
-	w.HasLevel5 = false
-	w.want(w.plan(`web: {build: .}`).Refusals, "needs state level 5")
 }
 
 func TestABuildIsForTheArchitectureOfItsHosts(t *testing.T) {

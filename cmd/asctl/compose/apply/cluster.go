@@ -13,14 +13,8 @@ import (
 type Cluster struct {
 	// ClusterID is that of the backups which the cluster makes and removes.
 	ClusterID string
-	// IsDev reports that the node runs with --dev. It is nil if the node is too old to say.
-	IsDev *bool
-	// HasLevel5 reports that the cluster has that state level, and so records of kept volumes and the newer fields.
-	HasLevel5 bool
-	// HasLevel6 reports that it also accepts backup.may_shrink.
-	HasLevel6 bool
-	// HasLevel7 reports that it can also refuse a deletion for a protected task.
-	HasLevel7 bool
+	// IsDev reports that the node runs with --dev.
+	IsDev bool
 	// HasBuilt reports that this command has built and pushed the project's images.
 	HasBuilt bool
 	// Namespace is nil if it does not exist.
@@ -41,7 +35,7 @@ type Cluster struct {
 	Volumes   *pb.ListVolumesResponse
 	Backups   Backups
 	Hosts     []*pb.Host
-	// Settings is nil if the servers cannot list their pools.
+	// Settings is nil if the caller may not list the pools.
 	Settings *pb.ListPoolsResponse
 
 	// Placement has the host of each instance, by service. It is needed for limits of CPU or memory, builds and silent hosts.

@@ -32,7 +32,7 @@ func (p *planner) decideData(t *Turn) data.Decision {
 func (p *planner) factsOf(t *Turn) data.Facts {
 	f := data.Facts{
 		GroupName: p.groupName(t.ID), Group: t.had, Configuration: t.ran, Image: p.image(t.ID),
-		Volumes: p.Volumes, HasRecords: p.HasLevel5,
+		Volumes: p.Volumes,
 	}
 	for _, h := range p.Volumes.GetUnreachableHosts() {
 		f.SilentHosts = append(f.SilentHosts, path.Base(h.Name))

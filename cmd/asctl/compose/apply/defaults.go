@@ -21,28 +21,17 @@ func (p *planner) publicServices() (ids []string) {
 	return ids[:min(len(ids), autoscaling.MaxWatchedGroups)]
 }
 
-func (p *planner) knowsDumpOf(t *Turn) bool {
-	if t.DumpsRedis() {
-		return p.HasLevel7
-	}
-	return p.HasLevel5
-}
-
-// addDefaults sets the fields that an older cluster would refuse, unless x-as decides about them.
+// addDefaults sets the fields that depend on the whole plan, unless x-as decides about them.
 func (p *planner) addDefaults(t *Turn, d data.Decision, public []string) {
 	staysExclusive := d.Exclusive && !d.UntilReady
-	t.UseDefaultDump(p.knowsDumpOf(t) && staysExclusive)
+	t.UseDefaultDump(staysExclusive)
 	if staysExclusive && d.HasData {
 		p.warnOfRedisStop(t)
 	}
-	t.KeepQueueCounters(p.HasLevel7)
-	if !p.HasLevel5 {
-		return
-	}
-	if p.HasLevel6 && staysExclusive {
+	if staysExclusive {
 		t.AllowUsualShrinking()
 	}
-	setOptionalInRepair(t, p.HasLevel7 && staysExclusive)
+	setOptionalInRepair(t, staysExclusive)
 	g := t.Group
 	sets := func(paths ...string) bool { return len(common(paths, t.GroupPaths)) > 0 }
 	if t.Once {
@@ -59,7 +48,7 @@ func (p *planner) addDefaults(t *Turn, d data.Decision, public []string) {
 	hasVolumes := d.HasData || len(g.SharedVolumes) > 0
 	// A file that asks for an exclusive group itself relies on one container at most.
 	mustBeAlone := g.Exclusive && sets("exclusive")
-	if p.HasLevel6 && !sets("allow_jobs") {
+	if !sets("allow_jobs") {
 		g.AllowJobs = staysExclusive && !mustBeAlone
 	}
 	if waitsForHost && !mustBeAlone && !sets("failover", "replace_unknown") {

@@ -63,12 +63,8 @@ func TestAFileOverridesSingleFieldsOfTheDefaultDump(t *testing.T) {
 func TestTheDefaultDumpComesAfterAnUpgradeWithoutADeploy(t *testing.T) {
 	const services = "db: {" + mariadb + ", volumes: [rows:/var/lib/mysql]}"
 	w := newWorld(t)
-	w.HasLevel5 = false
 	w.run(services)
-	if policy := w.Groups["db"].Backup; policy != nil {
-		t.Errorf("an older cluster gets %v", policy)
-	}
-	w.HasLevel5 = true
+	w.Groups["db"].Backup = nil
 	turn := w.plan(services).Turns[0]
 	if method := turn.Group.Backup.GetMethod(); method != "dump" || w.Deploys(turn.Service) {
 		t.Errorf("method %q, deploy %t", method, w.Deploys(turn.Service))
@@ -107,12 +103,8 @@ func TestADatabaseGetsTheConnectionLimitThatItsFileShows(t *testing.T) {
 func TestTheConnectionLimitComesAfterAnUpgradeWithoutADeploy(t *testing.T) {
 	const services = "db: {" + postgres + "}"
 	w := newWorld(t)
-	w.HasLevel5 = false
 	w.run(services)
-	if limit := w.Groups["db"].MaxConnections; limit != 0 {
-		t.Errorf("an older cluster gets %d", limit)
-	}
-	w.HasLevel5 = true
+	w.Groups["db"].MaxConnections = 0
 	if turn := w.plan(services).Turns[0]; turn.Group.MaxConnections != 97 || w.Deploys(turn.Service) {
 		t.Errorf("limit %d, deploy %t", turn.Group.MaxConnections, w.Deploys(turn.Service))
 	}
@@ -131,13 +123,14 @@ func TestRedisMayShrinkAfterAnUpgradeWithoutADeploy(t *testing.T) {
 	} {
 		services := "db: {" + keys + ", volumes: [rows:/data]}"
 		w := newWorld(t)
-		w.HasLevel6 = false
 		w.run(services)
 		before := w.Groups["db"].Backup
-		w.HasLevel6 = true
+		if before != nil {
+			before.MayShrink = nil
+		}
 		turn := w.plan(services).Turns[0]
 		after := turn.Group.Backup
-		if before.GetMayShrink() || after.GetMayShrink() != want || after.GetMethod() != before.GetMethod() || w.Deploys(turn.Service) {
+		if after.GetMayShrink() != want || after.GetMethod() != before.GetMethod() || w.Deploys(turn.Service) {
 			t.Errorf("%s: from %v to %v, deploy %t", keys, before, after, w.Deploys(turn.Service))
 		}
 	}
@@ -147,12 +140,8 @@ func TestAServiceThatIsExclusiveByDefaultAllowsJobs(t *testing.T) {
 	for group, want := range map[string]bool{"": true, "exclusive: true": false, "allowJobs: false": false, "maxSize: 2": false} {
 		services := "worker: {image: a, x-as: {group: {" + group + "}}}"
 		w := newWorld(t)
-		w.HasLevel6 = false
 		w.run(services)
-		if w.Groups["worker"].AllowJobs {
-			t.Errorf("with %q, an older cluster gets the field", group)
-		}
-		w.HasLevel6 = true
+		w.Groups["worker"].AllowJobs = false
 		worker := w.plan(services).Turn("worker")
 		if worker.Group.AllowJobs != want || w.Deploys(worker.Service) {
 			t.Errorf("with %q: allowJobs is %t, and a deploy %t", group, worker.Group.AllowJobs, w.Deploys(worker.Service))
@@ -191,7 +180,6 @@ func TestNoBackupStopsRedisWithoutAWarning(t *testing.T) {
 		{redis + `command: --save "", x-as: {group: {backup: {dump: [a], restore: [b]}}}`, "", ""},
 	} {
 		w := newWorldWithBackups(t)
-		w.HasLevel7 = true
 		p := w.plan("db: {" + c.keys + ", volumes: [rows:/data]}")
 		policy := p.Turns[0].Group.Backup
 		isBuiltIn := dumps.Of(policy.GetDump()) == dumps.Redis && policy.DumpPath == "/data"
@@ -204,7 +192,6 @@ func TestNoBackupStopsRedisWithoutAWarning(t *testing.T) {
 
 func newWorldWithBackups(t *testing.T) *world {
 	w := newWorld(t)
-	w.HasLevel6 = true
 	w.Backups.Status = &pb.BackupStatus{HasRepository: true, Listed: true}
 	return w
 }
@@ -212,12 +199,8 @@ func newWorldWithBackups(t *testing.T) *world {
 func TestRedisGetsItsDumpAfterAnUpgradeWithoutADeploy(t *testing.T) {
 	const services = "db: {image: redis:7, command: --requirepass word, volumes: [rows:/data]}"
 	w := newWorldWithBackups(t)
-	w.want(w.plan(services).Warnings, "its dump needs state level 7")
 	w.run(services)
-	if policy := w.Groups["db"].Backup; policy.GetMethod() != "" || policy.GetDump() != nil {
-		t.Errorf("an older cluster gets %v", policy)
-	}
-	w.HasLevel7 = true
+	w.Groups["db"].Backup = &pb.BackupPolicy{MayShrink: new(true)}
 	turn := w.plan(services).Turns[0]
 	if method := turn.Group.Backup.GetMethod(); method != "dump" || w.Deploys(turn.Service) {
 		t.Errorf("method %q, deploy %t", method, w.Deploys(turn.Service))

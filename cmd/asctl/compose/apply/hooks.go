@@ -31,12 +31,6 @@ func MakesVersion(paths []string) bool {
 
 // planHooks leaves out the hooks that a service cannot have yet, and says when the others begin to run.
 func (p *planner) planHooks(t *Turn) {
-	needsLevel6 := func(h translate.Hook) bool { return h.Spec.Job != nil || len(h.Spec.Causes) > 0 }
-	if !p.HasLevel6 && slices.ContainsFunc(t.Hooks, needsLevel6) {
-		p.warn("service %s: post_start, pre_stop and hooks with a job or causes are ignored below state level 6: "+
-			"finish the upgrade of the cluster", t.Name)
-		t.dropHooks(needsLevel6)
-	}
 	if isNew := p.newKeys(t); slices.ContainsFunc(t.Hooks, isNew) {
 		p.introduceKeyHooks(t, isNew)
 	}

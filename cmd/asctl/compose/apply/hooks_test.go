@@ -10,13 +10,11 @@ import (
 
 func TestAServiceRunsWithoutTheHooksThatTheClusterCannotTake(t *testing.T) {
 	for warning, arrange := range map[string]func(*world){
-		"below state level 6": func(w *world) { w.HasLevel6 = false },
-		"it needs 1 hooks":    func(w *world) { w.Namespace.Quotas = map[string]int32{"hooks": 0} },
-		"no master key":       func(w *world) { w.Secrets["web-pre-stop-01-key"] = apply.Secret{ID: "key", Refusal: "no master key"} },
+		"it needs 1 hooks": func(w *world) { w.Namespace.Quotas = map[string]int32{"hooks": 0} },
+		"no master key":    func(w *world) { w.Secrets["web-pre-stop-01-key"] = apply.Secret{ID: "key", Refusal: "no master key"} },
 	} {
 		t.Run(warning, func(t *testing.T) {
 			w := newWorld(t)
-			w.HasLevel6 = true
 			w.environment = []string{"KEY=value"}
 			w.Secrets = map[string]apply.Secret{"web-pre-stop-01-key": {ID: "key"}}
 			arrange(w)
@@ -33,24 +31,17 @@ func TestAServiceRunsWithoutTheHooksThatTheClusterCannotTake(t *testing.T) {
 func TestOnlyThePostStartOfAnExclusiveServiceIsOptionalInARepair(t *testing.T) {
 	const hooks = `post_start: [{command: createdb}], pre_stop: [{command: save}],
 		x-as: {hooks: [{name: own, transition: LAUNCHING, job: {inInstance: true, command: [a]}}]}`
-	for _, hasLevel7 := range []bool{false, true} {
-		w := newWorld(t)
-		w.HasLevel6 = true
-		w.HasLevel7 = hasLevel7
-		p := w.plan(`db: {image: db, volumes: ["rows:/rows"], ` + hooks + `}, app: {image: app, scale: 2, ` + hooks + `}`)
-		var optional, want []string
-		for _, turn := range p.Turns {
-			for _, d := range turn.Documents {
-				if h, _ := d.Spec.(*pb.LifecycleHook); h.GetOptionalInRepair() {
-					optional = append(optional, turn.ID+"/"+d.Name)
-				}
+	w := newWorld(t)
+	p := w.plan(`db: {image: db, volumes: ["rows:/rows"], ` + hooks + `}, app: {image: app, scale: 2, ` + hooks + `}`)
+	var optional []string
+	for _, turn := range p.Turns {
+		for _, d := range turn.Documents {
+			if h, _ := d.Spec.(*pb.LifecycleHook); h.GetOptionalInRepair() {
+				optional = append(optional, turn.ID+"/"+d.Name)
 			}
 		}
-		if hasLevel7 {
-			want = []string{"db/post-start-01"}
-		}
-		if !slices.Equal(optional, want) {
-			t.Errorf("at level 7: %t, the optional hooks are %v", hasLevel7, optional)
-		}
+	}
+	if !slices.Equal(optional, []string{"db/post-start-01"}) {
+		t.Errorf("the optional hooks are %v", optional)
 	}
 }

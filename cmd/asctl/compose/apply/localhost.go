@@ -23,18 +23,12 @@ func (p *planner) checkLocalhost(t *Turn) {
 	}
 	isConfirmed := slices.Contains(valuesFor(t.Service, "=", p.Flags.Hostnames), "")
 	losesVisitors := losesPool || slices.ContainsFunc(lost, isReachable)
-	if isConfirmed || !losesVisitors {
+	if p.IsDev || isConfirmed || !losesVisitors {
 		return
 	}
-	switch {
-	case p.IsDev == nil:
-		p.warn("service %s keeps only %s, which no visitor reaches: check that this node is one of asserver --dev",
-			t.Name, hostnamesOf(wanted))
-	case !*p.IsDev:
-		p.refuse("service %s would lose %s, and no visitor reaches %s: this node is not one of asserver --dev, "+
-			"so choose that with --context; to do it here, add --hostname %[1]s=",
-			t.Name, loss, hostnamesOf(wanted))
-	}
+	p.refuse("service %s would lose %s, and no visitor reaches %s: this node is not one of asserver --dev, "+
+		"so choose that with --context; to do it here, add --hostname %[1]s=",
+		t.Name, loss, hostnamesOf(wanted))
 }
 
 // takesAll reports whether the group, which may be nil, gets the requests of the pool that no host name claims.

@@ -15,7 +15,8 @@ func TestAServiceThatNamesTheKeptVolumeOfAnOrphanNeedsItsDeletion(t *testing.T) 
 	w.Images["db"].Volumes = []string{"/data"}
 	w.run("db: {image: a}")
 	w.Volumes = &pb.ListVolumesResponse{Volumes: []*pb.Volume{
-		{Id: "shop_rows", KeptPath: "/data", Groups: []string{group}, Users: []*pb.Volume_User{{Group: group}}},
+		{Id: "shop_rows", KeptPath: "/data", Groups: []string{group}, Users: []*pb.Volume_User{{Group: group}},
+			Mount: &pb.Volume_Mount{Group: group, Path: "/data"}},
 	}}
 	w.want(w.plan(renamed).Refusals, "needs volume shop_rows of service db")
 	w.request.RemoveOrphans = true

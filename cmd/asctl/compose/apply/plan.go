@@ -120,10 +120,8 @@ func Make(project *translate.Project, r Request, c *Cluster) (*Plan, error) {
 		p.checkLocalhost(t)
 		p.checkBuild(t)
 		p.checkWorker(t)
-		p.fitBusyCheck(t)
 		p.checkHostnames(t)
 		p.checkRedirects(t)
-		p.checkPathLevel(t)
 		p.checkForeignVolumes(t)
 		if err := p.writeDocuments(t); err != nil {
 			return nil, err
@@ -171,9 +169,6 @@ func (p *planner) writeDocuments(t *Turn) (err error) {
 	wasService := t.Once && t.had.GetDesiredCapacity() > 0
 	if wasService {
 		t.Group.DesiredCapacity = new(int32(0))
-	}
-	if wasService && !p.HasLevel5 {
-		p.warn("service %s stops, and this cluster counts a version that has served as completed: check its result", t.Name)
 	}
 	s := *t.Service
 	s.Group = p.groupUntilHandover(t)

@@ -24,7 +24,7 @@ func newWorld(t *testing.T) *world {
 		Name: "hosts/containers/h1", Provider: "containers", Schedulable: true, Allocatable: &pb.Host_Resources{CpuMillis: 2000},
 	}
 	return &world{T: t, Cluster: apply.Cluster{
-		HasLevel5: true, Namespace: &pb.Namespace{}, Hosts: []*pb.Host{host},
+		Namespace: &pb.Namespace{}, Hosts: []*pb.Host{host},
 		Groups: map[string]*pb.Group{}, Configurations: map[string]*pb.Configuration{},
 		Images: map[string]*pb.ImageFacts{"app": {}, "web": {}, "db": {Ports: []int32{5432}}},
 	}}
@@ -111,13 +111,10 @@ func TestTheFirstPlanAfterAnUpgradeAddsOnlyWhatRestartsNothing(t *testing.T) {
 	const services = `app: {image: a}, db: {image: a, volumes: [rows:/data]},
   web: {image: a, command: "proxy app:80", x-as: {hostnames: [shop.example.com:80]}}`
 	w := newWorld(t)
-	w.HasLevel5 = false
 	w.run(services)
-	if g := w.Groups["app"]; g.Failover || g.Rollout.Watch != nil {
-		t.Errorf("an older cluster gets %v", g)
-	}
+	w.Groups["app"].Failover = false
+	w.Groups["app"].Rollout.Watch = nil
 	w.Configurations["app"].Ports = nil
-	w.HasLevel5 = true
 	p := w.plan(services)
 	w.want(p.Warnings, "add expose: [80] to app")
 	w.want(p.Turn("app").Configuration.Ports, "")
@@ -147,6 +144,7 @@ func TestALossIsRefusedIfAFlagOrAFileIsMissing(t *testing.T) {
 		"repeat --hostname web=www":  {Flags: translate.Options{Hostnames: []string{"web=www.example.com"}}},
 	} {
 		w := newWorld(t)
+		w.IsDev = true
 		w.request = first
 		w.run(site)
 		w.want(w.plan(local).Refusals, "")

@@ -1,7 +1,6 @@
 package apply
 
 import (
-	"cmp"
 	"regexp"
 	"slices"
 	"strconv"
@@ -118,11 +117,10 @@ func (p *planner) noteOpenPorts() {
 		return
 	}
 	for _, h := range open {
-		address := cmp.Or(h.PortsAddress, h.Address) // an older server has only the latter
 		if h.Public {
-			public = append(public, address)
-		} else if address != "" {
-			private = append(private, address)
+			public = append(public, h.PortsAddress)
+		} else if h.PortsAddress != "" {
+			private = append(private, h.PortsAddress)
 		}
 	}
 	if len(public) > 0 {

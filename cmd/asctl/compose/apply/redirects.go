@@ -1,8 +1,6 @@
 package apply
 
 import (
-	"slices"
-
 	"github.com/asctl/as/internal/autoscaling"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -23,17 +21,6 @@ func (p *planner) checkRedirects(t *Turn) {
 		if both := common(redirected, theyServe); len(both) > 0 {
 			p.refuse("service %s would redirect %s, which group %s serves: %s", t.Name, hostnamesOf(both), idOf(g), advice)
 		}
-	}
-}
-
-// checkPathLevel refuses what an older cluster lacks. The server's dry run cannot say that in a new namespace.
-func (p *planner) checkPathLevel(t *Turn) {
-	needsLevel := func(b *pb.Group_Balancer) bool {
-		return len(b.RedirectHostnames) > 0 || slices.ContainsFunc(b.Hostnames, autoscaling.HasPathPrefix)
-	}
-	if !p.HasLevel5 && slices.ContainsFunc(t.Group.Balancers, needsLevel) {
-		p.refuse("service %s has a redirect or a path in a host name, which needs state level 5: upgrade the nodes, "+
-			"and run `asctl cluster finalize-upgrade`", t.Name)
 	}
 }
 

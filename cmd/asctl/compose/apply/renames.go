@@ -14,7 +14,7 @@ import (
 func (p *planner) checkRenames() {
 	for _, t := range p.Turns {
 		hasHostname := t.Configuration.GetProviderConfig().GetFields()["hostname"].GetStringValue() != ""
-		if !p.HasLevel6 || !t.IsNew() || hasHostname {
+		if !t.IsNew() || hasHostname {
 			continue
 		}
 		var gone []string

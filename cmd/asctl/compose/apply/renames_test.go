@@ -21,7 +21,6 @@ func TestARenameBesideAnotherChangeOfWritersGetsAWarning(t *testing.T) {
 			w := newWorld(t)
 			w.run(writers("db(), web()"))
 			w.request.RemoveOrphans = true
-			w.HasLevel6 = true
 			p := w.plan(writers(services))
 			w.want(p.Refusals, "")
 			w.want(slices.DeleteFunc(p.Warnings, func(text string) bool { return !strings.Contains(text, "may be a renamed") }), warning)

@@ -24,7 +24,6 @@ func TestAMemoryReservationGoesToTheGroup(t *testing.T) {
 	} {
 		t.Run(c.keys, func(t *testing.T) {
 			w := newWorld(t)
-			w.HasLevel7 = true
 			w.Hosts[0].Allocatable.MemoryMib = 2048
 			services := "app: {image: app, restart: always, " + c.keys + "}"
 			plan := w.plan(services)
@@ -46,12 +45,8 @@ func TestAMemoryReservationGoesToTheGroup(t *testing.T) {
 func TestAMemoryReservationComesAfterAnUpgradeWithoutADeploy(t *testing.T) {
 	const services = "app: {image: app, mem_reservation: 256m}"
 	w := newWorld(t)
-	w.want(w.plan(services).Warnings, "needs state level 7")
 	w.run(services)
-	if mib := w.Groups["app"].MemoryReservationMib; mib != 0 {
-		t.Errorf("an older cluster gets %d MiB", mib)
-	}
-	w.HasLevel7 = true
+	w.Groups["app"].MemoryReservationMib = 0
 	turn := w.plan(services).Turns[0]
 	if w.Deploys(turn.Service) {
 		t.Error("the reservation causes a deploy")

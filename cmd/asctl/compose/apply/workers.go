@@ -36,9 +36,6 @@ func (c *Cluster) WorkersFirst(a, b string) int {
 
 // checkWorker says what x-as.queue does or could do, and refuses the sources that the service cannot have.
 func (p *planner) checkWorker(t *Turn) {
-	if len(t.Sources) > 0 && !p.HasLevel6 {
-		p.refuse("service %s: x-as.queue and x-as.metricSources need state level 6: finish the upgrade of the cluster", t.Name)
-	}
 	for _, source := range t.Sources {
 		had := p.Sources[source.ID]
 		if had != nil && !p.owner().ownsSource(p.Cluster, had) {
@@ -51,7 +48,7 @@ func (p *planner) checkWorker(t *Turn) {
 	if t.QueueNote != "" && p.Deploys(t.Service) {
 		p.note("%s", t.QueueNote)
 	}
-	if t.UnusedLibrary != "" && p.HasLevel6 && p.Deploys(t.Service) {
+	if t.UnusedLibrary != "" && p.Deploys(t.Service) {
 		p.note("service %s runs %s; on Redis, x-as: {queue: {}} lets it finish its tasks, and follow its queue", t.Name, t.UnusedLibrary)
 	}
 }

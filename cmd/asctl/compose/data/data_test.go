@@ -45,7 +45,7 @@ func projectOf(t *testing.T, keys string) *translate.Project {
 func factsOf(t *testing.T, keys, state string) data.Facts {
 	t.Helper()
 	is := func(word string) bool { return strings.Contains(state, word) }
-	f := data.Facts{GroupName: group, Volumes: &pb.ListVolumesResponse{}, HasRecords: !is("released")}
+	f := data.Facts{GroupName: group, Volumes: &pb.ListVolumesResponse{}}
 	if keys != "" {
 		s := projectOf(t, keys).Services[0]
 		s.SetExclusive(s.Group.Exclusive || is("exclusive"))
@@ -63,9 +63,7 @@ func factsOf(t *testing.T, keys, state string) data.Facts {
 		f.SilentHosts = []string{"h1"}
 	}
 	v := &pb.Volume{Id: "v1", Host: "h1", Groups: []string{group}}
-	if f.HasRecords {
-		v.Mount = &pb.Volume_Mount{Group: group, Path: "/data"}
-	}
+	v.Mount = &pb.Volume_Mount{Group: group, Path: "/data"}
 	if f.Serves && !is("unused") && !is("silent") {
 		v.Users = []*pb.Volume_User{{Group: group}}
 	}
@@ -99,7 +97,6 @@ func TestAServiceKeepsItsDataOrIsRefusedOrWarned(t *testing.T) {
 		"will lose its VOLUME":    {site, "exclusive kept plain", newImage, "exclusive warned", "runs without volume v1"},
 		"scales from the start":   {"", "declares", three, "warned", "a volume of its own at /data"},
 		"seen with data":          {site, "exclusive kept", site, "exclusive", ""},
-		"on an older server":      {site, "exclusive kept released", site, "exclusive", ""},
 		"on a silent host":        {site, "exclusive silent", site, "exclusive", ""},
 		"a new image has no gap":  {site, "", newImage, "", ""},
 		"it has gained a VOLUME":  {site, "ephemeral", newImage, "exclusive", ""},
@@ -110,16 +107,15 @@ func TestAServiceKeepsItsDataOrIsRefusedOrWarned(t *testing.T) {
 		"stops after a gain":      {site, "ephemeral", stopped, "exclusive", ""},
 		"stops without data":      {worker, "", stopped, "", ""},
 		"stays stopped":           {stopped, "exclusive kept", stopped, "exclusive", ""},
-		"starts again":            {stopped, "kept released", site, "exclusive", ""},
+		"starts again":            {stopped, "kept", site, "exclusive", ""},
 		"starts for a first time": {stopped, "", site, "exclusive", ""},
 
 		"scales":               {worker, "kept", three, "refused", "volume v1 at /data"},
 		"scales by x-as":       {worker, "kept", worker + ", x-as: {group: {maxSize: 2}}", "refused", "v1"},
 		"scales from 0":        {stopped, "exclusive kept", three, "refused", "v1"},
-		"scales after delete":  {"", "kept released", three, "refused", "v1"},
+		"scales after delete":  {"", "kept", three, "refused", "v1"},
 		"scales after a gain":  {site, "ephemeral", three, "refused", "v1"},
 		"scales while silent":  {worker, "inherited silent", three, "refused", "v1"},
-		"scales blind":         {worker, "silent released", three, "refused", "host h1"},
 		"scales off a host":    {worker, "silent", three, "warned", "host h1"},
 		"scales past a copy":   {"", "kept replaced", three, "", ""},
 		"scales without data":  {worker, "", three, "", ""},
@@ -165,7 +161,7 @@ func TestANewServiceLearnsOfTheVolumesOfRemovedOnes(t *testing.T) {
 	volumes := []*pb.Volume{
 		{Id: "shop_rows", Groups: []string{"removed"}},
 		{Id: "inside", Groups: []string{"removed"}, KeptPath: "/data/pg", KeptBelow: "shop_rows"},
-		{Id: "own", Groups: []string{group}, KeptPath: "/cache"},
+		{Id: "own", Groups: []string{group}, KeptPath: "/cache", Mount: &pb.Volume_Mount{Group: group, Path: "/cache"}},
 		{Id: "used", Groups: []string{"staying"}},
 		{Id: "lost", Groups: []string{"removed"}, KeptPath: "/files"},
 	}

@@ -103,16 +103,10 @@ func (c change) newlyDeclared(exclusive bool) []string {
 	})
 }
 
-// isBlind reports whether a silent host may have a kept volume that no list shows.
-func (c change) isBlind() bool {
-	return c.Group.GetExclusive() && len(c.SilentHosts) > 0 && !c.HasRecords
-}
-
 // stopsWithData reports whether a single container stops, and leaves a volume that the files do not name.
 func (c change) stopsWithData() bool {
 	wasSingle := c.Group.GetMaxSize() == 1 && !runsSeveral(c.Group)
-	mayHaveData := len(c.held()) > 0 || c.isBlind()
-	return wasSingle && mayHaveData && !runsSeveral(c.service.Group)
+	return wasSingle && len(c.held()) > 0 && !runsSeveral(c.service.Group)
 }
 
 // isCarried reports whether each container of the service gets the volume, with the named one in which it lies.
@@ -134,9 +128,6 @@ func (c change) obstaclesToScaling() (refusals []string) {
 		if slices.Contains(c.service.AnonymousPaths, m.Path) {
 			refusals = append(refusals, cannotScale(m))
 		}
-	}
-	if len(refusals) == 0 && c.isBlind() {
-		return []string{cannotTell(c.SilentHosts)}
 	}
 	return refusals
 }

@@ -28,8 +28,6 @@ type Facts struct {
 	Volumes *pb.ListVolumesResponse
 	// SilentHosts do not respond, and may have data of the service.
 	SilentHosts []string
-	// HasRecords reports that Volumes has the kept volumes of silent hosts, too, as from state level 5.
-	HasRecords bool
 }
 
 // Mount is a volume at a path of a service.
@@ -101,15 +99,12 @@ func (f Facts) Regained(next *pb.Configuration) (volumes []string) {
 // isOutdated reports whether the volume is a copy that a move has replaced, or has not completed.
 func isOutdated(v *pb.Volume) bool { return v.Mark != pb.Volume_MARK_UNSPECIFIED }
 
-// pathIn returns where the group gets the volume without naming it, or "". An older server sends no Mount.
+// pathIn returns where the group gets the volume without naming it, or "".
 func pathIn(group string, v *pb.Volume) string {
-	switch {
-	case v.Mount.GetGroup() == group:
-		return v.Mount.Path
-	case v.Mount == nil && slices.Contains(v.Groups, group):
-		return v.KeptPath
+	if v.Mount.GetGroup() != group {
+		return ""
 	}
-	return ""
+	return v.Mount.Path
 }
 
 // Dropped returns the mounts that a configuration names, and the next one does not.

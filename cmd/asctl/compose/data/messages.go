@@ -29,11 +29,6 @@ func cannotScale(m Mount) string {
 	}, "\n  ")
 }
 
-func cannotTell(hosts []string) string {
-	return fmt.Sprintf("it may have data that several containers would not have, and host %s does not respond: "+
-		"wait for the host, or add %s", strings.Join(hosts, ", "), allowOverlap)
-}
-
 func notChecked(hosts []string) string {
 	return fmt.Sprintf("host %s does not respond; if it has a volume of the service's image, "+
 		"the new containers run without it", strings.Join(hosts, ", "))

@@ -72,10 +72,7 @@ func (p *project) readSurroundings(ctx context.Context) error {
 		return err
 	}
 	c.ClusterID = state.ClusterId
-	c.IsDev = state.Dev
-	c.HasLevel5 = state.StateLevel >= 5
-	c.HasLevel6 = state.StateLevel >= 6
-	c.HasLevel7 = state.StateLevel >= 7
+	c.IsDev = state.GetDev()
 	c.Elsewhere = nil
 	c.Hosts = nil
 	everywhere := resource.Query{Parent: resource.NamespaceName(resource.AllNamespaces)}
@@ -100,7 +97,7 @@ func (p *project) readPlacement(ctx context.Context) error {
 	if c.Namespace == nil {
 		return nil
 	}
-	response, _, err := resource.Volumes.List(ctx, p.conn, resource.Query{Parent: p.namespace, SkipSizes: c.HasLevel5}, 0)
+	response, _, err := resource.Volumes.List(ctx, p.conn, resource.Query{Parent: p.namespace, SkipSizes: true}, 0)
 	if err != nil {
 		return fmt.Errorf("the volumes of project %s: %w", p.model.Name, err)
 	}

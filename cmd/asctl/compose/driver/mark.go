@@ -28,7 +28,7 @@ import (
 const markHeader = "as-mark"
 
 // begin notes when the command began. Only a namespace tells the server's time, so a first apply asks later, and takes
-// off the delay. It gets no mark from an older cluster, or with rights for single groups.
+// off the delay. It gets no mark with rights for single groups.
 func (p *project) begin(ctx context.Context) error {
 	if p.Flags.DryRun || p.startTime != nil {
 		return nil

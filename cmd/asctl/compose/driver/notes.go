@@ -58,8 +58,7 @@ func (p *project) warnOfEmptyService(g *pb.Group, refreshes *changeset.Rollout) 
 		return
 	}
 	followsQueue := len(s.Sources) > 0 && apply.IsWorker(g)
-	hasHadWorker := p.cluster.HasLevel7 || s.IsNew() || g.Refresh != nil
-	if followsQueue && hasHadWorker {
+	if followsQueue {
 		return
 	}
 	isEmpty := g.GetDesiredCapacity() == 0
@@ -70,7 +69,7 @@ func (p *project) warnOfEmptyService(g *pb.Group, refreshes *changeset.Rollout) 
 	case !isEmpty:
 	case len(g.Balancers) > 0 && !s.ScalesToZero():
 		p.Note("warning: service %s has no container, and no request starts one: give it a minSize of 1, or scaleToZero", s.Name)
-	case s.IsNew(), followsQueue, hasHadNoCanary, s.HasOtherChecks(g):
+	case s.IsNew(), hasHadNoCanary, s.HasOtherChecks(g):
 		p.Note("warning: service %s has no container, so this version has not been tried; to start one: %s",
 			s.Name, resource.CommandOn(g.Name, "group set-desired", "1", "--wait"))
 	}

@@ -86,6 +86,9 @@ func openProject(ctx context.Context, c *app.App, in *Files, typed *Flags, isApp
 	flags := *typed
 	flags.Options = in.request(typed).Additions()
 	p, err := newProject(ctx, c, in, typed)
+	if err == nil && isApply { // before a build, which may take minutes
+		err = c.AdmitChanges(ctx)
+	}
 	if err == nil && isApply {
 		err = p.begin(ctx)
 	}

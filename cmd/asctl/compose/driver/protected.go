@@ -13,7 +13,7 @@ import (
 )
 
 // checkProtectedTasks refuses to delete orphans while an instance has a protection with an expiry. The server's own
-// check covers one group at a time, and needs state level 7.
+// check covers one group at a time.
 // Waiting would be no safer: a worker with a backlog is unprotected only for a moment, and then takes its next task.
 func (p *project) checkProtectedTasks(ctx context.Context, orphans []string) error {
 	for _, id := range orphans {
@@ -45,7 +45,7 @@ func (p *project) findProtectedTask(ctx context.Context, id string) (*pb.Instanc
 	}
 	_, items, err := resource.Instances.List(ctx, p.conn, resource.Query{Parent: p.groupName(id)}, 0)
 	for _, m := range items {
-		if i := m.(*pb.Instance); i.HasProtectedTask || i.ProtectionExpireTime != nil { // an older server has only the latter
+		if i := m.(*pb.Instance); i.HasProtectedTask {
 			return i, nil
 		}
 	}

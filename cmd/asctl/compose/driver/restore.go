@@ -71,8 +71,7 @@ func (q *sequence) runIfStale(ctx context.Context, t *turn) (started bool, err e
 	}
 	if q.Flags.DryRun {
 		followsRestore := !t.IsNew() && len(q.plan.Backup.Restores) > 0
-		isTracked := t.Once || q.cluster.HasLevel6
-		if followsRestore && isTracked && t.applied && !app.IsHeldBack(q.cluster.Groups[t.ID]) {
+		if followsRestore && t.applied && !app.IsHeldBack(q.cluster.Groups[t.ID]) {
 			q.Report(resource.Groups, q.groupName(t.ID), "deployed again")
 		}
 		return false, nil

@@ -92,9 +92,6 @@ func (p *project) nameSecrets(ctx context.Context) error {
 				return err
 			}
 			id := output.Last(planned.Name)
-			if !projectSecretID.MatchString(id) {
-				return errors.New("the servers are too old for Compose files: upgrade them with asctl cluster up")
-			}
 			named[s.ID] = apply.Secret{ID: id, Exists: stored[id] != nil, IsSet: stored[id].GetVersion() == planned.Version}
 		}
 	}

@@ -61,7 +61,7 @@ var (
 )
 
 // UseDefaultDump says whether the group gets the default commands of its image, if that has any. They need an exclusive
-// group and state level 5. What x-as sets stays in either case.
+// group. What x-as sets stays in either case.
 func (s *Service) UseDefaultDump(use bool) {
 	s.Group.Backup = s.givenBackup
 	if use {

@@ -59,9 +59,6 @@ func (s *service) translateRedisBackup() {
 	s.useDumpPolicy(policy)
 }
 
-// DumpsRedis reports whether the default commands are those of Redis, which need state level 7.
-func (s *Service) DumpsRedis() bool { return dumps.Of(s.dumpBackup.GetDump()) == dumps.Redis }
-
 // readRedisOptions returns the server's options, or why the file does not show how the scripts can log in.
 func (s *service) readRedisOptions() (_ redisOptions, obstacle string) {
 	image := s.Configuration.Image

@@ -20,7 +20,7 @@ func (s *Service) isRedis() bool {
 }
 
 // AllowUsualShrinking accepts each size of the backups of Redis and Valkey, unless x-as decides that: a queue
-// empties, or a log is rewritten. It needs state level 6, and follows UseDefaultDump.
+// empties, or a log is rewritten. It follows UseDefaultDump.
 func (s *Service) AllowUsualShrinking() {
 	if !s.isRedis() {
 		return

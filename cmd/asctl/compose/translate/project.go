@@ -88,9 +88,9 @@ type Service struct {
 	Credentials map[string]Value
 	// CommandSecret has them line by line, so that the server can mask them. No configuration names it. It may be empty.
 	CommandSecret Secret
-	// ConnectionLimit is the default of the group's max_connections, which needs state level 5; 0: none.
+	// ConnectionLimit is the default of the group's max_connections; 0: none.
 	ConnectionLimit int32
-	// MemoryReservationMiB is the default of the group's memory_reservation_mib, which needs state level 7; 0: none.
+	// MemoryReservationMiB is the default of the group's memory_reservation_mib; 0: none.
 	MemoryReservationMiB int32
 	// QueueNote says what x-as.queue has found, and what the program must do. It is empty without that key.
 	QueueNote string

@@ -298,19 +298,6 @@ func (w *worker) counter(names, terms []string) string {
 	return strings.Join(termsFor(names[n:n+1], terms), " + ")
 }
 
-// KeepQueueCounters removes the counters from the rule of x-as.queue, unless the cluster accepts them.
-func (s *Service) KeepQueueCounters(areAccepted bool) {
-	if areAccepted || s.QueueNote == "" {
-		return
-	}
-	for _, rule := range s.Rules {
-		if load := rule.Spec.GetLoad(); load != nil && rule.ID == queueRuleID {
-			load.Failed = ""
-			load.Ended = ""
-		}
-	}
-}
-
 func (w *worker) addQueueRule(source string) {
 	names := w.queueNames()
 	if names == nil {

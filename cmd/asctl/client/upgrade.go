@@ -1,0 +1,53 @@
+package client
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// StateLevel is that of this release. A test keeps it equal to the server's, which would link Raft into asctl.
+const StateLevel = 8
+
+// HowToUpgrade is the advice for a cluster that is older than asctl.
+const HowToUpgrade = `upgrade all nodes with "asctl cluster up", or by hand as docs/operate/upgrade.md describes`
+
+// IsMigrated reports whether the cluster's state has the level of this release, so that no older node can serve it.
+func IsMigrated(s *pb.ClusterStatus) bool { return s.GetStateLevel() >= StateLevel }
+
+// IsUpgraded reports whether the node knows the state level of this release.
+func IsUpgraded(n *pb.ClusterStatus_Node) bool { return n.StateLevel >= StateLevel }
+
+// isOlder is false for a node of which the one that was asked has not heard yet.
+func isOlder(n *pb.ClusterStatus_Node) bool { return n.Version != "" && !IsUpgraded(n) }
+
+// OlderNodeLeads reports whether the leader is older than asctl. One is until the last older voter stops.
+func OlderNodeLeads(s *pb.ClusterStatus) bool {
+	return slices.ContainsFunc(s.GetNodes(), func(n *pb.ClusterStatus_Node) bool { return n.Id == s.Leader && isOlder(n) })
+}
+
+// AwaitsMigration reports whether an upgraded node leads an older state. It will migrate that, or hand over to an older voter.
+func AwaitsMigration(s *pb.ClusterStatus) bool {
+	return s.GetLeader() != "" && !IsMigrated(s) && !OlderNodeLeads(s)
+}
+
+// OlderNodes names the nodes that are older than asctl, with their versions. It returns "" if there is none.
+func OlderNodes(s *pb.ClusterStatus) string {
+	var names []string
+	for _, n := range s.GetNodes() {
+		if !IsUpgraded(n) {
+			names = append(names, fmt.Sprintf("%s (version %s)", n.Id, cmp.Or(n.Version, "unknown")))
+		}
+	}
+	return strings.Join(names, ", ")
+}
+
+// WayBack says what an upgrade to this release ends.
+func WayBack() string {
+	return fmt.Sprintf("the way back to the earlier version ends at the latest when the last older node stops; "+
+		"after that it is the file before-level-%d.snapshot in the data directory of the node that migrates the state: "+
+		"see docs/operate/upgrade.md", StateLevel)
+}

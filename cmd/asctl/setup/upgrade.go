@@ -1,0 +1,75 @@
+package setup
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/asctl/as/cmd/asctl/client"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// An older node leads until the last one stops, and then the cluster migrates its state. So a run moves no leadership, and
+// changes nothing through the API before the restarts have ended.
+
+// levelIn reads what an asserver has said of its state level. The first releases do not tell theirs.
+func levelIn(fact string) int {
+	level, _ := strconv.Atoi(fact)
+	return level
+}
+
+// checkLevel refuses an asserver that cannot read the cluster's state, or may not know the settings that asctl writes.
+func (u *up) checkLevel(b binary, fact string) error {
+	switch level, needed := levelIn(fact), int(u.status.GetStateLevel()); {
+	case level < needed:
+		return fmt.Errorf("%s lacks state level %d, which the cluster needs: give a newer one with --asserver", b.path, needed)
+	case level < client.StateLevel && !u.keepsBuild:
+		return fmt.Errorf("%s is of an earlier release than this asctl: give a newer one with --asserver, "+
+			"or run the asctl of that release", b.path)
+	}
+	return nil
+}
+
+// hasOlderState goes by the installed binaries if no node has responded.
+func (u *up) hasOlderState() bool {
+	if u.status != nil {
+		return !client.IsMigrated(u.status)
+	}
+	return slices.ContainsFunc(u.nodes, func(n *node) bool {
+		return n.facts.has("data") && levelIn(n.facts["installed-level"]) < client.StateLevel
+	})
+}
+
+func (u *up) announceMigration() {
+	if u.migrates {
+		u.Print("warning: this run upgrades the cluster, and %s", client.WayBack())
+	}
+}
+
+// checkRepositoryIsKnown refuses a first repository if an older node, which may ignore it, would still lead after the run.
+func (u *up) checkRepositoryIsKnown() error {
+	isAdded := u.repository.location != "" && u.repository.saved.Location == ""
+	stays := first(u.status.GetNodes(), func(m *pb.ClusterStatus_Node) bool {
+		return m.Voter && isHealthy(m) && !client.IsUpgraded(m) && !u.isOnLine(m.Id)
+	})
+	if isAdded && stays != nil {
+		return fmt.Errorf("--backup-to needs node %s to be upgraded, too: add it to the command line", stays.Id)
+	}
+	return nil
+}
+
+// checkMigrated lets an older leader pass, which is not on the command line. The summary names it.
+func checkMigrated(status *pb.ClusterStatus) error {
+	if client.AwaitsMigration(status) {
+		return errors.New("the leader has yet to migrate it; see asctl cluster status")
+	}
+	return nil
+}
+
+// describeUpgrade names the nodes that the run has left behind.
+func (u *up) describeUpgrade(status *pb.ClusterStatus) {
+	if older := client.OlderNodes(status); older != "" {
+		u.Print("Upgrade  is not complete: run this again with %s on the command line", older)
+	}
+}
