@@ -124,7 +124,7 @@ func TestJobsInInstances(t *testing.T) {
 		"needs no quota":  "quota 1; exec; 1m; ? jobs [SUCCEEDED]",
 		"outlasts a gap":  "exec; 15s; silence; 1m; heal; 1m; ? jobs [SUCCEEDED]",
 		"loses its host":  "last 1h; exec; 15s; silence; fence; 1m; ? jobs [UNKNOWN], left service",
-		"ends in deploys": "last 1h; exec; 15s; deploy; 3m; ? jobs [UNKNOWN], left service, serving [v2]",
+		"delays a deploy": "last 1h; exec; 15s; deploy; 3m; ? jobs [RUNNING], waiting for the protection, serving [v1]",
 		"waits in a gap":  "remove; 0s; desired 1; exec; 3m; ? jobs [SUCCEEDED], starts [v1 v1 exec]",
 		"waits in vain":   "quota 0; reboot; 1m; exec; 3m; ? jobs [FAILED], no instance of configuration app",
 		"not at size 0":   "desired 0; 1m; exec; ! has size 0",
