@@ -57,13 +57,7 @@ func TestBackupsOfRedisLoseNoTask(t *testing.T) {
 
 	t.Log("an upgrade")
 	process := p.connectToRedis()
-	upgraded.exchangeNodes(binaries.Path(t, "asserver"))
-	upgraded.client = binaries.Path(t, "asctl")
-	p.want(0, "its dump needs state level 7", "apply", "--wait")
-	p.eventually("the upgrade is final", func() error {
-		_, err := p.try("cluster", "finalize-upgrade", "--yes")
-		return err
-	})
+	upgraded.upgradeNodes()
 	file := queueFile
 	for _, library := range queueLibraries {
 		file += fmt.Sprintf(queueWorker, library.name, library.command, library.variable)

@@ -110,7 +110,7 @@ func needStopProofs(t *testing.T) {
 func TestAnUpgradeKeepsTheHostnameAndProlongsNoStop(t *testing.T) {
 	tier.Soak(t, "backup-faults")
 	needStopProofs(t)
-	w := startBackups(t, backupOptions{server: filepath.Join(binaries.Release(t, "8854416f"), "asserver")})
+	w := startBackups(t, backupOptions{release: binaries.Release(t, sixthRelease)})
 	web, _ := w.prepareStopped()
 	web.apply()
 	median := func() time.Duration {
@@ -126,11 +126,7 @@ func TestAnUpgradeKeepsTheHostnameAndProlongsNoStop(t *testing.T) {
 	const run = "{{.Id}} {{.State.StartedAt}}"
 	was := web.inspect(run)
 	hostname := web.inspect("{{.Config.Hostname}}")
-	w.exchangeNodes(binaries.Path(t, "asserver"))
-	w.eventually("the upgrade is finalized", func() error {
-		_, err := w.try("cluster", "finalize-upgrade", "--yes")
-		return err
-	})
+	w.upgradeNodes()
 	w.wantText(web.inspect(run), was)
 	if after := median(); after > before {
 		t.Errorf("a stop takes %s, and took %s", after, before)

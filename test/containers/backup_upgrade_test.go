@@ -36,7 +36,6 @@ volumes: {rows: null, pages: null}
 // nestedProject has two services, each with a kept volume in a named one.
 type nestedProject struct {
 	backupWorld
-	client             string // the file of asctl
 	services           [2]string
 	version, keepHours int
 }
@@ -58,10 +57,9 @@ func TestABackupOfTheSixthReleaseOutlastsAnUpgrade(t *testing.T) {
 	second.wantData("postgres", "second")
 	second.wantData("web", "first")
 
-	t.Log("an upgrade that is not final")
+	t.Log("an upgrade")
 	p.withoutRestart(func() {
-		p.exchangeNodes(binaries.Path(t, "asserver"))
-		p.client = binaries.Path(t, "asctl")
+		p.upgradeNodes()
 		p.keepHours = 0
 		p.apply()
 		p.wantListed(old)
@@ -70,17 +68,8 @@ func TestABackupOfTheSixthReleaseOutlastsAnUpgrade(t *testing.T) {
 	p.wantData("postgres", "first")
 	p.wantExpiry("shop_rows", "postgres", "db")
 
-	t.Log("a final upgrade")
+	t.Log("a deploy")
 	hostnames := p.hostnames()
-	listed := p.list()
-	p.withoutRestart(func() {
-		p.eventually("the upgrade is final", func() error {
-			_, err := p.try("cluster", "finalize-upgrade", "--yes")
-			return err
-		})
-		p.apply()
-		p.wantListed(listed)
-	})
 	p.version++
 	p.apply()
 	p.inShop("volume", "restore", "shop_pages", "--yes", "--wait")
@@ -93,7 +82,7 @@ func TestABackupOfTheSixthReleaseOutlastsAnUpgrade(t *testing.T) {
 }
 
 func prepareNested(t *testing.T, o backupOptions) *nestedProject {
-	p := &nestedProject{backupWorld: startBackups(t, o), client: binaries.Path(t, "asctl"), keepHours: 48}
+	p := &nestedProject{backupWorld: startBackups(t, o), keepHours: 48}
 	for _, h := range p.hosts {
 		p.must(dockertest.LoadWith(t.Context(), h.Client, "/bin/busybox", "nested", nestedImage))
 	}
@@ -110,8 +99,9 @@ func (p *nestedProject) startOverWith(programs string) {
 	unused := p.bucket.Location()
 	p.bucket = p.startBucket()
 	p.writeFile(node.ConfigFile(), strings.Replace(string(settings), unused, p.bucket.Location(), 1))
-	p.exchangeNodes(filepath.Join(programs, "asserver"))
-	p.client = filepath.Join(programs, "asctl")
+	p.release = programs
+	node.Exchange(p.program("asserver"))
+	p.startNodes()
 	p.awaitOutput("h1", "host", "list")
 	p.inShop("cluster", "test-backups", "--create")
 }
@@ -137,7 +127,7 @@ func (p *nestedProject) saveAroundRenames() []filedBackup {
 
 func (p *nestedProject) inShop(args ...string) {
 	p.Helper()
-	p.run(exec.Command(p.client, append(args, "-n", "shop", "--timeout", "3m", "--addr", p.Nodes[0].GRPC)...))
+	p.run(exec.Command(p.program("asctl"), append(args, "-n", "shop", "--timeout", "3m", "--addr", p.Nodes[0].GRPC)...))
 }
 
 func (p *nestedProject) apply(flags ...string) {

@@ -14,7 +14,6 @@ import (
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/dockertest"
 	"github.com/asctl/as/internal/providers/resticttest"
-	"github.com/asctl/as/test/binaries"
 	"github.com/asctl/as/test/cluster/nodes"
 	"github.com/asctl/as/test/rig"
 )
@@ -52,7 +51,7 @@ type backupOptions struct {
 	hosts   []int  // the default is h1
 	nodes   int    // the default is 1
 	withTLS bool   // and so with authorization
-	server  string // the program; the default is that of this tree
+	release string // the directory of the programs; the default are those of this tree
 	// privatePorts turns the setting on.
 	privatePorts bool
 	// bucket has a repository already. The default is a new one.
@@ -69,7 +68,7 @@ func startBackups(t *testing.T, o backupOptions) backupWorld {
 	if os.Geteuid() != 0 {
 		t.Skip("NOT TESTED: containers need root")
 	}
-	w := backupWorld{world: &world{T: t, hosts: map[string]*dockertest.Host{}}, bucket: o.bucket}
+	w := backupWorld{world: &world{T: t, release: o.release, hosts: map[string]*dockertest.Host{}}, bucket: o.bucket}
 	if w.bucket == nil {
 		w.bucket = w.startBucket()
 	}
@@ -111,10 +110,7 @@ func (w backupWorld) startBucket() *resticttest.Server {
 
 func (w backupWorld) createNodes(o backupOptions, settings string) {
 	options := nodes.Options{
-		Binary: binaries.Path(w, "asserver"), Dir: w.TempDir(), Size: max(o.nodes, 1), Providers: settings, LogLevel: "debug",
-	}
-	if o.server != "" {
-		options.Binary = o.server
+		Binary: w.program("asserver"), Dir: w.TempDir(), Size: max(o.nodes, 1), Providers: settings, LogLevel: "debug",
 	}
 	if o.withTLS {
 		w.must(options.UseCertificates())
@@ -176,7 +172,7 @@ func (w backupWorld) asctl(args ...string) string {
 	ctx, cancel := context.WithTimeout(w.Context(), 5*time.Minute)
 	defer cancel()
 	var messages strings.Builder
-	command := exec.CommandContext(ctx, binaries.Path(w, "asctl"), append(args, "--addr", strings.Join(w.GRPCAddresses(), ","))...)
+	command := exec.CommandContext(ctx, w.program("asctl"), append(args, "--addr", strings.Join(w.GRPCAddresses(), ","))...)
 	command.Stderr = &messages
 	out, err := command.Output()
 	w.wantNoCredential(command.String(), string(out)+messages.String())

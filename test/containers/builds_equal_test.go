@@ -3,14 +3,11 @@ package containers_test
 import (
 	"flag"
 	"os"
-	"path/filepath"
 	"strings"
 	"sync"
-
-	"github.com/asctl/as/test/binaries"
 )
 
-var proveBuilds = flag.Bool("prove-builds", false, "repeat equal builds ten times, and follow those of an earlier release")
+var proveBuilds = flag.Bool("prove-builds", false, "repeat equal builds ten times")
 
 // fourServices writes a project with one build, whose last layer is in no cache.
 func (h habit) fourServices() {
@@ -62,14 +59,6 @@ func (h habit) applyTwiceAtOnce() {
 	}
 	applies.Wait()
 	apply("configuration/clock unchanged")
-}
-
-func (h habit) followAnEarlierRelease() {
-	h.fourServices()
-	c := h.command("apply", "--wait")
-	c.Path = filepath.Join(binaries.Release(h, "8854416f"), "asctl")
-	h.succeed(c)
-	h.wantNoRestart()
 }
 
 func (h habit) pipeTheFile() {

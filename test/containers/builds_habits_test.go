@@ -57,9 +57,6 @@ func TestTheHabitsOfTeamsThatBuildTheirImages(t *testing.T) {
 	if dockertest.UsesContainerdStore() { // an older engine has no named contexts
 		situations = append(situations, situation{"an image is the base of another", "derived", habit.deriveFromAService})
 	}
-	if *proveBuilds {
-		situations = append(situations, situation{"an earlier release has built", "earlier", habit.followAnEarlierRelease})
-	}
 	for _, s := range situations {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()

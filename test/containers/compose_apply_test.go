@@ -14,7 +14,6 @@ import (
 
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/dockertest"
-	"github.com/asctl/as/test/binaries"
 	"github.com/asctl/as/test/cluster/nodes"
 	"github.com/asctl/as/test/tier"
 )
@@ -145,7 +144,7 @@ func (p composeProject) setVariables(schema, key string) {
 
 func (p composeProject) command(args ...string) *exec.Cmd {
 	args = append(args, "-f", "compose.yaml", "--addr", strings.Join(p.GRPCAddresses(), ","))
-	c := exec.CommandContext(p.Context(), binaries.Path(p, "asctl"), args...)
+	c := exec.CommandContext(p.Context(), p.program("asctl"), args...)
 	c.Dir = p.dir
 	return c
 }

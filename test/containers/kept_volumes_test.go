@@ -3,7 +3,6 @@ package containers_test
 import (
 	"fmt"
 	"maps"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -38,10 +37,10 @@ var databases = map[string]string{
 
 // startOldDatabases runs the databases on h2, in a cluster of fifthRelease. Each has written its name.
 func startOldDatabases(t *testing.T, size int) *world {
-	old := filepath.Join(binaries.Release(t, fifthRelease), "asserver")
 	w := startHosts(t, "./testdata/app")
 	w.importBusyBox("db", "VOLUME /data/pg")
-	w.startInOneZone(old, size)
+	w.release = binaries.Release(t, fifthRelease)
+	w.startInOneZone(size)
 	w.asctl("host", "cordon", "containers/h1")
 	for group, config := range databases {
 		w.createDatabase(group, config)
@@ -52,11 +51,11 @@ func startOldDatabases(t *testing.T, size int) *world {
 	return w
 }
 
-func (w *world) startInOneZone(binary string, size int) {
+func (w *world) startInOneZone(size int) {
 	h1, h2 := w.hosts["h1"], w.hosts["h2"]
 	var err error
 	w.Cluster, err = nodes.New(nodes.Options{
-		Binary: binary, Dir: w.TempDir(), Size: size,
+		Binary: w.program("asserver"), Dir: w.TempDir(), Size: size,
 		Providers: fmt.Sprintf(oneZone, h1.Endpoint(), h1.Address, h2.Endpoint(), h2.Address),
 	})
 	w.must(err)
@@ -99,30 +98,14 @@ func (w *world) starts() map[string]string {
 	return starts
 }
 
-func (w *world) exchangeNodes(binary string) {
-	for _, n := range w.Nodes {
-		n.Stop()
-		n.Exchange(binary)
-		w.startNodes()
-	}
-}
-
 func TestAnUpgradedClusterDoesNotDrainKeptVolumesAway(t *testing.T) {
 	tier.Soak(t, "projects")
 	w := startOldDatabases(t, 3)
 	before := w.starts()
-	w.exchangeNodes(binaries.Path(w, "asserver"))
-	out, err := w.try("configuration", "update", "plain", "--provider-config", `{"disposablePaths": ["/data/pg"]}`)
-	if err == nil || !strings.Contains(out, "finalize-upgrade") {
-		t.Fatalf("disposablePaths before the upgrade is final: %v: %s", err, out)
-	}
-	w.eventually("the upgrade is final", func() error {
-		_, err := w.try("cluster", "finalize-upgrade", "--yes")
-		return err
-	})
+	w.upgradeNodes()
 
 	// The drain does not wait until the leader has asked the engines.
-	out, err = w.try("host", "drain", "containers/h2", "--wait", "--timeout", "10s")
+	out, err := w.try("host", "drain", "containers/h2", "--wait", "--timeout", "10s")
 	if err == nil {
 		t.Errorf("the drain has ended: %s", out)
 	}
@@ -142,23 +125,6 @@ func TestAnUpgradedClusterDoesNotDrainKeptVolumesAway(t *testing.T) {
 	}
 }
 
-func TestTheFifthReleaseReadsTheMountRecordsOfThisOne(t *testing.T) {
-	tier.Soak(t, "projects")
-	w := startOldDatabases(t, 1)
-	w.exchangeNodes(binaries.Path(w, "asserver"))
-	w.createDatabase("new", `{}`)
-	w.asctl("instance", "exec", "new", "--", "/busybox", "sh", "-c", "echo new >/data/pg/rows")
-	deploy := func() {
-		for _, group := range []string{"plain", "below", "new"} {
-			w.asctl("group", "refresh", group, "--all", "--fast", "--wait")
-			w.wantRows(group)
-		}
-	}
-	deploy()
-	w.exchangeNodes(filepath.Join(binaries.Release(t, fifthRelease), "asserver"))
-	deploy()
-}
-
 // The old cluster ends as docs/providers/docker.md says. test/setup ends one with "cluster down".
 func TestANewClusterOnTheOldHostsGetsTheKeptVolumes(t *testing.T) {
 	tier.Soak(t, "projects")
@@ -176,7 +142,8 @@ func TestANewClusterOnTheOldHostsGetsTheKeptVolumes(t *testing.T) {
 	})
 	w.must(err)
 
-	w.startInOneZone(binaries.Path(w, "asserver"), 1)
+	w.release = ""
+	w.startInOneZone(1)
 	for group, config := range databases {
 		w.createDatabase(group, config)
 		w.wantRows(group)

@@ -99,8 +99,8 @@ func (w portsWorld) startMachine(number int) *hosttest.Host {
 	return h
 }
 
-func (w portsWorld) startProjects(server, setting string) {
-	w.startClusterOf(server, fmt.Sprintf(privateProviders, setting, w.hosts["h1"].Endpoint(), w.hosts["h2"].Endpoint()))
+func (w portsWorld) startProjects(setting string) {
+	w.startCluster(fmt.Sprintf(privateProviders, setting, w.hosts["h1"].Endpoint(), w.hosts["h2"].Endpoint()))
 	w.awaitOutput("h2", "host", "list")
 	w.asctl("namespace", "create", "staging")
 	for namespace, text := range map[string]string{
@@ -222,7 +222,7 @@ func (w portsWorld) steps(steps ...func()) {
 func TestARedisIsPrivateToItsNamespace(t *testing.T) {
 	tier.Real(t, "containers")
 	w := startPortHosts(t)
-	w.startProjects(binaries.Path(t, "asserver"), privateSetting)
+	w.startProjects(privateSetting)
 	w.steps(w.othersAreRefused, w.ownClientsConnect)
 	if tier.In("containers") {
 		w.steps(w.poolsStayOpen, w.othersAreRefusedThroughADeploy, w.tableReturnsAfterAReboot, w.tableReturnsWithoutALeader)
@@ -345,7 +345,8 @@ func TestPrivatePortsAreTurnedOnAndOffUnderLoad(t *testing.T) {
 	tier.Soak(t, "containers")
 	w := startPortHosts(t)
 	nft := w.hideNft(w.hosts["h2"])
-	w.startProjects(filepath.Join(binaries.Release(t, lastWithOpenPorts), "asserver"), "# "+privateSetting)
+	w.release = binaries.Release(t, lastWithOpenPorts)
+	w.startProjects("# " + privateSetting)
 	w.asctl("configuration", "create", "shop", "--provider", "containers", "--image", "app", "--port", "8080")
 	w.asctl("group", "create", "shop", "--configuration", "shop", "--zone", "a", "--zone", "b",
 		"--min", "2", "--max", "4", "--balancer", "edge/web", "--wait")
@@ -353,10 +354,9 @@ func TestPrivatePortsAreTurnedOnAndOffUnderLoad(t *testing.T) {
 	redis := w.running("default", "redis", 1)[0].Endpoints[0].Address
 	w.wantPing(pong, redis, append(w.clients("staging"), stranger)...)
 
-	w.switchSetting(w.Nodes[:1], "# "+privateSetting, privateSetting)
-	w.awaitOutput("runs an older version", "doctor")
+	w.upgradeNodes()
 	w.wantPing(pong, redis, stranger)
-	w.switchSetting(w.Nodes[1:], "# "+privateSetting, privateSetting)
+	w.switchSetting("# "+privateSetting, privateSetting)
 	w.awaitOutput("Install the package nftables", "doctor")
 	w.awaitOutput("asctl group refresh shop --all", "doctor")
 	w.awaitPrivateHosts(1)
@@ -372,7 +372,7 @@ func TestPrivatePortsAreTurnedOnAndOffUnderLoad(t *testing.T) {
 	w.wantPing(refused, redis, w.clients("staging")...)
 	w.wantPing(pong, "redis:6379", w.clients("default")...)
 
-	w.switchSetting(w.Nodes, privateSetting, "# "+privateSetting)
+	w.switchSetting(privateSetting, "# "+privateSetting)
 	w.awaitOutput("PORTS_NOT_PRIVATE", "doctor")
 	w.awaitPrivateHosts(0)
 	for _, h := range w.hosts {
@@ -396,11 +396,11 @@ func (w portsWorld) hideNft(h *dockertest.Host) []byte {
 	return program
 }
 
-// switchSetting restarts one node after the other with this tree's program, and lets each lead. Meanwhile a visitor
+// switchSetting restarts one node after the other, and lets each lead. Meanwhile a visitor
 // uses another node, and the clients use the service name.
-func (w portsWorld) switchSetting(some []*nodes.Node, from, to string) {
+func (w portsWorld) switchSetting(from, to string) {
 	clients := w.clients("default")
-	for _, node := range some {
+	for _, node := range w.Nodes {
 		w.whileRequesting(func() (string, error) {
 			w.wantPing(pong, "redis:6379", clients...)
 			return "", nil
@@ -414,7 +414,6 @@ func (w portsWorld) restartWith(node *nodes.Node, from, to string) {
 	text, err := os.ReadFile(node.ConfigFile())
 	w.must(err)
 	w.must(os.WriteFile(node.ConfigFile(), bytes.Replace(text, []byte(from), []byte(to), 1), 0o600))
-	node.Exchange(binaries.Path(w, "asserver"))
 	node.Stop()
 	w.startNodes()
 	w.eventually(node.ID+" leads", func() error {

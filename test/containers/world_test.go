@@ -66,6 +66,16 @@ type world struct {
 	*nodes.Cluster
 	bin   string
 	hosts map[string]*dockertest.Host
+	// release is the directory with the programs of the release that the nodes run. Empty: they run those of this tree.
+	release string
+}
+
+// program returns the file of asserver or asctl in the version of the nodes.
+func (w *world) program(name string) string {
+	if w.release == "" {
+		return binaries.Path(w, name)
+	}
+	return filepath.Join(w.release, name)
 }
 
 // start runs the hosts with the image app, and a cluster with the providers and the database.
@@ -94,12 +104,8 @@ func startHosts(t *testing.T, source string, instructions ...string) *world {
 }
 
 func (w *world) startCluster(providers string) {
-	w.startClusterOf(binaries.Path(w, "asserver"), providers)
-}
-
-func (w *world) startClusterOf(server, providers string) {
 	var err error
-	w.Cluster, err = nodes.New(nodes.Options{Binary: server, Dir: w.TempDir(), Providers: providers})
+	w.Cluster, err = nodes.New(nodes.Options{Binary: w.program("asserver"), Dir: w.TempDir(), Providers: providers})
 	w.must(err)
 	w.Cleanup(func() {
 		if w.Failed() {
@@ -193,7 +199,7 @@ func (w *world) run(c *exec.Cmd) {
 func (w *world) try(args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Minute)
 	defer cancel()
-	out, err := exec.CommandContext(ctx, binaries.Path(w, "asctl"),
+	out, err := exec.CommandContext(ctx, w.program("asctl"),
 		append([]string{"--addr", strings.Join(w.GRPCAddresses(), ",")}, args...)...).CombinedOutput()
 	return string(out), err
 }

@@ -134,7 +134,7 @@ func (p project) addServerKeys(s service, keys mapping) {
 	if s.maxSize > 0 {
 		group["maxSize"] = s.maxSize
 	}
-	if hasLevel5 := p.backupCron != ""; hasLevel5 && s.maxSize > 0 {
+	if p.backupCron != "" && s.maxSize > 0 {
 		group["maxConnections"] = 1 // its warnings must break no promise
 	}
 	if s.replicas != 1 {

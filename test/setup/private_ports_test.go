@@ -1,7 +1,6 @@
 package setup_test
 
 import (
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -42,18 +41,15 @@ const (
 func TestPrivatePorts(t *testing.T) {
 	tier.Soak(t, "debian13")
 	contracttest.NeedProgram(t, "redis-server", "redis-server")
-	older := binaries.Release(t, lastWithOpenPorts)
 	s := newDebian13Site(t)
 	s.nodes = s.booted(s.BootDebian13(s.Context(), 1, 2, 3))
 	s.must(s.Resolve(s.Context(), shop, s.nodes...))
 	s.step("0.7.0 runs two projects", func(s *site) {
-		s.on(s.You, "mkdir older")
-		for _, program := range []string{"asctl", "asserver"} {
-			s.must(s.You.Copy(filepath.Join(older, program), "/root/older/"+program))
-		}
-		s.you("older/" + s.up())
+		defer s.install(binaries.Dir(t))
+		s.install(binaries.Release(t, lastWithOpenPorts))
+		s.you(s.up())
 		s.deployShop()
-		s.applyRedisProjects("older/asctl")
+		s.applyRedisProjects()
 	})
 	s.step("an upgrade leaves the ports open", func(s *site) {
 		defer s.startLoad(shop, s.nodes...)()
@@ -77,14 +73,14 @@ func TestPrivatePorts(t *testing.T) {
 	s.try("cluster down leaves no table", (*site).downLeavesOnlyOtherTables)
 }
 
-func (s *site) applyRedisProjects(asctl string) {
+func (s *site) applyRedisProjects() {
 	s.must(s.PushOfficial(s.Context(), "redis:7"))
-	s.you(asctl + " host update containers/h1 --label role=redis")
+	s.you("asctl host update containers/h1 --label role=redis")
 	s.on(s.You, `echo "$1" >compose.yaml`, redisProject)
 	for _, project := range []string{"production", "staging"} {
-		s.you(asctl + " apply -f compose.yaml --wait -p " + project)
-		s.you(asctl + " -n " + project + " instance exec redis -- redis-cli set owner " + project)
-		s.you(asctl + " -n " + project + " instance exec redis -- redis-cli save")
+		s.you("asctl apply -f compose.yaml --wait -p " + project)
+		s.you("asctl -n " + project + " instance exec redis -- redis-cli set owner " + project)
+		s.you("asctl -n " + project + " instance exec redis -- redis-cli save")
 	}
 }
 
@@ -233,7 +229,7 @@ func TestPrivatePortsStayClosedWhileAHostIsRented(t *testing.T) {
 		s.connectCloud()
 		s.follow("Add the provider")
 		s.follow("Create the host group")
-		s.applyRedisProjects("asctl")
+		s.applyRedisProjects()
 		s.you("for host in h1 h2 h3; do asctl host update containers/$host --reserved-memory-mib 3300; done")
 	})
 	s.step("a host is rented", func(s elasticSite) {
