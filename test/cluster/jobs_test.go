@@ -51,14 +51,14 @@ spec: {minSize: %d, maxSize: 1, minUptime: 0s, configuration: web,
   rollout: {onChange: refresh, checkpointDelay: 0s, bakeTime: 0s, %s}, %s}
 `
 
-func TestThisAsctlAndTheReleasedOneWaitForPreDeploy(t *testing.T) {
+func TestAsctlWaitsForPreDeploy(t *testing.T) {
 	tier.Real(t)
 	t.Parallel()
-	old, runs := released.binary(t, "asctl"), filepath.Join(t.TempDir(), "runs")
+	runs := filepath.Join(t.TempDir(), "runs")
 	w := start(t, nodes.Options{Size: 1, Providers: processProviders()})
-	expect := func(binary, line string, code int, text string) string {
+	expect := func(line string, code int, text string) string {
 		t.Helper()
-		out, got := w.command(binary, strings.Fields(line)...)
+		out, got := w.asctl(strings.Fields(line)...)
 		if got != code || !strings.Contains(out, text) {
 			t.Fatalf("%s: exit code %d, want %d and %q:\n%s", line, got, code, text, out)
 		}
@@ -68,18 +68,18 @@ func TestThisAsctlAndTheReleasedOneWaitForPreDeploy(t *testing.T) {
 	apply := func(fields ...any) string {
 		return "apply --wait -f " + w.file("web.yaml", fmt.Sprintf(migratingManifest, fields...))
 	}
-	expect(asctl(), apply("bad", 0, job, ""), 1, "| migrating bad")
-	expect(asctl(), apply("bad", 0, job, ""), 1, "| migrating bad")
-	expect(asctl(), "doctor", 1, "asctl job logs web/j-")
-	expect(asctl(), apply("a", 1, job, ""), 0, "")
-	expect(asctl(), "group update web --clear pre-deploy", 0, "")
-	expect(asctl(), apply("b", 1, job, "exclusive: true"), 0, "")
-	expect(old, apply("c", 1, "", ""), 0, "SUCCESSFUL")
-	expect(old, apply("bad", 1, "", ""), 1, "preDeploy job")
-	expect(asctl(), apply("c", 1, job, "exclusive: true"), 0, "group/web unchanged")
-	expect(asctl(), "diff -f "+w.file("export.yaml", expect(asctl(), "export group web", 0, "preDeploy")), 0, "")
-	expect(asctl(), "job run web -- true", 125, "instance exec")
-	if out := expect(old, "instance list web --all", 0, "web/i-"); strings.Contains(out, "web/j-") {
+	expect(apply("bad", 0, job, ""), 1, "| migrating bad")
+	expect(apply("bad", 0, job, ""), 1, "| migrating bad")
+	expect("doctor", 1, "asctl job logs web/j-")
+	expect(apply("a", 1, job, ""), 0, "")
+	expect("group update web --clear pre-deploy", 0, "")
+	expect(apply("b", 1, job, "exclusive: true"), 0, "")
+	expect(apply("c", 1, job, "exclusive: true"), 0, "")
+	expect(apply("bad", 1, job, "exclusive: true"), 1, "| migrating bad")
+	expect(apply("c", 1, job, "exclusive: true"), 0, "group/web unchanged")
+	expect("diff -f "+w.file("export.yaml", expect("export group web", 0, "preDeploy")), 0, "")
+	expect("job run web -- true", 125, "instance exec")
+	if out := expect("instance list web --all", 0, "web/i-"); strings.Contains(out, "web/j-") {
 		t.Errorf("a job is listed:\n%s", out)
 	}
 	if text, _ := os.ReadFile(runs); string(text) != "bad\nbad\na\nb\nc\nbad\n" {

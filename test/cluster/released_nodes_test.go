@@ -1,7 +1,6 @@
 package cluster_test
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -10,41 +9,45 @@ import (
 	"github.com/asctl/as/test/tier"
 )
 
-// TestThisAsctlWaitsOnReleasedNodes applies manifests to a node of the previous release, which gives no verdict, and to the
-// same node after its upgrade, which gives one before the upgrade is finalized.
-func TestThisAsctlWaitsOnReleasedNodes(t *testing.T) {
+func TestAsctlOnlyReadsFromOlderNodes(t *testing.T) {
 	tier.Real(t, "upgrades")
-	t.Parallel()
-	w := start(t, nodes.Options{Binary: released.binary(t, "asserver"), Size: 1, Providers: simProviders(0)})
-	apply := func(minSize string, want int, text string) {
-		t.Helper()
-		path := filepath.Join(t.TempDir(), "web.yaml")
-		manifest := strings.Replace(releasedManifest, "minSize: 0, maxSize: 8, desiredCapacity: 1", "maxSize: 8, minSize: "+minSize, 1)
-		if err := os.WriteFile(path, []byte(manifest), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		if out, code := w.asctl("apply", "-f", path, "--wait"); code != want || !strings.Contains(out, text) {
-			t.Fatalf("minSize %s: exit code %d, want %d and %q:\n%s", minSize, code, want, text, out)
-		}
-	}
-	growAfterPause := func(size string) {
-		t.Helper()
-		w.expectDone("group", "pause", "web")
-		apply(size, 1, "its group is paused")
-		w.expectDone("group", "get", "web", "--wait")
-		w.expectDone("group", "resume", "web")
-		apply(size, 0, "group/web unchanged")
-	}
-	apply("1", 0, "group/web created")
-	growAfterPause("2")
+	withEach(t, callOlderNode, rollingReleases...)
+}
 
-	n := w.Nodes[0]
-	n.Stop()
-	n.Exchange(asserver())
-	w.begin(n)
-	w.awaitSettled("web", 2)
-	growAfterPause("3")
-	if got := w.group("web").Counts.GetInService(); got != 3 {
-		t.Errorf("%d instances are in service, want 3", got)
+func callOlderNode(t *testing.T, r *release) {
+	w := start(t, nodes.Options{Binary: r.binary(t, "asserver"), Size: 1, Providers: simProviders(0)})
+	w.runAs(r, "apply -f "+w.file("web.yaml", releasedManifest))
+	w.awaitSettled("web", 1)
+	for _, line := range []string{
+		"version", "cluster status", "cluster upgrade-check --wait", "snapshot save " + filepath.Join(w.Dir, "saved"),
+		"group list", "group get web", "instance list web", "export group web",
+	} {
+		w.expectDone(strings.Fields(line)...)
+	}
+
+	contents := func() string {
+		return w.runAs(r, "export group web") + w.runAs(r, "configuration list --jq [.configurations[].name]")
+	}
+	before := contents()
+	changes := []string{
+		"apply -f " + w.file("larger.yaml", strings.Replace(releasedManifest, "maxSize: 8", "maxSize: 9", 1)),
+		"group set-desired web 2",
+		"group update web --max 7",
+		"configuration create spare --provider sim",
+		"group delete web --yes --force",
+	}
+	for _, line := range changes {
+		if out, code := w.asctl(strings.Fields(line)...); code == 0 || !strings.Contains(out, "asctl cluster up") {
+			t.Errorf("asctl %s: exit code %d, want a refusal that says how to upgrade: %s", line, code, out)
+		}
+	}
+	if after := contents(); after != before {
+		t.Errorf("the refused commands have left\n%s\nwant\n%s", after, before)
+	}
+	w.awaitSettled("web", 1)
+
+	w.exchange(w.Nodes[0], serverFor(t))
+	for _, line := range changes {
+		w.expectDone(strings.Fields(line)...)
 	}
 }

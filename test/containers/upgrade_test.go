@@ -137,7 +137,8 @@ func (p *upgradedProject) upgradeWithLeaderAt(position int) {
 
 	p.exchangeInUse(order[0], next)
 	p.exchangeInUse(order[1], next)
-	p.want(1, "asctl cluster up", "apply", "--wait")
+	refusal, _ := p.try("group", "update", "web", "-n", "shop", "--max", "5")
+	p.wantText(refusal, "asctl cluster up")
 	p.exchangeInUse(order[0], old)
 	p.exchangeInUse(order[0], next)
 	if status := p.asctl("cluster", "status"); strings.Contains(status, migrated) {
