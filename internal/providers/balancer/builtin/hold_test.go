@@ -134,7 +134,8 @@ func TestHeldRequestsHaveANewTargetCheckedWithoutBackoff(t *testing.T) {
 		}
 		go s.checker.Run(t.Context())
 		s.SetGroups(web, []Group{sleeper})
-		s.SetTargets(web, 1, []providers.Target{{Instance: "i-1", Address: "127.0.0.1", Port: 1}})
+		fixed := providers.Target{Instance: "i-1", Address: "127.0.0.1", Port: 1, Concurrency: 1} // its admission awaits no wait test
+		s.SetTargets(web, 1, []providers.Target{fixed})
 		time.Sleep(9500 * time.Millisecond) // the next check is due in more than a second
 		v := s.pools[web].arrive("", "/", nil)
 		if _, err := v.acquire(t.Context(), preference{}); err != nil || time.Since(ready) > heldPause {

@@ -170,8 +170,8 @@ func TestRetryReachesTheWitnessOfAnotherNode(t *testing.T) {
 	load.stop(t)
 }
 
-func poolWithWitness() (*pool, *target) {
-	p := newPool(web, PoolConfig{}, poolMetrics{}, &bell{})
+func poolWithWitness(config PoolConfig) (*pool, *target) {
+	p := newPool(web, config, poolMetrics{}, &bell{})
 	p.setGroups([]Group{{UID: shopUID, Objective: Objective{time.Second, "0", true, false}}})
 	setHealthy(p, providers.Target{Group: shopUID}, providers.Target{Group: shopUID})
 	return p, p.find(targetKey{instance: "0"})
@@ -190,7 +190,7 @@ func passRequest(p *pool) bool {
 
 func TestWitnessAwaitsEarlierRequestsButNotForEver(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
-		p, witness := poolWithWitness()
+		p, witness := poolWithWitness(PoolConfig{})
 		wantFree := func(when string, want bool) {
 			t.Helper()
 			first, second := passRequest(p), passRequest(p)
@@ -211,7 +211,7 @@ func TestWitnessAwaitsEarlierRequestsButNotForEver(t *testing.T) {
 }
 
 func TestWitnessGetsEachPathOfACycleWithoutAllocations(t *testing.T) {
-	p, _ := poolWithWitness()
+	p, _ := poolWithWitness(PoolConfig{})
 	var seen [2]int
 	allocations := testing.AllocsPerRun(10, func() {
 		for n := range 100 {
@@ -227,7 +227,7 @@ func TestWitnessGetsEachPathOfACycleWithoutAllocations(t *testing.T) {
 
 func TestWitnessOfASwampedGroupStandsInForNobody(t *testing.T) {
 	for _, swamped := range []bool{false, true} {
-		p, witness := poolWithWitness()
+		p, witness := poolWithWitness(PoolConfig{MaxRequestsPerTarget: 100}) // so no gate limits the witness
 		p.setGroups([]Group{{UID: shopUID, Objective: Objective{Latency: time.Second, Witness: "0", IsSwamped: swamped}}})
 		drowned := p.find(targetKey{instance: "1"})
 		drowned.down.Store(true)
