@@ -24,6 +24,7 @@ import (
 	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/command"
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
@@ -293,7 +294,7 @@ func (w *composeWorld) move(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Ins
 	case w.holdForBackup(tx, g, i):
 	case starts && w.faults[g.ID] == "hold":
 		held := *i
-		held.StatusReason = "waiting: container old-db writes the volume"
+		held.StatusReason = note.LaunchWaits("container old-db writes the volume")
 		lifecycle.PutInstance(tx, &held)
 	case starts && isBroken && !i.ID.IsJob():
 		reports.RecordLaunchFailed(tx, reports.LaunchFailure{Group: g.UID, Instance: i.ID, Message: "it has crashed"})
