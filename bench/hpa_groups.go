@@ -46,7 +46,7 @@ func (run *hpaRun) createGroup(ctx context.Context, c *contender) error {
 	if c.load.isQueue() {
 		g.BusyCheck = &pb.BusyCheck{Metric: "busy"}
 	}
-	return retryFor(ctx, func() error { // until the cluster has the state level
+	return retryFor(ctx, func() error { // until the cluster is bootstrapped
 		_, err := run.as.groups.CreateGroup(ctx, &pb.CreateGroupRequest{Parent: parent, GroupId: c.id, Group: g})
 		return err
 	})

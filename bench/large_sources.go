@@ -96,7 +96,7 @@ func (t *testbed) followRedis(ctx context.Context, dir string) (_ *redis.Client,
 // followSource creates an external source, and a group of the same id with one instance for each unit of its value.
 func (t *testbed) followSource(ctx context.Context, namespace, id string, source *pb.MetricSource, query string, maxSize int32) error {
 	source.External = true
-	if err := retryFor(ctx, func() error { // until the cluster has the state level
+	if err := retryFor(ctx, func() error { // until the cluster is bootstrapped
 		_, err := pb.NewMetricSourceServiceClient(t.conns[0]).CreateMetricSource(ctx,
 			&pb.CreateMetricSourceRequest{Parent: namespace, MetricSourceId: id, MetricSource: source})
 		return err

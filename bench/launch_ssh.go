@@ -66,7 +66,7 @@ func measureLaunchSSH(ctx context.Context, o options, dir string, r *report) err
 func (t *webTestbed) addHost(ctx context.Context, h *dockertest.Host) error {
 	hosts := pb.NewHostServiceClient(t.conns[0])
 	var key *pb.HostSshKey
-	if err := retryFor(ctx, func() (err error) { // until the cluster has the state level
+	if err := retryFor(ctx, func() (err error) { // until the cluster is bootstrapped
 		key, err = hosts.EnsureHostSshKey(ctx, &pb.EnsureHostSshKeyRequest{})
 		return err
 	}); err != nil {

@@ -118,7 +118,7 @@ func (t *namesTestbed) launch(ctx context.Context) error {
 			g.Balancers = []*pb.Group_Balancer{{Provider: "edge", Pool: id}}
 		}
 		t.created = append(t.created, id)
-		if err := retryFor(ctx, func() error { // until the cluster has the state level
+		if err := retryFor(ctx, func() error { // until the cluster is bootstrapped
 			_, err := t.groups.CreateGroup(ctx, &pb.CreateGroupRequest{Parent: parent, GroupId: id, Group: g})
 			return err
 		}); err != nil {

@@ -69,7 +69,7 @@ func (t *webTestbed) create(ctx context.Context, id string, g *pb.Group) error {
 	g.Configuration = &pb.Group_ConfigurationReference{Name: "web"}
 	g.Balancers = []*pb.Group_Balancer{{Provider: "edge", Pool: "web"}}
 	t.created = append(t.created, id)
-	return retryFor(ctx, func() error { // until the cluster has the state level
+	return retryFor(ctx, func() error { // until the cluster is bootstrapped
 		_, err := t.groups.CreateGroup(ctx, &pb.CreateGroupRequest{Parent: parent, GroupId: id, Group: g})
 		return err
 	})

@@ -93,7 +93,7 @@ func (c *scaleInCase) create(ctx context.Context, t *testbed) error {
 		return err
 	}
 	g := &pb.Group{MaxSize: proto.Int32(8), Configuration: &pb.Group_ConfigurationReference{Name: c.id}, BusyCheck: c.check}
-	if err := retryFor(ctx, func() error { // until the cluster has the state level
+	if err := retryFor(ctx, func() error { // until the cluster is bootstrapped
 		_, err := t.groups.CreateGroup(ctx, &pb.CreateGroupRequest{Parent: parent, GroupId: c.id, Group: g})
 		return err
 	}); err != nil {

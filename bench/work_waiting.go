@@ -125,7 +125,7 @@ func (f *busyFleet) launch(ctx context.Context) error {
 		MaxSize:       &f.size,
 		Configuration: &pb.Group_ConfigurationReference{Name: "busy"}, BusyCheck: &pb.BusyCheck{Http: "/busy"},
 	}
-	if err := retryFor(ctx, func() error { // until the cluster has the state level
+	if err := retryFor(ctx, func() error { // until the cluster is bootstrapped
 		_, err := f.groups.CreateGroup(ctx, &pb.CreateGroupRequest{Parent: parent, GroupId: "busy", Group: g})
 		return err
 	}); err != nil {

@@ -46,4 +46,4 @@ func OpenKeys(saved fsm.View, master *secret.Keyring) (keys []*autoscaling.Insta
 	return keys, nil
 }
 
-var errNoKey = errors.New("the snapshot lacks their key, which is saved only with a master-key and from state level 2 on")
+var errNoKey = errors.New("the snapshot lacks their key, which is saved only with a master-key, and not by the earliest releases")

@@ -20,14 +20,15 @@ func versionOf(record *autoscaling.Node) string {
 
 // FinalizeUpgrade waits until this node leads, and so until the state has its level. It changes nothing, and fails while
 // the voters differ in their levels.
-func (n *Node) FinalizeUpgrade(ctx context.Context, _ bool) error {
+func (n *Node) FinalizeUpgrade(ctx context.Context) error {
 	if _, err := n.accepting(ctx); err != nil {
 		return err
 	}
 	voters := slices.Sorted(maps.Keys(n.voters()))
 	var newest int32
 	for _, id := range voters {
-		newest = max(newest, n.KnownLevel(id))
+		record := n.record(id)
+		newest = max(newest, record.KnownLevel())
 	}
 	var behind []string
 	for _, id := range voters {
@@ -42,8 +43,12 @@ func (n *Node) FinalizeUpgrade(ctx context.Context, _ bool) error {
 	return nil
 }
 
-// KnownLevel returns the highest state level that the version of a node knows.
+// KnownLevel returns the highest state level that the version of a leader knows. No older node leads a migrated state,
+// whatever its last record says.
 func (n *Node) KnownLevel(id string) int32 {
+	if level := n.machine.View().StateLevel().Level; level >= n.cfg.StateLevel {
+		return level
+	}
 	record := n.record(id)
 	return record.KnownLevel()
 }

@@ -107,7 +107,7 @@ func (s upgradeStory) play(t *testing.T, fault func(*upgrading, *clustertest.Mem
 		s.run(u)
 		steps = u.countSteps(0)
 		u.wantMigratedOnce()
-		if err := u.Leader().FinalizeUpgrade(context.Background(), false); err != nil {
+		if err := u.Leader().FinalizeUpgrade(context.Background()); err != nil {
 			t.Error(err)
 		}
 	})

@@ -39,7 +39,7 @@ func TestAnOldNodeLeadsUntilTheLastOneStops(t *testing.T) {
 			time.Sleep(time.Minute) // the time of one handover does not count for the next
 		}
 		u.elect(others[0])
-		err := u.Leader().FinalizeUpgrade(context.Background(), false)
+		err := u.Leader().FinalizeUpgrade(context.Background())
 		if wantReason(t, err, autoscaling.WrongState); !strings.Contains(err.Error(), old.ID+" (version v1)") {
 			t.Error(err)
 		}
@@ -56,9 +56,9 @@ func TestAnOldNodeLeadsUntilTheLastOneStops(t *testing.T) {
 		u.wantMigratedOnce()
 		u.Start(old)
 		u.wantLeftBehind(old)
-		wantReason(t, u.Leader().FinalizeUpgrade(context.Background(), false), autoscaling.WrongState)
+		wantReason(t, u.Leader().FinalizeUpgrade(context.Background()), autoscaling.WrongState)
 		u.exchange(old, newLevel)
-		if err := u.Leader().FinalizeUpgrade(context.Background(), false); err != nil {
+		if err := u.Leader().FinalizeUpgrade(context.Background()); err != nil {
 			t.Error(err)
 		}
 	})

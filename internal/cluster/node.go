@@ -130,9 +130,7 @@ func New(cfg Config) (*Node, error) {
 	n.verifier = newVerifier(n.verifyLeader)
 	record := cfg.Record
 	record.ID, record.RaftAddress, record.UpdateTime = cfg.NodeID, n.cfg.AdvertiseRaft, 0
-	if cfg.StateLevel > 1 { // versions without state levels cannot read the field
-		record.StateLevel = cfg.StateLevel
-	}
+	record.StateLevel = cfg.StateLevel
 	n.cfg.Record = record
 	n.peers = peer.New(peer.Config{
 		Record: record, Boot: uuid.NewString(),

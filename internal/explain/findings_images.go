@@ -107,7 +107,7 @@ func (f *finder) otherImage(g *autoscaling.Group, v *autoscaling.ConfigurationVe
 		found.Next = "the instances stay as they are; to keep one image, put its id into the configuration"
 	case g.ImageDigest(v) == "":
 		found.Cause = "the tag has moved, and the group has recorded no digest: its provider has `pull: always`, " +
-			"the version is older than state level 4, or its hosts could not pull"
+			"an earlier release of AS has stored the version, or its hosts could not pull"
 	case g.Refresh.Withdraws(odd, v.Digest):
 		found.Cause = fmt.Sprintf("the instance is left from refresh %d, which is %s", g.Refresh.ID, g.Refresh.State)
 		found.Next = "the instances stay as they are; a rollback replaces those of the refresh"

@@ -46,7 +46,7 @@ type States interface {
 type Leadership interface {
 	// Leader is cheap: every call uses it.
 	Leader() Leader
-	// KnownLevel returns the highest state level that the version of a node knows.
+	// KnownLevel returns the highest state level that the version of a leader knows.
 	KnownLevel(id string) int32
 	// TransferLeadership makes another node the leader; "" lets the node choose. A dry run only
 	// checks.
@@ -60,7 +60,7 @@ type Leadership interface {
 	// ChangeNode records the role that a node is to have.
 	ChangeNode(ctx context.Context, change autoscaling.NodeChange) error
 	// FinalizeUpgrade waits until the state is migrated. It fails while a voter runs an older version.
-	FinalizeUpgrade(ctx context.Context, dryRun bool) error
+	FinalizeUpgrade(ctx context.Context) error
 	// ReplaceState replaces what the service manages, in one transaction. Any failure before it
 	// leaves the old state.
 	ReplaceState(ctx context.Context, replace fsm.Replacement) error

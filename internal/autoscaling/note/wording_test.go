@@ -77,7 +77,10 @@ func literal(t *testing.T, e ast.Expr) string {
 // TestNotesHaveTheirValues checks every call in the module as the compiler would if each
 // note had a function of its own.
 func TestNotesHaveTheirValues(t *testing.T) {
-	definitions, used := table(t), map[string]bool{"quoted": true, "HostNeedsSize": true, "LevelRaised": true} // the last two are only in old records
+	definitions, used := table(t), map[string]bool{"quoted": true}
+	for _, onlyInOldRecords := range []string{"HostNeedsSize", "LevelRaised", "EndpointsTooEarly"} {
+		used[onlyInOldRecords] = true
+	}
 	set := token.NewFileSet()
 	err := filepath.WalkDir("../../..", func(name string, _ fs.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, ".pb.go") {

@@ -213,7 +213,7 @@ func (n *Node) ChangeNode(ctx context.Context, c autoscaling.NodeChange) error {
 }
 
 // FinalizeUpgrade has nothing to wait for, since the state has the newest level.
-func (n *Node) FinalizeUpgrade(context.Context, bool) error { return nil }
+func (n *Node) FinalizeUpgrade(context.Context) error { return nil }
 
 func (n *Node) ReplaceState(ctx context.Context, replace fsm.Replacement) error {
 	next, finish, err := replace(n.View(), n.Now(), ids{n.cluster})

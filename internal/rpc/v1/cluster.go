@@ -73,8 +73,8 @@ func (s clusterService) changeNode(
 }
 
 // FinalizeUpgrade runs on the leader.
-func (s clusterService) FinalizeUpgrade(ctx context.Context, req *pb.FinalizeUpgradeRequest) (*pb.ClusterStatus, error) {
-	if err := s.node.FinalizeUpgrade(ctx, req.GetValidateOnly()); err != nil {
+func (s clusterService) FinalizeUpgrade(ctx context.Context, _ *pb.FinalizeUpgradeRequest) (*pb.ClusterStatus, error) {
+	if err := s.node.FinalizeUpgrade(ctx); err != nil {
 		return nil, err
 	}
 	return s.status(), nil
