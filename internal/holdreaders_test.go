@@ -43,7 +43,7 @@ var holdReaders = map[string][]string{
 		"rpc/v1/instance_convert.go", "rpc/v1/list_fields.go", "lifecycle/busy_victims.go pick",
 		"explain/busy.go describeBusy", "explain/busy.go failingBusyCheck", "explain/state.go", "explain/single_use.go",
 		"explain/findings_service.go", "explain/host_reboot.go RebootDrainOf", "control/controltest/story/story.go",
-		"explain/doubts_workers.go WorkerDoubts", "explain/findings_workers.go longestFailing",
+		"explain/findings_workers.go longestFailing",
 	},
 }
 
