@@ -59,7 +59,9 @@ func (s *site) upgradeFrom(commit string) {
 
 // goBack follows "Go back" in docs/operate/upgrade.md.
 func (s *site) goBack() {
-	defer s.unchanged(containers, s.nodes...)()
+	// The empty cluster replaces the loader of private ports on a host without instances, so only instances count.
+	const instances = "docker ps -qf label=as.instance | xargs -r docker inspect -f '{{.Id}} {{.State.StartedAt}}'"
+	defer s.unchanged(instances, s.nodes...)()
 	file := fmt.Sprintf("before-level-%d.snapshot", fsm.StateLevel)
 	for _, node := range s.nodes {
 		if s.on(node, "find /var/lib/as -maxdepth 1 -name "+file) != "" {
