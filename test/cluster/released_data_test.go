@@ -77,10 +77,7 @@ func TestDataOfEachReleaseOpens(t *testing.T) {
 				archive = filepath.Join(t.TempDir(), "data.tar.zst")
 				d.write(t, archive, true)
 			}
-			if _, err := os.Stat(archive); err != nil {
-				if !*writeReleasedData {
-					tier.Soak(t, "upgrades") // no archive is committed, so only soak has this data
-				}
+			if _, err := os.Stat(archive); err != nil && *writeReleasedData {
 				d.write(t, archive, false)
 			}
 			d.open(t, archive)
@@ -92,7 +89,7 @@ func (d releasedData) open(t *testing.T, archive string) {
 	const processes = "    local: {type: process, directory: {{.Shared}}/instances}\n"
 	o := nodes.Options{Dir: t.TempDir(), Size: 1, Providers: d.providers(processes)}
 	if err := unpack(archive, o.Dir); err != nil {
-		t.Fatal(err)
+		t.Fatalf("%v; -write-released-data writes the archive of a new release", err)
 	}
 	var record dataRecord
 	text, err := os.ReadFile(filepath.Join(o.Dir, recordFile))
