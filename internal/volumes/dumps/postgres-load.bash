@@ -4,6 +4,7 @@ sql() { psql -XqAt --no-password -v ON_ERROR_STOP=1 -v VERBOSITY=terse "$@"; }
 prepare_server() {
   export PGOPTIONS='-c default_transaction_read_only=off -c statement_timeout=0 -c role=none'
   PGOPTIONS+=' -c client_min_messages=warning -c lc_messages=C'
+  PGOPTIONS+=' -c timescaledb.restoring=on' # as timescaledb_pre_restore() sets it; any other server ignores it
   PGOPTIONS+=$(sql -c "SELECT ' -c idle_session_timeout=0' FROM pg_settings WHERE name = 'idle_session_timeout'")
 }
 

@@ -139,6 +139,21 @@ func TestRedisLoadsAlthoughItsSourceIsKilled(t *testing.T) {
 	}
 }
 
+func TestRedisIsDumpedWithTheLoginOfItsConfigurationFile(t *testing.T) {
+	tier.Real(t)
+	for _, password := range []string{`"it's set"`, `'it\'s set'`, `"it\'s set"`} {
+		file := filepath.Join(t.TempDir(), "redis.conf")
+		text := "requirepass earlier\n  RequirePass " + password + " \r\n# requirepass foobared\nport 1\nrepl-diskless-sync-delay 0\n"
+		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		s := startRedis(t, "redis", "redis-server", file, "--port", "PORT", "--bind", "127.0.0.1")
+		if dump := s.mustScript(s.Dump(), ""); !strings.HasPrefix(dump, "REDIS") {
+			t.Errorf("with %s, the dump is %.20q", password, dump)
+		}
+	}
+}
+
 func TestValkeyComesBack(t *testing.T) {
 	tier.Soak(t, "backups")
 	testKeysComeBack(t, "valkey")
