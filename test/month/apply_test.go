@@ -11,6 +11,9 @@ var deletionAdvice = regexp.MustCompile(`asctl (?:group|configuration) delete [-
 // removalAdvice matches the flag with which apply says how to remove a host name or a volume on purpose.
 var removalAdvice = regexp.MustCompile(`(--hostname|--volume) ([\w:/]+=)(?:\s|$)`)
 
+// emptyStartAdvice matches the flag with which apply says how to go on without the data of an image's VOLUME.
+var emptyStartAdvice = regexp.MustCompile(`as it is: (--skip-data-check) (\S+)`)
+
 // renameAdvice matches the flag with which apply says how to take over the groups of a project with another name.
 var renameAdvice = regexp.MustCompile(`--rename-from[ =]([-\w]+)`)
 
@@ -26,7 +29,8 @@ func (m *month) apply(p project) result {
 		m.follow(command)
 		isAdvised = true
 	}
-	for _, match := range removalAdvice.FindAllStringSubmatch(r.output, -1) {
+	removals := removalAdvice.FindAllStringSubmatch(r.output, -1)
+	for _, match := range append(removals, emptyStartAdvice.FindAllStringSubmatch(r.output, -1)...) {
 		p.extraFlags = append(p.extraFlags, match[1], match[2])
 		isAdvised = true
 	}

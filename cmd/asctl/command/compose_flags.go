@@ -11,7 +11,7 @@ import (
 
 var composeFlagNames = []string{
 	"project-name", "profile", "env-file", "hostname", "port", "image", "volume", "provider", "balancer", "pool",
-	"rename-from", "remove-orphans", "build",
+	"rename-from", "remove-orphans", "build", "skip-data-check",
 }
 
 // addComposeFlags adds the same flags to each verb that reads Compose files, so that one command line suits them all.
@@ -45,6 +45,8 @@ func addPlanFlags(c *call, f *driver.Flags) {
 		"Compose: confirm that the groups from files with this `name` are of this project")
 	flags.BoolVar(&f.RemoveOrphans, "remove-orphans", false,
 		"Compose: delete the services that the files no longer have, and keep their volumes")
+	flags.StringArrayVar(&f.SkipDataCheck, "skip-data-check", nil,
+		"Compose: apply the `service` even if it may start without its data; may be repeated")
 	addRestoreFlags(c, &f.Restore)
 }
 

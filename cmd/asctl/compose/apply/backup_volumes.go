@@ -72,7 +72,7 @@ func (u VolumeUser) mounts() []data.Mount {
 		return !u.Group.Exclusive && !slices.Contains(u.Group.SharedVolumes, m.Volume)
 	}
 	mounts := slices.DeleteFunc(data.Mounts(u.Configuration), isPerHost)
-	for _, target := range u.Image.GetVolumes() {
+	for _, target := range data.Declared(u.Configuration, u.Image) {
 		if u.mayKeep(target) {
 			mounts = append(mounts, data.Mount{Path: target})
 		}

@@ -42,6 +42,10 @@ type Cluster struct {
 	Placement map[string][]string
 	// Images has the facts of the image that a service will run, by service.
 	Images map[string]*pb.ImageFacts
+	// FormerImages has those of the image that it runs, if it has named volumes and gets another image.
+	FormerImages map[string]*pb.ImageFacts
+	// HostVolumes are all that the caller sees, in any namespace or in none. They are read for external volumes.
+	HostVolumes []*pb.Volume
 	// Secrets are by the ids that the translation has given them.
 	Secrets map[string]Secret
 	// SecretCount is how many secrets the namespace has.

@@ -11,6 +11,9 @@ import (
 
 // decideData makes the service exclusive or not.
 func (p *planner) decideData(t *Turn) data.Decision {
+	if p.Deploys(t.Service) {
+		t.KeepDataDirectory(true)
+	}
 	d := data.Decide(p.project, t.Service, p.factsOf(t))
 	t.SetExclusive(d.Exclusive)
 	if d.UntilReady {
@@ -26,13 +29,17 @@ func (p *planner) decideData(t *Turn) data.Decision {
 	for _, text := range d.Refusals {
 		p.refuse("service %s: %s", t.Name, text)
 	}
+	for _, text := range d.EmptyStarts {
+		p.refuseEmptyStart(t, text)
+	}
+	p.checkExternalVolumes(t)
 	return d
 }
 
 func (p *planner) factsOf(t *Turn) data.Facts {
 	f := data.Facts{
 		GroupName: p.groupName(t.ID), Group: t.had, Configuration: t.ran, Image: p.image(t.ID),
-		Volumes: p.Volumes,
+		FormerImage: p.FormerImages[t.ID], Volumes: p.Volumes,
 	}
 	for _, h := range p.Volumes.GetUnreachableHosts() {
 		f.SilentHosts = append(f.SilentHosts, path.Base(h.Name))

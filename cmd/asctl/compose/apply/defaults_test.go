@@ -26,6 +26,9 @@ func TestADatabaseIsDumpedOnlyWhereTheDefaultCommandsWork(t *testing.T) {
 		{postgres + ", volumes: [rows:/var/lib/postgresql/18/docker]", "/var/lib/postgresql/18/docker"},
 		{moved + ", volumes: [rows:/rows/]", "/rows"},
 		{mariadb + ", command: mysqld --port=3307", mysqlData},
+		{"image: pgvector/pgvector:pg17, environment: {POSTGRES_PASSWORD: word}", postgresData},
+		{"image: mirror.example.com/postgis/postgis, environment: {POSTGRES_PASSWORD: word}", postgresData},
+		{"image: timescale/timescaledb:latest-pg17, environment: {POSTGRES_PASSWORD: word}", postgresData},
 		{"image: mirror.example.com/library/mysql:8, environment: {MYSQL_ALLOW_EMPTY_PASSWORD: 1}", mysqlData},
 
 		{moved, ""},
@@ -101,7 +104,7 @@ func TestADatabaseGetsTheConnectionLimitThatItsFileShows(t *testing.T) {
 }
 
 func TestTheConnectionLimitComesAfterAnUpgradeWithoutADeploy(t *testing.T) {
-	const services = "db: {" + postgres + "}"
+	const services = "db: {" + postgres + ", volumes: [rows:/var/lib/postgresql/data]}"
 	w := newWorld(t)
 	w.run(services)
 	w.Groups["db"].MaxConnections = 0
@@ -164,7 +167,7 @@ func TestNoBackupStopsRedisWithoutAWarning(t *testing.T) {
 		{redis + `command: redis-server --save "" --appendonly no`, "none", ""},
 		{redis + `command: [sh, -c, 'redis-server --save "" --requirepass $$WORD']`, "none", ""},
 
-		{redis + `command: redis-server /etc/redis.conf --save ""`, "", "since it has a configuration file"},
+		{redis + `command: redis-server /etc/redis.conf --save ""`, "", "since its configuration file is not among"},
 		{redis + "command: --aclfile /etc/users", "", "since it has the option --aclfile"},
 		{redis + "command: [sh, -c, 'prepare && redis-server']", "", "since a script starts it"},
 		{redis + `command: [sh, -c, "# a comment\nexec redis-server --requirepass x"]`, "", "since a script starts it"},

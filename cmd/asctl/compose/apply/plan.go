@@ -106,6 +106,8 @@ func Make(project *translate.Project, r Request, c *Cluster) (*Plan, error) {
 	}
 	for _, t := range p.Turns {
 		p.separateCopy(t)
+		p.recognizeRedis(t)
+		p.deferDataDirectory(t)
 		p.keepModes(t)
 		p.keepProtection(t)
 	}
@@ -138,6 +140,7 @@ func Make(project *translate.Project, r Request, c *Cluster) (*Plan, error) {
 	p.orderOperations()
 	p.spareTasks()
 	p.warnOfStops()
+	p.checkSkippedServices()
 	p.checkSettings()
 	p.checkLimits()
 	p.checkSecretCount()

@@ -32,7 +32,7 @@ func newWorld(t *testing.T) *world {
 
 func (w *world) translate(services string) *translate.Project {
 	w.Helper()
-	files := []load.File{{Name: "compose.yaml", Content: []byte("name: shop\nvolumes: {rows: }\nservices: {" + services + "}")}}
+	files := []load.File{{Name: "compose.yaml", Content: []byte("name: shop\nvolumes: {rows: , old: {external: true}}\nservices: {" + services + "}")}}
 	in, err := load.Load(w.Context(), load.Options{Files: files, Directory: w.TempDir(), Environment: w.environment})
 	if err != nil {
 		w.Fatal(err)

@@ -31,6 +31,8 @@ type Request struct {
 	RenameFrom     string
 	RemoveOrphans  bool
 	Restore        Restore
+	// SkipDataCheck has the services that may start without their data.
+	SkipDataCheck []string
 }
 
 // Additions returns the flags without the values that only confirm a removal.

@@ -16,6 +16,8 @@ type Decision struct {
 	Notes, Warnings []string
 	// Refusals have their remedies. With one, nothing may be applied.
 	Refusals []string
+	// EmptyStarts are refusals that the user may overrule. Each says how to keep the data.
+	EmptyStarts []string
 }
 
 // change is a service as the files have it, beside what the cluster has.
@@ -49,6 +51,7 @@ func Decide(project *translate.Project, s *translate.Service, f Facts) Decision 
 		return d
 	}
 	d.Warnings = c.losses(d.Exclusive)
+	d.EmptyStarts = c.emptyStarts()
 	for _, target := range c.newlyDeclared(d.Exclusive) {
 		if d.Exclusive {
 			d.Notes = append(d.Notes, staysWithHost(target))
@@ -89,7 +92,12 @@ func (c change) mayInherit() bool {
 // declared returns the paths that the next image declares as VOLUME, and about which the files say nothing.
 func (c change) declared() []string {
 	isCovered := func(target string) bool { return !LeavesOpen(c.service.Configuration, target) }
-	return slices.DeleteFunc(slices.Clone(c.Image.GetVolumes()), isCovered)
+	return slices.DeleteFunc(Declared(c.service.Configuration, c.Image), isCovered)
+}
+
+// isUndeclared reports whether the next version is known to have no VOLUME at the path.
+func (c change) isUndeclared(target string) bool {
+	return c.Image != nil && !slices.Contains(Declared(c.service.Configuration, c.Image), target)
 }
 
 // newlyDeclared returns those of them that the service does not have yet, or only now begins to keep.
@@ -151,7 +159,6 @@ func (c change) losses(exclusive bool) (warnings []string) {
 	for _, v := range c.unnamed() {
 		isAccepted := c.service.Overlap == translate.AnyOverlap && !c.Group.GetExclusive()
 		staysAlone := exclusive && !runsSeveral(c.Group)
-		isUndeclared := c.Image != nil && !slices.Contains(c.Image.Volumes, v.Path)
 		switch {
 		case v.left, volumeAt(next, v.Path) == v.Volume:
 		case !LeavesOpen(c.Configuration, v.Path): // an earlier apply has said so
@@ -162,7 +169,7 @@ func (c change) losses(exclusive bool) (warnings []string) {
 		case v.ephemeral && !staysAlone && !isAccepted:
 			warnings = append(warnings, goesWithContainer(v.Path, ", such as "+v.Volume))
 		case v.ephemeral && !exclusive, c.isCarried(v), c.service.Overlap == translate.NoContainer:
-		case isUndeclared, !exclusive:
+		case c.isUndeclared(v.Path), !exclusive:
 			warnings = append(warnings, runsWithout(v))
 		}
 	}

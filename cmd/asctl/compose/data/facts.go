@@ -2,8 +2,8 @@
 //
 // The translation covers the volumes that the files name. For all others there is one rule: a service that has data in
 // a volume which its files do not name is exclusive, because only an exclusive group gets that volume again. If the
-// files ask for several containers in place of one, they are refused. Any other loss gets a warning with the volume's
-// name.
+// files ask for several containers in place of one, they are refused. So is a loss that the files do not show, as from a
+// new image. Any other loss gets a warning with the volume's name.
 package data
 
 import (
@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/asctl/as/internal/autoscaling"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -22,6 +23,8 @@ type Facts struct {
 	Configuration *pb.Configuration
 	// Image has the facts of the image that the service will run. It is nil if they are unknown.
 	Image *pb.ImageFacts
+	// FormerImage has those of the image that it runs. It is nil unless that changes, and the facts are known.
+	FormerImage *pb.ImageFacts
 	// Serves reports that the group has an instance in service, and none of another version than Configuration.
 	Serves bool
 	// Volumes are those of the namespace.
@@ -148,6 +151,28 @@ func volumeAt(c *pb.Configuration, target string) string {
 }
 
 func disposablePaths(c *pb.Configuration) []string { return setting(c, "disposablePaths") }
+
+// DataPaths returns the directories that a configuration, which may be nil, keeps whatever its image declares.
+func DataPaths(c *pb.Configuration) []string { return setting(c, "dataPaths") }
+
+// Declared returns the paths that count as VOLUME with a configuration. There are none if the image is unknown.
+func Declared(c *pb.Configuration, image *pb.ImageFacts) []string {
+	if image == nil {
+		return nil
+	}
+	return autoscaling.WithDataPaths(image.Volumes, DataPaths(c))
+}
+
+// HasVolumeFor reports whether the service has a directory in a volume now.
+func (f Facts) HasVolumeFor(directory string) bool {
+	mounts := Mounts(f.Configuration)
+	for _, v := range f.unnamed() {
+		if !v.left {
+			mounts = append(mounts, v.Mount)
+		}
+	}
+	return slices.ContainsFunc(mounts, func(m Mount) bool { return autoscaling.PathContains(m.Path, directory) })
+}
 
 // LeavesOpen reports whether a configuration says nothing about a path.
 func LeavesOpen(c *pb.Configuration, target string) bool {

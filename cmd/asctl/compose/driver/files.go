@@ -22,6 +22,7 @@ type Flags struct {
 	Options            translate.Options
 	RenameFrom         string
 	RemoveOrphans      bool
+	SkipDataCheck      []string
 	// Restore is for manifests, too.
 	Restore apply.Restore
 	// Prune is only for manifests; an apply says so.

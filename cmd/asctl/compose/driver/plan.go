@@ -39,6 +39,12 @@ func (p *project) readAndPlan(ctx context.Context, pull bool) error {
 	if err == nil {
 		err = p.readPlacement(ctx)
 	}
+	if err == nil {
+		err = p.readHostVolumes(ctx)
+	}
+	if err == nil {
+		err = p.readFormerImages(ctx)
+	}
 	if err != nil {
 		return err
 	}

@@ -65,7 +65,7 @@ func newProject(ctx context.Context, c *app.App, in *Files, flags *Flags) (*proj
 func (in *Files) request(flags *Flags) apply.Request {
 	r := apply.Request{
 		Flags: flags.Options, HasProjectName: flags.Name != "", RenameFrom: flags.RenameFrom, RemoveOrphans: flags.RemoveOrphans,
-		Restore: flags.Restore,
+		Restore: flags.Restore, SkipDataCheck: flags.SkipDataCheck,
 	}
 	for _, f := range in.Files {
 		r.Files = append(r.Files, filepath.Base(f.Name))

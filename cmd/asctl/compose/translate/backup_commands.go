@@ -7,50 +7,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/distribution/reference"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/volumes/dumps"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
-
-// databaseImage describes the official image of a database.
-type databaseImage struct {
-	database dumps.Database
-	// servers are the commands for which its entry point initializes an empty volume.
-	servers []string
-	// logins are variables of which it needs one to do so. With one of obstacles, the scripts cannot work.
-	logins, obstacles []string
-	// dataPath lies in the image's VOLUME. The variable dataVariable moves the data.
-	dataPath, dataVariable string
-}
-
-var databaseImages = map[string]databaseImage{
-	"postgres": {
-		database:  dumps.Postgres,
-		servers:   []string{"postgres"},
-		logins:    []string{"POSTGRES_PASSWORD", "POSTGRES_HOST_AUTH_METHOD"},
-		obstacles: []string{"POSTGRES_INITDB_WALDIR"},
-		dataPath:  "/var/lib/postgresql/data", dataVariable: "PGDATA",
-	},
-	"mysql": {
-		database:  dumps.MySQL,
-		servers:   []string{"mysqld"},
-		logins:    []string{"MYSQL_ROOT_PASSWORD", "MYSQL_ALLOW_EMPTY_PASSWORD"},
-		obstacles: []string{"MYSQL_RANDOM_ROOT_PASSWORD", "MYSQL_ONETIME_PASSWORD"},
-		dataPath:  "/var/lib/mysql",
-	},
-	"mariadb": {
-		database: dumps.MySQL,
-		servers:  []string{"mariadbd", "mysqld"},
-		logins: []string{
-			"MARIADB_ROOT_PASSWORD", "MARIADB_ALLOW_EMPTY_ROOT_PASSWORD", "MYSQL_ROOT_PASSWORD", "MYSQL_ALLOW_EMPTY_PASSWORD",
-		},
-		obstacles: []string{"MARIADB_RANDOM_ROOT_PASSWORD", "MYSQL_RANDOM_ROOT_PASSWORD", "MARIADB_MASTER_HOST"},
-		dataPath:  "/var/lib/mysql",
-	},
-}
 
 var (
 	// obstacleOption matches the options that move a server's files or its socket, or keep the scripts from logging in.
@@ -69,23 +30,14 @@ func (s *Service) UseDefaultDump(use bool) {
 	}
 }
 
-// translateBackup completes x-as.group.backup for the official image of a database.
-func (s *service) translateBackup() {
+// sqlDump completes x-as.group.backup for the image of PostgreSQL or MySQL. It returns nil if the scripts cannot work.
+func (s *service) sqlDump(image databaseImage) *pb.BackupPolicy {
 	const dump = string(autoscaling.BackupDump)
-	s.givenBackup = s.Group.Backup
-	if s.isRedis() {
-		s.translateRedisBackup()
-		return
-	}
 	policy := proto.CloneOf(cmp.Or(s.givenBackup, &pb.BackupPolicy{}))
 	policy.Method = cmp.Or(policy.Method, dump)
-	image, isKnown := databaseImages[libraryName(s.Configuration.Image)]
-	if !isKnown || policy.Method != dump || !s.runsServer(image) || !s.allowsLogin(image) {
-		return
-	}
 	policy.DumpPath = cmp.Or(policy.DumpPath, s.dumpPath(image.dataPath, s.variable(image.dataVariable)))
-	if policy.DumpPath == "" {
-		return
+	if policy.Method != dump || policy.DumpPath == "" || !s.allowsLogin(image) {
+		return nil
 	}
 	if len(policy.Dump) > 0 && len(policy.Restore) == 0 {
 		s.warn(at("x-as", "group", "backup"), "backup has its own dump, and the default restore reads only SQL that "+
@@ -97,22 +49,7 @@ func (s *service) translateBackup() {
 	if len(policy.Restore) == 0 {
 		policy.Restore = image.database.Restore()
 	}
-	s.useDumpPolicy(policy)
-}
-
-func (s *service) useDumpPolicy(policy *pb.BackupPolicy) {
-	s.dumpBackup = policy
-	s.UseDefaultDump(s.Group.Exclusive)
-}
-
-// libraryName returns the short name of an official image, also in a mirror, or "".
-func libraryName(image string) string {
-	named, err := reference.ParseNormalizedNamed(image)
-	if err != nil || strings.HasPrefix(image, autoscaling.PushedImageDomain) {
-		return ""
-	}
-	_, name, _ := strings.Cut(named.Name(), "/library/")
-	return name
+	return policy
 }
 
 // runsServer reports whether the image's entry point starts the server.

@@ -2,11 +2,9 @@ package translate
 
 import (
 	"cmp"
-	"fmt"
+	"net/url"
 	"path"
-	"regexp"
 	"slices"
-	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -15,29 +13,37 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-const redisData = "/data"
+// redisDefaults returns the defaults for an image that works like the official ones. obstacle rules a dump out, or is "".
+func (s *service) redisDefaults(obstacle string) (d Database) {
+	options, unreadable := readRedisOptions(s.Configuration, s.Secrets)
+	if s.compose.Environment["VALKEY_EXTRA_FLAGS"] != nil {
+		options = nil
+		unreadable = "it has VALKEY_EXTRA_FLAGS"
+	}
+	if !options.savesNothing() {
+		d = s.databaseIn(redisImage.dataPath, s.redisDirectory(options))
+	}
+	d.dumpBackup, d.DumpObstacle = s.redisDump(options, cmp.Or(unreadable, obstacle))
+	return d
+}
 
-var (
-	redisServer = regexp.MustCompile(`^(\S*/)?(redis|valkey)-server$`)
-	valkeyImage = regexp.MustCompile(`(^|/)valkey/valkey([:@]|$)`)
-	// redisObstacle matches the options that may keep the scripts from logging in, or from replicating.
-	redisObstacle = regexp.MustCompile(`^--(include|aclfile|user|rename-command|tls-port|(replica|slave)of|cluster-enabled|sentinel)$`)
-)
+func (s *service) redisDirectory(options redisOptions) string {
+	directory := options.last("--dir")
+	if path.IsAbs(directory) {
+		return directory
+	}
+	return path.Join(cmp.Or(s.compose.WorkingDir, redisImage.dataPath), directory)
+}
 
-// redisOptions has the words that follow each option of a server's command.
-type redisOptions map[string][]string
-
-// translateRedisBackup completes x-as.group.backup for Redis and Valkey, so that no backup stops them.
-func (s *service) translateRedisBackup() {
+// redisDump completes x-as.group.backup for Redis and Valkey, so that no backup stops them, or says why it cannot.
+func (s *service) redisDump(options redisOptions, obstacle string) (*pb.BackupPolicy, string) {
 	policy := proto.CloneOf(cmp.Or(s.givenBackup, &pb.BackupPolicy{}))
 	wantsDump := policy.Method == string(autoscaling.BackupDump)
 	hasOtherMethod := policy.Method != "" && !wantsDump
-	if hasOtherMethod || len(policy.Dump)+len(policy.Restore) > 0 || s.Once {
-		return
+	if hasOtherMethod || len(policy.Dump)+len(policy.Restore) > 0 {
+		return nil, ""
 	}
-	options, obstacle := s.readRedisOptions()
-	directory := cmp.Or(strings.Join(options["--dir"], " "), s.compose.WorkingDir, redisData)
-	policy.DumpPath = cmp.Or(policy.DumpPath, s.dumpPath(redisData, directory))
+	policy.DumpPath = cmp.Or(policy.DumpPath, s.dumpPath(redisImage.dataPath, s.redisDirectory(options)))
 	if policy.DumpPath == "" {
 		obstacle = cmp.Or(obstacle, "no single volume has its directory")
 	}
@@ -45,73 +51,31 @@ func (s *service) translateRedisBackup() {
 	switch {
 	case wantsDump:
 	case obstacle != "":
-		s.DumpObstacle = obstacle
-		return
+		return nil, obstacle
 	case options.savesNothing() && !slices.ContainsFunc(s.mounts, writesElsewhere):
 		policy.Method = string(autoscaling.BackupNone)
 		policy.DumpPath = ""
-		s.useDumpPolicy(policy)
-		return
+		return policy, ""
 	}
 	policy.Method = string(autoscaling.BackupDump)
 	policy.Dump = dumps.Redis.PolicyDump()
 	policy.Restore = dumps.Redis.Restore()
-	s.useDumpPolicy(policy)
+	return policy, ""
 }
 
-// readRedisOptions returns the server's options, or why the file does not show how the scripts can log in.
-func (s *service) readRedisOptions() (_ redisOptions, obstacle string) {
-	image := s.Configuration.Image
-	if libraryName(image) != "redis" && !valkeyImage.MatchString(image) {
-		return nil, "its image is not the official one"
+// hiddenLogin returns an obstacle if the workers log in otherwise than the scripts would, or "". The image then has
+// settings of its own.
+func (s *service) hiddenLogin() string {
+	options, _ := readRedisOptions(s.Configuration, s.Secrets)
+	knowsPassword := options.last("--requirepass") != "" || s.variable("REDISCLI_AUTH") != ""
+	differs := func(u *url.URL) bool {
+		_, hasPassword := u.User.Password()
+		isPlain := u.Scheme == "redis" && cmp.Or(u.User.Username(), "default") == "default"
+		isSamePort := cmp.Or(u.Port(), "6379") == cmp.Or(options.last("--port"), "6379")
+		return !isPlain || !isSamePort || hasPassword && !knowsPassword
 	}
-	if s.compose.Environment["VALKEY_EXTRA_FLAGS"] != nil {
-		return nil, "it has VALKEY_EXTRA_FLAGS"
+	if slices.ContainsFunc(s.queueURLs, differs) {
+		return "its command does not show the login that its workers use"
 	}
-	words, isPlain := redisArguments(s.Configuration)
-	if !isPlain {
-		return nil, "a script starts it"
-	}
-	options := redisOptions{}
-	var name string
-	for _, word := range words {
-		switch {
-		case strings.HasPrefix(word, "--"): // the server also takes an option and its value in one word
-			fields := strings.Fields(word)
-			name = fields[0]
-			options[name] = append(options[name], fields[1:]...)
-		case name == "":
-			return nil, "it has a configuration file"
-		default:
-			options[name] = append(options[name], word)
-		}
-		if redisObstacle.MatchString(name) {
-			return nil, "it has the option " + name
-		}
-	}
-	return options, ""
-}
-
-// redisArguments returns the words behind the server's name. It reports false unless the dump's script reads the same.
-func redisArguments(c *pb.Configuration) (_ []string, isPlain bool) {
-	words := slices.Concat(c.Command, c.Args)
-	if len(words) == 3 && words[1] == "-c" {
-		lines := commandLines(c)
-		oneLine := strings.TrimRight(strings.ReplaceAll(words[2], "\\\n", ""), "\n")
-		if len(lines) != 1 || strings.ContainsAny(oneLine, ";&|<>\n") {
-			return nil, false
-		}
-		words = slices.DeleteFunc(slices.Clone(lines[0].words), func(word string) bool { return word == "exec" })
-	}
-	if len(words) == 0 || strings.HasPrefix(words[0], "-") {
-		return words, true
-	}
-	return words[1:], redisServer.MatchString(words[0])
-}
-
-// savesNothing reports whether the server writes no file. A variable of its shell may have further options.
-func (o redisOptions) savesNothing() bool {
-	hasVariable := strings.Count(fmt.Sprint(o), "$") > strings.Count(fmt.Sprint(o["--requirepass"]), "$")
-	appends := slices.ContainsFunc(o["--appendonly"], func(value string) bool { return value != "no" })
-	return slices.Equal(o["--save"], []string{""}) && !appends && !hasVariable
+	return ""
 }

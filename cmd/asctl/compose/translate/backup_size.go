@@ -13,8 +13,8 @@ import (
 
 var redisImages = []string{"redis", "redis-stack", "redis-stack-server", "valkey", "valkey-bundle"}
 
-// isRedis reports whether the image is one of Redis or Valkey, by whichever publisher.
-func (s *Service) isRedis() bool {
+// hasRedisName reports whether the image is one of Redis or Valkey, by whichever publisher.
+func (s *Service) hasRedisName() bool {
 	named, err := reference.ParseNormalizedNamed(s.Configuration.Image)
 	return err == nil && slices.Contains(redisImages, path.Base(named.Name()))
 }
@@ -22,7 +22,7 @@ func (s *Service) isRedis() bool {
 // AllowUsualShrinking accepts each size of the backups of Redis and Valkey, unless x-as decides that: a queue
 // empties, or a log is rewritten. It follows UseDefaultDump.
 func (s *Service) AllowUsualShrinking() {
-	if !s.isRedis() {
+	if !s.IsRedis {
 		return
 	}
 	policy := proto.CloneOf(cmp.Or(s.Group.Backup, &pb.BackupPolicy{}))

@@ -43,15 +43,16 @@ func numberOption(spellings string) func(command string, otherwise int32) int32 
 
 // connectionLimit returns how many connections the official image of a database takes from any user; 0: unknown.
 func (s *service) connectionLimit() int32 {
-	name := libraryName(s.Configuration.Image)
+	name := imageName(s.Configuration.Image)
 	image, isKnown := databaseImages[name]
-	if !isKnown || !s.runsServer(image) || len(s.Group.ServiceNames) == 0 {
+	hasDefaultLimit := isKnown && strings.HasPrefix(name, "library/") && name != "library/redis"
+	if !hasDefaultLimit || !s.runsServer(image) || len(s.Group.ServiceNames) == 0 {
 		return 0
 	}
 	initArgs := s.variable("POSTGRES_INITDB_ARGS")
 	command := strings.Join(s.compose.Command, " ")
 	var limit, reserve int32
-	if name == "postgres" {
+	if name == "library/postgres" {
 		limit = postgresConnections
 		reserve = superuserReserveOption(command, postgresReserve) + roleReserveOption(command, 0)
 	} else {

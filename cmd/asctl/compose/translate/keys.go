@@ -48,7 +48,7 @@ var Keys = []Section{
 	{"A service", "services.", serviceKeys},
 	{"A declared volume", "volumes.", []Key{
 		{"name", Translated, "the volume's name; by default `PROJECT_KEY`, as in Compose", ""},
-		{"external", Ignored, "the volume keeps its name, but AS creates it if no host has it", ""},
+		{"external external.name", Translated, "the volume keeps its name, and `apply` refuses to start a single container without it", ""},
 		{"driver driver_opts", Refused,
 			"create the volume on its host with docker volume create, and declare it as external; " +
 				"AS cannot move such a volume, or restore into it", "local"},

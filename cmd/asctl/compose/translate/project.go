@@ -96,14 +96,19 @@ type Service struct {
 	QueueNote string
 	// UnusedLibrary is the library of queues that a service without a busy check runs, or "".
 	UnusedLibrary string
-	// DumpObstacle says why a Redis whose file names no backup method gets no dump, or is "".
-	DumpObstacle string
+	// ExternalVolumes are those of its mounts that the files declare as external.
+	ExternalVolumes []string
+	// IsRedis reports that its image is named like one of Redis or Valkey, or that it has the queue of a worker.
+	IsRedis bool
+	Database
+	// AsRedis takes the place of Database if the image fits. It is nil unless a queue's Redis has an unknown image.
+	AsRedis *Database
 
 	// credentials are the uses of Credentials, and maskedFields the names of the fields that have one.
 	credentials  []credential
 	maskedFields map[string]bool
-	// givenBackup is the policy of x-as, and dumpBackup the same with the image's defaults. Either may be nil.
-	givenBackup, dumpBackup *pb.BackupPolicy
+	// givenBackup is the policy of x-as, or nil.
+	givenBackup *pb.BackupPolicy
 }
 
 // Overlap is what the files say about two containers of a service at a time.

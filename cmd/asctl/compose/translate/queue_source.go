@@ -94,6 +94,9 @@ func (w *worker) addQueueSource() string {
 		w.refuse(at("environment", queueVariable), "x-as.queue sets the variable %s itself: remove it", queueVariable)
 	default:
 		w.redis = w.t.serviceAt(u.Hostname())
+		if w.redis != nil {
+			w.redis.queueURLs = append(w.redis.queueURLs, u)
+		}
 		isExternal := w.redis == nil && strings.ContainsAny(u.Hostname(), ".:") // a plain name may be of another project
 		source := &pb.MetricSource{Labels: w.labels(), External: isExternal, Kind: &pb.MetricSource_Redis{Redis: w.shareURL(text, u)}}
 		w.Sources = append(w.Sources, Source{ID: id, Spec: source})

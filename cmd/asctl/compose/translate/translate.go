@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -46,6 +47,8 @@ type service struct {
 	database string
 	// redis is the service of the project that has that database, or nil.
 	redis *service
+	// queueURLs are those with which workers reach this service as their Redis.
+	queueURLs []*url.URL
 }
 
 // Translate returns the manifests of a project. The error is of type manifest.Problems and has all refusals.
@@ -79,9 +82,11 @@ func Translate(in *Input, options Options) (*Project, error) {
 	for _, s := range t.services {
 		s.MemoryReservationMiB = s.memoryReservation()
 		s.translateQueue()
-		s.translateBackup()
 		s.ConnectionLimit = s.connectionLimit()
 		s.finish()
+	}
+	for _, s := range t.services {
+		s.translateDatabase()
 	}
 	t.checkSources()
 	t.findConfidential()

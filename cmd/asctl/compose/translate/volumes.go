@@ -32,6 +32,9 @@ func (s *service) translateMounts() {
 		case v.Source != "":
 			s.t.checkDeclarationKeys("volumes", v.Source)
 			s.addMount(key, mount{s.t.volumeName(v.Source), v.Target, v.ReadOnly})
+			if s.t.Project.Volumes[v.Source].External {
+				s.ExternalVolumes = appendNew(s.ExternalVolumes, s.t.volumeName(v.Source))
+			}
 		case s.isDisposable(v.Target):
 		case s.scales():
 			s.AnonymousPaths = append(s.AnonymousPaths, path.Clean(v.Target))

@@ -1,0 +1,89 @@
+package data
+
+import (
+	"fmt"
+	"path"
+	"slices"
+
+	"github.com/asctl/as/cmd/asctl/compose/translate"
+)
+
+// MayStartEmpty reports whether the files accept containers without the data of earlier ones.
+func MayStartEmpty(s *translate.Service) bool {
+	savesNothing := s.IsRedis && translate.RedisSavesNothing(s.Configuration)
+	return s.Overlap == translate.AnyOverlap || runsSeveral(s.Group) || savesNothing
+}
+
+// emptyStarts returns why the next container would lack the data of this one, although the files give up nothing.
+func (c change) emptyStarts() []string {
+	if MayStartEmpty(c.service) || runsSeveral(c.Group) {
+		return nil
+	}
+	return slices.Concat(c.vanishedVolumes(), c.movedVolumes(), c.dataInContainer(), c.ignoredSnapshot())
+}
+
+// vanishedVolumes is about the volumes that the service has only because its image declares them.
+func (c change) vanishedVolumes() (texts []string) {
+	for _, v := range c.held() {
+		isOfImage := v.kept || v.ephemeral || c.Configuration.GetImage() != c.service.Configuration.Image
+		if isOfImage && LeavesOpen(c.Configuration, v.Path) && c.isUndeclared(v.Path) && !c.isCarried(v) {
+			texts = append(texts, fmt.Sprintf("its image no longer declares %s, so it would start without volume %s\n"+
+				"  to keep the data: %s; use the new path if the image has moved it", v.Path, v.Volume, mountByName(v.Mount)))
+		}
+	}
+	return texts
+}
+
+// movedVolumes is about the named volumes that stay at a VOLUME of the former image, while the next one has another.
+func (c change) movedVolumes() (texts []string) {
+	former := c.FormerImage.GetVolumes()
+	gained := slices.DeleteFunc(c.declared(), func(target string) bool { return slices.Contains(former, target) })
+	for _, m := range Mounts(c.Configuration) {
+		stays := volumeAt(c.service.Configuration, m.Path) == m.Volume
+		if stays && len(gained) > 0 && slices.Contains(former, m.Path) && c.isUndeclared(m.Path) {
+			texts = append(texts, fmt.Sprintf("its image has moved its VOLUME from %s to %s, where it would start empty\n"+
+				"  to keep the data: mount volume %s at %[2]s; a new major version of a database may need a dump and a restore",
+				m.Path, gained[0], m.Volume))
+		}
+	}
+	return texts
+}
+
+// hasSavingRedis reports whether the service is a Redis that may have written files until now.
+func (c change) hasSavingRedis() bool {
+	isGivenUp := slices.Contains(disposablePaths(c.Configuration), c.service.DataDirectory)
+	return c.service.IsRedis && c.Configuration != nil && !isGivenUp && !translate.RedisSavesNothing(c.Configuration)
+}
+
+// dataInContainer is about a Redis that runs without a volume. An external volume counts as a copy of its data.
+func (c change) dataInContainer() []string {
+	directory := c.service.DataDirectory
+	runs := directory != "" && c.hasSavingRedis() && c.Group.GetCounts().GetInService() > 0
+	isKept := c.HasVolumeFor(directory) || len(DataPaths(c.Configuration)) > 0
+	if !runs || isKept || slices.Contains(c.service.ExternalVolumes, volumeAt(c.service.Configuration, directory)) {
+		return nil
+	}
+	m := Mount{c.project.Name + "_" + path.Base(c.GroupName) + "_data", directory}
+	return []string{fmt.Sprintf("its data at %[1]s is in no volume yet, and the deploy that gives it one would start empty\n"+
+		"  to keep the data, stop its writers, and run this on its host, with --pass for redis-cli if it has a password:\n"+
+		"    c=$(docker ps -qf label=as.group=%[2]s) && docker exec $c redis-cli save | grep -x OK && docker cp $c:%[1]s - | "+
+		"docker run -i --rm -v %[3]s:%[1]s --entrypoint tar $(docker inspect -f '{{.Image}}' $c) -xC /\n"+
+		"  and then %[4]s", directory, c.GroupName, m.Volume, mountByName(m))}
+}
+
+// ignoredSnapshot is about a Redis that begins to append: it then reads only its append-only file.
+func (c change) ignoredSnapshot() []string {
+	hasData := len(c.Written()) > 0 || c.Group.GetCounts().GetInService() > 0
+	isGivenUp := c.service.DataDirectory == "" && len(disposablePaths(c.service.Configuration)) > 0
+	if !c.hasSavingRedis() || !hasData || isGivenUp {
+		return nil
+	}
+	if translate.RedisAppends(c.Configuration) || !translate.RedisAppends(c.service.Configuration) {
+		return nil
+	}
+	return []string{fmt.Sprintf("with appendonly it would ignore its snapshot, and start empty\n"+
+		"  to keep the data, run this, with --pass for redis-cli if it has a password:\n"+
+		"    asctl instance exec %s -n %s -- redis-cli config set appendonly yes\n"+
+		"  and go on once redis-cli info has aof_enabled:1, aof_rewrite_in_progress:0 and aof_rewrite_scheduled:0",
+		path.Base(c.GroupName), c.project.Namespace)}
+}

@@ -1,0 +1,47 @@
+package driver
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/asctl/as/cmd/asctl/changeset"
+	"github.com/asctl/as/cmd/asctl/compose/data"
+	"github.com/asctl/as/cmd/asctl/compose/translate"
+	"github.com/asctl/as/cmd/asctl/resource"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// readHostVolumes reads the volumes among which the external ones must be. One that no group has used is in no namespace.
+func (p *project) readHostVolumes(ctx context.Context) error {
+	if !slices.ContainsFunc(p.model.Services, func(s *translate.Service) bool { return len(s.ExternalVolumes) > 0 }) {
+		return nil
+	}
+	everywhere := resource.Query{Parent: resource.NamespaceName(resource.AllNamespaces), SkipSizes: true}
+	response, _, err := resource.Volumes.List(ctx, p.conn, everywhere, 0)
+	if changeset.UnlessWithheld(err) != nil {
+		return fmt.Errorf("the external volumes of project %s: %w", p.model.Name, err)
+	}
+	listed, _ := response.(*pb.ListVolumesResponse)
+	p.cluster.HostVolumes = slices.Concat(listed.GetVolumes(), p.cluster.Volumes.GetVolumes())
+	return nil
+}
+
+// readFormerImages asks for the facts of each image that a service with named volumes gives up for one with a VOLUME.
+func (p *project) readFormerImages(ctx context.Context) error {
+	c := &p.cluster
+	c.FormerImages = map[string]*pb.ImageFacts{}
+	for _, s := range p.model.Services {
+		ran := c.Configurations[s.ID]
+		if len(data.Written(ran)) == 0 || ran.Image == s.Configuration.Image || len(c.Images[s.ID].GetVolumes()) == 0 {
+			continue
+		}
+		request := &pb.InspectImageRequest{Parent: p.namespace, Group: s.ID, Configuration: changeset.ImageFields(ran)}
+		facts, err := pb.NewConfigurationServiceClient(p.conn).InspectImage(ctx, request)
+		if changeset.UnlessWithheld(err) != nil {
+			return fmt.Errorf("the image that service %s runs: %w", s.Name, err)
+		}
+		c.FormerImages[s.ID] = facts
+	}
+	return nil
+}

@@ -1,0 +1,142 @@
+package translate
+
+import (
+	"cmp"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/distribution/reference"
+	"google.golang.org/protobuf/types/known/structpb"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/volumes/dumps"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// databaseImage describes the image of a database.
+type databaseImage struct {
+	database dumps.Database
+	// servers are the commands for which its entry point initializes an empty volume.
+	servers []string
+	// logins are variables of which it needs one to do so. With one of obstacles, the scripts cannot work.
+	logins, obstacles []string
+	// dataPath has the data, unless the variable dataVariable moves it.
+	dataPath, dataVariable string
+}
+
+var (
+	postgresImage = databaseImage{
+		database:  dumps.Postgres,
+		servers:   []string{"postgres"},
+		logins:    []string{"POSTGRES_PASSWORD", "POSTGRES_HOST_AUTH_METHOD"},
+		obstacles: []string{"POSTGRES_INITDB_WALDIR"},
+		dataPath:  "/var/lib/postgresql/data", dataVariable: "PGDATA",
+	}
+	// The login of Redis is in its command, or in its configuration file.
+	redisImage = databaseImage{database: dumps.Redis, servers: []string{"redis-server", "valkey-server"}, dataPath: "/data"}
+)
+
+// databaseImages has the known images by imageName.
+var databaseImages = map[string]databaseImage{
+	"library/postgres":      postgresImage,
+	"pgvector/pgvector":     postgresImage,
+	"ankane/pgvector":       postgresImage,
+	"postgis/postgis":       postgresImage,
+	"timescale/timescaledb": postgresImage,
+	"library/redis":         redisImage,
+	"valkey/valkey":         redisImage,
+	"library/mysql": {
+		database:  dumps.MySQL,
+		servers:   []string{"mysqld"},
+		logins:    []string{"MYSQL_ROOT_PASSWORD", "MYSQL_ALLOW_EMPTY_PASSWORD"},
+		obstacles: []string{"MYSQL_RANDOM_ROOT_PASSWORD", "MYSQL_ONETIME_PASSWORD"},
+		dataPath:  "/var/lib/mysql",
+	},
+	"library/mariadb": {
+		database: dumps.MySQL,
+		servers:  []string{"mariadbd", "mysqld"},
+		logins: []string{
+			"MARIADB_ROOT_PASSWORD", "MARIADB_ALLOW_EMPTY_ROOT_PASSWORD", "MYSQL_ROOT_PASSWORD", "MYSQL_ALLOW_EMPTY_PASSWORD",
+		},
+		obstacles: []string{"MARIADB_RANDOM_ROOT_PASSWORD", "MYSQL_RANDOM_ROOT_PASSWORD", "MARIADB_MASTER_HOST"},
+		dataPath:  "/var/lib/mysql",
+	},
+}
+
+// imageName returns the publisher and the name of an image, which a mirror keeps. It is "" for a pushed one.
+func imageName(image string) string {
+	named, err := reference.ParseNormalizedNamed(image)
+	if err != nil || strings.HasPrefix(image, autoscaling.PushedImageDomain) {
+		return ""
+	}
+	publisher, name := path.Split(named.Name())
+	return path.Join(path.Base(publisher), name)
+}
+
+// Database has what follows from the image of a database. It is empty for any other.
+type Database struct {
+	// DataDirectory has the data of a single server that saves some. It is "" if the files give that data up.
+	DataDirectory string
+	// DumpObstacle says why a Redis whose file names no backup method gets no dump, or is "".
+	DumpObstacle string
+
+	// dumpBackup is the policy of x-as with the image's defaults, or nil.
+	dumpBackup *pb.BackupPolicy
+	// needsVolume reports that no mount has DataDirectory.
+	needsVolume bool
+}
+
+// translateDatabase gives a known database its data directory and its dump. It follows finish, and the queues of all
+// services.
+func (s *service) translateDatabase() {
+	s.givenBackup = s.Group.Backup
+	image, isKnown := databaseImages[imageName(s.Configuration.Image)]
+	s.IsRedis = s.hasRedisName() || len(s.queueURLs) > 0
+	switch {
+	case s.Once:
+	case image.database == dumps.Redis:
+		s.Database = s.redisDefaults("")
+	case isKnown && s.runsServer(image):
+		s.Database = s.databaseIn(image.dataPath, s.variable(image.dataVariable))
+		s.dumpBackup = s.sqlDump(image)
+	case s.IsRedis:
+		s.dumpBackup, s.DumpObstacle = s.redisDump(nil, "its image is not the official one")
+		if len(s.queueURLs) > 0 {
+			s.AsRedis = new(s.redisDefaults(s.hiddenLogin()))
+		}
+	}
+	s.UseDefaultDump(s.Group.Exclusive)
+	s.KeepDataDirectory(true)
+}
+
+// databaseIn returns a database without a dump. usual is the image's directory, and moved another one or "".
+func (s *service) databaseIn(usual, moved string) Database {
+	hasUsual := func(outer string) bool {
+		outer = path.Clean(outer)
+		return autoscaling.PathContains(outer, usual) || versionedData.MatchString(outer)
+	}
+	isGivenUp := s.scales() || s.Overlap == AnyOverlap || slices.ContainsFunc(s.x.disposablePaths, hasUsual)
+	if isGivenUp || !autoscaling.PathContains(usual, path.Clean(cmp.Or(moved, usual))) {
+		return Database{}
+	}
+	isMounted := slices.ContainsFunc(s.mounts, func(m mount) bool { return hasUsual(m.target) })
+	return Database{DataDirectory: usual, needsVolume: !isMounted}
+}
+
+// KeepDataDirectory says whether the configuration has the directory in dataPaths, if it needs a volume. A change is a
+// deploy.
+func (s *Service) KeepDataDirectory(keep bool) {
+	settings := s.Configuration.GetProviderConfig().GetFields()
+	delete(settings, "dataPaths")
+	if keep && s.needsVolume && settings != nil {
+		paths := []*structpb.Value{structpb.NewStringValue(s.DataDirectory)}
+		settings["dataPaths"] = structpb.NewListValue(&structpb.ListValue{Values: paths})
+	}
+}
+
+// FitsRedis reports whether an image starts Redis or Valkey in their usual directory, as those do that are built on the
+// official ones.
+func FitsRedis(image *pb.ImageFacts) bool {
+	return slices.Contains(redisImage.servers, image.Program) && path.Clean(image.WorkingDir) == redisImage.dataPath
+}

@@ -1,0 +1,129 @@
+package translate
+
+import (
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+var (
+	redisServer = regexp.MustCompile(`^(\S*/)?(redis|valkey)-server$`)
+	// redisObstacle matches the options that may keep the scripts from logging in, or from replicating.
+	redisObstacle = regexp.MustCompile(`^--(include|aclfile|user|rename-command|tls-port|(replica|slave)of|cluster-enabled|sentinel)$`)
+	// appendOnly matches that option with its value, in a command or in a configuration file.
+	appendOnly = regexp.MustCompile(`(?im)(?:^[ \t]*|--)appendonly["']?\s+["']?(\w+)`)
+)
+
+// redisOptions has the words that follow each option of a server, from its configuration file and then its command.
+type redisOptions map[string][]string
+
+// readRedisOptions returns the server's options, or why the files do not show how the scripts can log in.
+func readRedisOptions(c *pb.Configuration, secrets []Secret) (_ redisOptions, obstacle string) {
+	words, isPlain := redisArguments(c)
+	if !isPlain {
+		return nil, "a script starts it"
+	}
+	options := redisOptions{}
+	var name string
+	for _, word := range words {
+		switch {
+		case strings.HasPrefix(word, "--"): // the server also takes an option and its value in one word
+			fields := strings.Fields(word)
+			name = fields[0]
+			options[name] = append(options[name], fields[1:]...)
+		case name == "":
+			text := fileText(c, secrets, word)
+			if text == "" {
+				return nil, "its configuration file is not among the Compose files"
+			}
+			options.addFile(text)
+		default:
+			options[name] = append(options[name], word)
+		}
+	}
+	if n := slices.IndexFunc(sortedKeys(options), redisObstacle.MatchString); n >= 0 {
+		return nil, "it has the option " + sortedKeys(options)[n]
+	}
+	return options, ""
+}
+
+// fileText returns the content of a file of the configuration, or "" if it is unknown.
+func fileText(c *pb.Configuration, secrets []Secret, target string) string {
+	if n := slices.IndexFunc(secrets, func(s Secret) bool { return s.Path == target }); n >= 0 {
+		return string(secrets[n].Value)
+	}
+	if n := slices.IndexFunc(c.Files, func(f *pb.File) bool { return f.Path == target }); n >= 0 {
+		return c.Files[n].Content
+	}
+	return ""
+}
+
+func (o redisOptions) addFile(text string) {
+	for line := range strings.Lines(text) {
+		fields := strings.Fields(line)
+		if len(fields) < 2 || strings.HasPrefix(fields[0], "#") {
+			continue
+		}
+		name := "--" + strings.ToLower(fields[0])
+		for _, value := range fields[1:] {
+			o[name] = append(o[name], strings.Trim(value, `"'`))
+		}
+	}
+}
+
+func (o redisOptions) last(name string) string {
+	if len(o[name]) == 0 {
+		return ""
+	}
+	return o[name][len(o[name])-1]
+}
+
+// RedisSavesNothing reports whether the configuration shows that its Redis writes no file.
+func RedisSavesNothing(c *pb.Configuration) bool {
+	options, _ := readRedisOptions(c, nil)
+	return options.savesNothing()
+}
+
+// RedisAppends reports whether the configuration turns appendonly on, even in a script. It cannot read secrets.
+func RedisAppends(c *pb.Configuration) bool {
+	command := strings.Join(slices.Concat(c.Command, c.Args), " ")
+	var texts []string
+	for _, f := range c.Files {
+		if command == "" || strings.Contains(command, path.Base(f.Path)) {
+			texts = append(texts, f.Content)
+		}
+	}
+	for _, name := range sortedKeys(c.Env) {
+		texts = append(texts, c.Env[name])
+	}
+	found := appendOnly.FindAllStringSubmatch(strings.Join(append(texts, command), "\n"), -1)
+	return len(found) > 0 && strings.EqualFold(found[len(found)-1][1], "yes")
+}
+
+// redisArguments returns the words behind the server's name. It reports false unless the dump's script reads the same.
+func redisArguments(c *pb.Configuration) (_ []string, isPlain bool) {
+	words := slices.Concat(c.Command, c.Args)
+	if len(words) == 3 && words[1] == "-c" {
+		lines := commandLines(c)
+		oneLine := strings.TrimRight(strings.ReplaceAll(words[2], "\\\n", ""), "\n")
+		if len(lines) != 1 || strings.ContainsAny(oneLine, ";&|<>\n") {
+			return nil, false
+		}
+		words = slices.DeleteFunc(slices.Clone(lines[0].words), func(word string) bool { return word == "exec" })
+	}
+	if len(words) == 0 || strings.HasPrefix(words[0], "-") {
+		return words, true
+	}
+	return words[1:], redisServer.MatchString(words[0])
+}
+
+// savesNothing reports whether the server writes no file. A variable of its shell may have further options.
+func (o redisOptions) savesNothing() bool {
+	hasVariable := strings.Count(fmt.Sprint(o), "$") > strings.Count(fmt.Sprint(o["--requirepass"]), "$")
+	appends := slices.ContainsFunc(o["--appendonly"], func(value string) bool { return value != "no" })
+	return slices.Equal(o["--save"], []string{""}) && !appends && !hasVariable
+}
