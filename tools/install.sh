@@ -46,9 +46,11 @@ other_source() {
 	guest-kernel) echo "Debian's cloud kernel, only unpacked, into $guest_kernel" ;;
 	node-programs) echo "npm packages into test/programs/node/node_modules" ;;
 	pebble) echo "pebble $pebble_release from its Go module, into /usr/local/bin" ;;
+	pgvector) echo "PostgreSQL 18 with pgvector from conda-forge, with micromamba, into /opt/$1 and /usr/local/bin" ;;
 	postgres-17) echo "PostgreSQL 17 from conda-forge, with micromamba, into /opt/$1 and /usr/local/bin" ;;
 	# In Debian 12, rclone cannot serve S3, and restic cannot read from a command.
 	rclone | restic) echo "$1 from conda-forge, with micromamba, into /opt/$1 and /usr/local/bin" ;;
+	redis-8) echo "Redis 8 from conda-forge, with micromamba, into /opt/$1 and /usr/local/bin" ;;
 	valkey-server) echo "Valkey 9 from conda-forge, with micromamba, into /opt/$1 and /usr/local/bin" ;;
 	esac
 }
@@ -155,6 +157,10 @@ install_other() {
 		image=$(apt-cache depends "linux-image-cloud-$(dpkg --print-architecture)" | sed -n 's/.*Depends: \(linux-image-[^ ]*\).*/\1/p')
 		unpack "$image" "$guest_kernel"
 		;;
+	pgvector)
+		micromamba create -y -q -p "/opt/$1" -c conda-forge postgresql=18 pgvector
+		ln -sf "/opt/$1/bin/postgres" "/usr/local/bin/$1"
+		;;
 	postgres-17)
 		micromamba create -y -q -p "/opt/$1" -c conda-forge postgresql=17
 		ln -sf "/opt/$1/bin/postgres" "/usr/local/bin/$1"
@@ -166,6 +172,10 @@ install_other() {
 	node-programs) install_modules test/programs/node ;;
 	pebble) GOBIN=/usr/local/bin go install github.com/letsencrypt/pebble/v2/cmd/pebble@$pebble_release ;;
 	rclone) install_conda rclone 'rclone>=1.68' ;;
+	redis-8)
+		micromamba create -y -q -p "/opt/$1" -c conda-forge redis-server=8
+		ln -sf "/opt/$1/bin/redis-server" "/usr/local/bin/$1"
+		;;
 	restic) install_conda restic restic=0.18.1 ;;
 	valkey-server)
 		install_conda valkey-server valkey-server=9

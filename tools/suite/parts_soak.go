@@ -142,7 +142,8 @@ func engineParts() []part {
 		marked("projects", engines, queues, "sidekiq", "python3", "ruby", "chromium node console-modules").inHalves().atATime(3).
 			watching(composeCode, "internal/volumes", "console"),
 		marked("builds", engines, "docker-buildx").inHalves().with("-p=2").watching(buildCode),
-		marked("backups", rig, databases, "postgres-17 valkey-server").inHalves().atATime(3).watching(backupCode, "docs/operate/postgresql.md"),
+		marked("backups", rig, databases, "postgres-17 pgvector redis-8 valkey-server").inHalves().atATime(3).
+			watching(backupCode, "docs/operate/postgresql.md"),
 		marked("repository", rig, databases), // its tests judge by the clock, so they run alone
 		marked("backup-faults", rig, databases, queues, "sidekiq").watching(backupCode, dockerProvider),
 		marked("compose-files", engines).atATime(6).with("-v").watching(composeCode),

@@ -17,6 +17,19 @@ download() (
 	for package in *.deb; do dpkg-deb --extract "$package" .; done
 )
 
+# Copies programs of conda-forge, which lie in /opt/NAME/bin, and lets them find their libraries.
+# usage: copy_conda NAME PROGRAM...
+copy_conda() (
+	home=opt/$1
+	shift
+	libraries=$work/packages/usr/lib/$(uname -m)-linux-gnu
+	mkdir -p "$libraries"
+	for program; do
+		copy "$home/bin/$program"
+		ldd "/$home/bin/$program" | grep -o "/$home/[^ ]*" | xargs -r ln -sf -t "$libraries"
+	done
+)
+
 # usage: user NAME ID
 user() {
 	echo "$1:x:$2:$2::/:/bin/sh" >>etc/passwd

@@ -1,12 +1,7 @@
 # shellcheck shell=sh
 # A newer major version than Debian's, from conda-forge.
 home=opt/postgres-17
-libraries=../packages/usr/lib/$(uname -m)-linux-gnu
-mkdir -p "$libraries"
-for program in createdb initdb pg_ctl pg_dump pg_dumpall pg_isready postgres psql; do
-	copy "$home/bin/$program"
-	ldd "/$home/bin/$program" | grep -o "/$home/[^ ]*" | xargs -r ln -sf -t "$libraries"
-done
+copy_conda postgres-17 createdb initdb pg_ctl pg_dump pg_dumpall pg_isready postgres psql
 copy --exclude man --exclude doc --exclude locale --exclude terminfo --exclude 'extension/[!p]*' "$home/share" \
 	"$home/lib/plpgsql.so" "$home/lib/dict_snowball.so" usr/bin/setpriv usr/bin/locale usr/bin/dash usr/bin/bash
 ln -s dash bin/sh

@@ -1,4 +1,5 @@
 # shellcheck shell=sh
+# Redis 7, whose image still declares a VOLUME.
 copy usr/bin/redis-server usr/bin/redis-cli usr/bin/setpriv
 user redis 999
 install -d -o 999 -g 999 data
