@@ -72,7 +72,11 @@ func addBackup(ts *testscript.TestScript, _ bool, args []string) {
 			"good", "cluster=" + cluster, "namespace=" + args[0], "volume=" + args[1], "group=" + args[2], "method=" + args[3],
 		}
 		at := autoscaling.Time(len(w.backups.catalog) + 1)
-		w.backups.catalog = append(w.backups.catalog, backups.ParseSnapshot(args[1], at, 1<<20, tags))
+		size := int64(1 << 20)
+		if slices.Contains(args, "empty") {
+			size = 90
+		}
+		w.backups.catalog = append(w.backups.catalog, backups.ParseSnapshot(args[1], at, size, tags))
 	}
 	w.backups.isBehind = slices.Contains(args, "unlisted")
 	if w.backups.isBehind {

@@ -136,6 +136,9 @@ func (o Operations) beginRestores(tx *fsm.Tx, req RestoreVolumesRequest, restore
 		return nil, err
 	}
 	for _, restore := range restores {
+		if err := req.refuseEmptied(restore); err != nil {
+			return nil, err
+		}
 		if !restore.RunsStoredCommand() {
 			continue
 		}

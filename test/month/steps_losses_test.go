@@ -1,6 +1,7 @@
 package month
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -74,6 +75,9 @@ func (m *month) mustRestore(r result) bool {
 	return !r.failed()
 }
 
+// offeredCluster finds the cluster with the newest backup in the refusal of a restore.
+var offeredCluster = regexp.MustCompile(`--from-cluster: (\S+) \(from`)
+
 // applyWithRestore calls checkVolumes before any marker is written.
 func (m *month) applyWithRestore(checkVolumes func()) {
 	m.prepare(m.project)
@@ -85,6 +89,9 @@ func (m *month) applyWithRestore(checkVolumes func()) {
 		m.asctlFor(limit, command...)
 	}
 	r := m.asctl(command...)
+	if last := offeredCluster.FindStringSubmatch(r.output); last != nil {
+		r = m.asctl(append(command, "--from-cluster", last[1])...)
+	}
 	checkVolumes()
 	if m.mustRestore(r) {
 		m.checkTasksRanAfter(runs)

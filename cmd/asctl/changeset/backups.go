@@ -69,7 +69,6 @@ func (n Backups) read(ctx context.Context) (b apply.Backups, _ error) {
 	}
 	found, err := service.FindBackups(ctx, &pb.FindBackupsRequest{Parent: n.Namespace})
 	b.Found = found.GetBackups()
-	b.InLine = found.GetClustersInLine()
 	return b, err
 }
 

@@ -122,7 +122,7 @@ func (s backupService) FindBackups(ctx context.Context, req *pb.FindBackupsReque
 		found = found.History(r, namespace, req.GetVolume())
 	}
 	messages := convertAll(found, func(b backups.Snapshot) *pb.Backup { return backupMessage(r, b) })
-	return &pb.FindBackupsResponse{Backups: messages, ClustersInLine: catalog.HasLine(r, namespace)}, nil
+	return &pb.FindBackupsResponse{Backups: messages}, nil
 }
 
 func (s backupService) ReclaimBackups(ctx context.Context, req *pb.ReclaimBackupsRequest) (*pb.ReclaimBackupsResponse, error) {

@@ -3,7 +3,6 @@ package backups
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -125,11 +124,9 @@ func (c Catalog) Parent(next Snapshot) string {
 type Choice struct {
 	NotAfter autoscaling.Time
 	Cluster  string
-	// inLine is the result of Catalog.HasLine.
-	inLine bool
 }
 
-// Choose returns one of a volume's backups, or why there is none. Between clusters that form no line, a person chooses.
+// Choose returns one of a volume's backups, or why there is none. Between clusters, a person chooses.
 func (c Catalog) Choose(volume fmt.Stringer, choice Choice) (Snapshot, error) {
 	all := c.Backups()
 	if len(all) == 0 {
@@ -142,26 +139,14 @@ func (c Catalog) Choose(volume fmt.Stringer, choice Choice) (Snapshot, error) {
 	if choice.NotAfter != 0 {
 		candidates = candidates.until(choice.NotAfter)
 	}
-	switch clusters := candidates.describeClusters(); {
-	case len(clusters) == 0:
+	switch newest := candidates.Newest(); {
+	case len(candidates) == 0:
 		return Snapshot{}, autoscaling.Errorf(autoscaling.NotFound, "the repository has no such backup of %s, "+
-			"only those of cluster %s", volume, strings.Join(all.describeClusters(), ", "))
-	case len(clusters) == 1, choice.inLine:
-		return candidates.Newest(), nil
+			"only those of cluster %s", volume, all.summaries().DescribeClusters())
+	case len(candidates.By(newest.Cluster)) == len(candidates):
+		return newest, nil
 	default:
 		return Snapshot{}, autoscaling.Errorf(autoscaling.WrongState, "several clusters have a backup of %s: %s; "+
-			"choose one with --from-cluster", volume, strings.Join(clusters, ", "))
+			"choose one with --from-cluster", volume, candidates.summaries().DescribeClusters())
 	}
-}
-
-// describeClusters names the cluster with the newest snapshot first.
-func (c Catalog) describeClusters() (described []string) {
-	seen := map[string]bool{}
-	for _, s := range slices.Backward(c) {
-		if !seen[s.Cluster] {
-			seen[s.Cluster] = true
-			described = append(described, fmt.Sprintf("%s (from %s to %s)", s.Cluster, c.By(s.Cluster)[0].Time, s.Time))
-		}
-	}
-	return described
 }

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/fsm"
 )
 
 var (
@@ -115,7 +114,6 @@ func TestARestoreTakesTheNewestBackupOfOneCluster(t *testing.T) {
 	c := append(Catalog{}.withNights("a", 0, 3, 1).withNights("b", 3, 5, 1), snapshotOf("b", 5, 1))
 	for choice, want := range map[Choice]string{
 		{}:                           "several clusters have a backup of volume data: b (from",
-		{inLine: true}:               "b0105",
 		{Cluster: "a"}:               "a0103",
 		{Cluster: "b"}:               "b0105",
 		{Cluster: "c"}:               "no such backup",
@@ -128,24 +126,5 @@ func TestARestoreTakesTheNewestBackupOfOneCluster(t *testing.T) {
 	}
 	if _, err := c.In("other").Choose(data, Choice{Cluster: "a"}); err == nil {
 		t.Error("another namespace gets the backup")
-	}
-}
-
-func TestAKeptVolumeThatASuccessorHasDroppedBreaksTheLine(t *testing.T) {
-	kept := snapshotOf("a", 0, 1)
-	kept.Key = NameKey("shop", "kept")
-	kept.Volume = "kept"
-	kept.Below = "data"
-	kept.Good = true
-	outer := snapshotOf("b", 1, 1)
-	outer.Good = true
-	outer.hasID = true
-	r := fsm.NewMachine().View().Reader
-	if (Catalog{kept, outer}).HasLine(r, "shop") {
-		t.Error("a restore would put the older kept volume over the newer files")
-	}
-	outer.contains = []string{IDOf(kept.Key)}
-	if !(Catalog{kept, outer}).HasLine(r, "shop") {
-		t.Error("a kept volume that the successor had no time to save breaks the line")
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/volumes"
 	"github.com/asctl/as/internal/volumes/dumps"
 )
 
@@ -24,6 +25,8 @@ type Restore struct {
 	Need
 	Backup   Snapshot
 	Replaces *autoscaling.Host // that has the present data; nil: none does
+	// BeforeEmptied is the backup before Backup if a person has to choose between them, because Backup is nearly empty.
+	BeforeEmptied *volumes.Backup
 
 	isCopy bool     // of another volume
 	reader []string // of a dump
@@ -78,7 +81,7 @@ func (p Restorer) Named(r fsm.Reader, to, from autoscaling.BackupKey) ([]Restore
 			continue
 		}
 		candidates := p.Catalog.fitting(x, outer, v.Volume)
-		if len(candidates) == 0 || p.isOfOtherClusters(candidates) || p.predates(outer.Backup, candidates) {
+		if len(candidates) == 0 || p.isLeftOut(r, candidates, v.Volume) || p.predates(outer.Backup, candidates) {
 			if v.Name != "" {
 				restores[0].untouched = append(restores[0].untouched, v.Volume)
 			}
@@ -91,12 +94,6 @@ func (p Restorer) Named(r fsm.Reader, to, from autoscaling.BackupKey) ([]Restore
 		restores = append(restores, inner)
 	}
 	return restores, nil
-}
-
-// isOfOtherClusters reports whether the chosen cluster has none of a kept volume's backups. That must not block the
-// restore of the volume around it. If it is missing, its groups go on waiting.
-func (p Restorer) isOfOtherClusters(inner Catalog) bool {
-	return p.Choice.Cluster != "" && len(inner.By(p.Choice.Cluster)) == 0
 }
 
 // predates reports whether a backup is from before its volume had the kept one, of which there are only later backups.
@@ -142,12 +139,11 @@ func (c Catalog) inside(outer Snapshot, v Volume) Catalog {
 
 // complete gives the restore one of the backups, and what reads it. source names their volume.
 func (p Restorer) complete(r fsm.Reader, restore *Restore, candidates Catalog, source fmt.Stringer) (err error) {
-	choice := p.Choice
-	choice.inLine = p.Catalog.HasLine(r, candidates.Newest().Key.Namespace)
-	restore.Backup, err = candidates.Choose(source, choice)
+	restore.Backup, err = p.choose(r, candidates, source)
 	if err != nil {
 		return err
 	}
+	restore.BeforeEmptied = p.beforeEmptied(candidates, restore.Backup)
 	if err := restore.prepareLoad(r, p.Load); err != nil {
 		return err
 	}
@@ -193,7 +189,7 @@ func (p Restorer) Together(r fsm.Reader, g *autoscaling.Group, named []Restore) 
 	x := p.Catalog.index(r, g.Namespace)
 	candidates := slices.Clone(named)
 	for _, v := range x.targets() {
-		isLeftOut := v.below != "" && p.isOfOtherClusters(p.Catalog.among(x.find(v.Volume)))
+		isLeftOut := v.below != "" && p.isLeftOut(r, p.Catalog.among(x.find(v.Volume)), v.Volume)
 		if p.isMissing(r, v) && !isLeftOut {
 			candidates = append(candidates, Restore{Need: v})
 		}

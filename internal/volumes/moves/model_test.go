@@ -360,15 +360,19 @@ func (m *model) restoreMissing() {
 
 func (m *model) restoreInPlace() { m.fill(site) }
 
-// fill restores the volumes, or the missing ones. Asked for a cluster, the user chooses the last.
+// fill restores the volumes, or the missing ones. Asked for a cluster, the user chooses the last that gives any.
 func (m *model) fill(names ...string) {
 	m.editHost("h2", func(h *autoscaling.Host) { h.Cordoned = m.disk.host != "h2" })
 	var req control.RestoreVolumesRequest
 	req.Listings = backups.Listings{{Provider: "sim", Host: m.disk.host, Volumes: m.disk.names()}}
 	result := m.restore(req, names...)
-	if strings.Contains(result, "--from-cluster") {
-		req.Choice.Cluster = m.catalog.Newest().Cluster
-		result = m.restore(req, names...)
+	isAsked := strings.Contains(result, "--from-cluster")
+	for _, s := range slices.Backward(m.catalog) {
+		gaveNone := strings.Contains(result, "--from-cluster") || result == "[] <nil>"
+		if isAsked && gaveNone && s.Cluster != req.Choice.Cluster {
+			req.Choice.Cluster = s.Cluster
+			result = m.restore(req, names...)
+		}
 	}
 	if strings.Contains(result, asksForHostname) {
 		for _, s := range slices.Backward(m.catalog) {

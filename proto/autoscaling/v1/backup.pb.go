@@ -489,8 +489,7 @@ func (x *FindBackupsRequest) GetVolume() string {
 type FindBackupsResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Backups []*Backup              `protobuf:"bytes,1,rep,name=backups,proto3" json:"backups,omitempty"`
-	// The clusters that have saved the namespace form a line: each saved nothing after its successor's first backup. A
-	// restore then needs no `from_cluster`, and gives each volume its newest backup.
+	// Always false: the order of backups cannot tell a drill from the successor of a lost cluster.
 	ClustersInLine bool `protobuf:"varint,2,opt,name=clusters_in_line,json=clustersInLine,proto3" json:"clusters_in_line,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -846,7 +845,8 @@ type RestoreVolumesRequest struct {
 	Host string `protobuf:"bytes,8,opt,name=host,proto3" json:"host,omitempty"`
 	// `{namespace}/{volume}`: fills this volume instead. The caller must be an editor of both namespaces.
 	To string `protobuf:"bytes,9,opt,name=to,proto3" json:"to,omitempty"`
-	// The id of the cluster whose backups count. Required if several have a candidate.
+	// The id of the cluster whose backups count. Required if several have saved the namespace, unless this
+	// one has succeeded them. A volume that it lacks comes from the only other one that has it, if that saved it earlier.
 	FromCluster string `protobuf:"bytes,10,opt,name=from_cluster,json=fromCluster,proto3" json:"from_cluster,omitempty"`
 	// The names of further volumes, which are restored in the same stop if they have a group in common.
 	MoreVolumes []string `protobuf:"bytes,11,rep,name=more_volumes,json=moreVolumes,proto3" json:"more_volumes,omitempty"`
@@ -1154,7 +1154,8 @@ type ReadStateBackupRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Takes the newest backup that is not later than this. Default: the newest.
 	Time *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"`
-	// The id of the cluster whose backups count. Required if several have a candidate.
+	// The id of the cluster whose backups count. Required if several have saved the namespace, unless this
+	// one has succeeded them. A volume that it lacks comes from the only other one that has it, if that saved it earlier.
 	FromCluster   string `protobuf:"bytes,2,opt,name=from_cluster,json=fromCluster,proto3" json:"from_cluster,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

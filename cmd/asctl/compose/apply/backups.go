@@ -2,9 +2,7 @@ package apply
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/asctl/as/cmd/asctl/compose/data"
@@ -24,8 +22,6 @@ type Backups struct {
 	Status *pb.BackupStatus
 	// Found has the repository's backups, the oldest first. It is nil unless --restore or the plan needs it.
 	Found []*pb.Backup
-	// InLine reports that the server gives each volume its newest backup, whichever cluster has saved it.
-	InLine bool
 }
 
 // BackupCheck compares the groups of Compose files or manifests with the backups of their namespace.
@@ -159,38 +155,6 @@ func (c BackupCheck) isUnrecorded(b *pb.Backup) bool {
 func isOfSameVolume(a, b *pb.Backup) bool {
 	hasSameID := a.VolumeId != "" && a.VolumeId == b.VolumeId
 	return hasSameID || a.Volume == b.Volume || volumeOf(a).is(volumeOf(b))
-}
-
-func (c BackupCheck) chooseBackup(p *BackupPlan, missing *pb.Backup) {
-	v := volumeOf(missing)
-	var newest *pb.Backup
-	var clusters, choices []string
-	for _, b := range slices.Backward(c.Found) {
-		if !isOfSameVolume(missing, b) || b.Former != missing.Former || slices.Contains(clusters, b.Cluster) {
-			continue
-		}
-		clusters = append(clusters, b.Cluster)
-		choices = append(choices, fmt.Sprintf("%s (until %s)", b.Cluster, b.Time.AsTime().Format(time.RFC3339)))
-		if b.Cluster == cmp.Or(c.Restore.FromCluster, clusters[0]) {
-			newest = b
-		}
-	}
-	switch {
-	case len(clusters) == 0:
-		p.refuse("the repository no longer has a backup of %s", v)
-	case newest == nil && c.liesInRestored(missing):
-		p.warn("cluster %s has no backup of %s, so its groups wait for another apply --restore; these have one: %s",
-			c.Restore.FromCluster, v, strings.Join(choices, ", "))
-	case newest == nil:
-		p.refuse("cluster %s has no backup of %s; these have: %s", c.Restore.FromCluster, v, strings.Join(choices, ", "))
-	case len(clusters) > 1 && c.Restore.FromCluster == "" && !c.InLine:
-		p.refuse("several clusters have backups of %s; choose one with --from-cluster: %s", v, strings.Join(choices, ", "))
-	default:
-		p.Restores = append(p.Restores, newest)
-		if c.InLine && newest.Cluster != clusters[0] {
-			p.warn("cluster %s has a newer backup of %s; without --from-cluster, each volume gets its newest", clusters[0], v)
-		}
-	}
 }
 
 // liesInRestored reports whether the backup is of a kept volume in a named one that the apply restores. The server

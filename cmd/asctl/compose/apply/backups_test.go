@@ -83,14 +83,14 @@ func TestARestoreTakesTheBackupOfOneCluster(t *testing.T) {
 	w := lacking(t, rowsOf(""))
 	w.Backups.Found = []*pb.Backup{rowsOf("c1"), rowsOf("c1"), rowsOf("c2"), {Volume: "other", Cluster: "c3"}}
 	w.request.Restore.IsWanted = true
-	w.want(w.plan(database).Refusals, "choose one with --from-cluster: c2")
+	w.want(w.plan(database).Refusals, "choose one with --from-cluster: c3")
 	w.request.Restore.FromCluster = "c3"
 	w.want(w.plan(database).Refusals, "cluster c3 has no backup of volume shop_rows")
 	w.request.Restore.FromCluster = "c1"
 	w.Images["app"].Volumes = []string{"/cache"}
 	p := w.plan(database + ", app: {image: a}")
 	w.want(p.Refusals, "")
-	w.want(p.Warnings, "[the volume of app at /cache has no backup, and starts empty]")
+	w.want(p.Warnings, "[cluster c2 has a newer backup of volume shop_rows the volume of app at /cache has no backup, and starts empty]")
 	w.want(p.Backup.Groups, "[db]")
 	if got := p.Backup.Restores; len(got) != 1 || got[0] != w.Backups.Found[1] {
 		t.Errorf("it restores %v, want the newest backup of c1", got)
@@ -141,7 +141,7 @@ func TestThePlanNamesAMethodThatIsNewOrChanges(t *testing.T) {
 }
 
 func TestARenamedServiceGetsTheKeptVolumeInItsNamedOne(t *testing.T) {
-	w := lacking(t, rowsOf("c1"), &pb.Backup{Volume: "kept-1", Group: "old-db", KeptPath: "/data/rows", LiesIn: []string{"shop_rows"}})
+	w := lacking(t, rowsOf("c1"), &pb.Backup{Volume: "kept-1", Group: "old-db", KeptPath: "/data/rows", LiesIn: []string{"shop_rows"}, Cluster: "c1"})
 	w.Images["db"] = &pb.ImageFacts{Volumes: []string{"/data/rows"}}
 	w.request.Restore.IsWanted = true
 	p := w.plan(database).Backup
@@ -180,7 +180,7 @@ func TestAKeptVolumeOfAnotherClusterTakesASecondRestore(t *testing.T) {
 	w.request.Restore = apply.Restore{IsWanted: true, FromCluster: "c2"}
 	p := w.plan(database).Backup
 	w.want(p.Refusals, "")
-	w.want(p.Warnings, "its groups wait for another apply --restore; these have one: c1")
+	w.want(p.Warnings, "wait for another apply --restore: cluster c2 has no backup")
 	w.want(len(p.Restores), "1")
 	w.Backups.Status.Missing = []*pb.Backup{kept}
 	w.want(w.plan(database).Refusals, "cluster c2 has no backup of the volume of db at /data/rows")

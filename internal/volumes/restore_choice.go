@@ -1,0 +1,80 @@
+package volumes
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/asctl/as/internal/autoscaling"
+)
+
+// Backup is what a restore chooses by. The leader makes the choice, and asctl predicts it before an apply.
+type Backup struct {
+	Cluster   string
+	Time      autoscaling.Time
+	Method    autoscaling.BackupMethod
+	SizeBytes int64
+	Shrank    bool
+}
+
+// Backups is a list with the oldest first.
+type Backups []Backup
+
+func (all Backups) by(cluster string) Backups {
+	return slices.DeleteFunc(slices.Clone(all), func(b Backup) bool { return b.Cluster != cluster })
+}
+
+func (all Backups) isOfOneCluster() bool { return len(all.by(all[0].Cluster)) == len(all) }
+
+// DescribeClusters names the cluster with the newest backup first.
+func (all Backups) DescribeClusters() string {
+	var described []string
+	seen := map[string]bool{}
+	for _, b := range slices.Backward(all) {
+		if !seen[b.Cluster] {
+			seen[b.Cluster] = true
+			described = append(described, fmt.Sprintf("%s (from %s to %s)", b.Cluster, all.by(b.Cluster)[0].Time, b.Time))
+		}
+	}
+	return strings.Join(described, ", ")
+}
+
+// ChooseCluster returns the cluster whose backup a volume gets. ofVolume is not empty, and ofNamespace includes the last
+// of them. A drill looks like a real restore, so a person names one of several clusters. That one may have been lost
+// before it had saved each volume of its predecessor.
+func ChooseCluster(volume fmt.Stringer, ofVolume, ofNamespace Backups, named string) (string, error) {
+	newest := ofVolume[len(ofVolume)-1]
+	ofNamed := ofNamespace.by(named)
+	switch {
+	case named == "" && ofNamespace.isOfOneCluster():
+		return newest.Cluster, nil
+	case named == "":
+		return "", autoscaling.Errorf(autoscaling.WrongState, "several clusters have saved the namespace, and one may "+
+			"have been a drill; choose one with --from-cluster: %s", ofNamespace.DescribeClusters())
+	case len(ofVolume.by(named)) > 0:
+		return named, nil
+	case len(ofNamed) > 0 && ofVolume.isOfOneCluster() && newest.Time < ofNamed[0].Time:
+		return newest.Cluster, nil
+	}
+	return "", autoscaling.Errorf(autoscaling.NotFound, "cluster %s has no backup of %s; choose one that has with "+
+		"--from-cluster: %s", named, volume, ofVolume.DescribeClusters())
+}
+
+// A backup is nearly empty if the one before it is emptiedRatio times as large, and has at least minEmptiedSize.
+const (
+	emptiedRatio   = 10
+	minEmptiedSize = 64 << 10
+)
+
+// BeforeEmptied returns the backup before the newest one of a volume if that is nearly empty. It ignores whether the
+// volume may shrink: an emptied Redis looks like a queue that has been worked off.
+func (all Backups) BeforeEmptied() (before Backup, isEmptied bool) {
+	newest := all[len(all)-1]
+	for _, b := range slices.Backward(all[:len(all)-1]) {
+		hasShrunkToo := b.Shrank && newest.Shrank
+		if b.Method == newest.Method && !hasShrunkToo {
+			return b, b.SizeBytes >= max(minEmptiedSize, emptiedRatio*newest.SizeBytes)
+		}
+	}
+	return Backup{}, false
+}
