@@ -17,10 +17,8 @@ func WorkloadOf(r fsm.Reader, hosts *autoscaling.HostGroup, g *autoscaling.Group
 	w.Mismatches = g.MismatchesOf(v)
 	w.NeedMiB = needOf(r, g, v)
 	w.HasGrown = g.Desired > max(g.Min, 1)
-	if !hosts.Serves(g.Namespace) {
-		w.FixedOnly = true
-		w.Unlisted = g.Namespace
-	}
+	w.WhyFixed = whyNotOnHostsOf(r, hosts, g, v)
+	w.FixedOnly = w.WhyFixed != ""
 	if !g.NamesNoZone() {
 		for _, z := range g.Zones {
 			w.Zones = append(w.Zones, z.Name)
@@ -31,14 +29,21 @@ func WorkloadOf(r fsm.Reader, hosts *autoscaling.HostGroup, g *autoscaling.Group
 
 // whyFixedOnly returns why instances of the version run on no rented host; "": they may, or none is rented.
 func whyFixedOnly(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) note.Note {
-	switch hosts := r.HostGroup(v.Template.Provider); {
-	case hosts == nil:
-	case !hosts.HostGroup.Serves(g.Namespace):
+	hosts := r.HostGroup(v.Template.Provider)
+	if hosts == nil {
+		return ""
+	}
+	return whyNotOnHostsOf(r, hosts.HostGroup, g, v)
+}
+
+func whyNotOnHostsOf(r fsm.Reader, hosts *autoscaling.HostGroup, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) note.Note {
+	switch {
+	case !hosts.Serves(g.Namespace):
 		return note.NamespaceMayNotRent(g.Namespace)
 	case len(v.WritableVolumes())+len(g.SharedVolumes) > 0:
 		return note.NeedsFixedHost()
 	}
-	return ""
+	return whyKeptOffRented(r, g, v)
 }
 
 // ShapeOf returns the shape of a host.

@@ -235,6 +235,8 @@ func applySettings(g *autoscaling.GroupSpec, t *autoscaling.Template, settings s
 			t.HostSelector = map[string]string{"disk": value}
 		case "volume":
 			t.ProviderConfig = []byte(`{"volumes":["data:/data"]}`)
+		case "data-path":
+			t.ProviderConfig = []byte(`{"dataPaths":["/data"]}`)
 		case "shares":
 			g.SharedVolumes = []string{"data"}
 		case "types":

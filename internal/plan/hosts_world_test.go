@@ -36,6 +36,9 @@ type hostWorld struct {
 	passes   map[autoscaling.UID]lastPass
 	serving  map[autoscaling.UID]int32
 
+	// checkCreate returns what to write in place of the creation of a container, or nil. It may be nil.
+	checkCreate func(fsm.Reader, *autoscaling.Instance) plan.Fact
+
 	bought, started int // machines of hosts, and of containers
 	dips            int // how often a container left service while its group needed it
 	peak            int // of the hosts' machines
@@ -221,6 +224,12 @@ func (w *hostWorld) answer(tx *fsm.Tx, i *autoscaling.Instance) {
 	case i.Step == autoscaling.StepStart && crashes:
 		reports.RecordMachineGone(tx, reports.MachineGone{Group: i.Group, Instance: i.ID, Message: "exit status 1"})
 	default:
+		if i.Step == autoscaling.StepCreate && w.checkCreate != nil {
+			if instead := w.checkCreate(tx.Reader, i); instead != nil {
+				instead(tx)
+				return
+			}
+		}
 		if i.Step == autoscaling.StepCreate {
 			w.started++
 		}

@@ -126,16 +126,18 @@ func TestRentedHostResolvesServiceNames(t *testing.T) {
 	})
 }
 
-// keptVolumeLeavesRentedHost follows the advice of doctor for a service that has found room only on a rented host.
+// keptVolumeLeavesRentedHost follows the advice of doctor for a service that has asked for a rented host.
 func (s elasticSite) keptVolumeLeavesRentedHost() {
 	const inProject = "export AS_NAMESPACE=rented; "
-	s.on(s.You, `echo "$1" >cache.yaml`, `services: {cache: {image: "redis:7", restart: always, mem_limit: 1g}}`)
+	s.you("sed 's/provider: containers/&, labels: {role: cache}, namespaces: [rented]/' hosts.yaml | asctl apply -f -")
+	s.on(s.You, `echo "$1" >cache.yaml`,
+		`services: {cache: {image: "redis:7", restart: always, mem_limit: 1g, x-as: {hostSelector: {role: cache}}}}`)
 	s.you("asctl apply -f compose.yaml -f cache.yaml --wait")
 	s.you(inProject+hostsOf("cache"), `^i-\w+\n$`)
 	s.you(inProject + "asctl instance exec cache -- redis-cli set mark kept")
 	s.await(s.You, inProject+"asctl doctor || true", "VOLUME_ON_RENTED_HOST")
 
-	s.you("asctl host update containers/h2 --reserved-memory-mib 256")
+	s.you("asctl host update containers/h2 --reserved-memory-mib 256 --label role=cache")
 	advice := s.on(s.You, inProject+`{ asctl doctor -o json || true; } | grep -o 'asctl [^"]*volume move [^"]* HOST'`)
 	s.you(inProject + strings.Replace(advice, "HOST", "h2 --wait", 1))
 	s.you(inProject+hostsOf("cache"), "^h2\n$")

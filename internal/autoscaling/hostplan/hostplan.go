@@ -19,8 +19,8 @@ type Workload struct {
 	Mismatches []autoscaling.Mismatch // of its image
 	OnePerHost bool
 	FixedOnly  bool // never on a bought host
-	// Unlisted is its namespace if that is why it is FixedOnly.
-	Unlisted string
+	// WhyFixed is why it is FixedOnly; "": its version writes a volume.
+	WhyFixed note.Note
 
 	Pending  int // instances that need a place now, and are no growth
 	Growth   int // further ones, which have to leave room for the claims of all groups
@@ -128,8 +128,8 @@ func Decide(in Input) Decision {
 // Obstacle returns why none of the offers is bought for the workload, or "".
 func (w *Workload) Obstacle(offers []Offer) note.Note {
 	switch {
-	case w.Unlisted != "":
-		return note.NamespaceMayNotRent(w.Unlisted)
+	case w.WhyFixed != "":
+		return w.WhyFixed
 	case w.FixedOnly:
 		return note.NeedsFixedHost()
 	case w.Size.CPUMillis+w.Size.MemoryMiB == 0:

@@ -17,6 +17,9 @@ var (
 	BoughtHostsFail = define("BOUGHT_HOSTS_FAIL", "launches fail on {n} of its hosts")
 	HostsFollowNeed = define("HOSTS_FOLLOW_NEED", "the desired capacity of a host group follows the need for hosts")
 	HostJoined      = define("HOST_JOINED", "host {host} of group {group} has joined")
+
+	KeepsDataOffRented = define("KEEPS_DATA_OFF_RENTED", "its data in {path} would be lost with a rented host, which has no backups: "+
+		"add a fixed host, list the path in disposablePaths, or give it a hostSelector that only rented hosts match")
 )
 
 // Why a bought host stays or leaves.

@@ -83,8 +83,8 @@ func (c *LaunchCheck) Judge(m plan.Machine, engines Engines) Verdict {
 		return Verdict{}
 	}
 	steps := []func() plan.Fact{
-		l.survey, l.followRecords, l.refuseForeignVolume, l.hold, l.awaitRestore, l.recordUse, l.doubtNewVolumes,
-		l.recoverHostname, l.refuseGainedVolume,
+		l.survey, l.followRecords, l.leaveRentedHost, l.refuseForeignVolume, l.hold, l.awaitRestore, l.recordUse,
+		l.doubtNewVolumes, l.recoverHostname, l.refuseGainedVolume,
 	}
 	for _, step := range steps {
 		if instead := step(); instead != nil {
