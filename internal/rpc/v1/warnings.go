@@ -106,6 +106,9 @@ func warnOfVersion(ctx context.Context, r fsm.Reader, g *autoscaling.Group) {
 	if warning := explain.HostWarning(r, g); warning != "" && visible {
 		rpc.Warn(ctx, "group "+g.ID+": "+warning)
 	}
+	if warning := explain.ReservationWarning(r, g, v); warning != "" && visible {
+		rpc.Warn(ctx, "group "+g.ID+": "+warning)
+	}
 	warnOfVolumes(ctx, r, g, v)
 	warnOfWriters(ctx, g, v)
 	warnOfSingleUse(ctx, r, g, v)
