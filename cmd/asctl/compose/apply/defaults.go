@@ -52,8 +52,12 @@ func (p *planner) addDefaults(t *Turn, d data.Decision, public []string) {
 		g.AllowJobs = staysExclusive && !mustBeAlone
 	}
 	if waitsForHost && !mustBeAlone && !sets("failover", "replace_unknown") {
-		g.Failover = true
-		if t.had.GetExclusive() && !t.had.Failover && !hasVolumes {
+		g.Failover = !t.RunsScheduler()
+		if !g.Failover && t.had.GetFailover() && !hasVolumes {
+			p.note("service %s is a scheduler, so it now waits for you when its host is lost; if it may run twice, "+
+				"add x-as: {group: {failover: true}}", t.Name)
+		}
+		if g.Failover && t.had.GetExclusive() && !t.had.Failover && !hasVolumes {
 			p.note("service %s is now replaced when its host is lost, and so may run twice while a host is cut off; "+
 				"to rule that out, add x-as: {group: {failover: false}}", t.Name)
 		}

@@ -1,0 +1,18 @@
+package translate
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// schedulerCommand matches the programs that start periodic tasks without a lock, so that two start each task twice.
+var schedulerCommand = regexp.MustCompile(`(^|[ /])(celery (.* )?(beat|--beat|-B)|rq cron|artisan schedule:work)( |$)|` +
+	`^((bundle )?exec )*(\S*/)?(clockwork|crond?|supercronic)( |$)`)
+
+// RunsScheduler reports whether the command in the files starts a known scheduler.
+func (s *Service) RunsScheduler() bool {
+	return slices.ContainsFunc(commandLines(s.Configuration), func(line commandLine) bool {
+		return schedulerCommand.MatchString(strings.Join(line.words, " "))
+	})
+}
