@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"context"
+	"crypto/x509"
 	"strings"
 
 	"google.golang.org/grpc"
@@ -18,6 +19,9 @@ import (
 type Auth struct {
 	Enabled bool   // else every caller may do everything
 	Cluster string // the name that the certificates of this cluster's nodes have
+	// CheckNode returns an error if a node's valid certificate does not count, and whether the node is a member, which
+	// alone may forward calls. If it is nil, each such certificate is a member's.
+	CheckNode func(id string, certificate *x509.Certificate) (isMember bool, err error)
 	// Secret returns the secret by which this node permits the first token; "": there is none. It may
 	// be nil.
 	Secret func() string
@@ -108,6 +112,11 @@ func (c *Call) denied(p pb.Permission, resource string) error {
 // groups, to several namespaces or to the cluster.
 func (c *Call) Sees(resource string) bool {
 	return !c.limited || c.decide(pb.Permission_VIEW, resource) == access.Allowed
+}
+
+// EditsIn reports whether the caller may edit a group of the namespace.
+func (c *Call) EditsIn(namespace string) bool {
+	return !c.limited || access.EditsGroupsIn(c.grants, namespace)
 }
 
 // limitedToGroups reports whether the caller may not edit the whole namespace of the call.

@@ -92,7 +92,7 @@ func (s *Server) checkRules(m proto.Message) error {
 }
 
 // Redact returns a response about a namespace as it may be shown: the same message, or a changed copy.
-type Redact func(namespace string, response proto.Message) proto.Message
+type Redact func(c *Call, response proto.Message) proto.Message
 
 // RedactWith makes the response of each unary call pass the function. It must be called before the server serves.
 func (s *Server) RedactWith(redact Redact) { s.redact = redact }
@@ -116,7 +116,7 @@ func (s *Server) serve(ctx context.Context, r *route, message any, handle grpc.U
 	}
 	c.traceActivity(answer)
 	if m, isOwn := answer.(proto.Message); isOwn && s.redact != nil { // the leader has redacted a forwarded one
-		if shown := s.redact(c.Namespace(), m); shown != m {
+		if shown := s.redact(c, m); shown != m {
 			answer = shown
 			c.prepared = nil
 		}

@@ -17,6 +17,8 @@ import (
 	"github.com/moby/moby/api/types/mount"
 	"github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
+
+	"github.com/asctl/as/internal/autoscaling"
 )
 
 const (
@@ -119,16 +121,39 @@ func (f facts) addLimits(h *container.HostConfig, s *service) {
 func (f facts) addPrivileges(h *container.HostConfig) {
 	f.set("privileged", h.Privileged)
 	f.set("read_only", h.ReadonlyRootfs)
-	f.set("cap_add", h.CapAdd)
-	f.set("cap_drop", h.CapDrop)
-	f.set("security_opt", h.SecurityOpt)
+	f.addCapabilities(h)
+	for _, option := range h.SecurityOpt {
+		if name, value, _ := strings.Cut(strings.Replace(option, "=", ":", 1), ":"); name == "no-new-privileges" {
+			f.set(name, value != "false")
+		} else {
+			f["security_opt "+option] = "set"
+		}
+	}
 	f.set("group_add", h.GroupAdd)
 	f.set("sysctls", h.Sysctls)
 	f.set("devices", h.Devices)
 	f.set("dns", h.DNS)
 	f.set("dns_search", h.DNSSearch)
-	f.set("tmpfs", h.Tmpfs)
+	for target := range h.Tmpfs {
+		f["tmpfs "+path.Clean(target)] = "mounted"
+	}
 	f.set("extra_hosts", distinct(h.ExtraHosts))
+}
+
+// addCapabilities compares by effect: which of Docker's defaults the container lacks, and what it has beyond them.
+func (f facts) addCapabilities(h *container.HostConfig) {
+	has := func(list []string, name string) bool { return slices.Contains(list, "CAP_"+name) }
+	for _, name := range autoscaling.DefaultCapabilities {
+		isNamed := has(h.CapDrop, name)
+		isDropped := (isNamed || slices.Contains(h.CapDrop, "ALL")) && !has(h.CapAdd, name)
+		if slices.Contains(h.CapAdd, "ALL") {
+			isDropped = isNamed
+		}
+		f.set("cap_drop "+name, isDropped)
+	}
+	for _, name := range h.CapAdd {
+		f.set("cap_add "+name, !slices.Contains(autoscaling.DefaultCapabilities, strings.TrimPrefix(name, "CAP_")))
+	}
 }
 
 var engineVolume = regexp.MustCompile(`^[0-9a-f]{64}$`)
@@ -140,7 +165,7 @@ func (p *project) addMounts(f facts, c *container.InspectResponse) (targets []st
 		if m.Type == mount.TypeTmpfs {
 			f["tmpfs "+target] = "mounted"
 		}
-		if name == "" {
+		if name == "" || target == "/.as" { // which has the token of a read-only container
 			continue
 		}
 		if engineVolume.MatchString(name) {
@@ -221,7 +246,7 @@ func (f facts) ignores(key string) bool {
 // exactKeys are translated, so no warning excuses a difference in them.
 var exactKeys = []string{
 	"image", "process", "entrypoint", "command", "environment", "user", "working_dir", "hostname", "stop_signal",
-	"healthcheck", "mount", "replicas", "init",
+	"healthcheck", "mount", "replicas", "init", "cap_drop", "no-new-privileges",
 }
 
 // isAnnouncedIn reports whether a warning names both the service and the key. For a file of the image that a bound

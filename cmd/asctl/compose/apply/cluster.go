@@ -85,7 +85,8 @@ func (c *Cluster) Deploys(s *translate.Service) bool {
 	if c.IsNew(s.ID) || c.Configurations[s.ID] == nil {
 		return true
 	}
-	d := manifest.Document{Spec: s.ConfigurationWith(c.SecretID), Paths: containerFields}
+	wanted := withoutFirstConfinement(s.ConfigurationWith(c.SecretID), c.Configurations[s.ID])
+	d := manifest.Document{Spec: wanted, Paths: containerFields}
 	return len(d.Changes(c.Configurations[s.ID])) > 0
 }
 

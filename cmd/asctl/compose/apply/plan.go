@@ -125,6 +125,7 @@ func Make(project *translate.Project, r Request, c *Cluster) (*Plan, error) {
 		p.checkHostnames(t)
 		p.checkRedirects(t)
 		p.checkForeignVolumes(t)
+		p.planConfinement(t)
 		if err := p.writeDocuments(t); err != nil {
 			return nil, err
 		}

@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/changeset"
@@ -25,6 +26,7 @@ func Diff(ctx context.Context, c *app.App, in *Files, flags *Flags) error {
 	case err != nil:
 		return err
 	}
+	p.maskLikeServer()
 	if err := p.makePlan(ctx, false); err != nil {
 		return err
 	}
@@ -38,6 +40,17 @@ func Diff(ctx context.Context, c *app.App, in *Files, flags *Flags) error {
 		return err
 	}
 	return changeset.ShowDiff(c, append(texts, p.otherDifferences()...), p.check(ctx, a))
+}
+
+// maskLikeServer keeps the credentials that the server hides from a viewer from showing as differences.
+func (p *project) maskLikeServer() {
+	for _, s := range p.model.Services {
+		stored := []proto.Message{p.cluster.Configurations[s.ID], p.cluster.Groups[s.ID]}
+		for _, hook := range s.Hooks {
+			stored = append(stored, p.cluster.Hook(s.ID, hook.ID))
+		}
+		s.MaskLike(stored...)
+	}
 }
 
 // operationDifferences has the words for the operations that no document shows.

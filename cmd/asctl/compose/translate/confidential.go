@@ -225,12 +225,12 @@ var commandKeys = [][]string{
 // warnOfVariables names all variables in commands, and the credentials in other keys.
 func (s *service) warnOfVariables() {
 	const exposed = "%s has the value of %s, which every viewer of the configuration can read"
-	const remedy = "; to hide it, set it in environment and let a shell read it, as $$NAME"
+	const inCommand = "%s has the value of %s, which is not stored as a secret; to hide it, set it in environment and let a shell read it, as $$NAME"
 	named := map[string]Value{}
 	for _, key := range commandKeys {
 		variables := s.origin.Find(key...).variables()
 		if len(variables) > 0 {
-			s.warn(key, exposed+remedy, strings.Join(key, "."), strings.Join(sortedKeys(variables), ", "))
+			s.warn(key, inCommand, strings.Join(key, "."), strings.Join(sortedKeys(variables), ", "))
 		}
 		maps.Copy(named, variables)
 	}
@@ -238,7 +238,7 @@ func (s *service) warnOfVariables() {
 		switch {
 		case len(c.key) == 0, named[c.variable] != "":
 		case c.key[0] == "post_start", c.key[0] == "pre_stop":
-			s.warn(c.key, exposed+remedy, c.key[0], c.variable)
+			s.warn(c.key, inCommand, c.key[0], c.variable)
 		default:
 			s.warn(c.key, exposed, c.key[0], c.variable)
 		}

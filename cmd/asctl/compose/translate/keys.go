@@ -31,10 +31,7 @@ type Section struct {
 	Keys          []Key
 }
 
-const (
-	tmpfsEffect = "the files go to the container's disk"
-	removeIt    = "remove it, or run that service outside AS"
-)
+const removeIt = "remove it, or run that service outside AS"
 
 // Keys decides what becomes of each key of a Compose file. docs/reference/compose-keys.md is generated from it.
 var Keys = []Section{
@@ -143,10 +140,12 @@ var serviceKeys = []Key{
 		"an unchanged tag keeps its digest; asctl group refresh GROUP --all pulls it again",
 		"missing if_not_present"},
 	{"platform", Ignored, "only a build heeds it, and a host pulls for its own platform; x-as.hostSelector chooses hosts", ""},
-	{"tmpfs", Ignored, tmpfsEffect, ""},
-	{"read_only", Ignored, "the container can write its own files", ""},
-	{"cap_add cap_drop security_opt userns_mode group_add sysctls umask", Ignored, "the container has Docker's defaults",
-		""},
+	{"read_only tmpfs", Translated, "`providerConfig.readOnly` and `tmpfs`; both get a warning instead if the service has " +
+		"configs, secrets or bound files, and so does `tmpfs` without `read_only`", ""},
+	{"cap_drop cap_add", Translated, "`providerConfig.capDrop` and `capAdd`; a capability beyond Docker's defaults gets " +
+		"a warning, and so does `NET_RAW`, which private ports withhold", ""},
+	{"security_opt", Translated, "`providerConfig.noNewPrivileges`; other options get a warning", ""},
+	{"userns_mode group_add sysctls umask", Ignored, "the container has Docker's defaults", ""},
 	{"dns dns_opt dns_search domainname", Ignored, "the container has the DNS settings of its host", ""},
 	{"external_links", Ignored, "services reach by name only those of their namespace", ""},
 	{"cpu_count cpu_percent cpu_period cpu_quota cpu_rt_period cpu_rt_runtime cpu_shares cpuset mem_swappiness " +

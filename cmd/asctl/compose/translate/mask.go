@@ -1,6 +1,7 @@
 package translate
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -82,6 +83,36 @@ func (s *Service) Masked() *Service {
 		masked.Tasks = append(masked.Tasks, Task{ID: task.ID, Spec: rewritten(task.Spec, s.hide)})
 	}
 	return &masked
+}
+
+// MaskLike gives the service each stored string that differs from its own only by the *** with which the server hides a
+// credential from viewers. A comparison then leaves those values out.
+func (s *Service) MaskLike(stored ...proto.Message) {
+	masked := map[string][]string{} // by path
+	visitTexts(stored, func(at place, text string) {
+		if strings.Contains(text, "***") {
+			masked[at.path] = append(masked[at.path], text)
+		}
+	})
+	var values []string
+	for _, c := range s.credentials {
+		values = append(values, regexp.QuoteMeta(string(c.value)))
+	}
+	anyValue := "(?i:" + strings.Join(values, "|") + ")"
+	change := func(at place, text string) string {
+		for _, other := range masked[at.path] {
+			pattern := "^" + strings.ReplaceAll(regexp.QuoteMeta(other), `\*\*\*`, anyValue) + "$"
+			if isLike, _ := regexp.MatchString(pattern, text); isLike { // a value that is no UTF-8 has been refused
+				return other
+			}
+		}
+		return text
+	}
+	s.Configuration = rewritten(s.Configuration, change)
+	s.Group = rewritten(s.Group, change)
+	for n, hook := range s.Hooks {
+		s.Hooks[n].Spec = rewritten(hook.Spec, change)
+	}
 }
 
 // AddEarlierValues also masks what the service's stored resources have in the place of its credentials. Messages about a

@@ -70,6 +70,7 @@ func Translate(in *Input, options Options) (*Project, error) {
 		s.translateEnvironment()
 		s.resolveSourceSecrets()
 		s.translateMounts()
+		s.translateConfinement()
 		s.translateHooks()
 	}
 	for _, s := range t.services {

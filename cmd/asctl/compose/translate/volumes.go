@@ -25,8 +25,7 @@ func (s *service) translateMounts() {
 			s.addMount(key, mount{s.t.volumeName(name), v.Target, v.ReadOnly})
 		case v.Type == types.VolumeTypeBind:
 			binds = append(binds, v)
-		case v.Type == types.VolumeTypeTmpfs:
-			s.warn(key, "a mount of type tmpfs is ignored: %s", tmpfsEffect)
+		case v.Type == types.VolumeTypeTmpfs: // translateReadOnly takes it
 		case v.Type != types.VolumeTypeVolume:
 			s.refuse(key, "AS has no mounts of type %s: put the files into the image, or into a named volume", v.Type)
 		case v.Source != "":

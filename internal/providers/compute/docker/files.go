@@ -20,7 +20,7 @@ import (
 )
 
 // managedPaths are the provider's, or those that the engine mounts over at the start.
-var managedPaths = []string{"/.as", "/dev", "/proc", "/sys", "/etc/hosts", "/etc/hostname", "/etc/resolv.conf"}
+var managedPaths = []string{ownPath, "/dev", "/proc", "/sys", "/etc/hosts", "/etc/hostname", "/etc/resolv.conf"}
 
 // checkFilePaths refuses files that would be hidden, or would outlive the container on a volume. resolve follows links.
 func checkFilePaths(spec providers.MachineSpec, resolve func(directory string) string) error {

@@ -93,6 +93,7 @@ func (e *engine) createFrom(ctx context.Context, fence providers.Fence, spec pro
 		return err
 	}
 	options.HostConfig.Mounts = mounts
+	confine(options, spec)
 	options.HostConfig.OomScoreAdj = e.oomScoreFor(ctx, spec.Image, mounts)
 	options.Config.Labels[labelInherited] = inheritedAmong(mounts, namedMounts(spec))
 	if err := e.addCluster(ctx, options, spec); err != nil {

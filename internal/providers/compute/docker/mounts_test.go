@@ -43,6 +43,7 @@ func testPaths(t *testing.T, d *daemon) {
 		"only a cluster that has left passes volumes on": inheritsFromEndedCluster,
 		"a killed cluster's volume passes to one writer": inheritsFromKilledCluster,
 		"a disposable volume goes with its container":    disposesOfVolumes,
+		"a read-only container gets its token":           confinesContainers,
 		"a disposable path spares what was kept there":   sparesVolumesKeptEarlier,
 		"sharers that start together keep one volume":    keepsOneForSharers,
 		"a host name outlasts its container":             recordsHostname,

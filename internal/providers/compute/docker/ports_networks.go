@@ -23,7 +23,9 @@ func (e *engine) makePrivate(ctx context.Context, fence providers.Fence, c clien
 		return
 	}
 	c.Config.Labels[labelPrivate] = "true"
-	c.HostConfig.CapDrop = []string{"NET_RAW"}
+	isRaw := func(name string) bool { return name == "NET_RAW" }
+	c.HostConfig.CapDrop = append(slices.DeleteFunc(c.HostConfig.CapDrop, isRaw), "NET_RAW")
+	c.HostConfig.CapAdd = slices.DeleteFunc(c.HostConfig.CapAdd, isRaw) // which would win
 	key, isInNamespace := strings.CutPrefix(string(c.HostConfig.NetworkMode), serviceNetworkPrefix)
 	if known := e.ports.bridges.Load(); isInNamespace && known != nil && !slices.Contains(*known, bridgePrefix+key) {
 		e.extendTable(ctx, fence)

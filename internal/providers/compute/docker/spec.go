@@ -64,6 +64,7 @@ type extras struct {
 
 	DisposablePaths disposablePaths `json:"disposablePaths"`
 	DataPaths       []string        `json:"dataPaths"` // see autoscaling.WithDataPaths
+	confinement
 }
 
 // ValidateSpec checks what can be checked without the engines.
@@ -107,6 +108,9 @@ func (p *Provider) ValidateSpec(spec providers.MachineSpec) error {
 	if err := checkPaths("dataPaths", x.DataPaths); err != nil {
 		return err
 	}
+	if err := x.checkConfinement(spec); err != nil {
+		return err
+	}
 	if _, err := x.Ulimits.parse(); err != nil {
 		return err
 	}
@@ -132,7 +136,8 @@ func invalid(format string, args ...any) error {
 
 func extrasOf(spec providers.MachineSpec) (x extras, err error) {
 	return x, spec.DecodeConfig(&x, "docker", "network, volumes, user, healthcheck, healthCommand, init, shmSizeMib, "+
-		"extraHosts, ulimits, workingDir, hostname, stopSignal, entrypoint, portVariable, keepImage, dataPaths and disposablePaths")
+		"extraHosts, ulimits, workingDir, hostname, stopSignal, entrypoint, portVariable, keepImage, disposablePaths, "+
+		"dataPaths, readOnly, tmpfs, capDrop, capAdd and noNewPrivileges")
 }
 
 var volumeName = regexp.MustCompile(`^[a-zA-Z0-9][a-zA-Z0-9_.-]+$`)

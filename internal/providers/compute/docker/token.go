@@ -6,12 +6,16 @@ import (
 	"context"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 
 	"github.com/asctl/as/internal/providers"
 )
+
+// ownPath has the files that the provider gives each container.
+const ownPath = "/.as"
 
 // tokenFile is in a directory of its own, since an image may have none. Every user of the container can read it: the
 // engine does not know the ids of users that an image names.
@@ -47,9 +51,16 @@ func (e *engine) tellWarm(ctx context.Context, c *container.InspectResponse, ins
 }
 
 func (e *engine) copyFiles(ctx context.Context, c *container.InspectResponse, instance string, files ...file) error {
+	destination := "/"
+	if c.HostConfig.ReadonlyRootfs { // it gets only the provider's own files, and has a volume for them
+		destination = ownPath
+		for n := range files {
+			files[n].Name = "./" + strings.TrimPrefix(files[n].Name, ownDirectory.Name)
+		}
+	}
 	return e.changes.Do(ctx, e.host, func() error {
 		_, err := e.client().CopyToContainer(ctx, c.ID, client.CopyToContainerOptions{
-			DestinationPath: "/", Content: bytes.NewReader(fileArchive(files...)),
+			DestinationPath: destination, Content: bytes.NewReader(fileArchive(files...)),
 		})
 		if err != nil {
 			return e.failed(err, "give %s its files", instance)

@@ -23,6 +23,14 @@ services:
     image: tool:2
     expose: [9000]
     environment: [A=1, B=two words]
+  confined:
+    image: tool
+    read_only: true
+    tmpfs: ["/tmp:size=1m"]
+    volumes: [{type: tmpfs, target: /run}]
+    cap_drop: [ALL]
+    cap_add: [cap_chown, NET_ADMIN]
+    security_opt: ["no-new-privileges:true"]
   seed:
     image: tool
     restart: "no"

@@ -1,0 +1,44 @@
+package apply
+
+import (
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/asctl/as/cmd/asctl/compose/translate"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// A service's files may have had read_only, cap_drop or no-new-privileges for long while it ran without them. So its
+// first confinement is no reason for a deploy, and comes with the next one.
+
+// withoutFirstConfinement returns the wanted configuration, or a copy without its confinement if the stored one has none.
+func withoutFirstConfinement(wanted, stored *pb.Configuration) *pb.Configuration {
+	if isConfined(stored) || !isConfined(wanted) {
+		return wanted
+	}
+	plain := proto.CloneOf(wanted)
+	for _, key := range translate.ConfinementKeys {
+		delete(plain.ProviderConfig.Fields, key)
+	}
+	return plain
+}
+
+func isConfined(c *pb.Configuration) bool {
+	return slices.ContainsFunc(translate.ConfinementKeys, func(key string) bool {
+		return c.GetProviderConfig().GetFields()[key] != nil
+	})
+}
+
+func (p *planner) planConfinement(t *Turn) {
+	const keys = "its read_only, cap_drop or no-new-privileges"
+	switch {
+	case t.ran == nil, isConfined(t.ran), !isConfined(t.Configuration):
+	case p.Deploys(t.Service):
+		p.note("service %s runs with %s from this version on", t.Name, keys)
+	default:
+		p.warn("service %s runs without %s until its next version: a change of its image or of a variable makes one",
+			t.Name, keys)
+		t.Configuration = withoutFirstConfinement(t.Configuration, t.ran)
+	}
+}
