@@ -14,7 +14,7 @@ import (
 
 // recordDirectory writes the directory of a node that was there when the cluster
 // was founded, or when its data was taken over from an earlier version.
-func (k *keeper) recordDirectory(ctx context.Context, of peer.Identity) error {
+func (k *keeper) recordDirectory(ctx context.Context, of peer.Identity, firstCertificate int64) error {
 	if r := k.node.machine.View().Node(of.Node); r != nil && r.Directory != "" {
 		return nil
 	}
@@ -22,6 +22,7 @@ func (k *keeper) recordDirectory(ctx context.Context, of peer.Identity) error {
 		r := recordOf(tx, of.Node)
 		if r.Directory == "" {
 			r.Directory = of.Directory
+			r.OldestCertificate = firstCertificate
 			if r.Wish == "" {
 				r.Wish = autoscaling.WishVoter
 			}
@@ -53,7 +54,7 @@ func (k *keeper) admit(ctx context.Context, s raft.Server, p peer.Peer, record *
 	}
 	if record == nil || record.Directory != p.Identity.Directory {
 		index := r.CommitIndex()
-		if err := n.Do(ctx, func(tx *fsm.Tx) error { admitDirectory(tx, p.Identity, index); return nil }); err != nil {
+		if err := n.Do(ctx, func(tx *fsm.Tx) error { admitDirectory(tx, p, index); return nil }); err != nil {
 			return fmt.Errorf("admit: %w", err)
 		}
 		record = n.machine.View().Node(p.ID)
@@ -67,9 +68,11 @@ func (k *keeper) admit(ctx context.Context, s raft.Server, p peer.Peer, record *
 
 // admitDirectory records that a node may take part with a directory. A node that was
 // demoted stays so.
-func admitDirectory(tx *fsm.Tx, id peer.Identity, index uint64) {
+func admitDirectory(tx *fsm.Tx, p peer.Peer, index uint64) {
+	id := p.Identity
 	r := recordOf(tx, id.Node)
 	r.Directory, r.Admitted = id.Directory, index
+	r.OldestCertificate = max(r.OldestCertificate, p.Claim.FirstCertificate)
 	message := note.NodeJoined(id.Node, index)
 	if r.WishReason != note.NodeIsNew() {
 		r.WishReason, message = note.DataWasLost(), note.NodeLostData(id.Node, index)

@@ -77,7 +77,7 @@ func (k *keeper) pass(ctx context.Context) {
 		case leaves(s, record):
 			k.report(id, n.retire(ctx, s, record))
 		case id == n.cfg.NodeID:
-			k.report(id, cmp.Or(k.readdressSelf(s), k.recordDirectory(ctx, n.identity())))
+			k.report(id, cmp.Or(k.readdressSelf(s), k.recordDirectory(ctx, n.identity(), n.firstCertificate)))
 		case up:
 			k.report(id, k.settle(ctx, s, p))
 		default:
@@ -208,7 +208,7 @@ func (k *keeper) settle(ctx context.Context, s raft.Server, p peer.Peer) error {
 	case !p.Claim.Phase.HasData():
 		return k.admit(ctx, s, p, record)
 	case directory == "":
-		return k.recordDirectory(ctx, p.Identity)
+		return k.recordDirectory(ctx, p.Identity, p.Claim.FirstCertificate)
 	case directory != p.Identity.Directory:
 		return nil // an older directory: the node learns that when it says hello
 	case s.Suffrage != raft.Voter && record.Wish == autoscaling.WishVoter:

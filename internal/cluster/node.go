@@ -49,6 +49,9 @@ type Node struct {
 	// marksKept is when the node last stored how far the others' logs reach. Only
 	// followPeers uses it.
 	marksKept time.Time
+	// leaderSeen is when this node last knew a leader, or else when it was created.
+	leaderSeen       atomic.Pointer[time.Time]
+	firstCertificate int64 // see peer.Claim
 	// open reports whether Raft's messages are let through (see tryOpen).
 	open atomic.Bool
 
@@ -118,9 +121,14 @@ func New(cfg Config) (*Node, error) {
 		broken:      make(chan error, 1),
 	}
 	n.machine.Level = cfg.StateLevel
+	n.leaderSeen.Store(new(time.Now()))
+	if cfg.Certificates != nil {
+		n.firstCertificate = cfg.Certificates.Own().Leaf.NotBefore.Unix()
+	}
 	var err error
 	n.channel, err = peer.NewChannel(peer.ChannelConfig{
 		Secrets: cfg.Secrets, Certificates: cfg.Certificates, Identity: n.identity, Accept: n.accept, Met: n.meetLineage,
+		Trust: n.trust,
 	})
 	if err != nil {
 		return nil, err

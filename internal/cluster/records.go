@@ -42,6 +42,7 @@ func putRecord(tx *fsm.Tx, record autoscaling.Node) {
 	}
 	if have != nil {
 		record.Directory, record.Admitted, record.Wish, record.WishReason = have.Directory, have.Admitted, have.Wish, have.WishReason
+		record.OldestCertificate = have.OldestCertificate
 	}
 	record.UpdateTime = tx.Now()
 	tx.PutNode(&record)

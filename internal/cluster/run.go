@@ -146,6 +146,7 @@ func (n *Node) followPeers(ctx context.Context) {
 		n.keepTime()
 		n.watchTerm()
 		n.noteLeader()
+		n.noteLeaderSeen()
 		n.followSuccession()
 		select {
 		case <-changed:

@@ -195,7 +195,7 @@ func (n *Node) claim() peer.Claim {
 		return peer.Claim{Phase: peer.Waiting, Order: order}
 	}
 	c := peer.Claim{
-		Order: order,
+		Order: order, FirstCertificate: n.firstCertificate,
 		Phase: id.Phase, Admitted: id.Admitted, Start: id.Start, Nonce: id.Nonce,
 		Last: n.lastIndex(), Open: n.open.Load(), Forgot: n.self.convicted(),
 	}

@@ -35,6 +35,7 @@ type Authority struct {
 	dir         string
 	certificate *x509.Certificate
 	key         crypto.Signer
+	isLasting   bool // what it issues is valid for as long as itself
 }
 
 // New returns a new authority of a cluster, and writes no file.
@@ -134,13 +135,22 @@ func (a *Authority) Cluster() string { return a.certificate.Subject.CommonName }
 
 // Into returns the authority with another directory for what it issues.
 func (a *Authority) Into(dir string) *Authority {
-	return &Authority{dir: dir, certificate: a.certificate, key: a.key}
+	moved := *a
+	moved.dir = dir
+	return &moved
+}
+
+// Lasting returns the authority as one whose certificates are valid for as long as itself, and not for a year.
+func (a *Authority) Lasting() *Authority {
+	lasting := *a
+	lasting.isLasting = true
+	return &lasting
 }
 
 // issue makes a key and its certificate, which ends with the authority's at the latest, and writes both.
 func (a *Authority) issue(name string, template *x509.Certificate, now time.Time) (string, error) {
 	template.NotBefore, template.NotAfter = now.Add(-clockSkew), now.AddDate(issuedYears, 0, 0)
-	if end := a.certificate.NotAfter; template.NotAfter.After(end) {
+	if end := a.certificate.NotAfter; a.isLasting || template.NotAfter.After(end) {
 		template.NotAfter = end
 	}
 	if !now.Before(template.NotAfter) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"crypto/x509"
 	"encoding/hex"
 	"net/netip"
 	"strconv"
@@ -49,6 +50,8 @@ type Call struct {
 	instance string              // the full name of the instance that calls; empty: another caller
 	decision access.Decision     // about the last message
 	span     trace.Span          // nil: there are no traces
+
+	nodeCertificate *x509.Certificate // of the connection, if that is a node's
 }
 
 // Namespace returns the namespace of the resource; empty for hosts and methods of the cluster.

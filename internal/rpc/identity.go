@@ -49,21 +49,30 @@ const maxHeader = 128
 func (s *Server) identify(ctx context.Context, c *Call) error {
 	from := originOf(ctx)
 	c.Source, c.local = from.address, from.local
-	trusted := !s.auth.Enabled || s.isNode(from.certificate)
-	if c.forwarded = trusted && len(metadata.ValueFromIncomingContext(ctx, headerForwarded)) > 0; c.forwarded {
+	if s.isNode(from.certificate) {
+		c.nodeCertificate = from.certificate
+	}
+	isMember, err := s.checkNode(c)
+	saysForwarded := len(metadata.ValueFromIncomingContext(ctx, headerForwarded)) > 0
+	switch {
+	case err != nil && saysForwarded: // the caller behind that node is to try another one
+		return NoLeader(err.Error())
+	case err != nil:
+		return err
+	}
+	trusted := !s.auth.Enabled || isMember
+	if c.forwarded = trusted && saysForwarded; c.forwarded {
 		if err := c.readForwarded(ctx); err != nil {
 			return err
 		}
 	}
 	if !s.auth.Enabled {
-		var err error
 		c.Principal, err = header(ctx, HeaderPrincipal)
 		return err
 	}
 	if c.Principal != "" {
 		return nil
 	}
-	var err error
 	if c.token, err = bearer(ctx); err != nil {
 		return err
 	}
@@ -73,7 +82,7 @@ func (s *Server) identify(ctx context.Context, c *Call) error {
 	if c.token != "" {
 		return s.readToken(ctx, c)
 	}
-	if s.isNode(from.certificate) {
+	if c.nodeCertificate != nil {
 		c.Principal, c.isNode = "node:"+from.certificate.Subject.CommonName, true
 		return nil
 	}
@@ -130,6 +139,18 @@ func (s *Server) isNode(c *x509.Certificate) bool {
 	}
 	node, ok := pki.NodeOf(c)
 	return ok && node.Cluster == s.auth.Cluster
+}
+
+// checkNode refuses a call that comes with the certificate of a removed or replaced node.
+func (s *Server) checkNode(c *Call) (isMember bool, err error) {
+	if c.nodeCertificate == nil || s.auth.CheckNode == nil {
+		return c.nodeCertificate != nil, nil
+	}
+	node, _ := pki.NodeOf(c.nodeCertificate)
+	if isMember, err = s.auth.CheckNode(node.ID, c.nodeCertificate); err != nil {
+		return false, autoscaling.Errorf(autoscaling.Unauthenticated, "%v", err)
+	}
+	return isMember, nil
 }
 
 // header returns the value of a caller's header. It refuses a value that could not

@@ -216,6 +216,7 @@ func (n *Node) buildAPI(node rpc.Node, operations control.Operations) (err error
 		Node: node, LastKnown: n.cluster.LastKnown, Logger: log, Registerer: n.registry, Credentials: server,
 		Auth: rpc.Auth{
 			Enabled: n.config.AuthEnabled, Cluster: n.config.ClusterName, Secret: n.bootstrapSecret, Issuers: issuers, Keys: &n.keys.Keyring,
+			CheckNode: n.checkNode,
 		},
 		DialOptions: []grpc.DialOption{grpc.WithTransportCredentials(client)},
 	})

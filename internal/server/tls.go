@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"maps"
@@ -65,6 +66,15 @@ func (n *Node) grpcCredentials() (server, client credentials.TransportCredential
 	clients := max(clientAuth[n.config.TLS.ClientCertificates], tls.VerifyClientCertIfGiven)
 	server = credentials.NewTLS(n.certificates.ServerConfig("h2", clients))
 	return server, nodeCredentials{server, n.certificates, n.nodeAt}
+}
+
+// checkNode implements rpc.Auth.CheckNode. A node that has not been added yet may read the status, as it must to join.
+func (n *Node) checkNode(id string, certificate *x509.Certificate) (isMember bool, err error) {
+	err = n.cluster.CheckCertificate(id, certificate)
+	if errors.Is(err, cluster.ErrNotAdded) {
+		return false, nil
+	}
+	return err == nil, err
 }
 
 // nodeCredentials connect to other nodes. The node at an address must prove that it is the one that the cluster knows

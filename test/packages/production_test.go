@@ -109,7 +109,8 @@ func (p *production) ageCertificate(name string) {
 	if err != nil {
 		p.Fatal(err)
 	}
-	if _, err := authority.IssueNode(name, []string{hosts[name]}, time.Now().AddDate(-1, 0, 10)); err != nil {
+	authority.Certificate().NotAfter = time.Now().AddDate(0, 0, 10) // the nodes would refuse a backdated one
+	if _, err := authority.IssueNode(name, []string{hosts[name]}, time.Now()); err != nil {
 		p.Fatal(err)
 	}
 	p.copy([]string{"aged/" + name + ".pem", "aged/" + name + "-key.pem"}, name)

@@ -27,8 +27,8 @@ The flags of ACME, --virtual-ip, --behind and --proxy-protocol are remembered. T
 --virtual-ip none, --behind none or --proxy-protocol=false.
 
 The instances of a new cluster have private ports: they accept only the nodes, the hosts, their own namespace and the
-networks of --allow-from. An older cluster keeps its open ports until --private-ports, which says what will close, and
-asks. Both flags are remembered; --private-ports=false and --allow-from none undo them.
+networks of --allow-from. At a terminal, a run offers to close those of an older cluster, as --private-ports does. The
+answer and both flags are remembered; --private-ports=false and --allow-from none undo them.
 
 With --backup-to, the cluster saves all volumes and its state in a restic repository, and each run tests that. The cluster's
 directory keeps the location, the credentials and the repository's password. --backup-to none turns backups off.
@@ -162,11 +162,12 @@ func targetsTo(to *[]string, many bool) argument {
 
 func (c *call) terminal(to io.Writer) setup.Terminal {
 	var printing sync.Mutex
-	return setup.Terminal{Confirm: c.Confirm, DryRun: c.Flags.DryRun, Print: func(format string, args ...any) {
+	show := func(format string, args ...any) {
 		printing.Lock()
 		defer printing.Unlock()
 		fmt.Fprintln(to, output.Escape(fmt.Sprintf(format, args...)))
-	}}
+	}
+	return setup.Terminal{Print: show, Confirm: c.Confirm, WillAsk: c.WillAsk(), DryRun: c.Flags.DryRun}
 }
 
 // withinTimeout runs work that has no time limit unless --timeout is given.

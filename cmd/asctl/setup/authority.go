@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 
+	"github.com/asctl/as/cmd/asctl/client"
 	"github.com/asctl/as/internal/pki"
 )
 
@@ -80,6 +81,23 @@ func (u *up) issuer() (*pki.Authority, error) {
 		return u.authorities.old, nil
 	}
 	return pki.Open(string(u.dir))
+}
+
+// allCheckCertificates reports whether, after this run, each node refuses the certificates of removed and replaced ones.
+// Only then may a node's certificate last as long as the authority.
+func (u *up) allCheckCertificates() bool {
+	upgradesAll := !u.keepsBuild && len(u.membersOffLine(u.status)) == 0
+	return upgradesAll || client.IsMigrated(u.status)
+}
+
+// canLastLonger reports whether the node has a certificate for a year, where it could have a lasting one.
+func (u *up) canLastLonger(n *node) bool {
+	issuer, err := u.issuer()
+	own := pki.ReadBundle([]byte(n.facts["node.pem"]))
+	if err != nil || len(own) == 0 || !u.allCheckCertificates() {
+		return false
+	}
+	return own[0].NotAfter.Before(issuer.Certificate().NotAfter)
 }
 
 func (n *node) trusted() pki.Bundle { return pki.ReadBundle([]byte(n.facts[authorityFile])) }

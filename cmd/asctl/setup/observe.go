@@ -54,6 +54,11 @@ func (u *up) observe(ctx context.Context) error {
 	if _, err := u.configure(u.nodes[0]); err != nil { // once, and not for each host
 		return err
 	}
+	return u.compare(ctx)
+}
+
+// compare finds the needs of all nodes.
+func (u *up) compare(ctx context.Context) error {
 	if err := u.check(checkHost, func(n *node) error { return cmp.Or(u.compareNode(n), u.compareHost(n)) }); err != nil {
 		return err
 	}
@@ -193,7 +198,7 @@ func (u *up) compareNode(n *node) error {
 	n.config = config
 	n.needs = needs{
 		binary:      n.facts["binary"] != n.binary.checksum,
-		certificate: n.certificateIsDue(u.authorities.wanted),
+		certificate: n.certificateIsDue(u.authorities.wanted) || u.canLastLonger(n),
 		files:       !n.hasFiles(config.files) || !n.facts.has("enabled"),
 		membership:  u.lacksMember(n),
 		rebuild:     u.exists && !n.installed && !u.lacksMember(n),

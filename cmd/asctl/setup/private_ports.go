@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"regexp"
 	"slices"
 	"strconv"
@@ -88,7 +89,9 @@ func (u *up) readPorts() error {
 		return err
 	}
 	u.ports, err = u.Ports.over(saved)
-	u.needsPorts = !u.ports.equal(saved)
+	_, missing := os.Stat(u.dir.path(portsFile))
+	u.portsAreUndecided = missing != nil && !u.needsAuthority
+	u.needsPorts = !u.ports.equal(saved) || u.portsAreUndecided && u.Ports.Private != nil
 	return err
 }
 
@@ -144,6 +147,28 @@ func (u *up) checkPortsRecord(n *node) error {
 	}
 	return fmt.Errorf("it has --private-ports --allow-from %s, unlike %s: get the current copy of that file, "+
 		"or run cluster up with the flags that you want", cmp.Or(strings.Join(written.Allow, ","), None), u.dir.path(portsFile))
+}
+
+// offerPorts is confirmPorts, unless nobody has ever decided about the cluster's ports. Then only a person at a terminal
+// can close them without a flag, since that could cut an outside balancer off.
+func (u *up) offerPorts(ctx context.Context) error {
+	if !u.portsAreUndecided || u.Ports.Private != nil || u.nodes[0].config.hasOwnPorts {
+		return u.confirmPorts(ctx)
+	}
+	if !u.WillAsk || len(u.membersOffLine(u.status)) > 0 {
+		u.Print("warning: the ports of instances are open to the hosts' network: " +
+			"close them with --private-ports, or end this warning with --private-ports=false")
+		return nil
+	}
+	u.Print("\nThe ports of this cluster's instances are open to the hosts' network. Closing them restarts the nodes, " +
+		"one at a time. If you decline, this run goes on, and no later one asks.")
+	u.needsPorts = true
+	u.ports.Private = true
+	if declined := u.confirmPorts(ctx); declined != nil {
+		u.ports.Private = false
+		return ctx.Err()
+	}
+	return u.compare(ctx)
 }
 
 // confirmPorts says what private ports will close, and asks if the cluster runs without them.

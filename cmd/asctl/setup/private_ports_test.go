@@ -101,6 +101,40 @@ func TestAnOlderClusterKeepsItsOpenPortsUntilItIsToldWhatCloses(t *testing.T) {
 	})
 }
 
+func TestATerminalIsOfferedToCloseThePortsOfAnOlderClusterOnce(t *testing.T) {
+	for declines, want := range map[bool]string{false: "private-ports: {}", true: "!private-ports"} {
+		inWorld(t, 3, func(w *world) {
+			w.startOlderCluster()
+			w.host(2).facts["nftables"] = "missing"
+			w.options.WillAsk = true
+			w.declines = declines
+			w.mustUp()
+			if !slices.Equal(w.questions, []string{"Close these ports?"}) || len(w.where("start")) != 3 {
+				t.Errorf("%q after %q", w.effects, w.questions)
+			}
+			w.checkComplete()
+			w.wantSettings(want)
+			w.mustUp()
+			w.want(fmt.Sprint(w.questions, w.output), []string{"!Close these", "!warning"})
+		})
+	}
+}
+
+func TestWithoutATerminalOpenPortsGetAWarningUntilAFlagDecides(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		w.startOlderCluster()
+		for range 2 {
+			w.mustUp()
+			w.want(fmt.Sprint(w.questions, w.output), []string{"!Close these", "warning: the ports of instances are open"})
+			w.wantSettings("!private-ports")
+		}
+		w.upWithPorts(privatePorts(false))
+		w.options.WillAsk = true
+		w.mustUp()
+		w.want(fmt.Sprint(w.questions, w.output), []string{"!Close these", "!warning"})
+	})
+}
+
 func TestHostAddNamesTheOwnersPortsThatClose(t *testing.T) {
 	for isPrivate, want := range map[bool]string{true: "port 42222 of container gitea", false: "!gitea"} {
 		inWorld(t, 2, func(w *world) {

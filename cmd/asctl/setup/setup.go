@@ -18,6 +18,8 @@ type Terminal struct {
 	Print func(format string, args ...any)
 	// Confirm returns an error unless the person agrees.
 	Confirm func(ctx context.Context, question string) error
+	// WillAsk reports that Confirm asks, and so that an offer can be made.
+	WillAsk bool
 	// DryRun prints the steps without taking them.
 	DryRun bool
 }

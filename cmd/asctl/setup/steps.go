@@ -137,6 +137,9 @@ func (u *up) renewNode(n *node) error {
 	if err != nil {
 		return err
 	}
+	if u.allCheckCertificates() {
+		issuer = issuer.Lasting()
+	}
 	n.issued, err = u.dir.issueNode(issuer, n.id, u.namesOf(n))
 	return err
 }

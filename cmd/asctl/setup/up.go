@@ -66,6 +66,8 @@ type up struct {
 	hostLostAfter string
 	repository    repository
 	ports         portsSetting
+	// portsAreUndecided reports that the cluster is older than portsFile, and has never got one.
+	portsAreUndecided bool
 
 	// What the cluster said at the start. status is nil if no member has responded, and the others need a leader.
 	status *pb.ClusterStatus
@@ -112,7 +114,7 @@ func (u *up) run(ctx context.Context) error {
 	if err := u.confirm(ctx); err != nil {
 		return err
 	}
-	if err := u.confirmPorts(ctx); err != nil {
+	if err := u.offerPorts(ctx); err != nil {
 		return err
 	}
 	preparation, changes := u.plan()

@@ -30,7 +30,7 @@ var stories = map[string]func(*world){
 	},
 	"backups":         func(w *world) { w.line(1); w.giveBackupFlags() },
 	"virtual address": func(w *world) { w.line(1); w.upWithVirtualIP(); w.line(3) },
-	"renewal":         func(w *world) { w.mustUp(); time.Sleep(250 * 24 * time.Hour) },
+	"renewal":         func(w *world) { w.mustUp(); time.Sleep(7 * 365 * 24 * time.Hour) },
 }
 
 func TestTheNextRunFinishesOneThatWasInterruptedAtAnyStep(t *testing.T) {

@@ -49,6 +49,8 @@ type world struct {
 	listedInstances []*pb.Instance
 	// effects are the changes to hosts and cluster, in order.
 	effects, output, questions []string
+	// declines answers each question with no.
+	declines bool
 	// left is the number of printed lines and effects after which all connections are lost. Negative: no limit.
 	left int
 }
@@ -151,6 +153,9 @@ func (w *world) up() error {
 	}
 	u.Confirm = func(_ context.Context, question string) error {
 		w.questions = append(w.questions, question)
+		if w.declines {
+			return errors.New("cancelled")
+		}
 		return nil
 	}
 	u.login = func(_ context.Context, target string) (shell, facts, error) {

@@ -24,7 +24,7 @@ func callAs(t *testing.T, s *Service, id string) *calling {
 	c := &calling{t: t, conn: newConn(near), ended: make(chan struct{})}
 	c.hello = hello{Record: autoscaling.Node{ID: id, RaftAddress: id + ":7490"}, Boot: "1", Identity: Identity{Node: id}}
 	go func() {
-		s.answerAll(t.Context(), far, id)
+		s.answerAll(t.Context(), far, id, func() bool { return true })
 		close(c.ended)
 	}()
 	t.Cleanup(c.hangUp)

@@ -36,6 +36,8 @@ type ChannelConfig struct {
 	// Certificates, if not nil, are this node's. The other end must then present
 	// the certificate of the node that it says it is.
 	Certificates *pki.Certificates
+	// Trust is asked about each such certificate, at the handshake and whenever something arrives. It may be nil.
+	Trust TrustFunc
 	// Identity returns this node's identity as it is now.
 	Identity func() Identity
 	// Accept returns an error if there must be no connection of the kind with the
@@ -49,7 +51,9 @@ type ChannelConfig struct {
 // Conn is a connection to a node that has proved itself and was accepted.
 type Conn struct {
 	*tls.Conn
-	raw net.Conn
+	raw       net.Conn
+	channel   *Channel
+	presented []*x509.Certificate // by the other end
 
 	Kind  Kind
 	Other Identity
@@ -145,7 +149,7 @@ func (c *Channel) Dial(ctx context.Context, raw net.Conn, kind Kind, id string) 
 		if err != nil {
 			return nil, err
 		}
-		return &Conn{Conn: conn, raw: raw, Kind: kind, Other: other}, nil
+		return &Conn{Conn: conn, raw: raw, channel: c, presented: tunnel.presented, Kind: kind, Other: other}, nil
 	})
 }
 
@@ -170,7 +174,7 @@ func (c *Channel) accept(ctx context.Context, raw net.Conn) (*Conn, error) {
 		if err != nil {
 			return nil, err
 		}
-		return &Conn{Conn: conn, raw: raw, Kind: kind, Other: other}, nil
+		return &Conn{Conn: conn, raw: raw, channel: c, presented: tunnel.presented, Kind: kind, Other: other}, nil
 	})
 }
 

@@ -54,6 +54,9 @@ type Claim struct {
 	// Order grows with each claim that a process makes. Claims arrive over several
 	// connections, and an older one must not replace a newer one.
 	Order uint64 `cbor:"10,keyasint"`
+	// FirstCertificate is the NotBefore, in Unix seconds, of the certificate with which the process started; 0: none.
+	// Its open connections may still use that one.
+	FirstCertificate int64 `cbor:"11,keyasint,omitempty"`
 }
 
 // HasData reports whether the node has all that it ever acknowledged.

@@ -49,7 +49,7 @@ func (c *Channel) proveAsClient(conn tunnel, kind Kind, to target) (Identity, er
 		c.met(theirs.Identity)
 		return Identity{}, refusedf("%s", v.Refused)
 	}
-	err = c.judge(kind, theirs.Identity)
+	err = c.judge(conn, kind, theirs.Identity)
 	if to.id != "" && theirs.Identity.Node != to.id {
 		err = fmt.Errorf("node %q is expected at %s, and node %q is there", to.id, to.address, theirs.Identity.Node)
 	}
@@ -83,7 +83,7 @@ func (c *Channel) proveAsServer(conn tunnel) (Kind, Identity, error) {
 		unfit = c.checkCertificate(conn, theirs.Identity.Node)
 	}
 	if unfit == nil {
-		unfit = c.judge(theirs.Kind, theirs.Identity)
+		unfit = c.judge(conn, theirs.Kind, theirs.Identity)
 	}
 	proof := t.prove(c.cfg.Secrets.all()[0], asServer)
 	if err := tell(conn, verdict{Proof: proof}, unfit); err != nil {
@@ -100,8 +100,14 @@ func (c *Channel) proveAsServer(conn tunnel) (Kind, Identity, error) {
 }
 
 // judge decides whether to accept an identity that has been proved.
-func (c *Channel) judge(kind Kind, other Identity) error {
-	c.met(other)
+func (c *Channel) judge(conn tunnel, kind Kind, other Identity) error {
+	trust, err := c.trustIn(kind, other.Node, conn.presented)
+	if trust == Trusted || trust == Stranger {
+		c.met(other)
+	}
+	if err != nil {
+		return err
+	}
 	if own := c.cfg.Identity(); kind == KindRaft && own.Node == other.Node {
 		return fmt.Errorf("node id %q is in use by two processes", other.Node)
 	}

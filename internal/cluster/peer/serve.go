@@ -29,7 +29,7 @@ func (s *Service) serve(ctx context.Context, l net.Listener) error {
 			defer stop()
 			defer conn.Close()
 			if peer, ok := conn.(*Conn); ok {
-				s.answerAll(ctx, peer, peer.Other.Node)
+				s.answerAll(ctx, peer, peer.Other.Node, peer.isTrusted)
 			}
 		})
 	}
@@ -38,7 +38,7 @@ func (s *Service) serve(ctx context.Context, l net.Listener) error {
 // answerAll handles the requests of one connection from the node other until the
 // connection breaks. Errors are not reported here: the other end sees them and
 // dials again.
-func (s *Service) answerAll(ctx context.Context, conn net.Conn, other string) {
+func (s *Service) answerAll(ctx context.Context, conn net.Conn, other string, isTrusted func() bool) {
 	in := bufio.NewReader(conn)
 	var from hello
 	defer func() { s.callerLeft(from) }()
@@ -56,6 +56,8 @@ func (s *Service) answerAll(ctx context.Context, conn net.Conn, other string) {
 				from = *req.Hello
 				s.callerCame(from)
 			}
+		case !isTrusted():
+			*res = s.answerOutsider(req, from)
 		case req.Ping != nil:
 			s.callerStays(from)
 			s.receive(from, req.Ping)
