@@ -43,6 +43,23 @@ type nestedProject struct {
 // filedBackup has what all releases list about a backup.
 type filedBackup struct{ ID, Volume, Group, KeptPath, Time, SizeBytes, Method, Cluster string }
 
+func TestANewClusterRestoresTheBackupsOfThePreviousRelease(t *testing.T) {
+	tier.Soak(t, "backups")
+	p := prepareNested(t, backupOptions{})
+	p.startOverWith(binaries.Release(t, released))
+	p.wantRestoredElsewhere(t, p.saveAroundRenames())
+}
+
+// wantRestoredElsewhere checks that a new cluster lists and restores what saveAroundRenames has saved.
+func (p *nestedProject) wantRestoredElsewhere(t *testing.T, saved []filedBackup) {
+	second := prepareNested(t, backupOptions{hosts: []int{2}, bucket: p.bucket})
+	second.services = p.services
+	second.wantListed(saved)
+	second.apply("--restore")
+	second.wantData("postgres", "second")
+	second.wantData("web", "first")
+}
+
 func TestABackupOfTheSixthReleaseOutlastsAnUpgrade(t *testing.T) {
 	tier.Soak(t, "backups")
 	p := prepareNested(t, backupOptions{})
@@ -50,12 +67,7 @@ func TestABackupOfTheSixthReleaseOutlastsAnUpgrade(t *testing.T) {
 	old := p.saveAroundRenames()
 
 	t.Log("a new cluster")
-	second := prepareNested(t, backupOptions{hosts: []int{2}, bucket: p.bucket})
-	second.services = p.services
-	second.wantListed(old)
-	second.apply("--restore")
-	second.wantData("postgres", "second")
-	second.wantData("web", "first")
+	p.wantRestoredElsewhere(t, old)
 
 	t.Log("an upgrade")
 	p.withoutRestart(func() {
@@ -66,7 +78,7 @@ func TestABackupOfTheSixthReleaseOutlastsAnUpgrade(t *testing.T) {
 	})
 	p.inShop("volume", "restore", "shop_rows", "--yes", "--wait", "--at", old[0].Time)
 	p.wantData("postgres", "first")
-	p.wantExpiry("shop_rows", "postgres", "db")
+	p.wantExpiry("shop_rows", "postgres", "db", old)
 
 	t.Log("a deploy")
 	hostnames := p.hostnames()
@@ -77,8 +89,8 @@ func TestABackupOfTheSixthReleaseOutlastsAnUpgrade(t *testing.T) {
 	if now := p.hostnames(); now != hostnames {
 		t.Errorf("the host names were %q, and are %q after a deploy and a restore", hostnames, now)
 	}
-	p.wantExpiry("shop_pages", "web", "site")
-	p.wantExpiry("shop_rows", "postgres", "db")
+	p.wantExpiry("shop_pages", "web", "site", old)
+	p.wantExpiry("shop_rows", "postgres", "db", old)
 }
 
 func prepareNested(t *testing.T, o backupOptions) *nestedProject {
@@ -189,12 +201,13 @@ func (p *nestedProject) wantListed(want []filedBackup) {
 	}
 }
 
-// wantExpiry checks that a backup pushes out the earlier ones of a service, and no other. Those of its kept volume
-// under its former name may stay, as they do in the sixth release.
-func (p *nestedProject) wantExpiry(volume, service, former string) {
+// wantExpiry checks that a backup pushes out the earlier ones of a service, and no other. The sixth release has filed
+// a kept volume under each name of its service. The volume continues only one of these lines, so the other may stay.
+func (p *nestedProject) wantExpiry(volume, service, former string, old []filedBackup) {
 	p.Helper()
-	mayStay := func(b filedBackup) bool { return b.Group == former && b.KeptPath != "" }
-	others := slices.DeleteFunc(p.list(), func(b filedBackup) bool { return b.Group == service || b.Group == former })
+	isOwn := func(b filedBackup) bool { return b.Group == service || b.Group == former }
+	mayStay := func(b filedBackup) bool { return isOwn(b) && b.KeptPath != "" && slices.Contains(old, b) }
+	others := slices.DeleteFunc(p.list(), isOwn)
 	p.inShop("volume", "backup", volume)
 	p.eventually("the earlier backups of "+volume+" expire", func() error {
 		got := slices.DeleteFunc(p.list(), mayStay)
