@@ -110,8 +110,8 @@ type Node struct {
 	Wish       SuffrageWish `cbor:"10,keyasint,omitempty"`
 	WishReason note.Note    `cbor:"11,keyasint,omitempty"`
 
-	// StateLevel is the highest state level that the node's version knows. It is left out if that
-	// is 1, see KnownLevel.
+	// StateLevel is the highest state level that the node's version knows. The first releases
+	// leave it out, see KnownLevel.
 	StateLevel int32 `cbor:"12,keyasint,omitempty"`
 
 	// OldestCertificate is the NotBefore, in Unix seconds, of the certificate that the node had when the leader

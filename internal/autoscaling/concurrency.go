@@ -1,7 +1,6 @@
 package autoscaling
 
 import (
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -78,9 +77,3 @@ func checkQueue(at string, b BalancerRef) error {
 // ScalesFromQueue reports whether the rule asks for at least the demand size of the balancers' queue. It does not say
 // whether the rule is active.
 func (r *Rule) ScalesFromQueue() bool { return r.TargetTracking != nil && !r.IgnoresQueue }
-
-// IsOfQueue reports whether the metric describes the queue of the built-in balancer.
-func (m Metric) IsOfQueue() bool {
-	names := []string{MetricQueued, MetricQueueTimeP99, MetricCompleted}
-	return m.Source == MetricSourceBalancer && slices.Contains(names, m.Name)
-}

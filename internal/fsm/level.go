@@ -11,12 +11,6 @@ import (
 // adds kinds of records, fields or stored values raises it by one.
 const StateLevel = 8
 
-// HasLevel reports whether the records and fields of a state level may be written.
-func (r Reader) HasLevel(level int32) bool { return r.st.level().Level >= level }
-
-// HasLevel2 is HasLevel(2).
-func (r Reader) HasLevel2() bool { return r.HasLevel(2) }
-
 // onlyLevel is the key of the only record of its kind.
 const onlyLevel = "state"
 
