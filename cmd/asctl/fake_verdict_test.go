@@ -59,7 +59,7 @@ func (j *judge) explain(r *pb.ExplainGroupRequest, e *pb.Explanation) *pb.Explan
 	m := &pb.Readiness{State: pb.Readiness_State(v.State), Usable: v.IsUsable}
 	for _, d := range v.Doubts {
 		doubt := &pb.Readiness_Doubt{
-			Code: d.Code, Reason: d.Reason, Advice: d.Advice, Command: d.Command,
+			Code: string(d.Code), Reason: d.Reason, Advice: d.Advice, Command: d.Command,
 			Instance: string(d.Instance), State: pb.Readiness_State(d.State),
 		}
 		if d.Grace > 0 {
@@ -78,7 +78,7 @@ func (j *judge) date(sent []*pb.Readiness_Doubt, present autoscaling.Time) (doub
 		return j.seen[key]
 	}
 	for _, m := range sent {
-		d := readiness.Doubt{Code: m.Code, Reason: m.Reason, Advice: m.Advice, Command: m.Command, Since: firstSeen(m.Code)}
+		d := readiness.Doubt{Code: readiness.Code(m.Code), Reason: m.Reason, Advice: m.Advice, Command: m.Command, Since: firstSeen(m.Code)}
 		if m.Instance != "" {
 			d.LastEnd = firstSeen(m.Instance)
 		}

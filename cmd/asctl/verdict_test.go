@@ -150,6 +150,16 @@ func TestAGroupThatRulesScaleNeedsTheSizeThatWasSet(t *testing.T) {
 	})
 }
 
+func TestARuleThatDoesNotExistIsNotReady(t *testing.T) {
+	s := situation{name: "missing rule", before: plainService}
+	s.run(t, "REST", func(w *verdictWorld) {
+		got := w.readiness(url.Values{"demand": {"VOLUMES"}, "rule": {"typo"}})
+		if got.State != hasFailed || len(got.Doubts) != 1 || got.Doubts[0].Code != "RULE_MISSING" {
+			w.t.Errorf("got %v", got)
+		}
+	})
+}
+
 // The asctl of the previous release acts on codes such as RELAY_FAILING, and counts their time itself.
 func TestARequestWithoutADemandGetsNoNewDoubts(t *testing.T) {
 	s := situation{name: "backlog", before: queueWorker, events: "cpus 3; backlog"}

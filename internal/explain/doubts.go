@@ -77,10 +77,10 @@ func (t *explainer) capacityDoubts(ended map[string]bool) (doubts []Doubt) {
 		if len(waiting) == 0 && len(heldOn(t.Reader, g, h)) == 0 {
 			continue // its instances are being replaced
 		}
-		d := Doubt{Code: "HOST_SILENT", Reason: "host " + h.ID + " does not respond: " + t.describeRecovery(h, waiting)}
+		d := Doubt{Code: readiness.HostSilent, Reason: "host " + h.ID + " does not respond: " + t.describeRecovery(h, waiting)}
 		d.Since = cmp.Or(h.UnreachableSince, h.LostSince)
 		if len(waiting) > 0 {
-			d.Code = "HOST_NEEDED"
+			d.Code = readiness.HostNeeded
 		}
 		d.Advice, d.Command = adviseOnSilence(t.Reader, h, waiting)
 		doubts = append(doubts, d)
@@ -95,7 +95,7 @@ func (t *explainer) capacityDoubts(ended map[string]bool) (doubts []Doubt) {
 			break
 		}
 	}
-	return []Doubt{{Code: "SHORT", Reason: reason}}
+	return []Doubt{{Code: readiness.Short, Reason: reason}}
 }
 
 // versionDoubts names the first instance that stays although it has other content than the group's version.
@@ -111,7 +111,7 @@ func (t *explainer) versionDoubts() []Doubt {
 		if v == nil || v.Digest == named.Digest || i.Warm || i.IsSetAside() || !lifecycle.IsStaying(i) {
 			continue
 		}
-		d := Doubt{Code: "OUTDATED", Command: asctl(g.Namespace, "group", "refresh", g.ID, "--wait"), Since: named.CreateTime}
+		d := Doubt{Code: readiness.Outdated, Command: asctl(g.Namespace, "group", "refresh", g.ID, "--wait"), Since: named.CreateTime}
 		d.Reason = fmt.Sprintf("instance %s runs %s, not %s",
 			i.ID, lifecycle.RefOf(t.Reader, v), lifecycle.RefOf(t.Reader, named))
 		var causes []string
@@ -140,7 +140,7 @@ func (t *explainer) startDoubts() []Doubt {
 	}
 	for i := range t.Instances(g.UID) {
 		if t.stillAnswers(i) {
-			return []Doubt{{Code: "STARTING"}}
+			return []Doubt{{Code: readiness.Starting}}
 		}
 	}
 	first := t.firstServing()
@@ -164,13 +164,13 @@ func (t *explainer) startDoubts() []Doubt {
 	}
 	switch age := t.now.Sub(first.StateTime); {
 	case age < min(wait, settleTime): // too ordinary for a reason
-		return []Doubt{{Code: "STARTING"}}
+		return []Doubt{{Code: readiness.Starting}}
 	case age < wait:
-		return []Doubt{{Code: "STARTING", Reason: "nothing listens on " + describePorts(names.closed) + " yet"}}
+		return []Doubt{{Code: readiness.Starting, Reason: "nothing listens on " + describePorts(names.closed) + " yet"}}
 	case isRefusing:
-		return []Doubt{{Code: "PORT_CLOSED", Reason: names.describe(g)}}
+		return []Doubt{{Code: readiness.PortClosed, Reason: names.describe(g)}}
 	case age < min(settleTime, g.RolloutOrDefault().BakeTime) && !isChecked(g, first):
-		return []Doubt{{Code: "UNPROVEN"}}
+		return []Doubt{{Code: readiness.Unproven}}
 	}
 	return nil
 }

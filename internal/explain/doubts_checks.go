@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/explain/readiness"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -24,7 +25,7 @@ func (t *explainer) newCheckDoubts(unpassed UnpassedChecks) []Doubt {
 		return nil
 	}
 	if t.now < t.group.CheckChangeTime.Add(newCheckTime) {
-		return []Doubt{{Code: "UNPROVEN", Reason: "its health check has changed, and may still fail"}}
+		return []Doubt{{Code: readiness.Unproven, Reason: "its health check has changed, and may still fail"}}
 	}
 	if unpassed == nil {
 		return nil
@@ -33,7 +34,7 @@ func (t *explainer) newCheckDoubts(unpassed UnpassedChecks) []Doubt {
 	for _, i := range earlier {
 		if check := checks[i.ID]; check != "" && t.failedCheck(i) == "" {
 			reason := fmt.Sprintf("instance %s has not passed %s since its change; it may fail, or time out behind requests", i.ID, check)
-			return []Doubt{{Code: "UNPROVEN", Reason: reason}}
+			return []Doubt{{Code: readiness.Unproven, Reason: reason}}
 		}
 	}
 	return nil

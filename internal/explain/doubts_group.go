@@ -23,12 +23,12 @@ func NeededOf(r fsm.Reader, g *autoscaling.Group, size int32, now autoscaling.Ti
 	needed := *g
 	needed.Desired = min(g.Desired, max(g.Min, size, 1))
 	doubts := newExplainer(r, g, now).capacityDoubts(nil)
-	onlyGrows := len(doubts) == 1 && doubts[0].Code == "SHORT"
+	onlyGrows := len(doubts) == 1 && doubts[0].Code == readiness.Short
 	if !onlyGrows || len(newExplainer(r, &needed, now).capacityDoubts(nil)) > 0 {
 		return g, nil
 	}
 	why := cmp.Or(g.ConditionOf(autoscaling.ConditionNoCapacity).Message, g.ConditionOf(autoscaling.ConditionBelowDesired).Message)
-	return &needed, []Doubt{{Code: "GROWING", Reason: withReason(doubts[0].Reason, why.String())}}
+	return &needed, []Doubt{{Code: readiness.Growing, Reason: withReason(doubts[0].Reason, why.String())}}
 }
 
 // ReadinessOf returns what a verdict needs to know of the group besides its doubts.
@@ -61,7 +61,7 @@ func (t *explainer) lacksInstances() bool {
 		return false
 	}
 	counts := t.Counts(t.group.UID)
-	return doubts[0].Code == "SHORT" || counts.Serving-counts.Unhealthy < t.group.Desired
+	return doubts[0].Code == readiness.Short || counts.Serving-counts.Unhealthy < t.group.Desired
 }
 
 // isLaunching reports whether an activity may still add to the capacity.

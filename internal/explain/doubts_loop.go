@@ -7,6 +7,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/explain/readiness"
 	"github.com/asctl/as/internal/lifecycle"
 )
 
@@ -43,12 +44,12 @@ func (t *explainer) loopDoubts() []Doubt {
 		if last.UnhealthySource() == autoscaling.SourceProvider {
 			what = "has ended"
 		}
-		return []Doubt{{Code: "STARTING", Reason: what + ", and starts again: " + c.sentence}}
+		return []Doubt{{Code: readiness.Starting, Reason: what + ", and starts again: " + c.sentence}}
 	}
-	d := Doubt{Code: "CRASH_LOOP", Advice: c.advice, Command: c.command, Instance: last.ID, Since: firstEnd, LastEnd: last.UnhealthySince()}
+	d := Doubt{Code: readiness.CrashLoop, Advice: c.advice, Command: c.command, Instance: last.ID, Since: firstEnd, LastEnd: last.UnhealthySince()}
 	d.Reason = "its instances end soon after they start: " + c.sentence
 	if lifecycle.HasFinished(last.UnhealthyReason()) && lifecycle.IsWorker(g, last) {
-		d.Code = "EXIT_LOOP"
+		d.Code = readiness.ExitLoop
 	}
 	return []Doubt{d}
 }
@@ -65,7 +66,7 @@ func (t *explainer) quickExitDoubts() []Doubt {
 			break
 		}
 		if lifecycle.IsWorker(g, i) {
-			return []Doubt{{Code: "EXIT_LOOP", Reason: "it exits with status 0, and is started again", Instance: i.ID}}
+			return []Doubt{{Code: readiness.ExitLoop, Reason: "it exits with status 0, and is started again", Instance: i.ID}}
 		}
 	}
 	return nil

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/explain/readiness"
 	"github.com/asctl/as/internal/lifecycle"
 )
 
@@ -16,7 +17,7 @@ func (t *explainer) poolDoubts() (doubts []Doubt) {
 		case check == "":
 			return nil
 		case doubts == nil:
-			doubts = []Doubt{{Code: "MACHINE_DOWN", Reason: fmt.Sprintf("instance %s fails %s, and no other passes", i.ID, check)}}
+			doubts = []Doubt{{Code: readiness.MachineDown, Reason: fmt.Sprintf("instance %s fails %s, and no other passes", i.ID, check)}}
 		}
 	}
 	return doubts
@@ -47,7 +48,7 @@ func (t *explainer) portDoubts() []Doubt {
 	if t.now.Sub(first.StateTime) < settleTime { // it is STARTING
 		return nil
 	}
-	return []Doubt{{Code: "MACHINE_DOWN", Reason: "nothing listens on " + describePorts(names.closed) + " yet"}}
+	return []Doubt{{Code: readiness.MachineDown, Reason: "nothing listens on " + describePorts(names.closed) + " yet"}}
 }
 
 // hasListened reports whether an instance of the same version has opened a port.

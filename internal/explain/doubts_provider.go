@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/explain/readiness"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/upkeep"
@@ -17,14 +18,14 @@ func ProviderDoubts(r fsm.Reader, g *autoscaling.Group, platform lifecycle.Platf
 		case i.State != autoscaling.InService:
 		case !platform.HasCompute(i.Provider):
 			return []Doubt{{
-				Code:   "HOST_NEEDED",
+				Code:   readiness.HostNeeded,
 				Reason: fmt.Sprintf("provider %s is not in the node's settings, so instance %s may have ended", i.Provider, i.ID),
 				Advice: "put the provider back under that name; a --dev node gets the provider containers from --docker",
 				Since:  i.StateTime,
 			}}
 		case platform.IsUnreachable(i) && !upkeep.PassesCheck(r, platform, i):
 			return []Doubt{{
-				Code:    "HOST_SILENT",
+				Code:    readiness.HostSilent,
 				Reason:  fmt.Sprintf("the machine of instance %s is frozen or unreachable", i.ID),
 				Advice:  "`asctl doctor` has the cause and its remedy",
 				Command: asctl(g.Namespace, "doctor"),

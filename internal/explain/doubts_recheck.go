@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/explain/readiness"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -107,15 +108,15 @@ func RecheckDoubts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, rec
 		}
 	}
 	if len(down) > 0 && len(t.capacityDoubts(down)) > 0 {
-		doubts = append(doubts, Doubt{Code: "MACHINE_DOWN", Reason: reason})
+		doubts = append(doubts, Doubt{Code: readiness.MachineDown, Reason: reason})
 	}
 	if n := slices.IndexFunc(rechecks, func(c *Recheck) bool { return c.IsAnswered && len(c.DownNames) > 0 }); n >= 0 {
 		reason := "the relay of the name " + rechecks[n].DownNames[0] + " does not run on host " + rechecks[n].Host
-		doubts = append(doubts, Doubt{Code: autoscaling.ReasonNamesLate, Reason: reason})
+		doubts = append(doubts, Doubt{Code: readiness.NamesLate, Reason: reason})
 	}
 	if n := slices.IndexFunc(rechecks, func(c *Recheck) bool { return !c.IsAnswered }); n >= 0 {
 		reason := "host " + rechecks[n].Host + " has not confirmed that the instances still run"
-		doubts = append(doubts, Doubt{Code: "HOST_LATE", Reason: reason})
+		doubts = append(doubts, Doubt{Code: readiness.HostLate, Reason: reason})
 	}
 	return doubts
 }

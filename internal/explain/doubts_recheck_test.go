@@ -51,7 +51,7 @@ func TestTheAnswersOfHostsCountBeforeTheStateKnowsThem(t *testing.T) {
 		}
 		var codes []string
 		for _, d := range RecheckDoubts(r, &g, now, rechecks) {
-			codes = append(codes, d.Code)
+			codes = append(codes, string(d.Code))
 		}
 		if got := strings.Join(codes, " "); got != test.want || asked != size {
 			t.Errorf("%s: the doubts are %q after asking about %d machines, want %q and %d", test.name, got, asked, test.want, size)

@@ -2,6 +2,7 @@ package explain
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/explain/readiness"
 	"github.com/asctl/as/internal/lifecycle"
 )
 
@@ -17,7 +18,7 @@ func (t *explainer) returnDoubts() []Doubt {
 	if first == nil || t.now.Sub(first.StateTime) >= min(settleTime, t.group.RolloutOrDefault().BakeTime) {
 		return nil
 	}
-	return []Doubt{{Code: "UNPROVEN"}}
+	return []Doubt{{Code: readiness.Unproven}}
 }
 
 func (t *explainer) isJustRestored() bool { return t.isWithinOneLaunch(t.group.VolumeRestoreTime) }

@@ -28,7 +28,7 @@ func (s *story) wantDoubts(want string, texts ...string) {
 	var codes []string
 	said := ""
 	for _, d := range Doubts(s.View().Reader, s.Group("web"), s.Now, nil) {
-		codes = append(codes, d.Code)
+		codes = append(codes, string(d.Code))
 		said += d.Reason + " " + d.Command
 	}
 	if got := strings.Join(codes, " "); got != want {

@@ -34,7 +34,7 @@ func WorkerDoubts(r fsm.Reader, g *autoscaling.Group, last disruption.Answers) [
 	}
 	isStopped := g.State != autoscaling.GroupActive || slices.Contains(g.Suspended, autoscaling.ProcessAlarm)
 	return []Doubt{{
-		Code: "UNTRIED", Reason: "no worker of this version has answered its busy check yet",
+		Code: readiness.Untried, Reason: "no worker of this version has answered its busy check yet",
 		Command:    asctl(g.Namespace, "group set-desired", g.ID, "1", "--wait"),
 		IsRetrying: g.Desired > 0, OnlyWarns: isStopped,
 	}}
@@ -43,7 +43,7 @@ func WorkerDoubts(r fsm.Reader, g *autoscaling.Group, last disruption.Answers) [
 // FindingDoubts returns a doubt for each finding that says why the rules cannot scale the group, or its work stands.
 func FindingDoubts(findings []Finding) (doubts []Doubt) {
 	for _, f := range findings {
-		d := Doubt{Code: f.Kind, Reason: strings.TrimSpace(f.Problem + " " + f.Cause), Advice: f.Advice, Command: f.Command}
+		d := Doubt{Code: readiness.Code(f.Kind), Reason: strings.TrimSpace(f.Problem + " " + f.Cause), Advice: f.Advice, Command: f.Command}
 		switch {
 		case f.Severity < Warning:
 		case f.Kind == KindRuleBlind, f.Kind == KindQueueStalled:

@@ -7,6 +7,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/explain/readiness"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/volumes/backups"
@@ -221,10 +222,10 @@ func (t *explainer) backupDoubts() []Doubt {
 		}
 		why := strings.TrimPrefix(i.StatusReason.String(), "waiting: ")
 		if _, found := i.StatusReason.Find(note.VolumeHasBackup("", "", "")); found {
-			return []Doubt{{Code: "VOLUME_HAS_BACKUP", Reason: why, Command: restoreCommand(t.group), Since: i.CreateTime}}
+			return []Doubt{{Code: readiness.VolumeHasBackup, Reason: why, Command: restoreCommand(t.group), Since: i.CreateTime}}
 		}
 		if _, found := i.StatusReason.Find(note.BackupsNotListed("", "", "")); found && !t.BackupRepository().Listed {
-			return []Doubt{{Code: "BACKUPS_NOT_LISTED", Reason: why, Command: "asctl cluster test-backups", Since: i.CreateTime}}
+			return []Doubt{{Code: readiness.BackupsNotListed, Reason: why, Command: "asctl cluster test-backups", Since: i.CreateTime}}
 		}
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/explain/readiness"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -23,7 +24,7 @@ func describeKept(g *autoscaling.Group, i *autoscaling.Instance) string {
 // KeptDoubts is for a group that has gone back to an earlier version, for which its spec does not hold.
 func KeptDoubts(r fsm.Reader, g *autoscaling.Group) []Doubt {
 	if reason := cmp.Or(describeNamedKept(r, g), describeGoneHost(r, g)); reason != "" && !isGoing(g) {
-		return []Doubt{{Code: "KEPT_SETTINGS", Reason: reason}}
+		return []Doubt{{Code: readiness.KeptSettings, Reason: reason}}
 	}
 	return nil
 }

@@ -281,7 +281,7 @@ func TestAGroupStartsEmptyBesideABackupOnlyAfterARelease(t *testing.T) {
 			s.failOver()
 			time.Sleep(15 * time.Minute)
 			doubts := explain.Doubts(s.View().Reader, s.View().Group(s.g), s.scheduler.Now(), nil)
-			if len(doubts) == 0 || doubts[0].Code != test.doubt {
+			if len(doubts) == 0 || string(doubts[0].Code) != test.doubt {
 				t.Fatalf("the doubts are %v, want %s", doubts, test.doubt)
 			}
 			test.remedy(s)

@@ -130,7 +130,7 @@ func partlyReverted(t *testing.T, hostnames ...string) deployment {
 
 func (d deployment) doubtCodes() (codes []string) {
 	for _, doubt := range explain.Doubts(d.View().Reader, d.Group("web"), d.Now, nil) {
-		codes = append(codes, doubt.Code)
+		codes = append(codes, string(doubt.Code))
 	}
 	return codes
 }

@@ -30,48 +30,59 @@ var (
 	lapses = effect{Waiting, Ready, 2 * time.Minute}
 )
 
-// effects has the effect of each code for the demands Volumes, Capacity, Names and Version. Other codes are ignored.
-var effects = map[string][Version]effect{
-	"VOLUME_HAS_BACKUP":  {failsIfHeld, failsIfHeld, failsIfHeld, failsIfHeld},
-	"BACKUPS_NOT_LISTED": {failsIfHeld, failsIfHeld, failsIfHeld, failsIfHeld},
-	"SOURCE_FAILING":     {failsLater, failsLater, failsLater, failsLater},
-	"DELETING":           {ignored, fails, fails, fails},
-	"HALTED":             {ignored, fails, fails, fails},
-	"DEPLOY_HALTED":      {ignored, warns, warns, fails},
-	"DEPLOYING":          {ignored, waits, waits, waits},
-	"PRE_DEPLOY":         {ignored, waits, waits, waits},
-	"PRE_DEPLOY_FAILED":  {ignored, fails, fails, fails},
-	"ROLLED_BACK":        {ignored, fails, fails, fails},
-	"SHORT":              {ignored, waits, waits, waits},
-	"GROWING":            {ignored, warns, warns, warns},
-	"LAUNCH_WAITS":       {ignored, waits, waits, waits},
-	"LAUNCH_FAILED":      {ignored, failsSoon, failsLater, failsLater},
-	"LAUNCH_BLOCKED":     {ignored, failsSoon, failsLater, failsLater},
-	"LAUNCH_DELAYED":     {ignored, failsSoon, waits, waits},
-	"STALLED":            {ignored, failsIfIdle, failsLater, failsLater},
-	"HOST_SILENT":        {ignored, waits, waits, waits},
-	"HOST_NEEDED":        {ignored, failsLater, failsLater, failsLater},
-	"HOST_LATE":          {ignored, lapses, lapses, lapses},
-	"MACHINE_DOWN":       {ignored, waits, waits, waits},
-	"CRASH_LOOP":         {ignored, failsLater, failsLater, failsLater},
-	"INSTANCES_CRASHING": {ignored, failsLast, failsLast, failsLast},
-	"UNANSWERED":         {ignored, failsIfSilent, failsIfSilent, failsIfSilent},
-	"UNTRIED":            {ignored, warns, warns, failsIfSilent},
-	"QUEUE_NOT_COUNTED":  {ignored, warns, warns, warns},
-	"QUEUE_STALLED":      {ignored, warns, warns, warns},
-	"KEPT_SETTINGS":      {ignored, warns, warns, warns},
-	"RULE_BLIND":         {ignored, warns, warns, warns},
-	"STARTING":           {ignored, ignored, waits, waits},
-	"UNPROVEN":           {ignored, ignored, waits, waits},
-	"EXIT_LOOP":          {ignored, ignored, warns, warns},
-	"PORT_CLOSED":        {ignored, ignored, warns, warns},
-	"OUTDATED":           {ignored, ignored, ignored, failsIfIdle},
-	"RELAY_FAILING":      {ignored, ignored, ignored, failsLater},
-	"NAMES_LATE":         {ignored, ignored, ignored, waits},
+// effects has the effect of each code for the demands Volumes, Capacity, Names and Version.
+var effects = map[Code][Version]effect{
+	VolumeHasBackup:   {failsIfHeld, failsIfHeld, failsIfHeld, failsIfHeld},
+	BackupsNotListed:  {failsIfHeld, failsIfHeld, failsIfHeld, failsIfHeld},
+	SourceFailing:     {failsLater, failsLater, failsLater, failsLater},
+	RuleMissing:       {fails, fails, fails, fails},
+	Deleting:          {ignored, fails, fails, fails},
+	Halted:            {ignored, fails, fails, fails},
+	DeployHalted:      {ignored, warns, warns, fails},
+	Deploying:         {ignored, waits, waits, waits},
+	PreDeploy:         {ignored, waits, waits, waits},
+	PreDeployFailed:   {ignored, fails, fails, fails},
+	RolledBack:        {ignored, fails, fails, fails},
+	Short:             {ignored, waits, waits, waits},
+	Growing:           {ignored, warns, warns, warns},
+	LaunchWaits:       {ignored, waits, waits, waits},
+	LaunchFailed:      {ignored, failsSoon, failsLater, failsLater},
+	LaunchBlocked:     {ignored, failsSoon, failsLater, failsLater},
+	LaunchDelayed:     {ignored, failsSoon, waits, waits},
+	Stalled:           {ignored, failsIfIdle, failsLater, failsLater},
+	HostSilent:        {ignored, waits, waits, waits},
+	HostNeeded:        {ignored, failsLater, failsLater, failsLater},
+	HostLate:          {ignored, lapses, lapses, lapses},
+	MachineDown:       {ignored, waits, waits, waits},
+	CrashLoop:         {ignored, failsLater, failsLater, failsLater},
+	InstancesCrashing: {ignored, failsLast, failsLast, failsLast},
+	Unanswered:        {ignored, failsIfSilent, failsIfSilent, failsIfSilent},
+	Untried:           {ignored, warns, warns, failsIfSilent},
+	QueueNotCounted:   {ignored, warns, warns, warns},
+	QueueStalled:      {ignored, warns, warns, warns},
+	KeptSettings:      {ignored, warns, warns, warns},
+	RuleBlind:         {ignored, warns, warns, warns},
+	Starting:          {ignored, ignored, waits, waits},
+	Unproven:          {ignored, ignored, waits, waits},
+	ExitLoop:          {ignored, ignored, warns, warns},
+	PortClosed:        {ignored, ignored, warns, warns},
+	Outdated:          {ignored, ignored, ignored, failsIfIdle},
+	RelayFailing:      {ignored, ignored, ignored, failsLater},
+	NoConnection:      {ignored, ignored, failsLater, failsLater},
+	NamesLate:         {ignored, ignored, ignored, waits},
+}
+
+// effectFor returns what the code does to the demand. A code without a row waits, since nothing says that it is harmless.
+func (c Code) effectFor(demand Demand) effect {
+	row, isKnown := effects[c]
+	if !isKnown {
+		return waits
+	}
+	return row[demand-1]
 }
 
 // hints end the reason of a warning.
-var hints = map[string]string{
-	"EXIT_LOOP": "; if it is a task, add x-as: {once: true}",
-	"HOST_LATE": "; going on without its answer",
+var hints = map[Code]string{
+	ExitLoop: "; if it is a task, add x-as: {once: true}",
+	HostLate: "; going on without its answer",
 }

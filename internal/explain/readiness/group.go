@@ -34,7 +34,7 @@ func (g Group) deploys() bool { return g.Refresh != "" || g.JobWait != "" }
 
 func (g Group) deployDoubts(q Request) []Doubt {
 	if g.State == autoscaling.GroupDeleting {
-		return []Doubt{{Code: "DELETING", Reason: "its group is being deleted"}}
+		return []Doubt{{Code: Deleting, Reason: "its group is being deleted"}}
 	}
 	rolledBack := g.condition(func(c autoscaling.Condition) bool { return c.Type == autoscaling.ConditionNotRolledOut })
 	halt := g.describeHalt()
@@ -42,17 +42,17 @@ func (g Group) deployDoubts(q Request) []Doubt {
 	showsHalt := halt != "" && (q.followsDeploy() || g.State == autoscaling.GroupPaused)
 	switch {
 	case hasEnded && g.JobFailure != "":
-		return []Doubt{{Code: "PRE_DEPLOY_FAILED", Reason: g.JobFailure}}
+		return []Doubt{{Code: PreDeployFailed, Reason: g.JobFailure}}
 	case hasEnded && rolledBack != nil:
-		return []Doubt{{Code: "ROLLED_BACK", Reason: rolledBack.Message.String()}}
+		return []Doubt{{Code: RolledBack, Reason: rolledBack.Message.String()}}
 	case showsHalt && (g.IsShort || g.IsTask):
-		return []Doubt{{Code: "HALTED", Reason: halt}}
+		return []Doubt{{Code: Halted, Reason: halt}}
 	case showsHalt:
-		return []Doubt{{Code: "DEPLOY_HALTED", Reason: halt}}
+		return []Doubt{{Code: DeployHalted, Reason: halt}}
 	case g.Refresh == "" && g.JobWait != "":
-		return []Doubt{{Code: "PRE_DEPLOY", Reason: g.JobWait}}
+		return []Doubt{{Code: PreDeploy, Reason: g.JobWait}}
 	case g.Refresh != "" && q.followsDeploy():
-		return []Doubt{{Code: "DEPLOYING", Reason: cmp.Or(g.JobWait, g.Refresh)}}
+		return []Doubt{{Code: Deploying, Reason: cmp.Or(g.JobWait, g.Refresh)}}
 	}
 	return nil
 }
@@ -81,9 +81,13 @@ func (g Group) relayDoubts() []Doubt {
 	if c == nil {
 		return nil
 	}
-	d := Doubt{Code: string(c.Type), Reason: c.Message.String(), Command: g.Command("explain group"), Since: c.Time}
-	if c.Reason == autoscaling.ReasonNamesLate {
-		d.Code = c.Reason
+	d := Doubt{Code: RelayFailing, Reason: c.Message.String(), Command: g.Command("explain group"), Since: c.Time}
+	switch c.Reason {
+	case autoscaling.ReasonNamesLate:
+		d.Code = NamesLate
+	case autoscaling.ReasonNoConnection:
+		d.Code = NoConnection
+		d.IsRetrying = g.deploys() // its next instances may be reached
 	}
 	return []Doubt{d}
 }
@@ -93,7 +97,7 @@ func (g Group) launchDoubts(q Request) []Doubt {
 	if !g.IsShort || g.State != autoscaling.GroupActive || g.deploys() && q.followsDeploy() {
 		return nil
 	}
-	d := Doubt{Code: "STALLED"}
+	d := Doubt{Code: Stalled}
 	var reasons []string
 	for _, c := range g.Conditions {
 		if slices.Contains(blockers, c.Type) {
@@ -106,19 +110,19 @@ func (g Group) launchDoubts(q Request) []Doubt {
 	switch {
 	case g.Failure != nil:
 		failure := *g.Failure
-		failure.Code = "LAUNCH_FAILED"
+		failure.Code = LaunchFailed
 		failure.Reason = "has failed, and starts again: " + failure.Reason
 		failure.Advice = d.Reason
 		failure.IsRetrying = g.Launches || wait != nil
 		d = failure
 	case wait != nil:
-		d = Doubt{Code: "LAUNCH_WAITS", Reason: wait.Message.String()}
+		d = Doubt{Code: LaunchWaits, Reason: wait.Message.String()}
 	case g.Launches && g.condition(isLoop) != nil:
-		d.Code = "LAUNCH_DELAYED"
+		d.Code = LaunchDelayed
 	case g.Launches:
 		return nil
 	case g.IsBlocked():
-		d.Code = "LAUNCH_BLOCKED"
+		d.Code = LaunchBlocked
 	}
 	return []Doubt{d}
 }
@@ -158,10 +162,15 @@ func isWait(c autoscaling.Condition) bool {
 // SourceDoubt is for a rule whose source has no number. A group of size 0 would stay empty.
 func SourceDoubt(rule, source, failure string) Doubt {
 	reason := fmt.Sprintf("rule %s starts no instance until source %s has a number: %s", rule, source, failure)
-	return Doubt{Code: "SOURCE_FAILING", Reason: reason}
+	return Doubt{Code: SourceFailing, Reason: reason}
+}
+
+// RuleDoubt is for a request about a rule that the group does not have.
+func RuleDoubt(rule string) Doubt {
+	return Doubt{Code: RuleMissing, Reason: "rule " + rule + " does not exist"}
 }
 
 // AnswerDoubt is for a version whose workers are in service, and have not answered. failure may be empty.
 func AnswerDoubt(failure, command string) Doubt {
-	return Doubt{Code: "UNANSWERED", Reason: "no answer to its busy check: " + cmp.Or(failure, "none yet"), Command: command}
+	return Doubt{Code: Unanswered, Reason: "no answer to its busy check: " + cmp.Or(failure, "none yet"), Command: command}
 }

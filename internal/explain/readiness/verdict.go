@@ -30,9 +30,9 @@ const (
 	Failed
 )
 
-// Doubt is a reason not to call a group ready. The message Readiness of the API lists the codes.
+// Doubt is a reason not to call a group ready.
 type Doubt struct {
-	Code     string
+	Code     Code
 	Reason   string
 	Advice   string
 	Command  string
@@ -70,18 +70,18 @@ type Verdict struct {
 // Judge gives the verdict on a group. doubts are those about its instances, hosts and rules.
 func Judge(g Group, doubts []Doubt, q Request, now autoscaling.Time) Verdict {
 	v := Verdict{State: Ready, IsUsable: true}
-	exits := slices.ContainsFunc(doubts, func(d Doubt) bool { return d.Code == "EXIT_LOOP" })
+	exits := slices.ContainsFunc(doubts, func(d Doubt) bool { return d.Code == ExitLoop })
 	onlyWarns := g.State == autoscaling.GroupPaused && !q.IsApplied
 	isOff := g.State == autoscaling.GroupPaused || g.HasMaxOfZero
 	for _, d := range slices.Concat(g.deployDoubts(q), doubts, g.relayDoubts(), g.launchDoubts(q)) {
-		row := effects[d.Code]
-		e := row[q.Demand-1]
-		isYoung := d.Code == "STARTING" || d.Code == "UNPROVEN"
+		e := d.Code.effectFor(q.Demand)
+		isYoung := d.Code == Starting || d.Code == Unproven
 		if e == ignored || exits && isYoung { // a worker that exits after each round may always be starting
 			continue
 		}
-		needsNoNumber := d.Code == "SOURCE_FAILING" && isOff
-		if onlyWarns || needsNoNumber || d.OnlyWarns {
+		needsNoNumber := d.Code == SourceFailing && isOff
+		isExcused := onlyWarns && d.Code != RuleMissing
+		if isExcused || needsNoNumber || d.OnlyWarns {
 			e = warns
 		}
 		d.State = e.stateOf(d, q, now)
@@ -89,8 +89,9 @@ func Judge(g Group, doubts []Doubt, q Request, now autoscaling.Time) Verdict {
 		if d.State == Ready {
 			d.Reason += hints[d.Code]
 		}
-		onlyLacksProof := d.Code == "UNPROVEN" || d.Code == "UNANSWERED" || d.Code == "UNTRIED"
-		v.IsUsable = v.IsUsable && (d.State == Ready || onlyLacksProof)
+		onlyLacksProof := d.Code == Unproven || d.Code == Unanswered || d.Code == Untried
+		clientsMayMend := d.Code == NoConnection // by their own deploy, which must not wait for this group
+		v.IsUsable = v.IsUsable && (d.State == Ready || onlyLacksProof || clientsMayMend)
 		v.State = max(v.State, d.State)
 		v.Doubts = append(v.Doubts, d)
 	}

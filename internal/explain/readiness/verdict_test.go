@@ -29,12 +29,30 @@ func TestGraceTimes(t *testing.T) {
 		{"another attempt", Group{}, Doubt{Code: "LAUNCH_FAILED", Since: ago(5), IsRetrying: true}, 0, Waiting},
 		{"a late host", Group{}, Doubt{Code: "HOST_LATE"}, ago(1), Waiting},
 		{"a host that stays late", Group{}, Doubt{Code: "HOST_LATE"}, ago(3), Ready},
-		{"a host that lacks names", relay("NAMES_NOT_SET"), Doubt{}, 0, Failed},
-		{"a host whose names are late", relay("NAMES_LATE"), Doubt{}, 0, Waiting},
+		{"a host that lacks names", relay("NAMES_NOT_SET"), Doubt{Code: Growing}, 0, Failed},
+		{"a host whose names are late", relay("NAMES_LATE"), Doubt{Code: Growing}, 0, Waiting},
+		{"a relay that cannot connect", relay("NO_CONNECTION"), Doubt{Code: Growing}, 0, Failed},
+		{"a code without a row", Group{}, Doubt{Code: "NEW"}, 0, Waiting},
+		{"a missing rule of a paused group", Group{State: autoscaling.GroupPaused}, RuleDoubt("cpu"), 0, Failed},
 	} {
 		test.group.Command = func(string, ...string) string { return "" }
 		if v := Judge(test.group, []Doubt{test.doubt}, Request{Demand: Version, GraceStart: test.graceStart}, now); v.State != test.want {
 			t.Errorf("%s: the verdict is %+v, want state %d", test.name, v, test.want)
 		}
+	}
+}
+
+func TestABrokenPathHoldsNoDeployThatMayMendIt(t *testing.T) {
+	now := autoscaling.TimeOf(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))
+	broken := autoscaling.Condition{
+		Type: autoscaling.ConditionRelayFailing, Reason: autoscaling.ReasonNoConnection, Time: now.Add(-time.Hour),
+	}
+	g := Group{Conditions: []autoscaling.Condition{broken}, Command: func(string, ...string) string { return "" }}
+	if v := Judge(g, nil, Request{Demand: Version}, now); !v.IsUsable {
+		t.Errorf("its clients may not be deployed: %+v", v)
+	}
+	g.Refresh = "refresh 1 is REPLACING"
+	if v := Judge(g, nil, Request{Demand: Version}, now); v.State != Waiting {
+		t.Errorf("the wait for its own deploy ends: %+v", v)
 	}
 }

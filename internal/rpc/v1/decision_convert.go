@@ -26,7 +26,7 @@ func explanationMessage(e explain.Explanation, now autoscaling.Time) *pb.Explana
 
 func doubtMessage(d explain.Doubt) *pb.Readiness_Doubt {
 	m := &pb.Readiness_Doubt{
-		Code: d.Code, Reason: d.Reason, Advice: d.Advice, Command: d.Command, Instance: string(d.Instance),
+		Code: string(d.Code), Reason: d.Reason, Advice: d.Advice, Command: d.Command, Instance: string(d.Instance),
 		State: pb.Readiness_State(d.State), // the same numbers
 	}
 	if d.Grace > 0 {

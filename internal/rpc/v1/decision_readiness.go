@@ -37,8 +37,14 @@ func (s decisionService) readiness(
 
 // sourceDoubts polls the source that the rule reads, if it is one of the namespace. The rule's status may be a period old.
 func (s decisionService) sourceDoubts(ctx context.Context, r fsm.Reader, g *autoscaling.Group, id string) []explain.Doubt {
+	if id == "" {
+		return nil
+	}
 	rule := r.Rule(g.UID, id)
-	if rule == nil || !rule.IsActive() || s.poll == nil {
+	if rule == nil {
+		return []explain.Doubt{readiness.RuleDoubt(id)}
+	}
+	if !rule.IsActive() || s.poll == nil {
 		return nil
 	}
 	metric, _ := rule.Measures()
@@ -59,14 +65,14 @@ func (s decisionService) readinessDoubts(
 	ctx context.Context, r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 ) []explain.Doubt {
 	if s.operations.IsWindingDown() {
-		return []explain.Doubt{{Code: "HOST_NEEDED", Reason: "the node is ending, and deletes its groups"}}
+		return []explain.Doubt{{Code: readiness.HostNeeded, Reason: "the node is ending, and deletes its groups"}}
 	}
 	doubts := slices.Concat(explain.ProviderDoubts(r, g, s.operations.Platform), explain.Doubts(r, g, now, s.unpassed))
 	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
 	defer cancel()
 	if i := explain.Unconfirmed(r, g, now); i != nil && len(doubts) == 0 && s.hasEnded != nil {
 		if hasEnded, err := s.hasEnded(ctx, i); hasEnded || err != nil {
-			return []explain.Doubt{{Code: "UNPROVEN"}}
+			return []explain.Doubt{{Code: readiness.Unproven}}
 		}
 	}
 	if s.recheck == nil {

@@ -1,0 +1,46 @@
+package readiness
+
+// Code is the kind of a doubt. The message Readiness of the API describes the values.
+type Code string
+
+// The codes. Each has a row in effects.
+const (
+	VolumeHasBackup   Code = "VOLUME_HAS_BACKUP"
+	BackupsNotListed  Code = "BACKUPS_NOT_LISTED"
+	SourceFailing     Code = "SOURCE_FAILING"
+	RuleMissing       Code = "RULE_MISSING"
+	Deleting          Code = "DELETING"
+	Halted            Code = "HALTED"
+	DeployHalted      Code = "DEPLOY_HALTED"
+	Deploying         Code = "DEPLOYING"
+	PreDeploy         Code = "PRE_DEPLOY"
+	PreDeployFailed   Code = "PRE_DEPLOY_FAILED"
+	RolledBack        Code = "ROLLED_BACK"
+	Short             Code = "SHORT"
+	Growing           Code = "GROWING"
+	LaunchWaits       Code = "LAUNCH_WAITS"
+	LaunchFailed      Code = "LAUNCH_FAILED"
+	LaunchBlocked     Code = "LAUNCH_BLOCKED"
+	LaunchDelayed     Code = "LAUNCH_DELAYED"
+	Stalled           Code = "STALLED"
+	HostSilent        Code = "HOST_SILENT"
+	HostNeeded        Code = "HOST_NEEDED"
+	HostLate          Code = "HOST_LATE"
+	MachineDown       Code = "MACHINE_DOWN"
+	CrashLoop         Code = "CRASH_LOOP"
+	InstancesCrashing Code = "INSTANCES_CRASHING"
+	Unanswered        Code = "UNANSWERED"
+	Untried           Code = "UNTRIED"
+	QueueNotCounted   Code = "QUEUE_NOT_COUNTED"
+	QueueStalled      Code = "QUEUE_STALLED"
+	KeptSettings      Code = "KEPT_SETTINGS"
+	RuleBlind         Code = "RULE_BLIND"
+	Starting          Code = "STARTING"
+	Unproven          Code = "UNPROVEN"
+	ExitLoop          Code = "EXIT_LOOP"
+	PortClosed        Code = "PORT_CLOSED"
+	Outdated          Code = "OUTDATED"
+	RelayFailing      Code = "RELAY_FAILING"
+	NoConnection      Code = "NO_CONNECTION"
+	NamesLate         Code = "NAMES_LATE"
+)
