@@ -32,11 +32,7 @@ func wordsOfCondition(r fsm.Reader, g *autoscaling.Group, c autoscaling.Conditio
 			Error, "the service looks for it every minute; instances that need it continue when it exists", "group describe GROUP",
 		}
 	case autoscaling.ConditionRelayFailing:
-		return conditionWords{
-			Warning, "no container of the namespace starts on that host, and those that run there may not reach the names; " +
-				"the service tries again every 15 s; if the relay's image is missing, load it there, " +
-				"set the provider's relay-image, or remove all service names of the namespace", "host list",
-		}
+		return wordsRelayFailing(c.Reason)
 	case autoscaling.ConditionDeletionWaiting:
 		return conditionWords{
 			Warning, "each wait ends when its hook is completed, or at its deadline", "group delete GROUP --force --skip-hooks",
@@ -86,6 +82,17 @@ func wordsOfCondition(r fsm.Reader, g *autoscaling.Group, c autoscaling.Conditio
 		return wordsZoneImbalance(c.Message)
 	}
 	return conditionWords{severity: Warning}
+}
+
+func wordsRelayFailing(reason string) conditionWords {
+	if reason == autoscaling.ReasonNoConnection {
+		return conditionWords{Error, "this ends when a connection succeeds, or when none has failed for 2 minutes", "host list"}
+	}
+	return conditionWords{
+		Warning, "no container of the namespace starts on that host, and those that run there may not reach the names; " +
+			"the service tries again every 15 s; if the relay's image is missing, load it there, " +
+			"set the provider's relay-image, or remove all service names of the namespace", "host list",
+	}
 }
 
 func wordsZoneImbalance(message note.Note) conditionWords {

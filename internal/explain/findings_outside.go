@@ -106,7 +106,7 @@ func (f *finder) hosts() {
 		for _, c := range lifecycle.HostConditions(f.Reader, h) {
 			next := ""
 			if c.Type == autoscaling.HostDegraded && h.IsBroken() {
-				next = brokenHostAdvice
+				next = brokenHostAdvice(h)
 			} else if c.Type == autoscaling.HostDrainBlocked && h.IsBought() {
 				next = "it is paid for until it is empty: free what stays, or run `asctl host drain " + name + " --force`"
 			}

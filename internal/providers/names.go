@@ -28,6 +28,12 @@ type NameTarget struct {
 	Address  netip.AddrPort // the endpoint of the port
 }
 
+// NameAttempts counts a relay's attempts to connect to one target, since a time that may change.
+type NameAttempts struct {
+	// Begun includes those that have failed, are under way, or were abandoned by the client.
+	Begun, Failed int64
+}
+
 // NameKeeper is implemented by compute providers whose machines can reach each other by service names.
 //
 // SetNames returns when the machines of the namespace on the host resolve exactly these names, and new connections go to
@@ -42,9 +48,12 @@ type NameTarget struct {
 //
 // NameClients returns how many connections each machine on the host has open through the names, by the id of its
 // instance or job. One that has just closed its last may be listed with 0. The id "" stands for all unknown clients.
+//
+// NameAttempts returns the counters for each target of the name on the host. It connects to none of them.
 type NameKeeper interface {
 	SetNames(ctx context.Context, fence Fence, host, namespace string, names []ServiceName) error
 	NamespacesWithNames(ctx context.Context, host, cluster string) ([]string, error)
 	NameConnections(ctx context.Context, host, cluster, namespace, name string, targets []NameTarget) ([]int, error)
 	NameClients(ctx context.Context, host, cluster, namespace string, names []string) (map[string]int, error)
+	NameAttempts(ctx context.Context, host, cluster, namespace string, name ServiceName) ([]NameAttempts, error)
 }

@@ -31,6 +31,9 @@ type PortStatus struct {
 // ClosePorts returns when the host enforces the rules, also after a reboot. Repeating the call is cheap, and repairs what
 // others have stopped or removed. An error keeps no machine from running.
 //
+// CheckNetwork returns the addresses of the host's own interfaces beside that of HostAddresses, in order. It needs an
+// earlier ClosePorts. The error is an ErrHostBroken if the host has lost the firewall rules that machines need.
+//
 // OpenPorts removes all that ClosePorts has left on the host.
 //
 // PortStatuses returns the results of ClosePorts by host. It makes no request.
@@ -38,6 +41,7 @@ type PortCloser interface {
 	HasPrivatePorts() bool
 	HostAddresses() map[string]string
 	ClosePorts(ctx context.Context, fence Fence, host string, rules PortRules) error
+	CheckNetwork(ctx context.Context, host string) ([]string, error)
 	OpenPorts(ctx context.Context, fence Fence, host string) error
 	PortStatuses() map[string]PortStatus
 }

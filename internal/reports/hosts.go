@@ -128,6 +128,17 @@ func RecordTakesHosts(tx *fsm.Tx, provider string, takes bool) {
 	tx.PutProviderStore(&s)
 }
 
+// RecordOtherAddresses records the further addresses of the host's interfaces.
+func RecordOtherAddresses(tx *fsm.Tx, provider, host, addresses string) {
+	was := tx.Host(provider, host)
+	if was == nil {
+		return
+	}
+	h := *was
+	h.OtherAddresses = addresses
+	tx.PutHost(&h)
+}
+
 // RecordHostBroken keeps launches away from a host that can create no machine.
 func RecordHostBroken(tx *fsm.Tx, provider, host string, reason note.Note) {
 	was := tx.Host(provider, host)

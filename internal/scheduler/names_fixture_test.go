@@ -39,6 +39,8 @@ type relayCloud struct {
 	listens     func(address string) bool
 	accepted    map[string]int // by address
 	dials       int
+	// attempts has the counters of each host's relays, which are the same for all targets.
+	attempts map[string]providers.NameAttempts
 }
 
 func (c *relayCloud) with(change func()) {
@@ -109,6 +111,13 @@ func (c *relayCloud) NameClients(_ context.Context, host, _, _ string, _ []strin
 	return counts, nil
 }
 
+func (c *relayCloud) NameAttempts(
+	_ context.Context, host, _, _ string, name providers.ServiceName,
+) (all []providers.NameAttempts, _ error) {
+	c.with(func() { all = slices.Repeat([]providers.NameAttempts{c.attempts[host]}, len(name.Targets)) })
+	return all, nil
+}
+
 func (c *relayCloud) EnsureAll(ctx context.Context, f providers.Fence, specs []providers.MachineSpec) []providers.Result {
 	for _, spec := range specs {
 		if spec.Names != nil && c.on(spec.Host) == "" {
@@ -169,7 +178,7 @@ func testNames(t *testing.T, test func(t *testing.T, f namesFixture)) {
 		c := &relayCloud{
 			Cloud: cloudWithHosts(t, simHosts{"h1": host, "h2": host}), t: t, names: map[string][]providers.ServiceName{},
 			writing: map[string]bool{}, history: map[string][]string{}, specs: map[string]*providers.NameSpec{},
-			accepted: map[string]int{},
+			accepted: map[string]int{}, attempts: map[string]providers.NameAttempts{},
 		}
 		c.listen(true)
 		f := namesFixture{hostedBy(t, c), c}

@@ -19,8 +19,13 @@ func (k *nameKeeper) tellProblem(view fsm.View, ns *namespaceNames) {
 		return
 	}
 	var groups []autoscaling.UID
+	problems := map[autoscaling.UID]autoscaling.Condition{}
 	for g := range view.NamedGroups(ns.id) {
-		if g.ConditionOf(autoscaling.ConditionRelayFailing).Message != problem.Message {
+		problems[g.UID] = problem
+		if problem.Message == "" {
+			problems[g.UID] = ns.pathProblem(view.Reader, g, k.t.Now())
+		}
+		if g.ConditionOf(autoscaling.ConditionRelayFailing).Message != problems[g.UID].Message {
 			groups = append(groups, g.UID)
 		}
 	}
@@ -30,7 +35,7 @@ func (k *nameKeeper) tellProblem(view fsm.View, ns *namespaceNames) {
 	ns.telling = true
 	tell := func(tx *fsm.Tx) {
 		for _, group := range groups {
-			reports.RecordRelayProblem(tx, group, problem)
+			reports.RecordRelayProblem(tx, group, problems[group])
 		}
 	}
 	k.report(ns, tell, func() { ns.telling = false })
@@ -39,10 +44,7 @@ func (k *nameKeeper) tellProblem(view fsm.View, ns *namespaceNames) {
 // problem returns that of the first host that fails, or else of the first that is late. It has no message if there is
 // none. That is unknown while a first write may still fail.
 func (ns *namespaceNames) problem() (problem autoscaling.Condition, isKnown bool) {
-	byHost := func(a, b *nameSite) int {
-		return cmp.Or(cmp.Compare(a.at.Provider, b.at.Provider), cmp.Compare(a.at.Host, b.at.Host))
-	}
-	sites := slices.SortedFunc(maps.Values(ns.sites), byHost)
+	sites := ns.sortedSites()
 	if n := slices.IndexFunc(sites, (*nameSite).isFailing); n >= 0 {
 		return autoscaling.Condition{Reason: autoscaling.ReasonNamesNotSet, Message: sites[n].problem}, true
 	}
@@ -58,4 +60,11 @@ func (ns *namespaceNames) problem() (problem autoscaling.Condition, isKnown bool
 		}
 	}
 	return problem, isKnown
+}
+
+func (ns *namespaceNames) sortedSites() []*nameSite {
+	byHost := func(a, b *nameSite) int {
+		return cmp.Or(cmp.Compare(a.at.Provider, b.at.Provider), cmp.Compare(a.at.Host, b.at.Host))
+	}
+	return slices.SortedFunc(maps.Values(ns.sites), byHost)
 }

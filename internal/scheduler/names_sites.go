@@ -45,6 +45,8 @@ type nameSite struct {
 	isAwaited bool // by instances that enter or leave service
 	isLate    bool // instances have not waited for it, and it lacks the latest names
 
+	watch pathWatch
+
 	launches []chan<- error // wait for the next write
 }
 
@@ -74,6 +76,7 @@ func (k *nameKeeper) keepSites(ctx context.Context, view fsm.View, ns *namespace
 			k.keepSite(ctx, view, ns, s)
 		}
 		s.judge(view, ns)
+		k.watchPaths(ctx, ns, s)
 	}
 }
 

@@ -3,13 +3,16 @@ package scheduler
 import (
 	"context"
 	"reflect"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/reports"
 )
 
 const (
@@ -161,12 +164,35 @@ func (k *portKeeper) call(ctx context.Context, at plan.NameHost, s *portSite, ru
 			err = k.closers[at.Provider].OpenPorts(calling, k.t.fence, at.Host)
 		} else {
 			err = k.closers[at.Provider].ClosePorts(calling, k.t.fence, at.Host, *rules)
+			k.checkNetwork(calling, at)
 		}
 		k.t.stopIfReplaced(err)
 		if isFirst := k.ended(s, err); isFirst && ctx.Err() == nil {
 			k.t.log.Warn("private ports not set", "provider", at.Provider, "host", at.Host, "error", err)
 		}
 	})
+}
+
+// checkNetwork records the other addresses of a host with private ports, or that it is broken. If the host does not
+// tell, its record stays as it is.
+func (k *portKeeper) checkNetwork(ctx context.Context, at plan.NameHost) {
+	closer := k.closers[at.Provider]
+	h := k.t.State.View().Host(at.Provider, at.Host)
+	if closer == nil || !closer.HasPrivatePorts() || h == nil {
+		return
+	}
+	found, err := closer.CheckNetwork(ctx, at.Host)
+	addresses := strings.Join(found, " ")
+	broken := plan.HostBroken(at.Provider, at.Host, err)
+	switch {
+	case broken != nil && !h.IsBroken():
+		err = k.t.record(ctx, broken)
+	case err == nil && addresses != h.OtherAddresses:
+		err = k.t.record(ctx, func(tx *fsm.Tx) { reports.RecordOtherAddresses(tx, at.Provider, at.Host, addresses) })
+	}
+	if err != nil {
+		k.t.log.Debug("network not checked", "provider", at.Provider, "host", at.Host, "error", err)
+	}
 }
 
 // ended records the result of a call, and reports whether it is the first failure in a row.

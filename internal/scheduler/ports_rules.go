@@ -2,11 +2,11 @@ package scheduler
 
 import (
 	"cmp"
-	"maps"
 	"net"
 	"net/netip"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
@@ -31,9 +31,15 @@ func portRules(r fsm.Reader, closers map[string]providers.PortCloser, poolPorts 
 	}
 	for provider, closer := range closers {
 		addresses := hostAddresses(r, provider, closer)
-		rules.Admitted = append(rules.Admitted, addresses...)
-		if closer.HasPrivatePorts() {
-			rules.Closed = append(rules.Closed, addresses...)
+		for host, address := range addresses {
+			rules.Admitted = append(rules.Admitted, address)
+			if !closer.HasPrivatePorts() {
+				continue
+			}
+			rules.Closed = append(rules.Closed, address)
+			if h := r.Host(provider, host); h != nil {
+				rules.Admitted = append(rules.Admitted, strings.Fields(h.OtherAddresses)...)
+			}
 		}
 	}
 	rules.Admitted = distinct(rules.Admitted)
@@ -44,7 +50,7 @@ func portRules(r fsm.Reader, closers map[string]providers.PortCloser, poolPorts 
 
 // hostAddresses returns the addresses that the provider's hosts still have. One that has left the settings keeps its
 // address while it has instances.
-func hostAddresses(r fsm.Reader, provider string, closer providers.PortCloser) []string {
+func hostAddresses(r fsm.Reader, provider string, closer providers.PortCloser) map[string]string {
 	byHost := closer.HostAddresses()
 	for h := range r.Hosts(provider) {
 		switch {
@@ -56,7 +62,7 @@ func hostAddresses(r fsm.Reader, provider string, closer providers.PortCloser) [
 			}
 		}
 	}
-	return slices.Collect(maps.Values(byHost))
+	return byHost
 }
 
 // splitAddresses returns the parts of those addresses, as HOST:PORT, that other machines can reach.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/phrase"
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/fsm"
@@ -27,6 +28,9 @@ type hostRules struct {
 	byHost map[string]providers.PortRules
 	calls  int
 	fault  func(ctx context.Context, host string) error
+
+	others    map[string][]string // addresses by host
+	isFlushed bool
 }
 
 func (r *hostRules) with(change func()) {
@@ -60,6 +64,16 @@ func (r *hostRules) ClosePorts(ctx context.Context, _ providers.Fence, host stri
 		r.with(func() { r.byHost[host] = rules })
 	}
 	return err
+}
+
+func (r *hostRules) CheckNetwork(_ context.Context, host string) (addresses []string, err error) {
+	r.with(func() {
+		addresses = r.others[host]
+		if r.isFlushed {
+			err = &providers.Error{Class: providers.Failed, Message: phrase.FirewallFlushed, Err: providers.ErrHostBroken}
+		}
+	})
+	return addresses, err
 }
 
 func (r *hostRules) OpenPorts(_ context.Context, _ providers.Fence, host string) error {
@@ -212,6 +226,24 @@ func TestARentedHostIsAdmittedUntilItIsGivenBack(t *testing.T) {
 		if got := rules.admitted("fixed"); len(got) > 0 {
 			t.Errorf("the fixed host still admits %v", got)
 		}
+	})
+}
+
+func TestAHostsOtherAddressStaysAdmittedWhileItsEngineIsDown(t *testing.T) {
+	tier.Long(t)
+	testPorts(t, func(t *testing.T, f namesFixture, c *privateCloud) {
+		c.with(func() { c.others = map[string][]string{"h2": {"192.168.0.12"}} })
+		f.eventually(30*time.Second, "h1 admits it", func() bool { return slices.Contains(c.admitted("h1"), "192.168.0.12") })
+		c.SwitchOff("h2", true)
+		f.resign()
+		c.with(func() { clear(c.byHost) })
+		f.lead()
+		f.eventually(time.Minute, "h1 has rules", func() bool { return c.admitted("h1") != nil })
+		c.with(func() {
+			if r := c.byHost["h1"]; len(r.Admitted) != 3 || len(r.Closed) != 2 {
+				t.Errorf("a new leader gives h1 %+v", r)
+			}
+		})
 	})
 }
 

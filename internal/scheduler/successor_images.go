@@ -96,6 +96,7 @@ func (s *successorImages) startFetches(ctx context.Context) {
 			f.due = false
 			s.t.calls.Go(func() {
 				_, err := s.fetch(ctx, f.instance, f.version)
+				s.checkHost(ctx, f.instance)
 				s.record(f, err)
 			})
 		}
@@ -124,6 +125,13 @@ func (s *successorImages) fetch(
 		s.t.reporter.report(fact{apply: failed})
 	}
 	return image, err
+}
+
+// checkHost records a flush that the last periodic check has not seen, while the instance still runs.
+func (s *successorImages) checkHost(ctx context.Context, i *autoscaling.Instance) {
+	ctx, cancel := context.WithTimeout(ctx, s.t.Limits.CallTimeout)
+	defer cancel()
+	s.t.ports.checkNetwork(ctx, plan.NameHost{Provider: i.Provider, Host: i.Host})
 }
 
 func (s *successorImages) record(f *imageFetch, err error) {

@@ -29,7 +29,12 @@ func isDiskFault(err error) bool { return err != nil && diskFault.MatchString(er
 
 // CheckHost implements providers.HostKeeper.
 func (p *Provider) CheckHost(ctx context.Context, host string) error {
-	return p.change(host, func(e *engine) error { return e.checkDisk(ctx) })
+	return p.change(host, func(e *engine) error {
+		if err := e.checkChains(ctx); err != nil {
+			return err
+		}
+		return e.checkDisk(ctx)
+	})
 }
 
 // checkDisk has the engine write an image, because its API does not report free space.

@@ -44,7 +44,11 @@ func (p *Provider) SetNames(
 		return err
 	}
 	return p.change(host, func(e *engine) error {
-		return e.blameDisk(ctx, e.setNames(ctx, fence, scope{fence.Cluster, namespace}, names))
+		err := e.blameDisk(ctx, e.setNames(ctx, fence, scope{fence.Cluster, namespace}, names))
+		if len(names) > 0 && e.ports.isFlushed.Load() { // the relays reach no other host
+			return errFlushed
+		}
+		return err
 	})
 }
 
