@@ -42,7 +42,7 @@ func TestWaitBelievesTheExplanationMoreThanTheCounts(t *testing.T) {
 		{"a loop has ended", doubting("CRASH_LOOP/a", "CRASH_LOOP/a", ""), 0, "the reason"},
 		{"workers may exit", doubting("EXIT_LOOP/a", "EXIT_LOOP/b"), 0, ""},
 		{"instances may be old", doubting("OUTDATED", "OUTDATED"), 0, ""},
-		{"a newer server", doubting("UNHEARD_OF"), 0, ""},
+		{"a code without a row", doubting("UNHEARD_OF"), 124, "is not ready (the reason)"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
