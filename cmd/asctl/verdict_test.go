@@ -301,7 +301,10 @@ func (w *verdictWorld) must(line, stdin string) string {
 
 // awaitVerdict polls as a program would that has applied the service at start.
 func (w *verdictWorld) awaitVerdict(demand string, start time.Time) *pb.Readiness {
-	query := url.Values{"demand": {demand}, "applied": {"true"}, "rule": {"queue"}, "graceStartTime": {start.UTC().Format(time.RFC3339)}}
+	query := url.Values{"demand": {demand}, "applied": {"true"}, "graceStartTime": {start.UTC().Format(time.RFC3339)}}
+	if code, _ := w.asctl("rule get web/queue", ""); code == app.ExitOK {
+		query.Set("rule", "queue")
+	}
 	for {
 		got := w.readiness(query)
 		if got.State != isWaiting || time.Since(start) > verdictTimeout {

@@ -30,12 +30,12 @@ providers:
 		t.Fatal(err)
 	}
 	for _, text := range []string{file, wide} {
-		c, err := load(t, text, "--disk-timeout", "2d")
+		c, err := load(t, text, "--backup-interval", "2d")
 		if err != nil || c.Mistakes() != nil {
 			t.Fatal(err, c.Mistakes())
 		}
 		s := c.Server
-		if !s.AutoJoin || !s.MetricsOpen || s.Backup.Interval != 24*time.Hour || s.DiskTimeout != 48*time.Hour || s.Audit.MaxSizeMiB != 1024 ||
+		if !s.AutoJoin || !s.MetricsOpen || s.Backup.Interval != 48*time.Hour || s.Audit.MaxSizeMiB != 1024 ||
 			s.Providers.Compute["sim"].(*sim.Settings).LaunchDelay != 36*time.Hour || strings.Contains(s.Text, "hunter2") {
 			t.Errorf("got %+v", s)
 		}
