@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/asctl/as/internal/cluster/peer"
@@ -15,36 +16,36 @@ type readiness struct {
 	mu     sync.Mutex
 	known  bool   // a leader has reported what was committed
 	target uint64 // index
-	done   bool   // it has been applied
+
+	// done is set once it has been applied. It needs no lock to be read, because look asks for the leader's record while it
+	// holds the lock, and that lookup asks whether the node has caught up.
+	done atomic.Bool
 }
 
 // reset clears it for another start.
 func (r *readiness) reset() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.known, r.target, r.done = false, 0, false
+	r.known, r.target = false, 0
+	r.done.Store(false)
 }
 
 // look updates it with what is known now, and returns the same as caughtUp.
 func (r *readiness) look(n *Node) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.done {
+	if r.done.Load() {
 		return true
 	}
 	if !r.known {
 		r.target, r.known = n.committed()
 	}
-	r.done = r.known && n.AppliedIndex() >= r.target
-	return r.done
+	r.done.Store(r.known && n.AppliedIndex() >= r.target)
+	return r.done.Load()
 }
 
 // caughtUp reports whether what was committed when the node started is applied.
-func (r *readiness) caughtUp() bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.done
-}
+func (r *readiness) caughtUp() bool { return r.done.Load() }
 
 // committed returns the leader's commit index, if it is known.
 func (n *Node) committed() (uint64, bool) {
@@ -126,7 +127,7 @@ func (n *Node) lagProblem() string {
 	n.readiness.look(n)
 	r := &n.readiness
 	r.mu.Lock()
-	known, done, target := r.known, r.done, r.target
+	known, done, target := r.known, r.done.Load(), r.target
 	r.mu.Unlock()
 	switch {
 	case known && !done:
