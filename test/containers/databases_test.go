@@ -53,8 +53,7 @@ func TestTodaysDatabasesKeepTheirData(t *testing.T) {
 	w.startOverWith(binaries.Release(t, lastToLoseRedis))
 	w.writeFile(file, `{name: shop, services: {old: {image: "redis:8"}}}`)
 	w.inShop("apply", "--wait", "-f", file)
-	w.exchangeNodes(binaries.Path(t, "asserver"))
-	w.client = binaries.Path(t, "asctl")
+	w.upgradeNodes()
 	p.awaitAnswer("old", "OK", "set", "row", "[1,2]")
 	p.want(4, "is in no volume yet", "apply", "--dry-run")
 	refusal, _ := p.command("apply").CombinedOutput() // the next step needs its text
