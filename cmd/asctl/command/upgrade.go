@@ -169,13 +169,18 @@ func upgradeObstacles(status *pb.ClusterStatus) []string {
 			found = append(found, fmt.Sprintf("node %s is %s", n.Id, n.Health))
 		}
 	}
-	if status.MayLose < 1 && voters(status) > 2 { // fewer can never lose one
+	if status.MayLose < 1 && countVotes(status) > 2 { // fewer can never lose one
 		found = append(found, "the cluster may lose 0 nodes: nothing could be changed while a node restarts")
 	}
 	return found
 }
 
-func voters(status *pb.ClusterStatus) (n int) {
+// countVotes returns how many voters the cluster has, or may be about to have. The status warns of each node that waits
+// for its vote, and of no demoted one.
+func countVotes(status *pb.ClusterStatus) (n int) {
+	if len(status.Warnings) > 0 {
+		return len(status.Nodes)
+	}
 	for _, node := range status.Nodes {
 		if node.Voter {
 			n++

@@ -18,3 +18,17 @@ func TestSmallClustersCanBeUpgraded(t *testing.T) {
 		}
 	}
 }
+
+func TestNoNodeIsUpgradedWhileAnotherWaitsForItsVote(t *testing.T) {
+	status := &pb.ClusterStatus{Leader: "n1", StateLevel: client.StateLevel}
+	for _, votes := range []bool{true, true, false} {
+		status.Nodes = append(status.Nodes, &pb.ClusterStatus_Node{Id: "n1", Voter: votes, Health: pb.ClusterStatus_Node_HEALTHY})
+	}
+	if found := upgradeObstacles(status); len(found) != 0 {
+		t.Errorf("with a demoted node: %v", found)
+	}
+	status.Warnings = []string{`node "n3" does not vote until it has caught up`}
+	if found := upgradeObstacles(status); len(found) != 1 {
+		t.Errorf("with a node that has lost its data: %v", found)
+	}
+}
