@@ -46,7 +46,10 @@ func (t *explainer) loopDoubts() []Doubt {
 		}
 		return []Doubt{{Code: readiness.Starting, Reason: what + ", and starts again: " + c.sentence}}
 	}
-	d := Doubt{Code: readiness.CrashLoop, Advice: c.advice, Command: c.command, Instance: last.ID, Since: firstEnd, LastEnd: last.UnhealthySince()}
+	d := Doubt{
+		Code: readiness.CrashLoop, Advice: c.advice, Command: c.command,
+		Instance: last.ID, Since: firstEnd, LastEnd: last.UnhealthySince(),
+	}
 	d.Reason = "its instances end soon after they start: " + c.sentence
 	if lifecycle.HasFinished(last.UnhealthyReason()) && lifecycle.IsWorker(g, last) {
 		d.Code = readiness.ExitLoop

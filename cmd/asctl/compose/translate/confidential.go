@@ -225,7 +225,8 @@ var commandKeys = [][]string{
 // warnOfVariables names all variables in commands, and the credentials in other keys.
 func (s *service) warnOfVariables() {
 	const exposed = "%s has the value of %s, which every viewer of the configuration can read"
-	const inCommand = "%s has the value of %s, which is not stored as a secret; to hide it, set it in environment and let a shell read it, as $$NAME"
+	const inCommand = "%s has the value of %s, which is not stored as a secret; " +
+		"to hide it, set it in environment and let a shell read it, as $$NAME"
 	named := map[string]Value{}
 	for _, key := range commandKeys {
 		variables := s.origin.Find(key...).variables()
