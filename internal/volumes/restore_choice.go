@@ -60,20 +60,26 @@ func ChooseCluster(volume fmt.Stringer, ofVolume, ofNamespace Backups, named str
 		"--from-cluster: %s", named, volume, ofVolume.DescribeClusters())
 }
 
-// A backup is nearly empty if the one before it is emptiedRatio times as large, and has at least minEmptiedSize.
+// A backup is nearly empty if an earlier one is emptiedRatio times as large as each since, and has at least minEmptiedSize.
 const (
 	emptiedRatio   = 10
 	minEmptiedSize = 64 << 10
 )
 
-// BeforeEmptied returns the backup before the newest one of a volume if that is nearly empty. It ignores whether the
+// BeforeEmptied returns the last sound backup of a volume if the newest one is nearly empty. It ignores whether the
 // volume may shrink: an emptied Redis looks like a queue that has been worked off.
 func (all Backups) BeforeEmptied() (before Backup, isEmptied bool) {
 	newest := all[len(all)-1]
+	largest := newest.SizeBytes
 	for _, b := range slices.Backward(all[:len(all)-1]) {
-		hasShrunkToo := b.Shrank && newest.Shrank
-		if b.Method == newest.Method && !hasShrunkToo {
-			return b, b.SizeBytes >= max(minEmptiedSize, emptiedRatio*newest.SizeBytes)
+		switch {
+		case b.Method != newest.Method, b.Shrank && newest.Shrank:
+		case b.SizeBytes >= max(minEmptiedSize, emptiedRatio*largest):
+			return b, true
+		case b.Shrank: // a person has accepted that since
+			return Backup{}, false
+		default:
+			largest = max(largest, b.SizeBytes)
 		}
 	}
 	return Backup{}, false
