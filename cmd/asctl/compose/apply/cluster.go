@@ -28,6 +28,8 @@ type Cluster struct {
 	Sources map[string]*pb.MetricSource
 	// Unsettled has the ids of the groups whose last deploy runs, has failed, or was rolled back.
 	Unsettled map[string]bool
+	// Launched has the version that such a group launches, by id, if that is not the one in Configurations.
+	Launched map[string]*pb.Configuration
 	// FormerWorkers has the ids of the groups in which only an old version has a busy check. It is read for deletions.
 	FormerWorkers map[string]bool
 	// Elsewhere are the groups of other namespaces.
@@ -82,12 +84,14 @@ var containerFields = []string{
 
 // Deploys reports whether the service gets new containers.
 func (c *Cluster) Deploys(s *translate.Service) bool {
-	if c.IsNew(s.ID) || c.Configurations[s.ID] == nil {
-		return true
-	}
-	wanted := withoutFirstConfinement(s.ConfigurationWith(c.SecretID), c.Configurations[s.ID])
+	return c.IsNew(s.ID) || c.Configurations[s.ID] == nil || c.differs(s, c.Configurations[s.ID])
+}
+
+// differs reports whether the service's containers differ from those of a version.
+func (c *Cluster) differs(s *translate.Service, version *pb.Configuration) bool {
+	wanted := withoutFirstConfinement(s.ConfigurationWith(c.SecretID), version)
 	d := manifest.Document{Spec: wanted, Paths: containerFields}
-	return len(d.Changes(c.Configurations[s.ID])) > 0
+	return len(d.Changes(version)) > 0
 }
 
 // groups returns those of the namespace in order.

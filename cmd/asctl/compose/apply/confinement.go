@@ -32,13 +32,27 @@ func isConfined(c *pb.Configuration) bool {
 
 func (p *planner) planConfinement(t *Turn) {
 	const keys = "its read_only, cap_drop or no-new-privileges"
+	runs := p.running(t)
 	switch {
-	case t.ran == nil, isConfined(t.ran), !isConfined(t.Configuration):
-	case p.Deploys(t.Service):
+	case runs == nil, isConfined(runs), !isConfined(t.Configuration):
+	case p.differs(t.Service, runs):
 		p.note("service %s runs with %s from this version on", t.Name, keys)
 	default:
 		p.warn("service %s runs without %s until its next version: a change of its image or of a variable makes one",
 			t.Name, keys)
-		t.Configuration = withoutFirstConfinement(t.Configuration, t.ran)
+		t.Configuration = withoutFirstConfinement(t.Configuration, runs)
 	}
+}
+
+// running returns the version that the service launches. The dataPaths that came with a failed deploy stay, and do not
+// count as a change.
+func (p *planner) running(t *Turn) *pb.Configuration {
+	launched := proto.CloneOf(p.Launched[t.ID])
+	if launched.GetProviderConfig().GetFields() == nil {
+		return t.ran
+	}
+	if paths := t.ran.GetProviderConfig().GetFields()["dataPaths"]; paths != nil {
+		launched.ProviderConfig.Fields["dataPaths"] = paths
+	}
+	return launched
 }

@@ -61,7 +61,32 @@ func (p *project) readNamespace(ctx context.Context) error {
 		return err
 	}
 	c.Configurations, err = changeset.ListByID[*pb.Configuration](ctx, p.conn, resource.Configurations, p.namespace)
-	return err
+	if err != nil {
+		return err
+	}
+	return p.readLaunched(ctx)
+}
+
+// readLaunched reads the versions that groups launch in place of their newest, as after a rollback.
+func (p *project) readLaunched(ctx context.Context) error {
+	c := &p.cluster
+	c.Launched = map[string]*pb.Configuration{}
+	for id, newest := range c.Configurations {
+		launched := c.Groups[id].GetLaunchConfiguration()
+		if !c.Unsettled[id] || launched.GetVersion() == newest.Version {
+			continue
+		}
+		filter := fmt.Sprintf("version = %d", launched.GetVersion())
+		request := &pb.ListConfigurationVersionsRequest{Parent: newest.Name, Filter: filter}
+		response, err := pb.NewConfigurationServiceClient(p.conn).ListConfigurationVersions(ctx, request)
+		if changeset.UnlessWithheld(err) != nil {
+			return err
+		}
+		if versions := response.GetVersions(); len(versions) > 0 {
+			c.Launched[id] = versions[0]
+		}
+	}
+	return nil
 }
 
 // readSurroundings reads what lies outside of the namespace.
