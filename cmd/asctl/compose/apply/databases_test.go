@@ -44,6 +44,10 @@ func TestAKnownDatabaseKeepsItsDirectory(t *testing.T) {
 		"image: pgvector/pgvector":             "/var/lib/postgresql/data",
 		withRedisFile("dir ./"):                "/data",
 
+		"image: redis:8, tmpfs: /tmp": "/data",
+
+		"image: redis:8, tmpfs: '/data:size=1m'":                  "",
+		"image: redis:8, volumes: [{type: tmpfs, target: /data}]": "",
 		"image: team/redis":                                   "",
 		"image: redis:8, volumes: [rows:/data]":               "",
 		"image: redis:8, scale: 2":                            "",
@@ -123,6 +127,8 @@ func TestAStartWithoutDataIsRefused(t *testing.T) {
 		appends        = ", command: --appendonly yes"
 		savesNothing   = `, command: --save ""`
 		named          = ", volumes: [rows:/data]"
+		postgres17     = "image: postgres:17, environment: {PGDATA: /data/pg}"
+		postgres18     = "image: postgres:18, environment: {PGDATA: /data/pg}"
 	)
 	// Each former image declares /data, unless it is redis:8.
 	for name, c := range map[string]struct{ was, next, declared, refusal string }{
@@ -138,6 +144,12 @@ func TestAStartWithoutDataIsRefused(t *testing.T) {
 		"appends already":        {redis7 + appends, withRedisFile("appendonly yes"), "", ""},
 		"appends without a file": {redis7 + savesNothing, redis7 + appends, "/data", ""},
 		"appends to a cache":     {redis7, redis7 + appends + ", x-as: {disposablePaths: [/data]}", "/data", ""},
+		"may have appended":      {redis7, redis7 + appends, "/data", "skip this check"},
+		"ends appending":         {redis7 + appends + ` --save ""`, redis7, "/data", "redis-cli save"},
+		"and has snapshots":      {redis7 + appends, redis7, "/data", ""},
+		"and ends saving":        {redis7 + appends + ` --save ""`, redis7 + savesNothing, "/data", ""},
+		"has a tmpfs":            {redis8 + ", tmpfs: /data", redis8 + ", tmpfs: /data" + appends, "", ""},
+		"PGDATA stays":           {postgres17 + named, postgres18 + named, "/store", ""},
 		"a VOLUME vanishes":      {"image: a", "image: b", "", "mount v1:/data"},
 		"and may overlap":        {"image: a", "image: b, x-as: {group: {exclusive: false}}", "", ""},
 		"a kept VOLUME moves":    {"image: a", "image: b", "/store", "no longer declares /data"},
@@ -159,6 +171,53 @@ func TestAStartWithoutDataIsRefused(t *testing.T) {
 			w.request.SkipDataCheck = []string{"db"}
 			w.want(w.plan("db: {"+c.next+"}").Refusals, "")
 		})
+	}
+}
+
+func TestTheRefusalOfARedisNamesTheVolumeThatItHasLeft(t *testing.T) {
+	w := newWorld(t)
+	w.runAsReleased("image: redis:8", "/data")
+	left := w.Volumes.Volumes[0]
+	left.Groups = []string{dbGroup}
+	left.Users = nil
+	w.want(w.plan("db: {image: redis:8}").Refusals, "mount v1:/data")
+}
+
+func TestTheDefaultDumpOfRedisMayReadTheServersFiles(t *testing.T) {
+	const confined = "image: valkey/valkey:9, cap_drop: [ALL], cap_add: [SETUID]"
+	for keys, want := range map[string]string{
+		confined:                   "[DAC_OVERRIDE SETUID]",
+		confined + ", user: '0:0'": "[DAC_OVERRIDE SETUID]",
+		"image: redis:6, cap_drop: [DAC_OVERRIDE]": "[DAC_OVERRIDE]",
+
+		confined + ", user: valkey":        "[SETUID]",
+		confined + ", scale: 2":            "[SETUID]",
+		confined + `, command: --save ""`:  "[SETUID]",
+		"image: redis:6, cap_drop: [KILL]": "[]",
+		postgres + ", cap_drop: [ALL]":     "[]",
+	} {
+		db := newWorld(t).plan("db: {" + keys + "}").Turn("db")
+		if got := fmt.Sprint(db.Configuration.ProviderConfig.Fields["capAdd"].GetListValue().AsSlice()); got != want {
+			t.Errorf("%s: capAdd is %s, want %s", keys, got, want)
+		}
+	}
+}
+
+func TestTheEarlierFilesUndoAFirstConfinementThatWasRolledBack(t *testing.T) {
+	for _, image := range []string{"image: a", "image: redis:7"} {
+		w := newWorld(t)
+		w.runAsReleased(image, "/data")
+		released := w.Configurations["db"]
+		earlier := "db: {" + image + ", read_only: true}"
+		failed := "db: {" + image + ", read_only: true, hostname: other}"
+		w.run(failed)
+		w.Launched = map[string]*pb.Configuration{"db": released}
+		w.want(w.plan(failed).Notes, "from this version on")
+		back := w.plan(earlier)
+		w.want(back.Warnings, "runs without its read_only")
+		if back.Turn("db").Configuration.ProviderConfig.Fields["readOnly"] != nil {
+			t.Errorf("%s is confined again", image)
+		}
 	}
 }
 

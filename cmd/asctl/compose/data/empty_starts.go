@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/cmd/asctl/compose/translate"
+	"github.com/asctl/as/internal/autoscaling"
 )
 
 // MayStartEmpty reports whether the files accept containers without the data of earlier ones.
@@ -19,7 +20,7 @@ func (c change) emptyStarts() []string {
 	if MayStartEmpty(c.service) || runsSeveral(c.Group) {
 		return nil
 	}
-	return slices.Concat(c.vanishedVolumes(), c.movedVolumes(), c.dataInContainer(), c.ignoredSnapshot())
+	return slices.Concat(c.vanishedVolumes(), c.movedVolumes(), c.dataInContainer(), c.ignoredFile())
 }
 
 // vanishedVolumes is about the volumes that the service has only because its image declares them.
@@ -40,7 +41,8 @@ func (c change) movedVolumes() (texts []string) {
 	gained := slices.DeleteFunc(c.declared(), func(target string) bool { return slices.Contains(former, target) })
 	for _, m := range Mounts(c.Configuration) {
 		stays := volumeAt(c.service.Configuration, m.Path) == m.Volume
-		if stays && len(gained) > 0 && slices.Contains(former, m.Path) && c.isUndeclared(m.Path) {
+		hasData := autoscaling.PathContains(m.Path, c.service.ChosenDirectory)
+		if stays && !hasData && len(gained) > 0 && slices.Contains(former, m.Path) && c.isUndeclared(m.Path) {
 			texts = append(texts, fmt.Sprintf("its image has moved its VOLUME from %s to %s, where it would start empty\n"+
 				"  to keep the data: mount volume %s at %[2]s; a new major version of a database may need a dump and a restore",
 				m.Path, gained[0], m.Volume))
@@ -63,27 +65,40 @@ func (c change) dataInContainer() []string {
 	if !runs || isKept || slices.Contains(c.service.ExternalVolumes, volumeAt(c.service.Configuration, directory)) {
 		return nil
 	}
+	var earlier string
+	for _, v := range c.Volumes.GetVolumes() {
+		if v.KeptPath == directory && slices.Contains(v.Groups, c.GroupName) && !isOutdated(v) {
+			earlier += "  to return to the data that it had in a kept volume, " + mountByName(Mount{v.Id, directory}) + "\n"
+		}
+	}
 	m := Mount{c.project.Name + "_" + path.Base(c.GroupName) + "_data", directory}
 	return []string{fmt.Sprintf("its data at %[1]s is in no volume yet, and the deploy that gives it one would start empty\n"+
-		"  to keep the data, stop its writers, and run this on its host, with --pass for redis-cli if it has a password:\n"+
+		"%[5]s  to keep the data, stop its writers, and run this on its host, with --pass for redis-cli if it has a password:\n"+
 		"    c=$(docker ps -qf label=as.group=%[2]s) && docker exec $c redis-cli save | grep -x OK && docker cp $c:%[1]s - | "+
 		"docker run -i --rm -v %[3]s:%[1]s --entrypoint tar $(docker inspect -f '{{.Image}}' $c) -xC /\n"+
-		"  and then %[4]s", directory, c.GroupName, m.Volume, mountByName(m))}
+		"  and then %[4]s", directory, c.GroupName, m.Volume, mountByName(m), earlier)}
 }
 
-// ignoredSnapshot is about a Redis that begins to append: it then reads only its append-only file.
-func (c change) ignoredSnapshot() []string {
+// ignoredFile is about a Redis that begins or ceases to append: it reads either its append-only file or its snapshot.
+func (c change) ignoredFile() []string {
 	hasData := len(c.Written()) > 0 || c.Group.GetCounts().GetInService() > 0
 	isGivenUp := c.service.DataDirectory == "" && len(disposablePaths(c.service.Configuration)) > 0
-	if !c.hasSavingRedis() || !hasData || isGivenUp {
+	if !c.hasSavingRedis() || !hasData || isGivenUp || c.service.GivesUpData {
 		return nil
 	}
-	if translate.RedisAppends(c.Configuration) || !translate.RedisAppends(c.service.Configuration) {
-		return nil
+	run := fmt.Sprintf("run this, with --pass for redis-cli if it has a password:\n"+
+		"    asctl instance exec %s -n %s -- redis-cli", path.Base(c.GroupName), c.project.Namespace)
+	appends := translate.RedisAppends(c.Configuration)
+	switch {
+	case appends == translate.RedisAppends(c.service.Configuration):
+	case !appends:
+		return []string{"with appendonly it would ignore its snapshot, and start empty\n" +
+			"  if an append-only file from earlier has the data, skip this check: the command below overwrites that file\n" +
+			"  otherwise, to keep the data, " + run + " config set appendonly yes\n" +
+			"  and go on once redis-cli info has aof_enabled:1, aof_rewrite_in_progress:0 and aof_rewrite_scheduled:0"}
+	case !translate.RedisSavesSnapshots(c.Configuration):
+		return []string{"without appendonly it would ignore its append-only file, and it may have no current snapshot\n" +
+			"  to keep the data, stop its writers, and " + run + " save\n  and go on once that answers OK"}
 	}
-	return []string{fmt.Sprintf("with appendonly it would ignore its snapshot, and start empty\n"+
-		"  to keep the data, run this, with --pass for redis-cli if it has a password:\n"+
-		"    asctl instance exec %s -n %s -- redis-cli config set appendonly yes\n"+
-		"  and go on once redis-cli info has aof_enabled:1, aof_rewrite_in_progress:0 and aof_rewrite_scheduled:0",
-		path.Base(c.GroupName), c.project.Namespace)}
+	return nil
 }

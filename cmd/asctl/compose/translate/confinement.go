@@ -1,13 +1,16 @@
 package translate
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/compose-spec/compose-go/v2/types"
+	"google.golang.org/protobuf/types/known/structpb"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/volumes/dumps"
 )
 
 // ConfinementKeys are the keys of providerConfig that translateConfinement sets.
@@ -51,6 +54,25 @@ func (s *service) translateCapabilities() {
 	}
 }
 
+// allowRedisDump keeps the capability with which root uses the files of a server that has changed to its own user.
+func (s *service) allowRedisDump() {
+	const needed = "DAC_OVERRIDE"
+	policy := cmp.Or(s.AsRedis, &s.Database).dumpBackup
+	isDumped := dumps.Of(policy.GetDump()) == dumps.Redis && !s.scales() && s.Overlap != AnyOverlap
+	user, _, _ := strings.Cut(s.compose.User, ":")
+	settings := s.Configuration.GetProviderConfig().GetFields()
+	drops := settings["capDrop"].GetListValue().AsSlice()
+	added := settings["capAdd"].GetListValue()
+	isDropped := (slices.Contains(drops, "ALL") || slices.Contains(drops, needed)) && !slices.Contains(added.AsSlice(), needed)
+	if !isDumped || !isDropped || !slices.Contains([]string{"", "root", "0"}, user) {
+		return
+	}
+	names := slices.Concat([]*structpb.Value{structpb.NewStringValue(needed)}, added.GetValues())
+	settings["capAdd"] = structpb.NewListValue(&structpb.ListValue{Values: names})
+	s.warn(at("cap_drop"), "root keeps %s, since backups and restores run as root, and use the server's files: "+
+		"to do without it, set user to the server's, such as redis or valkey", needed)
+}
+
 // capabilities returns the names in one of the spellings that Docker accepts.
 func capabilities(written []string) (names []string) {
 	for _, name := range written {
@@ -80,6 +102,10 @@ func (s *service) translateReadOnly() {
 			entries = append(entries, tmpfsEntry(v))
 			tmpfsAt = at("volumes", v.Target)
 		}
+	}
+	for _, entry := range entries {
+		target, _, _ := strings.Cut(entry, ":")
+		s.tmpfsPaths = append(s.tmpfsPaths, target)
 	}
 	obstacle := s.obstacleToReadOnly(entries)
 	if s.compose.ReadOnly && obstacle == "" {

@@ -78,6 +78,10 @@ func imageName(image string) string {
 type Database struct {
 	// DataDirectory has the data of a single server that saves some. It is "" if the files give that data up.
 	DataDirectory string
+	// GivesUpData reports that they do.
+	GivesUpData bool
+	// ChosenDirectory is where the files tell PostgreSQL to have its data, whatever its image prefers. It may be a secret.
+	ChosenDirectory string
 	// DumpObstacle says why a Redis whose file names no backup method gets no dump, or is "".
 	DumpObstacle string
 
@@ -106,6 +110,8 @@ func (s *service) translateDatabase() {
 			s.AsRedis = new(s.redisDefaults(s.hiddenLogin()))
 		}
 	}
+	s.ChosenDirectory = path.Clean(s.variable(postgresImage.dataVariable))
+	s.allowRedisDump()
 	s.UseDefaultDump(s.Group.Exclusive)
 	s.KeepDataDirectory(true)
 }
@@ -116,11 +122,12 @@ func (s *service) databaseIn(usual, moved string) Database {
 		outer = path.Clean(outer)
 		return autoscaling.PathContains(outer, usual) || versionedData.MatchString(outer)
 	}
-	isGivenUp := s.scales() || s.Overlap == AnyOverlap || slices.ContainsFunc(s.x.disposablePaths, hasUsual)
-	if isGivenUp || !autoscaling.PathContains(usual, path.Clean(cmp.Or(moved, usual))) {
-		return Database{}
-	}
 	isMounted := slices.ContainsFunc(s.mounts, func(m mount) bool { return hasUsual(m.target) })
+	isInTmpfs := !isMounted && slices.ContainsFunc(s.tmpfsPaths, hasUsual)
+	isGivenUp := s.scales() || s.Overlap == AnyOverlap || isInTmpfs || slices.ContainsFunc(s.x.disposablePaths, hasUsual)
+	if isGivenUp || !autoscaling.PathContains(usual, path.Clean(cmp.Or(moved, usual))) {
+		return Database{GivesUpData: isGivenUp}
+	}
 	return Database{DataDirectory: usual, needsVolume: !isMounted}
 }
 

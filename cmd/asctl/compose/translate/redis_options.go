@@ -88,6 +88,13 @@ func RedisSavesNothing(c *pb.Configuration) bool {
 	return options.savesNothing()
 }
 
+// RedisSavesSnapshots reports whether the configuration shows that its Redis saves snapshots, and so one at its stop.
+func RedisSavesSnapshots(c *pb.Configuration) bool {
+	options, obstacle := readRedisOptions(c, nil)
+	_, isSet := options["--save"]
+	return obstacle == "" && (!isSet || strings.Trim(options.last("--save"), `"'`) != "")
+}
+
 // RedisAppends reports whether the configuration turns appendonly on, even in a script. It cannot read secrets.
 func RedisAppends(c *pb.Configuration) bool {
 	command := strings.Join(slices.Concat(c.Command, c.Args), " ")

@@ -40,7 +40,9 @@ type service struct {
 	x       extension
 	// settings become the configuration's providerConfig.
 	settings map[string]any
-	mounts   []mount
+	// tmpfsPaths are those of the file, whether or not they take effect.
+	tmpfsPaths []string
+	mounts     []mount
 	// givenPorts are those of the files and of this command's flags.
 	givenPorts []int32
 	// database identifies the library and the Redis database of x-as.queue.
