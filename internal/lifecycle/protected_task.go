@@ -76,6 +76,9 @@ func StopsForVolumes(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance
 // withdraw marks an instance that a refresh no longer wants, and that has a task. It finishes on standby, where it is no
 // capacity, gets no requests, and leaves the surge to the next refresh.
 func withdraw(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, why note.Note) {
+	if i.WithdrawTime() != 0 && !CanStepAside(g, i) {
+		return // a repeated step has nothing to add
+	}
 	why = note.Withdrawn(why)
 	c := *i
 	if c.WithdrawTime() == 0 {
