@@ -40,18 +40,25 @@ func WorkerDoubts(r fsm.Reader, g *autoscaling.Group, last disruption.Answers) [
 	}}
 }
 
+// findingCodes has the code of the doubt for each kind of finding that is one.
+var findingCodes = map[string]readiness.Code{
+	KindRuleBlind:       readiness.RuleBlind,
+	KindQueueStalled:    readiness.QueueStalled,
+	KindQueueNotCounted: readiness.QueueNotCounted,
+}
+
 // FindingDoubts returns a doubt for each finding that says why the rules cannot scale the group, or its work stands.
 func FindingDoubts(findings []Finding) (doubts []Doubt) {
 	for _, f := range findings {
-		d := Doubt{Code: readiness.Code(f.Kind), Reason: strings.TrimSpace(f.Problem + " " + f.Cause), Advice: f.Advice, Command: f.Command}
-		switch {
-		case f.Severity < Warning:
-		case f.Kind == KindRuleBlind, f.Kind == KindQueueStalled:
-			doubts = append(doubts, d)
-		case f.Kind == KindQueueNotCounted:
-			d.Reason += " " + f.Advice
-			doubts = append(doubts, d)
+		code, isDoubt := findingCodes[f.Kind]
+		if !isDoubt || f.Severity < Warning {
+			continue
 		}
+		d := Doubt{Code: code, Reason: strings.TrimSpace(f.Problem + " " + f.Cause), Advice: f.Advice, Command: f.Command}
+		if code == readiness.QueueNotCounted {
+			d.Reason += " " + f.Advice
+		}
+		doubts = append(doubts, d)
 	}
 	return doubts
 }
