@@ -143,9 +143,14 @@ func TestHostsWithDefaultNetworksAreReachedAtTheirAddresses(t *testing.T) {
 	if out, err := h.Command("iptables", "-I", "DOCKER-USER", "-o", "as0", "-j", "ACCEPT").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
+	s.Hosts = map[string]Host{"h2": {Zone: "a", Endpoint: h.Endpoint()}} // with an address, it would publish the ports
+	routed, err := s.Open(providers.Dependencies{})
+	if err != nil {
+		t.Fatal(err)
+	}
 	spec := serverOf(testInstance)
 	spec.Host, spec.Config = "h2", []byte(`{"network": "routed"}`)
-	wantAnswer(t, launch(t, p, spec).Addresses[0]+":8080", testInstance)
+	wantAnswer(t, launch(t, routed.(*Provider), spec).Addresses[0]+":8080", testInstance)
 }
 
 func TestEndpointsFollowFromTheContainer(t *testing.T) {
