@@ -98,13 +98,13 @@ func (n *Node) followSuccession() {
 }
 
 // meetLineage compares lineages with a node that has proved its identity. The lineage of a recovered cluster is its first
-// incarnation.
-func (n *Node) meetLineage(other peer.Identity) {
+// incarnation. A former node cannot stop this cluster, but is reported if a recovery has left it behind.
+func (n *Node) meetLineage(other peer.Identity, isFormer bool) {
 	own := n.identity()
 	ours, theirs := autoscaling.UID(own.Lineage), autoscaling.UID(other.Lineage)
 	switch {
 	case own.Fresh() || own.Cluster != other.Cluster:
-	case theirs.Replaces(ours):
+	case theirs.Replaces(ours) && !isFormer:
 		n.MeetIncarnation(theirs)
 	case ours.Replaces(theirs):
 		s := &n.succession

@@ -71,7 +71,13 @@ func TestNodesLeaveJoinAndContinueFromTheDataOfOne(t *testing.T) {
 	}
 	w.expectDone("cluster", "remove-node", lost.ID, "--addr", kept.GRPC)
 	w.begin(lost)
-	w.statusHas(kept, "asks to join")
+	w.eventually("the removed node's certificate is refused until it is added", func() error {
+		log, err := os.ReadFile(lost.LogFile())
+		if err == nil && !strings.Contains(string(log), "is refused: it was removed from the cluster") {
+			return errors.New("its log does not say so")
+		}
+		return err
+	})
 	w.expectDone("cluster", "add-node", lost.ID, lost.Raft, "--addr", kept.GRPC)
 	w.eventually("the node votes", func() error {
 		out, _ := w.asctl("cluster", "status", "-o", "json", "--addr", kept.GRPC)

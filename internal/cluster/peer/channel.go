@@ -44,8 +44,9 @@ type ChannelConfig struct {
 	// node, whichever end dialled. Both ends get its text. The identity has been
 	// proved.
 	Accept func(kind Kind, other Identity) error
-	// Met is told each identity that is proved, even if either end refuses the connection. It may be nil.
-	Met func(other Identity)
+	// Met is told each identity that is proved, even if either end refuses the connection. isFormer marks the certificate
+	// of a removed or replaced node. It may be nil.
+	Met func(other Identity, isFormer bool)
 }
 
 // Conn is a connection to a node that has proved itself and was accepted.

@@ -46,7 +46,7 @@ func (c *Channel) proveAsClient(conn tunnel, kind Kind, to target) (Identity, er
 		}
 		return Identity{}, refusedf("%s did not prove that it knows the cluster's secret: cluster-secret must be the same on all nodes", to.address)
 	case v.Refused != "":
-		c.met(theirs.Identity)
+		c.met(theirs.Identity, false)
 		return Identity{}, refusedf("%s", v.Refused)
 	}
 	err = c.judge(conn, kind, theirs.Identity)
@@ -102,9 +102,7 @@ func (c *Channel) proveAsServer(conn tunnel) (Kind, Identity, error) {
 // judge decides whether to accept an identity that has been proved.
 func (c *Channel) judge(conn tunnel, kind Kind, other Identity) error {
 	trust, err := c.trustIn(kind, other.Node, conn.presented)
-	if trust == Trusted || trust == Stranger {
-		c.met(other)
-	}
+	c.met(other, trust == Removed || trust == Refused)
 	if err != nil {
 		return err
 	}
@@ -114,9 +112,9 @@ func (c *Channel) judge(conn tunnel, kind Kind, other Identity) error {
 	return c.cfg.Accept(kind, other)
 }
 
-func (c *Channel) met(other Identity) {
+func (c *Channel) met(other Identity, isFormer bool) {
 	if c.cfg.Met != nil {
-		c.cfg.Met(other)
+		c.cfg.Met(other, isFormer)
 	}
 }
 
