@@ -121,11 +121,13 @@ func TestARestartingNodeMissesNothing(t *testing.T) {
 	w.createConfiguration(&pb.Configuration{Provider: "sim"})
 	w.createGroup("web", simGroup(0))
 	follower := w.Followers(w.leader())[0]
+	read := func() error { return follower.Get(t.Context(), "/v1/"+groupName("web")+"?consistency=STALE", nil) }
+	w.eventually("the follower has the group", read) // the other two nodes are enough to confirm it
 	for range 3 {
 		follower.Kill()
 		w.begin(follower)
 		w.eventually("the node is ready", func() error {
-			err := follower.Get(t.Context(), "/v1/"+groupName("web")+"?consistency=STALE", nil)
+			err := read()
 			if err != nil && strings.Contains(err.Error(), "404") {
 				t.Error(err)
 			}
