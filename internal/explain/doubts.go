@@ -42,7 +42,9 @@ func Doubts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, unpassed U
 	if len(start) == 0 {
 		start = t.newCheckDoubts(unpassed)
 	}
-	return slices.Concat(t.backupDoubts(), t.loopDoubts(), t.capacityDoubts(nil), t.poolDoubts(), t.portDoubts(), t.versionDoubts(), start)
+	return slices.Concat(
+		t.backupDoubts(), t.firewallDoubts(), t.loopDoubts(), t.capacityDoubts(nil), t.poolDoubts(), t.portDoubts(), t.versionDoubts(), start,
+	)
 }
 
 // serves reports whether the instance is in service and works, as far as anybody can tell.

@@ -2,11 +2,9 @@ package explain
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/autoscaling/phrase"
 	"github.com/asctl/as/internal/lifecycle"
 )
 
@@ -15,14 +13,6 @@ const KindStepFailing = "STEP_FAILING"
 
 // reportedAttempts take about 7 s.
 const reportedAttempts = 5
-
-func brokenHostAdvice(h *autoscaling.Host) string {
-	const recovery = "; the host then gets launches again by itself"
-	if strings.Contains(h.LaunchError.String(), phrase.FirewallFlushed) {
-		return "run `systemctl restart docker` there, which also stops its containers" + recovery
-	}
-	return "free space on the host's disk, or repair it" + recovery
-}
 
 func stepKeepsFailing(i *autoscaling.Instance) bool {
 	return i.Attempts >= reportedAttempts && !i.State.Final() &&

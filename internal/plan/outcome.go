@@ -189,6 +189,9 @@ func HostBroken(provider, host string, err error) Fact {
 		return nil
 	}
 	reason := note.Text(strings.TrimPrefix(err.Error(), "host "+host+": "))
+	if errors.Is(err, providers.ErrCannotPublish) {
+		reason = note.CannotPublish(reason)
+	}
 	return func(tx *fsm.Tx) { reports.RecordHostBroken(tx, provider, host, reason) }
 }
 

@@ -76,6 +76,9 @@ var ErrFrozen = errors.New("it seems frozen; resume or kill it")
 // ErrHostBroken is the cause of a HostKeeper's error if the host can create no machine at all, as with a full disk.
 var ErrHostBroken = errors.New("the host cannot create machines")
 
+// ErrCannotPublish is the ErrHostBroken of a host that starts no machine with published ports, as after a flush of its firewall.
+var ErrCannotPublish = fmt.Errorf("%w with published ports", ErrHostBroken)
+
 // ErrStopFailsToo is the cause of a signal's error if an ordinary stop begins with the same request.
 var ErrStopFailsToo = errors.New("an ordinary stop would fail too")
 

@@ -32,7 +32,7 @@ type PortStatus struct {
 // others have stopped or removed. An error keeps no machine from running.
 //
 // CheckNetwork returns the addresses of the host's own interfaces beside that of HostAddresses, in order. It needs an
-// earlier ClosePorts. The error is an ErrHostBroken if the host has lost the firewall rules that machines need.
+// earlier ClosePorts. The error is an ErrCannotPublish if the host has lost the firewall rules that machines need.
 //
 // OpenPorts removes all that ClosePorts has left on the host.
 //

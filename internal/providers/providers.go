@@ -244,10 +244,13 @@ type Preparer interface {
 	Prepare(ctx context.Context, host string, spec MachineSpec) error
 }
 
-// HostKeeper is implemented by compute providers that look after the disks of their hosts.
+// HostKeeper is implemented by compute providers that look after the disks and networks of their hosts.
 type HostKeeper interface {
 	// CheckHost returns nil if the host can create machines again after ErrHostBroken.
 	CheckHost(ctx context.Context, host string) error
+	// CheckPublishing returns ErrCannotPublish if a machine with published ports would not start on the host now. Any
+	// other error means that the host has not answered.
+	CheckPublishing(ctx context.Context, host string) error
 	// PruneImages is called regularly with the images that are needed now. It may remove others that it has fetched.
 	PruneImages(ctx context.Context, host string, needed []string, now time.Time) error
 }

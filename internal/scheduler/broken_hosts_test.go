@@ -28,6 +28,8 @@ func (c *faultyCloud) CheckHost(context.Context, string) error {
 	return providers.ErrHostBroken
 }
 
+func (*faultyCloud) CheckPublishing(context.Context, string) error { return nil }
+
 func withFaultyHost(t *testing.T, hosts simHosts, at simtest.Op, fault error) (*fixture, *faultyCloud) {
 	cloud := &faultyCloud{Cloud: cloudWithHosts(t, hosts)}
 	f := hostedBy(t, cloud.Cloud)

@@ -10,6 +10,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/reports"
 )
@@ -43,6 +44,21 @@ func (t *term) keepHosts(ctx context.Context, provider string, keeper providers.
 		calls.Wait()
 		cancel()
 	}
+}
+
+// checkPublishing records a host as broken if it cannot publish ports. It returns an error if that stays unknown.
+func (t *term) checkPublishing(ctx context.Context, provider, host string) error {
+	keeper, ok := t.Compute[provider].(providers.HostKeeper)
+	if !ok || t.State.View().Host(provider, host).IsBroken() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, keepTimeout)
+	defer cancel()
+	err := keeper.CheckPublishing(ctx, host)
+	if broken := plan.HostBroken(provider, host, err); broken != nil {
+		return t.record(ctx, broken)
+	}
+	return err
 }
 
 // neededImages returns the images of groups, instances and rollbacks, and those of the newest versions, which hosts

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/autoscaling/phrase"
 	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/fsm"
@@ -70,7 +69,7 @@ func (r *hostRules) CheckNetwork(_ context.Context, host string) (addresses []st
 	r.with(func() {
 		addresses = r.others[host]
 		if r.isFlushed {
-			err = &providers.Error{Class: providers.Failed, Message: phrase.FirewallFlushed, Err: providers.ErrHostBroken}
+			err = errFlushed
 		}
 	})
 	return addresses, err

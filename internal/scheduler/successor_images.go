@@ -20,8 +20,8 @@ const (
 	imageRetry      = 2 * time.Second
 )
 
-// successorImages fetches the images that exclusive groups need before they stop their instances. The preparer may have
-// done so, but long ago, and it does not know what a refresh pulls again.
+// successorImages fetches the images that groups need before they stop all their instances, and checks that the host could
+// start them. The preparer may have fetched them, but long ago, and it does not know what a refresh pulls again.
 type successorImages struct {
 	t    *term
 	wake chan struct{}
@@ -96,7 +96,9 @@ func (s *successorImages) startFetches(ctx context.Context) {
 			f.due = false
 			s.t.calls.Go(func() {
 				_, err := s.fetch(ctx, f.instance, f.version)
-				s.checkHost(ctx, f.instance)
+				if err == nil {
+					err = s.t.checkPublishing(ctx, f.instance.Provider, f.instance.Host)
+				}
 				s.record(f, err)
 			})
 		}
@@ -125,13 +127,6 @@ func (s *successorImages) fetch(
 		s.t.reporter.report(fact{apply: failed})
 	}
 	return image, err
-}
-
-// checkHost records a flush that the last periodic check has not seen, while the instance still runs.
-func (s *successorImages) checkHost(ctx context.Context, i *autoscaling.Instance) {
-	ctx, cancel := context.WithTimeout(ctx, s.t.Limits.CallTimeout)
-	defer cancel()
-	s.t.ports.checkNetwork(ctx, plan.NameHost{Provider: i.Provider, Host: i.Host})
 }
 
 func (s *successorImages) record(f *imageFetch, err error) {

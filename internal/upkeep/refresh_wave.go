@@ -26,7 +26,7 @@ func (d *refreshDecision) wave(old []*autoscaling.Instance, most int32) *Refresh
 	if len(ids) == 0 {
 		return nil
 	}
-	if step, waits := d.awaitImage(d.r.Instance(d.g.UID, ids[0])); waits {
+	if step, waits := d.awaitImage(p); waits {
 		return step
 	}
 	return &RefreshStep{kind: stepWave, instances: ids, message: describeWave(d.f)}

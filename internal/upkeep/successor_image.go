@@ -20,13 +20,14 @@ type ImageStatus struct {
 	Problem note.Note // of the last attempt
 }
 
-// Images has the instance's host fetch the image of a version, and returns the status without waiting.
+// Images has the instance's host fetch the image of a version, and returns the status without waiting. A host that could
+// not start it is recorded as broken before the image counts as present.
 type Images func(i *autoscaling.Instance, v *autoscaling.ConfigurationVersion) ImageStatus
 
-// successor returns the status of the image that follows the instance. Only an exclusive group asks, because it is down
-// from the stop of its instance until the next one serves. f may be nil.
+// successor returns the status of the image that follows the instance. It is for a group that is down from the stop of
+// that instance until the next one serves. f may be nil.
 func (f Images) successor(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) ImageStatus {
-	if f == nil || !g.Exclusive {
+	if f == nil {
 		return ImageStatus{Present: true}
 	}
 	v, h := lifecycle.ConfigurationOf(r, g), r.Host(i.Provider, i.Host)
@@ -99,11 +100,17 @@ func recordedImageWait(i *autoscaling.Instance) *lifecycle.Obstacle {
 	return &lifecycle.Obstacle{Kind: lifecycle.ByImage, Why: i.StatusReason, Instance: i.ID}
 }
 
-// awaitImage reports whether the wave waits for an image. If a deploy's image cannot be had, step ends the deploy.
-func (d *refreshDecision) awaitImage(victim *autoscaling.Instance) (step *RefreshStep, waits bool) {
+// awaitImage reports whether the wave waits for an image, as it does if it stops all instances first. If the image of an
+// exclusive group cannot be had, step ends the deploy.
+func (d *refreshDecision) awaitImage(wave *Maintenance) (step *RefreshStep, waits bool) {
+	stopsAll := len(wave.removeFirst) > 0 && len(wave.removeFirst) >= int(d.r.Counts(d.g.UID).ByState[autoscaling.InService])
+	if !d.g.Exclusive && !stopsAll {
+		return nil, false
+	}
+	victim := wave.victims()[0]
 	status := d.Images.successor(d.r, lifecycle.AtRefreshGoal(d.g), victim)
 	switch {
-	case status.Present:
+	case status.Present, status.Refused && !d.g.Exclusive: // another host may have it
 		return nil, false
 	case status.Refused && d.f.Advances():
 		return d.fail(note.ImageRefused(status.Problem)), true

@@ -20,12 +20,13 @@ type pathsWorld struct {
 	client source
 }
 
-func TestABrokenPathIsMendedOrNamed(t *testing.T) {
-	tier.Soak(t, "containers")
+func startPaths(t *testing.T, setting string) pathsWorld {
 	w := pathsWorld{portsWorld: startPortHosts(t), file: filepath.Join(t.TempDir(), "project.yaml")}
-	settings := fmt.Sprintf(privateProviders, privateSetting, w.hosts["h1"].Endpoint(), w.hosts["h2"].Endpoint())
-	w.startCluster(settings)
-	w.awaitPrivateHosts(2)
+	w.startCluster(fmt.Sprintf(privateProviders, setting, w.hosts["h1"].Endpoint(), w.hosts["h2"].Endpoint()))
+	if setting == privateSetting {
+		w.awaitPrivateHosts(2)
+	}
+	w.awaitOutput("h2", "host", "list")
 	project := fmt.Sprintf(redisProject, "zones: [{zone: a}], serviceNames: [redis], exclusive: true")
 	w.must(os.WriteFile(w.file, []byte(project), 0o600))
 	w.asctl("apply", "-f", w.file, "--wait")
@@ -34,7 +35,19 @@ func TestABrokenPathIsMendedOrNamed(t *testing.T) {
 			w.client = w.container("default", i)
 		}
 	}
-	w.steps(w.aSecondAddressIsAdmitted, w.aTranslatedAddressIsNamed, w.aFlushHoldsTheDeploy)
+	return w
+}
+
+func TestABrokenPathIsMendedOrNamed(t *testing.T) {
+	tier.Soak(t, "containers")
+	w := startPaths(t, privateSetting)
+	w.steps(w.aSecondAddressIsAdmitted, w.aTranslatedAddressIsNamed, w.aFlushHoldsTheDeploy, w.theLoaderFindsTheFlush)
+}
+
+func TestAFlushHoldsTheDeployWithOpenPorts(t *testing.T) {
+	tier.Soak(t, "containers")
+	w := startPaths(t, "")
+	w.steps(w.aFlushHoldsTheDeploy, w.failedConnectionsAndStartsFindTheFlush)
 }
 
 func (w pathsWorld) aSecondAddressIsAdmitted() {
@@ -54,11 +67,9 @@ func (w pathsWorld) aTranslatedAddressIsNamed() {
 	}
 	w.run(exec.CommandContext(w.Context(), "ip", "route", "add", "198.19.22.2", "via", "198.19.2.2"))
 	nat("-I")
-	w.whileRequesting(func() (string, error) {
-		w.client.ping("redis:6379")
-		return "", nil
-	}, func() {
+	w.whileConnecting(func() {
 		w.wantNamed("from host h2 to redis:6379", "--allow-from")
+		w.wantFailedApply(1, "2m", "--allow-from")
 		nat("-D")
 		w.asctl("apply", "-f", w.file, "--wait")
 	})
@@ -69,7 +80,8 @@ func (w pathsWorld) aFlushHoldsTheDeploy() {
 	old := w.running("default", "redis", 1)[0]
 	w.run(h1.Command("nft", "flush", "ruleset")) // in the host's own network namespace
 	w.asctl("group", "refresh", "redis", "--all", "--fast")
-	w.wantNamed("host h1 cannot create machines", "restart Docker")
+	w.wantNamed("h1 cannot create machines", "restart Docker")
+	w.wantFailedApply(124, "10s", "restart Docker") // it follows the deploy, which waits
 	w.wantText(w.asctl("explain", "group", "redis"), "restart Docker")
 	if now := w.running("default", "redis", 1)[0]; now.Name != old.Name {
 		w.Errorf("%s has replaced %s", now.Name, old.Name)
@@ -86,7 +98,30 @@ func (w pathsWorld) aFlushHoldsTheDeploy() {
 	})
 }
 
-// wantNamed checks that doctor prints the problem and the remedy within a minute, and that an apply fails.
+func (w pathsWorld) theLoaderFindsTheFlush() {
+	w.run(w.hosts["h2"].Command("nft", "flush", "ruleset"))
+	w.wantNamed("h2 cannot create machines", "restart Docker")
+	w.wantFailedApply(1, "2m", "restart Docker")
+}
+
+func (w pathsWorld) failedConnectionsAndStartsFindTheFlush() {
+	w.run(w.hosts["h2"].Command("nft", "flush", "ruleset"))
+	w.whileConnecting(func() {
+		w.wantNamed("from host h2 to redis:6379", "restart Docker")
+		w.wantFailedApply(1, "2m", "restart Docker")
+	})
+	w.asctl("group", "refresh", "client", "--all", "--fast")
+	w.wantNamed("h2 cannot create machines", "restart Docker")
+}
+
+func (w pathsWorld) whileConnecting(do func()) {
+	w.whileRequesting(func() (string, error) {
+		w.client.ping("redis:6379")
+		return "", nil
+	}, do)
+}
+
+// wantNamed checks that doctor prints the problem and the remedy within a minute.
 func (w pathsWorld) wantNamed(problem, remedy string) {
 	w.Helper()
 	began := time.Now()
@@ -97,9 +132,14 @@ func (w pathsWorld) wantNamed(problem, remedy string) {
 	if took > time.Minute || !strings.Contains(out, remedy) {
 		w.Errorf("want %q within a minute", remedy)
 	}
-	out, err := w.try("apply", "-f", w.file, "--wait", "--timeout", "45s")
+}
+
+// wantFailedApply checks that an apply ends with the exit status, and prints the remedy.
+func (w pathsWorld) wantFailedApply(status int, timeout, remedy string) {
+	w.Helper()
+	out, err := w.try("apply", "-f", w.file, "--wait", "--timeout", timeout)
 	w.Logf("apply says:\n%s", out)
-	if err == nil || !strings.Contains(out, remedy) {
-		w.Errorf("want an error with %q, got %v", remedy, err)
+	if exit, ok := errors.AsType[*exec.ExitError](err); !ok || exit.ExitCode() != status || !strings.Contains(out, remedy) {
+		w.Errorf("want the status %d and %q, got %v", status, remedy, err)
 	}
 }

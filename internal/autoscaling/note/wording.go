@@ -289,6 +289,7 @@ var (
 	HostRests       = define("HOST_RESTS", "launches on host {host} fail; the next one is tried at {time:time}")
 	HostDegraded    = define("HOST_DEGRADED", "on host {host}, {number} launches in a row failed, and instances of the same configuration serve elsewhere: {error}")
 	HostBroken      = define("HOST_BROKEN", "host {host} cannot create machines: {error}")
+	CannotPublish   = define("CANNOT_PUBLISH", "it publishes no ports, as after a flush of its firewall, so restart Docker there ({error})")
 	HostRecovered   = define("HOST_RECOVERED", "launches on host {host} work again")
 	HostNeedsSize   = define("HOST_NEEDS_SIZE", "host {host} takes only instances with memory_mib or cpu_millis")
 	HostMemoryFree  = define("HOST_MEMORY_FREE", "host {host} has {free} MiB of memory free")

@@ -36,9 +36,6 @@ const (
 	NoAnswer = "no answer"
 )
 
-// FirewallFlushed is why a host whose disk works can create no container.
-const FirewallFlushed = "its firewall was flushed, and Docker's rules are gone: restart Docker there"
-
 // AddressesUsedUp is why an instance gets no address.
 const AddressesUsedUp = "address pool %s is used up"
 

@@ -42,5 +42,6 @@ const (
 	Outdated          Code = "OUTDATED"
 	RelayFailing      Code = "RELAY_FAILING"
 	NoConnection      Code = "NO_CONNECTION"
+	CannotPublish     Code = "CANNOT_PUBLISH"
 	NamesLate         Code = "NAMES_LATE"
 )

@@ -69,6 +69,7 @@ var effects = map[Code][Version]effect{
 	Outdated:          {ignored, ignored, ignored, failsIfIdle},
 	RelayFailing:      {ignored, ignored, ignored, failsLater},
 	NoConnection:      {ignored, ignored, failsLater, failsLater},
+	CannotPublish:     {ignored, failsLater, failsLater, failsLater},
 	NamesLate:         {ignored, ignored, ignored, waits},
 }
 

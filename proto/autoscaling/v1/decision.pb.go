@@ -976,6 +976,7 @@ type Readiness_Doubt struct {
 	//   - `MACHINE_DOWN`: a host shows an instance as stopped, paused or restarted; or all fail the check of a pool,
 	//     or lack a port that their version has opened before.
 	//   - `HOST_LATE`: a host that is not recorded as silent has not confirmed in time that the instances still run.
+	//   - `CANNOT_PUBLISH`: a host with instances of the group starts no container with published ports.
 	//   - `CRASH_LOOP`: instances fail one after another, soon after they enter service.
 	//   - `EXIT_LOOP`: the same for workers that exit with status 0.
 	//   - `STARTING`, `UNPROVEN`: it is too early to tell whether the program stays up. With the second, it listens,

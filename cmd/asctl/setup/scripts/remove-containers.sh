@@ -27,7 +27,7 @@ for network in $networks; do
 done
 echo "$records" | xargs -r docker volume rm -f >/dev/null
 # These are left only if a node has stopped while it checked the engine.
-for name in as-probe as-meter; do
+for name in as-probe as-meter as-port-check; do
 	docker ps -aq --filter "name=^$name\$" --filter "ancestor=$name" | xargs -r docker rm -f >/dev/null 2>&1 || true
 done
-docker image rm as-probe as-meter as-disk-check as-copy >/dev/null 2>&1 || true
+docker image rm as-probe as-meter as-port-check as-disk-check as-copy >/dev/null 2>&1 || true

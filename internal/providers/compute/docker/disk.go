@@ -30,7 +30,7 @@ func isDiskFault(err error) bool { return err != nil && diskFault.MatchString(er
 // CheckHost implements providers.HostKeeper.
 func (p *Provider) CheckHost(ctx context.Context, host string) error {
 	return p.change(host, func(e *engine) error {
-		if err := e.checkChains(ctx); err != nil {
+		if err := e.checkPublishing(ctx); err != nil { // first, since it writes less
 			return err
 		}
 		return e.checkDisk(ctx)

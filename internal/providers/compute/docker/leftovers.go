@@ -19,7 +19,7 @@ const (
 )
 
 var (
-	probeContainer  = regexp.MustCompile(`^/(` + probeName + `|` + meterName + `)$`)
+	probeContainer  = regexp.MustCompile(`^/(` + probeName + `|` + meterName + `|` + portCheckName + `)$`)
 	readerContainer = regexp.MustCompile(`^/` + readerPrefix + `[A-Z2-7]{26,}$`)
 )
 
@@ -29,7 +29,7 @@ func (e *engine) sweepLeftovers(ctx context.Context) {
 	ctx, cancel := spareUpTo(ctx, probeRemoval)
 	defer cancel()
 	hostTime := time.Now().Add(time.Duration(e.clockAhead.Load()))
-	filters := client.Filters{}.Add("name", probeName, meterName, readerPrefix)
+	filters := client.Filters{}.Add("name", probeName, meterName, portCheckName, readerPrefix)
 	containers, err := e.client().ContainerList(ctx, client.ContainerListOptions{All: true, Filters: filters})
 	if err != nil {
 		return
@@ -49,7 +49,7 @@ func (e *engine) sweepLeftovers(ctx context.Context) {
 		}
 	}
 	e.sweepMarks(ctx, hostTime)
-	for _, name := range []string{probeName, meterName, checkImage, copierImage} {
+	for _, name := range []string{probeName, meterName, portCheckName, checkImage, copierImage} {
 		found, _ := e.findImage(ctx, name)
 		if found == nil {
 			continue

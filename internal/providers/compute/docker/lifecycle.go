@@ -171,7 +171,7 @@ func (e *engine) start(ctx context.Context, fence providers.Fence, instance stri
 			return providers.Machine{}, err
 		}
 		if failure != nil {
-			return providers.Machine{}, e.notStarted(failure, h)
+			return providers.Machine{}, e.blamePublishing(ctx, e.notStarted(failure, h))
 		}
 		e.recordStart(ctx, h.container)
 	}

@@ -44,11 +44,7 @@ func (p *Provider) SetNames(
 		return err
 	}
 	return p.change(host, func(e *engine) error {
-		err := e.blameDisk(ctx, e.setNames(ctx, fence, scope{fence.Cluster, namespace}, names))
-		if len(names) > 0 && e.ports.isFlushed.Load() { // the relays reach no other host
-			return errFlushed
-		}
-		return err
+		return e.blameDisk(ctx, e.setNames(ctx, fence, scope{fence.Cluster, namespace}, names))
 	})
 }
 

@@ -123,7 +123,7 @@ func (e *engine) resume(ctx context.Context, fence providers.Fence, instance str
 		return nil
 	}))
 	if err == nil && failure != nil && m.State == providers.MachineParked {
-		err = e.notStarted(failure, h)
+		err = e.blamePublishing(ctx, e.notStarted(failure, h))
 	}
 	return m, err
 }

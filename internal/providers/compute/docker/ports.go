@@ -26,8 +26,6 @@ type privatePorts struct {
 	wanted  atomic.Pointer[wantedTable] // nil: the host is to have no table
 	bridges atomic.Pointer[[]string]    // in the table that was loaded last; nil: none was
 	status  atomic.Pointer[providers.PortStatus]
-	// isFlushed is set if the last check has missed Docker's chains.
-	isFlushed atomic.Bool
 
 	turn     providers.Semaphore // one change at a time; it guards the rest
 	loaded   loadedTable
@@ -196,7 +194,6 @@ func (e *engine) execute(ctx context.Context, fence providers.Fence, loader *con
 func (e *engine) removeTable(ctx context.Context, fence providers.Fence) error {
 	e.ports.wanted.Store(nil)
 	e.ports.bridges.Store(nil)
-	e.ports.isFlushed.Store(false)
 	loader, _, err := e.listHelpers(ctx, fence.Cluster)
 	if loader == nil || !e.ownsLoader(fence.Cluster, loader.Labels) {
 		return err

@@ -2,25 +2,19 @@ package docker
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/netip"
 	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/moby/moby/api/types/container"
-
-	"github.com/asctl/as/internal/autoscaling/phrase"
-	"github.com/asctl/as/internal/providers"
 )
 
 // checkNetworkScript prints "flushed" if nftables has had Docker's chains since the loader started, and has lost them.
-// An engine with legacy iptables never has them there. Otherwise it prints the host's addresses.
+// An engine with legacy iptables never has them there. Then it prints the host's addresses.
 const checkNetworkScript = `if chains=$(` + hostNft + ` list chains); then
 	case $chains in
 	*"chain DOCKER "* | *docker-bridges*) : >/dev/shm/had-chains ;;
-	*) if [ -e /dev/shm/had-chains ]; then echo flushed; exit; fi ;;
+	*) if [ -e /dev/shm/had-chains ]; then echo flushed; fi ;;
 	esac
 fi
 ip -o address show`
@@ -28,46 +22,27 @@ ip -o address show`
 // maxOtherAddresses bounds the addresses that one host adds to each table.
 const maxOtherAddresses = 32
 
-var errFlushed = &providers.Error{Class: providers.Failed, Message: phrase.FirewallFlushed, Err: providers.ErrHostBroken}
-
 // containerBridge matches the interfaces that Docker and AS create. No packet leaves the host with their addresses.
 var containerBridge = regexp.MustCompile(`^(docker0|(br-|` + bridgePrefix + `)[0-9a-f]{12})$`)
 
 // CheckNetwork implements providers.PortCloser.
 func (p *Provider) CheckNetwork(ctx context.Context, host string) ([]string, error) {
-	return call(p, host, func(e *engine) ([]string, error) { return e.checkNetwork(ctx) })
-}
-
-func (e *engine) checkNetwork(ctx context.Context) ([]string, error) {
-	report, complaint, err := e.runInRelay(ctx, loaderOfTable, checkNetworkScript)
-	if err != nil {
-		return nil, err
-	}
-	isFlushed := report == "flushed\n"
-	e.ports.isFlushed.Store(isFlushed)
-	if isFlushed {
-		return nil, errFlushed
-	}
-	if report == "" {
-		return nil, fmt.Errorf("host %s: its loader lists no addresses%s", e.host, lastOutput(complaint))
-	}
-	return otherAddresses(report, e.address), nil
-}
-
-// checkChains returns an error unless Docker's chains are there, or no loader runs that could have missed them.
-func (e *engine) checkChains(ctx context.Context) error {
-	loader, err := e.inspect(ctx, loaderOfTable)
-	if err != nil {
-		return err
-	}
-	if loader == nil || loader.State.Status != container.StateRunning {
-		return nil
-	}
-	_, err = e.checkNetwork(ctx)
-	if errors.As(err, new(*providers.Error)) { // a lack of addresses is no reason to keep launches away
-		return err
-	}
-	return nil
+	return call(p, host, func(e *engine) ([]string, error) {
+		report, complaint, err := e.runInRelay(ctx, loaderOfTable, checkNetworkScript)
+		if err != nil {
+			return nil, err
+		}
+		listing, isFlushed := strings.CutPrefix(report, "flushed\n")
+		if isFlushed { // only the check that ends the fault may begin it, or the host could alternate
+			if err := e.checkPublishing(ctx); err != nil {
+				return nil, err
+			}
+		}
+		if listing == "" {
+			return nil, fmt.Errorf("host %s: its loader lists no addresses%s", e.host, lastOutput(complaint))
+		}
+		return otherAddresses(listing, e.address), nil
+	})
 }
 
 // otherAddresses returns the addresses in the output of "ip -o address" from which other hosts may see connections.

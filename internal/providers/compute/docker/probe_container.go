@@ -2,12 +2,14 @@ package docker
 
 import (
 	"archive/tar"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"io"
 	"time"
 
 	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
 )
 
@@ -35,12 +37,24 @@ func (p probeImage) unload(ctx context.Context) {
 }
 
 func (p probeImage) createContainer(ctx context.Context, host container.HostConfig) (id string, _ error) {
-	host.NetworkMode = "none"
-	created, err := p.client().ContainerCreate(ctx, client.ContainerCreateOptions{
-		Name: p.name, HostConfig: &host,
-		Config: &container.Config{Image: p.name, Entrypoint: []string{"/" + p.name}, AttachStdout: true},
-	})
+	host.NetworkMode = cmp.Or(host.NetworkMode, "none")
+	config := &container.Config{Image: p.name, Entrypoint: []string{"/" + p.name}, AttachStdout: true, ExposedPorts: network.PortSet{}}
+	for port := range host.PortBindings {
+		config.ExposedPorts[port] = struct{}{}
+	}
+	created, err := p.client().ContainerCreate(ctx, client.ContainerCreateOptions{Name: p.name, HostConfig: &host, Config: config})
 	return created.ID, err
+}
+
+// start starts the program in a new container, and removes that.
+func (p probeImage) start(ctx context.Context, host container.HostConfig) error {
+	host.LogConfig.Type = "none"
+	id, err := p.createContainer(ctx, host)
+	if err != nil {
+		return err
+	}
+	defer p.removeContainer(ctx)
+	return p.startPublished(ctx, id)
 }
 
 func (p probeImage) removeContainer(ctx context.Context) {
