@@ -174,6 +174,27 @@ func TestAStartWithoutDataIsRefused(t *testing.T) {
 	}
 }
 
+func TestTheCommandsThatSaveARedisUseThePortOnWhichItRuns(t *testing.T) {
+	const (
+		onPort  = "image: redis:8, command: --port 7000"
+		appends = onPort + ` --appendonly yes --save ""`
+	)
+	for _, c := range []struct{ was, keptPath, next, want string }{
+		{onPort, "", onPort, "$c redis-cli -p 7000 save"},
+		{onPort, "", "image: redis:8, command: --port 7001", "$c redis-cli -p 7000 save"},
+		{onPort + " --tls-port 7001", "", onPort, "$c redis-cli -p 7000 save"},
+		{"image: redis:8", "", onPort, "$c redis-cli save"},
+		{withRedisFile("port 7000"), "", onPort, "$c redis-cli -p 7000 save"},
+		{"image: redis:8, command: [sh, -c, 'a; redis-server --port 7000']", "", onPort, "$c redis-cli -p 7000 save"},
+		{onPort, "/data", appends, "-- redis-cli -p 7000 config set appendonly yes\n  and go on once redis-cli -p 7000 info"},
+		{appends, "/data", onPort, "-- redis-cli -p 7000 save"},
+	} {
+		w := newWorld(t)
+		w.runAsReleased(c.was, c.keptPath)
+		w.want(w.plan("db: {"+c.next+"}").Refusals, c.want)
+	}
+}
+
 func TestTheRefusalOfARedisNamesTheVolumeThatItHasLeft(t *testing.T) {
 	w := newWorld(t)
 	w.runAsReleased("image: redis:8", "/data")

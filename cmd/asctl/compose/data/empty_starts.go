@@ -74,9 +74,9 @@ func (c change) dataInContainer() []string {
 	m := Mount{c.project.Name + "_" + path.Base(c.GroupName) + "_data", directory}
 	return []string{fmt.Sprintf("its data at %[1]s is in no volume yet, and the deploy that gives it one would start empty\n"+
 		"%[5]s  to keep the data, stop its writers, and run this on its host, with --pass for redis-cli if it has a password:\n"+
-		"    c=$(docker ps -qf label=as.group=%[2]s) && docker exec $c redis-cli save | grep -x OK && docker cp $c:%[1]s - | "+
+		"    c=$(docker ps -qf label=as.group=%[2]s) && docker exec $c %[6]s save | grep -x OK && docker cp $c:%[1]s - | "+
 		"docker run -i --rm -v %[3]s:%[1]s --entrypoint tar $(docker inspect -f '{{.Image}}' $c) -xC /\n"+
-		"  and then %[4]s", directory, c.GroupName, m.Volume, mountByName(m), earlier)}
+		"  and then %[4]s", directory, c.GroupName, m.Volume, mountByName(m), earlier, translate.RedisClient(c.Configuration))}
 }
 
 // ignoredFile is about a Redis that begins or ceases to append: it reads either its append-only file or its snapshot.
@@ -86,8 +86,9 @@ func (c change) ignoredFile() []string {
 	if !c.hasSavingRedis() || !hasData || isGivenUp || c.service.GivesUpData {
 		return nil
 	}
+	client := translate.RedisClient(c.Configuration)
 	run := fmt.Sprintf("run this, with --pass for redis-cli if it has a password:\n"+
-		"    asctl instance exec %s -n %s -- redis-cli", path.Base(c.GroupName), c.project.Namespace)
+		"    asctl instance exec %s -n %s -- %s", path.Base(c.GroupName), c.project.Namespace, client)
 	appends := translate.RedisAppends(c.Configuration)
 	switch {
 	case appends == translate.RedisAppends(c.service.Configuration):
@@ -95,7 +96,7 @@ func (c change) ignoredFile() []string {
 		return []string{"with appendonly it would ignore its snapshot, and start empty\n" +
 			"  if an append-only file from earlier has the data, skip this check: the command below overwrites that file\n" +
 			"  otherwise, to keep the data, " + run + " config set appendonly yes\n" +
-			"  and go on once redis-cli info has aof_enabled:1, aof_rewrite_in_progress:0 and aof_rewrite_scheduled:0"}
+			"  and go on once " + client + " info has aof_enabled:1, aof_rewrite_in_progress:0 and aof_rewrite_scheduled:0"}
 	case !translate.RedisSavesSnapshots(c.Configuration):
 		return []string{"without appendonly it would ignore its append-only file, and it may have no current snapshot\n" +
 			"  to keep the data, stop its writers, and " + run + " save\n  and go on once that answers OK"}

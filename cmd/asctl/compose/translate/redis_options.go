@@ -14,8 +14,6 @@ var (
 	redisServer = regexp.MustCompile(`^(\S*/)?(redis|valkey)-server$`)
 	// redisObstacle matches the options that may keep the scripts from logging in, or from replicating.
 	redisObstacle = regexp.MustCompile(`^--(include|aclfile|user|rename-command|tls-port|(replica|slave)of|cluster-enabled|sentinel)$`)
-	// appendOnly matches that option with its value, in a command or in a configuration file.
-	appendOnly = regexp.MustCompile(`(?im)(?:^[ \t]*|--)appendonly["']?\s+["']?(\w+)`)
 )
 
 // redisOptions has the words that follow each option of a server, from its configuration file and then its command.
@@ -95,8 +93,21 @@ func RedisSavesSnapshots(c *pb.Configuration) bool {
 	return obstacle == "" && (!isSet || strings.Trim(options.last("--save"), `"'`) != "")
 }
 
-// RedisAppends reports whether the configuration turns appendonly on, even in a script. It cannot read secrets.
+// RedisAppends reports whether the configuration turns appendonly on.
 func RedisAppends(c *pb.Configuration) bool {
+	return strings.EqualFold(findRedisOption(c, "appendonly"), "yes")
+}
+
+// RedisClient returns the command that connects to the configuration's Redis from within its container.
+func RedisClient(c *pb.Configuration) string {
+	if port := findRedisOption(c, "port"); port != "" {
+		return "redis-cli -p " + port
+	}
+	return "redis-cli"
+}
+
+// findRedisOption returns the last value of an option, even in a script or a configuration file. It cannot read secrets.
+func findRedisOption(c *pb.Configuration, option string) string {
 	command := strings.Join(slices.Concat(c.Command, c.Args), " ")
 	var texts []string
 	for _, f := range c.Files {
@@ -107,8 +118,12 @@ func RedisAppends(c *pb.Configuration) bool {
 	for _, name := range sortedKeys(c.Env) {
 		texts = append(texts, c.Env[name])
 	}
-	found := appendOnly.FindAllStringSubmatch(strings.Join(append(texts, command), "\n"), -1)
-	return len(found) > 0 && strings.EqualFold(found[len(found)-1][1], "yes")
+	withValue := regexp.MustCompile(`(?im)(?:^[ \t]*|--)` + option + `["']?\s+["']?(\w+)`)
+	found := withValue.FindAllStringSubmatch(strings.Join(append(texts, command), "\n"), -1)
+	if len(found) == 0 {
+		return ""
+	}
+	return found[len(found)-1][1]
 }
 
 // redisArguments returns the words behind the server's name. It reports false unless the dump's script reads the same.
