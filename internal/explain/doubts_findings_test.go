@@ -13,6 +13,7 @@ func TestAFindingGivesADoubtWithACodeOfTheTable(t *testing.T) {
 		explain.KindRuleBlind:       readiness.RuleBlind,
 		explain.KindQueueStalled:    readiness.QueueStalled,
 		explain.KindQueueNotCounted: readiness.QueueNotCounted,
+		"DEPENDENCY_MISSING":        readiness.DependencyMissing,
 	} {
 		doubts := explain.FindingDoubts([]explain.Finding{{Kind: kind, Severity: explain.Warning}})
 		if len(doubts) != 1 || doubts[0].Code != want {

@@ -45,9 +45,11 @@ var findingCodes = map[string]readiness.Code{
 	KindRuleBlind:       readiness.RuleBlind,
 	KindQueueStalled:    readiness.QueueStalled,
 	KindQueueNotCounted: readiness.QueueNotCounted,
+
+	string(autoscaling.ConditionDependencyMissing): readiness.DependencyMissing,
 }
 
-// FindingDoubts returns a doubt for each finding that says why the rules cannot scale the group, or its work stands.
+// FindingDoubts returns a doubt for each finding that says why the group cannot scale, or its work stands.
 func FindingDoubts(findings []Finding) (doubts []Doubt) {
 	for _, f := range findings {
 		code, isDoubt := findingCodes[f.Kind]

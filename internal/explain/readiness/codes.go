@@ -34,6 +34,7 @@ const (
 	QueueNotCounted   Code = "QUEUE_NOT_COUNTED"
 	QueueStalled      Code = "QUEUE_STALLED"
 	KeptSettings      Code = "KEPT_SETTINGS"
+	DependencyMissing Code = "DEPENDENCY_MISSING"
 	RuleBlind         Code = "RULE_BLIND"
 	Starting          Code = "STARTING"
 	Unproven          Code = "UNPROVEN"

@@ -61,6 +61,7 @@ var effects = map[Code][Version]effect{
 	QueueNotCounted:   {ignored, warns, warns, warns},
 	QueueStalled:      {ignored, warns, warns, warns},
 	KeptSettings:      {ignored, warns, warns, warns},
+	DependencyMissing: {ignored, warns, warns, warns},
 	RuleBlind:         {ignored, warns, warns, warns},
 	Starting:          {ignored, ignored, waits, waits},
 	Unproven:          {ignored, ignored, waits, waits},

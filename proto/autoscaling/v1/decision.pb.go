@@ -1002,7 +1002,7 @@ type Readiness_Doubt struct {
 	//   - `SOURCE_FAILING`, `RULE_BLIND`: the request's `rule` gets no number, or any rule has no data.
 	//   - `UNANSWERED`, `UNTRIED`: in a group with a `load` rule, no worker of the version has answered its busy check.
 	//     With the second, none is in service.
-	//   - `QUEUE_NOT_COUNTED`, `QUEUE_STALLED`: the findings of these names.
+	//   - `DEPENDENCY_MISSING`, `QUEUE_NOT_COUNTED`, `QUEUE_STALLED`: the findings of these names.
 	//
 	// More may be added.
 	Code string `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
