@@ -1,6 +1,7 @@
 package apply
 
 import (
+	"cmp"
 	"path"
 	"slices"
 	"strings"
@@ -40,6 +41,7 @@ func (p *planner) factsOf(t *Turn) data.Facts {
 	f := data.Facts{
 		GroupName: p.groupName(t.ID), Group: t.had, Configuration: t.ran, Image: p.image(t.ID),
 		FormerImage: p.FormerImages[t.ID], Volumes: p.Volumes,
+		Running: t.Reveal(cmp.Or(p.Launched[t.ID], t.ran), p.SecretID),
 	}
 	for _, h := range p.Volumes.GetUnreachableHosts() {
 		f.SilentHosts = append(f.SilentHosts, path.Base(h.Name))

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/compose/data"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -129,6 +130,10 @@ func TestAStartWithoutDataIsRefused(t *testing.T) {
 		named          = ", volumes: [rows:/data]"
 		postgres17     = "image: postgres:17, environment: {PGDATA: /data/pg}"
 		postgres18     = "image: postgres:18, environment: {PGDATA: /data/pg}"
+		byVariable     = ", command: [sh, -c, 'exec redis-server --appendonly $$AOF'], environment: {AOF: '%s'}"
+		usual          = ", volumes: [rows:/var/lib/postgresql/data]"
+		withPGDATA     = "image: postgres:17, environment: {PGDATA: %s}"
+		usual17        = "image: postgres:17" + usual
 	)
 	// Each former image declares /data, unless it is redis:8.
 	for name, c := range map[string]struct{ was, next, declared, refusal string }{
@@ -149,6 +154,18 @@ func TestAStartWithoutDataIsRefused(t *testing.T) {
 		"and has snapshots":      {redis7 + appends, redis7, "/data", ""},
 		"and ends saving":        {redis7 + appends + ` --save ""`, redis7 + savesNothing, "/data", ""},
 		"has a tmpfs":            {redis8 + ", tmpfs: /data", redis8 + ", tmpfs: /data" + appends, "", ""},
+		"had a tmpfs":            {redis8 + ", read_only: true, tmpfs: /data", redis8 + ", read_only: true", "", ""},
+		"appends by a variable":  {redis7 + fmt.Sprintf(byVariable, "no"), redis7 + fmt.Sprintf(byVariable, "yes"), "/data", "its snapshot"},
+		"renames its snapshot":   {redis7, redis7 + ", command: --dbfilename b.rdb", "/data", "another file"},
+		"names its snapshot":     {redis7, redis7 + ", command: --dbfilename dump.rdb", "/data", ""},
+		"renames its log":        {redis7 + appends, redis7 + appends + " --appenddirname aof", "/data", "another file"},
+		"renames an unread file": {redis7 + appends, redis7 + appends + " --dbfilename b.rdb", "/data", ""},
+		"PGDATA moves":           {postgres17 + named, fmt.Sprintf(withPGDATA, "/data/new") + named, "/data", "PGDATA"},
+		"PGDATA begins":          {usual17, fmt.Sprintf(withPGDATA, "/var/lib/postgresql/data/a") + usual, "/data", "PGDATA"},
+		"PGDATA is the usual":    {usual17, fmt.Sprintf(withPGDATA, "/var/lib/postgresql/data/") + usual, "/data", ""},
+		"PGDATA takes its mount": {postgres17 + named, fmt.Sprintf(withPGDATA, "/store/pg") + ", volumes: [rows:/store]", "/data", ""},
+		"PGDATA of a client":     {"image: a" + named, "image: a, environment: {PGDATA: /a}" + named, "/data", ""},
+		"a new major version":    {"image: postgres:17" + named, "image: postgres:18" + named, "/store", "load the dump"},
 		"PGDATA stays":           {postgres17 + named, postgres18 + named, "/store", ""},
 		"a VOLUME vanishes":      {"image: a", "image: b", "", "mount v1:/data"},
 		"and may overlap":        {"image: a", "image: b, x-as: {group: {exclusive: false}}", "", ""},
@@ -161,7 +178,7 @@ func TestAStartWithoutDataIsRefused(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
 			keptPath := "/data"
-			if strings.HasPrefix(c.was, redis8) || strings.HasSuffix(c.was, named) {
+			if strings.HasPrefix(c.was, redis8) || strings.Contains(c.was, "volumes:") {
 				keptPath = ""
 			}
 			w.runAsReleased(c.was, keptPath)
@@ -171,6 +188,43 @@ func TestAStartWithoutDataIsRefused(t *testing.T) {
 			w.request.SkipDataCheck = []string{"db"}
 			w.want(w.plan("db: {"+c.next+"}").Refusals, "")
 		})
+	}
+}
+
+func TestTheDataCheckComparesWithTheVersionThatRunsAfterARollback(t *testing.T) {
+	const appends = "db: {image: redis:7, command: --appendonly yes}"
+	w := newWorld(t)
+	w.runAsReleased("image: redis:7", "/data")
+	running := w.Configurations["db"]
+	w.run(appends)
+	w.Launched = map[string]*pb.Configuration{"db": running}
+	w.want(w.plan(appends).Refusals, "ignore its snapshot")
+	w.want(w.plan("db: {image: redis:7}").Refusals, "")
+}
+
+func TestTheDataCheckReadsTheSecretsOfTheFiles(t *testing.T) {
+	for _, keys := range []string{
+		"command: [sh, -c, 'exec redis-server --appendonly $$AOF'], environment: {AOF: '${AOF}'}",
+		"command: [sh, -c, 'exec redis-server $$FLAGS'], environment: {FLAGS: '--appendonly ${AOF}'}",
+		"command: redis-server /redis.conf, configs: [redis.conf]}}\nconfigs: {redis.conf: {content: 'appendonly ${AOF}'",
+	} {
+		service := "db: {image: redis:7, volumes: [rows:/data], " + keys + "}"
+		w := newWorld(t)
+		use := func(value string) {
+			w.environment = []string{"AOF=" + value}
+			w.Secrets = map[string]apply.Secret{w.translate(service).Services[0].Secrets[0].ID: {ID: "with-" + value}}
+		}
+		run := func() {
+			w.run(service)
+			w.Configurations["db"] = w.plan(service).Turn("db").ConfigurationWith(w.SecretID)
+		}
+		use("no")
+		run()
+		w.want(w.plan(service).Refusals, "")
+		use("yes")
+		w.want(w.plan(service).Refusals, "ignore its snapshot")
+		run()
+		w.want(w.plan(service).Refusals, "")
 	}
 }
 

@@ -1,12 +1,15 @@
 package data
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/asctl/as/cmd/asctl/compose/translate"
 	"github.com/asctl/as/internal/autoscaling"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
 // MayStartEmpty reports whether the files accept containers without the data of earlier ones.
@@ -20,7 +23,11 @@ func (c change) emptyStarts() []string {
 	if MayStartEmpty(c.service) || runsSeveral(c.Group) {
 		return nil
 	}
-	return slices.Concat(c.vanishedVolumes(), c.movedVolumes(), c.dataInContainer(), c.ignoredFile())
+	next := *c.service
+	next.Configuration = next.Reveal(next.Configuration, func(s translate.Secret) string { return s.ID })
+	c.service = &next
+	c.Configuration = cmp.Or(c.Running, c.Configuration)
+	return slices.Concat(c.vanishedVolumes(), c.movedVolumes(), c.movedDirectory(), c.dataInContainer(), c.ignoredFile())
 }
 
 // vanishedVolumes is about the volumes that the service has only because its image declares them.
@@ -41,19 +48,52 @@ func (c change) movedVolumes() (texts []string) {
 	gained := slices.DeleteFunc(c.declared(), func(target string) bool { return slices.Contains(former, target) })
 	for _, m := range Mounts(c.Configuration) {
 		stays := volumeAt(c.service.Configuration, m.Path) == m.Volume
-		hasData := autoscaling.PathContains(m.Path, c.service.ChosenDirectory)
+		hasData := autoscaling.PathContains(m.Path, path.Clean(c.service.Configuration.Env["PGDATA"]))
 		if stays && !hasData && len(gained) > 0 && slices.Contains(former, m.Path) && c.isUndeclared(m.Path) {
+			remedy := fmt.Sprintf("mount volume %s at %s; a new major version of a database may need a dump and a restore", m.Volume, gained[0])
+			if c.service.IsPostgres { // it reads no files of an earlier major version
+				remedy = "dump it with the image that runs, mount a new volume at " + gained[0] + ", and load the dump there"
+			}
 			texts = append(texts, fmt.Sprintf("its image has moved its VOLUME from %s to %s, where it would start empty\n"+
-				"  to keep the data: mount volume %s at %[2]s; a new major version of a database may need a dump and a restore",
-				m.Path, gained[0], m.Volume))
+				"  to keep the data: %s", m.Path, gained[0], remedy))
 		}
 	}
 	return texts
 }
 
+// movedDirectory is about a PostgreSQL whose PGDATA begins to name another place than that of its data.
+func (c change) movedDirectory() []string {
+	next := c.service.Configuration
+	if !c.service.IsPostgres || c.Configuration == nil || len(c.Written()) == 0 || c.Configuration.Env["PGDATA"] == next.Env["PGDATA"] {
+		return nil
+	}
+	was := translate.PostgresDirectory(c.Configuration, cmp.Or(c.FormerImage, c.Image))
+	will := translate.PostgresDirectory(next, c.Image)
+	if was == will || placeOf(c.Configuration, was) == placeOf(next, will) {
+		return nil
+	}
+	return []string{"its PGDATA changes, and it would start empty in the new directory\n" +
+		"  to keep the data: leave PGDATA as it was, or dump the database first and load the dump afterwards"}
+}
+
+// placeOf returns a directory as a path in its named volume, which is the same wherever that is mounted.
+func placeOf(c *pb.Configuration, directory string) Mount {
+	var innermost Mount
+	for _, m := range Mounts(c) {
+		if autoscaling.PathContains(m.Path, directory) && len(m.Path) > len(innermost.Path) {
+			innermost = m
+		}
+	}
+	return Mount{innermost.Volume, strings.TrimPrefix(directory, innermost.Path)}
+}
+
 // hasSavingRedis reports whether the service is a Redis that may have written files until now.
 func (c change) hasSavingRedis() bool {
-	isGivenUp := slices.Contains(disposablePaths(c.Configuration), c.service.DataDirectory)
+	isInTmpfs := slices.ContainsFunc(setting(c.Configuration, "tmpfs"), func(entry string) bool {
+		target, _, _ := strings.Cut(entry, ":")
+		return path.Clean(target) == c.service.DataDirectory && !c.HasVolumeFor(target)
+	})
+	isGivenUp := isInTmpfs || slices.Contains(disposablePaths(c.Configuration), c.service.DataDirectory)
 	return c.service.IsRedis && c.Configuration != nil && !isGivenUp && !translate.RedisSavesNothing(c.Configuration)
 }
 
@@ -79,7 +119,7 @@ func (c change) dataInContainer() []string {
 		"  and then %[4]s", directory, c.GroupName, m.Volume, mountByName(m), earlier, translate.RedisClient(c.Configuration))}
 }
 
-// ignoredFile is about a Redis that begins or ceases to append: it reads either its append-only file or its snapshot.
+// ignoredFile is about a Redis that would load another file: it reads either its append-only file or its snapshot, by their names.
 func (c change) ignoredFile() []string {
 	hasData := len(c.Written()) > 0 || c.Group.GetCounts().GetInService() > 0
 	isGivenUp := c.service.DataDirectory == "" && len(disposablePaths(c.service.Configuration)) > 0
@@ -91,7 +131,10 @@ func (c change) ignoredFile() []string {
 		"    asctl instance exec %s -n %s -- %s", path.Base(c.GroupName), c.project.Namespace, client)
 	appends := translate.RedisAppends(c.Configuration)
 	switch {
+	case translate.RedisFile(c.Configuration) == translate.RedisFile(c.service.Configuration):
 	case appends == translate.RedisAppends(c.service.Configuration):
+		return []string{"it would look for its data in another file, and start empty\n" +
+			"  to keep the data: leave dbfilename, appenddirname and appendfilename as they were"}
 	case !appends:
 		return []string{"with appendonly it would ignore its snapshot, and start empty\n" +
 			"  if an append-only file from earlier has the data, skip this check: the command below overwrites that file\n" +

@@ -21,6 +21,9 @@ type Facts struct {
 	GroupName     string
 	Group         *pb.Group
 	Configuration *pb.Configuration
+	// Running is the version that the group launches, with the values of those secrets that have not changed. After a
+	// rollback, Configuration is a later one.
+	Running *pb.Configuration
 	// Image has the facts of the image that the service will run. It is nil if they are unknown.
 	Image *pb.ImageFacts
 	// FormerImage has those of the image that it runs. It is nil unless that changes, and the facts are known.

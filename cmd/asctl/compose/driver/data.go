@@ -1,6 +1,7 @@
 package driver
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -32,7 +33,7 @@ func (p *project) readFormerImages(ctx context.Context) error {
 	c := &p.cluster
 	c.FormerImages = map[string]*pb.ImageFacts{}
 	for _, s := range p.model.Services {
-		ran := c.Configurations[s.ID]
+		ran := cmp.Or(c.Launched[s.ID], c.Configurations[s.ID])
 		if len(data.Written(ran)) == 0 || ran.Image == s.Configuration.Image || len(c.Images[s.ID].GetVolumes()) == 0 {
 			continue
 		}

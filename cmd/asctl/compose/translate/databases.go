@@ -80,8 +80,8 @@ type Database struct {
 	DataDirectory string
 	// GivesUpData reports that they do.
 	GivesUpData bool
-	// ChosenDirectory is where the files tell PostgreSQL to have its data, whatever its image prefers. It may be a secret.
-	ChosenDirectory string
+	// IsPostgres reports that the service is a server of PostgreSQL.
+	IsPostgres bool
 	// DumpObstacle says why a Redis whose file names no backup method gets no dump, or is "".
 	DumpObstacle string
 
@@ -104,13 +104,13 @@ func (s *service) translateDatabase() {
 	case isKnown && s.runsServer(image):
 		s.Database = s.databaseIn(image.dataPath, s.variable(image.dataVariable))
 		s.dumpBackup = s.sqlDump(image)
+		s.IsPostgres = image.database == dumps.Postgres
 	case s.IsRedis:
 		s.dumpBackup, s.DumpObstacle = s.redisDump(nil, "its image is not the official one")
 		if len(s.queueURLs) > 0 {
 			s.AsRedis = new(s.redisDefaults(s.hiddenLogin()))
 		}
 	}
-	s.ChosenDirectory = path.Clean(s.variable(postgresImage.dataVariable))
 	s.allowRedisDump()
 	s.UseDefaultDump(s.Group.Exclusive)
 	s.KeepDataDirectory(true)
@@ -140,6 +140,17 @@ func (s *Service) KeepDataDirectory(keep bool) {
 		paths := []*structpb.Value{structpb.NewStringValue(s.DataDirectory)}
 		settings["dataPaths"] = structpb.NewListValue(&structpb.ListValue{Values: paths})
 	}
+}
+
+// PostgresDirectory returns where PostgreSQL has its data. It is "" if that is below the VOLUME of version 18 and later.
+func PostgresDirectory(c *pb.Configuration, image *pb.ImageFacts) string {
+	if chosen := c.GetEnv()[postgresImage.dataVariable]; chosen != "" {
+		return path.Clean(chosen)
+	}
+	if slices.Contains(image.GetVolumes(), path.Dir(postgresImage.dataPath)) {
+		return ""
+	}
+	return postgresImage.dataPath
 }
 
 // FitsRedis reports whether an image starts Redis or Valkey in their usual directory, as those do that are built on the

@@ -86,6 +86,23 @@ func (s *Service) ConfigurationWith(secretID func(Secret) string) *pb.Configurat
 	return c
 }
 
+// Reveal returns a copy of a version of the service, which may be nil, with the values of the secrets that the files still
+// have. The copy must be neither stored nor printed.
+func (s *Service) Reveal(version *pb.Configuration, secretID func(Secret) string) *pb.Configuration {
+	c := proto.CloneOf(version)
+	for _, secret := range s.Secrets {
+		if id, isSet := c.GetSecretEnv()[secret.Variable]; isSet && id == secretID(secret) {
+			proto.Merge(c, &pb.Configuration{Env: map[string]string{secret.Variable: string(secret.Value)}})
+		}
+		for _, f := range c.GetFiles() {
+			if f.Path == secret.Path && f.Secret == secretID(secret) {
+				f.Content = string(secret.Value)
+			}
+		}
+	}
+	return c
+}
+
 // Documents returns what Manifest returns as documents, whose position is that of the service.
 func (s *Service) Documents(namespace string, secretID func(Secret) string) ([]*manifest.Document, error) {
 	text, err := s.Manifest(namespace, secretID)

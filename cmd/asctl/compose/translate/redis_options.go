@@ -1,7 +1,9 @@
 package translate
 
 import (
+	"cmp"
 	"fmt"
+	"os"
 	"path"
 	"regexp"
 	"slices"
@@ -98,6 +100,15 @@ func RedisAppends(c *pb.Configuration) bool {
 	return strings.EqualFold(findRedisOption(c, "appendonly"), "yes")
 }
 
+// RedisFile returns the name of the file that the configuration's Redis loads at its start.
+func RedisFile(c *pb.Configuration) string {
+	option := func(name, usual string) string { return cmp.Or(findRedisOption(c, name), usual) }
+	if RedisAppends(c) {
+		return path.Join(option("appenddirname", "appendonlydir"), option("appendfilename", "appendonly.aof"))
+	}
+	return option("dbfilename", "dump.rdb")
+}
+
 // RedisClient returns the command that connects to the configuration's Redis from within its container.
 func RedisClient(c *pb.Configuration) string {
 	if port := findRedisOption(c, "port"); port != "" {
@@ -106,9 +117,12 @@ func RedisClient(c *pb.Configuration) string {
 	return "redis-cli"
 }
 
-// findRedisOption returns the last value of an option, even in a script or a configuration file. It cannot read secrets.
+// findRedisOption returns the last value of an option, even in a script, a variable or a configuration file.
 func findRedisOption(c *pb.Configuration, option string) string {
-	command := strings.Join(slices.Concat(c.Command, c.Args), " ")
+	command := os.Expand(strings.Join(slices.Concat(c.Command, c.Args), " "), func(variable string) string {
+		name, fallback, _ := strings.Cut(variable, ":-")
+		return cmp.Or(c.Env[name], fallback, "$"+name)
+	})
 	var texts []string
 	for _, f := range c.Files {
 		if command == "" || strings.Contains(command, path.Base(f.Path)) {
@@ -118,7 +132,7 @@ func findRedisOption(c *pb.Configuration, option string) string {
 	for _, name := range sortedKeys(c.Env) {
 		texts = append(texts, c.Env[name])
 	}
-	withValue := regexp.MustCompile(`(?im)(?:^[ \t]*|--)` + option + `["']?\s+["']?(\w+)`)
+	withValue := regexp.MustCompile(`(?im)(?:^[ \t]*|--)` + option + `["']?\s+["']?([\w.-]+)`)
 	found := withValue.FindAllStringSubmatch(strings.Join(append(texts, command), "\n"), -1)
 	if len(found) == 0 {
 		return ""
