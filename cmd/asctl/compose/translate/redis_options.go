@@ -3,7 +3,6 @@ package translate
 import (
 	"cmp"
 	"fmt"
-	"os"
 	"path"
 	"regexp"
 	"slices"
@@ -16,6 +15,8 @@ var (
 	redisServer = regexp.MustCompile(`^(\S*/)?(redis|valkey)-server$`)
 	// redisObstacle matches the options that may keep the scripts from logging in, or from replicating.
 	redisObstacle = regexp.MustCompile(`^--(include|aclfile|user|rename-command|tls-port|(replica|slave)of|cluster-enabled|sentinel)$`)
+	// variableInCommand matches $NAME, ${NAME} and ${NAME:-FALLBACK}.
+	variableInCommand = regexp.MustCompile(`\$\{?(\w+)(?::-([^}]*))?\}?`)
 )
 
 // redisOptions has the words that follow each option of a server, from its configuration file and then its command.
@@ -119,9 +120,9 @@ func RedisClient(c *pb.Configuration) string {
 
 // findRedisOption returns the last value of an option, even in a script, a variable or a configuration file.
 func findRedisOption(c *pb.Configuration, option string) string {
-	command := os.Expand(strings.Join(slices.Concat(c.Command, c.Args), " "), func(variable string) string {
-		name, fallback, _ := strings.Cut(variable, ":-")
-		return cmp.Or(c.Env[name], fallback, "$"+name)
+	command := variableInCommand.ReplaceAllStringFunc(strings.Join(slices.Concat(c.Command, c.Args), " "), func(use string) string {
+		parts := variableInCommand.FindStringSubmatch(use)
+		return cmp.Or(c.Env[parts[1]], parts[2], use)
 	})
 	var texts []string
 	for _, f := range c.Files {
