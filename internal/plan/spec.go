@@ -30,6 +30,7 @@ func Spec(r fsm.Reader, i *autoscaling.Instance) (providers.MachineSpec, error) 
 	s.Zone, s.Host, s.InstanceType = i.Zone, i.Host, i.InstanceType
 	s.StopTimeout = i.StopTimeout
 	s.Exclusive = g.Exclusive
+	s.Pooled = len(g.Balancers) > 0
 	s.Names = nameSpec(r, g, i)
 	if len(i.Addresses) > 0 {
 		s.Address = i.Addresses[0]

@@ -50,6 +50,8 @@ type MachineSpec struct {
 	// Exclusive is set for the instances and jobs of an exclusive group. What they write to a volume outlasts them, also
 	// if only the image declares it; see VolumeKeeper.
 	Exclusive bool `json:"-"`
+	// Pooled is set for the instances and jobs of a group that has a pool of a load balancer.
+	Pooled bool `json:"-"`
 	// Hostname is that under which the machine's volumes were written. One in Config wins. Without either, a provider
 	// with volumes takes the first 12 characters of Machine.ID.
 	Hostname string `json:"-"`

@@ -94,7 +94,7 @@ func (e *engine) createFrom(ctx context.Context, fence providers.Fence, spec pro
 	}
 	options.HostConfig.Mounts = mounts
 	confine(options, spec)
-	options.HostConfig.OomScoreAdj = e.oomScoreFor(ctx, spec.Image, mounts)
+	options.HostConfig.OomScoreAdj = e.oomScoreFor(ctx, spec, mounts)
 	options.Config.Labels[labelInherited] = inheritedAmong(mounts, namedMounts(spec))
 	if err := e.addCluster(ctx, options, spec); err != nil {
 		return err

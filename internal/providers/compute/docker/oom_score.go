@@ -6,26 +6,41 @@ import (
 	"slices"
 
 	"github.com/moby/moby/api/types/mount"
+
+	"github.com/asctl/as/internal/providers"
 )
 
-// replaceableOOMScore makes a process look larger by half of the host's memory when the kernel chooses one to kill.
-// Raising a score needs no privilege, so rootless engines can set it. Lowering that of a database would need one.
-const replaceableOOMScore = 500
+// replaceableOOMScore makes a process look larger by nine tenths of the host's memory when the kernel chooses one to kill.
+// With a half, a large database still went before a small worker. Raising a score needs no privilege, so rootless engines can
+// set it. Lowering that of a database would need one.
+const replaceableOOMScore = 900
 
-// oomScoreFor returns the oom_score_adj of a new container: one without a writable volume is killed first. If the image
-// cannot be inspected, the container keeps the engine's default, and its creation reports what is wrong.
-func (e *engine) oomScoreFor(ctx context.Context, image string, mounts []mount.Mount) int {
-	if slices.ContainsFunc(mounts, func(m mount.Mount) bool { return !m.ReadOnly }) {
+// oomScoreFor returns the oom_score_adj of a new container. Two kinds of instances keep the engine's default, and so are killed
+// last: one with a limit, which cannot be the one that leaks, and a database. A worker or a site may write a volume, too, but
+// is not exclusive or has a pool.
+func (e *engine) oomScoreFor(ctx context.Context, spec providers.MachineSpec, mounts []mount.Mount) int {
+	switch {
+	case spec.Job != nil:
+		return replaceableOOMScore
+	case spec.MemoryMiB > 0:
 		return 0
+	case spec.Exclusive && !spec.Pooled && e.writesVolume(ctx, spec.Image, mounts):
+		return 0
+	}
+	return replaceableOOMScore
+}
+
+// writesVolume reports whether the container has a writable volume. It is assumed to have one if the image cannot be inspected,
+// and its creation then reports what is wrong.
+func (e *engine) writesVolume(ctx context.Context, image string, mounts []mount.Mount) bool {
+	if slices.ContainsFunc(mounts, func(m mount.Mount) bool { return !m.ReadOnly }) {
+		return true
 	}
 	declared, err := e.declaredVolumes(ctx, image)
 	if err != nil {
-		return 0
+		return true
 	}
-	for _, target := range declared {
-		if !slices.ContainsFunc(mounts, func(m mount.Mount) bool { return path.Clean(m.Target) == target }) {
-			return 0
-		}
-	}
-	return replaceableOOMScore
+	return slices.ContainsFunc(declared, func(target string) bool {
+		return !slices.ContainsFunc(mounts, func(m mount.Mount) bool { return path.Clean(m.Target) == target })
+	})
 }
