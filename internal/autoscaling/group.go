@@ -194,6 +194,8 @@ type GroupStatus struct {
 	SilentReplacement *SilentReplacement `cbor:"101,keyasint,omitempty"`
 	// MemoryNeed is nil until an instance without a memory limit has been measured. Read it with lifecycle.MemoryNeedOf.
 	MemoryNeed *MemoryNeed `cbor:"113,keyasint,omitempty"`
+	// SmallEngines are the types of a host group whose engines have less memory than the type says.
+	SmallEngines []SmallEngine `cbor:"107,keyasint,omitempty"`
 	// DeclaredPaths is nil until a launch has left a rented host because of its image's volumes.
 	DeclaredPaths *DeclaredPaths `cbor:"103,keyasint,omitempty"`
 }

@@ -34,13 +34,21 @@ func DefaultHostGroup() HostGroup {
 // systemMemoryShare is the part of a machine's memory that its kernel and system take.
 const systemMemoryShare = 0.075
 
-// NewHost returns a host with the group's settings, on a machine of the size. Buying and placing use this one capacity,
-// whatever the engine reports.
+// NewHost returns a host with the group's settings, on a machine of the size. Renting and placing use this one capacity,
+// unless the engine reports less memory.
 func (g *HostGroup) NewHost(cpuMillis, memoryMiB int32) *Host {
 	return &Host{
 		Provider: g.Provider, Settings: &HostSettings{Labels: g.Labels, Reserved: g.Reserved},
 		Capacity: Resources{CPUMillis: int64(cpuMillis), MemoryMiB: int64(float64(memoryMiB) * (1 - systemMemoryShare))},
 	}
+}
+
+// SmallEngine is the memory that an engine has reported on a machine of the type. Further machines of that type and version are
+// planned with it, or one after the other would be rented for an instance that fits on none.
+type SmallEngine struct {
+	Digest       string `cbor:"1,keyasint,omitempty"`
+	InstanceType string `cbor:"2,keyasint,omitempty"`
+	MemoryMiB    int64  `cbor:"3,keyasint,omitempty"`
 }
 
 // BoughtHost is the part of a host that is an instance of a host group. Both have the same id.

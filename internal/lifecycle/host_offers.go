@@ -61,6 +61,11 @@ func hostOfType(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configuration
 	h := g.HostGroup.NewHost(cmp.Or(t.CPUMillis, v.Template.CPUMillis), cmp.Or(t.MemoryMiB, v.Template.MemoryMiB))
 	h.Zone, h.Bought.Group = zone, g.UID
 	h.Architecture = t.Architecture
+	for _, e := range g.SmallEngines {
+		if e.Digest == v.Digest && e.InstanceType == instanceType {
+			h.Capacity.MemoryMiB = min(h.Capacity.MemoryMiB, e.MemoryMiB)
+		}
+	}
 	return h
 }
 

@@ -1,6 +1,8 @@
 package reports
 
 import (
+	"slices"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
@@ -16,6 +18,8 @@ type HostJoin struct {
 	Final   bool
 	Added   autoscaling.AddedHost
 	Store   string
+	// MemoryMiB is what the engine has; 0: unknown.
+	MemoryMiB int64
 }
 
 // RecordHostJoin records the instance's host, or why its launch waits or fails.
@@ -39,8 +43,24 @@ func RecordHostJoin(tx *fsm.Tx, r HostJoin) {
 	if r.Problem == "" {
 		c.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.Joined = true })
 		h.Added, h.Store, h.OpenSince, h.UpdateTime = r.Added, r.Store, tx.Now(), tx.Now()
+		if r.MemoryMiB > 0 && r.MemoryMiB < h.Capacity.MemoryMiB {
+			h.Capacity.MemoryMiB = r.MemoryMiB
+			recordSmallEngine(tx, i, r.MemoryMiB)
+		}
 		tx.PutHost(h)
 		lifecycle.EmitHost(tx, h, note.HostJoined(h.ID, g.ID))
 	}
 	putChecked(tx, &c)
+}
+
+// recordSmallEngine notes in the host group that the instance's engine has less memory than its type says.
+func recordSmallEngine(tx *fsm.Tx, i *autoscaling.Instance, mib int64) {
+	digest := tx.ConfigurationVersion(i.Configuration, i.Version).Digest
+	tx.ChangeGroup(i.Group, func(g *autoscaling.Group) bool {
+		others := slices.DeleteFunc(slices.Clone(g.SmallEngines), func(e autoscaling.SmallEngine) bool {
+			return e.Digest != digest || e.InstanceType == i.InstanceType
+		})
+		g.SmallEngines = append(others, autoscaling.SmallEngine{Digest: digest, InstanceType: i.InstanceType, MemoryMiB: mib})
+		return true
+	})
 }

@@ -82,7 +82,8 @@ func ChangedHosts(r fsm.Reader, provider string, hosts []autoscaling.Host, now a
 			next.ListedAddress = h.ListedAddress
 			next.Respond(now)
 			if was.IsBought() {
-				next.Capacity = was.Capacity // the one that it was bought for
+				next.Capacity = was.Capacity // the one that it was rented for
+				next.Capacity.MemoryMiB = min(was.Capacity.MemoryMiB, cmp.Or(h.Capacity.MemoryMiB, was.Capacity.MemoryMiB))
 			}
 		case h.Problem != "" && was.IsAdded(): // one that was installed anew is first silent, and then has another key
 			next.Problem, next.StoreChanged = h.Problem, h.StoreChanged

@@ -62,7 +62,7 @@ func (t *term) joinHost(ctx context.Context, group autoscaling.UID, id autoscali
 			return
 		}
 		h, _, err := t.tryJoin(ctx, g, providers.Machine{Instance: string(id), Addresses: i.Addresses})
-		result := reports.HostJoin{Group: group, Instance: id, Added: h.Added, Store: h.Store}
+		result := reports.HostJoin{Group: group, Instance: id, Added: h.Added, Store: h.Store, MemoryMiB: h.Capacity.MemoryMiB}
 		if err != nil {
 			result.Problem = note.Text(err.Error())
 			result.Final = errors.Is(err, providers.ErrBootFailed) || errors.Is(err, errPublicAddress)
@@ -77,7 +77,7 @@ func (t *term) joinHost(ctx context.Context, group autoscaling.UID, id autoscali
 var errPublicAddress = errors.New("is public, and the ports that Docker publishes bypass ufw: " +
 	"give the zone a private network, or set hostGroup.allowPublicAddress")
 
-// tryJoin makes one attempt. It returns the record of the host, without its capacity, and the machines on it.
+// tryJoin makes one attempt. It returns the record of the host, with only the memory of its engine as capacity, and the machines on it.
 func (s *Scheduler) tryJoin(
 	ctx context.Context, g *autoscaling.Group, m providers.Machine,
 ) (*autoscaling.Host, []providers.Machine, error) {
@@ -94,5 +94,6 @@ func (s *Scheduler) tryJoin(
 	defer cancel()
 	listing, err := joiner.JoinHost(ctx, &found, string(s.State.View().Cluster().ID))
 	h.ID, h.Zone, h.Bought.Group, h.Added, h.Store = found.ID, found.Zone, g.UID, found.Added, text.Line(listing.Store)
+	h.Capacity.MemoryMiB = listing.Capacity.MemoryMiB
 	return h, listing.Machines, err
 }
