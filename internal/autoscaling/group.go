@@ -194,6 +194,12 @@ type GroupStatus struct {
 	SilentReplacement *SilentReplacement `cbor:"101,keyasint,omitempty"`
 	// MemoryNeed is nil until an instance without a memory limit has been measured. Read it with lifecycle.MemoryNeedOf.
 	MemoryNeed *MemoryNeed `cbor:"113,keyasint,omitempty"`
+	// EarlierNeeds are those of the last versions that the group has launched before, newest first.
+	EarlierNeeds []MemoryNeed `cbor:"104,keyasint,omitempty"`
+	// MeasuringSince is when its first growth had been asked for and a machine ran. GrowthMeasured is set once an instance has
+	// had readings for MeasurementTime since then. Both begin anew when a peak lapses.
+	MeasuringSince Time `cbor:"105,keyasint,omitempty" time:"since"`
+	GrowthMeasured bool `cbor:"106,keyasint,omitempty"`
 	// SmallEngines are the types of a host group whose engines have less memory than the type says.
 	SmallEngines []SmallEngine `cbor:"107,keyasint,omitempty"`
 	// DeclaredPaths is nil until a launch has left a rented host because of its image's volumes.

@@ -23,6 +23,6 @@ type Footprint struct {
 	Capacity int32 `cbor:"1,keyasint,omitempty"`
 	// Places are where it has served, for at most min_size.
 	Places []Reservation `cbor:"2,keyasint,omitempty"`
-	// StartTime is when a machine of the group was first seen running while its memory had not been measured.
+	// StartTime is not used. A state of 0.8.0 may have it.
 	StartTime Time `cbor:"3,keyasint,omitempty" time:"since"`
 }

@@ -69,6 +69,9 @@ type Host struct {
 	ListedAddress string `cbor:"45,keyasint,omitempty"`
 	// OtherAddresses are the further IP addresses of its interfaces, with spaces between them. Private ports admit them.
 	OtherAddresses string `cbor:"46,keyasint,omitempty"`
+	// MemoryPressure is set if, within the last minute, the readings of its containers exceeded nine tenths of its memory,
+	// or the kernel killed a process for the host's memory.
+	MemoryPressure bool `cbor:"50,keyasint,omitempty"`
 	// Added is zero unless a caller added the host.
 	Added AddedHost `cbor:"30,keyasint,omitempty"`
 	// Bought is zero unless the host belongs to a host group.

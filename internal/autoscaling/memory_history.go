@@ -1,19 +1,26 @@
 package autoscaling
 
-import "time"
+import (
+	"maps"
+	"slices"
+	"time"
+)
 
 const (
 	// needMarginPercent is what a need has on top of the highest use.
 	needMarginPercent = 15
-	// firstNeedDelay is how long a group is measured before its first need: a program that has just started uses little.
-	firstNeedDelay = 5 * time.Second
-	// needPeriod is how long a peak counts, and deployPeriod how long that of an earlier version does.
+	// MeasurementTime is how long an instance is measured before that says anything: a program that has just started, or has
+	// just got work, uses little.
+	MeasurementTime = 5 * time.Second
+	// needPeriod is how long a peak counts, and deployPeriod how long an inherited one does.
 	needPeriod   = 7 * 24 * time.Hour
 	deployPeriod = 24 * time.Hour
 	// leastObserved is how long instances must have run in a period, or its peak says too little to lower a need.
 	leastObserved = time.Hour
 	// longestReadingGap is the most that one reading adds to that time.
 	longestReadingGap = time.Minute
+	// maxNeeds is the number of versions whose needs a group keeps.
+	maxNeeds = 5
 )
 
 // MemoryReading is one measurement of a group's instances.
@@ -22,9 +29,8 @@ type MemoryReading struct {
 	// Provider and Digest are those of the version that the group launches.
 	Provider string
 	Digest   string
-	// Bytes is the highest use of any instance, and VersionBytes that of an instance of this version; 0: none runs.
-	Bytes        int64
-	VersionBytes int64
+	// Bytes has the highest use of an instance, by the digest of its version.
+	Bytes map[string]int64
 	// CeilingMiB is what the largest host has; 0: unlimited.
 	CeilingMiB int64
 }
@@ -63,30 +69,79 @@ func (p memoryPeak) covers(period time.Duration) bool {
 	return p.last.Sub(p.first) >= period && p.observed >= leastObserved
 }
 
-// MemoryHistory is what one leader has measured of a group. It is not stored. A new leader begins with the zero value,
-// and so lowers a need only after it has seen a whole period itself.
-type MemoryHistory struct {
-	all    memoryPeak // of all instances, since the need last changed or was confirmed
-	deploy memoryPeak // of the instances of a version that has inherited its need
+// MemoryHistory is what one leader has measured of the versions of a group, by digest. It is not stored. A new leader begins
+// with an empty one, and so lowers a need only after it has seen a whole period itself.
+type MemoryHistory map[string]versionHistory
+
+type versionHistory struct {
+	all    memoryPeak // since the need last changed or was confirmed, also under the versions that it was inherited from
+	deploy memoryPeak // of the version's own instances, while its need is inherited
 }
 
-// Next returns the history with the reading, and the need that follows. That is stored itself if nothing is to be
-// written. A group without a need has nil.
-func (h MemoryHistory) Next(stored *MemoryNeed, r MemoryReading) (MemoryHistory, *MemoryNeed) {
-	if r.Bytes == 0 {
-		return h, stored
+// Next adds the reading, and returns the needs that follow from the stored ones, in the order of Group.MemoryNeeds.
+func (h MemoryHistory) Next(stored []MemoryNeed, r MemoryReading) []MemoryNeed {
+	if len(stored) == 0 {
+		return h.firstNeed(r)
 	}
-	h.all = h.all.with(r.Bytes, r.Time)
-	if stored == nil {
-		return h, h.firstNeed(r)
+	needs := h.followDeploy(slices.Clone(stored), r)
+	bytes := make([]int64, len(needs))
+	for digest, used := range r.Bytes {
+		at := max(0, indexOfNeed(needs, digest))
+		bytes[at] = max(bytes[at], used)
 	}
-	need := *stored
-	h.deploy = followDeploy(h.deploy, &need, r)
+	for n, need := range needs {
+		if bytes[n] > 0 {
+			h[need.Digest], needs[n] = h[need.Digest].next(need, bytes[n], r)
+		}
+	}
+	maps.DeleteFunc(h, func(digest string, _ versionHistory) bool { return indexOfNeed(needs, digest) < 0 })
+	return needs
+}
+
+func (h MemoryHistory) firstNeed(r MemoryReading) []MemoryNeed {
+	all := h[r.Digest].all
+	for _, used := range r.Bytes {
+		all = all.with(used, r.Time)
+	}
+	h[r.Digest] = versionHistory{all: all}
+	if all.observed < MeasurementTime {
+		return nil
+	}
+	mib := r.needFor(all.bytes)
+	return []MemoryNeed{{MiB: mib, Time: r.Time, Provider: r.Provider, Digest: r.Digest, DeployTime: r.Time, FirstDayMiB: mib}}
+}
+
+// followDeploy puts the need of the version that the group launches first. An earlier version gets its own back, and a new
+// one inherits its predecessor's when it is first measured.
+func (h MemoryHistory) followDeploy(needs []MemoryNeed, r MemoryReading) []MemoryNeed {
+	next := needs[0]
+	switch at := indexOfNeed(needs, r.Digest); {
+	case at > 0:
+		next = needs[at]
+		needs = slices.Delete(needs, at, at+1)
+	case at < 0 && r.Bytes[r.Digest] > 0:
+		h[r.Digest] = versionHistory{all: h[next.Digest].all}
+		next.Digest = r.Digest
+		next.DeployTime = r.Time
+	default:
+		return needs
+	}
+	return slices.Insert(needs[:min(len(needs), maxNeeds-1)], 0, next)
+}
+
+// next returns the history and the need of a version of which an instance uses the bytes.
+func (h versionHistory) next(stored MemoryNeed, bytes int64, r MemoryReading) (versionHistory, MemoryNeed) {
+	need := stored
+	h.all = h.all.with(bytes, r.Time)
+	isInherited := need.Time < need.DeployTime && need.isInFirstDay(r.Time)
+	if isInherited || h.deploy.bytes > 0 {
+		h.deploy = h.deploy.with(bytes, r.Time)
+	}
 	endsFirstDay := h.deploy.covers(deployPeriod)
 	endsPeriod := h.all.covers(needPeriod)
 
 	highest := r.needFor(h.all.bytes)
-	sinceDeploy := r.needFor(max(h.deploy.bytes, r.Bytes)) // instances of earlier versions may still run
+	sinceDeploy := r.needFor(h.deploy.bytes)
 	switch {
 	case isTenthAbove(highest, need.MiB):
 		need.MiB = highest
@@ -103,7 +158,7 @@ func (h MemoryHistory) Next(stored *MemoryNeed, r MemoryReading) (MemoryHistory,
 		need.Time = r.Time
 	}
 	if hasMoved || endsPeriod {
-		h.all = memoryPeak{}.with(r.Bytes, r.Time)
+		h.all = memoryPeak{}.with(bytes, r.Time)
 	}
 	if endsFirstDay {
 		h.deploy = memoryPeak{}
@@ -112,32 +167,7 @@ func (h MemoryHistory) Next(stored *MemoryNeed, r MemoryReading) (MemoryHistory,
 	if need.isInFirstDay(r.Time) {
 		need.FirstDayMiB = need.MiB
 	}
-	if need == *stored {
-		return h, stored
-	}
-	return h, new(need)
-}
-
-func (h MemoryHistory) firstNeed(r MemoryReading) *MemoryNeed {
-	if h.all.observed < firstNeedDelay {
-		return nil
-	}
-	mib := r.needFor(h.all.bytes)
-	return &MemoryNeed{MiB: mib, Time: r.Time, Provider: r.Provider, Digest: r.Digest, DeployTime: r.Time, FirstDayMiB: mib}
-}
-
-// followDeploy notes a new version in the need, and returns that version's peak while its first day is measured.
-func followDeploy(peak memoryPeak, need *MemoryNeed, r MemoryReading) memoryPeak {
-	if r.VersionBytes > 0 && need.Digest != r.Digest {
-		need.Digest = r.Digest
-		need.DeployTime = r.Time
-		peak = memoryPeak{}
-	}
-	isInherited := need.Time < need.DeployTime && need.isInFirstDay(r.Time)
-	if peak.bytes == 0 && !isInherited {
-		return peak
-	}
-	return peak.with(r.VersionBytes, r.Time)
+	return h, need
 }
 
 func isTenthAbove(mib, need int32) bool { return 10*int64(mib) >= 11*int64(need) }

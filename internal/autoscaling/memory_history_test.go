@@ -2,6 +2,7 @@ package autoscaling
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -16,10 +17,11 @@ type memoryPhase struct {
 	newLeader bool
 }
 
-// playMemory returns each need that is written. It reads each 2 s in a short phase, and otherwise each minute.
+// playMemory returns the need of the launched version after each write. It reads each 2 s in a short phase, and otherwise each
+// minute. The old instances are those of v1.
 func playMemory(phases []memoryPhase) (written []MemoryNeed) {
-	var history MemoryHistory
-	var need *MemoryNeed
+	history := MemoryHistory{}
+	var needs []MemoryNeed
 	now := TimeOf(time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC))
 	for _, p := range phases {
 		if p.newLeader {
@@ -29,18 +31,42 @@ func playMemory(phases []memoryPhase) (written []MemoryNeed) {
 		if p.lasts < step {
 			step = 2 * time.Second
 		}
+		reading := MemoryReading{Provider: "docker", Digest: cmp.Or(p.digest, "v1"), CeilingMiB: p.ceiling}
+		reading.Bytes = map[string]int64{"v1": p.old << 20}
+		reading.Bytes[reading.Digest] = p.use << 20
 		for end := now.Add(p.lasts); now < end; now = now.Add(step) {
-			was := need
-			history, need = history.Next(need, MemoryReading{
-				Time: now, Provider: "docker", Digest: cmp.Or(p.digest, "v1"),
-				Bytes: max(p.use, p.old) << 20, VersionBytes: p.use << 20, CeilingMiB: p.ceiling,
-			})
-			if need != was {
-				written = append(written, *need)
+			was := needs
+			reading.Time = now
+			needs = history.Next(needs, reading)
+			if !slices.Equal(needs, was) {
+				written = append(written, needs[0])
 			}
 		}
 	}
 	return written
+}
+
+// deploys returns the phase n times, each with a new version.
+func deploys(n int, p memoryPhase) (phases []memoryPhase) {
+	for version := range n {
+		p.digest = fmt.Sprint("v", version+2)
+		phases = append(phases, p)
+	}
+	return phases
+}
+
+func TestEachVersionCountsWithItsOwnNeed(t *testing.T) {
+	stored := []MemoryNeed{{MiB: 115, Provider: "docker", Digest: "v1", FirstDayMiB: 115}} // as 0.8.0 has it
+	reading := MemoryReading{Time: 1, Digest: "v2", Bytes: map[string]int64{"v1": 200 << 20, "v2": 800 << 20}}
+	needs := MemoryHistory{}.Next(stored, reading)
+	var g Group
+	g.MemoryNeed = &needs[0]
+	g.EarlierNeeds = needs[1:]
+	for digest, want := range map[string]int32{"v1": 230, "v2": 920, "v3": 920} {
+		if got := g.MemoryNeedFor(digest).MiB; got != want {
+			t.Errorf("%s needs %d MiB, want %d", digest, got, want)
+		}
+	}
 }
 
 func TestTheNeedFollowsTheHighestUse(t *testing.T) {
@@ -76,7 +102,23 @@ func TestTheNeedFollowsTheHighestUse(t *testing.T) {
 			phases{high, {lasts: 2 * day, digest: "v2", use: 1000}, {lasts: 3 * day, digest: "v2", use: 100}},
 			[]int32{1150, 1150}, 1150, false,
 		},
-		"old instances stay": {phases{high, {lasts: 2 * day, digest: "v2", use: 100, old: 1000}}, []int32{1150, 1150}, 1150, false},
+		"old instances stay": {phases{high, {lasts: 2 * day, digest: "v2", use: 100, old: 1000}}, []int32{1150, 1150, 115}, 115, false},
+		"a leak is rolled back": {
+			phases{{lasts: hour, use: 100}, {lasts: hour, digest: "v2", use: 800, old: 100}, {lasts: day, use: 100}},
+			[]int32{115, 920, 115}, 115, false,
+		},
+		"a rollback at size 0, and the next version": {
+			phases{{lasts: hour, use: 100}, {lasts: hour, digest: "v2", use: 800}, {lasts: hour}, {lasts: hour, digest: "v3", use: 50}},
+			[]int32{115, 920, 115, 115}, 115, false,
+		},
+		"the leak is deployed again": {
+			phases{{lasts: hour, use: 100}, {lasts: hour, digest: "v2", use: 800}, {lasts: hour}, {lasts: hour, digest: "v2", use: 50}},
+			[]int32{115, 920, 115, 920}, 920, false,
+		},
+		"a rollback beyond the last five versions inherits": {
+			slices.Concat(phases{{lasts: hour, use: 100}}, deploys(5, memoryPhase{lasts: hour, use: 800}), phases{{lasts: hour, use: 100}}),
+			append([]int32{115}, slices.Repeat([]int32{920}, 6)...), 920, false,
+		},
 		"a new leader in a deploy's day": {
 			phases{high, {lasts: hour, digest: "v2", use: 100}, {lasts: day + hour, digest: "v2", use: 100, newLeader: true}},
 			[]int32{1150, 1150, 115}, 115, false,
@@ -85,8 +127,7 @@ func TestTheNeedFollowsTheHighestUse(t *testing.T) {
 			phases{high, {lasts: 2 * day, use: 100, newLeader: true}}, []int32{1150}, 1150, false,
 		},
 		"deploys do not postpone the week": {
-			append(phases{high, {lasts: hour, use: 100, newLeader: true}},
-				slices.Repeat(phases{{lasts: 22 * hour, digest: "v2", use: 100}, {lasts: 22 * hour, use: 100}}, 4)...),
+			append(phases{high, {lasts: hour, use: 100, newLeader: true}}, deploys(8, memoryPhase{lasts: 22 * hour, use: 100})...),
 			append(slices.Repeat([]int32{1150}, 9), 115), 115, false,
 		},
 		"the largest host":  {phases{{lasts: day, use: 1000, ceiling: 1024}}, []int32{1024}, 1024, false},

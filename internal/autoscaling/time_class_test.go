@@ -10,7 +10,7 @@ import (
 var records = []any{
 	Cluster{}, Node{}, ProviderStore{}, Orphan{}, Request{}, Configuration{}, ConfigurationVersion{}, Group{}, Rule{}, AlarmTask{},
 	ScheduledTask{}, LifecycleHook{}, Notification{}, NotificationTarget{}, Delivery{}, Instance{}, Activity{}, Event{}, Released{},
-	RuleModel{}, SlotBlock{}, AlertLedger{}, MetricSource{},
+	RuleModel{}, SlotBlock{}, AlertLedger{}, MetricSource{}, HostMemory{},
 	TimelineEntry{}, // packed in an Instance
 }
 

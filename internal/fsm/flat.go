@@ -14,6 +14,7 @@ type flatTables struct {
 	nodes        table[string, *autoscaling.Node]
 	stores       table[string, *autoscaling.ProviderStore]
 	hosts        table[string, *autoscaling.Host] // by provider, host
+	hostMemories table[string, *autoscaling.HostMemory]
 	namespaces   table[string, *autoscaling.Namespace]
 	orphans      table[string, *autoscaling.Orphan]      // by provider, instance
 	released     table[string, *autoscaling.Released]    // by provider, machine

@@ -41,6 +41,7 @@ const (
 	goldenBackups    = "entry-v1-backups.cbor"    // as goldenAlerts, with backups
 	goldenImages     = "entry-v1-images.cbor"     // as goldenBackups, with pushed images
 	goldenSources    = "entry-v1-sources.cbor"    // as goldenImages, with metric sources
+	goldenMemory     = "entry-v1-memory.cbor"     // as goldenSources, with the use of hosts' memory
 
 	// goldenRepaired is that state with its strings repaired: the files of version 1
 	// hold what was not refused then. Every version must repair in the same way.
@@ -64,7 +65,7 @@ func TestGoldenEntriesAreReadAndWrittenInTheSameBytes(t *testing.T) {
 		writeGolden(t)
 	}
 	seen := map[recordKey]bool{}
-	for _, file := range []string{goldenPuts, goldenDeletes, goldenHosts, goldenPlaces, goldenNamespaces, goldenTokens, goldenRestore, goldenKeys, goldenLevel, goldenSlots, goldenSecrets, goldenACME, goldenVolumes, goldenOwners, goldenAlerts, goldenBackups, goldenImages, goldenSources} {
+	for _, file := range []string{goldenPuts, goldenDeletes, goldenHosts, goldenPlaces, goldenNamespaces, goldenTokens, goldenRestore, goldenKeys, goldenLevel, goldenSlots, goldenSecrets, goldenACME, goldenVolumes, goldenOwners, goldenAlerts, goldenBackups, goldenImages, goldenSources, goldenMemory} {
 		entry := golden(t, file)
 		head, changes := decodeEntry(t, entry)
 		again, err := encodeEntry(head.before, head.at, head.stamp, changes)
@@ -179,6 +180,7 @@ func writeGolden(t *testing.T) {
 	writeGoldenFile(t, goldenAlerts, puts)
 	writeGoldenFile(t, goldenBackups, puts)
 	writeGoldenFile(t, goldenSources, puts)
+	writeGoldenFile(t, goldenMemory, puts)
 	writeGoldenFile(t, goldenSnapshot, snapshotOf(t, m))
 	writeGoldenFile(t, goldenDeletes, batch(func(tx *Tx) {
 		tx.DeleteInstance(g, "i-0a1b2c3d4e5f60718")
@@ -313,6 +315,8 @@ func putEachKind(tx *Tx, r *rand.Rand) {
 			tx.PutPushedImage(record)
 		case *autoscaling.MetricSource:
 			tx.PutMetricSource(record)
+		case *autoscaling.HostMemory:
+			tx.PutHostMemory(record)
 		case *autoscaling.AlertLedger:
 			tx.PutAlertLedger(record)
 		case *autoscaling.InstanceKey:

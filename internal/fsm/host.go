@@ -155,8 +155,13 @@ func (r Reader) InstancesOnHost(provider, id string) iter.Seq[*autoscaling.Insta
 	}
 }
 
-func (tx *Tx) PutHost(h *autoscaling.Host)    { tx.put(kindHost, h) }
-func (tx *Tx) DeleteHost(provider, id string) { tx.delete(kindHost, key{a: provider, b: id}) }
+func (tx *Tx) PutHost(h *autoscaling.Host) { tx.put(kindHost, h) }
+
+// DeleteHost deletes a host with its use of memory.
+func (tx *Tx) DeleteHost(provider, id string) {
+	tx.deleteHostMemory(provider, id)
+	tx.delete(kindHost, key{a: provider, b: id})
+}
 
 // HostGroup returns the group whose instances are hosts of the provider, or nil.
 func (r Reader) HostGroup(provider string) *autoscaling.Group {

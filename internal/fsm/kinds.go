@@ -51,6 +51,7 @@ const (
 	kindRepository
 	kindImage
 	kindMetricSource
+	kindHostMemory
 	kindCount
 )
 
@@ -65,6 +66,7 @@ var kinds = []*recordKind{
 	newKind(kindNode, "node", fromRunning, topicNodes, nodes),
 	newKind(kindStore, "provider store", fromRunning, topicStores, providerStores),
 	newKind(kindHost, "host", fromRunning, topicStores, hosts),
+	newKind(kindHostMemory, "host memory", fromRunning, topicNone, hostMemories),
 	newKind(kindVolumeHome, "volume home", fromRunning, topicNone, volumeHomes),
 	newKind(kindVolumeOwner, "volume owner", fromRunning, topicNone, volumeOwners),
 	newKind(kindBackup, "backup record", fromRunning, topicNone, backupRecords),

@@ -16,9 +16,6 @@ func SetDesired(r fsm.Reader, g *autoscaling.Group, to int32) {
 		if to == 0 {
 			f.Places = nil
 		}
-		if g.Desired == 0 {
-			f.StartTime = 0 // a group that is still unmeasured waits again
-		}
 		g.Footprint = &f
 	}
 	g.Desired = to
@@ -26,19 +23,16 @@ func SetDesired(r fsm.Reader, g *autoscaling.Group, to int32) {
 
 // dueFootprint returns the footprint that the group should have: its present one, if that is right. It follows only
 // instances on hosts.
-func dueFootprint(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *autoscaling.Footprint {
+func dueFootprint(r fsm.Reader, g *autoscaling.Group) *autoscaling.Footprint {
 	if g.HostGroup != nil || !isOnHosts(r, g) {
 		return g.Footprint
 	}
 	was := cmp.Or(g.Footprint, &autoscaling.Footprint{})
-	due := autoscaling.Footprint{Capacity: servedCapacity(r, g), Places: duePlaces(r, g, was.Places), StartTime: was.StartTime}
+	due := autoscaling.Footprint{Capacity: servedCapacity(r, g), Places: duePlaces(r, g, was.Places)}
 	if silent := capacityOnSilentRentedHosts(r, g); silent > 0 { // what is launched in its place has to find room
 		due.Capacity = min(due.Capacity, max(0, recordedCapacity(r, g.UID)-silent))
 	}
-	if due.StartTime == 0 && isUnmeasured(r, g) && hasRunningMachine(r, g) {
-		due.StartTime = now
-	}
-	if due.Capacity == was.Capacity && due.StartTime == was.StartTime && slices.Equal(due.Places, was.Places) {
+	if due.Capacity == was.Capacity && slices.Equal(due.Places, was.Places) {
 		return g.Footprint
 	}
 	return &due
@@ -47,15 +41,6 @@ func dueFootprint(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *aut
 func isOnHosts(r fsm.Reader, g *autoscaling.Group) bool {
 	for range r.HostsOfGroup(g.UID) {
 		return true
-	}
-	return false
-}
-
-func hasRunningMachine(r fsm.Reader, g *autoscaling.Group) bool {
-	for i := range r.Instances(g.UID) {
-		if i.MachineRunning || i.Served {
-			return true
-		}
 	}
 	return false
 }

@@ -3,7 +3,6 @@ package lifecycle
 import (
 	"math"
 	"slices"
-	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
@@ -13,9 +12,6 @@ import (
 // Growth is a launch that takes a group beyond its min_size, beyond one instance, and beyond what it has had in service
 // since its desired capacity last fell. Only growth has to leave room for what other groups need and keep. Replacements
 // that are launched first, and jobs, add no capacity, and never ask.
-
-// measurementWait is how long growth waits for a group's first measurement, from the start of its first machine.
-const measurementWait = 15 * time.Second
 
 // GrowthThreshold returns the capacity from which a further launch of the group is growth. In a host group, it is at
 // least the desired capacity.
@@ -114,26 +110,4 @@ func refusedGrowth(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *Ob
 		full = note.NoHostBought(full, hosts.ID, obstacle)
 	}
 	return &Obstacle{Kind: ByNeighbours, Why: full, Wake: now.Add(RoomInterval)}
-}
-
-// firstMeasurement holds the growth of a group whose need is not known yet. A group whose launches fail may never be
-// measured, and does not wait.
-func firstMeasurement(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *Obstacle {
-	if g.LaunchFailures > 0 || g.Footprint == nil || !isUnmeasured(r, g) || !isOnHosts(r, g) || !wantsToGrow(r, g) {
-		return nil
-	}
-	o := &Obstacle{Kind: ByMeasurement, Why: note.AwaitsMeasurement()}
-	if g.Footprint.StartTime == 0 {
-		return o
-	}
-	o.Wake = g.Footprint.StartTime.Add(measurementWait)
-	if now >= o.Wake {
-		return nil
-	}
-	return o
-}
-
-func isUnmeasured(r fsm.Reader, g *autoscaling.Group) bool {
-	_, unmeasured := MemoryNeedOf(r, g, ConfigurationOf(r, g))
-	return unmeasured
 }

@@ -6,7 +6,7 @@ import (
 )
 
 // MemoryNeedOf returns the MiB that an instance of the version counts with in the sum of needs: the group's reservation,
-// or else its measured need. That is 0 for a version with a limit, for nil, and if neither is known.
+// or else the version's measured need. That is 0 for a version with a limit, for nil, and if neither is known.
 // isUnmeasured reports that the group has neither, and that its provider will measure it.
 func MemoryNeedOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) (mib int32, isUnmeasured bool) {
 	switch {
@@ -15,17 +15,17 @@ func MemoryNeedOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configurati
 	case g.MemoryReservationMiB > 0:
 		return g.MemoryReservationMiB, false
 	case MeasuredNeed(g, v) != nil:
-		return g.MemoryNeed.MiB, false
+		return MeasuredNeed(g, v).MiB, false
 	}
 	return 0, r.MeasuresMemory(v.Template.Provider)
 }
 
-// MeasuredNeed returns the group's measured need if it applies to the version, and otherwise nil.
+// MeasuredNeed returns the measured need of a version of the group, or nil if none applies to it.
 func MeasuredNeed(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *autoscaling.MemoryNeed {
 	if g.MemoryNeed == nil || v == nil || v.Template.MemoryMiB > 0 || g.MemoryNeed.Provider != v.Template.Provider {
 		return nil
 	}
-	return g.MemoryNeed
+	return g.MemoryNeedFor(v.Digest)
 }
 
 // NeededOnHost returns the MiB that the instances on the host count with in the sum of needs.

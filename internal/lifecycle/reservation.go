@@ -49,7 +49,7 @@ func dueReservation(r fsm.Reader, g *autoscaling.Group) *autoscaling.Reservation
 
 // ReservationDue reports whether RecordReservation has something to write.
 func ReservationDue(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool {
-	return dueReservation(r, g) != g.Reservation || dueFootprint(r, g, now) != g.Footprint
+	return dueReservation(r, g) != g.Reservation || dueFootprint(r, g) != g.Footprint || dueMeasuring(r, g, now) != g.MeasuringSince
 }
 
 // RecordReservation lets the group's reservation and footprint follow its instances and its desired capacity.
@@ -57,7 +57,8 @@ func RecordReservation(tx *fsm.Tx, group autoscaling.UID) {
 	tx.ChangeGroup(group, func(g *autoscaling.Group) bool {
 		isDue := ReservationDue(tx.Reader, g, tx.Now())
 		g.Reservation = dueReservation(tx.Reader, g)
-		g.Footprint = dueFootprint(tx.Reader, g, tx.Now())
+		g.Footprint = dueFootprint(tx.Reader, g)
+		g.MeasuringSince = dueMeasuring(tx.Reader, g, tx.Now())
 		return isDue
 	})
 }

@@ -64,13 +64,13 @@ func TestALeakRentsUpToTheMaximumAndIsNamed(t *testing.T) {
 	tier.Long(t)
 	w := newHostWorld(t, 1)
 	w.play("hosts max=2; small-fixed; web n=2 cpu=0 memory=0; 1m")
-	var history autoscaling.MemoryHistory
+	history := autoscaling.MemoryHistory{}
 	for hour := range int64(96) {
-		used := (300 + 30*hour) << 20
-		reading := autoscaling.MemoryReading{Time: w.now, Provider: "sim", Digest: "first", Bytes: used, VersionBytes: used}
-		var need *autoscaling.MemoryNeed
-		history, need = history.Next(w.named("web").MemoryNeed, reading)
-		w.record("need", func(tx *fsm.Tx) { reports.ReportMemoryNeed(tx, w.named("web"), need) })
+		used := map[string]int64{"first": (300 + 30*hour) << 20}
+		reading := autoscaling.MemoryReading{Time: w.now, Provider: "sim", Digest: "first", Bytes: used}
+		if needs := history.Next(w.named("web").MemoryNeeds(), reading); needs != nil {
+			w.record("need", func(tx *fsm.Tx) { reports.ReportMemoryNeeds(tx, w.named("web"), needs) })
+		}
 		w.play(fmt.Sprintf("scale web %d; 1h", 2+6*(hour/6%2)))
 	}
 	w.play("? peak 2, max_size of 2, MEMORY_GROWS An instance of group web")

@@ -19,6 +19,8 @@ type Usage struct {
 	Interval time.Duration
 	// MemoryBytes is its anonymous and shared memory, without cached files; 0: unknown. Only a MemoryReporter sets it.
 	MemoryBytes int64
+	// InSession is set if MemoryBytes has lately risen while a person ran a command in the machine.
+	InSession bool
 }
 
 // CPUWait is the share of time in which a machine had work and got no CPU for it. Use is not demand: that of a machine
@@ -40,9 +42,19 @@ type UsageReporter interface {
 	Usage(ctx context.Context, host, cluster string) ([]Usage, error)
 }
 
-// MemoryReporter is implemented by a UsageReporter that may set Usage.MemoryBytes.
+// MemoryReporter is implemented by a UsageReporter that sets Usage.MemoryBytes, for instances and jobs. HostMemory is called
+// after each call of Usage.
 type MemoryReporter interface {
-	ReportsMemory() bool
+	HostMemory(ctx context.Context, host, cluster string) (HostMemory, error)
+}
+
+// HostMemory is what Usage does not tell about the memory of a host.
+type HostMemory struct {
+	// OtherBytes is the sum of MemoryBytes over all containers that are no machines of the cluster.
+	OtherBytes int64
+	// KillTime is when the kernel last killed a process of any container for the host's memory, and not for a limit, by this
+	// node's clock. It is zero if no such kill is known.
+	KillTime time.Time
 }
 
 // CPUReader is implemented by compute providers that measure only CPU, and pay for it from a budget of requests.

@@ -32,22 +32,23 @@ func (t *term) measure(ctx context.Context) {
 	var next time.Time // when all groups are measured again
 	pace, means, calls := newUsagePace(t.Limits.UsageInterval), groupMeans{}, usageCalls{}
 	histories := memoryHistories{}
+	hosts := hostHistories{}
 	// The first round waits a moment for the first listing, which shows the hosts that respond.
 	for pause := t.Limits.UsageInterval / 100; providers.Pause(ctx, pause) == nil; {
 		began := time.Now()
 		all := !began.Before(next)
 		groups, asking := t.measured(all), time.Duration(0)
-		if len(groups) > 0 {
-			for name, o := range t.observed {
-				if _, hasCloudMeter := o.compute.(providers.CPUReader); hasCloudMeter {
-					continue
-				}
-				asked := time.Now()
-				usages := t.usages(ctx, name, calls)
-				asking += time.Since(asked)
-				t.reporter.all(histories.follow(t.State.View(), usages, groups, t.Now()))
-				t.storeUsages(usages, groups, pace, means)
+		for name, o := range t.observed {
+			_, hasCloudMeter := o.compute.(providers.CPUReader)
+			if hasCloudMeter || len(groups) == 0 && !t.State.View().MeasuresMemory(name) {
+				continue
 			}
+			asked := time.Now()
+			usages := t.usages(ctx, name, calls)
+			asking += time.Since(asked)
+			t.reporter.all(histories.follow(t.State.View(), usages, t.Now()))
+			t.reporter.all(hosts.follow(t.State.View(), usages, t.Now()))
+			t.storeUsages(usages, groups, pace, means)
 		}
 		means.forget(t.Now())
 		if all {
@@ -74,12 +75,12 @@ type measuredGroup struct {
 	tracked uint8
 }
 
-// measured returns the groups that act on usage or await their first need, or all groups.
+// measured returns the groups that act on usage, or all groups.
 func (t *term) measured(all bool) (groups []measuredGroup) {
 	view := t.State.View()
 	for g := range view.LiveGroups() {
 		load := slices.Contains(g.TerminationPolicies, autoscaling.TerminateLeastBusy)
-		if tracked := trackedUsage(view, g.UID); all || load || tracked != 0 || comparesUsage(view, g.UID) || awaitsNeed(view, g) {
+		if tracked := trackedUsage(view, g.UID); all || load || tracked != 0 || comparesUsage(view, g.UID) {
 			groups = append(groups, measuredGroup{g.UID, load, tracked})
 		}
 	}

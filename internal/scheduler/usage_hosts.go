@@ -19,7 +19,8 @@ const (
 type usageReading struct {
 	provider  string
 	instances map[string]*providers.Usage
-	silent    map[string]bool // hosts that cannot be measured
+	silent    map[string]bool       // hosts that cannot be measured
+	answers   map[string]*usageCall // by host: those that have told of all their memory
 }
 
 // lacks reports whether an instance without a usage has none because its host is silent, and may still take load.
@@ -34,6 +35,9 @@ type usageCall struct {
 	done   chan struct{} // closed when the other fields are set
 	usages []providers.Usage
 	err    error
+	// memory is nil unless the provider is a MemoryReporter, and has answered.
+	memory  *providers.HostMemory
+	endTime time.Time
 }
 
 // usages asks all hosts of the provider that respond what their machines use. It leaves out averages that reach back far
@@ -48,7 +52,7 @@ func (t *term) usages(ctx context.Context, name string, calls usageCalls) *usage
 	if calls[name] == nil {
 		calls[name] = map[string]*usageCall{}
 	}
-	r := &usageReading{provider: name, silent: t.observed[name].silentHosts()}
+	r := &usageReading{provider: name, silent: t.observed[name].silentHosts(), answers: map[string]*usageCall{}}
 	t.askUsages(ctx, reporter, t.observed[name].responding(), calls[name])
 	var answers []*usageCall
 	machines := 0
@@ -57,6 +61,9 @@ func (t *term) usages(ctx context.Context, name string, calls usageCalls) *usage
 		case <-call.done:
 			delete(calls[name], host)
 			answers, machines = append(answers, call), machines+len(call.usages)
+			if call.memory != nil {
+				r.answers[host] = call
+			}
 			if call.err != nil {
 				r.silent[host] = true
 				t.log.Debug("usage not measured", "provider", name, "host", host, "error", call.err)
@@ -92,6 +99,10 @@ func (t *term) askUsages(ctx context.Context, reporter providers.UsageReporter, 
 			ctx, cancel := context.WithTimeout(ctx, t.Limits.CallTimeout)
 			defer cancel()
 			call.usages, call.err = reporter.Usage(ctx, host, t.fence.Cluster)
+			if meter, measuresMemory := reporter.(providers.MemoryReporter); measuresMemory && call.err == nil {
+				call.memory = t.askMemory(ctx, meter, host)
+			}
+			call.endTime = time.Now()
 		})
 	}
 	waiting, cancel := context.WithTimeout(ctx, usageWait)
@@ -103,6 +114,16 @@ func (t *term) askUsages(ctx context.Context, reporter providers.UsageReporter, 
 			return
 		}
 	}
+}
+
+// askMemory returns nil if the host does not answer. The metrics of its instances count all the same.
+func (t *term) askMemory(ctx context.Context, meter providers.MemoryReporter, host string) *providers.HostMemory {
+	memory, err := meter.HostMemory(ctx, host, t.fence.Cluster)
+	if err != nil {
+		t.log.Debug("memory not measured", "host", host, "error", err)
+		return nil
+	}
+	return &memory
 }
 
 // noteMeasured notes whether all hosts have answered in a round.

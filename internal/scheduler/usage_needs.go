@@ -4,6 +4,8 @@ import (
 	"context"
 	"maps"
 	"math"
+	"slices"
+	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
@@ -15,21 +17,14 @@ import (
 
 // recordMeasuresMemory lets placement know whether it is worth waiting for a group's first need.
 func (o *observer) recordMeasuresMemory(ctx context.Context) {
-	reporter, ok := o.compute.(providers.MemoryReporter)
-	measures := ok && reporter.ReportsMemory()
+	_, measures := o.compute.(providers.MemoryReporter)
 	if o.t.State.View().MeasuresMemory(o.provider) != measures {
 		_ = o.t.record(ctx, func(tx *fsm.Tx) { reports.RecordMeasuresMemory(tx, o.provider, measures) }) // the next round retries
 	}
 }
 
-// awaitsNeed reports whether the group has instances, and no need yet.
-func awaitsNeed(v fsm.View, g *autoscaling.Group) bool {
-	if g.MemoryNeed != nil || v.Counts(g.UID).Live == 0 {
-		return false
-	}
-	_, isUnmeasured := lifecycle.MemoryNeedOf(v.Reader, g, lifecycle.ConfigurationOf(v.Reader, g))
-	return isUnmeasured
-}
+// jobAftermath is how long after a job's end a reading of its instance may still have the job in it.
+const jobAftermath = 10 * time.Second
 
 // memoryHistories has what the term has measured of the groups without a memory limit.
 type memoryHistories map[historyKey]autoscaling.MemoryHistory
@@ -39,27 +34,35 @@ type historyKey struct {
 	provider string
 }
 
-// follow adds a provider's reading, and returns the facts for the needs that change.
-func (all memoryHistories) follow(v fsm.View, usages *usageReading, groups []measuredGroup, now autoscaling.Time) (facts []plan.Fact) {
+// follow adds a provider's reading, and returns the facts for the needs that change. It follows all groups that have or
+// await a need, whatever the pace of their metrics: the next launch may depend on a rise.
+func (all memoryHistories) follow(v fsm.View, usages *usageReading, now autoscaling.Time) (facts []plan.Fact) {
 	if !v.MeasuresMemory(usages.provider) {
 		return nil
 	}
 	ceiling := largestHostMiB(v, usages.provider)
-	for _, measured := range groups {
-		g := v.Group(measured.uid)
+	for g := range v.LiveGroups() {
 		version := unlimitedVersion(v, g, usages.provider)
 		if version == nil {
 			continue
 		}
-		reading := readMemory(v, g, version, usages)
-		reading.Time = now
-		reading.CeilingMiB = ceiling
+		reading := autoscaling.MemoryReading{Time: now, Provider: usages.provider, Digest: version.Digest, CeilingMiB: ceiling}
+		var isMeasured bool
+		reading.Bytes, isMeasured = readMemory(v, g, usages, now)
 		key := historyKey{g.UID, usages.provider}
-		stored := lifecycle.MeasuredNeed(g, version)
-		history, need := all[key].Next(stored, reading)
-		all[key] = history
-		if need != stored {
-			facts = append(facts, func(tx *fsm.Tx) { reports.ReportMemoryNeed(tx, g, need) })
+		if all[key] == nil {
+			all[key] = autoscaling.MemoryHistory{}
+		}
+		var stored []autoscaling.MemoryNeed
+		if lifecycle.MeasuredNeed(g, version) != nil {
+			stored = g.MemoryNeeds()
+		}
+		needs := all[key].Next(stored, reading)
+		if !slices.Equal(needs, stored) {
+			facts = append(facts, func(tx *fsm.Tx) { reports.ReportMemoryNeeds(tx, g, needs) })
+		}
+		if isMeasured && len(needs) > 0 {
+			facts = append(facts, func(tx *fsm.Tx) { reports.ReportGrowthMeasured(tx, g) })
 		}
 	}
 	return facts
@@ -84,22 +87,41 @@ func unlimitedVersion(v fsm.View, g *autoscaling.Group, provider string) *autosc
 	return version
 }
 
-// readMemory counts instances in any state, since a program may use the most while it starts.
-func readMemory(
-	v fsm.View, g *autoscaling.Group, version *autoscaling.ConfigurationVersion, usages *usageReading,
-) autoscaling.MemoryReading {
-	r := autoscaling.MemoryReading{Provider: usages.provider, Digest: version.Digest}
+// readMemory returns the highest use of the group's instances by the digests of their versions. It counts instances in any
+// state, since a program may use the most while it starts, but none in which a job or a person's command takes memory.
+// isMeasured reports that the reading completes the measurement that the group's first growth awaits.
+func readMemory(v fsm.View, g *autoscaling.Group, usages *usageReading, now autoscaling.Time) (bytes map[string]int64, isMeasured bool) {
+	bytes = map[string]int64{}
+	withJobs := instancesWithJobs(v, g.UID, now)
 	for i := range v.Instances(g.UID) {
 		u := usages.instances[string(i.ID)]
-		if u == nil || u.MemoryBytes <= r.VersionBytes {
+		if u == nil || u.MemoryBytes == 0 || u.InSession || withJobs[i.ID] {
 			continue
 		}
-		r.Bytes = max(r.Bytes, u.MemoryBytes)
-		if own := v.ConfigurationVersion(i.Configuration, i.Version); own != nil && own.Digest == version.Digest {
-			r.VersionBytes = u.MemoryBytes
+		if own := v.ConfigurationVersion(i.Configuration, i.Version); own != nil {
+			bytes[own.Digest] = max(bytes[own.Digest], u.MemoryBytes)
+		}
+		if g.MeasuringSince != 0 && !g.GrowthMeasured && !isMeasured {
+			since := v.HostMemory(i.Provider, i.Host).Of(i.ID).Since
+			isMeasured = since != 0 && now >= max(since, g.MeasuringSince).Add(autoscaling.MeasurementTime)
 		}
 	}
-	return r
+	return bytes, isMeasured
+}
+
+// instancesWithJobs returns the instances of the group in which a job runs, or has just run.
+func instancesWithJobs(v fsm.View, group autoscaling.UID, now autoscaling.Time) map[autoscaling.InstanceID]bool {
+	instances := map[autoscaling.InstanceID]bool{}
+	for j := range v.Jobs(group) {
+		instances[j.Job.Instance] = true
+	}
+	for j := range v.FinalJobs(group) {
+		if now >= j.EndTime.Add(jobAftermath) {
+			break
+		}
+		instances[j.Job.Instance] = true
+	}
+	return instances
 }
 
 // largestHostMiB returns the most memory that instances may take of one of the provider's hosts; 0 without a host.

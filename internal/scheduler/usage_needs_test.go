@@ -18,7 +18,9 @@ type allocating struct {
 	mib atomic.Int64
 }
 
-func (*allocating) ReportsMemory() bool { return true }
+func (*allocating) HostMemory(context.Context, string, string) (providers.HostMemory, error) {
+	return providers.HostMemory{}, nil
+}
 
 func (a *allocating) Usage(ctx context.Context, host, cluster string) ([]providers.Usage, error) {
 	usages, err := a.Compute.(providers.UsageReporter).Usage(ctx, host, cluster)

@@ -51,6 +51,7 @@ var Hosts = &Kind{
 		usageColumn("CPU-USED", func(u *pb.Host_Usage) string { return fmt.Sprintf("%.0f%%", u.CpuPercent) }),
 		usageColumn("MEMORY-USED", func(u *pb.Host_Usage) string { return partInGiB(u.MemoryUsedMib, u.MemoryTotalMib) }),
 		usageColumn("DISK-USED", func(u *pb.Host_Usage) string { return partInGiB(u.DiskUsedMib, u.DiskTotalMib) }),
+		output.ColIfSet("USE-MIB", func(h *pb.Host) string { return countIfSet(h.UsedMemoryMib) }),
 		output.ColIfSet("NEEDED-MIB", func(h *pb.Host) string { return countIfSet(h.NeededMemoryMib) }),
 	}),
 }
@@ -132,6 +133,9 @@ func describeHost(d *output.Description, m proto.Message) {
 	d.Fact("Memory", usedOf(h, (*pb.Host_Resources).GetMemoryMib)+" MiB")
 	if needed := countIfSet(h.NeededMemoryMib); needed != "" {
 		d.Fact("  Needed", needed+" MiB more, by instances without a limit")
+	}
+	if used := countIfSet(h.UsedMemoryMib); used != "" {
+		d.Fact("  Use", used+" MiB, by all containers within the last minute")
 	}
 	if r := h.Reserved; r != nil {
 		d.Fact("Reserved", fmt.Sprintf("%d thousandths of a core, %d MiB", r.CpuMillis, r.MemoryMib))

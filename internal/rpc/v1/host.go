@@ -186,6 +186,7 @@ func hostMessage(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time, answer
 		Conditions: convertAll(lifecycle.HostConditions(r, h), conditionMessage), Etag: h.Etag(), Bought: boughtMessage(r, h),
 		Architecture: h.Architecture, PortsAddress: h.Address(), Public: h.IsPublic(),
 	}
+	m.UsedMemoryMib = int32(min(r.HostMemory(h.Provider, h.ID).TotalMiB(), math.MaxInt32))
 	m.NeededMemoryMib = int32(min(lifecycle.NeededOnHost(r, h), math.MaxInt32))
 	showHostSettings(h.Settings, m)
 	if a := h.Added; h.IsAdded() {

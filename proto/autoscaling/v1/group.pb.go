@@ -3776,7 +3776,8 @@ func (x *Group_PreDeployStatus) GetStale() bool {
 	return false
 }
 
-// The highest measured use of one instance, plus 15 %. Cached files do not count.
+// The highest measured use of one instance of the version that the group launches, plus 15 %. Cached files and jobs
+// that run in an instance do not count.
 type Group_MemoryNeed struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	MemoryMib int32                  `protobuf:"varint,1,opt,name=memory_mib,json=memoryMib,proto3" json:"memory_mib,omitempty"`

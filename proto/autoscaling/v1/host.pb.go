@@ -144,7 +144,10 @@ type Host struct {
 	// `memory_need` of their groups. It is not part of `allocated`.
 	NeededMemoryMib int32 `protobuf:"varint,34,opt,name=needed_memory_mib,json=neededMemoryMib,proto3" json:"needed_memory_mib,omitempty"`
 	// The provider has `private-ports`, and the leader has closed the ports of this host's containers.
-	PrivatePorts  bool `protobuf:"varint,35,opt,name=private_ports,json=privatePorts,proto3" json:"private_ports,omitempty"`
+	PrivatePorts bool `protobuf:"varint,35,opt,name=private_ports,json=privatePorts,proto3" json:"private_ports,omitempty"`
+	// The memory in MiB that all its containers use, also those that are not the cluster's: for each, the highest reading
+	// of the last minute, rounded up. Cached files do not count. It is 0 if the provider does not measure memory.
+	UsedMemoryMib int32 `protobuf:"varint,40,opt,name=used_memory_mib,json=usedMemoryMib,proto3" json:"used_memory_mib,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -359,6 +362,13 @@ func (x *Host) GetPrivatePorts() bool {
 		return x.PrivatePorts
 	}
 	return false
+}
+
+func (x *Host) GetUsedMemoryMib() int32 {
+	if x != nil {
+		return x.UsedMemoryMib
+	}
+	return 0
 }
 
 // A host that is an instance of a host group.
@@ -2258,7 +2268,7 @@ var File_autoscaling_v1_host_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"\n" +
-	"\x19autoscaling/v1/host.proto\x12\x0eautoscaling.v1\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xf4\x12\n" +
+	"\x19autoscaling/v1/host.proto\x12\x0eautoscaling.v1\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa1\x13\n" +
 	"\x04Host\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x1f\n" +
 	"\bprovider\x18\x02 \x01(\tB\x03\xe0A\x03R\bprovider\x12\x17\n" +
@@ -2292,7 +2302,8 @@ const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"\x06public\x18  \x01(\bB\x03\xe0A\x03R\x06public\x12(\n" +
 	"\rports_address\x18! \x01(\tB\x03\xe0A\x03R\fportsAddress\x12/\n" +
 	"\x11needed_memory_mib\x18\" \x01(\x05B\x03\xe0A\x03R\x0fneededMemoryMib\x12(\n" +
-	"\rprivate_ports\x18# \x01(\bB\x03\xe0A\x03R\fprivatePorts\x1ag\n" +
+	"\rprivate_ports\x18# \x01(\bB\x03\xe0A\x03R\fprivatePorts\x12+\n" +
+	"\x0fused_memory_mib\x18( \x01(\x05B\x03\xe0A\x03R\rusedMemoryMib\x1ag\n" +
 	"\tResources\x12\x1d\n" +
 	"\n" +
 	"cpu_millis\x18\x01 \x01(\x05R\tcpuMillis\x12\x1d\n" +

@@ -56,6 +56,8 @@ type engine struct {
 
 	mountChoices    providers.Semaphore // one at a time
 	lastMeasurement atomic.Pointer[hostMeasurement]
+	others          atomic.Pointer[otherUse]
+	hostKill        atomic.Int64 // the time of the last oom event for the host's memory, by the host's clock
 
 	mu        sync.Mutex
 	capacity  providers.Capacity

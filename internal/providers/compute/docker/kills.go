@@ -46,11 +46,24 @@ func (e *engine) addKills(ctx context.Context, m *providers.Machine) error {
 	if meter == nil {
 		return err
 	}
-	m.MemoryKills = &providers.MemoryKills{Marks: marks, LimitMiB: meter.limitMiB}
-	if meter.group != nil && meter.group.StayedBelowLimit() {
-		m.MemoryKills.LimitMiB = 0
-	}
+	m.MemoryKills = &providers.MemoryKills{Marks: marks, LimitMiB: meter.reachedLimitMiB()}
 	return nil
+}
+
+// reachedLimitMiB returns the limit for which the container's processes were killed, or 0 if that was for the host's memory.
+func (m *meter) reachedLimitMiB() int32 {
+	if m.group != nil && m.group.StayedBelowLimit() {
+		return 0
+	}
+	return m.limitMiB
+}
+
+// noteHostKill remembers an oom event in a container of any owner, unless the container has reached its own limit. It counts if
+// the container cannot be inspected, since nothing shows that it had one.
+func (e *engine) noteHostKill(ctx context.Context, id string, mark int64) {
+	if meter, _ := e.meter(ctx, id); meter == nil || meter.reachedLimitMiB() == 0 {
+		e.hostKill.Store(mark)
+	}
 }
 
 // finalKill returns the kill for memory that has ended a container, or nil.

@@ -186,9 +186,6 @@ func (p *Provider) ReadLog(ctx context.Context, host, instance string, options p
 	return call(p, host, func(e *engine) (providers.Log, error) { return e.readLog(ctx, instance, options) })
 }
 
-// ReportsMemory implements providers.MemoryReporter.
-func (p *Provider) ReportsMemory() bool { return true }
-
 // Usage implements providers.UsageReporter.
 func (p *Provider) Usage(ctx context.Context, host, cluster string) ([]providers.Usage, error) {
 	return call(p, host, func(e *engine) ([]providers.Usage, error) { return e.usage(ctx, cluster) })

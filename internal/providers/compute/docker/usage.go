@@ -190,12 +190,13 @@ func (e *engine) read(ctx context.Context, c ownedContainer, m *meter) (*provide
 		}
 		anonymous = m.anonymous(stats.MemoryStats)
 	}
-	anonymous = m.own.of(anonymous, now.time, func() bool { return e.hasSession(ctx, c.ID) })
+	inSession := m.own.hasRisenInSession(anonymous, now.time, func() bool { return e.hasSession(ctx, c.ID) })
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	u := m.next(now)
 	u.Instance = c.owner.instance
 	u.MemoryBytes = int64(anonymous)
+	u.InSession = inSession
 	return &u, nil
 }
 

@@ -18,9 +18,9 @@ type ownUse struct {
 	riseTime time.Time // since when the use has been above the peak
 }
 
-// of returns the use, or the last peak if the use has lately risen during a session. It calls hasSession only after a
-// rise of a twentieth.
-func (o *ownUse) of(used uint64, now time.Time, hasSession func() bool) uint64 {
+// hasRisenInSession reports whether the use has lately risen during a session. It calls hasSession only after a rise of a
+// twentieth.
+func (o *ownUse) hasRisenInSession(used uint64, now time.Time, hasSession func() bool) bool {
 	o.mu.Lock()
 	peak := o.peak
 	hasRisen := used > peak+peak/20
@@ -30,15 +30,15 @@ func (o *ownUse) of(used uint64, now time.Time, hasSession func() bool) uint64 {
 	isRecent := now.Sub(o.riseTime) < longestSession
 	o.mu.Unlock()
 	if !hasRisen {
-		return used
+		return false
 	}
 	if isRecent && hasSession() {
-		return peak
+		return true
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.peak = used
-	return used
+	return false
 }
 
 // hasSession reports whether an exec with an open input runs in the container. Checks, dumps and jobs have none.

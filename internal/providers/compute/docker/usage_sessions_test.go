@@ -16,9 +16,9 @@ func TestASessionHidesARiseOnlyForAQuarterOfAnHour(t *testing.T) {
 		{0, 100, 100, false}, {60, 100, 100, true}, {61, 500, 100, true}, {62, 90, 90, false},
 		{90, 100, 100, true}, {91, 500, 100, true}, {104, 500, 100, true}, {106, 500, 500, true}, {107, 600, 600, false},
 	} {
-		got := o.of(step.used, start.Add(step.minute*time.Minute), func() bool { return step.hasSession })
-		if got != step.want {
-			t.Errorf("%+v: %d count", step, got)
+		got := o.hasRisenInSession(step.used, start.Add(step.minute*time.Minute), func() bool { return step.hasSession })
+		if got != (step.used != step.want) {
+			t.Errorf("%+v: in a session: %t", step, got)
 		}
 	}
 }

@@ -28,6 +28,7 @@ func (e *engine) watch(ctx context.Context, changed func()) error {
 		case event := <-stream.Messages:
 			if event.Action == events.ActionOOM {
 				e.noteKill(event.Actor.ID, event.TimeNano)
+				e.noteHostKill(ctx, event.Actor.ID, event.TimeNano)
 			}
 			changed()
 		case err := <-stream.Err:

@@ -1,0 +1,71 @@
+package autoscaling
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// usePeriod is how long a reading counts.
+const usePeriod = time.Minute
+
+// HostMemory is the use of the containers of a host: for each, its highest reading of the last minute, rounded up. A host
+// has none before its first reading. The methods accept nil.
+type HostMemory struct {
+	Provider string `cbor:"1,keyasint,omitempty"`
+	Host     string `cbor:"2,keyasint,omitempty"`
+	// Machines are the running instances and jobs that have had a reading, by id.
+	Machines []MachineUse `cbor:"3,keyasint,omitempty"`
+	// OtherMiB is the use of all other containers together: trials, helpers and those of the host's owner.
+	OtherMiB int32 `cbor:"4,keyasint,omitempty"`
+}
+
+// MachineUse is the stored use of an instance, with the jobs that run in it, or of a job. The zero value has no reading.
+type MachineUse struct {
+	Group    UID        `cbor:"1,keyasint,omitempty"`
+	Instance InstanceID `cbor:"2,keyasint,omitempty"`
+	MiB      int32      `cbor:"3,keyasint,omitempty"`
+	// Since is when its readings began. It is 0 if the last one is more than a minute old.
+	Since Time `cbor:"4,keyasint,omitempty" time:"since"`
+}
+
+// Of returns the use of an instance or a job, or the zero value.
+func (m *HostMemory) Of(id InstanceID) MachineUse {
+	if m == nil {
+		return MachineUse{}
+	}
+	at, isFound := slices.BinarySearchFunc(m.Machines, id, func(u MachineUse, id InstanceID) int { return cmp.Compare(u.Instance, id) })
+	if !isFound {
+		return MachineUse{}
+	}
+	return m.Machines[at]
+}
+
+// TotalMiB returns the sum of the stored uses, without any need.
+func (m *HostMemory) TotalMiB() int64 {
+	if m == nil {
+		return 0
+	}
+	total := int64(m.OtherMiB)
+	for _, u := range m.Machines {
+		total += int64(u.MiB)
+	}
+	return total
+}
+
+// UseMiB returns what the machine counts with. That is at least its need in its first minute, and without a reading.
+func (u MachineUse) UseMiB(needMiB int64, now Time) int64 {
+	if u.Since != 0 && now >= u.Since.Add(usePeriod) {
+		return int64(u.MiB)
+	}
+	return max(int64(u.MiB), needMiB)
+}
+
+// UsableMemoryMiB returns the memory that the host's use is compared with: no setting creates memory, so overcommitment
+// does not count. 0 is no limit.
+func (h *Host) UsableMemoryMiB() int64 {
+	if h.Settings == nil {
+		return h.Capacity.MemoryMiB
+	}
+	return allocatable(h.Capacity.MemoryMiB, min(h.Settings.Overcommit.Memory, 1), h.Settings.Reserved.MemoryMiB)
+}

@@ -1,0 +1,127 @@
+package autoscaling
+
+import (
+	"cmp"
+	"slices"
+)
+
+// leastUseStepMiB is the least that a stored use has on top of its reading. It falls by at least twice as much.
+const leastUseStepMiB = 4
+
+// HostReading is one round of measurements of a host.
+type HostReading struct {
+	Time Time
+	// Machines are the running instances and jobs that have a reading or a stored use.
+	Machines []MachineReading
+	// HasAnswered is false if the host could not be measured. The remaining fields are then zero.
+	HasAnswered bool
+	OtherBytes  int64
+	// KillTime is when the kernel last killed a process for the host's memory; 0: never, as far as the provider knows.
+	KillTime Time
+}
+
+// MachineReading is what an instance or a job uses.
+type MachineReading struct {
+	Instance *Instance
+	Bytes    int64 // 0: it has no reading in this round
+}
+
+// HostHistory is what one leader has measured of a host. It is not stored. A new leader begins with the zero value, and so
+// lowers a use, or ends a pressure, only after it has seen a whole minute itself.
+type HostHistory struct {
+	machines     map[InstanceID]useHistory
+	other        useHistory
+	pressureTime Time // of the last sign of pressure
+}
+
+// Next adds the reading, and returns the record that follows. That is stored itself if nothing is to be written.
+func (h *HostHistory) Next(host *Host, stored *HostMemory, r HostReading) *HostMemory {
+	if stored == nil && !r.HasAnswered {
+		return nil
+	}
+	next := HostMemory{Provider: host.Provider, Host: host.ID, OtherMiB: cmp.Or(stored, &HostMemory{}).OtherMiB}
+	if r.HasAnswered {
+		next.OtherMiB = h.other.next(next.OtherMiB, r.OtherBytes, r.Time)
+	}
+	histories := make(map[InstanceID]useHistory, len(r.Machines))
+	for _, m := range r.Machines {
+		i := m.Instance
+		history, isKnown := h.machines[i.ID]
+		if !isKnown {
+			history.readTime = r.Time
+		}
+		use := stored.Of(i.ID)
+		use.Group = i.Group
+		use.Instance = i.ID
+		if stored == nil { // the machines of a host that is measured for the first time may be long past their first minute
+			use.Since = min(i.MachineCreateTime, r.Time)
+		}
+		switch {
+		case m.Bytes > 0:
+			use.MiB = history.next(use.MiB, m.Bytes, r.Time)
+			use.Since = cmp.Or(use.Since, r.Time)
+		case r.Time > history.readTime.Add(usePeriod):
+			use.Since = 0
+		}
+		histories[i.ID] = history
+		next.Machines = append(next.Machines, use)
+	}
+	h.machines = histories
+	slices.SortFunc(next.Machines, func(a, b MachineUse) int { return cmp.Compare(a.Instance, b.Instance) })
+	if stored != nil && next.OtherMiB == stored.OtherMiB && slices.Equal(next.Machines, stored.Machines) {
+		return stored
+	}
+	return &next
+}
+
+// HasPressure returns Host.MemoryPressure, after Next has got the reading. A pressure lasts while the readings stay above
+// seven eighths, or a host at nine tenths would write with each jitter.
+func (h *HostHistory) HasPressure(host *Host, r HostReading) bool {
+	usedMiB := int64(h.other.lastMiB)
+	for _, history := range h.machines {
+		usedMiB += int64(history.lastMiB)
+	}
+	threshold := host.UsableMemoryMiB() * 9 / 10
+	if host.MemoryPressure {
+		threshold = host.UsableMemoryMiB() * 7 / 8
+		h.pressureTime = cmp.Or(h.pressureTime, r.Time)
+	}
+	if r.HasAnswered && threshold > 0 && usedMiB > threshold {
+		h.pressureTime = r.Time
+	}
+	h.pressureTime = max(h.pressureTime, r.KillTime)
+	return h.pressureTime != 0 && r.Time < h.pressureTime.Add(usePeriod)
+}
+
+// useHistory turns the readings of one container into its stored use.
+type useHistory struct {
+	lastMiB  int32
+	readTime Time
+	// lowMiB is the highest step since lowSince, from when on all readings have been low enough for a fall.
+	lowMiB   int32
+	lowSince Time
+}
+
+// next adds a reading, and returns the use to store. That rises at once, to a sixteenth above the reading. It falls when the
+// readings of a minute allow a fall by an eighth.
+func (h *useHistory) next(stored int32, bytes int64, now Time) int32 {
+	mib := int32(min((bytes+1<<20-1)>>20, 1<<30))
+	step := mib + max(mib/16, leastUseStepMiB)
+	was := *h
+	*h = useHistory{lastMiB: mib, readTime: now}
+	switch {
+	case mib > stored:
+		return step
+	case stored-step < max(stored/8, 2*leastUseStepMiB):
+		return stored
+	case was.lowSince == 0, now > was.readTime.Add(usePeriod):
+		h.lowMiB = step
+		h.lowSince = now
+		return stored
+	case now < was.lowSince.Add(usePeriod):
+		h.lowMiB = max(was.lowMiB, step)
+		h.lowSince = was.lowSince
+		return stored
+	}
+	return max(was.lowMiB, step)
+}

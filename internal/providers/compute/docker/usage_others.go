@@ -1,0 +1,94 @@
+package docker
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/client"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/compute/process/cgroup"
+)
+
+// othersPause is the least time between two measurements of the containers that are no machines.
+const othersPause = 10 * time.Second
+
+var _ providers.MemoryReporter = (*Provider)(nil)
+
+// otherUse is a measurement of the containers that Usage leaves out.
+type otherUse struct {
+	bytes int64
+	until time.Time // when the next one is due
+}
+
+// HostMemory implements providers.MemoryReporter.
+func (p *Provider) HostMemory(ctx context.Context, host, cluster string) (providers.HostMemory, error) {
+	return call(p, host, func(e *engine) (memory providers.HostMemory, err error) {
+		if mark := e.hostKill.Load(); mark != 0 {
+			memory.KillTime = time.Unix(0, mark-e.clockAhead.Load())
+		}
+		memory.OtherBytes, err = e.otherBytes(ctx, cluster)
+		return memory, err
+	})
+}
+
+func (e *engine) otherBytes(ctx context.Context, cluster string) (int64, error) {
+	if last := e.others.Load(); last != nil && time.Now().Before(last.until) {
+		return last.bytes, nil
+	}
+	others, err := e.listOthers(ctx, cluster)
+	if err != nil {
+		return 0, err
+	}
+	var sum atomic.Int64
+	var measuring errgroup.Group
+	measuring.SetLimit(statsCalls)
+	for _, c := range others {
+		measuring.Go(func() error {
+			bytes, err := e.anonymousOf(ctx, c.ID)
+			sum.Add(int64(bytes))
+			return err
+		})
+	}
+	if err := measuring.Wait(); err != nil {
+		return 0, err
+	}
+	e.others.Store(&otherUse{bytes: sum.Load(), until: time.Now().Add(max(othersPause, time.Duration(len(others))*statsPause))})
+	return sum.Load(), nil
+}
+
+// listOthers returns the containers that hold memory, and are no machines of the cluster. A young container of an instance
+// counts as a machine, since the last listing may be older than it is.
+func (e *engine) listOthers(ctx context.Context, cluster string) ([]container.Summary, error) {
+	owned, err := e.lastOwned(ctx, cluster)
+	if err != nil {
+		return nil, err
+	}
+	all, err := e.client().ContainerList(ctx, client.ContainerListOptions{})
+	if err != nil {
+		return nil, e.failed(err, "list containers")
+	}
+	listed := time.Now().Add(time.Duration(e.clockAhead.Load()) - 2*ownedMemory)
+	return slices.DeleteFunc(all.Items, func(c container.Summary) bool {
+		isNewMachine := c.Labels[labelInstance] != "" && c.Labels[labelCluster] == cluster && c.Created >= listed.Unix()
+		return isNewMachine || slices.ContainsFunc(owned, func(o ownedContainer) bool { return o.ID == c.ID })
+	}), nil
+}
+
+// anonymousOf returns the anonymous and shared memory of a container, or 0 if it has ended.
+func (e *engine) anonymousOf(ctx context.Context, id string) (uint64, error) {
+	if group := cgroup.OfContainer(e.cgroups, id); group != nil {
+		if used, err := group.Usage(); err == nil {
+			return used.Anonymous, nil
+		}
+	}
+	stats, err := e.stats(ctx, id)
+	if stats == nil {
+		return 0, err
+	}
+	return cgroup.Anonymous(stats.MemoryStats.Stats), nil
+}
