@@ -33,6 +33,7 @@ func TestARestoreReplacesTheStateOnEachNodeAlike(t *testing.T) {
 		tx.RaiseStateLevel(5, "v5")
 		tx.PutCertificate(&autoscaling.Certificate{ID: "own"})
 		tx.PutACMEAccount(&autoscaling.ACMEAccount{Directory: "d"})
+		tx.PutHostMemory(&autoscaling.HostMemory{Provider: "sim", Host: "h1"})
 		tx.PutVolumeHome(&autoscaling.VolumeHome{Provider: "sim", Name: "data"})
 		tx.PutVolumeOwner(&autoscaling.VolumeOwner{Provider: "sim", Name: "data", Host: "h1"})
 		tx.ChangeBackupRecord(autoscaling.BackupKey{}, func(b *autoscaling.BackupRecord) { b.Released = true })
