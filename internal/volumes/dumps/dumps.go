@@ -45,6 +45,8 @@ var (
 	mysqlLoad string
 	//go:embed mysql-warn.bash
 	mysqlWarn string
+	//go:embed redis-fork.sh
+	redisFork string
 	//go:embed redis-login.sh
 	redisLogin string
 )
@@ -70,12 +72,12 @@ type Options struct {
 	KeepsGoing bool
 }
 
-type scripts struct{ connect, warn, dump, restore, load string }
+type scripts struct{ connect, prepare, dump, restore, load string }
 
 var databases = map[Database]scripts{
 	Postgres: {connect: postgresConnect, dump: postgresDump, restore: postgresRestore, load: postgresLoad},
-	MySQL:    {connect: mysqlConnect, warn: mysqlWarn, dump: mysqlDump, restore: mysqlRestore, load: mysqlLoad},
-	Redis:    {connect: redisConnect, dump: redisDump, restore: redisRestore},
+	MySQL:    {connect: mysqlConnect, prepare: mysqlWarn, dump: mysqlDump, restore: mysqlRestore, load: mysqlLoad},
+	Redis:    {connect: redisConnect, prepare: redisFork, dump: redisDump, restore: redisRestore},
 }
 
 // policyDigests has each command that any release has put into policies. No entry is ever removed.
@@ -98,7 +100,7 @@ func (d Database) PolicyDump() []string { return d.command(databases[d].dump) }
 func (d Database) Restore() []string { return d.command(databases[d].restore) }
 
 // Dump returns the command that prints the data, and warns about what that lacks.
-func (d Database) Dump() []string { return d.command(databases[d].warn + databases[d].dump) }
+func (d Database) Dump() []string { return d.command(databases[d].prepare + databases[d].dump) }
 
 // Load returns the command that reads a dump into a server after its first start.
 func (d Database) Load(o Options) []string {

@@ -69,11 +69,7 @@ func (s *redisServer) start() {
 	s.Cleanup(func() { _ = process.Wait() }) // the context has killed it
 	s.process = process
 	client := s.database(0)
-	for start := time.Now(); client.Ping(s.Context()).Err() != nil; time.Sleep(20 * time.Millisecond) {
-		if time.Since(start) > time.Minute {
-			s.Fatal("the server does not start")
-		}
-	}
+	s.await("the server starts", func() bool { return client.Ping(s.Context()).Err() == nil })
 }
 
 func (s *redisServer) restart() {
@@ -150,6 +146,61 @@ func TestRedisIsDumpedWithTheLoginOfItsConfigurationFile(t *testing.T) {
 		s := startRedis(t, "redis", "redis-server", file, "--port", "PORT", "--bind", "127.0.0.1")
 		if dump := s.mustScript(s.Dump(), ""); !strings.HasPrefix(dump, "REDIS") {
 			t.Errorf("with %s, the dump is %.20q", password, dump)
+		}
+	}
+}
+
+func TestRedisLosesOnlyTheChildOfADump(t *testing.T) {
+	tier.Real(t)
+	testOnlyTheChildIsKilled(t, "redis")
+}
+
+func TestValkeyLosesOnlyTheChildOfADump(t *testing.T) {
+	tier.Soak(t, "backups")
+	testOnlyTheChildIsKilled(t, "valkey")
+}
+
+// testOnlyTheChildIsKilled checks the scores, and then does what the kernel would.
+func testOnlyTheChildIsKilled(t *testing.T, family string) {
+	const options = "-server --port PORT --bind 127.0.0.1 --repl-diskless-sync-delay 0 --requirepass"
+	s := startRedis(t, family, append(strings.Fields(family+options), redisPassword)...)
+	client := s.database(0)
+	s.must(client.Set(t.Context(), "key", "value", 0).Err())
+	s.must(client.ConfigSet(t.Context(), "rdb-key-save-delay", "60000000").Err())
+	server := strconv.Itoa(s.process.Process.Pid)
+	before := procFile(server, "oom_score_adj")
+	failed := make(chan error, 1)
+	go func() {
+		_, _, err := s.script(s.Dump(), "")
+		failed <- err
+	}()
+	var child string
+	s.await("a child has the highest score", func() bool {
+		child = procFile(server, "task", server, "children")
+		return child != "" && procFile(child, "oom_score_adj") == "1000"
+	})
+	if after := procFile(server, "oom_score_adj"); after != before {
+		t.Errorf("the server's score has changed from %s to %s", before, after)
+	}
+	s.must(client.ConfigSet(t.Context(), "rdb-key-save-delay", "0").Err())
+	s.run([]string{"sh", "-c", "kill -9 " + child}, "")
+	if <-failed == nil {
+		t.Error("the dump succeeds")
+	}
+	s.await("the server takes writes", func() bool { return client.Set(t.Context(), "key", "later", 0).Err() == nil })
+}
+
+// procFile returns "" if the process has ended.
+func procFile(path ...string) string {
+	text, _ := os.ReadFile("/proc/" + filepath.Join(path...))
+	return strings.TrimSpace(string(text))
+}
+
+func (s *redisServer) await(what string, isSo func() bool) {
+	s.Helper()
+	for start := time.Now(); !isSo(); time.Sleep(20 * time.Millisecond) {
+		if time.Since(start) > time.Minute {
+			s.Fatal("not within a minute: ", what)
 		}
 	}
 }
