@@ -6,6 +6,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/fxamacker/cbor/v2"
 )
 
 // memoryPhase is a time in which a group's instances use the same. Sizes are MiB.
@@ -55,8 +57,31 @@ func deploys(n int, p memoryPhase) (phases []memoryPhase) {
 	return phases
 }
 
+// Release 0.8.0 stored one need for all versions of a group.
+func TestTheOnlyNeedOfAnOlderGroupStaysWhole(t *testing.T) {
+	record, err := cbor.Marshal(map[int]any{113: map[int]any{1: 920, 2: 2000, 3: "docker", 4: "v2", 5: 1000, 6: 460}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var g Group
+	if err := cbor.Unmarshal(record, &g); err != nil {
+		t.Fatal(err)
+	}
+	want := MemoryNeed{MiB: 920, Time: 2000, Provider: "docker", Digest: "v2", DeployTime: 1000, FirstDayMiB: 460}
+	for _, digest := range []string{"v1", "v2"} {
+		if got := g.MemoryNeedFor(digest); got == nil || *got != want {
+			t.Errorf("%s needs %+v, want %+v", digest, got, want)
+		}
+	}
+	later := want.Time.Add(48 * time.Hour)
+	reading := MemoryReading{Time: later, Provider: "docker", Digest: "v2", Bytes: map[string]int64{"v1": 50 << 20, "v2": 100 << 20}}
+	if needs := (MemoryHistory{}).Next(g.MemoryNeeds(), reading); !slices.Equal(needs, []MemoryNeed{want}) {
+		t.Errorf("the first reading leaves %+v", needs)
+	}
+}
+
 func TestEachVersionCountsWithItsOwnNeed(t *testing.T) {
-	stored := []MemoryNeed{{MiB: 115, Provider: "docker", Digest: "v1", FirstDayMiB: 115}} // as 0.8.0 has it
+	stored := []MemoryNeed{{MiB: 115, Provider: "docker", Digest: "v1", FirstDayMiB: 115}}
 	reading := MemoryReading{Time: 1, Digest: "v2", Bytes: map[string]int64{"v1": 200 << 20, "v2": 800 << 20}}
 	needs := MemoryHistory{}.Next(stored, reading)
 	var g Group

@@ -8,6 +8,7 @@ import (
 	"github.com/asctl/as/internal/control/controltest/story"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/reports"
 )
 
 // onOneHost returns a story whose configurations web and api run on a host with room for ten instances.
@@ -92,6 +93,17 @@ func TestGroupKeepsTheRoomInWhichItHasServed(t *testing.T) {
 	}
 }
 
+func reportNeed(s *story.Story, mib int32) {
+	s.Write(func(tx *fsm.Tx) {
+		reports.ReportMemoryNeeds(tx, s.Group("web"), []autoscaling.MemoryNeed{{MiB: mib, Provider: "small"}})
+	})
+}
+
+func measure(s *story.Story, mib int32) {
+	reportNeed(s, mib)
+	s.Write(func(tx *fsm.Tx) { reports.ReportGrowthMeasured(tx, s.Group("web")) })
+}
+
 func TestGrowthWaitsForTheFirstMeasurement(t *testing.T) {
 	for _, c := range []struct {
 		name string
@@ -103,9 +115,19 @@ func TestGrowthWaitsForTheFirstMeasurement(t *testing.T) {
 		{"a pause at size 0", func(s *story.Story) {
 			s.ExecAll("update web min=0; set-desired web 0; drive; advance 1m; set-desired web 6")
 		}, 1},
-		{"a measurement", func(s *story.Story) {
-			change(s, "web", func(g *autoscaling.Group) { g.MemoryNeed = &autoscaling.MemoryNeed{MiB: 200, Provider: "small"} })
-		}, 5},
+		{"a need alone", func(s *story.Story) { reportNeed(s, 200) }, 2},
+		{"a measurement", func(s *story.Story) { measure(s, 200) }, 5},
+		{"a second growth", func(s *story.Story) {
+			measure(s, 200)
+			s.ExecAll("set-desired web 2; drive; advance 1m; set-desired web 4")
+		}, 4},
+		{"a peak that has lapsed", func(s *story.Story) {
+			measure(s, 200)
+			s.ExecAll("set-desired web 2; drive; advance 1m")
+			reportNeed(s, 20)
+			s.Exec("set-desired web 4")
+		}, 2},
+		{"a reservation", func(s *story.Story) { change(s, "web", func(g *autoscaling.Group) { g.MemoryReservationMiB = 100 }) }, 6},
 	} {
 		s := onOneHost("drive")
 		s.Write(func(tx *fsm.Tx) {

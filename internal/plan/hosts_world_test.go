@@ -36,6 +36,8 @@ type hostWorld struct {
 	passes   map[autoscaling.UID]lastPass
 	serving  map[autoscaling.UID]int32
 
+	engineMiB int64 // what the engine of a rented host reports when it joins; 0: nothing
+
 	// checkCreate returns what to write in place of the creation of a container, or nil. It may be nil.
 	checkCreate func(fsm.Reader, *autoscaling.Instance) plan.Fact
 
@@ -255,7 +257,7 @@ func (w *hostWorld) answerForHost(tx *fsm.Tx, i *autoscaling.Instance) {
 			return
 		}
 	case autoscaling.StepCheck:
-		join := reports.HostJoin{Group: i.Group, Instance: i.ID, Store: "store"}
+		join := reports.HostJoin{Group: i.Group, Instance: i.ID, Store: "store", MemoryMiB: w.engineMiB}
 		join.Added = autoscaling.AddedHost{Address: i.Addresses[0], SSHAddress: i.Addresses[0] + ":22"}
 		if w.now.Sub(i.CreateTime) < hostBootTime || imageIn(tx.Reader, i) == "never-joins" {
 			join.Problem = "connection refused"

@@ -18,3 +18,23 @@ func TestAnEarlyLaunchBelongsToTheOnlyHostIfThatIsUnreachable(t *testing.T) {
 		t.Errorf("its host is %q", got)
 	}
 }
+
+func TestARentedHostKeepsTheSmallerOfTwoMemories(t *testing.T) {
+	for engineMiB, want := range map[int64]int64{0: 1894, 1024: 1024, 2048: 1894} {
+		s := story.Run()
+		h := autoscaling.Host{Provider: "sim", ID: "h1", Store: "store", Capacity: autoscaling.Resources{MemoryMiB: 1894}}
+		h.Bought.Group = "hosts"
+		listed := h
+		listed.Capacity.MemoryMiB = engineMiB
+		var got int64
+		s.Write(func(tx *fsm.Tx) {
+			tx.PutHost(&h)
+			reports.RecordHosts(tx, "sim", []autoscaling.Host{listed})
+			got = tx.Host("sim", "h1").Capacity.MemoryMiB
+			tx.DeleteHost("sim", "h1") // it has no instance
+		})
+		if got != want {
+			t.Errorf("with an engine of %d MiB, the host has %d, want %d", engineMiB, got, want)
+		}
+	}
+}
