@@ -180,8 +180,10 @@ type GroupStatus struct {
 	VolumeRestoreTime Time `cbor:"112,keyasint,omitempty" time:"since"`
 	// Reservation is nil unless the group is exclusive, and has served since it last had the desired capacity 0.
 	Reservation *Reservation `cbor:"120,keyasint,omitempty"`
-	// Footprint is nil until the group changes its desired capacity, or runs on hosts.
-	Footprint *Footprint `cbor:"116,keyasint,omitempty"`
+	// Served is nil until the group changes its desired capacity, or runs on hosts.
+	Served *Served `cbor:"116,keyasint,omitempty"`
+	// FreedPlaces are those that others leave for its launches. No growth takes them.
+	FreedPlaces []Reservation `cbor:"108,keyasint,omitempty"`
 	// SingleUseStatus may be nil. Read it with Uses.
 	SingleUseStatus *SingleUseStatus `cbor:"125,keyasint,omitempty"`
 	// LaunchLog is written while the group has a MaxLaunchesPerHour.

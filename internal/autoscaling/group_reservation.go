@@ -16,12 +16,12 @@ func (r *Reservation) Size() Resources {
 	return one.Plus(one, int64(r.Further))
 }
 
-// Footprint is what a group has had. It tells the group's growth from its repairs, and keeps the growth of other
+// Served is what a group has had in service. It tells the group's repairs from its growth, and keeps the growth of other
 // groups out of its places.
-type Footprint struct {
+type Served struct {
 	// Capacity is the most that was in service since desired last fell.
 	Capacity int32 `cbor:"1,keyasint,omitempty"`
-	// Places are where it has served, for at most min_size.
+	// Places are where it has served: behind a pool with all its instances, and otherwise up to its floor.
 	Places []Reservation `cbor:"2,keyasint,omitempty"`
 	// StartTime is not used. A state of 0.8.0 may have it.
 	StartTime Time `cbor:"3,keyasint,omitempty" time:"since"`

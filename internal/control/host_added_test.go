@@ -72,7 +72,7 @@ func TestAGroupWithoutZonesUsesEveryAddedHost(t *testing.T) {
 				t.Errorf("%q: %s has %d instances", hosts, h.ID, taken.Instances)
 			}
 		}
-		if full := lifecycle.DescribeFullHosts(v.Reader, g, s.Now); (full != "") != (hosts == "") {
+		if full := lifecycle.NextStart(v.Reader, g, s.Now).Obstacle().Note(); (full != "") != (hosts == "") {
 			t.Errorf("%q: capacity is described as %q", hosts, full)
 		}
 	}

@@ -107,7 +107,7 @@ func checkJobCanStart(tx *fsm.Tx, g *autoscaling.Group, v *autoscaling.Configura
 		return autoscaling.Refusal(autoscaling.WrongState, note.JobsUnfinished(g.ID, unfinishedJobs(r, g)[0].ID))
 	case barrier != nil:
 		return autoscaling.Refusal(autoscaling.WrongState, barrier.Why)
-	case counts.Jobs > 0, len(lifecycle.WarmToPreemptForJob(r, g, v, tx.Now())) > 0:
+	case counts.Jobs > 0, len(lifecycle.JobStart(r, *g, v, nil, tx.Now()).WarmToPreempt(1)) > 0:
 		return checkJobLimit(r, g) // it can wait for their share of the quota
 	}
 	return checkQuota(r, g.Namespace, autoscaling.QuotaInstances)

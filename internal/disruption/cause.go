@@ -18,6 +18,8 @@ const (
 	Warmup
 	// Sleep is a group that scales to zero and has had no requests. A scale-in follows.
 	Sleep
+	// GiveWay is an instance above its group's floor whose room another launch needs, or whose host is overfull.
+	GiveWay
 	// Rebalance is a move to another zone by `asctl group rebalance`.
 	Rebalance
 	// ZoneRebalance is such a move by the setting `zoneRebalance`.

@@ -121,6 +121,7 @@ func TestEachCellOfTheTable(t *testing.T) {
 		{"scale-in of a canary", disruption.ScaleIn, canary, "go wait wait go wait bounded go"},
 		{"warm-up", disruption.Warmup, unchanged, "skip skip skip skip go finish go"},
 		{"sleep", disruption.Sleep, unchanged, "wait wait wait wait go finish go"},
+		{"giving way", disruption.GiveWay, unchanged, "skip skip skip go skip finish go"},
 		{"rebalance", disruption.Rebalance, unchanged, "skip skip skip skip skip wait go"},
 		{"zone rebalance", disruption.ZoneRebalance, unchanged, "skip skip skip skip skip wait wait"},
 		{"deploy", disruption.Deploy, unchanged, "skip wait wait wait skip finish go"},

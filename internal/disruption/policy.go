@@ -26,6 +26,7 @@ var policy = [causeCount][holdCount]Action{
 	canaryScaleIn:    {Go, Wait, Wait, Go, Wait, Bounded, Go},
 	Warmup:           {Skip, Skip, Skip, Skip, Go, Finish, Go},
 	Sleep:            {Wait, Wait, Wait, Wait, Go, Finish, Go},
+	GiveWay:          {Skip, Skip, Skip, Go, Skip, Finish, Go},
 	Rebalance:        {Skip, Skip, Skip, Skip, Skip, Wait, Go},
 	ZoneRebalance:    {Skip, Skip, Skip, Skip, Skip, Wait, Wait},
 	Deploy:           {Skip, Wait, Wait, Wait, Skip, Finish, Go},

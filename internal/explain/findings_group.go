@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/lifecycle"
 )
 
 // Kinds of findings besides the names of conditions.
@@ -36,7 +37,7 @@ const (
 // instead, and a hold is a finding of the cluster.
 func (f *finder) conditions(g *autoscaling.Group) {
 	for _, c := range g.Conditions {
-		if c.Type == autoscaling.ConditionInstanceOverdue || c.Type == autoscaling.ConditionRestored || c.Reason == "HOST_ON_ITS_WAY" {
+		if c.Type == autoscaling.ConditionInstanceOverdue || c.Type == autoscaling.ConditionRestored || lifecycle.AwaitsRoom(c) {
 			continue
 		}
 		f.add(f.condition(g, c))

@@ -10,6 +10,25 @@ import (
 // KindMemoryGrows is the kind of finding about a need that has doubled within one version.
 const KindMemoryGrows = "MEMORY_GROWS"
 
+// KindHostOverfull is the kind of finding about a host that is short of memory, and on which nobody can give way.
+const KindHostOverfull = "HOST_OVERFULL"
+
+func (f *finder) overfullHost(h *autoscaling.Host) {
+	missing := lifecycle.OverfullMiB(f.Reader, h, f.now)
+	if missing == 0 {
+		return
+	}
+	name := h.Provider + "/" + h.ID
+	f.add(Finding{
+		Kind: KindHostOverfull, Severity: Warning, Resource: autoscaling.HostResource(h.Provider, h.ID),
+		Problem: fmt.Sprintf("host %s is nearly out of memory, and lacks %d MiB for what its containers use and need", name, missing),
+		Cause:   "none of its instances can give way: each is within its group's floor, behind a pool, exclusive, protected or paused",
+		Next:    "if the memory runs out, the kernel kills a container",
+		Advice:  "add memory or a host, lower a minSize, or limit the service that uses too much",
+		Command: asctl("default", "host", "describe", name),
+	})
+}
+
 func (f *finder) memoryGrows(g *autoscaling.Group) {
 	if g.MemoryNeed == nil || !g.MemoryNeed.Grows() || g.State == autoscaling.GroupDeleting {
 		return

@@ -117,6 +117,7 @@ func (f *finder) hosts() {
 			})
 		}
 		f.unknownHost(h)
+		f.overfullHost(h)
 		f.publicHost(h)
 		if h.IsSilent() {
 			f.add(silentHost(f.Reader, h))

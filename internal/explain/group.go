@@ -213,7 +213,7 @@ var suspendedEffects = map[autoscaling.Process]string{
 func (t *explainer) restraints() {
 	g := t.group
 	for _, c := range g.Conditions {
-		if c.Reason == "HOST_ON_ITS_WAY" {
+		if lifecycle.AwaitsRoom(c) {
 			t.add(Next, c.Message.String(), c.Time)
 			continue
 		}

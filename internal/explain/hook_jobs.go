@@ -67,7 +67,8 @@ func (f *finder) refineHookWait(found Finding, g *autoscaling.Group, i *autoscal
 		found.Cause = "its job starts after the hooks without a job, which may answer ROLLBACK"
 	}
 	found.Next = "the instance goes on when the job ends; completing the hook cancels the job"
-	if j := lifecycle.JobOfWait(f.Reader, w); j != nil && j.State == autoscaling.Initial && !lifecycle.AwaitsHost(j) {
+	j := lifecycle.JobOfWait(f.Reader, w)
+	if j != nil && j.State == autoscaling.Initial && !lifecycle.AwaitsHost(j) && !lifecycle.AwaitsFreedRoom(j) {
 		found.Severity = Warning
 		found.Next = fmt.Sprintf("unless the job starts by %s, the result becomes %s", formatTime(j.Deadline), w.DefaultResult)
 		found.Deadline = j.Deadline

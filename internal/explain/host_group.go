@@ -130,10 +130,10 @@ func whyBuysNoHost(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configurat
 	return w.Obstacle(offers)
 }
 
-// rentsForNeed reports whether the group can grow, and has a need or will get one.
+// rentsForNeed reports whether the group has a need or will get one.
 func rentsForNeed(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) bool {
 	need, isUnmeasured := lifecycle.MemoryNeedOf(r, g, v)
-	return g.Max > max(g.Min, 1) && (need > 0 || isUnmeasured)
+	return need > 0 || isUnmeasured
 }
 
 // HostWarning returns what keeps a host group from buying hosts, or another group from getting the right ones.

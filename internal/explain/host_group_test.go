@@ -54,17 +54,15 @@ func TestGroupsThatGetNoSuitableHostsAreWarnedOf(t *testing.T) {
 	}
 }
 
-func TestOnlyARangeOfSizesRentsForANeed(t *testing.T) {
-	for most, want := range map[int32]string{2: "only growth beyond min_size", 3: ""} {
+func TestAGroupWithoutLimitsRentsIfItIsMeasured(t *testing.T) {
+	for measures, want := range map[bool]string{false: "states neither CPU nor memory", true: ""} {
 		w := newHostWorld(2, 0, 0)
 		w.MustDo(func(tx *fsm.Tx) error {
-			tx.PutProviderStore(&autoscaling.ProviderStore{Provider: "sim", MeasuresMemory: true})
+			tx.PutProviderStore(&autoscaling.ProviderStore{Provider: "sim", MeasuresMemory: measures})
 			return nil
 		})
-		g := *w.Group("web")
-		g.Max = most
-		if got := HostWarning(w.View().Reader, &g); !strings.Contains(got, want) || (got == "") != (want == "") {
-			t.Errorf("with max_size %d: %q, want %q", most, got, want)
+		if got := HostWarning(w.View().Reader, w.Group("web")); !strings.Contains(got, want) || (got == "") != (want == "") {
+			t.Errorf("measured %t: %q, want %q", measures, got, want)
 		}
 	}
 }

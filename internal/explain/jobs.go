@@ -27,7 +27,7 @@ func (f *finder) failedJobs(g *autoscaling.Group) {
 
 // waitsAsPlanned reports whether launches wait for a job, a predecessor or a host that needs nobody's help.
 func (f *finder) waitsAsPlanned(g *autoscaling.Group) bool {
-	if g.HostGroup != nil || lifecycle.DescribeHostWait(f.Reader, g, f.now) != "" {
+	if g.HostGroup != nil || lifecycle.NextStart(f.Reader, g, f.now).Obstacle().Is(lifecycle.ComingRoom) {
 		return g.LaunchFailures == 0
 	}
 	if !lifecycle.BarrierOf(f.Reader, g).Waits() || lifecycle.DescribeLaunchHold(g) != "" {

@@ -62,8 +62,7 @@ func (t *explainer) linksOfObstacle(o *lifecycle.Obstacle) []Link {
 
 // topicOf returns Problem unless the obstacle is part of ordinary work.
 func topicOf(o *lifecycle.Obstacle) Topic {
-	if o.Is(lifecycle.ByTurn | lifecycle.ByStart | lifecycle.ByReplacement | lifecycle.ByComingHost |
-		lifecycle.ByHostForGrowth | lifecycle.ByMeasurement) {
+	if o.Is(lifecycle.ByTurn | lifecycle.ByStart | lifecycle.ByReplacement | lifecycle.ComingRoom | lifecycle.ByMeasurement) {
 		return Next
 	}
 	return Problem

@@ -99,7 +99,7 @@ func followActualCapacity(tx *fsm.Tx, g *autoscaling.Group) bool {
 		return false
 	}
 	desired := min(max(StandingCapacity(tx.Reader, g.UID), g.AutomaticMin()), g.Max)
-	if desired == g.Desired || ObstacleOf(tx.Reader, g, tx.Now(), ^ByHostForGrowth) != nil {
+	if desired == g.Desired || ObstacleOf(tx.Reader, g, tx.Now(), ^ComingRoom) != nil {
 		return false
 	}
 	tx.Emit(autoscaling.Event{

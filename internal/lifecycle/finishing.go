@@ -192,9 +192,8 @@ func ForceOut(tx *fsm.Tx, i *autoscaling.Instance, a *autoscaling.Activity, call
 	countRemoval(tx, i.Leaving)
 }
 
-// tooManyFinish returns the obstacle of a replacement after which more than max_size could be finishing, or more than
-// one where no host has the memory; else nil. Repairs, requests and rollbacks do not wait: the rest of the runaway bound
-// is theirs.
+// tooManyFinish returns the obstacle of a replacement after which more than max_size could be finishing; else nil.
+// Repairs, requests and rollbacks do not wait: the rest of the runaway bound is theirs.
 func (p *Replacer) tooManyFinish(rule *causeRule, i *autoscaling.Instance) *Obstacle {
 	if rule.isBroken || rule.isRequested || !disruption.MayFinish(p.r, p.g, i, p.now) {
 		return nil
@@ -203,10 +202,6 @@ func (p *Replacer) tooManyFinish(rule *causeRule, i *autoscaling.Instance) *Obst
 		return nil
 	}
 	usage := p.r.Counts(p.g.UID).Usage
-	hasOneMore := usage.Finishing > 0 || len(p.replaced)+p.launched > 0
-	if hasOneMore && p.planner.lacksMemory() {
-		return &Obstacle{Kind: ByRemovals, Why: note.Because(note.WaitsForRemovals(), note.MemoryAllowsOne())}
-	}
 	planned := int32(len(p.replaced)+p.launched+1)*i.Capacity() + p.leaving
 	if usage.Finishing == 0 || usage.LeavingServed+planned <= p.g.Max {
 		return nil

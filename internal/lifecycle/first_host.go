@@ -42,10 +42,10 @@ func AssignHost(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID) {
 		return
 	}
 	if id.IsJob() {
-		EndJob(tx, i, autoscaling.JobFailed, DescribeFullHosts(tx.Reader, g, tx.Now()))
+		EndJob(tx, i, autoscaling.JobFailed, startElsewhere(tx.Reader, i, tx.Now()).describeLack())
 		return
 	}
-	activity, why := launchedBy(i), DescribeFullHosts(tx.Reader, g, tx.Now())
+	activity, why := launchedBy(i), startElsewhere(tx.Reader, i, tx.Now()).describeLack()
 	c.Moving = 0
 	EnterState(tx, &c, firstStateOfFailure(c.State), why)
 	cancelMove(tx, i, activity)
@@ -59,6 +59,6 @@ func firstPlacement(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) (
 		return autoscaling.Placement{}, false
 	}
 	types := []autoscaling.InstanceType{{Type: i.InstanceType}}
-	hosts := hostsFor(tx.Reader, g, v, tx.Now(), nil)
+	hosts := startElsewhere(tx.Reader, i, tx.Now()).hosts()
 	return nextPlacement(WithZones(tx.Reader, g), types, i.Zone, nil, hosts, i.Capacity(), isTiedToZone(tx, i))
 }

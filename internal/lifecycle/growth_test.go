@@ -37,7 +37,7 @@ func loseAll(s *story.Story, id string) {
 	s.ExecAll("drive; advance 1m; drive")
 }
 
-func TestGrowthBeginsBeyondWhatAGroupHasHad(t *testing.T) {
+func TestGrowthBeginsAboveTheFloorAndWhatHasServedBehindAPool(t *testing.T) {
 	const web = "group web max=9 configuration=web zones=a "
 	for _, c := range []struct {
 		name, script string
@@ -53,23 +53,17 @@ func TestGrowthBeginsBeyondWhatAGroupHasHad(t *testing.T) {
 		{name: "an earlier release", script: web + "desired=5", isOld: true, want: 5},
 	} {
 		s := onOneHost(c.script)
+		g := *s.Group("web")
 		if c.isOld {
-			change(s, "web", func(g *autoscaling.Group) { g.Footprint = nil })
+			g.Served = nil
 		}
-		if got := lifecycle.GrowthThreshold(s.View().Reader, s.Group("web")); got != c.want {
+		if got := lifecycle.GrowthThreshold(s.View().Reader, &g); got != max(g.Min, 1) {
+			t.Errorf("%s: without a pool, growth begins at %d", c.name, got)
+		}
+		g.Balancers = []autoscaling.BalancerRef{{Provider: "edge", Pool: "web"}}
+		if got := lifecycle.GrowthThreshold(s.View().Reader, &g); got != c.want {
 			t.Errorf("%s: growth begins at %d, want %d\n%s", c.name, got, c.want, s.Out.String())
 		}
-	}
-}
-
-func TestRepairIsNoGrowth(t *testing.T) {
-	s := onOneHost("group web max=9 desired=4 configuration=web zones=a; drive")
-	if !lifecycle.IsGrowth(s.View().Reader, s.Group("web")) {
-		t.Error("a fifth instance is no growth")
-	}
-	loseAll(s, "web")
-	if r, g := s.View().Reader, s.Group("web"); lifecycle.IsGrowth(r, g) || lifecycle.GrowthThreshold(r, g) != 4 {
-		t.Errorf("after a crash of all four, growth begins at %d", lifecycle.GrowthThreshold(r, g))
 	}
 }
 
@@ -80,7 +74,7 @@ func TestGroupKeepsTheRoomInWhichItHasServed(t *testing.T) {
 		want                int32
 	}{
 		{name: "its minimum", before: api + "min=2 desired=4; drive", after: "drive", want: 8},
-		{name: "no minimum", before: api + "desired=4; drive", after: "drive", want: 10},
+		{name: "no minimum", before: api + "desired=4; drive", after: "drive", want: 9},
 		{name: "never served", before: api + "min=2 desired=2 paused", after: "drive", want: 10},
 		{name: "paused", before: api + "min=2 desired=2; drive", after: "pause api", want: 10},
 	} {

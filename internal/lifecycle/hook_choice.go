@@ -127,7 +127,7 @@ func blocksSuccessor(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance
 		return false
 	}
 	canRent := r.HostGroup(i.Provider) != nil
-	areHostsFull := !canRent && DescribeFullHosts(r, g, now) != ""
+	areHostsFull := !canRent && NextStart(r, g, now).describeLack() != ""
 	return RoomInQuota(r, g) == 0 || areHostsFull
 }
 

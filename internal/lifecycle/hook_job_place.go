@@ -33,7 +33,10 @@ func awaitPlace(tx *fsm.Tx, j *autoscaling.Instance) {
 	if AwaitsHost(j) {
 		j.Deadline = max(j.Deadline, j.CreateTime.Add(LaunchTimeout(tx.HostGroup(j.Provider))))
 	}
-	expectsPlace := AwaitsHost(j)
+	if AwaitsFreedRoom(j) {
+		j.Deadline = max(j.Deadline, tx.Now().Add(autoscaling.MinHeartbeatTimeout))
+	}
+	expectsPlace := AwaitsHost(j) || AwaitsFreedRoom(j)
 	for other := range tx.Jobs(j.Group) {
 		hasPlace := other.State != autoscaling.Initial && !other.RunsInInstance() && !other.HostLost
 		if hasPlace && other.Job.Hook != nil {
@@ -60,15 +63,12 @@ func needsPlaceOfKept(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Tim
 	if waiting == nil || waiting.State != autoscaling.PendingWait {
 		return false
 	}
-	runner := *r.Group(j.Group)
-	runner.Backoffs = nil
-	runner.OnePerHost = false
-	v := r.ConfigurationVersion(j.Configuration, j.Version)
-	if len(WarmToPreemptForJob(r, &runner, v, now)) > 0 {
+	s := StartOfJob(r, j, now)
+	if len(s.WarmToPreempt(1)) > 0 {
 		return false
 	}
-	sharesFullHosts := waiting.Provider == j.Provider && DescribeLackOfRoom(r, &runner, v, now) != ""
-	return sharesFullHosts || RoomInQuota(r, &runner) == 0
+	sharesFullHosts := waiting.Provider == j.Provider && s.describeLack() != ""
+	return sharesFullHosts || RoomInQuota(r, s.g) == 0
 }
 
 // IsForOwnHosts reports whether a hook of the host group on whose hosts the job runs has started it. No host is rented for such
@@ -168,22 +168,21 @@ func launchJobLacksRoom(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Insta
 // jobLacksRoomBeside reports whether a job of the runner can get no place once a successor of the size has replaced the instance.
 func jobLacksRoomBeside(r fsm.Reader, runner autoscaling.Group, i *autoscaling.Instance, size autoscaling.Resources, now autoscaling.Time,
 ) bool {
-	runner.Backoffs = nil
-	runner.OnePerHost = false
 	v := ConfigurationOf(r, &runner)
+	s := JobStart(r, runner, v, nil, now)
 	switch {
-	case v == nil, len(WarmToPreemptForJob(r, &runner, v, now)) > 0:
+	case v == nil, len(s.WarmToPreempt(1)) > 0:
 		return false
 	case RoomInQuota(r, &runner) == 0:
 		return true
-	case r.HostGroup(v.Template.Provider) != nil, DescribeLackOfRoom(r, &runner, v, now) == "":
+	case r.HostGroup(v.Template.Provider) != nil, !s.Obstacle().Is(ByFullHosts | ByVolume):
 		return false
 	}
 	h := r.Host(i.Provider, i.Host)
 	if h == nil || i.Provider != v.Template.Provider || !runner.MayRunOn(v, h) {
 		return true
 	}
-	taken, _ := RoomFor(r, &runner).limits(h)
+	taken, _ := limitsOn(r, &runner, h)
 	after := taken.Plus(i.Taken(), -1).Plus(size, 1)
 	return !h.Allocatable().Hold(after.Plus(placement.DemandOf(&runner.GroupSpec, &v.Template).Size, 1))
 }

@@ -201,6 +201,7 @@ func moveLaunch(tx *fsm.Tx, i *autoscaling.Instance, why note.Note) {
 	g, a := *tx.Group(i.Group), *running
 	a.LaunchesCancelled++
 	if l := prepareLaunch(tx, &g, &a); l != nil && !i.Warm { // the warm pool is filled within its own bound
+		l.use(startElsewhere(tx.Reader, i, tx.Now()))
 		zones := l.placements.zones
 		if isTiedToZone(tx, i) {
 			zones = []string{i.Zone}

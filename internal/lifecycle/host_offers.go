@@ -98,7 +98,7 @@ func MarketOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (m Marke
 	if problem != nil {
 		return Market{Obstacle: problem.Note}
 	}
-	ground := hostsFor(r, g, v, now, nil) // virtual machines have hosts, too
+	ground := NextStart(r, g, now).hosts() // virtual machines have hosts, too
 	for _, z := range zonesFor(r, g, v) {
 		for _, t := range typesOf(v) {
 			h := hostOfType(r, g, v, z.Name, t.Type)
@@ -155,14 +155,14 @@ func roomForHosts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (int
 
 // hostProspect returns the host group of the version's provider, if any, and why it will provide no room for an
 // instance; "": it will.
-func hostProspect(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion,
-	now autoscaling.Time) (*autoscaling.Group, note.Note) {
-	hosts := r.HostGroup(v.Template.Provider)
+func (s Start) hostProspect() (*autoscaling.Group, note.Note) {
+	r, now := s.r, s.now
+	hosts := r.HostGroup(s.v.Template.Provider)
 	if hosts == nil {
 		return nil, ""
 	}
-	w, m := WorkloadOf(r, hosts.HostGroup, g, v), MarketOf(r, hosts, now)
-	if wantsToGrow(r, g) {
+	w, m := WorkloadOf(r, hosts.HostGroup, s.g, s.v), MarketOf(r, hosts, now)
+	if s.anyway <= asLastResort {
 		w = w.WithNeed()
 	}
 	switch never := w.Obstacle(m.all); {
@@ -173,9 +173,15 @@ func hostProspect(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configurati
 	case isRoomComing(r, hosts, w):
 		return hosts, ""
 	case m.Obstacle == "" && w.Obstacle(m.Offers) != "":
-		return hosts, cmp.Or(DescribeFullHosts(r, hosts, now), note.HeldAfterFailures(hosts.LastLaunchError))
+		return hosts, cmp.Or(lackOfHosts(r, hosts, now).Note(), note.HeldAfterFailures(hosts.LastLaunchError))
 	}
 	return hosts, m.Obstacle
+}
+
+// rents reports whether a host group will provide room for the launch.
+func (s Start) rents() bool {
+	hosts, obstacle := s.hostProspect()
+	return hosts != nil && obstacle == "" && (s.job == nil || !IsForOwnHosts(s.r, s.job))
 }
 
 // isRoomComing reports whether a suitable host is launching, or is being emptied, which demand cancels.
@@ -191,33 +197,14 @@ func isRoomComing(r fsm.Reader, hosts *autoscaling.Group, w *hostplan.Workload) 
 	return false
 }
 
-// DescribeHostWait says that no host has room for the group's next instance, and that one is on its way; else "".
-func DescribeHostWait(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) note.Note {
-	if r.HostGroup(ProviderOf(r, g)) == nil || g.State != autoscaling.GroupActive {
-		return ""
-	}
-	if why := DescribeFullHosts(r, g, now); why.SameCode(note.HostIsComing("")) {
-		return why
-	}
-	return ""
-}
-
 // AwaitsHost reports whether the job waits for the room that a host group provides.
 func AwaitsHost(j *autoscaling.Instance) bool {
 	return j.State == autoscaling.Initial && j.StatusReason.SameCode(note.HostIsComing(""))
 }
 
-// withHostProspect adds to the reason why all hosts are full what their host group does about it.
-func withHostProspect(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time,
-	full note.Note) note.Note {
-	switch hosts, obstacle := hostProspect(r, g, v, now); {
-	case hosts == nil:
-		return full
-	case obstacle == "":
-		return note.HostIsComing(hosts.ID)
-	default:
-		return note.NoHostBought(full, hosts.ID, obstacle)
-	}
+// AwaitsFreedRoom reports whether the job waits for instances that are leaving. Their removals have deadlines.
+func AwaitsFreedRoom(j *autoscaling.Instance) bool {
+	return j.State == autoscaling.Initial && j.StatusReason.SameCode(note.RoomIsFreed(""))
 }
 
 // InstancesFor returns the most instances that the group launches for the capacity.

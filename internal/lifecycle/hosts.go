@@ -6,129 +6,12 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/placement"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 )
 
-// hostsFor returns the hosts that have room for instances of the version, without those that
-// were tried; nil if the provider reports no hosts, and so chooses the places itself.
-func hostsFor(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time,
-	tried []autoscaling.Placement) *placement.Hosts {
-	return findHosts(r, g, v, now, hostSearch{tried: tried})
-}
-
-// hostsForGrowth is hostsFor for launches that have to leave room for others.
-func hostsForGrowth(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time) *placement.Hosts {
-	return findHosts(r, g, v, now, hostSearch{mustFit: true, grows: true})
-}
-
-// hostSearch is what hosts are wanted for.
-type hostSearch struct {
-	tried   []autoscaling.Placement
-	job     *autoscaling.Instance // it may use what its lender takes, and the volumes that are lent to it
-	mustFit bool                  // needs and kept room do not only steer it
-	grows   bool                  // it leaves the second place
-}
-
-func (s hostSearch) demand(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) placement.Demand {
-	demand := placement.DemandOf(&g.GroupSpec, &v.Template)
-	demand.NeedMiB = needOf(r, g, v)
-	demand.MustFit = s.mustFit
-	return demand
-}
-
-func (s hostSearch) host(room *Room, h *autoscaling.Host) placement.Host {
-	all, own := room.limits(h)
-	claimed := room.claimOn(h).total()
-	if s.grows {
-		claimed = claimed.Plus(room.secondPlaceOn(h).size, 1)
-	}
-	return placement.Host{ID: h.ID, Capacity: h.Allocatable(), Taken: all, Claimed: claimed, Own: own.Instances, Tier: tierOf(h)}
-}
-
-func findHosts(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time,
-	search hostSearch) *placement.Hosts {
-	job, tried := search.job, search.tried
-	found := placement.NewHosts(search.demand(r, g, v))
-	found.Failures = int(g.LaunchFailures)
-	found.HostMayBeBroken = hasStartedNoProgram(g.LastLaunchError)
-	pin := DecideVolumes(r, g, v)
-	var ended *autoscaling.Instance
-	if job != nil {
-		pin = decideJobVolumes(r, g, v, job)
-		ended = lenderOf(r, job)
-	}
-	hasHosts := len(v.Template.HostSelector) > 0 || pin.Volume != "" || r.TakesHosts(v.Template.Provider)
-	hasHosts = hasHosts || r.HostGroup(v.Template.Provider) != nil
-	room := RoomFor(r, g)
-	for h := range r.Hosts(v.Template.Provider) {
-		hasHosts = hasHosts || !h.Missing
-		keepsOff := job == nil && AwaitsReboot(g, h)
-		if keepsOff || !pin.Allows(h) || h.Rests(now) || !g.MayRunOn(v, h) ||
-			slices.ContainsFunc(tried, func(p autoscaling.Placement) bool { return p.Host == h.ID }) {
-			continue
-		}
-		host := search.host(room, h)
-		if ended != nil && ended.Provider == h.Provider && ended.Host == h.ID {
-			host.Taken = host.Taken.Plus(ended.Taken(), -1)
-		}
-		if h.IsDegraded() {
-			host.Most = 1
-		}
-		found.Add(h.Zone, host)
-	}
-	if !hasHosts {
-		return nil
-	}
-	if !search.mustFit && needOf(r, g, v) > 0 && FreesRoom(r, g) {
-		creditLeaving(r, g, found)
-	}
-	return found
-}
-
-// creditLeaving lets a launch that fits nowhere go where an instance of its group is about to give memory back.
-func creditLeaving(r fsm.Reader, g *autoscaling.Group, hosts *placement.Hosts) {
-	for i := range r.Instances(g.UID) {
-		if i.State.LeavingForGood() {
-			hosts.Credit(i)
-		}
-	}
-}
-
-// maxHostsNamed bounds the hosts that DescribeFullHosts names.
+// maxHostsNamed bounds the hosts that an obstacle names.
 const maxHostsNamed = 3
-
-// DescribeFullHosts returns why no host has room for an instance of the group, in the zones
-// that the next launch may use; "" if one has, or if the provider has no hosts.
-func DescribeFullHosts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) note.Note {
-	return describeFullHosts(r, g, ConfigurationOf(r, g), now)
-}
-
-func describeFullHosts(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time) note.Note {
-	if full := DescribeLackOfRoom(r, g, v, now); full != "" {
-		return withHostProspect(r, g, v, now, full)
-	}
-	return ""
-}
-
-// DescribeLackOfRoom is DescribeFullHosts for a launch for which no host is bought.
-func DescribeLackOfRoom(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion,
-	now autoscaling.Time) note.Note {
-	if v == nil {
-		return ""
-	}
-	hosts := hostsFor(r, g, v, now, nil)
-	if hosts == nil {
-		return ""
-	}
-	zones := launchPlacements(r, g, v, now).zones
-	if slices.ContainsFunc(zones, hosts.HaveRoom) {
-		return ""
-	}
-	if pinned := describeVolumeWait(r, g, v, now); pinned != "" {
-		return pinned
-	}
-	return describeHosts(r, v, zones, func(h *autoscaling.Host) note.Note { return obstacleOnHost(r, h, g, v, now) })
-}
 
 // describeHosts returns the obstacles of the first hosts in the zones.
 func describeHosts(r fsm.Reader, v *autoscaling.ConfigurationVersion, zones []string,
@@ -155,7 +38,7 @@ func describeHosts(r fsm.Reader, v *autoscaling.ConfigurationVersion, zones []st
 
 // obstacleOnHost returns why the host takes no instance of the group.
 func obstacleOnHost(r fsm.Reader, h *autoscaling.Host, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time) note.Note {
-	taken, own := RoomFor(r, g).limits(h)
+	taken, own := limitsOn(r, g, h)
 	need, limit := placement.DemandOf(&g.GroupSpec, &v.Template), h.Allocatable()
 	used, _ := r.HostUse(g.UID, h.Provider, h.ID)
 	after := used.Plus(need.Size, 1)
@@ -197,7 +80,8 @@ func OnlyAntiAffinityKeepsOut(r fsm.Reader, g *autoscaling.Group, now autoscalin
 	}
 	together := *g
 	together.OnePerHost = false
-	return slices.ContainsFunc(launchPlacements(r, g, v, now).zones, hostsFor(r, &together, v, now, nil).HaveRoom)
+	s := ReplacementStart(r, &together, now, disruption.Drain)
+	return s.hasRoomOn(s.hosts())
 }
 
 // HasFullZone reports whether one of the group's zones has no host to which an instance could move.
@@ -206,12 +90,11 @@ func HasFullZone(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool 
 	if v == nil {
 		return false
 	}
-	hosts := findHosts(r, g, v, now, hostSearch{mustFit: true})
+	hosts := newStart(r, g, now, optionalMove).hosts()
 	return slices.ContainsFunc(WithZones(r, g).Zones, func(z autoscaling.Zone) bool { return !hosts.HaveRoom(z.Name) })
 }
 
-// MakesRoom reports whether the next instance of the group fits on the host of this one, once it
-// is gone.
+// MakesRoom reports whether the limits of the group's next instance fit on the host of this one, once it is gone.
 func MakesRoom(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
 	h, v := r.Host(i.Provider, i.Host), ConfigurationOf(r, g)
 	if h == nil || v == nil || v.Template.Provider != i.Provider || !DecideVolumes(r, g, v).Allows(h) || h.Rests(now) {
@@ -221,7 +104,7 @@ func MakesRoom(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now 
 	if isInOtherZone || AwaitsReboot(g, h) || !g.MayRunOn(v, h) {
 		return false
 	}
-	taken, own := RoomFor(r, g).limits(h)
+	taken, own := limitsOn(r, g, h)
 	hosts := placement.NewHosts(placement.DemandOf(&g.GroupSpec, &v.Template))
 	hosts.Add(h.Zone, placement.Host{ID: h.ID, Capacity: h.Allocatable(), Taken: taken.Plus(i.Taken(), -1), Own: own.Instances - 1})
 	return hosts.HaveRoom(h.Zone)
@@ -234,7 +117,7 @@ func leaveHost(tx *fsm.Tx, i *autoscaling.Instance) {
 	if h != nil && h.Drain == nil && !h.IsSilent() && !h.Missing || g == nil || v == nil || i.Origin == autoscaling.OriginAttached {
 		return
 	}
-	if id, ok := hostsFor(tx.Reader, g, v, tx.Now(), nil).Take(i.Zone); ok {
+	if id, ok := startElsewhere(tx.Reader, i, tx.Now()).hosts().Take(i.Zone); ok {
 		i.Host = id
 		tryHost(tx, i.Provider, id)
 	}

@@ -21,57 +21,56 @@ func StartJob(tx *fsm.Tx, g *autoscaling.Group, v *autoscaling.ConfigurationVers
 	return j.ID
 }
 
-// FindJobPlace returns where an INITIAL job can run, or why it has to wait. Backoffs and anti-affinity do not apply.
-func FindJobPlace(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) (autoscaling.Placement, note.Note) {
-	g, v := *r.Group(j.Group), r.ConfigurationVersion(j.Configuration, j.Version)
-	g.Backoffs, g.OnePerHost = nil, false
-	predecessor := DescribePredecessor(r, &g, j.ID)
-	isBeside := RunsBeside(r, &g, j)
-	if isBeside { // the group's last host and its reservation are for the instance
-		g.Exclusive = false
-	}
+// FindJobPlace returns where an INITIAL job can run, with a warning if that host lacks memory. Without a place, why is
+// the reason for which it has to wait.
+func FindJobPlace(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) (place *autoscaling.Placement, why note.Note) {
+	s := StartOfJob(r, j, now)
+	g, v := *s.g, s.v
+	predecessor := DescribePredecessor(r, r.Group(j.Group), j.ID)
+	isBeside := RunsBeside(r, r.Group(j.Group), j)
 	yieldsToInstance := isBeside && !j.Job.PreDeploy && r.Counts(g.UID).Counted < g.Desired
 	isForOtherGroup := j.Job.Hook != nil && j.Job.Hook.Group != g.UID
 	switch {
 	case predecessor != "":
-		return autoscaling.Placement{}, predecessor
+		return nil, predecessor
 	case isForOtherGroup && g.NeedsPreDeploy(v.Digest):
-		return autoscaling.Placement{}, note.PreDeployLacking(RefOf(r, v).String(), g.PreDeploys.Failure)
+		return nil, note.PreDeployLacking(RefOf(r, v).String(), g.PreDeploys.Failure)
 	case !jobFitsQuota(r, &g, lenderOf(r, j)), yieldsToInstance && RoomInQuota(r, &g) == 1:
-		return autoscaling.Placement{}, DescribeInstanceQuota(r, &g)
+		return nil, DescribeInstanceQuota(r, &g)
 	case r.ProviderStore(j.Provider) == nil && len(slices.Collect(r.Hosts(j.Provider))) == 0:
-		return autoscaling.Placement{}, note.ProviderDown() // its hosts are not known yet
+		return nil, note.ProviderDown() // its hosts are not known yet
 	}
 	p := launchPlacements(r, &g, v, now)
-	p.hosts = findHosts(r, &g, v, now, hostSearch{job: j})
+	p.hosts = s.hosts()
 	zone, _, ok := p.find(p.zones, autoscaling.MaxSize)
 	if !ok {
-		return autoscaling.Placement{}, describeFullHosts(r, &g, v, now)
+		return nil, s.Obstacle().Note()
 	}
+	missing := p.hosts.MissingMiB(zone)
 	host, _ := p.hosts.Take(zone)
-	return autoscaling.Placement{Zone: zone, Host: host}, ""
+	if missing > 0 {
+		why = note.StartsAnyway(host, missing)
+	}
+	return &autoscaling.Placement{Zone: zone, Host: host}, why
 }
 
-// WarmToPreemptForJob is WarmToPreempt for one job of the version.
-func WarmToPreemptForJob(
-	r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time,
-) []*autoscaling.Instance {
-	c := *g
-	c.Configuration = autoscaling.ConfigurationRef{ID: r.Configuration(v.Configuration).ID, Version: v.Version}
-	c.Refresh = nil
-	c.Backoffs = nil
-	c.OnePerHost = false
-	return WarmToPreempt(r, &c, now, 1)
+// StartOfJob returns the launch of an INITIAL job.
+func StartOfJob(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) Start {
+	return JobStart(r, *r.Group(j.Group), r.ConfigurationVersion(j.Configuration, j.Version), j, now)
 }
 
 // PlaceJob begins the launch of an INITIAL job, or records why it waits. A job never moves to another host.
 func PlaceJob(tx *fsm.Tx, j *autoscaling.Instance) {
 	c := *j
 	place, why := FindJobPlace(tx.Reader, j, tx.Now())
-	if c.StatusReason = why; why != "" {
+	c.StatusReason = why
+	if place == nil {
 		if c.Job.Hook != nil {
 			awaitPlace(tx, &c)
 			return
+		}
+		if AwaitsFreedRoom(&c) && tx.Now() >= c.Deadline {
+			c.Deadline = tx.Now().Add(LaunchTimeout(tx.Group(j.Group)))
 		}
 		if AwaitsHost(&c) {
 			c.Deadline = j.CreateTime.Add(LaunchTimeout(tx.Group(j.Group)) + LaunchTimeout(tx.HostGroup(j.Provider)))
@@ -82,7 +81,7 @@ func PlaceJob(tx *fsm.Tx, j *autoscaling.Instance) {
 	c.Host = place.Host
 	c.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.Zone = place.Zone })
 	_, c.AccessLists = newAttachments(tx.Group(j.Group), tx.ConfigurationVersion(j.Configuration, j.Version))
-	EnterState(tx, &c, autoscaling.Pending, "")
+	EnterState(tx, &c, autoscaling.Pending, why)
 }
 
 // JobMayHaveStarted reports whether the provider may have been asked to start the command of an unfinished job.

@@ -77,11 +77,11 @@ func launchPortion(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, ad
 				break // the rest stays in ToLaunch
 			}
 			zone, t, ok := l.placements.find(l.placements.zones, l.room)
-			if !ok && comingHost(tx.Reader, launchingFor(g, a), tx.Now()) != nil {
+			if !ok && awaitsRoom(tx, g, a) {
 				break // the rest stays in ToLaunch
 			}
 			if !ok { // each type counts for more than the room that is left, or no host has room
-				noteLackOfHosts(tx, g, a, a.ToLaunch-launched)
+				noteLackOfHosts(tx, l.start, a, a.ToLaunch-launched)
 				l = nil
 				break
 			}
@@ -101,19 +101,23 @@ func launchPortion(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, ad
 	return launched
 }
 
+// awaitsRoom reports whether the activity waits for room that is on its way. A wave does not wait for instances that are
+// leaving: the refresh records what it owes.
+func awaitsRoom(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity) bool {
+	o := lackOfHosts(tx.Reader, launchingFor(g, a), tx.Now())
+	return o.Is(ByComingHost) || o.Is(ByFreedRoom) && a.Kind != autoscaling.Refresh
+}
+
 // noteLackOfHosts notes on the activity why no host takes the missing capacity, if that is so. It has failed if it has
 // waited for a host in vain.
-func noteLackOfHosts(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, missing int32) {
-	full := DescribeFullHosts(tx.Reader, g, tx.Now())
+func noteLackOfHosts(tx *fsm.Tx, s Start, a *autoscaling.Activity, missing int32) {
+	full := s.Obstacle().Note()
 	if full == "" {
-		if o := refusedGrowth(tx.Reader, g, tx.Now()); o != nil {
-			AddNote(a, o.Why)
-		}
 		return
 	}
 	AddNote(a, full)
 	if hasWaited := a.StartTime < tx.Now(); hasWaited && full.SameCode(note.NoHostBought("", "", "")) {
-		n := instancesFor(tx.Reader, g, missing)
+		n := instancesFor(tx.Reader, s.g, missing)
 		a.Launches, a.LaunchesFailed, a.Message = a.Launches+n, a.LaunchesFailed+n, full
 	}
 }

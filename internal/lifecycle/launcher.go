@@ -25,8 +25,9 @@ type launcher struct {
 	room       int32                            // capacity that the runaway bound leaves
 	quota      int32                            // instances that the namespace's quota leaves
 	placements placements
-	// growthRoom is what room is when growth begins; 0 once the placements are those of growth, or if none will be.
-	growthRoom int32
+	// start is the row for which the placements were found, and started the capacity that was launched by it.
+	start   Start
+	started int32
 	// budget is how many more instances may be recorded, and whyNoMore the reason.
 	budget    int32
 	whyNoMore note.Note
@@ -64,9 +65,6 @@ func prepareLaunch(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity) *l
 	l.canaries = launchesCanaries(g, a)
 	l.balancers, l.accessLists = newAttachments(g.ForVersion(v), v)
 	l.findPlacements()
-	if l.placements.hosts != nil && a.Kind != autoscaling.Refresh {
-		l.growthRoom = room - min(room, capacityBeforeGrowth(tx.Reader, g))
-	}
 	l.placements.crowd = crowdOf(tx.Reader, g.UID, nil)
 	recordFirstUse(tx, g, v)
 	return l
@@ -96,25 +94,43 @@ func newAttachments(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) (
 	return balancers, lists
 }
 
-// findPlacements finds the placements of the next launches.
+// findPlacements finds the zones and types of the next launches. They have no hosts before use.
 func (l *launcher) findPlacements() {
 	now := l.tx.Now()
 	if len(openPlacements(l.tx.Reader, l.group, l.version, now).zones) == 0 {
 		AddNote(l.activity, note.LaunchesHeld(l.group.LastLaunchError))
 	}
 	l.placements = launchPlacements(l.tx.Reader, l.group, l.version, now)
-	l.placements.hosts = hostsFor(l.tx.Reader, l.group, l.version, now, nil)
 }
 
-// admitsNext reports whether a launch that adds capacity may be placed now. From the first one that is growth, it
-// offers only the hosts that take growth.
+// use offers the next launches the hosts that take the start.
+func (l *launcher) use(s Start) {
+	s.v = l.version
+	l.start = s
+	l.started = 0
+	l.placements.hosts = s.hosts()
+}
+
+// admitsNext finds the hosts for the next launch that adds capacity, and reports whether it may be placed now.
 func (l *launcher) admitsNext() bool {
-	if l.growthRoom <= 0 || l.room > l.growthRoom {
+	if l.start.v != nil && !l.hasUsedUpStart() {
 		return true
 	}
-	l.growthRoom = 0
-	l.placements.hosts = hostsForGrowth(l.tx.Reader, l.group, l.version, l.tx.Now())
-	return firstMeasurement(l.tx.Reader, l.group, l.tx.Now()) == nil
+	s := NextStart(l.tx.Reader, l.group, l.tx.Now())
+	if s.IsGrowth() && l.activity.Kind == autoscaling.Refresh { // it takes the place of an instance that has left first
+		s.startRule = amongEquals
+	}
+	l.use(s)
+	return !s.IsGrowth() || firstMeasurement(l.tx.Reader, l.group, l.tx.Now()) == nil
+}
+
+// hasUsedUpStart reports whether the next launch may have another row, or may start anyway.
+func (l *launcher) hasUsedUpStart() bool {
+	hosts := l.placements.hosts
+	if l.started == 0 || hosts == nil {
+		return false
+	}
+	return l.started >= l.start.capacity || hosts.MayOverfill() || !slices.ContainsFunc(l.placements.zones, hosts.HaveRoom)
 }
 
 // placements are the zones and instance types in which a launch need not wait for
@@ -213,9 +229,10 @@ func (l *launcher) launch(zone string, t autoscaling.InstanceType, replaces auto
 	if !ok {
 		return 0
 	}
-	if missing > 0 && len(l.activity.Notes) < maxNotes {
-		AddNote(l.activity, note.StartsAnyway(host, missing))
+	if missing > 0 {
+		l.startAnyway(host, missing)
 	}
+	l.started += capacityOf(t)
 	l.quota--
 	l.budget--
 	tryHost(l.tx, l.version.Template.Provider, host)
@@ -245,6 +262,18 @@ func (l *launcher) launch(zone string, t autoscaling.InstanceType, replaces auto
 	}
 	l.tx.PutInstance(&i)
 	return i.Capacity()
+}
+
+// startAnyway warns of a launch for which the host lacks memory. Others give way to one that has not waited for them.
+func (l *launcher) startAnyway(host string, missingMiB int64) {
+	if len(l.activity.Notes) < maxNotes {
+		AddNote(l.activity, note.StartsAnyway(host, missingMiB))
+	}
+	t := &l.version.Template
+	place := autoscaling.Reservation{Provider: t.Provider, Host: host, CPUMillis: t.CPUMillis, MemoryMiB: t.MemoryMiB}
+	if l.start.anyway > asLastResort && !slices.Contains(l.group.FreedPlaces, place) {
+		l.group.FreedPlaces = append(slices.Clip(l.group.FreedPlaces), place)
+	}
 }
 
 // spec returns the spec that the new instances of the zone and type share.

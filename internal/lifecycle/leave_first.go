@@ -13,7 +13,7 @@ import (
 // because its drain is forced; or nil.
 func WhyForcedOutFirst(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) *Obstacle {
 	p := Replacer{r: r, g: g, now: now, halt: ObstacleOf(r, g, now, ^(ByPause | ByLaunchSuspension))}
-	return cmp.Or(p.whyNeverBeside(&causeRules[disruption.Drain], i), LackOfRoom(r, g, now))
+	return cmp.Or(p.whyNeverBeside(&causeRules[disruption.Drain], i), ReplacementStart(r, g, now, disruption.Drain).LackOfRoom())
 }
 
 // NoteLeaveFirst notes why instances do not wait for their replacements although min_healthy_percent is 100. a is the

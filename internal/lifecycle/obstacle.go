@@ -16,7 +16,7 @@ type Obstacle struct {
 	Why      note.Note
 	Wake     autoscaling.Time       // when to check again; 0: when the group changes
 	Instance autoscaling.InstanceID // that it is about, if any
-	Cause    disruption.Cause       // that a hold keeps back, with ByProtection
+	Cause    disruption.Cause       // of the replacement that it keeps back, with ByProtection and ByFreedRoom
 }
 
 // ObstacleKind is a kind of obstacle, or a set of them.
@@ -36,13 +36,12 @@ const (
 	ByRentalLimit
 	ByBackoff
 	ByQuota
+	ByFreedRoom // others are leaving it
 	ByComingHost
 	ByFullHosts
 	ByVolume
-	ByMeasurement   // growth waits for the group's first one
-	ByHostForGrowth // it is on its way
-	ByNeighbours    // growth has to leave room for them
-	ByTrialLaunch   // after many failures, one launch is under way
+	ByMeasurement // growth waits for the group's first one
+	ByTrialLaunch // after many failures, one launch is under way
 
 	// Obstacles that depend on how much is launched, or on single instances.
 
@@ -77,11 +76,11 @@ const (
 	// Delays follow failures or many launches, and end at the obstacle's Wake.
 	Delays = ByLaunchLimit | ByRentalLimit | ByBackoff
 	// LackOfHosts says that no host can take the instance now.
-	LackOfHosts = ByComingHost | ByFullHosts | ByVolume | OfGrowth
-	// OfGrowth hold no launch but growth.
-	OfGrowth = ByMeasurement | ByHostForGrowth | ByNeighbours
+	LackOfHosts = ComingRoom | ByFullHosts | ByVolume | ByMeasurement
+	// ComingRoom says that one soon can.
+	ComingRoom = ByFreedRoom | ByComingHost
 	// Queueing obstacles are waited for in an activity, which keeps its capacity in ToLaunch.
-	Queueing = Barriers | ByComingHost | ByMeasurement
+	Queueing = Barriers | ComingRoom | ByMeasurement
 )
 
 const (
@@ -103,11 +102,10 @@ var conditionReasons = map[ObstacleKind]string{
 	ByRentalLimit:      "BACK_OFF",
 	ByBackoff:          "BACK_OFF",
 	ByQuota:            "QUOTA_REACHED",
+	ByFreedRoom:        "ROOM_BEING_FREED",
 	ByComingHost:       "HOST_ON_ITS_WAY",
 	ByFullHosts:        "HOSTS_FULL",
 	ByVolume:           "HOSTS_FULL",
-	ByHostForGrowth:    "HOST_ON_ITS_WAY",
-	ByNeighbours:       "HOSTS_FULL",
 	ByWeight:           "TOO_HEAVY",
 	ByCrashLoop:        "CRASH_LOOP",
 	ByUnhealthyLoop:    "UNHEALTHY_LOOP",
@@ -115,6 +113,11 @@ var conditionReasons = map[ObstacleKind]string{
 
 // Reason returns the reason of the condition that shows the kind; "": it needs none, or has a condition of its own.
 func (k ObstacleKind) Reason() string { return conditionReasons[k] }
+
+// AwaitsRoom reports whether the condition is that of a group for which room is on its way.
+func AwaitsRoom(c autoscaling.Condition) bool {
+	return c.Reason == ByFreedRoom.Reason() || c.Reason == ByComingHost.Reason()
+}
 
 // Is reports whether there is an obstacle, and it is of one of the kinds.
 func (o *Obstacle) Is(kinds ObstacleKind) bool { return o != nil && o.Kind&kinds != 0 }
@@ -154,10 +157,8 @@ func ObstacleOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, ignore
 		{ByBackoff, backoff},
 		{ByBackoff, futileBackoff},
 		{ByQuota, reachedQuota},
-		{ByComingHost, comingHost},
-		{ByFullHosts | ByVolume, fullHosts},
+		{ComingRoom | ByFullHosts | ByVolume, lackOfHosts},
 		{ByMeasurement, firstMeasurement},
-		{ByHostForGrowth | ByNeighbours, refusedGrowth},
 		{ByTrialLaunch, trialLaunch},
 	} {
 		if check.kinds&^ignored == 0 {
@@ -245,39 +246,6 @@ func reachedQuota(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *Obs
 		return nil
 	}
 	return &Obstacle{Kind: ByQuota, Why: DescribeInstanceQuota(r, g), Wake: now.Add(RoomInterval)}
-}
-
-// comingHost holds launches while a host is on its way, unless a warm pool can help at once.
-func comingHost(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *Obstacle {
-	why := DescribeHostWait(r, g, now)
-	if why == "" || RoomInQuota(r, g) == 0 || len(WarmToPreempt(r, g, now, 1)) > 0 {
-		return nil
-	}
-	return &Obstacle{Kind: ByComingHost, Why: why, Wake: now.Add(HostsInterval)}
-}
-
-func fullHosts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *Obstacle {
-	return lackOfHosts(r, g, now, DescribeFullHosts(r, g, now))
-}
-
-// lackOfHosts returns the obstacle for why, which says that no host takes the next instance, or is "".
-func lackOfHosts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, why note.Note) *Obstacle {
-	if why == "" {
-		return nil
-	}
-	kind := ByFullHosts
-	if DecideVolumes(r, g, ConfigurationOf(r, g)).Volume != "" {
-		kind = ByVolume
-	}
-	return &Obstacle{Kind: kind, Why: why, Wake: now.Add(RoomInterval)}
-}
-
-// LackOfRoom returns the quota or the hosts as an obstacle to a launch for which no host is rented, or nil.
-func LackOfRoom(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *Obstacle {
-	if o := reachedQuota(r, g, now); o != nil {
-		return o
-	}
-	return lackOfHosts(r, g, now, DescribeLackOfRoom(r, g, ConfigurationOf(r, g), now))
 }
 
 func trialLaunch(r fsm.Reader, g *autoscaling.Group, _ autoscaling.Time) *Obstacle {

@@ -21,7 +21,7 @@ func TryNextPlacement(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) boo
 	}
 	here := autoscaling.Placement{Zone: i.Zone, InstanceType: i.InstanceType, Host: i.Host}
 	tried := append(slices.Clone(i.Tried()), here)
-	hosts := hostsFor(tx.Reader, g, v, tx.Now(), tried)
+	hosts := startElsewhere(tx.Reader, i, tx.Now()).avoiding(tried).hosts()
 	next, ok := nextPlacement(WithZones(tx.Reader, g), typesOf(v), here.Zone, tried, hosts,
 		heaviestAllowed(tx, g, v, i), isTiedToZone(tx, i))
 	if !ok {

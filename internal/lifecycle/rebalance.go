@@ -79,12 +79,12 @@ func (z *ZoneBalance) Moves(r fsm.Reader, g *autoscaling.Group, cause disruption
 	if z.Uneven() == "" {
 		return nil, ""
 	}
-	p, blocked := NewReplacementPlanner(r, g, now)
+	p, blocked := NewReplacementPlanner(r, g, now, disruption.Rebalance)
 	if blocked != nil {
 		return nil, blocked.Why
 	}
 	rules := placement.VictimRules{Group: WithZones(r, g), Load: load, Catalog: r.Catalog, Now: now}
-	p.placements.hosts = findHosts(r, g, ConfigurationOf(r, g), now, hostSearch{tried: needlessHosts(r, ProviderOf(r, g)), mustFit: true})
+	p.placements.hosts = p.start.avoiding(needlessHosts(r, ProviderOf(r, g))).hosts()
 	z.spread.Hosts = p.placements.hosts
 	d := disruption.NewDecider(r, g, now, answers)
 	rules.IsHeld = func(i *autoscaling.Instance) bool { return !d.Decide(i, cause).MayGo() }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -61,7 +62,7 @@ func isStranded(r fsm.Reader, g *autoscaling.Group, provider string, now autosca
 	if !lately || lost <= r.Counts(g.UID).Replacing {
 		return false
 	}
-	p, _ := NewReplacementPlanner(r, g, now)
+	p, _ := NewReplacementPlanner(r, g, now, disruption.Health)
 	return p != nil && p.HasRoomOnHosts()
 }
 

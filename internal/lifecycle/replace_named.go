@@ -150,6 +150,7 @@ func launchBeside(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, i *
 	if l == nil {
 		return false
 	}
+	l.use(ReplacementStart(tx.Reader, g, tx.Now(), disruption.Request))
 	PutGroup(tx, g)
 	l.placements.crowd = crowdOf(tx.Reader, g.UID, BeingReplaced(tx.Reader, g.UID))
 	l.placements.crowd[i.Zone] -= i.Capacity()

@@ -20,6 +20,7 @@ import (
 type Replacement struct {
 	Victim       *autoscaling.Instance
 	Why          note.Note
+	cause        disruption.Cause
 	tied         bool   // to the zone
 	zone         string // of the new instance
 	instanceType autoscaling.InstanceType
@@ -37,6 +38,7 @@ func LaunchReplacements(tx *fsm.Tx, g *autoscaling.Group, a autoscaling.Activity
 	a.To = a.From
 	opened := OpenActivity(tx, &group, a)
 	if l := prepareLaunch(tx, &group, opened); l != nil {
+		l.use(ReplacementStart(tx.Reader, launchingFor(&group, opened), tx.Now(), all[0].cause))
 		if slices.ContainsFunc(all, func(r Replacement) bool { return r.Victim.HostLost }) {
 			l.placements.hosts.Limit(RecoveryOf(tx.Reader, g, tx.Now()).room)
 		}

@@ -18,7 +18,7 @@ type causeRule struct {
 	mayReturn bool
 	// isRequested: a caller waits. A canary is replaced, too, and leaving first is the last resort.
 	isRequested bool
-	// awaitsHost: it waits for a host that is being rented, and for warm instances that give way.
+	// awaitsHost: it waits for a host that is being rented, and for instances that give way.
 	awaitsHost bool
 	// mayLeaveGap: it leaves although anti_affinity leaves no host for its replacement.
 	mayLeaveGap bool
@@ -116,24 +116,16 @@ func terminateSuspension(g *autoscaling.Group) *Obstacle {
 	return suspension(g, autoscaling.ProcessTerminate, ByTerminateSuspension)
 }
 
-// HostsAwaited returns the hosts as an obstacle to the replacement of healthy instances, or nil. A group with a surge
-// waits for the host that is on its way, and takes no instance down for room. A host group replaces its next host when
-// the last one is gone.
+// HostsAwaited returns the obstacle of a host group, which replaces its next host when the last one is gone; or nil.
 func HostsAwaited(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *Obstacle {
-	if g.HostGroup != nil {
-		mendsHosts := g.Refresh.Runs() && len(FailingHosts(r, g, now)) > 0 // the drain may depend on that
-		if mendsHosts || !FreesRoom(r, g) {
-			return nil
-		}
-		return &Obstacle{Kind: ByRemovals, Why: note.WaitsForRemovals(), Wake: now.Add(HostsInterval)}
-	}
-	if !hasSurge(g) {
+	if g.HostGroup == nil {
 		return nil
 	}
-	if why := DescribeHostWait(r, g, now); why != "" {
-		return &Obstacle{Kind: ByComingHost, Why: why, Wake: now.Add(HostsInterval)}
+	mendsHosts := g.Refresh.Runs() && len(FailingHosts(r, g, now)) > 0 // the drain may depend on that
+	if mendsHosts || !FreesRoom(r, g) {
+		return nil
 	}
-	return nil
+	return &Obstacle{Kind: ByRemovals, Why: note.WaitsForRemovals(), Wake: now.Add(HostsInterval)}
 }
 
 // ObstacleToLaunchFirst returns why a drain would not start a replacement before an instance of the group leaves, even

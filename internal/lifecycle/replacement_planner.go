@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -17,6 +18,8 @@ type ReplacementPlanner struct {
 	most       int   // further replacements
 	quota      int32 // instances that the namespace's quota leaves
 	group      *autoscaling.Group
+	cause      disruption.Cause
+	start      Start
 }
 
 // MaxReplacements bounds the replacements that one pass over a group begins.
@@ -26,11 +29,12 @@ const MaxReplacements = 100
 //
 // Unlike a launch that makes up for missing capacity, a replacement never uses a
 // placement in back-off: the instance that it replaces still serves.
-func NewReplacementPlanner(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (*ReplacementPlanner, *Obstacle) {
-	return newReplacementPlanner(r, g, now, 0, 1)
+func NewReplacementPlanner(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, cause disruption.Cause,
+) (*ReplacementPlanner, *Obstacle) {
+	return newReplacementPlanner(r, g, now, cause, 0, 1)
 }
 
-func newReplacementPlanner(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, ignored ObstacleKind,
+func newReplacementPlanner(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, cause disruption.Cause, ignored ObstacleKind,
 	leastSurge int32) (*ReplacementPlanner, *Obstacle) {
 	ignored |= ByQuota | LackOfHosts // an instance that leaves first may free these
 	ignored |= ByRentalLimit         // the replacement is recorded, and waits
@@ -44,8 +48,8 @@ func newReplacementPlanner(r fsm.Reader, g *autoscaling.Group, now autoscaling.T
 		return nil, o
 	}
 	v := ConfigurationOf(r, g)
-	p := &ReplacementPlanner{group: g, quota: RoomInQuota(r, g), room: max(0, surgeLeft(r, g))}
-	if IsGrowthRefused(r, g, now) { // the capacity that is missing is no surge
+	p := &ReplacementPlanner{group: g, cause: cause, quota: RoomInQuota(r, g), room: max(0, surgeLeft(r, g))}
+	if IsOutOfRoom(r, g, now) { // the capacity that is missing is no surge
 		c, size := r.Counts(g.UID), recordedCapacity(r, g.UID)
 		p.room = min(p.room, max(0, size+g.SurgeAt(size)-(c.Capacity-c.Lost)))
 	}
@@ -61,7 +65,14 @@ func newReplacementPlanner(r fsm.Reader, g *autoscaling.Group, now autoscaling.T
 		return nil, lackOfSurge(r, g)
 	}
 	p.placements.crowd = crowdOf(r, g.UID, BeingReplaced(r, g.UID))
-	p.placements.hosts = hostsFor(r, g, v, now, nil)
+	p.start = ReplacementStart(r, g, now, cause)
+	p.placements.hosts = p.start.hosts()
+	if p.placements.hosts != nil {
+		p.most = min(p.most, int(instancesFor(r, g, p.start.capacity)))
+	}
+	if p.placements.hosts.MayOverfill() {
+		p.most = 1
+	}
 	p.placements.zones = slices.DeleteFunc(p.placements.zones, func(z string) bool { return !p.placements.hosts.HaveRoom(z) })
 	return p, nil
 }
@@ -158,7 +169,7 @@ func (p *ReplacementPlanner) Plan(victim *autoscaling.Instance, zone string, why
 	p.room -= capacityOf(t)
 	p.most--
 	p.quota--
-	return Replacement{Victim: victim, Why: why, tied: tied, zone: zone, instanceType: t}, true
+	return Replacement{Victim: victim, Why: why, cause: p.cause, tied: tied, zone: zone, instanceType: t}, true
 }
 
 // discount lets a refresh keep the distribution over hosts. Other replacements avoid the victim's host, which may be
@@ -176,7 +187,7 @@ func PlanAgain(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, all []R
 	if len(all) == 0 {
 		return nil
 	}
-	p, _ := NewReplacementPlanner(r, g, now)
+	p, _ := NewReplacementPlanner(r, g, now, all[0].cause)
 	if p == nil {
 		return nil
 	}

@@ -69,8 +69,6 @@ type Replacer struct {
 	launched int
 	leaving  int32 // capacity
 	dip      int32 // capacity that may still leave first
-
-	awaitsMemory bool // an instance waits with needsDoNotFit
 }
 
 // NewReplacer starts the decisions of one pass. For a refresh, g is the group at its goal.
@@ -98,13 +96,34 @@ func (p *Replacer) findStop(r fsm.Reader, g *autoscaling.Group, now autoscaling.
 	if o := HostsAwaited(r, g, now); o != nil {
 		return o
 	}
-	if o := p.prepare(); o != nil {
-		return o
+	if !hasSurge(g) {
+		return p.prepare()
 	}
-	if hasSurge(g) && len(WarmToPreempt(r, g, now, 1)) > 0 { // they give way, so that no instance has to leave first
-		return &Obstacle{Kind: ByTurn, Why: note.WarmMakesRoom(), Wake: now.Add(RoomInterval)}
+	return p.awaitRoom()
+}
+
+// awaitRoom lets a group with a surge wait for room that is on its way, so that no instance has to leave first.
+func (p *Replacer) awaitRoom() *Obstacle {
+	o := p.obstacleOfStart()
+	switch {
+	case o.Is(ByComingHost):
+		return o
+	case p.prepare() != nil:
+		return p.blocked
+	case o.Is(ByFreedRoom):
+		return o
+	case len(p.planner.start.WarmToPreempt(1)) > 0:
+		return &Obstacle{Kind: ByTurn, Why: note.WarmMakesRoom(), Wake: p.now.Add(RoomInterval)}
 	}
 	return nil
+}
+
+func (p *Replacer) obstacleOfStart() *Obstacle {
+	o := ReplacementStart(p.r, p.g, p.now, p.cause).Obstacle()
+	if o != nil {
+		o.Cause = p.cause
+	}
+	return o
 }
 
 // prepare finds the placements of replacements, once. It returns why none can be launched, or nil.
@@ -113,12 +132,12 @@ func (p *Replacer) prepare() *Obstacle {
 		return p.blocked
 	}
 	rule := &causeRules[p.cause]
-	p.planner, p.blocked = newReplacementPlanner(p.r, p.g, p.now, rule.ignores, rule.leastSurge(p.r, p.g))
+	p.planner, p.blocked = newReplacementPlanner(p.r, p.g, p.now, p.cause, rule.ignores, rule.leastSurge(p.r, p.g))
 	if p.blocked != nil {
 		return p.blocked
 	}
 	if p.planner.lacksRoom() {
-		p.noRoom = LackOfRoom(p.r, p.g, p.now)
+		p.noRoom = p.planner.start.LackOfRoom()
 	}
 	p.awaitsRoom = rule.awaitsRoom(p.r, p.g, p.now)
 	if rule.isBroken && p.r.Counts(p.g.UID).Lost > 0 {
@@ -131,6 +150,11 @@ func (p *Replacer) prepare() *Obstacle {
 
 // Stop returns the obstacle to all replacements, or nil.
 func (p *Replacer) Stop() *Obstacle { return p.stop }
+
+// AwaitsFreedRoom reports whether replacements could start once others have left.
+func (p *Replacer) AwaitsFreedRoom() bool {
+	return p.stop == nil && p.prepare() == nil && p.obstacleOfStart().Is(ByFreedRoom)
+}
 
 // UnderWay returns the instance's replacement as its obstacle if that is starting, or nil.
 func (p *Replacer) UnderWay(i *autoscaling.Instance) *Obstacle {
@@ -174,10 +198,6 @@ func (p *Replacer) Decide(i *autoscaling.Instance) Verdict {
 	}
 	if why = cmp.Or(why, p.noRoom); why != nil && !rule.mayReturn {
 		return p.leaveFirst(rule, i, why)
-	}
-	if p.mustFindMemory(i) && p.planner.lacksMemory() {
-		p.awaitsMemory = true
-		return waitFor(needsDoNotFit)
 	}
 	if placed, ok := p.planner.Plan(i, "", ""); ok {
 		p.launched++
@@ -250,8 +270,11 @@ func (p *Replacer) leaveFirst(rule *causeRule, i *autoscaling.Instance, why *Obs
 	if p.awaitsRoom && roomMatters {
 		return waitFor(p.asWait(why))
 	}
-	if rule.isBroken {
+	if rule.isBroken || p.needsNoSuccessor(i) {
 		return p.leave(i, why)
+	}
+	if roomMatters && !rule.isRequested && p.awaitsSuccessor() {
+		return waitFor(p.asWait(why))
 	}
 	if o := staysForOthers(p.r, p.g, i, p.now); o != nil && !rule.isRequested {
 		return waitFor(o)
@@ -276,6 +299,24 @@ func (p *Replacer) leaveFirst(rule *causeRule, i *autoscaling.Instance, why *Obs
 	return p.leave(i, why)
 }
 
+// needsNoSuccessor reports whether the instance gives way to the drain of its host, because no other host has room for its
+// replacement. It stays on a host that its host group gives back, and allowsGap decides about anti_affinity.
+func (p *Replacer) needsNoSuccessor(i *autoscaling.Instance) bool {
+	if p.cause != disruption.Drain || !givesWay(p.g) || p.planner.HasRoomOnHosts() {
+		return false
+	}
+	if h := p.r.Host(i.Provider, i.Host); h.Bought.Emptying || h.Bought.Leaving {
+		return false
+	}
+	left := recordedCapacity(p.r, p.g.UID) - p.r.Counts(p.g.UID).Lost - p.leaving - i.Capacity()
+	return left >= Floor(p.g) && !p.waitForRoom().Is(ByComingHost) && !OnlyAntiAffinityKeepsOut(p.r, p.g, p.now)
+}
+
+// awaitsSuccessor reports whether the group lacks capacity while an instance that has left first still has its room.
+func (p *Replacer) awaitsSuccessor() bool {
+	return recordedCapacity(p.r, p.g.UID) < p.g.Desired && FreesRoom(p.r, p.g)
+}
+
 // leave lets the instance leave first, and takes its capacity from the verdicts that follow.
 func (p *Replacer) leave(i *autoscaling.Instance, why *Obstacle) Verdict {
 	p.leaving += i.Capacity()
@@ -293,7 +334,7 @@ func (p *Replacer) asWait(o *Obstacle) *Obstacle {
 // waitForRoom returns the lack of room, and says what a host group does about it. It does nothing for a request.
 func (p *Replacer) waitForRoom() *Obstacle {
 	if p.roomWait == nil && p.noRoom.Is(LackOfHosts) && !causeRules[p.cause].isRequested {
-		p.roomWait = ObstacleOf(p.r, p.g, p.now, ^LackOfHosts)
+		p.roomWait = p.obstacleOfStart()
 	}
 	return cmp.Or(p.roomWait, p.noRoom, OthersGoFirst)
 }
@@ -315,7 +356,7 @@ func (p *Replacer) Wake() autoscaling.Time {
 		return p.stop.Wake
 	}
 	wake := NextBackoffEnd(p.g, p.now)
-	if p.awaitsMemory || p.planner != nil && p.planner.lacksRoom() {
+	if p.planner != nil && p.planner.lacksRoom() {
 		return autoscaling.Earliest(wake, p.now.Add(RoomInterval))
 	}
 	return wake

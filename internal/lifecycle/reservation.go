@@ -7,7 +7,7 @@ import (
 
 // A group keeps the places in which it has served, and other groups find their unused part taken. An exclusive group
 // removes its instance before it launches the next, so it keeps its reservation from all launches. Any other group keeps
-// the places of its footprint from growth. A place is always capacity that the group has had, so reservations never
+// its places from growth. A place is always capacity that the group has had, so reservations never
 // exceed a host or a quota that has not shrunk.
 
 // keptPlaces returns the places that the group keeps now.
@@ -15,10 +15,25 @@ func keptPlaces(g *autoscaling.Group) []autoscaling.Reservation {
 	switch {
 	case g.Reservation != nil && reserves(g):
 		return []autoscaling.Reservation{*g.Reservation}
-	case g.Footprint != nil && g.State == autoscaling.GroupActive && g.Min > 0:
-		return g.Footprint.Places
+	case g.Served != nil && g.State == autoscaling.GroupActive:
+		return g.Served.Places
 	}
 	return nil
+}
+
+// unusedPlaces returns, by host, the part of the group's places in which it has no instance now.
+func unusedPlaces(r fsm.Reader, g *autoscaling.Group) (found map[hostKey]autoscaling.Resources) {
+	for _, place := range keptPlaces(g) {
+		unused := unusedPart(r, g, &place)
+		if unused.Instances == 0 {
+			continue
+		}
+		if found == nil {
+			found = map[hostKey]autoscaling.Resources{}
+		}
+		found[hostKey{place.Provider, place.Host}] = unused
+	}
+	return found
 }
 
 // reserves reports whether the group may have a reservation.
@@ -49,15 +64,15 @@ func dueReservation(r fsm.Reader, g *autoscaling.Group) *autoscaling.Reservation
 
 // ReservationDue reports whether RecordReservation has something to write.
 func ReservationDue(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool {
-	return dueReservation(r, g) != g.Reservation || dueFootprint(r, g) != g.Footprint || dueMeasuring(r, g, now) != g.MeasuringSince
+	return dueReservation(r, g) != g.Reservation || dueServed(r, g) != g.Served || dueMeasuring(r, g, now) != g.MeasuringSince
 }
 
-// RecordReservation lets the group's reservation and footprint follow its instances and its desired capacity.
+// RecordReservation lets the group's reservation and places follow its instances and its desired capacity.
 func RecordReservation(tx *fsm.Tx, group autoscaling.UID) {
 	tx.ChangeGroup(group, func(g *autoscaling.Group) bool {
 		isDue := ReservationDue(tx.Reader, g, tx.Now())
 		g.Reservation = dueReservation(tx.Reader, g)
-		g.Footprint = dueFootprint(tx.Reader, g)
+		g.Served = dueServed(tx.Reader, g)
 		g.MeasuringSince = dueMeasuring(tx.Reader, g, tx.Now())
 		return isDue
 	})

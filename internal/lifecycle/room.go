@@ -2,70 +2,65 @@ package lifecycle
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/placement"
 	"github.com/asctl/as/internal/fsm"
 )
 
-// HostRoom is what is taken of a host. No launch exceeds the host with Limits, and no growth with the sum of all fields.
-type HostRoom struct {
-	// Limits are those of all live instances and jobs, and the unused reservations of exclusive groups.
-	Limits autoscaling.Resources
-	// NeedMiB is the sum of the needs of the live instances.
-	NeedMiB int64
-	// Kept is what restarting groups keep beyond Limits, with their needs.
-	Kept autoscaling.Resources
-	// SecondPlace is kept for a deploy. One host of a provider has it.
-	SecondPlace autoscaling.Resources
-}
-
-// Claimed returns the needs and the kept room.
-func (h HostRoom) Claimed() autoscaling.Resources {
-	return h.Kept.Plus(autoscaling.Resources{MemoryMiB: h.NeedMiB}, 1)
-}
-
-// Room tells one group what is taken of hosts. The room that the group itself keeps is free for it. Room reads the
-// other groups once, and only if a host has limits.
+// Room tells one group what is taken of hosts. The places in which the group itself has served are free for it. Room reads
+// the groups once, and only if a host has limits.
 type Room struct {
-	r fsm.Reader
-	g *autoscaling.Group
+	r   fsm.Reader
+	g   *autoscaling.Group
+	now autoscaling.Time
 
 	reserving   []*autoscaling.Group
 	isListed    bool
-	claims      map[hostKey]claim // nil until it is needed
-	secondPlace *secondPlace      // of the last provider that was asked for
+	loads       map[hostKey]*hostLoad
+	isLoaded    bool
+	secondPlace *secondPlace // of the last provider that was asked for
 }
 
 type hostKey struct{ provider, id string }
 
-// claim is what groups need and keep of a host.
-type claim struct {
-	needMiB int64
-	kept    autoscaling.Resources
-	keeper  *autoscaling.Group // one of those that keep room
+// hostLoad is the load of a host, without the second place.
+type hostLoad struct {
+	placement.Load
+	memory *autoscaling.HostMemory
+	keeper *autoscaling.Group // one of those that keep a place
 }
 
-func (c claim) total() autoscaling.Resources {
-	return HostRoom{NeedMiB: c.needMiB, Kept: c.kept}.Claimed()
+// RoomFor returns the room for launches of the group. A host group gets the room that all groups on its hosts leave.
+func RoomFor(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *Room {
+	return &Room{r: r, g: g, now: now, loads: map[hostKey]*hostLoad{}}
 }
 
-// RoomFor returns the room for launches of the group. A host group gets the room that all its tenants leave.
-func RoomFor(r fsm.Reader, g *autoscaling.Group) *Room { return &Room{r: r, g: g} }
-
-// On returns what is taken of the host.
-func (m *Room) On(h *autoscaling.Host) HostRoom {
-	room := m.withoutSecondPlace(h)
-	room.SecondPlace = m.secondPlaceOn(h).size
-	return room
+// On returns what is taken of the host beyond the limits of its instances.
+func (m *Room) On(h *autoscaling.Host) placement.Load {
+	load := m.loadOn(h).Load
+	load.SecondPlace = m.secondPlaceOn(h).size
+	return load
 }
 
-func (m *Room) withoutSecondPlace(h *autoscaling.Host) HostRoom {
-	limits, _ := m.limits(h)
-	c := m.claimOn(h)
-	return HostRoom{Limits: limits, NeedMiB: c.needMiB, Kept: c.kept}
+// Without returns the load of the instance's host as if the instance had left.
+func (m *Room) Without(load placement.Load, i *autoscaling.Instance) placement.Load {
+	host := placement.Host{Load: load}
+	m.shareOf(i).addTo(&host, -1)
+	return host.Load
 }
 
-// limits returns HostRoom.Limits, and what the group's own instances take.
+// host returns the host without the second place.
+func (m *Room) host(h *autoscaling.Host) placement.Host {
+	all, own := m.limits(h)
+	return placement.Host{ID: h.ID, Capacity: h.Allocatable(), Taken: all, Load: m.loadOn(h).Load, Own: own.Instances, Tier: tierOf(h)}
+}
+
+// limitsOn is Room.limits for one host.
+func limitsOn(r fsm.Reader, g *autoscaling.Group, h *autoscaling.Host) (all, own autoscaling.Resources) {
+	return (&Room{r: r, g: g}).limits(h)
+}
+
+// limits returns those of all live instances and jobs with the unused reservations of exclusive groups, and those of the
+// group's own instances.
 func (m *Room) limits(h *autoscaling.Host) (all, own autoscaling.Resources) {
 	used, own := m.r.HostUse(m.g.UID, h.Provider, h.ID)
 	if !m.isListed && hasLimits(h) {
@@ -86,45 +81,102 @@ func (m *Room) limits(h *autoscaling.Host) (all, own autoscaling.Resources) {
 
 func hasLimits(h *autoscaling.Host) bool { return h.Allocatable() != (autoscaling.Resources{}) }
 
-func (m *Room) claimOn(h *autoscaling.Host) claim {
-	if m.claims == nil && hasLimits(h) {
-		m.claims = map[hostKey]claim{}
+func (m *Room) loadOn(h *autoscaling.Host) *hostLoad {
+	if !m.isLoaded && hasLimits(h) {
+		m.isLoaded = true
 		for g := range m.r.Groups("") {
-			m.addClaims(g)
+			m.addInstances(g)
+			m.addPlaces(g)
 		}
 	}
-	return m.claims[hostKey{h.Provider, h.ID}]
+	return m.entry(h.Provider, h.ID)
 }
 
-// addClaims adds what the group needs and keeps. It reads no instance.
-func (m *Room) addClaims(g *autoscaling.Group) {
-	need := countedNeed(m.r, g)
-	if need > 0 {
-		for h := range m.r.HostsOfGroup(g.UID) {
-			_, own := m.r.HostUse(g.UID, h.Provider, h.ID)
-			key := hostKey{h.Provider, h.ID}
-			c := m.claims[key]
-			c.needMiB += need * own.Instances
-			m.claims[key] = c
-		}
+// entry returns the load of a host so far. It begins with the containers that have no record.
+func (m *Room) entry(provider, id string) *hostLoad {
+	key := hostKey{provider, id}
+	if load := m.loads[key]; load != nil {
+		return load
+	}
+	load := &hostLoad{memory: m.r.HostMemory(provider, id)}
+	if load.memory != nil {
+		load.Load = load.With(int64(load.memory.OtherMiB))
+	}
+	if h := m.r.Host(provider, id); h != nil && h.UsableMemoryMiB() > 0 {
+		load.Overcommit = float64(h.Allocatable().MemoryMiB) / float64(h.UsableMemoryMiB())
+	}
+	m.loads[key] = load
+	return load
+}
+
+// addInstances reads no instance of a group that counts with its limits alone.
+func (m *Room) addInstances(g *autoscaling.Group) {
+	if g.MemoryNeed == nil && g.MemoryReservationMiB == 0 && !m.r.MeasuresMemory(ProviderOf(m.r, g)) {
+		return
+	}
+	for i := range m.r.InstancesAndJobs(g.UID) {
+		share := m.shareOf(i)
+		load := m.entry(i.Provider, i.Host)
+		load.UseMiB += share.useMiB
+		load.NeedMiB += share.needMiB
+	}
+}
+
+// addPlaces adds what the group keeps.
+func (m *Room) addPlaces(g *autoscaling.Group) {
+	for place, size := range FreedRoom(m.r, g) {
+		load := m.entry(place.Provider, place.Host)
+		load.keeper = g
+		load.Kept = load.Kept.Plus(size, 1)
 	}
 	if g.UID == m.g.UID {
 		return
 	}
-	for _, place := range keptPlaces(g) {
-		unused := unusedPart(m.r, g, &place)
-		if unused.Instances == 0 {
+	for key, unused := range unusedPlaces(m.r, g) {
+		load := m.entry(key.provider, key.id)
+		need := countedNeed(m.r, g) * unused.Instances
+		if g.Reservation != nil { // it binds all launches, and the limits have it
+			load.Load = load.With(need)
 			continue
 		}
-		key := hostKey{place.Provider, place.Host}
-		c := m.claims[key]
-		c.keeper = g
-		c.kept.MemoryMiB += need * unused.Instances
-		if g.Reservation == nil { // or the limits have it
-			c.kept = c.kept.Plus(unused, 1)
-		}
-		m.claims[key] = c
+		load.keeper = g
+		load.Kept = load.Kept.Plus(placement.Size{Limits: unused, NeedMiB: need}, 1)
 	}
+}
+
+// share is what an instance or a job takes of its host. useMiB and needMiB are its parts of placement.Load.
+type share struct {
+	limits          autoscaling.Resources
+	useMiB, needMiB int64
+	own             int64 // 1 for an instance of the room's group
+}
+
+func (m *Room) shareOf(i *autoscaling.Instance) share {
+	s := share{limits: i.Taken()}
+	if s.limits.Instances == 0 {
+		return s
+	}
+	if i.Group == m.g.UID && !i.ID.IsJob() {
+		s.own = 1
+	}
+	load := m.entry(i.Provider, i.Host)
+	limit := int64(float64(i.MemoryMiB) / max(1, load.Overcommit))
+	need := limit + needOf(m.r, m.r.Group(i.Group), m.r.ConfigurationVersion(i.Configuration, i.Version))
+	use := load.memory.Of(i.ID).UseMiB(need, m.now)
+	if i.Stopped && !IsStaying(i) {
+		use = 0
+		need = limit
+	}
+	s.useMiB = use - limit
+	s.needMiB = max(use, need) - limit
+	return s
+}
+
+func (s share) addTo(h *placement.Host, times int64) {
+	h.Taken = h.Taken.Plus(s.limits, times)
+	h.Load.UseMiB += s.useMiB * times
+	h.Load.NeedMiB += s.needMiB * times
+	h.Own += s.own * times
 }
 
 func needOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) int64 {
@@ -132,31 +184,18 @@ func needOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVers
 	return int64(need)
 }
 
-// SizeWithNeed returns what an instance of the version counts with in both sums together.
-func SizeWithNeed(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) autoscaling.Resources {
-	size := placement.DemandOf(&g.GroupSpec, &v.Template).Size
-	size.MemoryMiB += needOf(r, g, v)
-	return size
+// sizeOf returns what a new instance of the version counts with.
+func sizeOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) placement.Size {
+	return placement.Size{Limits: placement.DemandOf(&g.GroupSpec, &v.Template).Size, NeedMiB: needOf(r, g, v)}
 }
 
-// obstacleToGrowth returns why the host takes no growth of the version, whose limits fit.
-func (m *Room) obstacleToGrowth(h *autoscaling.Host, v *autoscaling.ConfigurationVersion) note.Note {
-	room, capacity := m.On(h), h.Allocatable()
-	after := room.Limits.Plus(SizeWithNeed(m.r, m.g, v), 1)
-	after.MemoryMiB += room.NeedMiB
-	switch {
-	case !capacity.Hold(after):
-		return note.HostLacksMemory(h.ID, after.MemoryMiB-capacity.MemoryMiB)
-	case !capacity.Hold(after.Plus(room.Kept, 1)):
-		return note.HostKeptToRestart(h.ID, m.nameOf(m.claimOn(h).keeper))
+// HoldsCopy reports whether a further container like the group's instances fits beside the host's use. It counts with
+// their highest use if that exceeds the version's need.
+func (m *Room) HoldsCopy(h *autoscaling.Host, v *autoscaling.ConfigurationVersion) bool {
+	size := sizeOf(m.r, m.g, v)
+	for i := range m.r.Instances(m.g.UID) {
+		size.NeedMiB = max(size.NeedMiB, m.shareOf(i).needMiB)
 	}
-	return note.HostKeptToDeploy(h.ID, m.nameOf(m.secondPlaceOn(h).site))
-}
-
-// nameOf returns the id of another group, or "" if it is in another namespace.
-func (m *Room) nameOf(other *autoscaling.Group) string {
-	if other.Namespace != m.g.Namespace {
-		return ""
-	}
-	return other.ID
+	demand := placement.Demand{Size: size.Limits, NeedMiB: size.NeedMiB, Beside: placement.BesideUse}
+	return demand.Admits(new(m.host(h)))
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/placement"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -12,7 +13,7 @@ import (
 // can launch its new instance before the old one leaves. All such groups share it, and it is stored nowhere.
 type secondPlace struct {
 	provider, host string
-	size           autoscaling.Resources
+	size           placement.Size
 	site           *autoscaling.Group // the largest of the groups
 }
 
@@ -20,7 +21,7 @@ type secondPlace struct {
 type site struct {
 	group   *autoscaling.Group
 	version *autoscaling.ConfigurationVersion
-	size    autoscaling.Resources
+	size    placement.Size
 }
 
 // secondPlaceOn returns the second place of the host's provider if it is on that host, and otherwise the zero value.
@@ -46,21 +47,19 @@ func (m *Room) findSecondPlace(provider string) *secondPlace {
 		return place
 	}
 	var hosts []*autoscaling.Host
-	taken := map[string]autoscaling.Resources{}
+	taken := map[string]placement.Host{}
 	for h := range m.r.Hosts(provider) {
 		if h.IsOpen() {
-			room := m.withoutSecondPlace(h)
-			taken[h.ID] = room.Limits.Plus(room.Claimed(), 1)
+			taken[h.ID] = m.host(h)
 			hosts = append(hosts, h)
 		}
 	}
 	for _, s := range sites {
-		size := autoscaling.Resources{
-			CPUMillis: max(place.size.CPUMillis, s.size.CPUMillis), MemoryMiB: max(place.size.MemoryMiB, s.size.MemoryMiB), Instances: 1,
-		}
+		size := larger(place.size, s.size)
+		demand := placement.Demand{Size: size.Limits, NeedMiB: size.NeedMiB, Beside: placement.BesideNeeds}
 		pin := DecideVolumes(m.r, s.group, s.version)
 		fitting := slices.DeleteFunc(slices.Clone(hosts), func(h *autoscaling.Host) bool {
-			return !h.Allocatable().Hold(taken[h.ID].Plus(size, 1)) || !pin.Allows(h) || !s.mayDeployOn(m.r, h)
+			return !demand.Admits(new(taken[h.ID])) || !pin.Allows(h) || !s.mayDeployOn(m.r, h)
 		})
 		if len(fitting) > 0 {
 			hosts = fitting
@@ -72,8 +71,7 @@ func (m *Room) findSecondPlace(provider string) *secondPlace {
 		return place
 	}
 	place.host = slices.MinFunc(hosts, func(a, b *autoscaling.Host) int {
-		freeA, freeB := a.Allocatable().Plus(taken[a.ID], -1), b.Allocatable().Plus(taken[b.ID], -1)
-		return cmp.Or(cmp.Compare(tierOf(a), tierOf(b)), compareSizes(freeA, freeB))
+		return cmp.Or(cmp.Compare(tierOf(a), tierOf(b)), compareSizes(freeOn(taken[a.ID]), freeOn(taken[b.ID])))
 	}).ID
 	return place
 }
@@ -85,7 +83,7 @@ func (m *Room) sitesOf(provider string) (sites []site) {
 			continue
 		}
 		if v := ConfigurationOf(m.r, g); v != nil && v.Template.Provider == provider {
-			sites = append(sites, site{group: g, version: v, size: SizeWithNeed(m.r, g, v)})
+			sites = append(sites, site{group: g, version: v, size: sizeOf(m.r, g, v)})
 		}
 	}
 	slices.SortStableFunc(sites, func(a, b site) int { return compareSizes(b.size, a.size) })
@@ -107,6 +105,21 @@ func (s *site) mayDeployOn(r fsm.Reader, h *autoscaling.Host) bool {
 	return Reaches(r, s.group, s.version, h)
 }
 
-func compareSizes(a, b autoscaling.Resources) int {
-	return cmp.Or(cmp.Compare(a.MemoryMiB, b.MemoryMiB), cmp.Compare(a.CPUMillis, b.CPUMillis), cmp.Compare(a.Instances, b.Instances))
+// larger returns a place that holds an instance of either size.
+func larger(a, b placement.Size) placement.Size {
+	limits := autoscaling.Resources{
+		CPUMillis: max(a.Limits.CPUMillis, b.Limits.CPUMillis), MemoryMiB: max(a.Limits.MemoryMiB, b.Limits.MemoryMiB), Instances: 1,
+	}
+	return placement.Size{Limits: limits, NeedMiB: max(memoryOf(a), memoryOf(b)) - limits.MemoryMiB}
+}
+
+func memoryOf(s placement.Size) int64 { return s.Limits.MemoryMiB + s.NeedMiB }
+
+func freeOn(h placement.Host) placement.Size {
+	return placement.Size{Limits: h.Capacity.Plus(h.Load.Total(h.Taken, placement.BesideNeeds), -1)}
+}
+
+func compareSizes(a, b placement.Size) int {
+	return cmp.Or(cmp.Compare(memoryOf(a), memoryOf(b)), cmp.Compare(a.Limits.CPUMillis, b.Limits.CPUMillis),
+		cmp.Compare(a.Limits.Instances, b.Limits.Instances))
 }

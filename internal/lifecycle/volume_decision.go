@@ -129,7 +129,7 @@ func canStayOn(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationV
 	if !h.IsOpen() || h.IsDegraded() {
 		return false
 	}
-	all, own := RoomFor(r, g).limits(h)
+	all, own := limitsOn(r, g, h)
 	fits := h.Allocatable().Hold(all.Plus(own, -1).Plus(placement.DemandOf(&g.GroupSpec, &v.Template).Size, 1))
 	return fits && isInZones(r, g, h) && g.MayRunOn(v, h)
 }

@@ -23,7 +23,7 @@ func ObstacleToMove(r fsm.Reader, i *autoscaling.Instance, h *autoscaling.Host, 
 	if AwaitsReboot(g, h) && !i.ID.IsJob() {
 		return note.HostIsCordoned(h.ID)
 	}
-	taken, _ := RoomFor(r, g).limits(h)
+	taken, _ := limitsOn(r, g, h)
 	fits := h.Allocatable().Hold(taken.Plus(placement.DemandOf(&g.GroupSpec, &v.Template).Size, 1))
 	if fits && Reaches(r, g, v, h) && !h.IsSilent() && !h.Missing {
 		return ""

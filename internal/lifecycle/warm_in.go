@@ -18,7 +18,7 @@ func FillWarmPool(tx *fsm.Tx, g autoscaling.Group, n int32) int32 {
 	a := OpenWarmActivity(tx, &g, note.WarmFills(c.Warm, WarmTarget(tx.Reader, &g, g.Desired)))
 	if l := prepareLaunch(tx, &g, a); l != nil {
 		l.admit = func(*autoscaling.Instance) bool { return true }
-		l.placements.hosts = hostsForGrowth(tx.Reader, &g, l.version, tx.Now())
+		l.use(WarmStart(tx.Reader, &g, tx.Now()))
 		for i := range tx.WarmInstances(g.UID) {
 			if IsStaying(i) {
 				l.placements.crowd[i.Zone] += i.Capacity()

@@ -19,14 +19,14 @@ func TestRentedHostsThatHangAreGivenBack(t *testing.T) {
 		"at max_size": "hosts max=2; web n=8; 20m; hang hosts; 3m; ? hosts [4 4], web 8/8, bought 3, peak 2",
 		"with nothing": `hosts min=2; 20m; hang hosts; 3m;
 			? hosts [0 0], hosts 2/2, bought 3, !HOST_UNREACHABLE`,
-		"with a job": "fixed; web n=4; 1m; run web 50m; 20m; hang hosts; 3m; ? job UNKNOWN, machines []",
+		"with a job": "fixed; web min=4 n=4; 1m; run web 50m; 20m; hang hosts; 3m; ? job UNKNOWN, machines []",
 		"with warm instances": `fixed; hosts min=1; web n=4 warm=2; 20m; hang hosts; 4m;
 			? bought 2, warm 2, !HOST_UNREACHABLE`,
 		"the only one, later": `web n=2; 20m; hang hosts; 14m; ? bought 1; 3m;
 			? hosts [2], web 2/2, bought 2, started 4`,
-		"not under a group of one": `fixed; api n=4; 1m; web n=2; db n=1 max=1; 20m; hang hosts; 1h;
+		"not under a group of one": `fixed; api min=4 n=4; 1m; web n=2; db n=1 max=1; 20m; hang hosts; 1h;
 			? hosts [2 3], web 2/2, started 9`,
-		"nor under its job": `fixed; api n=4; db n=0 max=1; 1m; run db 50m; 20m; hang hosts; 10m;
+		"nor under its job": `fixed; api min=4 n=4; db n=0 max=1; 1m; run db 50m; 20m; hang hosts; 10m;
 			? job RUNNING, hosts [1], bought 1`,
 	})
 }

@@ -22,7 +22,7 @@ func newKeepingWorld(t *testing.T) *hostWorld {
 		check := inspect.LaunchCheck{Reader: r, Now: w.now, KeepsVolumes: true}
 		return check.Judge(plan.Machine{Action: plan.Ensure, Instance: i}, engines).Instead
 	}
-	w.play("idle; fixed; hosts hasty label=rented; web n=4; 1m; ? fixed [4], bought 0")
+	w.play("idle; fixed; hosts hasty label=rented; web min=4 n=4; 1m; ? fixed [4], bought 0")
 	return w
 }
 
@@ -45,7 +45,7 @@ func TestAKeptVolumeWaitsForAFixedHost(t *testing.T) {
 	w := newKeepingWorld(t)
 	w.play(keepingDB + "; 20m; ? " + awaitsFixed + ", started 4, bought 1, !BACK_OFF")
 	w.play("db memory=600; 20m; ? " + awaitsFixed + ", bought 1")
-	w.play("scale web 3; 5m; ? db 1/1, fixed [4], bought 1")
+	w.play("web min=0; scale web 3; 5m; ? db 1/1, fixed [4], bought 1")
 }
 
 func TestNoHostIsRentedForAKnownDatabase(t *testing.T) {

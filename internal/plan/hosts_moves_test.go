@@ -10,14 +10,14 @@ import (
 // needs. The drain is cancelled, and web moves back to balance its zones.
 func TestADrainThatRebalancingUndoesIsNotRepeated(t *testing.T) {
 	tier.Long(t)
-	const opening = `fixed b; hosts zones=a,b; web n=2 zones=a,b rebalance; api n=3 cpu=1500 zones=b; 2m;
+	const opening = `fixed b; hosts zones=a,b; web min=2 n=2 zones=a,b rebalance; api min=3 n=3 cpu=1500 zones=b; 2m;
 		db n=1 cpu=1500; 10m; ? hosts [2 2], started 7`
 	playHosts(t, opening, map[string]string{
 		"under a constant load": "20m; ? started 9; 12h; ? started 9, hosts [2 2], dips 0",
 		"by a new leader":       "20m; leader; 1h; ? started 9",
 		"with hourly billing":   "hourly; 5h; ? started 9",
-		"until a day is over":   "20m; scale api 1; 25h; ? hosts [2], dips 0; scale db 0; 25h; ? machines []",
-		"until the load falls":  "20m; scale web 1; 15m; ? machines [b/medium]",
+		"until a day is over":   "20m; api min=1; scale api 1; 25h; ? hosts [2], dips 0; scale db 0; 25h; ? machines []",
+		"until the load falls":  "20m; web min=1; scale web 1; 15m; ? machines [b/medium]",
 		"unless none was tried": "scale db 0; 15m; ? machines [b/medium]",
 	})
 }
@@ -25,7 +25,7 @@ func TestADrainThatRebalancingUndoesIsNotRepeated(t *testing.T) {
 // The fixed host has capacity for one more container, which a replacement takes for 10 seconds.
 func TestNoHostIsRentedForTheTimeOfAMove(t *testing.T) {
 	tier.Long(t)
-	playHosts(t, "fixed; hosts zones=a,b; web n=2 zones=a healthy=100,150; api n=1; 10m", map[string]string{
+	playHosts(t, "fixed; hosts zones=a,b; web min=2 n=2 zones=a healthy=100,150; api n=1; 10m", map[string]string{
 		"between zones":       "web zones=a,b rebalance; 0s; ? fixed [4]; scale api 2; 2m; ? api 2/2, bought 0",
 		"of an unhealthy one": "sicken web; 0s; ? fixed [4]; scale api 2; 2m; ? api 2/2, bought 0",
 		"for a job":           "web zones=a,b rebalance; 0s; run api 10s; 2m; ? job SUCCEEDED, bought 0",

@@ -84,6 +84,14 @@ func (w *hostWorld) request(tx *fsm.Tx, verb, arg string) error {
 			return true
 		})
 		return nil
+	case "uses":
+		w.uses(tx, id, numberOf(option))
+		return nil
+	case "pressure":
+		reports.ReportMemoryPressure(tx, "sim", "own", true)
+		return nil
+	case "drain-own":
+		return errorOf(o.DrainHost(tx, control.DrainHostRequest{HostRequest: hostRequest("own")}))
 	case "scale":
 		return errorOf(o.SetDesiredCapacity(tx, control.SetDesiredCapacityRequest{Name: name, Desired: numberOf(option)}))
 	case "queue": // its demand size raises desired

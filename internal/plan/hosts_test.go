@@ -57,7 +57,7 @@ func TestHostsAreBought(t *testing.T) {
 		"not without a size":      "web n=1 cpu=0 memory=0; 2m; ? bought 0, neither CPU nor memory",
 		"not for a volume":        "db n=1 volume; 2m; ? bought 0; web n=1; 2m; ? db 0/1, needs a fixed host",
 		"not for a shared volume": "db n=1 shares; 2m; ? bought 0; web n=1; 2m; ? db 0/1, needs a fixed host",
-		"nor beside its full host": `fixed; db n=6 volume shares; 5m; ? bought 0, db 4/6; web n=1; 3m;
+		"nor beside its full host": `fixed; db min=6 n=6 volume shares; 5m; ? bought 0, db 4/6; web n=1; 3m;
 			? web 1/1, db 4/6`,
 		"not for a warm pool":        "web n=4 warm=2; 5m; ? bought 1, web HOSTS_FULL host",
 		"not while warm ones yield":  "web n=2 warm=2; 3m; ? warm 2; api n=2; 1m; ? api 2/2, bought 1",

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
@@ -43,6 +44,7 @@ type hostWorld struct {
 
 	bought, started int // machines of hosts, and of containers
 	dips            int // how often a container left service while its group needed it
+	gave            int // how many of them have given way instead
 	peak            int // of the hosts' machines
 
 	longWait      time.Duration // from which on wait takes longer steps
@@ -103,9 +105,13 @@ func (w *hostWorld) observe() {
 				counts.Serving-- // a canary and the instance beside it count as one
 			}
 		}
-		if g.HostGroup != nil {
+		switch {
+		case g.HostGroup != nil:
 			w.peak = max(w.peak, int(counts.Live))
-		} else if counts.Serving < min(w.serving[g.UID], g.Desired) {
+		case counts.Serving >= min(w.serving[g.UID], g.Desired):
+		case isGivingWay(w.view(), g.UID) && lifecycle.StandingCapacity(w.view().Reader, g.UID) >= lifecycle.Floor(g):
+			w.gave += int(w.serving[g.UID] - counts.Serving)
+		default:
 			w.dips++
 		}
 		if w.keepsCapacity && w.dips > 0 {
@@ -317,8 +323,8 @@ func (w *hostWorld) describe() string {
 	slices.Sort(bought)
 	slices.Sort(kinds)
 	slices.Sort(details)
-	return fmt.Sprintf("hosts %v fixed %v machines %v bought %d peak %d started %d dips %d \n%s \n",
-		bought, fixed, kinds, w.bought, w.peak, w.started, w.dips, strings.Join(slices.Compact(details), " \n"))
+	return fmt.Sprintf("hosts %v fixed %v machines %v bought %d peak %d started %d dips %d gave %d \n%s \n",
+		bought, fixed, kinds, w.bought, w.peak, w.started, w.dips, w.gave, strings.Join(slices.Compact(details), " \n"))
 }
 
 func (w *hostWorld) describeGroup(g *autoscaling.Group) []string {
@@ -332,6 +338,11 @@ func (w *hostWorld) describeGroup(g *autoscaling.Group) []string {
 	}
 	for a := range v.Activities(g.UID) {
 		lines = append(lines, fmt.Sprintf("%s %s %s %s", g.ID, a.Kind, a.Status, a.Message))
+		for _, n := range a.Notes {
+			if n.SameCode(note.StartsAnyway("", "")) {
+				lines = append(lines, g.ID+" starts anyway")
+			}
+		}
 	}
 	for _, j := range slices.AppendSeq(slices.Collect(v.Jobs(g.UID)), v.FinalJobs(g.UID)) {
 		lines = append(lines, fmt.Sprintf("job %s %s", j.JobState(), j.Job.Reason))

@@ -344,4 +344,5 @@ func (l *look) decideGroup(outside Outside) {
 	}
 	l.wakeAt(wake)
 	l.decideRefresh(outside, step)
+	l.decideRoom(outside)
 }

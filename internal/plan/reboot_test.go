@@ -41,7 +41,7 @@ func TestADrainForARebootEndsAndCausesNoFailover(t *testing.T) {
 		"a job":          onH3("mount=data") + "; DB n=0; 1m; DB job; for-reboot h3; ? ready=false, Job db/; 3m; ? ready=true",
 		"a job elsewhere": onH3("mount=data") + "; default/web on=h0; 1m; default/web job; 5s; for-reboot h3" +
 			"; ? ready=false, Job web/; 3m; ? ready=true",
-		"no other host": "DB n=2 on=h3; 1m" + drained + isDown + "there is no room elsewhere, db serves 2",
+		"no other host": "DB n=2 on=h3; 1m" + drained + isDown + "there is no room elsewhere, db serves 1",
 		"no failover": "DB exclusive failover on=h3; 1m" + drained + isDown + "there is no room elsewhere" + isSilent +
 			"; ? IN_SERVICE on h3; heal; uncordon h3" + isBack,
 		"the host stays away": onH3("mount=data") + drained + isSilent + "; 1m; silence h3; ? lost=true",

@@ -227,7 +227,7 @@ func (s *simulation) unsettled() string {
 func convergences(v fsm.View, group autoscaling.UID, now autoscaling.Time) (n int) {
 	for a := range v.RunningActivities(group) {
 		if a.Trigger.Kind == autoscaling.TriggerSystem && (a.Kind == autoscaling.ScaleOut || a.Kind == autoscaling.ScaleIn) &&
-			now < a.StartTime.Add(time.Minute) && len(a.Resumed) == 0 && !strings.Contains(a.Cause.String(), "refresh") {
+			now < a.StartTime.Add(time.Minute) && len(a.Resumed) == 0 && !strings.Contains(a.Cause.String(), "refresh") && !givesWay(a) {
 			n++
 		}
 	}

@@ -250,9 +250,9 @@ func (d *deploys) pass(g *autoscaling.Group) (wake autoscaling.Time) {
 	return p.Wake
 }
 
-func (d *deploys) writePortions(g *autoscaling.Group) {
-	for _, write := range upkeep.Portions(d.view().Reader, d.ops.Platform, g.UID, d.now, nil) {
-		d.do(g.ID+": portion", func(tx *fsm.Tx) error { write(tx); return nil })
+func (s *simulation) writePortions(g *autoscaling.Group) {
+	for _, write := range upkeep.Portions(s.view().Reader, s.ops.Platform, g.UID, s.now, nil) {
+		s.do(g.ID+": portion", func(tx *fsm.Tx) error { write(tx); return nil })
 	}
 }
 

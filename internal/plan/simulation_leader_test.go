@@ -91,10 +91,14 @@ func (s *simulation) pass(g *autoscaling.Group) {
 	if g == nil {
 		return
 	}
-	for _, d := range s.look(g, nil).Decisions {
+	p := s.look(g, nil)
+	for _, d := range p.Decisions {
 		if !s.chance(10) { // else the leader lost the thread here
 			s.do(g.ID+": "+d.Name, func(tx *fsm.Tx) error { return d.Apply(tx, s.ops) })
 		}
+	}
+	if p.Portions {
+		s.writePortions(g)
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/asctl/as/internal/upkeep"
 )
 
-// decideWarm adds the decisions about the group's warm pool, and about warm instances that keep the group from launching.
+// decideWarm adds the decisions about the group's warm pool, and about warm instances that use up its quota.
 func (l *look) decideWarm(outside Outside) {
 	group, replaces := l.g.UID, l.upkeep.NeedsSurge(&l.refresh)
 	due, wake := upkeep.WarmDue(l.r, l.g, l.now, outside.ParkModes)
@@ -17,7 +17,7 @@ func (l *look) decideWarm(outside Outside) {
 	}
 	l.wakeAt(wake)
 	if len(upkeep.PreemptionVictims(l.r, l.g, l.now, replaces)) > 0 {
-		l.decide("room", func(tx *fsm.Tx) { upkeep.Preempt(tx, group, replaces) })
+		l.decide("quota", func(tx *fsm.Tx) { upkeep.Preempt(tx, group, replaces) })
 	}
 }
 

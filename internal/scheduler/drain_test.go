@@ -61,18 +61,26 @@ func TestDrainMovesInstancesAndNeverLowersCapacity(t *testing.T) {
 	})
 }
 
+func (f *fixture) setMin(group autoscaling.UID, least int32) {
+	f.must(func(tx *fsm.Tx) error {
+		tx.ChangeGroup(group, func(g *autoscaling.Group) bool { g.Min = least; return true })
+		return nil
+	})
+}
+
 func TestDrainWaitsForRoomElsewhere(t *testing.T) {
 	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		f, g := twoHosts(t, 2)
 		defer func() { f.resign() }()
+		f.setMin(g, 4)
 		f.drain("h1", nil)
 		time.Sleep(10 * time.Minute)
 		if got := f.onHosts(); got != "map[h1:2 h2:2]" || f.inState(g, autoscaling.InService) != 4 {
 			t.Errorf("they are on %s", got)
 		}
-		f.setDesired("web", 3)
-		f.eventually(5*time.Minute, "h1 has fewer", func() bool { return f.onHosts() == "map[h1:1 h2:2]" || f.onHosts() == "map[h1:2 h2:1]" })
+		f.setMin(g, 3)
+		f.eventually(5*time.Minute, "the one above the floor leaves", func() bool { return f.onHosts() == "map[h1:1 h2:2]" })
 	})
 }
 
@@ -226,6 +234,7 @@ func TestDrainRemovesNoMoreThanFitElsewhere(t *testing.T) {
 		f.lead()
 		defer func() { f.resign() }()
 		g := f.group("web", 7, func(s *autoscaling.GroupSpec) {
+			s.Min = 7
 			s.Maintenance = autoscaling.Maintenance{MinHealthyPercent: 50, MaxHealthyPercent: 100}
 		})
 		f.eventually(20*time.Second, "seven in service", func() bool { return f.inState(g, autoscaling.InService) == 7 })
@@ -243,6 +252,7 @@ func TestDrainThatWaitsForRoomKeepsNoOldInstances(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		f, g := twoHosts(t, 2)
 		defer func() { f.resign() }()
+		f.setMin(g, 4)
 		f.drain("h1", nil)
 		f.must(func(tx *fsm.Tx) error {
 			tx.ChangeGroup(g, func(g *autoscaling.Group) bool { g.MaxInstanceLifetime = time.Hour; return true })

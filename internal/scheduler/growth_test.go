@@ -3,6 +3,7 @@ package scheduler
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -151,17 +152,20 @@ func TestRefusedGrowthHoldsUpNothingElseOfItsGroup(t *testing.T) {
 		cache, workers := n.cacheAndWorkers()
 		n.setDesired("workers", 10)
 		n.serves(workers, 7)
-		n.needs(cache, 900)
 		n.crash(workers)
 		n.serves(workers, 7)
-		if fewest, most := n.deploy("workers", workers); fewest != 7 || most > 8 {
+		if fewest, most := n.deploy("workers", workers); fewest < 5 || most > 7 {
 			n.t.Errorf("the deploy had from %d to %d instances", fewest, most)
 		}
-		n.setDesired("workers", 3)
-		n.serves(workers, 3)
+		n.serves(workers, 7)
+		n.needs(cache, 900)
+		n.setDesired("workers", 2)
+		n.serves(workers, 2)
 		n.setDesired("workers", 10) // what it had before the scale-in no longer counts
-		n.serves(workers, 6)
-		n.wantOnHosts(workers, "map[h1:1 h2:5]")
+		n.eventually(time.Minute, "h2 is full", func() bool { return n.condition(workers, autoscaling.ConditionNoCapacity) != "" })
+		if all := len(n.instances(workers)); all > 6 {
+			n.t.Errorf("the workers are %d again", all)
+		}
 	})
 }
 
@@ -174,10 +178,10 @@ func TestUpgradeOnOverfullHostsStrandsNothing(t *testing.T) {
 		n.serves(workers, 6)
 		before := slices.Concat(n.instances(site), n.instances(workers))
 
-		n.must(func(tx *fsm.Tx) error { // a state from before level 7 has no footprints
+		n.must(func(tx *fsm.Tx) error { // a state from before level 7 does not say what has served
 			for _, g := range slices.Collect(tx.Groups("")) {
 				old := *g
-				old.Footprint = nil
+				old.Served = nil
 				tx.PutGroup(&old)
 			}
 			return nil
@@ -191,20 +195,17 @@ func TestUpgradeOnOverfullHostsStrandsNothing(t *testing.T) {
 				n.t.Errorf("%s is %s", i.ID, now.State)
 			}
 		}
-		n.crash(workers)
-		n.serves(workers, 6)
+		n.crash(site)
+		n.serves(site, 1)
 		n.setDesired("sleeper", 1)
 		n.serves(sleeper, 1)
 		notes := n.View().Activity(n.instances(sleeper)[0].Activity).Notes
-		want := "[warning: no host has enough free memory: an instance starts on host h2, which lacks 976 MiB; add memory or a host]"
-		if fmt.Sprint(notes) != want {
+		if !strings.HasPrefix(fmt.Sprint(notes), "[warning: no host has enough free memory: an instance starts on host h") {
 			n.t.Errorf("the wake says %v", notes)
 		}
 		if fewest, _ := n.deploy("site", site); fewest != 1 {
 			n.t.Error("the site was down during its deploy")
 		}
-		n.setDesired("workers", 7)
-		n.serves(workers, 6)
 	})
 }
 

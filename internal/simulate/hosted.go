@@ -103,7 +103,7 @@ func (h *hosted) census(now autoscaling.Time) hostplan.Input {
 			host.Kind = hostplan.Bought
 			in.MayRelease++
 		}
-		host.Tenants = slices.Repeat(in.Workloads, int(host.Taken.Instances))
+		host.Movable = slices.Repeat(in.Workloads, int(host.Taken.Instances))
 		host.PaidUntil = billing.PaidUntil(&autoscaling.Instance{MachineCreateTime: max(host.ordered, 1)}, now)
 		in.Hosts[n] = host.Host
 	}

@@ -38,7 +38,7 @@ func (w *gap) hold(o *lifecycle.Obstacle, missing int32) {
 	w.obstacle = o
 	w.wake = autoscaling.Earliest(w.wake, o.Wake)
 	switch reason := o.Kind.Reason(); {
-	case o.Is(lifecycle.ByFullHosts | lifecycle.ByVolume | lifecycle.ByNeighbours):
+	case o.Is(lifecycle.ByFullHosts | lifecycle.ByVolume):
 		w.add(autoscaling.ConditionNoCapacity, reason, note.Missing(missing, o.Why))
 	case reason != "":
 		w.add(autoscaling.ConditionBelowDesired, reason, note.Missing(missing, o.Why))

@@ -2,6 +2,7 @@ package upkeep
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -30,6 +31,7 @@ const drainRetryPause = 24 * time.Hour
 type census struct {
 	hostplan.Input
 	r    fsm.Reader
+	room *lifecycle.Room
 	byID map[string]*hostplan.Host
 	// pinned are the hosts whose Keeper is an instance that cannot move, unless a refresh is about to move it.
 	pinned []*hostplan.Host
@@ -37,23 +39,23 @@ type census struct {
 
 func takeCensus(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, forecast Forecast) census {
 	market := lifecycle.MarketOf(r, g, now)
-	c := census{r: r, byID: map[string]*hostplan.Host{}, Input: hostplan.Input{
+	c := census{r: r, room: lifecycle.RoomFor(r, g, now), byID: map[string]*hostplan.Host{}, Input: hostplan.Input{
 		Now: now, Settings: g.HostGroup, Offers: market.Offers, Balanced: g.ZonePolicy != autoscaling.ZonePriority,
 		MayBuy: int(market.Room), MayRelease: int(r.Counts(g.UID).Serving - g.Min),
 	}}
 	c.addHosts(g)
 	lead := lifecycle.LaunchTime(r, g)
-	for tenant := range r.Groups("") {
+	for other := range r.Groups("") {
 		expected := int32(0)
-		if forecast != nil && mayLaunch(r, tenant) && !tenant.DemandSize.IsYoung(now) {
-			expected = min(forecast(tenant.UID, lead), tenant.Max)
+		if forecast != nil && mayLaunch(r, other) && !other.DemandSize.IsYoung(now) {
+			expected = min(forecast(other.UID, lead), other.Max)
 		}
-		if expected+tenant.Desired+r.Counts(tenant.UID).InstancesAndJobs() == 0 {
+		if expected+other.Desired+r.Counts(other.UID).InstancesAndJobs() == 0 {
 			continue
 		}
-		if w := c.addGroup(tenant); w != nil {
-			w.Expected = c.instancesFor(tenant, expected-tenant.Desired)
-			w.ExpectsGrowth = expected > lifecycle.GrowthThreshold(r, tenant)
+		if w := c.addGroup(other); w != nil {
+			w.Expected = c.instancesFor(other, expected-other.Desired)
+			w.ExpectsGrowth = expected > lifecycle.GrowthThreshold(r, other)
 		}
 	}
 	return c
@@ -70,17 +72,14 @@ func (c *census) addHosts(g *autoscaling.Group) {
 		case !lifecycle.IsStaying(i):
 		case h != nil:
 			c.Hosts = append(c.Hosts, c.boughtHost(g, i, h))
-		case !i.Replacing(): // the room of a replacement is for the tenants of another host
+		case !i.Replacing(): // the room of a replacement is for the instances of another host
 			c.Hosts = append(c.Hosts, hostplan.Host{Shape: lifecycle.ShapeOf(lifecycle.FutureHost(c.r, i)), Kind: hostplan.Coming})
 		}
 	}
-	room := lifecycle.RoomFor(c.r, g)
 	for n := range c.Hosts {
 		if h := &c.Hosts[n]; h.Kind != hostplan.Coming {
 			c.byID[h.ID] = h
-			taken := room.On(c.r.Host(g.HostGroup.Provider, h.ID))
-			h.Claimed = taken.Claimed()
-			h.SecondPlace = taken.SecondPlace
+			h.Load = c.room.On(c.r.Host(g.HostGroup.Provider, h.ID))
 		}
 	}
 }
@@ -139,7 +138,6 @@ func (c *census) addGroup(g *autoscaling.Group) *hostplan.Workload {
 	}
 	ages := disruption.NewDecider(c.r, g, c.Now, nil)
 	displaced, expired := 0, 0
-	fromRented := 0 // those that were lost with a rented host, and are replaced only where their needs fit
 	for i := range c.r.Instances(g.UID) {
 		moves := lifecycle.IsStaying(i) && !i.Warm && !replaced[i.ID]
 		if i.Provider == c.Settings.Provider {
@@ -147,9 +145,6 @@ func (c *census) addGroup(g *autoscaling.Group) *hostplan.Workload {
 		}
 		if moves && c.isDisplaced(g, i) {
 			displaced++
-			if i.HostLost && w != nil && w.NeedMiB > 0 && c.r.Host(i.Provider, i.Host).IsBought() {
-				fromRented++
-			}
 		} else if moves && ages.IsExpired(i) {
 			expired = 1 // they can take turns
 		}
@@ -167,30 +162,49 @@ func (c *census) addGroup(g *autoscaling.Group) *hostplan.Workload {
 		c.addSurge(g)
 	}
 	if w != nil && mayLaunch(c.r, g) {
-		c.addMissing(g, w)
-		w.Growth += fromRented
-		w.Pending += displaced - fromRented + min(expired, int(lifecycle.SurgeAhead(c.r, g)))
+		c.addMissing(g, w, displaced)
+		c.addExpired(g, w, min(expired, int(lifecycle.SurgeAhead(c.r, g))))
 	}
 	c.addReservation(g, w)
 	return w
 }
 
-// addMissing adds the instances that the group lacks. Those that have kept their room are counted there.
-func (c *census) addMissing(g *autoscaling.Group, w *hostplan.Workload) {
-	missing := rentedCapacity(g, c.Now) - lifecycle.StandingCapacity(c.r, g.UID) + c.r.Counts(g.UID).ToLaunch
-	all := c.instancesFor(g, missing)
-	w.Pending = min(all, int(lifecycle.InstancesBeforeGrowth(c.r, g, missing)))
-	w.Growth = all - w.Pending
-	for id, unused := range lifecycle.UnusedPlaces(c.r, g, c.Settings.Provider) {
+// addMissing adds the instances that the group lacks, and those that need another host. Those that have kept their room are
+// counted there.
+func (c *census) addMissing(g *autoscaling.Group, w *hostplan.Workload, displaced int) {
+	missing := c.instancesFor(g, rentedCapacity(g, c.Now)-lifecycle.StandingCapacity(c.r, g.UID)+c.r.Counts(g.UID).ToLaunch)
+	if missing+displaced == 0 {
+		return
+	}
+	beforeGrowth := min(missing+displaced, int(lifecycle.InstancesBeforeGrowth(c.r, g)))
+	w.Repairs = min(missing, beforeGrowth, int(lifecycle.InstancesAtOnce(c.r, g)))
+	w.Pending = beforeGrowth - w.Repairs
+	w.Growth = missing + displaced - beforeGrowth
+	for place, size := range lifecycle.FreedRoom(c.r, g) {
+		if h := c.byID[place.Host]; h != nil && beforeGrowth > 0 { // these launches stand for it
+			h.Load.Kept = h.Load.Kept.Plus(size, -1)
+		}
+	}
+	places := lifecycle.UnusedPlaces(c.r, g, c.Settings.Provider)
+	for _, id := range slices.Sorted(maps.Keys(places)) {
+		unused := places[id]
 		h := c.byID[id]
-		if h == nil || int(unused.Instances) > w.Pending || !h.Readmits(w, unused) {
+		if h == nil || int(unused.Instances) > w.Repairs || !h.Readmits(w, unused) {
 			continue
 		}
 		h.Taken = h.Taken.Plus(unused, 1)
-		h.Claimed = h.Claimed.Plus(unused, -1)
+		h.Load.Kept.Limits = h.Load.Kept.Limits.Plus(unused, -1)
 		h.Keeper = cmp.Or(h.Keeper, note.HostNeededBy(w.Group))
-		w.Pending -= int(unused.Instances)
+		w.Repairs -= int(unused.Instances)
 	}
+}
+
+func (c *census) addExpired(g *autoscaling.Group, w *hostplan.Workload, n int) {
+	if n > 0 && lifecycle.ReplacementStart(c.r, g, c.Now, disruption.Age).IsGrowth() {
+		w.Growth += n
+		return
+	}
+	w.Pending += n
 }
 
 // addReservation counts what a group that runs only on own hosts has reserved, so that hosts are rented for others.
@@ -202,7 +216,7 @@ func (c *census) addReservation(g *autoscaling.Group, w *hostplan.Workload) {
 	h := c.byID[g.Reservation.Host]
 	unused := lifecycle.UnusedReservation(c.r, g, c.r.Host(c.Settings.Provider, h.ID))
 	h.Taken = h.Taken.Plus(unused, 1)
-	w.Pending = max(0, w.Pending-int(unused.Instances))
+	w.Repairs = max(0, w.Repairs-int(unused.Instances))
 }
 
 // rentedCapacity returns the desired capacity that hosts are rented for. A young demand size may be a burst, which would
@@ -231,14 +245,14 @@ func (c *census) addInstance(g *autoscaling.Group, i *autoscaling.Instance, w *h
 		return
 	}
 	if yields || c.leavesSoon(i) {
-		c.freeNeed(h, g)
+		h.Load = c.room.Without(h.Load, i)
 		return
 	}
 	h.Taken = h.Taken.Plus(i.Taken(), 1)
 	if moves && w != nil {
-		h.Tenants = append(h.Tenants, w)
+		h.Movable = append(h.Movable, w)
 	} else if w != nil && w.OnePerHost { // it needs no other place, but keeps its group out of this one
-		h.Tenants = append(h.Tenants, &hostplan.Workload{Group: w.Group})
+		h.Movable = append(h.Movable, &hostplan.Workload{Group: w.Group})
 	}
 	if hold := disruption.Decide(c.r, g, i, disruption.GiveBack, c.Now); !hold.MayGo() {
 		immobile = hold.Why()
@@ -305,15 +319,9 @@ func (c *census) freeReplaced(g *autoscaling.Group, replaced map[autoscaling.Ins
 			freed := old.Taken()
 			freed.Instances = 0 // the host is not vacant before the instance has left
 			h.Taken = h.Taken.Plus(freed, -1)
-			c.freeNeed(h, g)
+			h.Load = c.room.Without(h.Load, old)
 		}
 	}
-}
-
-// freeNeed counts the need of one of the group's instances on the host as free.
-func (c *census) freeNeed(h *hostplan.Host, g *autoscaling.Group) {
-	need, _ := lifecycle.MemoryNeedOf(c.r, g, lifecycle.ConfigurationOf(c.r, g))
-	h.Claimed.MemoryMiB = max(0, h.Claimed.MemoryMiB-int64(need))
 }
 
 func (c *census) leavesSoon(i *autoscaling.Instance) bool {
@@ -334,6 +342,8 @@ func (c *census) addJobs(g *autoscaling.Group) {
 			h.Busy = note.HostRunsJob(j.ID)
 			if !c.leavesSoon(j) {
 				h.Taken = h.Taken.Plus(j.Taken(), 1)
+			} else {
+				h.Load = c.room.Without(h.Load, j)
 			}
 		}
 		if j.State != autoscaling.Initial || lifecycle.RoomInQuota(c.r, g) == 0 {

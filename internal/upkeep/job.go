@@ -17,8 +17,8 @@ func JobDue(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) (bool, 
 	}
 	wake := jobDeadline(j)
 	if j.State == autoscaling.Initial {
-		_, why := lifecycle.FindJobPlace(r, j, now)
-		return why == "" || why != j.StatusReason || now >= wake, min(wake, now.Add(hostsPause))
+		place, why := lifecycle.FindJobPlace(r, j, now)
+		return place != nil || why != j.StatusReason || now >= wake, min(wake, now.Add(hostsPause))
 	}
 	return now >= wake, wake
 }
@@ -78,7 +78,7 @@ func jobEnd(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) (autosc
 		return autoscaling.JobFailed, describeJobTimeout(j.Job)
 	case isAwaited && j.State == autoscaling.Initial: // its placement decides
 		return "", ""
-	case late && j.State == autoscaling.Initial, late && j.RunsInInstance():
+	case late && j.State == autoscaling.Initial && !lifecycle.AwaitsFreedRoom(j), late && j.RunsInInstance():
 		return autoscaling.JobFailed, note.LaunchNotBegun(lifecycle.LaunchTimeout(g), j.StatusReason)
 	case g.State == autoscaling.GroupDeleting && !isAwaited:
 		return autoscaling.JobCancelled, note.GroupIsDeleted()

@@ -41,6 +41,8 @@ type Tally struct {
 	Answers disruption.Answers
 	// Workers tells which are silent.
 	Workers Workers
+	// Obstacle is set by Due: that of the first instance whose replacement has to wait.
+	Obstacle *lifecycle.Obstacle
 
 	r          fsm.Reader
 	g          *autoscaling.Group
@@ -139,6 +141,7 @@ func (t *Tally) Due(r fsm.Reader, load func(autoscaling.InstanceID) (float64, bo
 		return nil, t.wake
 	}
 	p := findMaintenance(r, t.g, t.now, load, t.Answers, silent)
+	t.Obstacle = p.obstacle
 	wake := autoscaling.Earliest(t.wake, p.wake)
 	if !p.isDue(t.g) {
 		return nil, wake
@@ -172,7 +175,7 @@ func isAtRest(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool {
 	}
 	standing := lifecycle.StandingCapacity(r, g.UID) // canaries are no surplus
 	if standing < wantedCapacity(r, g) {
-		return lifecycle.IsGrowthRefused(r, g, now)
+		return lifecycle.IsOutOfRoom(r, g, now)
 	}
 	return standing <= g.Desired || lifecycle.HasCondition(g, autoscaling.ConditionAboveDesired)
 }
@@ -280,7 +283,7 @@ func (p *Maintenance) findMoves(r fsm.Reader, g *autoscaling.Group, now autoscal
 	case now < opening:
 		p.wakeAt(opening)
 		why = note.AwaitsWindow(opening)
-	case g.HostGroup != nil && lifecycle.HostsAwaited(r, g, now) != nil:
+	case lifecycle.HostsAwaited(r, g, now) != nil:
 		why = note.WaitsForRemovals()
 	case now < g.RebalanceTime:
 		p.wakeAt(g.RebalanceTime)

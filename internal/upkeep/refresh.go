@@ -34,6 +34,7 @@ func (t *RefreshTally) Due(traffic Traffic) (*RefreshStep, autoscaling.Time) {
 		d.wakeAt(t.now.Add(autoscaling.RefreshInterval))
 	}
 	step := d.requireTrial(d.next())
+	t.Obstacle = d.obstacle
 	if step != nil {
 		step.tally, step.traffic = d.RefreshTally, traffic.RefreshTraffic
 	}
@@ -318,10 +319,18 @@ func (d *refreshDecision) blocked() *RefreshStep {
 	}
 	if limit := d.f.ProgressTime.Add(timeout); d.now < limit {
 		d.wakeAt(limit)
-	} else if d.launching == nil && d.f.WaitTime == 0 && !d.hasProgressed(d.f) {
+	} else if d.launching == nil && d.f.WaitTime == 0 && !d.hasProgressed(d.f) && !d.awaitsFreedRoom() {
 		return d.fail(note.RefreshStalled(why))
 	}
 	return d.update(&RefreshStep{kind: stepBlock, message: why})
+}
+
+// awaitsFreedRoom reports whether the next launch waits for instances that are leaving. Their removals have deadlines.
+func (d *refreshDecision) awaitsFreedRoom() bool {
+	if d.steady {
+		return d.obstacle.Is(lifecycle.ByFreedRoom)
+	}
+	return lifecycle.NextStart(d.r, d.g, d.now).Obstacle().Is(lifecycle.ByFreedRoom)
 }
 
 // withLingering adds to the reason of a long wait that an instance which ends its work has the room for the next launch.
@@ -333,7 +342,7 @@ func (d *refreshDecision) withLingering(why note.Note) note.Note {
 		d.wakeAt(long)
 		return why
 	}
-	lacksRoom := d.g.Exclusive || lifecycle.RoomInQuota(d.r, d.g) == 0 || lifecycle.DescribeFullHosts(d.r, d.g, d.now) != ""
+	lacksRoom := d.g.Exclusive || lifecycle.NextStart(d.r, d.g, d.now).LackOfRoom() != nil
 	switch {
 	case !lacksRoom:
 		return why
@@ -346,6 +355,7 @@ func (d *refreshDecision) withLingering(why note.Note) note.Note {
 // taskWaits are the notes of a refresh that waits for old instances to end their work.
 var taskWaits = []note.Note{
 	note.CanaryAwaitsLaunch(), note.RefreshWaitsForProtection(""), note.WaitsForRemovals(), note.WaitsForHook("", ""),
+	note.RoomIsFreed(""),
 }
 
 // awaitsTasks reports whether that is the progress of a refresh. Such a wait says nothing against the new version.

@@ -25,6 +25,8 @@ type RefreshTally struct {
 	Contact Contact
 	// Unseen are the instances whose machines a listing has to show before the wait can end. Add collects them.
 	Unseen []*autoscaling.Instance
+	// Obstacle is set by Due: why the wave that is due does not start.
+	Obstacle *lifecycle.Obstacle
 
 	r            fsm.Reader
 	g            *autoscaling.Group
@@ -74,7 +76,7 @@ func NewRefreshTally(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) R
 			t.source = t.goal
 		}
 		settled := isAtRest(r, g, now) || isOutOfRoom(r, g, now)
-		t.steady = settled && t.f.Owed == 0
+		t.steady = settled && (t.f.Owed == 0 || owesInVain(r, g, now))
 		if g.SingleUse {
 			t.steady = isBetweenWaves(r, g)
 		}
@@ -95,10 +97,12 @@ func isOutOfRoom(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool 
 	if hasOnlyWithdrawn := by.Counted == 0 && by.ByState[autoscaling.Standby] > 0 && by.Usage.LeavingServed > 0; hasOnlyWithdrawn {
 		return false
 	}
-	if lifecycle.DescribeHostWait(r, g, now) != "" {
-		return false
-	}
-	return lifecycle.RoomInQuota(r, g) == 0 || lifecycle.DescribeFullHosts(r, g, now) != ""
+	return lifecycle.NextStart(r, g, now).Obstacle().Is(^lifecycle.ComingRoom) || lifecycle.RoomInQuota(r, g) == 0
+}
+
+// owesInVain reports whether what a wave has removed is above the floor, and no host has room for it. It then waits like growth.
+func owesInVain(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool {
+	return !lifecycle.NextStart(r, g, now).Displaces() && g.HostGroup == nil && !lifecycle.FreesRoom(r, g) && lifecycle.IsOutOfRoom(r, g, now)
 }
 
 // Add counts an instance.

@@ -113,7 +113,7 @@ func removeAndLaunch(tx *fsm.Tx, g *autoscaling.Group, due dueReplacements, caus
 	group = *tx.Group(g.UID)
 	missing := group.Desired - lifecycle.StandingCapacity(tx.Reader, g.UID)
 	if g.HostGroup != nil {
-		missing -= group.Desired - group.Min // TendHosts buys what the tenants need
+		missing -= group.Desired - group.Min // TendHosts buys what the groups on them need
 	}
 	if n := min(gone, missing); n > 0 && group.State == autoscaling.GroupActive && !lifecycle.Suspends(&group, autoscaling.ProcessLaunch) {
 		lifecycle.Launch(tx, &group, &opened, n)

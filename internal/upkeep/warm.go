@@ -124,12 +124,8 @@ func (p *warmPlan) findMissing(r fsm.Reader, g *autoscaling.Group, now autoscali
 	if lifecycle.ObstacleOf(r, g, now, toldHere) != nil {
 		return
 	}
-	if o := lifecycle.LackOfRoom(r, g, now); o != nil {
+	if o := lifecycle.WarmStart(r, g, now).LackOfRoom(); o != nil {
 		p.hold(o.Kind.Reason(), o.Why, o.Wake)
-		return
-	}
-	if why := lifecycle.DescribeNoRoomToGrow(r, g, now); why != "" {
-		p.hold(lifecycle.ByNeighbours.Reason(), why, now.Add(lifecycle.RoomInterval))
 		return
 	}
 	backoff := lifecycle.ObstacleOf(r, g, now, ^lifecycle.Delays).Until()

@@ -8,6 +8,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/placement"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -16,11 +17,11 @@ import (
 // stop. The group that needs the room looks for it every hostsPause.
 const preemptionPause = time.Minute
 
-// PreemptionVictims returns the warm instances, of any group, that have to leave so that the group can launch, or
-// can start a job. replaces is what NeedsSurge returns.
+// PreemptionVictims returns the warm instances, of any group, that have to leave the quota so that the group can
+// launch, or can start a job. replaces is what NeedsSurge returns.
 func PreemptionVictims(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 	replaces bool) []*autoscaling.Instance {
-	if !r.HasWarmGroups() {
+	if !r.HasWarmGroups() || lifecycle.RoomInQuota(r, g) > 0 {
 		return nil
 	}
 	if victims := victimsOfJobs(r, g, now); len(victims) > 0 {
@@ -31,33 +32,33 @@ func PreemptionVictims(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 	}
 	c := r.Counts(g.UID)
 	n := wantedCapacity(r, g) - lifecycle.StandingCapacity(r, g.UID)
+	start := lifecycle.NextStart(r, g, now)
 	switch room, _ := c.Usage.Room(&g.GroupSpec); {
 	case n > 0:
 		n = min(n-resumableCapacity(r, g, now, n), room)
 	case c.Lost > c.Replacing:
 		n = c.Lost - c.Replacing
+		start = lifecycle.ReplacementStart(r, g, now, disruption.Health)
 	case replaces && isAtRest(r, g, now) && !lifecycle.Suspends(g, autoscaling.ProcessTerminate):
-		if n = 1; isReplacing(g) {
-			g = lifecycle.AtRefreshGoal(g)
+		n = 1
+		start = lifecycle.ReplacementStart(r, g, now, disruption.Age)
+		if isReplacing(g) {
+			start = lifecycle.ReplacementStart(r, lifecycle.AtRefreshGoal(g), now, disruption.Deploy)
 		}
 	}
 	if n <= 0 {
 		return nil
 	}
-	if onlyGrows := !replaces && c.Lost == 0 && lifecycle.IsGrowth(r, g); onlyGrows {
-		return staying(lifecycle.WarmToPreemptForGrowth(r, g, now, min(n, lifecycle.Portion)))
-	}
-	return staying(lifecycle.WarmToPreempt(r, g, now, min(n, lifecycle.Portion)))
+	return staying(start.WarmToPreempt(min(n, lifecycle.Portion)))
 }
 
-// victimsOfJobs returns the warm instances that hold the host or the quota that one of the group's jobs waits for.
+// victimsOfJobs returns the warm instances that hold the quota that one of the group's jobs waits for.
 func victimsOfJobs(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) []*autoscaling.Instance {
 	for j := range r.Jobs(g.UID) {
 		if j.State != autoscaling.Initial || lifecycle.DescribePredecessor(r, g, j.ID) != "" {
 			continue
 		}
-		v := r.ConfigurationVersion(j.Configuration, j.Version)
-		if victims := staying(lifecycle.WarmToPreemptForJob(r, g, v, now)); len(victims) > 0 {
+		if victims := staying(lifecycle.StartOfJob(r, j, now).WarmToPreempt(1)); len(victims) > 0 {
 			return victims
 		}
 	}
@@ -74,8 +75,13 @@ func Preempt(tx *fsm.Tx, group autoscaling.UID, replaces bool) {
 	if g == nil {
 		return
 	}
+	preemptWarm(tx, PreemptionVictims(tx.Reader, g, tx.Now(), replaces))
+}
+
+// preemptWarm removes warm instances of any groups, whose pools then are not filled for a while.
+func preemptWarm(tx *fsm.Tx, all []*autoscaling.Instance) {
 	victims, pauses := map[autoscaling.UID][]placement.Choice{}, map[autoscaling.UID]time.Duration{}
-	for _, i := range PreemptionVictims(tx.Reader, g, tx.Now(), replaces) {
+	for _, i := range all {
 		victims[i.Group] = append(victims[i.Group], placement.Choice{Instance: i, Why: note.WarmGivesWay()})
 		pauses[i.Group] = preemptionPause + lifecycle.StopTimeout(i)
 	}

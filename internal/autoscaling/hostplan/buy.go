@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/autoscaling/placement"
 )
 
 // buyer adds hosts to a packing.
@@ -25,13 +26,14 @@ func (p *packing) placeDemand() []Purchase {
 	}
 	workloads := slices.SortedStableFunc(slices.Values(p.Workloads), largestFirst)
 	for _, w := range workloads {
-		b.placeAll(guest{Workload: w}, w.Pending, note.HostForPending)
-		b.placeAll(guest{Workload: w, fits: besideSecondPlace}, w.Growth, note.HostForPending)
+		b.placeAll(instance{Workload: w, beside: placement.BesideLimits}, w.Repairs, note.HostForPending)
+		b.placeAll(instance{Workload: w, beside: placement.BesideUse}, w.Pending, note.HostForPending)
+		b.placeAll(instance{Workload: w, beside: placement.BesideAll}, w.Growth, note.HostForPending)
 	}
 	for _, w := range workloads {
-		expected := guest{Workload: w, isExpected: true}
+		expected := instance{Workload: w, isExpected: true, beside: placement.BesideUse}
 		if w.ExpectsGrowth {
-			expected.fits = besideSecondPlace
+			expected.beside = placement.BesideAll
 		}
 		b.placeAll(expected, w.Expected, note.HostForForecast)
 	}
@@ -40,30 +42,27 @@ func (p *packing) placeDemand() []Purchase {
 			break
 		}
 	}
-	for _, w := range workloads {
-		p.claimForPending(w)
-	}
 	return b.purchases
 }
 
-// placeAll places n such guests, and buys hosts for those that fit on none.
-func (b *buyer) placeAll(g guest, n int, why func(...any) note.Note) {
-	for n = b.placeWanted(g, n, 0); n > 0; n = b.placeWanted(g, n, len(b.bins)-1) {
-		w := g.forRenting()
-		if w.Obstacle(b.Offers) != "" || !b.buy(w, why(g.Group)) {
+// placeAll places n such instances, and buys hosts for those that fit on none.
+func (b *buyer) placeAll(i instance, n int, why func(...any) note.Note) {
+	for n = b.placeWanted(i, n, 0); n > 0; n = b.placeWanted(i, n, len(b.bins)-1) {
+		w := i.forRenting()
+		if w.Obstacle(b.Offers) != "" || !b.buy(w, why(i.Group)) {
 			return
 		}
 	}
 }
 
-// placeWanted places up to n such guests, from that position on, and returns how many are left. Their hosts stay.
-func (p *packing) placeWanted(g guest, n, from int) (left int) {
+// placeWanted places up to n such instances, from that position on, and returns how many are left. Their hosts stay.
+func (p *packing) placeWanted(i instance, n, from int) (left int) {
 	for ; n > 0; n-- {
-		to := p.place(g, from)
+		to := p.place(i, from)
 		if to == nil {
 			break
 		}
-		to.wanted = cmp.Or(to.wanted, g.describeNeed())
+		to.wanted = cmp.Or(to.wanted, i.describeNeed())
 		from = to.position
 	}
 	return n

@@ -22,8 +22,9 @@ type Workload struct {
 	// WhyFixed is why it is FixedOnly; "": its version writes a volume.
 	WhyFixed note.Note
 
-	Pending  int // instances that need a place now, and are no growth
-	Growth   int // further ones, which have to leave room for the claims of all groups
+	Repairs  int // instances that need a place now, and start wherever their limits fit
+	Pending  int // further ones, which have to fit beside the use
+	Growth   int // further ones above the floor, which have to leave room for all that groups need and keep
 	Expected int // further ones, by the time that a new host could be ready
 	// ExpectsGrowth is set if the expected instances are growth, and HasGrown if some of the present ones were.
 	ExpectsGrowth, HasGrown bool
@@ -71,10 +72,9 @@ type Host struct {
 	Kind   Kind
 	Closed bool                  // it takes no instances, for another reason than Emptying
 	Taken  autoscaling.Resources // by limits
-	// Claimed is what instances need and groups keep beyond Taken. SecondPlace is kept for a deploy.
-	Claimed, SecondPlace autoscaling.Resources
-	// Tenants has an entry for each instance that would have to move.
-	Tenants []*Workload
+	Load   placement.Load        // beyond Taken
+	// Movable has an entry for each instance that would have to move.
+	Movable []*Workload
 
 	// Keeper is why the host is needed, whatever fits elsewhere. Busy only delays its leaving, as a job does.
 	Keeper, Busy note.Note

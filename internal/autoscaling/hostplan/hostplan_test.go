@@ -28,13 +28,13 @@ type scene struct {
 	web *Workload
 }
 
-func sceneOf(tenants []int) *scene {
+func sceneOf(counts []int) *scene {
 	s := &scene{web: &Workload{Group: "web", Size: size(1, 1)}}
 	s.Input = Input{
 		Now: noon, Settings: &autoscaling.HostGroup{}, Workloads: []*Workload{s.web}, MayBuy: 9, MayRelease: 9,
 		Offers: []Offer{offer("a", 4), offer("a", 8), offer("b", 4)},
 	}
-	for n, count := range tenants {
+	for n, count := range counts {
 		s.Hosts = append(s.Hosts, Host{Shape: s.Offers[0].Shape, ID: fmt.Sprint(n), Kind: Bought})
 		for range count {
 			s.Hosts[n].admit(s.web)
@@ -45,7 +45,7 @@ func sceneOf(tenants []int) *scene {
 
 func TestPurchases(t *testing.T) {
 	for name, c := range map[string]struct {
-		tenants []int
+		counts  []int
 		pending int
 		change  func(*scene)
 		want    string
@@ -67,7 +67,7 @@ func TestPurchases(t *testing.T) {
 		"a volume":            {nil, 1, func(s *scene) { s.web.FixedOnly = true }, ""},
 		"a missing label":     {nil, 1, func(s *scene) { s.web.Selector = map[string]string{"disk": ""} }, ""},
 	} {
-		s := sceneOf(c.tenants)
+		s := sceneOf(c.counts)
 		s.web.Pending = c.pending
 		c.change(s)
 		var types []string
@@ -86,9 +86,9 @@ func TestVerdicts(t *testing.T) {
 	soon, later := noon.Add(5*time.Minute), noon.Add(time.Hour)
 	draining := Verdict{NeedlessSince: noon, Emptying: true}
 	for name, c := range map[string]struct {
-		tenants []int
-		change  func(*scene)
-		want    stays
+		counts []int
+		change func(*scene)
+		want   stays
 	}{
 		"empty hosts leave together": {[]int{0, 1, 0}, func(*scene) {}, stays{"", needed, ""}},
 		"one drain at a time":        {[]int{2, 1, 1}, func(*scene) {}, stays{needed, note.HostAwaitsTurn("2"), drains}},
@@ -107,7 +107,7 @@ func TestVerdicts(t *testing.T) {
 		"paid for":                   {[]int{2, 1}, func(s *scene) { s.Hosts[1].PaidUntil = later }, stays{needed, note.HostIsPaid(later)}},
 		"a drain starts early":       {[]int{1, 0, 2}, func(s *scene) { s.Hosts[0].PaidUntil, s.Hosts[1].PaidUntil = soon, soon }, stays{drains, note.HostIsPaid(soon), needed}},
 	} {
-		s := sceneOf(c.tenants)
+		s := sceneOf(c.counts)
 		c.change(s)
 		d, got := Decide(s.Input), stays{}
 		for _, h := range s.Hosts {

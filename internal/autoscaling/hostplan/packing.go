@@ -8,26 +8,26 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/autoscaling/placement"
 )
 
 // bin is a host with what a decision has put there.
 type bin struct {
 	*Host
 	taken autoscaling.Resources
-	// claimed and secondPlace start as those of the host.
-	claimed, secondPlace autoscaling.Resources
+	load  placement.Load
 
-	guests   []guest
+	placed   []instance
 	leaves   bool      // it is needless, or being tried for that
 	wanted   note.Note // why demand needs it
 	position int       // in the packing
 }
 
-// guest is an instance that is on a host only in the decision.
-type guest struct {
+// instance is one that is on a host only in the decision.
+type instance struct {
 	*Workload
 	isExpected bool
-	fits       strictness
+	beside     placement.Fit
 }
 
 // packing puts each instance into the first bin in which it fits.
@@ -62,7 +62,7 @@ func (p *packing) add(h *Host) {
 			p.index.set(b.position, b.free())
 		}
 	}
-	b := &bin{Host: h, claimed: h.Claimed, secondPlace: h.SecondPlace, leaves: true, position: len(p.bins)}
+	b := &bin{Host: h, load: h.Load, leaves: true, position: len(p.bins)}
 	p.bins = append(p.bins, b)
 	p.update(b, h.Taken, false)
 }
@@ -91,11 +91,11 @@ func (h *Host) rank() int {
 	return 2
 }
 
-func (h *Host) isEmpty() bool { return len(h.Tenants) == 0 }
+func (h *Host) isEmpty() bool { return len(h.Movable) == 0 }
 
 // share is the used part of the scarcer resource.
 func (h *Host) share() float64 {
-	used := h.Taken.Plus(h.Claimed, 1)
+	used := h.Load.Total(h.Taken, placement.BesideNeeds)
 	return max(float64(used.CPUMillis)/float64(limit(h.Capacity.CPUMillis)),
 		float64(used.MemoryMiB)/float64(limit(h.Capacity.MemoryMiB)))
 }
@@ -113,30 +113,30 @@ func (b *bin) free() autoscaling.Resources {
 // limit turns 0, which is no limit, into a number.
 func limit(capacity int64) int64 { return cmp.Or(capacity, math.MaxInt32) }
 
-func (b *bin) accepts(g guest) bool {
-	isAllowed := b.Kind == Fixed || !g.FixedOnly
-	if b.leaves || b.Closed || !isAllowed || !b.holds(g) || !g.Suits(b.Shape) {
+func (b *bin) accepts(i instance) bool {
+	isAllowed := b.Kind == Fixed || !i.FixedOnly
+	if b.leaves || b.Closed || !isAllowed || !b.holds(i) || !i.Suits(b.Shape) {
 		return false
 	}
-	return !g.OnePerHost || !slices.ContainsFunc(b.occupants(), func(other guest) bool { return other.Group == g.Group })
+	return !i.OnePerHost || !slices.ContainsFunc(b.occupants(), func(other instance) bool { return other.Group == i.Group })
 }
 
-func (b *bin) occupants() []guest {
-	all := make([]guest, 0, len(b.Tenants)+len(b.guests))
-	for _, w := range b.Tenants {
-		all = append(all, tenantOf(w))
+func (b *bin) occupants() []instance {
+	all := make([]instance, 0, len(b.Movable)+len(b.placed))
+	for _, w := range b.Movable {
+		all = append(all, movingInstance(w))
 	}
-	return append(all, b.guests...)
+	return append(all, b.placed...)
 }
 
-// place returns the bin that the guest is now in, or nil if none from that position on accepts it.
-func (p *packing) place(g guest, from int) *bin {
-	need := spaceOf(g.Size)
+// place returns the bin that the instance is now in, or nil if none from that position on accepts it.
+func (p *packing) place(i instance, from int) *bin {
+	need := spaceOf(i.Size)
 	for n := p.index.find(from, need); n < len(p.bins); n = p.index.find(n+1, need) {
-		if b := p.bins[n]; b.accepts(g) {
-			b.guests = append(b.guests, g)
-			b.claimed = b.claimed.Plus(g.claim(), 1)
-			p.update(b, b.taken.Plus(g.Size, 1), false)
+		if b := p.bins[n]; b.accepts(i) {
+			b.placed = append(b.placed, i)
+			b.load = b.load.With(i.NeedMiB)
+			p.update(b, b.taken.Plus(i.Size, 1), false)
 			return b
 		}
 	}
@@ -145,10 +145,10 @@ func (p *packing) place(g guest, from int) *bin {
 
 // takeBack undoes the last placement in the bin.
 func (p *packing) takeBack(b *bin) {
-	last := len(b.guests) - 1
-	p.update(b, b.taken.Plus(b.guests[last].Size, -1), false)
-	b.claimed = b.claimed.Plus(b.guests[last].claim(), -1)
-	b.guests = b.guests[:last]
+	last := len(b.placed) - 1
+	p.update(b, b.taken.Plus(b.placed[last].Size, -1), false)
+	b.load = b.load.With(-b.placed[last].NeedMiB)
+	b.placed = b.placed[:last]
 }
 
 func (p *packing) lacksSpare() bool {

@@ -9,13 +9,14 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/placement"
 )
 
 const seeds = 3000
 
 func (h *Host) accepts(w *Workload) bool {
-	isRepelled := w.OnePerHost && slices.Contains(h.Tenants, w)
-	return !isRepelled && w.Suits(h.Shape) && h.Capacity.Hold(h.Taken.Plus(h.Claimed, 1).Plus(w.WithNeed().Size, 1))
+	isRepelled := w.OnePerHost && slices.Contains(h.Movable, w)
+	return !isRepelled && w.Suits(h.Shape) && h.Capacity.Hold(h.Load.Total(h.Taken, placement.BesideAll).Plus(w.WithNeed().Size, 1))
 }
 
 func randomInput(seed uint64) Input {
@@ -137,7 +138,7 @@ func TestAllOnNeedlessHostsFitsElsewhere(t *testing.T) {
 		var moving []*Workload
 		for _, h := range in.Hosts {
 			if d.Verdicts[h.ID].NeedlessSince != 0 {
-				moving, needless = append(moving, h.Tenants...), needless+1
+				moving, needless = append(moving, h.Movable...), needless+1
 			} else if !h.Closed {
 				staying = append(staying, h)
 			}

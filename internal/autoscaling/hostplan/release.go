@@ -7,6 +7,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/autoscaling/placement"
 )
 
 // How long before the end of its paid period a needless host is drained, and is deleted. Until then it is free capacity.
@@ -67,12 +68,12 @@ func (h *Host) isVacant() bool { return h.isEmpty() && h.Taken.Instances == 0 }
 // evacuate moves all on the host to others. If that fails, it changes nothing and returns why.
 func (p *packing) evacuate(b *bin, mayLeave bool) (why note.Note) {
 	moving := b.occupants()
-	slices.SortStableFunc(moving, func(x, y guest) int { return largestFirst(x.Workload, y.Workload) })
+	slices.SortStableFunc(moving, func(x, y instance) int { return largestFirst(x.Workload, y.Workload) })
 	p.update(b, b.taken, true)
 	heir := p.passSecondPlace(b)
 	var used []*bin
-	for _, g := range moving {
-		to := p.place(g, 0)
+	for _, i := range moving {
+		to := p.place(i, 0)
 		if to == nil {
 			break
 		}
@@ -92,17 +93,17 @@ func (p *packing) evacuate(b *bin, mayLeave bool) (why note.Note) {
 		p.takeBack(to)
 	}
 	if heir != nil {
-		heir.secondPlace = autoscaling.Resources{}
+		heir.load.SecondPlace = placement.Size{}
 	}
 	p.update(b, b.taken, false)
 	return why
 }
 
-func (g guest) describeNeed() note.Note {
-	if g.isExpected {
-		return note.HostKeptAhead(g.Group)
+func (i instance) describeNeed() note.Note {
+	if i.isExpected {
+		return note.HostKeptAhead(i.Group)
 	}
-	return note.HostNeededBy(g.Group)
+	return note.HostNeededBy(i.Group)
 }
 
 // schedule returns the verdict on a needless host. emptying is the one host that is being drained, if any.

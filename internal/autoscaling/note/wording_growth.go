@@ -1,10 +1,15 @@
 package note
 
-// Growth, and the room that it leaves for others.
+// Room on hosts, and who gives way.
 var (
 	HostLacksMemory   = define("HOST_LACKS_MEMORY", "host {host} lacks {missing} MiB of memory")
 	HostKeptToRestart = define("HOST_KEPT_TO_RESTART", "host {host} keeps room for a group that restarts[: {group}]")
 	HostKeptToDeploy  = define("HOST_KEPT_TO_DEPLOY", "host {host} keeps room for the deploy of a group with one instance[: {group}]")
+	HostKeptForLaunch = define("HOST_KEPT_FOR_LAUNCH", "host {host} keeps room that was freed for a launch or a deploy[: {group}]")
+	RoomIsFreed       = define("ROOM_IS_FREED", "waiting for instances to leave host {host}")
+	GivesWay          = define("GIVES_WAY", "it is above its group's floor, and gives way to a launch on host {host}[ of group {group}]")
+	LeavesOverfull    = define("LEAVES_OVERFULL", "it is above its group's floor, and host {host} is short of memory")
+	InstancesGiveWay  = define("INSTANCES_GIVE_WAY", "{instance} leaves[ with {others} more]: {why}")
 	SizeIsMeasured    = define("SIZE_IS_MEASURED",
 		"{full}; an instance needs {need} MiB of memory, as measured; to set the size yourself, give the group a memoryReservationMib")
 	SizeIsReserved = define("SIZE_IS_RESERVED", "{full}; the group reserves {reservation} MiB of memory for an instance")

@@ -9,7 +9,7 @@ var (
 	HostIsComing    = define("HOST_IS_COMING", "waiting for a host of group {group}")
 	NoHostBought    = define("NO_HOST_BOUGHT", "{full}; host group {group} rents none: {why}")
 	StatesNoSize    = define("STATES_NO_SIZE",
-		"the configuration states neither CPU nor memory (only growth beyond min_size rents for a measured need)")
+		"the configuration states neither CPU nor memory (a need counts once it is measured)")
 	NeedsFixedHost  = define("NEEDS_FIXED_HOST", "a writable volume needs a fixed host")
 	FitsNoHostType  = define("FITS_NO_HOST_TYPE", "none of its types and zones has the size, zone and labels that are needed")
 	HostSizeUnknown = define("HOST_SIZE_UNKNOWN", "the CPU and memory of its instance types are not known")

@@ -16,7 +16,8 @@ const (
 	TierFixed Tier = iota
 	TierBought
 	TierNeedless
-	tierShort // the limits fit, but not all claims; the host that lacks the least memory comes first
+	tierShort      // the use fits, but not all needs; from here on, the host that lacks the least memory comes first
+	tierOverfilled // only the limits fit
 )
 
 // cheapestZones returns those of the zones whose next host is of the lowest tier. A group that names no zones fills
@@ -32,7 +33,7 @@ func (h *Hosts) cheapestZones(zones []string) (cheapest []string) {
 		case best == nil || next.Tier < best.Tier:
 			best, cheapest = next, []string{zone}
 		case next.Tier > best.Tier:
-		case next.Tier == TierFixed, next.Tier != tierShort && !h.demand.AnyZone:
+		case next.Tier == TierFixed, next.Tier < tierShort && !h.demand.AnyZone:
 			cheapest = append(cheapest, zone)
 		case next.before(best, true):
 			best, cheapest = next, []string{zone}

@@ -13,7 +13,7 @@ type Host struct {
 	ID       string
 	Capacity autoscaling.Resources
 	Taken    autoscaling.Resources // by the instances of all groups
-	Claimed  autoscaling.Resources // beyond Taken: what instances without a limit need, and groups keep
+	Load     Load                  // beyond Taken
 	Own      int64                 // instances of the group
 	Most     int64                 // takes so many further instances at most; 0: as many as fit
 	Tier     Tier
@@ -21,8 +21,8 @@ type Host struct {
 	share      float64               // the largest used share after the next placement
 	staying    int64                 // instances after the next placement, without the replaced ones; 0 when packing
 	replaced   autoscaling.Resources // the part of Taken that Replace has named
-	missingMiB int64                 // for all claims after the next placement
-	creditMiB  int64                 // the part of Claimed that Credit has named
+	missingMiB int64                 // for the fit that its tier lacks, after the next placement
+	creditMiB  int64                 // the part of the load that Credit has named
 }
 
 // Demand is what the instances of a group ask of their hosts.
@@ -32,7 +32,7 @@ type Demand struct {
 	OnePerHost bool                  // see GroupSpec
 	AnyZone    bool                  // the group names none
 	NeedMiB    int64                 // of one instance, beyond Size
-	MustFit    bool                  // a host whose claims leave no room takes no instance; otherwise it comes last
+	Beside     Fit                   // what each has to fit beside; hosts with room for more come first
 }
 
 // DemandOf returns what instances of the group ask for that are made from the template.
@@ -74,7 +74,7 @@ func (h *Hosts) Add(zone string, host Host) {
 // prepare reports whether the host has room for one more instance. Instances without a
 // size reserve nothing.
 func (h *Host) prepare(d *Demand) bool {
-	if d.OnePerHost && h.Own > 0 {
+	if !d.Admits(h) {
 		return false
 	}
 	after := h.Taken.Plus(d.Size, 1)
@@ -87,19 +87,36 @@ func (h *Host) prepare(d *Demand) bool {
 	if !d.Pack {
 		h.staying = used.Instances
 	}
-	claimed := after.Plus(h.Claimed, 1)
-	claimed.MemoryMiB += d.NeedMiB
+	load := h.Load.With(d.NeedMiB)
+	needed := load.Total(after, BesideNeeds)
 	if h.Tier != TierFixed { // rented hosts are packed, also by what has no limit
-		h.share = max(h.share, share(claimed.MemoryMiB, h.Capacity.MemoryMiB))
+		h.share = max(h.share, share(needed.MemoryMiB, h.Capacity.MemoryMiB))
 	}
-	if h.Capacity.Hold(claimed) {
-		return true
+	switch {
+	case h.Capacity.Hold(needed):
+	case h.Capacity.Hold(load.Total(after, BesideUse)):
+		h.Tier = tierShort
+		h.missingMiB = load.MissingMiB(h.Capacity, after, BesideNeeds)
+	default:
+		h.Tier = tierOverfilled
+		h.missingMiB = load.MissingMiB(h.Capacity, after, BesideUse)
 	}
-	h.Tier = tierShort
-	if h.Capacity.MemoryMiB > 0 {
-		h.missingMiB = max(0, claimed.MemoryMiB-h.Capacity.MemoryMiB)
+	return true
+}
+
+// Admits reports whether one more instance fits on the host.
+func (d *Demand) Admits(h *Host) bool {
+	if d.OnePerHost && h.Own > 0 {
+		return false
 	}
-	return h.Capacity.Hold(after) && !d.MustFit
+	return h.Capacity.Hold(h.Load.With(d.NeedMiB).Total(h.Taken.Plus(d.Size, 1), d.Beside))
+}
+
+// Place counts one more instance on the host.
+func (d *Demand) Place(h *Host) {
+	h.Taken = h.Taken.Plus(d.Size, 1)
+	h.Load = h.Load.With(d.NeedMiB)
+	h.Own++
 }
 
 // Fit returns how many more instances a capacity has room for.
@@ -147,17 +164,18 @@ func (h *Hosts) HaveRoom(zone string) bool {
 	return h == nil || len(h.byZone[zone]) > 0 || len(h.byZone[""]) > 0
 }
 
-// Has reports whether the host of the zone has room for one more instance.
-func (h *Hosts) Has(zone, id string) bool {
-	return slices.ContainsFunc(h.byZone[zone], func(host Host) bool { return host.ID == id })
-}
+// MayOverfill reports whether only limits bind the instances.
+func (h *Hosts) MayOverfill() bool { return h != nil && h.demand.Beside == BesideLimits }
 
-// MissingMiB returns the memory that the host which Take would choose lacks for all its claims with one more instance.
+// MissingMiB returns the memory that the host which Take would choose lacks for its use with one more instance.
 func (h *Hosts) MissingMiB(zone string) int64 {
 	if h == nil || !h.hasTiers || !h.HaveRoom(zone) {
 		return 0
 	}
-	return h.peek(h.source(zone)).missingMiB
+	if next := h.peek(h.source(zone)); next.Tier == tierOverfilled {
+		return next.missingMiB
+	}
+	return 0
 }
 
 // Take chooses a host in the zone for one more instance and takes its room: the host with
@@ -176,9 +194,7 @@ func (h *Hosts) Take(zone string) (id string, ok bool) {
 	chosen := h.peek(zone)
 	delete(h.next, zone)
 	id = chosen.ID
-	chosen.Taken = chosen.Taken.Plus(h.demand.Size, 1)
-	chosen.Claimed.MemoryMiB += h.demand.NeedMiB
-	chosen.Own++
+	h.demand.Place(chosen)
 	chosen.Most--
 	hasRoom := chosen.Most != 0 && chosen.prepare(&h.demand)
 	h.hasTiers = h.hasTiers || chosen.Tier != TierFixed
@@ -196,7 +212,7 @@ func (h *Hosts) source(zone string) string {
 	if own > 0 && shared > 0 {
 		takesShared = !h.demand.Pack && h.peek("").Own < h.peek(zone).Own // other zones need them, too
 		takesShared = takesShared || h.peek("").Tier < h.peek(zone).Tier
-		isOneShort := max(h.peek("").Tier, h.peek(zone).Tier) == tierShort
+		isOneShort := max(h.peek("").Tier, h.peek(zone).Tier) >= tierShort
 		if isOneShort {
 			takesShared = h.peek("").before(h.peek(zone), h.demand.Pack)
 		}
@@ -265,7 +281,7 @@ func (h *Hosts) turns(hosts []Host) int {
 	}
 	withRoom := 0
 	for n := range hosts {
-		if hosts[n].Tier != tierShort {
+		if hosts[n].Tier < tierShort {
 			withRoom++
 		}
 	}
@@ -297,7 +313,7 @@ func (h *Host) before(other *Host, pack bool) bool {
 	switch {
 	case h.Tier != other.Tier:
 		return h.Tier < other.Tier
-	case h.Tier == tierShort && h.lastingLack() != other.lastingLack():
+	case h.Tier >= tierShort && h.lastingLack() != other.lastingLack():
 		return h.lastingLack() < other.lastingLack()
 	case h.Own != other.Own && !pack:
 		return h.Own < other.Own

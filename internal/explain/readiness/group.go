@@ -154,9 +154,9 @@ func isLoop(c autoscaling.Condition) bool {
 	return c.Reason == "CRASH_LOOP" || c.Reason == "UNHEALTHY_LOOP"
 }
 
-// isWait reports whether the condition says that launches wait for a predecessor, a job or a host.
+// isWait reports whether the condition says that launches wait for a predecessor, a job or room.
 func isWait(c autoscaling.Condition) bool {
-	return c.Reason == "EXCLUSIVE" || c.Reason == "PRE_DEPLOY" || c.Reason == "HOST_ON_ITS_WAY"
+	return c.Reason == "EXCLUSIVE" || c.Reason == "PRE_DEPLOY" || c.Reason == "HOST_ON_ITS_WAY" || c.Reason == "ROOM_BEING_FREED"
 }
 
 // SourceDoubt is for a rule whose source has no number. A group of size 0 would stay empty.

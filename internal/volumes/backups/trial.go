@@ -8,7 +8,6 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/autoscaling/placement"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/volumes/dumps"
@@ -158,32 +157,23 @@ func (t *Trial) Choose(tx *fsm.Tx, c Catalog) (none autoscaling.VolumeSource, er
 	return restore.source(tx.Reader, dumps.Options{}), nil
 }
 
-// Hosts returns the user's own hosts that the group may use, that of the volume first. A dump also needs the capacity
-// for one of the group's machines, and the volumes that this only reads. It goes last to hosts that lack its need.
-func (t *Trial) Hosts(r fsm.Reader) []string {
+// Hosts returns the user's own hosts that the group may use, that of the volume first. A dump also needs room for one of the
+// group's machines beside the host's use, and the volumes that this only reads.
+func (t *Trial) Hosts(r fsm.Reader, now autoscaling.Time) (hosts []string) {
 	isDump := t.Backup.Method == autoscaling.BackupDump
 	readsOthers := len(autoscaling.Volumes(t.version.Template.ProviderConfig)) > len(t.version.WritableVolumes())
-	size := placement.DemandOf(&t.Group.GroupSpec, &t.version.Template).Size
-	withNeed := lifecycle.SizeWithNeed(r, t.Group, t.version)
-	var hosts, short []string
+	room := lifecycle.RoomFor(r, t.Group, now)
 	for h := range r.Hosts(t.Provider) {
-		used, _ := r.HostUse(t.Group.UID, h.Provider, h.ID)
-		claimed := used.Plus(withNeed, 1)
-		claimed.MemoryMiB += lifecycle.NeededOnHost(r, h)
-		list := &hosts
-		if isDump && !h.Allocatable().Hold(claimed) {
-			list = &short
-		}
 		switch {
 		case h.IsBought(), h.Missing, h.IsSilent(), !lifecycle.Reaches(r, t.Group, t.version, h):
-		case isDump && !h.Allocatable().Hold(used.Plus(size, 1)):
+		case isDump && !room.HoldsCopy(h, t.version):
 		case h.ID == t.Home.Host:
-			*list = slices.Insert(*list, 0, h.ID)
+			hosts = slices.Insert(hosts, 0, h.ID)
 		case h.IsOpen() && !readsOthers:
-			*list = append(*list, h.ID)
+			hosts = append(hosts, h.ID)
 		}
 	}
-	return append(hosts, short...)
+	return hosts
 }
 
 // End records the result. failure is why the backup does not restore, or nil.

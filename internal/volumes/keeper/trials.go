@@ -94,14 +94,14 @@ func (a *trial) restore(ctx context.Context) (err error) {
 	}
 	neededBytes := max(a.liveSize(ctx), a.Backup.SizeBytes)
 	var first error
-	for _, host := range a.Hosts(a.t.State.View().Reader) {
+	for _, host := range a.Hosts(a.t.State.View().Reader, a.t.Now()) {
 		err := a.restoreOn(ctx, host, source, neededBytes)
 		if err == nil || isNotRestorable(err) {
 			return err
 		}
 		first = cmp.Or(first, err)
 	}
-	return cmp.Or(first, errors.New("none of your own hosts that the group may use has the capacity for another of its containers"))
+	return cmp.Or(first, errors.New("none of your own hosts that the group may use has the memory and the CPU for another of its containers"))
 }
 
 func (a *trial) choose(ctx context.Context) (source autoscaling.VolumeSource, _ error) {

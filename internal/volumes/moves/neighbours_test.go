@@ -68,7 +68,7 @@ func TestARivalIsToldOfAReservation(t *testing.T) {
 		version := *lifecycle.ConfigurationOf(w.View().Reader, &rival)
 		version.Template.MemoryMiB = 100
 		rival.Namespace = namespace
-		why := lifecycle.DescribeLackOfRoom(w.View().Reader, &rival, &version, w.Now)
+		why := lifecycle.JobStart(w.View().Reader, rival, &version, nil, w.Now).LackOfRoom().Note()
 		w.expect(why, "host h2 keeps room for the next instance of an exclusive "+want)
 	}
 }

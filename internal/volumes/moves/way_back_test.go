@@ -124,20 +124,20 @@ func TestATrialWithoutRoomIsANoticeAndARequestedOneRunsForAnyPolicy(t *testing.T
 	w.expect(w.try(nil)+w.try(nil), "data0none")
 }
 
-func TestADumpIsTriedFirstWhereItsNeedFits(t *testing.T) {
+func TestADumpIsTriedOnlyWhereItsNeedFits(t *testing.T) {
 	w := newSaving(t)
 	w.setPolicy(builtIn)
 	w.save("data")
 	for _, id := range []string{"h1", "h2"} {
 		w.editHost(id, func(h *autoscaling.Host) { h.Capacity.MemoryMiB = 1000 })
 	}
-	for need, want := range map[int32]string{400: "[h1 h2]", 600: "[h2 h1]"} {
+	for need, want := range map[int32]string{400: "[h1 h2]", 600: "[h2]"} {
 		w.Write(func(tx *fsm.Tx) {
 			tx.ChangeGroup(w.Group("db").UID, func(g *autoscaling.Group) bool { g.MemoryReservationMiB = need; return true })
 		})
 		trial := backups.NextTrial(w.View().Reader, w.Now)
 		trial.Backup.Method = autoscaling.BackupDump
-		w.expect(trial.Hosts(w.View().Reader), want)
+		w.expect(trial.Hosts(w.View().Reader, w.Now), want)
 	}
 }
 

@@ -8,34 +8,40 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// SetDesired changes desired on the caller's own copy of the group. The footprint falls with it, and does not rise.
+// SetDesired changes desired on the caller's own copy of the group. What has served falls with it, and does not rise.
 func SetDesired(r fsm.Reader, g *autoscaling.Group, to int32) {
 	if g.HostGroup == nil {
-		f := *cmp.Or(g.Footprint, &autoscaling.Footprint{})
+		f := *cmp.Or(g.Served, &autoscaling.Served{})
 		f.Capacity = min(to, servedCapacity(r, g))
 		if to == 0 {
 			f.Places = nil
 		}
-		g.Footprint = &f
+		g.Served = &f
 	}
 	g.Desired = to
 }
 
-// dueFootprint returns the footprint that the group should have: its present one, if that is right. It follows only
-// instances on hosts.
-func dueFootprint(r fsm.Reader, g *autoscaling.Group) *autoscaling.Footprint {
+// dueServed returns what Group.Served should be: the present record, if that is right. It follows only instances on hosts.
+func dueServed(r fsm.Reader, g *autoscaling.Group) *autoscaling.Served {
 	if g.HostGroup != nil || !isOnHosts(r, g) {
-		return g.Footprint
+		return g.Served
 	}
-	was := cmp.Or(g.Footprint, &autoscaling.Footprint{})
-	due := autoscaling.Footprint{Capacity: servedCapacity(r, g), Places: duePlaces(r, g, was.Places)}
-	if silent := capacityOnSilentRentedHosts(r, g); silent > 0 { // what is launched in its place has to find room
-		due.Capacity = min(due.Capacity, max(0, recordedCapacity(r, g.UID)-silent))
-	}
+	was := cmp.Or(g.Served, &autoscaling.Served{})
+	due := autoscaling.Served{Capacity: servedCapacity(r, g), Places: duePlaces(r, g, was.Places)}
 	if due.Capacity == was.Capacity && slices.Equal(due.Places, was.Places) {
-		return g.Footprint
+		return g.Served
 	}
 	return &due
+}
+
+// servedCapacity returns the most that the group has had in service since desired last fell. A group without that record may
+// have had all of it.
+func servedCapacity(r fsm.Reader, g *autoscaling.Group) int32 {
+	if g.Served == nil {
+		return g.Desired
+	}
+	serving := min(r.Counts(g.UID).Serving, recordedCapacity(r, g.UID)) // a canary and its instance count once
+	return min(g.Desired, max(g.Served.Capacity, serving))
 }
 
 func isOnHosts(r fsm.Reader, g *autoscaling.Group) bool {
@@ -45,14 +51,17 @@ func isOnHosts(r fsm.Reader, g *autoscaling.Group) bool {
 	return false
 }
 
-// duePlaces returns places for the instances in service, up to min_size. While fewer serve than have a place, the
-// places stay.
+// duePlaces returns places for the instances in service: all behind a pool, and otherwise those of the floor. While fewer
+// serve than have a place, the places stay.
 func duePlaces(r fsm.Reader, g *autoscaling.Group, were []autoscaling.Reservation) (places []autoscaling.Reservation) {
 	kept := int64(0)
 	for _, p := range were {
 		kept += p.Size().Instances
 	}
-	most := int64(instancesFor(r, g, min(g.Min, g.Desired)))
+	most := int64(instancesFor(r, g, Floor(g)))
+	if hasPool(g) {
+		most = int64(instancesFor(r, g, g.Desired))
+	}
 	left := min(most, int64(r.Counts(g.UID).ByState[autoscaling.InService]))
 	if left < kept && kept <= most {
 		return were

@@ -1,0 +1,72 @@
+package placement
+
+import "github.com/asctl/as/internal/autoscaling"
+
+// Fit is what an instance has to fit beside. Each one includes those before it.
+type Fit uint8
+
+// The fits.
+const (
+	BesideLimits Fit = iota
+	BesideUse        // what the containers of the host use
+	BesideNeeds      // the higher of need and use for each container, and the places that groups keep
+	BesideAll        // the second place, too
+)
+
+// Size is what instances count with.
+type Size struct {
+	Limits  autoscaling.Resources
+	NeedMiB int64 // of those without a memory limit
+}
+
+// Plus returns the sum of s and n times other.
+func (s Size) Plus(other Size, n int64) Size {
+	return Size{Limits: s.Limits.Plus(other.Limits, n), NeedMiB: s.NeedMiB + n*other.NeedMiB}
+}
+
+// Load is what is taken of a host beyond the limits of its instances. With the zero value, each counts with its limits.
+type Load struct {
+	// UseMiB is by how much the use exceeds the memory limits. It is negative if those are not used up.
+	UseMiB int64
+	// NeedMiB is the same for the higher of need and use.
+	NeedMiB int64
+	// Kept are the places that groups keep, and do not use now.
+	Kept Size
+	// SecondPlace is kept for a deploy. One host of a provider has it.
+	SecondPlace Size
+	// Overcommit is how many MiB of limits the host admits for each MiB that it has; 0: one. It applies to nothing else.
+	Overcommit float64
+}
+
+// With returns the load with a new instance, which counts with its need in both sums.
+func (l Load) With(needMiB int64) Load {
+	l.UseMiB += needMiB
+	l.NeedMiB += needMiB
+	return l
+}
+
+// Total returns what the host's allocatable capacity has to hold for the fit, given the limits of its instances.
+func (l Load) Total(limits autoscaling.Resources, fit Fit) autoscaling.Resources {
+	var extra Size
+	switch fit {
+	case BesideLimits:
+	case BesideUse:
+		extra = Size{NeedMiB: max(0, l.UseMiB)}
+	case BesideNeeds:
+		extra = Size{NeedMiB: l.NeedMiB}.Plus(l.Kept, 1)
+	case BesideAll:
+		extra = Size{NeedMiB: l.NeedMiB}.Plus(l.Kept, 1).Plus(l.SecondPlace, 1)
+	}
+	total := limits.Plus(extra.Limits, 1)
+	total.MemoryMiB += int64(float64(extra.NeedMiB) * max(1, l.Overcommit))
+	return total
+}
+
+// MissingMiB returns how much memory a host of the capacity lacks for the fit.
+func (l Load) MissingMiB(capacity, limits autoscaling.Resources, fit Fit) int64 {
+	over := l.Total(limits, fit).MemoryMiB - capacity.MemoryMiB
+	if capacity.MemoryMiB == 0 || over <= 0 {
+		return 0
+	}
+	return max(1, int64(float64(over)/max(1, l.Overcommit)))
+}
