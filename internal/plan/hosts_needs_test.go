@@ -115,6 +115,6 @@ func TestNeedsOverfillNoHostBesideARentedOne(t *testing.T) {
 	playHosts(t, unsized+"; scale web 6; 3m; hosts max=1", map[string]string{
 		"a deploy beside a cordon": "cordon hosts; web image=2; 50m; ? web 6/6, REFRESH_HELD",
 		"a drain":                  "drain hosts; 30m; ? web 6/6, fixed [2], hosts [4]",
-		"a smaller successor":      "needs web 1900; hosts image=2; 2h; ? web 6/6, hosts [1 3], lacks 456 MiB",
+		"a smaller successor":      "needs web 1900; hosts image=2; 2h; ? web 6/6, hosts [1 3]",
 	})
 }

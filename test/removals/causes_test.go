@@ -30,6 +30,7 @@ type edit = func(*autoscaling.GroupSpec)
 func causesByFile() map[string][]cause {
 	return map[string][]cause{
 		"scale-in":     {{name: "scale-in", begin: scaleIn}},
+		"give-way":     givingWay,
 		"rebalance":    {rebalancing},
 		"deploy":       deploys,
 		"rollback":     rollbacks,

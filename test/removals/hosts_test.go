@@ -38,6 +38,24 @@ var drains = []cause{
 	{name: "drain with a deadline in 10m", before: oneHost, prepare: twoHosts, begin: drain(control.DrainHostRequest{}, 10*time.Minute)},
 }
 
+var givingWay = []cause{{
+	name:     "giving way",
+	remark:   "Two instances fill the only host. The other one has a protection without expiry throughout.",
+	before:   oneHost,
+	template: func(t *autoscaling.Template) { t.CPUMillis = 4000 },
+	edits:    []edit{func(g *autoscaling.GroupSpec) { g.Desired = 2 }},
+	prepare:  rebalancing.prepare,
+	begin: func(w *world) {
+		spec := autoscaling.DefaultGroupSpec()
+		spec.Max = 1
+		if err := w.createGroup("site", autoscaling.Template{Provider: "sim", Image: "v1", CPUMillis: 1000}, spec); err != nil {
+			panic(err)
+		}
+		wake := control.SetDesiredCapacityRequest{Name: groupName("site"), Desired: 1}
+		w.act("another group needs its first instance", call(w.Ops.SetDesiredCapacity, wake))
+	},
+}}
+
 var forcedDrains = []cause{
 	{name: "forced drain", before: oneHost, prepare: twoHosts, begin: drain(control.DrainHostRequest{Force: true}, 0), launchesFirst: true},
 	{name: "drain forced in 10m", before: oneHost, prepare: twoHosts, begin: drain(control.DrainHostRequest{Force: true}, 10*time.Minute)},
