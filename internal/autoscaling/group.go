@@ -196,7 +196,7 @@ type GroupStatus struct {
 	SilentReplacement *SilentReplacement `cbor:"101,keyasint,omitempty"`
 	// MemoryNeed is nil until an instance without a memory limit has been measured. Read it with lifecycle.MemoryNeedOf.
 	MemoryNeed *MemoryNeed `cbor:"113,keyasint,omitempty"`
-	// EarlierNeeds are those of the last versions that the group has launched before, newest first.
+	// EarlierNeeds are those of its other last versions, such as a canary or one that was replaced, newest first.
 	EarlierNeeds []MemoryNeed `cbor:"104,keyasint,omitempty"`
 	// MeasuringSince is when its first growth had been asked for and a machine ran. GrowthMeasured is set once an instance has
 	// had readings for MeasurementTime since then. Both begin anew when a peak lapses.

@@ -19,7 +19,7 @@ const (
 	leastObserved = time.Hour
 	// longestReadingGap is the most that one reading adds to that time.
 	longestReadingGap = time.Minute
-	// maxNeeds is the number of versions whose needs a group keeps.
+	// maxNeeds is the number of versions whose needs a group keeps, unless more run.
 	maxNeeds = 5
 )
 
@@ -84,14 +84,9 @@ func (h MemoryHistory) Next(stored []MemoryNeed, r MemoryReading) []MemoryNeed {
 		return h.firstNeed(r)
 	}
 	needs := h.followDeploy(slices.Clone(stored), r)
-	bytes := make([]int64, len(needs))
-	for digest, used := range r.Bytes {
-		at := max(0, indexOfNeed(needs, digest))
-		bytes[at] = max(bytes[at], used)
-	}
 	for n, need := range needs {
-		if bytes[n] > 0 {
-			h[need.Digest], needs[n] = h[need.Digest].next(need, bytes[n], r)
+		if bytes := r.Bytes[need.Digest]; bytes > 0 {
+			h[need.Digest], needs[n] = h[need.Digest].next(need, bytes, r)
 		}
 	}
 	maps.DeleteFunc(h, func(digest string, _ versionHistory) bool { return indexOfNeed(needs, digest) < 0 })
@@ -111,22 +106,24 @@ func (h MemoryHistory) firstNeed(r MemoryReading) []MemoryNeed {
 	return []MemoryNeed{{MiB: mib, Time: r.Time, Provider: r.Provider, Digest: r.Digest, DeployTime: r.Time, FirstDayMiB: mib}}
 }
 
-// followDeploy puts the need of the version that the group launches first. An earlier version gets its own back, and a new
-// one inherits its predecessor's when it is first measured.
+// followDeploy gives each version that is measured for the first time, also as a canary, a copy of its predecessor's need. It
+// puts that of the version that the group launches first, and drops the oldest of those that do not run.
 func (h MemoryHistory) followDeploy(needs []MemoryNeed, r MemoryReading) []MemoryNeed {
-	next := needs[0]
-	switch at := indexOfNeed(needs, r.Digest); {
-	case at > 0:
-		next = needs[at]
-		needs = slices.Delete(needs, at, at+1)
-	case at < 0 && r.Bytes[r.Digest] > 0:
-		h[r.Digest] = versionHistory{all: h[next.Digest].all}
-		next.Digest = r.Digest
-		next.DeployTime = r.Time
-	default:
-		return needs
+	for _, digest := range slices.Sorted(maps.Keys(r.Bytes)) {
+		if r.Bytes[digest] > 0 && indexOfNeed(needs, digest) < 0 {
+			inherited := needs[0]
+			h[digest] = versionHistory{all: h[inherited.Digest].all}
+			inherited.Digest = digest
+			inherited.DeployTime = r.Time
+			needs = slices.Insert(needs, 1, inherited)
+		}
 	}
-	return slices.Insert(needs[:min(len(needs), maxNeeds-1)], 0, next)
+	if at := indexOfNeed(needs, r.Digest); at > 0 {
+		needs = slices.Concat(needs[at:at+1], needs[:at], needs[at+1:])
+	}
+	return slices.DeleteFunc(slices.Clone(needs), func(n MemoryNeed) bool {
+		return indexOfNeed(needs, n.Digest) >= maxNeeds && r.Bytes[n.Digest] == 0
+	})
 }
 
 // next returns the history and the need of a version of which an instance uses the bytes.

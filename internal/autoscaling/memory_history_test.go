@@ -74,9 +74,31 @@ func TestTheOnlyNeedOfAnOlderGroupStaysWhole(t *testing.T) {
 		}
 	}
 	later := want.Time.Add(48 * time.Hour)
-	reading := MemoryReading{Time: later, Provider: "docker", Digest: "v2", Bytes: map[string]int64{"v1": 50 << 20, "v2": 100 << 20}}
+	reading := MemoryReading{Time: later, Provider: "docker", Digest: "v2", Bytes: map[string]int64{"v2": 100 << 20}}
 	if needs := (MemoryHistory{}).Next(g.MemoryNeeds(), reading); !slices.Equal(needs, []MemoryNeed{want}) {
 		t.Errorf("the first reading leaves %+v", needs)
+	}
+}
+
+// Until a canary is promoted, its group launches the old version.
+func TestACanaryThatLeaksRaisesOnlyItsOwnNeed(t *testing.T) {
+	stored := []MemoryNeed{{MiB: 115, Digest: "v1", FirstDayMiB: 115}}
+	needs := MemoryHistory{}.Next(stored, MemoryReading{Time: 1, Digest: "v1", Bytes: map[string]int64{"v1": 100 << 20, "v2": 800 << 20}})
+	if len(needs) != 2 || needs[0] != stored[0] || needs[1].Digest != "v2" || needs[1].MiB != 920 {
+		t.Errorf("the needs are %+v", needs)
+	}
+}
+
+func TestMoreRunningVersionsThanAreKeptWriteOnce(t *testing.T) {
+	reading := MemoryReading{Time: 1, Digest: "v1", Bytes: map[string]int64{}}
+	for n := range 2 * maxNeeds {
+		reading.Bytes[fmt.Sprint("v", n)] = 100 << 20
+	}
+	history := MemoryHistory{}
+	first := history.Next([]MemoryNeed{{MiB: 115, Digest: "v1", FirstDayMiB: 115}}, reading)
+	reading.Time++
+	if second := history.Next(first, reading); !slices.Equal(first, second) {
+		t.Errorf("%+v have become %+v", first, second)
 	}
 }
 

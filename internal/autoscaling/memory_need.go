@@ -17,7 +17,7 @@ type MemoryNeed struct {
 	FirstDayMiB int32 `cbor:"6,keyasint,omitempty"`
 }
 
-// MemoryNeeds returns the measured needs: that of the version that was deployed last, and then those of earlier ones.
+// MemoryNeeds returns the measured needs: that of the version that the group launches, and then those of others.
 func (g *Group) MemoryNeeds() []MemoryNeed {
 	if g.MemoryNeed == nil {
 		return nil
@@ -26,7 +26,7 @@ func (g *Group) MemoryNeeds() []MemoryNeed {
 }
 
 // MemoryNeedFor returns the measured need of the version with the digest. One that has none of its own inherits that of the
-// version that was deployed last. It is nil if the group has none at all.
+// version that the group launches. It is nil if the group has none at all.
 func (g *Group) MemoryNeedFor(digest string) *MemoryNeed {
 	if at := indexOfNeed(g.EarlierNeeds, digest); at >= 0 {
 		return &g.EarlierNeeds[at]
