@@ -56,6 +56,14 @@ func TestWorkersGiveWay(t *testing.T) {
 	})
 }
 
+func TestWorkersGiveWayToAnInstanceThatIsKilledAtItsStart(t *testing.T) {
+	const opening = backlog + "; uses db 900; uses web 1000; needs api 0; scale api 1; 30s; ? gave 0"
+	playHosts(t, opening, map[string]string{
+		"in its first minute": "starve api; 5m; ? api 1/1, web 2/9, gave 1",
+		"not later":           "uses api 50; starve api; 5m; ? api 1/1, gave 0",
+	})
+}
+
 func TestWorkersGiveWayForLimits(t *testing.T) {
 	playHosts(t, "fixed; web n=9; api; 1m; ? web 4/9", map[string]string{
 		"a wake":      "scale api 1; 1m; ? api 1/1, web 3/9, gave 1",

@@ -152,6 +152,9 @@ func (w *hostWorld) requestAbout(tx *fsm.Tx, i *autoscaling.Instance, verb, opti
 			{Instance: tx.NewInstanceID(), Provider: "sim", Host: i.Host, MachineID: "m", DrainUntil: w.now.Add(time.Hour)},
 		}
 		tx.PutGroup(&g)
+	case "starve":
+		reports.RecordMemoryKills(tx, reports.MemoryKills{Group: i.Group, Instance: i.ID, Marks: []int64{1}, Final: true})
+		return w.requestAbout(tx, i, "kill", "")
 	case "kill":
 		w.cloud.off[id] = true
 		reports.RecordMachineGone(tx, reports.MachineGone{Group: i.Group, Instance: i.ID, Lost: true})
