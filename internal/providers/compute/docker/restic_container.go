@@ -101,7 +101,8 @@ func (c *resticContainer) start(
 		},
 		HostConfig: &container.HostConfig{
 			NetworkMode: "host", LogConfig: container.LogConfig{Type: "none"}, Mounts: mounts, Init: new(false),
-			AutoRemove: len(mounts) == 0 || !e.podman.Load(), // see wouldLoseKept
+			OomScoreAdj: replaceableOOMScore,                  // a backup must not cost the database that it saves
+			AutoRemove:  len(mounts) == 0 || !e.podman.Load(), // see wouldLoseKept
 		},
 	})
 	if err == nil {

@@ -3,6 +3,7 @@ package docker
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"io"
 	"os/exec"
 	"slices"
@@ -103,7 +104,20 @@ func TestRestores(t *testing.T) {
 		"an outdated copy keeps its mark":           keepsReplacedMark,
 		"a trial blames only the backup":            judgesTrials,
 		"a trial disturbs and leaves nothing":       isolatesTrials,
+		"the kernel kills restic before a database": scoresRestic,
 	})
+}
+
+func scoresRestic(r *backupRig) {
+	stream, writer := io.Pipe()
+	ended := make(chan error, 1)
+	go func() { ended <- r.saveError(streamOf(stream)) }()
+	_, err := io.WriteString(writer, "rows") // which returns when restic runs
+	succeed(r.T, err)
+	if score := r.shell(r.containers(copierPrefix)[0], "cat /proc/1/oom_score_adj"); score != "900\n" {
+		r.Errorf("its score is %s", score)
+	}
+	succeed(r.T, errors.Join(writer.Close(), <-ended))
 }
 
 func survivesInterruptions(r *backupRig) {
