@@ -54,6 +54,9 @@ type backupOptions struct {
 	release string // the directory of the programs; the default are those of this tree
 	// privatePorts turns the setting on.
 	privatePorts bool
+	// isSmall gives each host 1 GiB. cloud is the URL of an LXD, which becomes the provider "cloud".
+	isSmall bool
+	cloud   string
 	// bucket has a repository already. The default is a new one.
 	bucket *resticttest.Server
 }
@@ -81,13 +84,23 @@ func startBackups(t *testing.T, o backupOptions) backupWorld {
 	}
 	for _, number := range o.hosts {
 		_ = exec.Command("ip", "link", "delete", fmt.Sprint("host", number)).Run() // that of the last test may linger
-		h, err := dockertest.StartHost(w.Context(), number)
+		var flags []string
+		if o.isSmall {
+			flags = w.limitContainers(number)
+		}
+		h, err := dockertest.StartHost(w.Context(), number, flags...)
 		w.must(err)
 		w.Cleanup(h.Close)
+		if o.isSmall {
+			w.run(h.Command("sh", "-ec", reportOneGiB, h.Path("meminfo")))
+		}
 		w.must(dockertest.ImportRelay(w.Context(), h.Client))
 		w.must(dockertest.ImportRestic(w.Context(), h.Client, resticttest.Image))
 		w.hosts[fmt.Sprint("h", number)] = h
 		settings += fmt.Sprintf("        h%d: {zone: default, endpoint: %q, address: %s}\n", number, h.Endpoint(), h.Address)
+	}
+	if o.cloud != "" {
+		settings += fmt.Sprintf("    cloud: {type: incus, url: %q}\n", o.cloud)
 	}
 	w.createNodes(o, settings)
 	w.setLogin(repositoryPassword, resticttest.Credentials())

@@ -44,7 +44,7 @@ var listedSkips = []struct {
 	{
 		reason:   "It takes minutes, and faster tests cover its parts.",
 		packages: "test/containers",
-		messages: []string{"needs -prove-stops", "needs -workers.full"},
+		messages: []string{"needs -prove-stops", "needs -workers.full", "needs -prove-room"},
 	},
 	{
 		reason:   "Debian 12 has PostgreSQL 15. The part newest runs the test.",
