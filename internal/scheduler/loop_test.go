@@ -287,6 +287,29 @@ func TestBalancerHealthReplacesAfterGrace(t *testing.T) {
 	})
 }
 
+func TestFrequentPassesDoNotPostponeTheReadingOfAPool(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		f := newFixture(t, options{})
+		f.configure()
+		f.lead()
+		defer f.resign()
+		g := f.group("web", 1, withPoolAndList)
+		f.eventually(10*time.Second, "in service", func() bool { return f.inState(g, autoscaling.InService) == 1 })
+		sick := string(f.instances(g)[0].ID)
+		f.balancer.set(func() { f.balancer.health[sick] = providers.TargetUnhealthy })
+		for range 10 {
+			f.must(func(tx *fsm.Tx) error {
+				tx.ChangeGroup(g, func(*autoscaling.Group) bool { return true })
+				return nil
+			})
+			time.Sleep(400 * time.Millisecond)
+		}
+		if f.instances(g)[0].Balancers[0].Healthy {
+			t.Error("the pool was not read")
+		}
+	})
+}
+
 func TestDrainWaitsForOpenRequests(t *testing.T) {
 	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {

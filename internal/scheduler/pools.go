@@ -9,7 +9,8 @@ import (
 )
 
 // lookAtPool schedules the next reading of a pool's status: after WaitInterval if an
-// instance waits to be healthy or drained, else after PoolInterval.
+// instance waits to be healthy or drained, else after PoolInterval. It never postpones a
+// reading, since each pass over a group of the pool calls it.
 func (t *term) lookAtPool(ctx context.Context, s *set) {
 	if s.key.Kind != plan.Pool || s.polling {
 		return
@@ -18,9 +19,10 @@ func (t *term) lookAtPool(ctx context.Context, s *set) {
 	if s.awaited() {
 		interval = t.Limits.WaitInterval
 	}
-	if s.poll != nil {
-		s.poll.Stop()
+	if s.poll != nil && s.poll.Stop() {
+		interval = min(interval, time.Until(s.pollTime))
 	}
+	s.pollTime = time.Now().Add(interval)
 	s.poll = time.AfterFunc(interval, func() { t.post(func(ctx context.Context) { t.readPool(ctx, s) }) })
 }
 

@@ -31,9 +31,10 @@ type set struct {
 	partials int                // writes in a row that had some
 
 	// For pools only, see pools.go.
-	polling bool
-	again   bool // another reading was requested during this one
-	poll    *time.Timer
+	polling  bool
+	again    bool // another reading was requested during this one
+	poll     *time.Timer
+	pollTime time.Time // when poll fires
 	// hasStatus is set if the last reading has succeeded.
 	hasStatus bool
 }
