@@ -41,6 +41,19 @@ func (m *HostMemory) Of(id InstanceID) MachineUse {
 	return m.Machines[at]
 }
 
+// HighestOf returns the highest use among the group's instances, without its jobs.
+func (m *HostMemory) HighestOf(group UID) (mib int32) {
+	if m == nil {
+		return 0
+	}
+	for _, u := range m.Machines {
+		if u.Group == group && !u.Instance.IsJob() {
+			mib = max(mib, u.MiB)
+		}
+	}
+	return mib
+}
+
 // TotalMiB returns the sum of the stored uses, without any need.
 func (m *HostMemory) TotalMiB() int64 {
 	if m == nil {

@@ -6,18 +6,27 @@ import (
 )
 
 // MemoryNeedOf returns the MiB that an instance of the version counts with in the sum of needs: the group's reservation,
-// or else the version's measured need. That is 0 for a version with a limit, for nil, and if neither is known.
+// or else the version's measured need. That is 0 for a version with a limit, for nil, and if neither is known. A reservation
+// counts with at least the group's highest use, or instances would leave an overfull host and return to it.
 // isUnmeasured reports that the group has neither, and that its provider will measure it.
 func MemoryNeedOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) (mib int32, isUnmeasured bool) {
 	switch {
 	case v == nil, v.Template.MemoryMiB > 0:
 		return 0, false
 	case g.MemoryReservationMiB > 0:
-		return g.MemoryReservationMiB, false
+		return max(g.MemoryReservationMiB, highestUse(r, g)), false
 	case MeasuredNeed(g, v) != nil:
 		return MeasuredNeed(g, v).MiB, false
 	}
 	return 0, r.MeasuresMemory(v.Template.Provider)
+}
+
+// highestUse returns the most MiB that an instance of the group uses now.
+func highestUse(r fsm.Reader, g *autoscaling.Group) (mib int32) {
+	for h := range r.HostsOfGroup(g.UID) {
+		mib = max(mib, r.HostMemory(h.Provider, h.ID).HighestOf(g.UID))
+	}
+	return mib
 }
 
 // MeasuredNeed returns the measured need of a version of the group, or nil if none applies to it.

@@ -17,10 +17,16 @@ type Room struct {
 	isListed    bool
 	loads       map[hostKey]*hostLoad
 	isLoaded    bool
+	needs       map[needKey]int64
 	secondPlace *secondPlace // of the last provider that was asked for
 }
 
 type hostKey struct{ provider, id string }
+
+type needKey struct {
+	group   autoscaling.UID
+	version *autoscaling.ConfigurationVersion
+}
 
 // hostLoad is the load of a host, without the second place.
 type hostLoad struct {
@@ -31,7 +37,7 @@ type hostLoad struct {
 
 // RoomFor returns the room for launches of the group. A host group gets the room that all groups on its hosts leave.
 func RoomFor(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *Room {
-	return &Room{r: r, g: g, now: now, loads: map[hostKey]*hostLoad{}}
+	return &Room{r: r, g: g, now: now, loads: map[hostKey]*hostLoad{}, needs: map[needKey]int64{}}
 }
 
 // On returns what is taken of the host beyond the limits of its instances.
@@ -161,7 +167,7 @@ func (m *Room) shareOf(i *autoscaling.Instance) share {
 	}
 	load := m.entry(i.Provider, i.Host)
 	limit := int64(float64(i.MemoryMiB) / max(1, load.Overcommit))
-	need := limit + needOf(m.r, m.r.Group(i.Group), m.r.ConfigurationVersion(i.Configuration, i.Version))
+	need := limit + m.needOf(i)
 	use := load.memory.Of(i.ID).UseMiB(need, m.now)
 	if i.Stopped && !IsStaying(i) {
 		use = 0
@@ -170,6 +176,17 @@ func (m *Room) shareOf(i *autoscaling.Instance) share {
 	s.useMiB = use - limit
 	s.needMiB = max(use, need) - limit
 	return s
+}
+
+// needOf asks once for each group and version, since the answer may read the use of all the group's hosts.
+func (m *Room) needOf(i *autoscaling.Instance) int64 {
+	key := needKey{i.Group, m.r.ConfigurationVersion(i.Configuration, i.Version)}
+	need, isKnown := m.needs[key]
+	if !isKnown {
+		need = needOf(m.r, m.r.Group(i.Group), key.version)
+		m.needs[key] = need
+	}
+	return need
 }
 
 func (s share) addTo(h *placement.Host, times int64) {

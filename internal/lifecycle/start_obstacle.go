@@ -90,10 +90,12 @@ func (s Start) describeLack() note.Note {
 	switch need := needOf(s.r, s.g, s.v); {
 	case need == 0, len(short) == 0:
 		return full
-	case s.g.MemoryReservationMiB > 0:
-		return note.SizeIsReserved(full, need)
-	default:
+	case s.g.MemoryReservationMiB == 0:
 		return note.SizeIsMeasured(full, need)
+	case need > int64(s.g.MemoryReservationMiB):
+		return note.SizeIsUsed(full, need, s.g.MemoryReservationMiB)
+	default:
+		return note.SizeIsReserved(full, need)
 	}
 }
 

@@ -94,3 +94,12 @@ func TestWorkersLeaveAnOverfullHost(t *testing.T) {
 		"growth counts with use": "scale web 1; 1m; uses db 2500; scale web 9; 1h; ? web 1/9, lacks 500 MiB",
 	})
 }
+
+func TestALowReservationCountsWithTheUseOfItsGroup(t *testing.T) {
+	playHosts(t, "small-fixed; web n=1 cpu=0 memory=0 reservation=500; 1m", map[string]string{
+		"for growth":       "uses web 1500; scale web 9; 1m; ? web 2/9, uses up to 1500 MiB",
+		"while it is used": "uses web 1500; scale web 9; 1m; uses web 400; 1m; ? web 8/9",
+		"after an overfull host": `scale web 9; 1m; ? web 8/9; uses web 900; pressure; 1h; ? web 4/9, gave 4;
+			uses web 1100; 1h; ? web 3/9, gave 5`,
+	})
+}

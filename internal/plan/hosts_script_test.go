@@ -282,6 +282,8 @@ func applyGroupSetting(g *autoscaling.GroupSpec, key, value string) {
 		g.Maintenance = autoscaling.Maintenance{MinHealthyPercent: numberOf(least), MaxHealthyPercent: numberOf(most)}
 	case "busy-check":
 		g.BusyCheck = &autoscaling.BusyCheck{Metric: "busy", MaxBusyTime: time.Hour}
+	case "reservation":
+		g.MemoryReservationMiB = numberOf(value)
 	case "single-use":
 		g.SingleUse = true
 	case "apart":

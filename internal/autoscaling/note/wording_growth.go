@@ -13,6 +13,7 @@ var (
 	SizeIsMeasured    = define("SIZE_IS_MEASURED",
 		"{full}; an instance needs {need} MiB of memory, as measured; to set the size yourself, give the group a memoryReservationMib")
 	SizeIsReserved = define("SIZE_IS_RESERVED", "{full}; the group reserves {reservation} MiB of memory for an instance")
+	SizeIsUsed     = define("SIZE_IS_USED", "{full}; an instance uses up to {use} MiB of memory, although the group reserves {reservation}")
 	StartsAnyway   = define("STARTS_ANYWAY",
 		"warning: no host has enough free memory: an instance starts on host {host}, which lacks {missing} MiB; add memory or a host")
 	MemoryAllowsOne   = define("MEMORY_ALLOWS_ONE", "no host has the memory for a further instance, so they are replaced one at a time")
