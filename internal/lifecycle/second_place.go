@@ -39,7 +39,8 @@ func (m *Room) secondPlaceOn(h *autoscaling.Host) secondPlace {
 }
 
 // findSecondPlace returns a place for the largest site that has one, and for each smaller one that can share it. It is
-// on the cheapest host, and among those on the fullest, so that it takes a gap which growth could not use.
+// on the cheapest host, and among those on the fullest, so that it takes a gap which growth could not use. A vacant
+// rented host has none: it would refuse the growth that it was rented for, be given back, and be rented again.
 func (m *Room) findSecondPlace(provider string) *secondPlace {
 	place := &secondPlace{provider: provider}
 	sites := m.sitesOf(provider)
@@ -49,7 +50,8 @@ func (m *Room) findSecondPlace(provider string) *secondPlace {
 	var hosts []*autoscaling.Host
 	taken := map[string]placement.Host{}
 	for h := range m.r.Hosts(provider) {
-		if h.IsOpen() {
+		isVacant := h.IsBought() && m.r.StayingOnHost(h.Provider, h.ID) == 0
+		if h.IsOpen() && !isVacant {
 			taken[h.ID] = m.host(h)
 			hosts = append(hosts, h)
 		}

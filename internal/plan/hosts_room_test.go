@@ -103,3 +103,8 @@ func TestALowReservationCountsWithTheUseOfItsGroup(t *testing.T) {
 			uses web 1100; 1h; ? web 3/9, gave 5`,
 	})
 }
+
+func TestASecondPlaceKeepsNoGrowthFromTheHostThatWasRentedForIt(t *testing.T) {
+	newHostWorld(t, 1).play(`small-fixed; hosts max=1; api n=1 sleepy cpu=0 memory=0; web n=1 cpu=0 memory=0; 1m;
+		needs api 4000; needs web 3900; scale web 2; 3m; ? web 2/2, bought 1`)
+}
