@@ -108,3 +108,7 @@ func TestASecondPlaceKeepsNoGrowthFromTheHostThatWasRentedForIt(t *testing.T) {
 	newHostWorld(t, 1).play(`small-fixed; hosts max=1; api n=1 sleepy cpu=0 memory=0; web n=1 cpu=0 memory=0; 1m;
 		needs api 4000; needs web 3900; scale web 2; 3m; ? web 2/2, bought 1`)
 }
+
+func TestAFreedPlaceThatIsNoLongerKeptCostsNoWarmInstance(t *testing.T) {
+	newHostWorld(t, 1).play("fixed; db warm=1 cpu=2000; api n=1; 3m; ? warm 1; freed api; scale api 2; 1m; ? api 2/2, warm 1")
+}

@@ -84,6 +84,12 @@ func (w *hostWorld) request(tx *fsm.Tx, verb, arg string) error {
 			return true
 		})
 		return nil
+	case "freed":
+		tx.ChangeGroup(w.named(id).UID, func(g *autoscaling.Group) bool {
+			g.FreedPlaces = []autoscaling.Reservation{{Provider: "sim", Host: "own", CPUMillis: 1000}}
+			return true
+		})
+		return nil
 	case "uses":
 		w.uses(tx, id, numberOf(option))
 		return nil

@@ -79,6 +79,8 @@ func planRoom(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, w RoomWa
 	case p.AwaitsAnswers:
 		p.Instances = nil
 		p.wake = now.Add(lifecycle.HostsInterval)
+	case !isKept && n > 0: // the choice has counted these places as taken, so the next pass chooses again
+		p.Yield = lifecycle.Yield{}
 	case !isKept:
 		p.Places = nil
 	}
