@@ -12,45 +12,46 @@ import (
 
 // servers are three nodes that share a log. The test elects their leader.
 type servers struct {
-	log      *rpctest.Cluster
-	nodes    []*node
-	leader   *node // nil: none leads
-	term     atomic.Uint64
-	endTerm  func()
-	lostTime time.Time // of the last leader
-	token    string    // of the administrator
+	log       *rpctest.Cluster
+	nodes     []*node
+	leader    *node // nil: none leads
+	term      atomic.Uint64
+	endTerm   func()
+	lostTime  time.Time // of the last leader
+	downUntil time.Time // killed nodes start again then
+	token     string    // of the administrator
 }
 
 // pollOffset keeps the scheduler's polls apart from the ticks, since the order within one instant is random.
 const pollOffset = 3 * time.Second
 
-func (d *days) startCluster() {
-	d.log = rpctest.StartInBubble(d.t, 3, d.addNode)
-	d.log.Do(func(tx *fsm.Tx) error {
+func (s *simulation) startCluster(equip equipment) {
+	s.log = rpctest.StartInBubble(s.t, 3, func(config *rpctest.Config) { s.addNode(config, equip) })
+	s.log.Do(func(tx *fsm.Tx) error {
 		tx.RaiseStateLevel(fsm.StateLevel, "test")
 		return nil
 	})
-	d.elect()
-	d.t.Cleanup(func() { d.endTerm() })
-	token, err := callAs(d, bootstrapSecret, pb.NewTokenServiceClient(d).BootstrapToken, &pb.BootstrapTokenRequest{})
-	d.must(err)
-	d.token = token.GetToken()
-	call(d, pb.NewTokenServiceClient(d).RotateInstanceKey, &pb.RotateInstanceKeyRequest{})
+	s.elect()
+	s.t.Cleanup(func() { s.endTerm() })
+	token, err := callAs(s, bootstrapSecret, pb.NewTokenServiceClient(s).BootstrapToken, &pb.BootstrapTokenRequest{})
+	s.must(err)
+	s.token = token.GetToken()
+	call(s, pb.NewTokenServiceClient(s).RotateInstanceKey, &pb.RotateInstanceKeyRequest{})
 }
 
 // keepCluster ends the downtime of nodes, and elects a leader if a majority runs without one.
-func (d *days) keepCluster() {
+func (s *simulation) keepCluster() {
 	running := 0
-	for _, n := range d.nodes {
-		if !isAhead(d.downUntil) {
+	for _, n := range s.nodes {
+		if !isAhead(s.downUntil) {
 			n.isDown.Store(false)
 		}
 		if !n.isDown.Load() {
 			running++
 		}
 	}
-	if d.leader == nil && running > len(d.nodes)/2 {
-		d.elect()
+	if s.leader == nil && running > len(s.nodes)/2 {
+		s.elect()
 	}
 }
 
@@ -58,27 +59,27 @@ func (d *days) keepCluster() {
 func (s *servers) successor() *node { return s.nodes[s.term.Load()%uint64(len(s.nodes))] }
 
 // elect begins a term. Like any new leader, it first postpones the deadlines that do not run without one.
-func (d *days) elect() {
-	d.unlocked(func() { time.Sleep(pollOffset) })
-	d.leader = d.successor()
-	d.term.Add(1)
-	d.log.Lead(d.leader.Node)
-	d.log.Do(func(tx *fsm.Tx) error {
-		for postpone := range upkeep.PostponeWaits(d.leader.View().Reader, time.Since(d.lostTime)) {
+func (s *simulation) elect() {
+	s.unlocked(func() { time.Sleep(pollOffset) })
+	s.leader = s.successor()
+	s.term.Add(1)
+	s.log.Lead(s.leader.Node)
+	s.log.Do(func(tx *fsm.Tx) error {
+		for postpone := range upkeep.PostponeWaits(s.leader.View().Reader, time.Since(s.lostTime)) {
 			postpone(tx)
 		}
 		return nil
 	})
-	d.logf("%s leads", d.leader.ID)
-	d.unlocked(func() { d.endTerm = d.leader.lead(d.t) })
+	s.logf("%s leads", s.leader.ID)
+	s.unlocked(func() { s.endTerm = s.leader.lead(s.t) })
 }
 
 // dropLeader ends a term abruptly: the leader writes nothing more.
-func (d *days) dropLeader(downtime time.Duration) {
-	d.log.Lead(nil)
-	d.leader.isDown.Store(true)
-	d.leader = nil
-	d.lostTime = time.Now()
-	d.downUntil = d.lostTime.Add(downtime)
-	d.unlocked(d.endTerm)
+func (s *simulation) dropLeader(downtime time.Duration) {
+	s.log.Lead(nil)
+	s.leader.isDown.Store(true)
+	s.leader = nil
+	s.lostTime = time.Now()
+	s.downUntil = s.lostTime.Add(downtime)
+	s.unlocked(s.endTerm)
 }

@@ -40,22 +40,37 @@ func TestMain(m *testing.M) {
 
 func TestNewSeedsKeepThePromises(t *testing.T) {
 	tier.Soak(t, "days")
+	runNewSeeds(func(seed uint64) { runSeed(t, seed, *runLength) })
+}
+
+// runNewSeeds takes half of the time, since there are two searches.
+func runNewSeeds(run func(seed uint64)) {
 	first := cmp.Or(*firstSeed, tier.FirstNewSeed())
-	end := time.Now().Add(*soakTime)
+	end := time.Now().Add(*soakTime / 2)
 	for seed := first; seed < first+*seedCount || isAhead(end); seed++ {
-		runSeed(t, seed, *runLength)
+		run(seed)
 	}
 }
 
-// days is the run of one seed.
-type days struct {
+// simulation is what the run of any seed has.
+type simulation struct {
 	t    *testing.T
 	seed uint64
 	servers
 
-	// mu guards the rest. The test holds it except while it waits, which is when the nodes' calls to providers get it.
+	// mu guards the transcript and the world. The test holds it except while it waits, which is when the nodes' calls to
+	// providers get it.
 	mu sync.Mutex
 	transcript
+}
+
+func newSimulation(t *testing.T, seed uint64) *simulation {
+	return &simulation{t: t, seed: seed, transcript: transcript{reported: map[string]bool{}}}
+}
+
+// days is the run of one seed with a queue and its workers.
+type days struct {
+	*simulation
 	observation
 	accidents
 	busyHistory
@@ -83,9 +98,9 @@ func runSeed(t *testing.T, seed uint64, length time.Duration) {
 	t.Run(fmt.Sprint(seed), func(t *testing.T) {
 		bubble.Test(t, func(t *testing.T) {
 			d := &days{
-				t: t, seed: seed, program: drawProgram(newDice(seed, 1)), queue: drawQueue(newDice(seed, 2)),
+				simulation: newSimulation(t, seed), program: drawProgram(newDice(seed, 1)), queue: drawQueue(newDice(seed, 2)),
 				workers: map[string]*worker{}, watchers: map[string]func(){}, flaws: map[int]flaw{1: works},
-				delays: map[string]*delay{}, transcript: transcript{reported: map[string]bool{}},
+				delays: map[string]*delay{},
 			}
 			d.files = drawFiles(newDice(seed, 3), d.program)
 			d.drawWork(newDice(seed, 5))
@@ -98,10 +113,10 @@ func runSeed(t *testing.T, seed uint64, length time.Duration) {
 func (d *days) live(length time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	defer d.saveTranscript()
+	defer d.saveTranscript("queue")
 	d.unlocked(func() { time.Sleep(time.Hour + 2*time.Second) }) // no tick coincides with a schedule
 	start := time.Now()
-	d.startCluster()
+	d.startCluster(d.equip)
 	d.logf("== the program is %+v", d.program)
 	d.logFiles()
 	d.apply()
@@ -143,17 +158,17 @@ func (d *days) passTick() {
 }
 
 // unlocked runs something that waits, and then lets the nodes do all that they can at this instant.
-func (d *days) unlocked(wait func()) {
-	d.mu.Unlock()
-	defer d.mu.Lock()
+func (s *simulation) unlocked(wait func()) {
+	s.mu.Unlock()
+	defer s.mu.Lock()
 	wait()
 	synctest.Wait()
 }
 
-func (d *days) must(err error) {
-	d.t.Helper()
+func (s *simulation) must(err error) {
+	s.t.Helper()
 	if err != nil {
-		d.t.Fatalf("%s: %v", clock(), err)
+		s.t.Fatalf("%s: %v", clock(), err)
 	}
 }
 

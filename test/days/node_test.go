@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/metrics"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/rpc"
@@ -38,10 +37,20 @@ type node struct {
 	scheduler *scheduler.Scheduler
 }
 
+// equipment gives a node's scheduler its providers, its platform and its intervals.
+type equipment func(*scheduler.Config)
+
+func (d *days) equip(c *scheduler.Config) {
+	c.Operations.Platform = platform{c.Samples}
+	c.Limits = intervals
+	c.Compute = map[string]providers.Compute{"cloud": jobCloud{cloud{d}}}
+	c.MetricSources = map[string]providers.MetricSource{"queue": queueSource{d}, secondQueue: queueSource{d}}
+}
+
 // addNode completes the configuration of a node's API.
-func (d *days) addNode(config *rpctest.Config) {
-	n := &node{Node: config.Node.(*rpctest.Node), all: &d.servers}
-	d.nodes = append(d.nodes, n)
+func (s *simulation) addNode(config *rpctest.Config, equip equipment) {
+	n := &node{Node: config.Node.(*rpctest.Node), all: &s.servers}
+	s.nodes = append(s.nodes, n)
 	samples := metrics.NewStore(n.Now, func(group autoscaling.UID) iter.Seq[*autoscaling.AlarmTask] {
 		return n.View().AlarmTasks(group)
 	})
@@ -49,20 +58,17 @@ func (d *days) addNode(config *rpctest.Config) {
 		Node: n.ID, Boot: n.ID, Store: samples, Carrier: n, Now: n.Now, Pace: shippingPace,
 		Keep: func(group autoscaling.UID) bool { return n.View().Group(group) != nil },
 	})
-	operations := control.Operations{Platform: platform{samples}}
-	operations.Ownership.AccessControl = true
+	settings := scheduler.Config{Writer: n, State: n, Now: n.Now, Samples: samples, Measured: n.shipper.PutMeasured}
+	settings.Operations.Ownership.AccessControl = true
+	equip(&settings)
 	var err error
-	n.scheduler, err = scheduler.New(scheduler.Config{
-		Operations: operations, Writer: n, State: n, Now: n.Now, Limits: intervals,
-		Samples: samples, Measured: n.shipper.PutMeasured,
-		Compute:       map[string]providers.Compute{"cloud": jobCloud{cloud{d}}},
-		MetricSources: map[string]providers.MetricSource{"queue": queueSource{d}, secondQueue: queueSource{d}},
-	})
-	d.must(err)
+	n.scheduler, err = scheduler.New(settings)
+	s.must(err)
 	config.Auth = rpc.Auth{Enabled: true, Secret: func() string { return bootstrapSecret }}
-	config.V1.Operations = operations
+	config.V1.Operations = settings.Operations
 	config.V1.Samples = n.shipper
 	config.V1.ContainerProviders = []string{"cloud"}
+	config.V1.HostProviders = []string{"cloud"}
 	config.V1.Busy = n.scheduler
 	config.V1.Rules = n.scheduler
 	config.V1.Objection = n.scheduler.AlarmObjection

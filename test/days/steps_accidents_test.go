@@ -6,7 +6,6 @@ import (
 
 // accidents are those that last.
 type accidents struct {
-	downUntil       time.Time // killed nodes start again then
 	blindUntil      time.Time
 	nextLaunchHangs bool
 	refusal         error // the compute provider's answer to all calls

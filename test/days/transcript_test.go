@@ -43,9 +43,9 @@ type transcript struct {
 
 func clock() string { return time.Now().UTC().Format("day 2 15:04:05") }
 
-func (d *days) logf(format string, args ...any) {
+func (s *simulation) logf(format string, args ...any) {
 	text := strings.TrimSpace(fmt.Sprintf(format, args...))
-	d.entries = append(d.entries, clock()+"  "+strings.ReplaceAll(text, "\n", "\n                  "))
+	s.entries = append(s.entries, clock()+"  "+strings.ReplaceAll(text, "\n", "\n                  "))
 }
 
 // readable joins entries, and shortens the ids in them.
@@ -53,21 +53,25 @@ func readable(entries ...string) string {
 	return leadingZeros.ReplaceAllString(strings.Join(entries, "\n"), "i-")
 }
 
-// breakf records a breach, and fails the test with the first of each kind. The run goes on.
 func (d *days) breakf(p promise, format string, args ...any) {
-	message := readable(fmt.Sprintf(format, args...))
-	d.logf("BROKEN %s: %s\n%s", p, message, d.situation())
+	d.recordBreach(p, fmt.Sprintf(format, args...), d.situation())
+}
+
+// recordBreach fails the test with the first breach of each kind. The run goes on.
+func (s *simulation) recordBreach(p promise, breach, situation string) {
+	message := readable(breach)
+	s.logf("BROKEN %s: %s\n%s", p, message, situation)
 	kind := numbers.ReplaceAllString(message, "")
-	if d.reported[kind] {
+	if s.reported[kind] {
 		return
 	}
-	if !d.reported[string(p)] {
-		message += "\n" + readable(d.entries[max(0, len(d.entries)-excerptLength):]...)
+	if !s.reported[string(p)] {
+		message += "\n" + readable(s.entries[max(0, len(s.entries)-excerptLength):]...)
 	}
-	d.reported[kind] = true
-	d.reported[string(p)] = true
-	d.wantsEvidence = true
-	d.t.Errorf("seed %d, %s, %s: %s", d.seed, clock(), p, message)
+	s.reported[kind] = true
+	s.reported[string(p)] = true
+	s.wantsEvidence = true
+	s.t.Errorf("seed %d, %s, %s: %s", s.seed, clock(), p, message)
 }
 
 func (d *days) situation() string {
@@ -107,13 +111,13 @@ func (d *days) logRefusal(w *worker, err error) {
 }
 
 // saveTranscript keeps that of a seed that has failed, or that was asked for.
-func (d *days) saveTranscript() {
-	if !d.t.Failed() && d.seed != *firstSeed {
+func (s *simulation) saveTranscript(world string) {
+	if !s.t.Failed() && s.seed != *firstSeed {
 		return
 	}
-	file, err := filepath.Abs(filepath.Join(*outputDir, fmt.Sprint(d.seed, ".txt")))
-	d.must(err)
-	d.must(os.MkdirAll(*outputDir, 0o750))
-	d.must(os.WriteFile(file, []byte(readable(d.entries...)+"\n"), 0o600))
-	d.t.Logf("the transcript is %s; repeat with: make days SEED=%d", file, d.seed)
+	file, err := filepath.Abs(filepath.Join(*outputDir, fmt.Sprintf("%s-%d.txt", world, s.seed)))
+	s.must(err)
+	s.must(os.MkdirAll(*outputDir, 0o750))
+	s.must(os.WriteFile(file, []byte(readable(s.entries...)+"\n"), 0o600))
+	s.t.Logf("the transcript is %s; repeat with: make days SEED=%d", file, s.seed)
 }
