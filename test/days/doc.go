@@ -77,6 +77,23 @@
 // is one of steps. checkCutTask, checkVictim and checkKill judge G3. Any new draw changes the seeds of seeds_test.go, unless
 // it comes last from its dice.
 //
+// # Room
+//
+// A second search has a world of its own, in the files room_*_test.go. A seed draws one to three small hosts, perhaps a host
+// group, a database, a site, a site that sleeps, and two or three groups of workers, with or without limits. For four hours it
+// has backlogs, deploys, leaks, jobs, wakes, drains, lost hosts and killed leaders. A simulated kernel kills when the containers
+// exceed their host.
+//
+//	G10 Room        AS overfills no host, apart from the four starts with a warning, and the database stays alive.
+//	                No group stays below its floor, and no job, drain or deploy waits, while others could give way or a host
+//	                could be rented. An instance gives way only above its group's floor, for a reason, and after its task.
+//	                No instance or host leaves and returns in a loop.
+//
+// The four starts are a job; a deploy that is behind a pool or may not leave first; a repair on its own host that is within the
+// floor or behind a pool; and a group without any instance. The test uses no estimate of AS, but the bounds of
+// room_bounds_test.go. A wait is too long after five minutes. It does not count for ten minutes after the kernel has killed
+// an instance of its group. A loop is a third return between two steps, or between two kills of a leak.
+//
 // # Failures
 //
 // A run goes on after a broken promise, and reports the first breach of each kind. Its transcript is in var/days, with
