@@ -55,11 +55,31 @@ func (c *cohort) count(begin time.Time, failed bool) {
 	}
 }
 
-// countRefusal counts a connection that the target has not accepted, unless its program may still be starting.
-func (c *cohort) countRefusal(t *target, begin time.Time) {
-	if t.admitted.Load() {
-		c.count(begin, true)
+// refusal is a connection that a target has not accepted.
+type refusal struct {
+	cohort *cohort
+	target *target
+	begin  time.Time
+}
+
+// noteRefusal counts a refusal, unless the program may still be starting. Held requests are released together, and can
+// overflow the backlog of a sound program, so theirs count only if no later attempt succeeds.
+func (x *exchange) noteRefusal(r refusal) {
+	switch {
+	case !r.target.admitted.Load():
+	case x.heldFor > 0:
+		x.refusals = append(x.refusals, r)
+	default:
+		r.cohort.count(r.begin, true)
 	}
+}
+
+// countRefusals follows the last attempt.
+func (x *exchange) countRefusals() {
+	for _, r := range x.refusals {
+		r.cohort.count(r.begin, true)
+	}
+	x.refusals = nil
 }
 
 // cohortCounts returns the counts of all cohorts. p.mu is held.

@@ -30,6 +30,7 @@ type exchange struct {
 	heldFor      time.Duration   // so far
 	queuedFor    time.Duration   // so far
 	leftAt       time.Time       // when its client left the queue; zero: it did not
+	refusals     []refusal       // see noteRefusal
 	aborted      <-chan struct{} // closed when the node waits for no request any more
 
 	request  *http.Request
@@ -69,6 +70,7 @@ func (x *exchange) send(pref preference) (*http.Response, error) {
 	var last error
 	var chance secondChance
 	repeatable := isRepeatable(x.request)
+	defer x.countRefusals()
 	for range maxAttempts {
 		x.release(false)
 		t, err := x.acquire(x.request.Context(), pref)
@@ -94,7 +96,7 @@ func (x *exchange) send(pref preference) (*http.Response, error) {
 		if err := x.sendHead(last == nil, chance); err != nil {
 			if last = err; !x.reusedConn() {
 				t.failed(time.Now())
-				cohort.countRefusal(t, begin)
+				x.noteRefusal(refusal{cohort, t, begin})
 			}
 			if x.reusedConn() || chance.take(t, err) {
 				pref.tried = pref.tried[:len(pref.tried)-1] // a new connection may work
@@ -112,6 +114,7 @@ func (x *exchange) send(pref preference) (*http.Response, error) {
 		}
 		if err == nil {
 			t.worked()
+			x.refusals = nil
 			x.freePlace(x.statusOfWork(response))
 			x.scoreHead(response)
 			return response, nil

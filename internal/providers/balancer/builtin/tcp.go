@@ -81,6 +81,7 @@ func (f *tcpFront) connect(ctx context.Context, x *exchange) (*target, net.Conn,
 	var tried []*target
 	var last error
 	var chance secondChance
+	defer x.countRefusals()
 	for range maxAttempts {
 		t, err := x.acquire(ctx, preference{tried: tried})
 		if errors.Is(err, errNoTarget) {
@@ -94,12 +95,13 @@ func (f *tcpFront) connect(ctx context.Context, x *exchange) (*target, net.Conn,
 		begin, cohort := time.Now(), t.cohort.Load()
 		conn, err := t.dial(ctx, chance)
 		if err != nil && ctx.Err() == nil {
-			cohort.countRefusal(t, begin)
+			x.noteRefusal(refusal{cohort, t, begin})
 		} else {
 			cohort.count(begin, false)
 		}
 		if err == nil {
 			t.worked()
+			x.refusals = nil
 			return t, conn, nil
 		}
 		t.failed(time.Now()) // first, or the queue would give the target to the next connection
