@@ -34,9 +34,9 @@ type Queue struct {
 	Parallel int32
 }
 
-// BusyReporter is implemented by balancers that limit the requests of a target.
+// BusyReporter is implemented by balancers that know the open requests of a target.
 type BusyReporter interface {
-	// IsBusy reports whether the instance works on requests of a node, and has not been without a good response for
+	// IsBusy reports whether the instance works on requests, and has not been without a good response for
 	// long. A check that times out has then waited behind requests.
 	IsBusy(pool, instance string) bool
 }

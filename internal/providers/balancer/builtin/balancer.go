@@ -26,7 +26,7 @@ type poolSet struct {
 	index   uint64
 	targets []providers.Target
 
-	progress progress
+	clock providers.BusyClock
 }
 
 var (

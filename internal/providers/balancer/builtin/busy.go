@@ -1,9 +1,7 @@
 package builtin
 
 import (
-	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/asctl/as/internal/providers"
@@ -11,9 +9,6 @@ import (
 
 // A check that times out may have waited behind requests. This file decides when that excuses it: on a node, which
 // routes by its own checks, and on the leader, which replaces instances.
-
-// longestWork is how long an instance with open requests may go without a good response, and still count as busy.
-const longestWork = time.Minute
 
 // excusesTimeout reports whether this node is to ignore a check that times out. That admits a target for which requests
 // are held, once the leader has it in service: the requests that other nodes have released may hold all its workers.
@@ -55,65 +50,14 @@ func (b *Balancer) IsBusy(pool, instance string) bool {
 		return false
 	}
 	var hasWork bool
-	good := responseCounts{}
+	good := providers.GoodResponses{}
 	for _, r := range b.reports.Reports(pool) {
 		if r.Reachable {
 			hasWork = hasWork || slices.Contains(r.Working, instance) || slices.Contains(r.Busy, instance)
-			good.add(r, instance)
+			for _, q := range r.Queues {
+				good[r.Node] += q.Good[instance]
+			}
 		}
 	}
-	return hasWork && set.progress.silentFor(instance, good, time.Now()) < longestWork
-}
-
-// responseCounts are the good responses of an instance, by node. They are kept apart, because their sum would also
-// change when a node comes or goes.
-type responseCounts map[string]uint64
-
-func (c responseCounts) add(r providers.NodeReport, instance string) {
-	for _, q := range r.Queues {
-		c[r.Node] += q.Good[instance]
-	}
-}
-
-// exceed reports whether a count has risen.
-func (c responseCounts) exceed(before responseCounts) bool {
-	for node, count := range c {
-		if count > 0 && count != before[node] { // it starts from 0 when its node restarts
-			return true
-		}
-	}
-	return false
-}
-
-// progress follows the good responses of the instances whose checks time out, over all nodes.
-type progress struct {
-	mu   sync.Mutex
-	last map[string]progressMark
-}
-
-type progressMark struct {
-	good           responseCounts
-	changed, asked time.Time
-}
-
-// silentFor returns for how long no count has risen. That begins with the first question, since an instance that
-// was idle has no recent response.
-func (p *progress) silentFor(instance string, good responseCounts, now time.Time) time.Duration {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.last == nil {
-		p.last = map[string]progressMark{}
-	}
-	maps.DeleteFunc(p.last, func(_ string, m progressMark) bool { return now.Sub(m.asked) > 5*longestWork })
-	mark, isKnown := p.last[instance]
-	if !isKnown {
-		mark.good = responseCounts{}
-	}
-	if !isKnown || good.exceed(mark.good) {
-		mark.changed = now
-	}
-	maps.Copy(mark.good, good) // the counts of an unreachable node stay
-	mark.asked = now
-	p.last[instance] = mark
-	return now.Sub(mark.changed)
+	return hasWork && set.clock.Excuses(instance, good, time.Now())
 }

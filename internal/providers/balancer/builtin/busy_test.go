@@ -94,7 +94,7 @@ func TestOnlyAResponseOfItsOwnGivesAHungInstanceAnotherMinute(t *testing.T) {
 			}
 			b := NewBalancer(map[string]PoolConfig{web: {}}, nodes, nil)
 			b.IsBusy(web, "i-1")
-			time.Sleep(longestWork)
+			time.Sleep(providers.LongestWork)
 			change(&nodes[1])
 			if b.IsBusy(web, "i-1") {
 				t.Errorf("%s, and the instance counts as busy again", name)

@@ -17,6 +17,7 @@ type Balancer struct {
 var (
 	_ providers.Balancer        = (*Balancer)(nil)
 	_ providers.TrafficReporter = (*Balancer)(nil)
+	_ providers.BusyReporter    = (*Balancer)(nil)
 )
 
 func (b *Balancer) find(ctx context.Context, name string) (*pool, error) {
@@ -97,6 +98,13 @@ func (b *Balancer) Status(ctx context.Context, name string) ([]providers.TargetS
 		all[n], err = p.status(ctx, n, process)
 		return err
 	})
+	for _, statuses := range all {
+		for n, s := range statuses {
+			if s.failsByTimeout && b.IsBusy(name, s.Instance) {
+				statuses[n].Health = providers.TargetUnknown
+			}
+		}
+	}
 	return merge(all), err
 }
 

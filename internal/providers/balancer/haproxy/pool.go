@@ -19,6 +19,7 @@ type pool struct {
 	name        string
 	configFiles []string
 	copies      []poolCopy // one for each process
+	work        work
 
 	mu        sync.Mutex
 	fence     providers.Fence

@@ -4,6 +4,7 @@ import (
 	"context"
 	"regexp"
 	"strings"
+	"time"
 
 	"github.com/asctl/as/internal/providers"
 )
@@ -16,6 +17,8 @@ type reading struct {
 	rows      []row             // statistics of its servers
 	variables map[string]string
 }
+
+func (r reading) isTCP() bool { return r.backend.text("mode") == "tcp" }
 
 // sticky reports whether the backend binds clients to servers by a cookie.
 func (r reading) sticky() bool {
@@ -40,6 +43,7 @@ func (p *pool) read(ctx context.Context, process *process) (reading, error) {
 			return reading{}, providers.Errorf(providers.Failed, "pool %s at %s: %w", p.name, process.socket, err)
 		}
 		if found {
+			p.work.see(process.socket, r, time.Now())
 			return r, nil
 		}
 	}

@@ -68,7 +68,8 @@ func (r row) inMaintenance() bool { return strings.HasPrefix(r.text("status"), "
 
 // targetStatus is the status of a target in one process.
 type targetStatus struct {
-	target target
+	target         target
+	failsByTimeout bool
 	providers.TargetStatus
 }
 
@@ -96,7 +97,7 @@ func (r reading) statuses(set map[target]server, old leftover) (statuses []targe
 			s.OpenRequests += old.openAt(instance, drains[instance])
 		}
 		counted[instance] = true
-		statuses = append(statuses, targetStatus{t, s})
+		statuses = append(statuses, targetStatus{t, s.Health == providers.TargetUnhealthy && row.timedOut(), s})
 	}
 	return statuses
 }
@@ -106,7 +107,7 @@ func (r reading) statuses(set map[target]server, old leftover) (statuses []targe
 func (r reading) traffic(old leftover) providers.Traffic {
 	b := r.backend
 	t := providers.Traffic{Requests: b.number("req_tot"), Errors: b.number("hrsp_5xx"), Open: int64(b.number("scur"))}
-	if b.text("mode") == "tcp" {
+	if r.isTCP() {
 		t.Requests, t.Errors = b.number("stot"), b.number("econ")
 	}
 	for _, open := range old.open {
