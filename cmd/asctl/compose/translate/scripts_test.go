@@ -84,6 +84,7 @@ func TestAWorkerProvesItself(t *testing.T) {
 		"elsewhere sidekiq":   elsewhere,
 		"certificate celery":  certificate,
 		"certificate sidekiq": certificate,
+		"capsules sidekiq":    "idle: 1 Q\nonly capsules: 1 Q\n",
 		"unwrapped rq":        "idle: 1\ntask: 0\n",
 		"pool rq":             "idle: 1 Q\ncrashing children: 2\n",
 		"scheduler rq":        "idle: 1 Q\nthe delayed task has started: True\n",

@@ -35,6 +35,10 @@ def own_heartbeats
   found = keys.map { |key| call("HMGET", key, "info", "beat") }.select(&:all?)
   found.map { |info, beat| JSON.parse(info).merge("beat" => beat.to_f) }.select { |info| info["started_at"] >= earliest_start }
 end
+def queues_of(info)
+  return info["queues"] unless info["capsules"]
+  info["capsules"].values.flat_map { |capsule| capsule["weights"].keys }.uniq
+end
 begin
   url = URI(ENV["AS_QUEUE_URL"])
   login = [url.user, url.password].map { |part| URI.decode_www_form_component(part.to_s.gsub("+", "%2B")) }.reject(&:empty?)
@@ -43,7 +47,7 @@ begin
     call("AUTH", *login) if url.password && url.password != ""
     call("SELECT", url.path[1..-1]) if url.path[1..-1].to_i > 0
     sleep 0.5 until (info = own_heartbeats.max_by { |own| own["beat"] })
-    puts "#{(Time.now.to_f - info["beat"]).to_i} #{info["queues"].grep_v(/\s/).join(" ")}"
+    puts "#{(Time.now.to_f - info["beat"]).to_i} #{queues_of(info).grep_v(/\s/).join(" ")}"
   end
 rescue => error
   puts error.is_a?(URI::Error) ? "its URL is invalid" : error.message

@@ -3,6 +3,7 @@
 Runs a worker and its check, which the environment has as scripts, and prints each answer. It is also the worker's program.
 """
 
+import json
 import os
 import signal
 import socket
@@ -149,6 +150,22 @@ def elsewhere():
     send()
     time.sleep(1)
     report("another database")
+
+
+def capsules():
+    """Sidekiq 9 names its queues only in the capsules of its heartbeat."""
+    start()
+    report("idle", 1)
+    key = redis.srandmember("processes")
+    info = json.loads(redis.hget(key, "info"))
+    info.pop("queues", None)
+    info["capsules"] = {"default": {"weights": {"mail": 0}}, "slow": {"weights": {"exports": 2, "mail": 1}}}
+    redis.execute_command("ACL", "SETUSER", "editor", "on", "nopass", "~*", "+@all")
+    editor = Redis.from_url(URL, username="editor", password="any")
+    editor.execute_command("ACL", "SETUSER", "default", "-hset", "-hmset")  # or the next heartbeat would undo this
+    editor.hset(key, "info", json.dumps(info))
+    let_time_pass()
+    report("only capsules")
 
 
 def unwrapped():
