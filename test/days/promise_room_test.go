@@ -190,7 +190,7 @@ func (f *fleet) isWarned(c *container) bool {
 	if a := f.state().Activity(i.Activity); a != nil {
 		notes = append(notes, a.Notes...)
 	}
-	return slices.ContainsFunc(notes, note.StartsAnyway().SameCode)
+	return slices.ContainsFunc(notes, note.StartsAnyway("", 0).SameCode)
 }
 
 // noteDeparture counts an instance that leaves although its group wants it, and has no successor.
