@@ -29,19 +29,38 @@ func unusedFreedPlaces(r fsm.Reader, g *autoscaling.Group) []autoscaling.Reserva
 	}
 	unused := slices.Clone(g.FreedPlaces)
 	for i := range r.Instances(g.UID) {
-		at := slices.IndexFunc(unused, func(p autoscaling.Reservation) bool { return p.Provider == i.Provider && p.Host == i.Host })
-		if at >= 0 && (i.State.Launching() || i.Replacing()) {
+		if at := placeTakenBy(i, unused); at >= 0 {
 			unused = slices.Delete(unused, at, at+1)
 		}
 	}
 	return unused
 }
 
-// FreedRoom yields these places with their sizes.
+// placeTakenBy returns the index of a place that the instance counts as having taken, or -1.
+func placeTakenBy(i *autoscaling.Instance, places []autoscaling.Reservation) int {
+	if !i.State.Launching() && !i.Replacing() {
+		return -1
+	}
+	return slices.IndexFunc(places, func(p autoscaling.Reservation) bool { return p.Provider == i.Provider && p.Host == i.Host })
+}
+
+// FreedPlacesFor returns what the group has to store so that the places of launches that still wait count as unused.
+func FreedPlacesFor(r fsm.Reader, g *autoscaling.Group, waiting []autoscaling.Reservation) []autoscaling.Reservation {
+	places := slices.Clone(waiting)
+	for i := range r.Instances(g.UID) {
+		if at := placeTakenBy(i, waiting); at >= 0 {
+			places = append(places, waiting[at])
+		}
+	}
+	return places
+}
+
+// FreedRoom yields the unused places with their sizes. During a deploy, a place may be for either version.
 func FreedRoom(r fsm.Reader, g *autoscaling.Group) iter.Seq2[autoscaling.Reservation, placement.Size] {
 	return func(yield func(autoscaling.Reservation, placement.Size) bool) {
 		for _, place := range unusedFreedPlaces(r, g) {
-			if !yield(place, placement.Size{Limits: place.Size(), NeedMiB: countedNeed(r, AtRefreshGoal(g))}) {
+			need := max(countedNeed(r, g), countedNeed(r, AtRefreshGoal(g)))
+			if !yield(place, placement.Size{Limits: place.Size(), NeedMiB: need}) {
 				return
 			}
 		}

@@ -112,3 +112,14 @@ func TestASecondPlaceKeepsNoGrowthFromTheHostThatWasRentedForIt(t *testing.T) {
 func TestAFreedPlaceThatIsNoLongerKeptCostsNoWarmInstance(t *testing.T) {
 	newHostWorld(t, 1).play("fixed; db warm=1 cpu=2000; api n=1; 3m; ? warm 1; freed api; scale api 2; 1m; ? api 2/2, warm 1")
 }
+
+// The group launches its old version while a canary runs, and that launch waits for a busy worker.
+func TestAFreedPlaceIsKeptBesideACanary(t *testing.T) {
+	const opening = `small-fixed; web n=2 busy-check cpu=0 memory=0; api min=2 n=2 cpu=0 memory=0; db n=1 cpu=0 memory=0; 1m;
+		needs api 700; needs db 100; busy; api image=2`
+	const ending = "3s; api min=3; 3s; ? gave 1, api refresh CANARY; scale db 5; 3s; ? fixed [6]"
+	playHosts(t, opening, map[string]string{
+		"on the same host": "needs web 700;" + ending,
+		"that needs less":  "needs web 1000; canary-needs api 100;" + ending,
+	})
+}

@@ -10,6 +10,7 @@ import (
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/reports"
 	"github.com/asctl/as/internal/upkeep"
 )
@@ -81,6 +82,13 @@ func (w *hostWorld) request(tx *fsm.Tx, verb, arg string) error {
 	case "needs":
 		tx.ChangeGroup(w.named(id).UID, func(g *autoscaling.Group) bool {
 			g.MemoryNeed = &autoscaling.MemoryNeed{MiB: numberOf(option), Time: tx.Now(), Provider: "sim"}
+			return true
+		})
+		return nil
+	case "canary-needs":
+		digest := lifecycle.ConfigurationOf(tx.Reader, lifecycle.AtRefreshGoal(w.named(id))).Digest
+		tx.ChangeGroup(w.named(id).UID, func(g *autoscaling.Group) bool {
+			g.EarlierNeeds = []autoscaling.MemoryNeed{{MiB: numberOf(option), Time: tx.Now(), Provider: "sim", Digest: digest}}
 			return true
 		})
 		return nil

@@ -66,6 +66,7 @@ func planRoom(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, w RoomWa
 	switch {
 	case n > 0:
 		p.Yield = start.Yield(n, answers)
+		p.Places = lifecycle.FreedPlacesFor(r, g, p.Places)
 		p.wake = now.Add(lifecycle.HostsInterval)
 		if !start.Displaces() {
 			p.Places = g.FreedPlaces
