@@ -1,6 +1,8 @@
 package lifecycle
 
 import (
+	"slices"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/placement"
 	"github.com/asctl/as/internal/disruption"
@@ -173,6 +175,9 @@ func (s Start) relaxed() (_ Start, mayStart bool) {
 		if s.rents() || s.yieldBeside(1, nil).isFound() {
 			return s, false
 		}
+		if finishing := s.finishingHosts(); len(finishing) > 0 {
+			s.accepts = func(h *autoscaling.Host) bool { return slices.Contains(finishing, h) }
+		}
 	case inOwnPlace:
 		places := unusedPlaces(s.r, s.g)
 		s.accepts = func(h *autoscaling.Host) bool { return places[hostKey{h.Provider, h.ID}].Instances > 0 }
@@ -180,4 +185,19 @@ func (s Start) relaxed() (_ Start, mayStart bool) {
 	}
 	s.beside = placement.BesideLimits
 	return s, true
+}
+
+// finishingHosts returns the hosts on which a deploy of workers lets an old one finish before it starts anyway. Otherwise the
+// kernel would cut that task.
+func (s Start) finishingHosts() []*autoscaling.Host {
+	if s.anyway != asLastResort || s.job != nil || hasPool(s.g) {
+		return nil
+	}
+	finishing := map[string]bool{}
+	for i := range s.r.Instances(s.g.UID) {
+		if i.State.LeavingForGood() {
+			finishing[i.Host] = true
+		}
+	}
+	return slices.DeleteFunc(s.eligibleHosts(), func(h *autoscaling.Host) bool { return !finishing[h.ID] })
 }

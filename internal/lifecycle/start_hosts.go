@@ -17,7 +17,7 @@ func (s Start) hosts() *placement.Hosts {
 		return found
 	}
 	relaxed, mayStart := s.relaxed()
-	if !mayStart {
+	if !mayStart || len(s.finishingHosts()) > 0 {
 		return found
 	}
 	if y := s.yieldBeside(1, nil); y.isFound() && s.anyway == atOnce { // it goes where others can give way

@@ -123,3 +123,9 @@ func TestAFreedPlaceIsKeptBesideACanary(t *testing.T) {
 		"that needs less":  "needs web 1000; canary-needs api 100;" + ending,
 	})
 }
+
+func TestADeployOfWorkersStartsAnywayOnlyAfterTheOldOneHasFinished(t *testing.T) {
+	newHostWorld(t, 1).play(`small-fixed; db n=1 cpu=0 memory=0; web n=2 busy-check cpu=0 memory=0; 1m; needs db 2000; needs web 1500;
+		busy; web image=2; 40m; ? started 3, web refresh CANARY, web ROOM_BEING_FREED, !anyway;
+		idle; 10m; ? web refresh SUCCESSFUL, anyway`)
+}
