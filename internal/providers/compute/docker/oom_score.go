@@ -15,17 +15,21 @@ import (
 // set it. Lowering that of a database would need one.
 const replaceableOOMScore = 900
 
-// oomScoreFor returns the oom_score_adj of a new container. Two kinds of instances keep the engine's default, and so are killed
-// last: one with a limit, which cannot be the one that leaks, and a database. A worker or a site may write a volume, too, but
-// is not exclusive or has a pool.
+// limitedOOMScore is that of an instance with a limit. It goes after those that may leak, and before a database: limits say
+// nothing about what a database without one has left of the host.
+const limitedOOMScore = 700
+
+// oomScoreFor returns the oom_score_adj of a new container. A database keeps the engine's default, and so is killed last. A
+// worker or a site may write a volume, too, but is not exclusive or has a pool.
 func (e *engine) oomScoreFor(ctx context.Context, spec providers.MachineSpec, mounts []mount.Mount) int {
+	isLimited := spec.MemoryMiB > 0
 	switch {
 	case spec.Job != nil:
 		return replaceableOOMScore
-	case spec.MemoryMiB > 0:
+	case spec.Exclusive && !spec.Pooled && (isLimited || e.writesVolume(ctx, spec.Image, mounts)):
 		return 0
-	case spec.Exclusive && !spec.Pooled && e.writesVolume(ctx, spec.Image, mounts):
-		return 0
+	case isLimited:
+		return limitedOOMScore
 	}
 	return replaceableOOMScore
 }

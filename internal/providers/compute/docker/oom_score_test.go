@@ -12,7 +12,7 @@ import (
 	"github.com/asctl/as/test/tier"
 )
 
-func TestOnlyDatabasesAndInstancesWithALimitAreKilledLast(t *testing.T) {
+func TestOnlyDatabasesAreKilledLast(t *testing.T) {
 	tier.Real(t)
 	checkOOMScores(t, sharedDaemon(t))
 }
@@ -35,7 +35,8 @@ func checkOOMScores(t *testing.T, d *daemon) {
 	}{
 		{"a worker", testImage, ``, false, false, 0, "900"},
 		{"a worker with uploads", testImage, rows, false, false, 0, "900"},
-		{"a worker with a limit", testImage, ``, false, false, 64, "0"},
+		{"a worker with a limit", testImage, ``, false, false, 64, "700"},
+		{"a cache with a limit", testImage, ``, true, false, 64, "0"},
 		{"a scheduler", testImage, ``, true, false, 0, "900"},
 		{"a database", testImage, `"tables:/data"`, true, false, 0, "0"},
 		{"a database whose image has the volume", declaring, ``, true, false, 0, "0"},
@@ -60,6 +61,12 @@ func checkOOMScores(t *testing.T, d *daemon) {
 func TestAJobIsKilledFirstWhateverItsGroupIs(t *testing.T) {
 	spec := providers.MachineSpec{Job: &providers.JobSpec{}, Exclusive: true, MemoryMiB: 64}
 	if score := new(engine).oomScoreFor(t.Context(), spec, []mount.Mount{{Target: "/data"}}); score != 900 {
+		t.Errorf("it has the score %d", score)
+	}
+}
+
+func TestAWorkerWithALimitIsKilledBeforeADatabase(t *testing.T) {
+	if score := new(engine).oomScoreFor(t.Context(), providers.MachineSpec{MemoryMiB: 64}, nil); score != 700 {
 		t.Errorf("it has the score %d", score)
 	}
 }
