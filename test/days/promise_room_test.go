@@ -25,7 +25,8 @@ const (
 type roomHistory struct {
 	waits      map[string]*wait  // by what waits
 	turns      map[string]*turns // by service, since the last step
-	kills      []kill
+	kills      []loss
+	places     []loss      // that a host's return or a deploy has left empty
 	departures []departure // since the last tick
 	checkTime  time.Time
 }
@@ -47,7 +48,8 @@ type departure struct {
 	wasCalm   bool
 }
 
-type kill struct {
+// loss is an instance that its group has lost.
+type loss struct {
 	container *container
 	time      time.Time
 }
@@ -65,13 +67,17 @@ func (f *fleet) noteKill(c *container) {
 		clear(f.turns)
 	}
 	if !c.isJob() {
-		f.kills = append(f.kills, kill{c, time.Now()})
+		f.kills = append(f.kills, loss{c, time.Now()})
 	}
 }
 
 // wasKilled reports whether the kernel has lately killed an instance that matches.
 func (f *fleet) wasKilled(matches func(*container) bool) bool {
-	return slices.ContainsFunc(f.kills, func(k kill) bool { return time.Since(k.time) < killBackoff && matches(k.container) })
+	return hasRecent(f.kills, matches)
+}
+
+func hasRecent(losses []loss, matches func(*container) bool) bool {
+	return slices.ContainsFunc(losses, func(l loss) bool { return time.Since(l.time) < killBackoff && matches(l.container) })
 }
 
 // checkStart judges a container that is not yet on its host's list.
@@ -170,15 +176,21 @@ func (f *fleet) checkGrowthFits(c *container) {
 // mayStartAnyway reports whether the container is one of the four starts, and whether that must be the last resort.
 func (f *fleet) mayStartAnyway(c *container) (isAllowed, isLastResort bool) {
 	s := c.service
-	isRepair := f.wasKilled(func(dead *container) bool { return dead.service == s && dead.host == c.host })
-	wasInterrupted := slices.ContainsFunc(c.host.containers, func(old *container) bool { return old.service == s && old.hasEnded() })
+	wasThere := func(old *container) bool { return old.service == s && old.host == c.host && old.hasEnded() }
+	isRepair := f.wasKilled(wasThere) || hasRecent(f.places, wasThere)
+	isFinishing := func(old *container) bool { return old.isSignaled && !old.isJob() && old.host == c.host }
+	staying := f.elders(c, func(*smallHost) bool { return true })
 	switch {
 	case c.isJob():
 		return true, true
-	case f.elders(c, func(*smallHost) bool { return true }) == 0, isRepair, wasInterrupted:
+	case isRepair:
+		return true, false
+	case s.role == workers && f.isDeployed(c) && slices.ContainsFunc(f.containersOf(s), isFinishing):
+		return false, false
+	case staying == 0:
 		return true, false
 	}
-	return f.isDeployed(c) && (s.role == site || s.launchesFirst), true
+	return f.isDeployed(c) && (s.role == site || s.launchesFirst || f.recordOf(c).Canary), true
 }
 
 func (f *fleet) isWarned(c *container) bool {
@@ -201,7 +213,11 @@ func (f *fleet) noteDeparture(c *container) {
 	f.noteProgress(c.service)
 	g := f.groupOf(c.service)
 	isWanted := countContainers(f.containersOf(c.service), (*container).stays) <= int(g.Desired)
-	if !isWanted || g.Refresh.Runs() {
+	isDeployed := g.Refresh.Runs() || g.Refresh != nil && time.Since(g.Refresh.EndTime.Std()) < reportLag
+	if isDeployed && c.service.role == workers {
+		f.places = append(f.places, loss{c, time.Now()})
+	}
+	if !isWanted || isDeployed {
 		return
 	}
 	f.tally.departures++
@@ -214,7 +230,7 @@ func (f *fleet) noteDeparture(c *container) {
 
 // checkDepartures runs at the next tick, since the launches of a departure's instant come in any order.
 func (f *fleet) checkDepartures() {
-	mayBeUnnoticed := func(h *smallHost) bool { return time.Since(h.offTime) < 2*reportLag }
+	mayBeUnnoticed := func(h *smallHost) bool { return time.Since(h.lossTime) < 2*reportLag }
 	for _, d := range f.departures {
 		c := d.container
 		if d.wasCalm && time.Since(c.host.tightTime) > 2*time.Minute {

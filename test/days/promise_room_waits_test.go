@@ -22,6 +22,7 @@ func (f *fleet) checkWaits() {
 	}
 	f.checkTime = time.Now()
 	f.followRentedHosts()
+	f.uncordonReturnedHosts()
 	for _, s := range f.services[1:] {
 		if f.groupOf(s) != nil {
 			f.checkWaitsOf(s)
@@ -49,6 +50,15 @@ func (f *fleet) followRentedHosts() {
 	}
 }
 
+// uncordonReturnedHosts does what the owner has to do for a host that was lost twice within an hour.
+func (f *fleet) uncordonReturnedHosts() {
+	for _, h := range f.hosts {
+		if record := f.state().Host("cloud", h.id); h.takesLaunches() && !h.isRented && record != nil && record.Cordoned {
+			f.mustRun("", "host", "uncordon", "cloud/"+h.id)
+		}
+	}
+}
+
 func (f *fleet) checkWaitsOf(s *service) {
 	g := f.groupOf(s)
 	all := f.containersOf(s)
@@ -59,6 +69,7 @@ func (f *fleet) checkWaitsOf(s *service) {
 	mustMove := s.role == site || staying-drained < f.floorOf(s)
 	isSurplusDrained := s.role == workers && drained > 0 && staying > f.floorOf(s)
 	mayStartAnyway := s.role == site || s.launchesFirst
+	isReplacing := g.Refresh.Runs() && !g.Refresh.Is(autoscaling.RefreshBaking)
 	always := func(*service) string { return "an old worker can leave first" }
 
 	f.checkWait(s, "stays below its floor", staying < f.floorOf(s), f.wayToRoom)
@@ -66,8 +77,8 @@ func (f *fleet) checkWaitsOf(s *service) {
 	f.checkWait(s, "has a job that waits", jobWaits, f.hostWithinLimits)
 	f.checkWait(s, "holds up a drain", drained > 0 && mustMove, f.wayToRoom)
 	f.checkWait(s, "holds up a drain above its floor", isSurplusDrained, always)
-	f.checkWait(s, "has a deploy that waits", g.Refresh.Runs() && mayStartAnyway, f.hostWithinLimits)
-	f.checkWait(s, "has a deploy of workers that waits", g.Refresh.Runs() && !mayStartAnyway, f.wayToReplace)
+	f.checkWait(s, "has a deploy that waits", isReplacing && mayStartAnyway, f.hostWithinLimits)
+	f.checkWait(s, "has a deploy of workers that waits", isReplacing && !mayStartAnyway, f.wayToReplace)
 	f.checkWait(s, "does not give way", f.surplusOf(s) > 0, f.overfullHost)
 	f.checkWait(s, "does not grow", staying < int(g.Desired) && f.isCalm(), f.hostToGrowOn)
 }

@@ -15,8 +15,9 @@ const (
 	// startMiB is what a program uses until it has loaded, which takes loadTime.
 	startMiB = 8
 	loadTime = 2 * time.Second
-	// killedFirst is the score of what has no limit and is no database, in thousandths of the host's memory.
-	killedFirst = 900
+	// The scores of what is no database, in thousandths of the host's memory.
+	unlimitedScore = 900
+	limitedScore   = 700
 	// tightPercent of a host's memory is a use below which it is surely not overfull.
 	tightPercent = 85
 )
@@ -32,7 +33,7 @@ type smallHost struct {
 	isOff      bool
 	isDrained  bool
 	changed    func()    // of the leader's watch
-	offTime    time.Time // when it last lost its power
+	lossTime   time.Time // when it last lost its power, or a container to the kernel
 	killTime   time.Time // of the last kill for the host's memory
 	tightTime  time.Time // when its use last came near its memory
 }
@@ -175,17 +176,20 @@ func (h *smallHost) useMiB() int {
 
 // badness is that of Linux: the use, and the score as a share of the host's memory.
 func (c *container) badness() int {
-	isSpared := !c.isJob() && (c.service.limitMiB > 0 || c.service.role == database)
-	if isSpared || !c.runs() {
+	switch {
+	case c.service.role == database, !c.runs():
 		return c.useMiB
+	case c.service.limitMiB > 0 && !c.isJob():
+		return c.useMiB + c.host.memoryMiB*limitedScore/1000
 	}
-	return c.useMiB + c.host.memoryMiB*killedFirst/1000
+	return c.useMiB + c.host.memoryMiB*unlimitedScore/1000
 }
 
 // killForMemory has a limit of 0 if the host has run out of memory.
 func (f *fleet) killForMemory(c *container, limitMiB int) {
 	f.logf("the kernel kills %s at %d MiB; the host has %d of %d", c, c.useMiB, c.host.useMiB(), c.host.memoryMiB)
 	f.noteKill(c)
+	c.host.lossTime = time.Now()
 	c.machine.MemoryKills = &providers.MemoryKills{Marks: []int64{time.Now().UnixNano()}, LimitMiB: int32(limitMiB)}
 	f.end(c, exitKilled)
 }

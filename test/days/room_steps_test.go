@@ -114,14 +114,18 @@ func (f *fleet) loseHost(r dice) {
 	}
 	f.logf("== %s loses its power", h.id)
 	h.isOff = true
-	h.offTime = time.Now()
-	for _, c := range h.containers {
+	h.lossTime = time.Now()
+	interrupted := slices.Clone(h.containers)
+	for _, c := range interrupted {
 		f.end(c, exitKilled)
 		c.machine.Interrupted = true
 	}
 	f.meanwhile(r, r.minutes(3, 15))
 	f.logf("== %s is back", h.id)
 	h.isOff = false
+	for _, c := range interrupted {
+		f.places = append(f.places, loss{c, time.Now()})
+	}
 }
 
 // runJob may be refused, as for a group that is being deployed.
