@@ -89,6 +89,7 @@ func (f *finder) inGroup(g *autoscaling.Group) {
 	f.mismatches(g)
 	f.outdated(g)
 	f.refresh(g)
+	f.leftByRollback(g)
 	f.failedJobs(g)
 	f.forcedEnds(g)
 	f.memoryGrows(g)

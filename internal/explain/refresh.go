@@ -5,11 +5,15 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/lifecycle"
 )
 
 // KindRefreshRunning is the finding about a refresh that has not ended.
 const KindRefreshRunning = "REFRESH_RUNNING"
+
+// KindRollbackIncomplete is the finding about an instance that a rollback has skipped.
+const KindRollbackIncomplete = "ROLLBACK_INCOMPLETE"
 
 // refresh describes the group's newest refresh.
 func (t *explainer) refresh() {
@@ -115,6 +119,30 @@ func (f *finder) refresh(g *autoscaling.Group) {
 		found.Deadline = autoscaling.Never
 	}
 	f.add(found)
+}
+
+// leftByRollback adds the first instances that still serve with the version which was rolled back.
+func (f *finder) leftByRollback(g *autoscaling.Group) {
+	if !g.Refresh.Is(autoscaling.RefreshRolledBack) || !g.Refresh.HoldsBack {
+		return
+	}
+	left := lifecycle.LeftByRollback(f.Reader, g)
+	rollback := asctl(g.Namespace, "group rollback", g.ID)
+	for _, i := range left[:min(len(left), maxListed)] {
+		found := Finding{
+			Kind: KindRollbackIncomplete, Severity: Warning, Since: g.Refresh.EndTime,
+			Resource: autoscaling.InstanceResource(g.Namespace, g.ID, i.ID), Group: autoscaling.GroupResource(g.Namespace, g.ID),
+			Problem: fmt.Sprintf("instance %s still runs %s, which was rolled back", i.ID, g.Refresh.Target),
+			Cause:   "the rollback has skipped it", Next: "it serves until it is replaced", Command: rollback,
+		}
+		if v := disruption.Decide(f.Reader, g, i, disruption.Deploy, f.now); v.By(disruption.Protection) {
+			r := remedyForHold(f.Reader, v)
+			found.Cause = "it is protected, so the rollback has skipped it"
+			found.Advice = r.advice + "; then run `" + rollback + "`"
+			found.Command = r.command
+		}
+		f.add(found)
+	}
 }
 
 // refreshExplainsOutdated reports whether the group's outdated instances are being replaced, or are held back on purpose.

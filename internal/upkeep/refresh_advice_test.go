@@ -121,3 +121,35 @@ func TestAFailedFixIsToldBeforeTheFailureThatItWasToFix(t *testing.T) {
 		t.Errorf("the overview is %q", e.Overview)
 	}
 }
+
+func TestARollbackNamesTheProtectedInstanceThatItLeaves(t *testing.T) {
+	d := newDeployment(t, "desired=2", nil)
+	d.apply("v2")
+	d.run("advance 30s")
+	d.run("protect web i3")
+	d.wantAdvice("ROLLBACK_INCOMPLETE", "")
+	d.wantReason(d.call(d.Ops.RollbackGroup), "")
+	id := string(d.InstanceNamed("i3").ID)
+	d.want("1 ROLLED_BACK: 1×v1 1×v2, launches v1, not rolled out", id+" is protected, and still runs web@2")
+	d.wantAdvice("ROLLBACK_INCOMPLETE", "asctl instance unprotect web/"+id)
+	d.run("unprotect web i3")
+	d.wantAdvice("ROLLBACK_INCOMPLETE", "asctl group rollback web")
+	d.wantReason(d.call(d.Ops.RollbackGroup), "")
+	d.want("1 ROLLED_BACK: 2×v1, launches v1, not rolled out")
+	d.wantAdvice("ROLLBACK_INCOMPLETE", "")
+}
+
+func TestARollbackIsCompleteBesideAProtectedInstanceOfAnotherVersion(t *testing.T) {
+	d := newDeployment(t, "desired=3", nil)
+	d.run("protect web i1")
+	for _, image := range []string{"v2", "v3"} {
+		d.apply(image)
+		d.run("advance 30s; drive; advance 30s")
+	}
+	d.wantReason(d.call(d.Ops.RollbackGroup), "")
+	d.want("2 ROLLED_BACK: 1×v1 2×v2, launches v2, not rolled out")
+	d.wantAdvice("ROLLBACK_INCOMPLETE", "")
+	if warning := d.Group("web").Refresh.Progress; warning != "" {
+		t.Errorf("the rollback warns: %s", warning)
+	}
+}
