@@ -2,6 +2,7 @@ package lifecycle
 
 import (
 	"slices"
+	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
@@ -47,6 +48,24 @@ func stayingCapacity(r fsm.Reader, g *autoscaling.Group) int32 {
 		}
 	}
 	return staying
+}
+
+// returnTime is how long after a host's return it may be unknown which of its instances still run.
+const returnTime = 15 * time.Second
+
+// spareCapacity returns how much the group can give up, and surely keep its floor.
+func spareCapacity(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) int32 {
+	spare := stayingCapacity(r, g) - Floor(g)
+	hasReturned := func(h *autoscaling.Host) bool { return h != nil && !isVacated(h) && now < h.OpenSince.Add(returnTime) }
+	if spare <= 0 || !hasInstanceOn(r, g, hasReturned) {
+		return max(0, spare)
+	}
+	for i := range r.Instances(g.UID) {
+		if h := r.Host(i.Provider, i.Host); i.Counted() && hasReturned(h) && i.CreateTime < h.OpenSince {
+			spare -= i.Capacity()
+		}
+	}
+	return max(0, spare)
 }
 
 // isVacated reports whether a group cannot count on its instances on the host, which may be nil.

@@ -136,7 +136,7 @@ func (y *yielders) add(g *autoscaling.Group, accepts func(*autoscaling.Instance)
 	r, now := y.room.r, y.room.now
 	mayRemove := g.State == autoscaling.GroupActive && !Suspends(g, autoscaling.ProcessTerminate)
 	if mayRemove && givesWay(g) {
-		y.spare[g.UID] = max(0, stayingCapacity(r, g)-Floor(g))
+		y.spare[g.UID] = spareCapacity(r, g, now)
 	}
 	if c := r.Counts(g.UID); y.spare[g.UID]+c.Warm+c.Jobs == 0 && !FreesRoom(r, g) {
 		return

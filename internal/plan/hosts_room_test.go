@@ -129,3 +129,9 @@ func TestADeployOfWorkersStartsAnywayOnlyAfterTheOldOneHasFinished(t *testing.T)
 		busy; web image=2; 40m; ? started 3, web refresh CANARY, web ROOM_BEING_FREED, !anyway;
 		idle; 10m; ? web refresh SUCCESSFUL, anyway`)
 }
+
+func TestInstancesOfAHostThatHasJustComeBackDoNotHoldTheFloor(t *testing.T) {
+	const opening = `small-fixed; db n=1 max=1 exclusive cpu=0 memory=0; web n=1 cpu=0 memory=0; hosts max=1; 1m;
+		needs db 900; needs web 2000; scale web 2; 5m; ? web 2/2, bought 1; silence hosts; uses db 3500; pressure; 10s; ? gave 0`
+	newHostWorld(t, 1).play(opening + "; respond hosts; 5s; ? gave 0; 1m; ? gave 1")
+}
