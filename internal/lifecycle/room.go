@@ -54,6 +54,15 @@ func (m *Room) Without(load placement.Load, i *autoscaling.Instance) placement.L
 	return host.Load
 }
 
+// MemoryLeftFor returns the MiB that the use of all other containers leaves the instance of its host.
+func MemoryLeftFor(r fsm.Reader, h *autoscaling.Host, i *autoscaling.Instance, now autoscaling.Time) int64 {
+	room := RoomFor(r, r.Group(i.Group), now)
+	host := room.host(h)
+	room.shareOf(i).addTo(&host, -1)
+	limits := int64(float64(host.Taken.MemoryMiB) / max(1, host.Load.Overcommit))
+	return max(0, h.UsableMemoryMiB()-limits-host.Load.UseMiB)
+}
+
 // host returns the host without the second place.
 func (m *Room) host(h *autoscaling.Host) placement.Host {
 	all, own := m.limits(h)

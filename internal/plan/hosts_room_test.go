@@ -64,6 +64,10 @@ func TestWorkersGiveWayToAnInstanceThatIsKilledAtItsStart(t *testing.T) {
 	})
 }
 
+func TestAKillAtTheStartCountsUnreadNeighboursWithTheirNeeds(t *testing.T) {
+	newHostWorld(t, 1).play(backlog + "; uses db 900; needs api 0; scale api 1; 30s; starve api; 5m; ? api 1/1, web 2/9, gave 1")
+}
+
 func TestWorkersGiveWayForLimits(t *testing.T) {
 	playHosts(t, "fixed; web n=9; api; 1m; ? web 4/9", map[string]string{
 		"a wake":      "scale api 1; 1m; ? api 1/1, web 3/9, gave 1",

@@ -49,7 +49,7 @@ func raiseNeedAfterKill(tx *fsm.Tx, i *autoscaling.Instance) {
 	if own.Since != 0 && tx.Now().Sub(own.Since) >= lifecycle.ShortService {
 		return
 	}
-	left := max(0, h.UsableMemoryMiB()-memory.TotalMiB()+int64(own.MiB))
+	left := lifecycle.MemoryLeftFor(tx.Reader, h, i, tx.Now())
 	mib := int32(min(left+max(left/4, leastRaiseMiB), h.UsableMemoryMiB()))
 	tx.ChangeGroup(i.Group, func(g *autoscaling.Group) bool {
 		was := lifecycle.MeasuredNeed(g, v)
