@@ -93,7 +93,8 @@
 // floor or behind a pool; and a group without any instance. A canary counts as such a deploy once its worker has left, and a
 // successor in its worker's place as a repair. The test uses no estimate of AS, but the bounds of room_bounds_test.go.
 // A wait is too long after five minutes. It does not count for ten minutes after the kernel has killed
-// an instance of its group. A loop is a third return between two steps, or between two kills of a leak.
+// an instance of its group. The drain of a group that launches first may wait for thirty, if that instance was new.
+// A loop is a third return between two steps, or between two kills of a leak.
 //
 // # Failures
 //

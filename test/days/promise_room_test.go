@@ -16,6 +16,8 @@ const (
 	longestWait = 2*longestWork + time.Minute
 	// killBackoff is how long a group may wait after the kernel has killed one of its instances.
 	killBackoff = 10 * time.Minute
+	// proofWait is how long a group that launches first waits for a new instance that lasts.
+	proofWait = 30 * time.Minute
 	// loopTurns is how often something may leave and return between two steps. Once more is a loop.
 	loopTurns   = 2
 	rentedHosts = "a rented host"

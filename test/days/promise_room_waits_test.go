@@ -66,8 +66,8 @@ func (f *fleet) checkWaitsOf(s *service) {
 	drained := countContainers(all, func(c *container) bool { return c.stays() && c.host.isDrained && !c.host.isRented })
 	hasNoContainer := func(j *autoscaling.Instance) bool { return f.container(string(j.ID)) == nil }
 	jobWaits := slices.ContainsFunc(slices.Collect(f.state().Jobs(g.UID)), hasNoContainer)
-	mustMove := s.role == site || staying-drained < f.floorOf(s)
-	isSurplusDrained := s.role == workers && drained > 0 && staying > f.floorOf(s)
+	mustMove := !f.awaitsProof(s) && (s.role == site || staying-drained < f.floorOf(s))
+	isSurplusDrained := !f.awaitsProof(s) && s.role == workers && drained > 0 && staying > f.floorOf(s)
 	mayStartAnyway := s.role == site || s.launchesFirst
 	isReplacing := g.Refresh.Runs() && !g.Refresh.Is(autoscaling.RefreshBaking)
 	always := func(*service) string { return "an old worker can leave first" }
@@ -81,6 +81,13 @@ func (f *fleet) checkWaitsOf(s *service) {
 	f.checkWait(s, "has a deploy of workers that waits", isReplacing && !mayStartAnyway, f.wayToReplace)
 	f.checkWait(s, "does not give way", f.surplusOf(s) > 0, f.overfullHost)
 	f.checkWait(s, "does not grow", staying < int(g.Desired) && f.isCalm(), f.hostToGrowOn)
+}
+
+// awaitsProof reports whether a group that launches first may keep its instances, since a new one has failed at once.
+func (f *fleet) awaitsProof(s *service) bool {
+	return s.launchesFirst && slices.ContainsFunc(f.kills, func(k loss) bool {
+		return k.container.service == s && k.time.Sub(k.container.started) < time.Minute && time.Since(k.time) < proofWait
+	})
 }
 
 // wayToReplace says how the deploy of workers could go on, or returns "".

@@ -107,6 +107,11 @@ func (f *fleet) mustRun(input string, args ...string) {
 func (f *fleet) logRoomEvidence() {
 	f.wantsEvidence = false
 	f.command("", "host", "list")
+	for _, h := range f.hosts {
+		if h.isDrained && !h.isGone {
+			f.command("", "host", "describe", "cloud/"+h.id)
+		}
+	}
 	for _, s := range f.services {
 		f.command("", "explain", "group", s.name, "-n", s.namespace)
 	}

@@ -48,12 +48,13 @@ var knownRoomSeeds = []struct {
 	seed    uint64
 	minutes int
 }{
-	{1, 15},  // a drain moves workers onto the database's host
-	{2, 30},  // a job and a deploy overfill a host, although one can be rented
-	{4, 15},  // workers exceed their reservation; a host is lost while another is short of memory
-	{5, 40},  // a wake meets full hosts, and workers above their floor hold up a drain
-	{8, 10},  // workers were measured idle, and a site is deployed under their backlog
-	{36, 62}, // a second place takes the host that was rented for growth
+	{1, 15},   // a drain moves workers onto the database's host
+	{2, 30},   // a job and a deploy overfill a host, although one can be rented
+	{4, 15},   // workers exceed their reservation; a host is lost while another is short of memory
+	{5, 40},   // a wake meets full hosts, and workers above their floor hold up a drain
+	{8, 10},   // workers were measured idle, and a site is deployed under their backlog
+	{36, 62},  // a second place takes the host that was rented for growth
+	{110, 12}, // workers with limits fill the database's host
 }
 
 func TestKnownSeedsKeepThePromiseOfRoom(t *testing.T) {
