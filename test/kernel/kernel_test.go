@@ -31,6 +31,7 @@ func TestAHostWithItsOwnKernel(t *testing.T) {
 	h.step("cluster up", (*host).clusterUp)
 	h.try("the unit hides only processes", (*host).unitHidesOnlyProcesses)
 	h.step("a Compose file has names and a volume", (*host).applyCompose)
+	h.try("memory has scores and a use", (*host).memoryHasScoresAndAUse)
 	h.try("a kill by the host is reported", (*host).hostKillIsReported)
 	h.try("limits hold and their kill is reported", (*host).limitsHold)
 	h.try("containers are measured", (*host).containersAreMeasured)
@@ -81,6 +82,30 @@ func (h *host) applyCompose() {
 	h.you("asctl apply -f compose.yaml --wait")
 	h.you(inDB+"sh -c 'echo milk >/data/note; cat /proc/1/attr/current'", `^docker-default \(enforce\)$`)
 	h.await(readNote, "^milk$")
+}
+
+// memoryHasScoresAndAUse has the kernel choose between a database of 300 MiB and a job of 20. Each dd holds its buffer, since
+// nothing reads it. The kernel acts as if it had no memory left.
+func (h *host) memoryHasScoresAndAUse() {
+	const hold = "dd if=/dev/zero count=1 bs=%dM | sleep 1000"
+	const use = "asctl host list --jq '.hosts[0].usedMemoryMib | ., . >= %d and . < %d'"
+	h.you(inDB+"cat /proc/1/oom_score_adj", "^0$")
+	h.you(inWeb+"cat /proc/1/oom_score_adj", "^0$")
+	h.you(fmt.Sprintf(inDB+"sh -c '("+hold+") >/dev/null 2>&1 </dev/null &'", 300))
+	h.await(fmt.Sprintf(use, 300, 400), "^true$")
+	h.on(fmt.Sprintf("docker run -d --name own --network none busybox:1 sh -c '"+hold+"'", 200))
+	h.await(fmt.Sprintf(use, 500, 620), "^true$")
+
+	h.you(fmt.Sprintf("asctl -n notes job run web --detach -- sh -c '"+hold+"'", 20))
+	h.await("ssh h1 ps -C dd -o oomadj=", `^ *900$`)
+	h.on("echo f >/proc/sysrq-trigger")
+	h.await("ssh h1 dmesg | grep Killed", `\(dd\) .*oom_score_adj:900$`)
+	h.you(inDB + "pidof dd")
+
+	h.you(inDB + "killall dd")
+	h.on("docker rm -f own")
+	h.you("asctl -n notes job cancel --yes $(asctl -n notes job list web --jq '.jobs[0].name') || true") // it may have ended
+	h.await("ssh h1 '! docker ps -q --filter label=as.job | grep .'")
 }
 
 // hostKillIsReported has the host's kernel act as if it had no memory left. Only the container's cgroup tells that its
