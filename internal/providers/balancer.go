@@ -118,6 +118,10 @@ type Traffic struct {
 	Open       int64 // requests in flight
 	// OpenOn has those that each instance has; nil: not counted.
 	OpenOn map[string]int32
+	// Outcomes has what each instance has ended, where a missing one has ended nothing; nil: not counted.
+	Outcomes map[string]autoscaling.TaskCounts
+	// IsSticky is set if the balancer's own settings send the same clients or paths to the same instance.
+	IsSticky bool
 	// Age is how long ago the counts were taken; 0: during the call.
 	Age time.Duration
 	// Latencies of the requests that have ended since the process began; nil: not measured.

@@ -17,6 +17,8 @@ type Queue struct {
 	Waits     []uint64 // the Latencies of all waits that have ended; a request that did not wait is in the first bucket
 	// Good and Errors are the responses of each instance that has had one, by whether their status is below 500.
 	Good, Errors map[string]uint64
+	// Broken are the requests that each instance took and did not respond to, while their clients waited.
+	Broken map[string]uint64
 
 	// These describe the moment of the report.
 

@@ -40,6 +40,7 @@ type Queue struct {
 	Waits     []uint64          `cbor:"4,keyasint,omitempty"`
 	Good      map[string]uint64 `cbor:"10,keyasint,omitempty"`
 	Errors    map[string]uint64 `cbor:"11,keyasint,omitempty"`
+	Broken    map[string]uint64 `cbor:"13,keyasint,omitempty"`
 	Queued    float64           `cbor:"5,keyasint,omitempty"`
 	Oldest    time.Duration     `cbor:"6,keyasint,omitempty"`
 	Pinned    float64           `cbor:"12,keyasint,omitempty"`

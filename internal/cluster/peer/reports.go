@@ -40,7 +40,7 @@ func sameReport(a, b Report) bool {
 func sameQueue(a, b Queue) bool {
 	return a.Arrivals == b.Arrivals && a.Completed == b.Completed && a.LongWaits == b.LongWaits &&
 		slices.Equal(a.Waits, b.Waits) && a.Queued == b.Queued && a.Oldest == b.Oldest &&
-		maps.Equal(a.Good, b.Good) && maps.Equal(a.Errors, b.Errors) && a.Pinned == b.Pinned &&
+		maps.Equal(a.Good, b.Good) && maps.Equal(a.Errors, b.Errors) && maps.Equal(a.Broken, b.Broken) && a.Pinned == b.Pinned &&
 		a.GivingUp == b.GivingUp && a.Hidden == b.Hidden && a.Parallel == b.Parallel
 }
 

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/phrase"
 	"github.com/asctl/as/internal/autoscaling/text"
 )
@@ -26,6 +27,32 @@ func QueuesIn(output string) (names []string) {
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
+}
+
+// taskCountBits bounds a count, so that no sum of them overflows.
+const taskCountBits = 44
+
+// TasksIn returns the totals of the last line "as-tasks: ENDED FAILED". The error quotes that line.
+func TasksIn(output string) (totals autoscaling.TaskCounts, isFound bool, err error) {
+	var last string
+	for line := range strings.Lines(output) {
+		if strings.HasPrefix(line, "as-tasks:") {
+			last = strings.TrimSpace(strings.ToValidUTF8(line, "?"))
+		}
+	}
+	if last == "" {
+		return totals, false, nil
+	}
+	endedWord, failedWord, _ := strings.Cut(strings.Join(strings.Fields(strings.TrimPrefix(last, "as-tasks:")), " "), " ")
+	ended, endedErr := strconv.ParseUint(endedWord, 10, taskCountBits)
+	failed, failedErr := strconv.ParseUint(failedWord, 10, taskCountBits)
+	switch {
+	case endedErr != nil, failedErr != nil:
+		return totals, false, fmt.Errorf("the line does not have two whole numbers: %s", last)
+	case failed > ended:
+		return totals, false, fmt.Errorf("the line has more failed tasks than ended ones: %s", last)
+	}
+	return autoscaling.TaskCounts{Ended: int64(ended), Failed: int64(failed)}, true, nil
 }
 
 // IsBusy returns what the server at address says to a GET of the path: with status 200, a number above 0 or true is

@@ -46,3 +46,29 @@ func TestQueuesIn(t *testing.T) {
 		}
 	}
 }
+
+func TestTotalsAreThoseOfTheLastLineOfTasks(t *testing.T) {
+	for output, want := range map[string]string{
+		"":                                     "none",
+		"has no as-tasks: 1 1":                 "none",
+		"as-tasks: 7 2\nas-queues: mail\n":     "7 2",
+		"as-tasks: 1 1\r\nas-tasks:\t9  0\r\n": "9 0",
+		"as-tasks: 7":                          "malformed",
+		"as-tasks: 7 2 1":                      "malformed",
+		"as-tasks: 7 -2":                       "malformed",
+		"as-tasks: 7.0 2":                      "malformed",
+		"as-tasks: 2 7":                        "malformed",
+		"as-tasks: 99999999999999999999 0":     "malformed",
+	} {
+		totals, isFound, err := TasksIn(output)
+		got := fmt.Sprint(totals.Ended, totals.Failed)
+		if err != nil {
+			got = "malformed"
+		} else if !isFound {
+			got = "none"
+		}
+		if got != want {
+			t.Errorf("%q: got %s, want %s", output, got, want)
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/providers"
 )
 
@@ -178,6 +179,7 @@ func (b *Balancer) Traffic(_ context.Context, pool string) ([]providers.Traffic,
 		t.Age, t.Cohorts, t.Groups = r.Age, r.Cohorts, r.Groups
 		t.Queues = r.Queues
 		t.OpenOn = r.Open
+		t.Outcomes = outcomesOf(r)
 		for _, open := range r.Open {
 			t.Open += int64(open)
 		}
@@ -189,6 +191,25 @@ func (b *Balancer) Traffic(_ context.Context, pool string) ([]providers.Traffic,
 		all = append(all, t)
 	}
 	return all, nil
+}
+
+// outcomesOf returns nil for a pool in mode tcp, which has neither latencies nor responses.
+func outcomesOf(r providers.NodeReport) map[string]autoscaling.TaskCounts {
+	if r.Latencies == nil {
+		return nil
+	}
+	all := map[string]autoscaling.TaskCounts{}
+	for _, q := range r.Queues {
+		for instance, n := range q.Good {
+			all[instance] = all[instance].Plus(autoscaling.TaskCounts{Ended: int64(n)})
+		}
+		for _, failures := range []map[string]uint64{q.Errors, q.Broken} {
+			for instance, n := range failures {
+				all[instance] = all[instance].Plus(autoscaling.TaskCounts{Ended: int64(n), Failed: int64(n)})
+			}
+		}
+	}
+	return all
 }
 
 // WatchStatus returns a function that waits for the first change of health or reports after this call.

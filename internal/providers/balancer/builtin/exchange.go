@@ -125,6 +125,7 @@ func (x *exchange) send(pref preference) (*http.Response, error) {
 			return nil, last // the target is not at fault
 		}
 		t.failed(time.Now())
+		x.countBroken()
 		losesSession := pref.stickiness == stickyFirm && x.reusedConn()
 		switch {
 		case !repeatable:
@@ -138,6 +139,15 @@ func (x *exchange) send(pref preference) (*http.Response, error) {
 		repeatable = false
 	}
 	return nil, unserved(last)
+}
+
+// countBroken counts a request that its target has broken off. An idle connection may have been closed meanwhile, and a
+// published port accepts connections before its program does.
+func (x *exchange) countBroken() {
+	badUpload := x.upload != nil && x.upload.broken.Load()
+	if x.target.admitted.Load() && !x.reusedConn() && !badUpload {
+		x.target.broken.Add(1)
+	}
 }
 
 func unserved(last error) error {

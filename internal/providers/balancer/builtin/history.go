@@ -157,4 +157,7 @@ func (t *target) addResponsesTo(q providers.Queue) {
 	if h.allBad > 0 {
 		q.Errors[t.key.instance] += h.allBad
 	}
+	if broken := t.broken.Load(); broken > 0 {
+		q.Broken[t.key.instance] += broken
+	}
 }

@@ -109,6 +109,7 @@ func (p *pool) reportQueues() map[string]providers.Queue {
 		q.Waits = slices.Clone(q.Waits)
 		q.Good = map[string]uint64{}
 		q.Errors = map[string]uint64{}
+		q.Broken = map[string]uint64{}
 		queues[group] = q
 	}
 	now := time.Now()

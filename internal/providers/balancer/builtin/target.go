@@ -46,7 +46,8 @@ type target struct {
 	drained  func()  // called when the last open request of a draining target ends
 
 	open        atomic.Int32
-	streams     atomic.Int32 // the part of open that may last as long as its clients like
+	streams     atomic.Int32  // the part of open that may last as long as its clients like
+	broken      atomic.Uint64 // see providers.Queue
 	draining    atomic.Bool
 	admitted    atomic.Bool // this node's first check has succeeded
 	down        atomic.Bool // it fails this node's check

@@ -38,14 +38,9 @@ func (w *work) see(process string, r reading, now time.Time) {
 		w.instances = map[string]*workingInstance{}
 	}
 	maps.DeleteFunc(w.instances, func(_ string, i *workingInstance) bool { return now.Sub(i.openTime) > recheckTime })
-	good := map[string]uint64{} // an instance whose address has changed may have two servers
 	for _, row := range r.rows {
 		instance, ours := instanceOf(row.text("svname"))
-		if !ours {
-			continue
-		}
-		good[instance] += row.goodResponses()
-		if row.open() == 0 {
+		if !ours || row.open() == 0 {
 			continue
 		}
 		if w.instances[instance] == nil {
@@ -53,8 +48,10 @@ func (w *work) see(process string, r reading, now time.Time) {
 		}
 		w.instances[instance].openTime = now
 	}
-	for instance, i := range w.instances {
-		i.good[process] = good[instance]
+	for instance, counts := range r.outcomes() {
+		if i := w.instances[instance]; i != nil {
+			i.good[process] = uint64(counts.Ended - counts.Failed)
+		}
 	}
 }
 
@@ -77,7 +74,3 @@ func (b *Balancer) IsBusy(pool, instance string) bool {
 
 // timedOut reports whether the server's last check has timed out, on any layer.
 func (r row) timedOut() bool { return strings.HasSuffix(r.text("check_status"), "TOUT") }
-
-func (r row) goodResponses() uint64 {
-	return r.number("hrsp_1xx") + r.number("hrsp_2xx") + r.number("hrsp_3xx") + r.number("hrsp_4xx")
-}

@@ -16,6 +16,7 @@ type reading struct {
 	backend   row               // statistics of the backend
 	rows      []row             // statistics of its servers
 	variables map[string]string
+	binds     bool // see bindsRequests
 }
 
 func (r reading) isTCP() bool { return r.backend.text("mode") == "tcp" }
@@ -31,7 +32,7 @@ func (p *pool) read(ctx context.Context, process *process) (reading, error) {
 	for _, proxy := range []string{p.Backend, "-1"} {
 		reply, err := process.ask(ctx,
 			"get var "+p.markVariable(), "get var "+p.optionsVariable(), "get var "+reloadingVariable, "get var "+reloadedVariable,
-			"show servers state "+p.Backend, "show stat "+proxy+" 6 -1") // 6: backends and servers
+			"show table", "show servers state "+p.Backend, "show stat "+proxy+" 6 -1") // 6: backends and servers
 		if err != nil {
 			return reading{}, err
 		}
@@ -74,5 +75,6 @@ func (p Pool) parseReading(reply string) (r reading, found bool, err error) {
 			r.rows = append(r.rows, row)
 		}
 	}
+	r.binds = r.bindsRequests(state)
 	return r, found, err
 }

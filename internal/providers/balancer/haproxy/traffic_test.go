@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"testing"
 
+	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/test/tier"
 )
@@ -35,6 +36,7 @@ func TestTrafficIsCounted(t *testing.T) {
 		if pool == "http" {
 			want.Errors++
 		}
+		want.Outcomes = map[string]autoscaling.TaskCounts{"i-1": {Ended: 3, Failed: int64(want.Errors - before.Errors)}}
 		eventually(t, fmt.Sprintf("%s has %+v", pool, want), func() bool { // connections end a little later
 			return reflect.DeepEqual(trafficOf(t, b, pool), want)
 		})
