@@ -30,7 +30,7 @@ type rule struct {
 var (
 	state     = []string{"internal/autoscaling", "internal/volumes", "internal/fsm"}
 	engine    = with(state, "internal/disruption")
-	decisions = append([]string{"internal/disruption", "internal/lifecycle", "internal/volumes/moves", "internal/volumes/backups", "internal/volumes/dumps", "internal/upkeep", "internal/reports", "internal/ownership", "internal/control", "internal/redact"}, state...)
+	decisions = append([]string{"internal/outcome", "internal/disruption", "internal/lifecycle", "internal/volumes/moves", "internal/volumes/backups", "internal/volumes/dumps", "internal/upkeep", "internal/reports", "internal/ownership", "internal/control", "internal/redact"}, state...)
 )
 
 // client is what the parts of asctl that call the API stand on.
@@ -45,7 +45,8 @@ var rules = []rule{
 	{"internal/lifecycle", engine, "the engine moves instances and activities; it does not know why"},
 	{"internal/volumes/moves", with(engine, "internal/lifecycle"), "a volume's move is decided on the state; the keeper calls the hosts"},
 	{"internal/volumes/backups", with(engine, "internal/lifecycle", "internal/volumes/moves", "internal/volumes/dumps"), "backups are decided on the state and a listing; the keeper runs restic"},
-	{"internal/upkeep", with(engine, "internal/lifecycle", "internal/volumes/moves"), "what the service decides by itself needs no caller and no report"},
+	{"internal/outcome", []string{"internal/autoscaling"}, "a verdict follows from counts alone"},
+	{"internal/upkeep", with(engine, "internal/outcome", "internal/lifecycle", "internal/volumes/moves"), "what the service decides by itself needs no caller and no report"},
 	{"internal/reports", with(engine, "internal/lifecycle"), "a report records what happened outside; it decides nothing"},
 	{"internal/ownership", with(engine, "internal/lifecycle"), "who uses what follows from the state; requests and findings ask it"},
 	{"internal/control", with(engine, "internal/lifecycle", "internal/volumes/moves", "internal/volumes/backups", "internal/ownership"), "requests are functions over the state; every API and the scheduler call them"},
@@ -174,7 +175,7 @@ func ruleOf(pkg string) (found rule, ok bool) {
 var pure = []string{
 	"internal/autoscaling", "internal/autoscaling/text", "internal/autoscaling/note", "internal/autoscaling/scaling", "internal/autoscaling/placement",
 	"internal/autoscaling/hostplan", "internal/autoscaling/overload", "internal/autoscaling/phrase", "internal/volumes",
-	"internal/fsm", "internal/disruption", "internal/lifecycle", "internal/volumes/moves", "internal/volumes/backups", "internal/upkeep", "internal/reports", "internal/ownership",
+	"internal/outcome", "internal/fsm", "internal/disruption", "internal/lifecycle", "internal/volumes/moves", "internal/volumes/backups", "internal/upkeep", "internal/reports", "internal/ownership",
 	"internal/control", "internal/explain", "internal/explain/readiness", "internal/plan",
 	"internal/redact", "internal/access", "internal/simulate", "internal/acme/renewal", "internal/winddown",
 	"internal/volumes/inspect", "internal/volumes/dumps", "internal/alerting", "cmd/asctl/compose/translate", "cmd/asctl/compose/data", "cmd/asctl/compose/apply",

@@ -66,6 +66,8 @@ type BusyAnswer struct {
 	AskTime, Time, Since Time
 	// Message is why the check has failed, without credentials.
 	Message string
+	// Remark is what is wrong with the output of a check that has answered.
+	Remark string
 	// Check is the one that was asked.
 	Check CheckID
 }

@@ -194,6 +194,8 @@ type GroupStatus struct {
 	AnsweredChecks []AnsweredCheck `cbor:"100,keyasint,omitempty"`
 	// SilentReplacement is nil until a silent worker is replaced.
 	SilentReplacement *SilentReplacement `cbor:"101,keyasint,omitempty"`
+	// FailingInstance is nil until one is found.
+	FailingInstance *FailingInstance `cbor:"117,keyasint,omitempty"`
 	// MemoryNeed is nil until an instance without a memory limit has been measured. Read it with lifecycle.MemoryNeedOf.
 	MemoryNeed *MemoryNeed `cbor:"113,keyasint,omitempty"`
 	// EarlierNeeds are those of its other last versions, such as a canary or one that was replaced, newest first.
@@ -281,6 +283,7 @@ type HealthCheck struct {
 	Probe          *Probe        `cbor:"2,keyasint,omitempty"`
 	GracePeriod    time.Duration `cbor:"3,keyasint,omitempty"`
 	StormThreshold int32         `cbor:"4,keyasint,omitempty"` // percent of desired
+	KeepFailing    bool          `cbor:"5,keyasint,omitempty"` // an instance that fails its requests is only reported
 }
 
 // Probe is the service's own check of an instance, by HTTP or by TCP.

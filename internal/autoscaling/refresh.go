@@ -85,6 +85,8 @@ type RefreshStatus struct {
 	WatchWarning note.Note     `cbor:"32,keyasint,omitempty"`
 	// Tasks is zero until the counters of a load rule have been read.
 	Tasks RefreshTasks `cbor:"46,keyasint,omitempty"`
+	// OldTasks are those with which the totals of new workers were last compared.
+	OldTasks TaskCounts `cbor:"50,keyasint,omitempty"`
 	// HadOpenPorts is set if the group's service names led to a port at the start. A gap then lasts until one is open.
 	HadOpenPorts bool `cbor:"33,keyasint,omitempty"`
 
@@ -117,7 +119,7 @@ type VersionRef struct {
 // String returns the version as callers name it: web@3.
 func (v VersionRef) String() string { return v.Name + "@" + strconv.Itoa(int(v.Version)) }
 
-// RefreshTraffic is what the built-in balancers have seen of a group's instances within RefreshWindow.
+// RefreshTraffic is what the balancers have seen of a group's instances within RefreshWindow.
 type RefreshTraffic struct {
 	New CohortTraffic `cbor:"1,keyasint,omitempty"`
 	Old CohortTraffic `cbor:"2,keyasint,omitempty"`

@@ -36,7 +36,7 @@ const (
 	keptHealth
 	// OptionalRepair is an instance that is healthy again, or would leave first only because the surge is too small.
 	OptionalRepair
-	// Silence is a worker whose busy check has `replaceSilent`, and has failed for 5 minutes.
+	// Silence is a worker whose busy check has `replaceSilent`, and has failed for 5 minutes, or an instance that fails alone.
 	Silence
 	// Drain is the drain of the instance's host, also for a reboot.
 	Drain

@@ -8,6 +8,7 @@ import (
 	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/outcome"
 	"github.com/asctl/as/internal/upkeep"
 )
 
@@ -26,6 +27,10 @@ type Outside struct {
 	Responses upkeep.Responses
 	// Counters has the tasks by which a refresh of workers is judged. It may be nil.
 	Counters upkeep.Counters
+	// Outcomes has the requests and tasks of each instance. It may be nil.
+	Outcomes outcome.Source
+	// Outlier is the group's instance that fails alone. It may be nil.
+	Outlier *outcome.Outlier
 	// ParkModes returns the modes in which a provider parks machines. It may be nil.
 	ParkModes upkeep.ParkModes
 	// Forecast lets host groups buy ahead. It may be nil. The writer calls it, too, so it must not wait.
@@ -316,6 +321,9 @@ func (l *look) decideGroup(outside Outside) {
 	if step != nil && step.Urgent() {
 		l.decideRefresh(outside, step)
 		return // the other decisions could launch the version that has failed; the next pass takes them
+	}
+	if upkeep.FailingDue(l.r, l.g, outside.Outlier, l.now) {
+		l.decide("failing", func(tx *fsm.Tx) { upkeep.RecordFailing(tx, group, outside.Outlier) })
 	}
 	if upkeep.ShortenDue(l.r, l.g, l.now) {
 		l.decide("backoff", func(tx *fsm.Tx) { upkeep.ShortenPauses(tx, group) })

@@ -31,6 +31,7 @@ func (l *look) refreshStep(outside Outside) *upkeep.RefreshStep {
 	l.refresh.Images = outside.Images
 	l.refresh.Responses = outside.Responses
 	l.refresh.Counters = outside.Counters
+	l.refresh.Outcomes = outside.Outcomes
 	l.refresh.Answers = l.answers
 	step, wake := l.refresh.Due(traffic)
 	l.wakeAt(wake)
@@ -43,12 +44,11 @@ func (o Outside) refreshTraffic(g *autoscaling.Group, warmFor time.Duration) upk
 	newer, older := Cohorts(g)
 	traffic := o.Traffic(newer, older, warmFor)
 	if o.Totals != nil {
-		totals := autoscaling.RefreshTraffic{New: o.Totals(newer), Old: o.Totals(older)}
-		limits := autoscaling.Rollout{MaxErrorPercent: g.RolloutOrDefault().MaxErrorPercent}
+		totals := upkeep.Traffic{RefreshTraffic: autoscaling.RefreshTraffic{New: o.Totals(newer), Old: o.Totals(older)}}
 		oldOnesWorked := totals.Old.Requests > 0 && totals.Old.Errors == 0
 		hasEarlierErrors := totals.New.Errors > traffic.New.Errors
-		if oldOnesWorked && hasEarlierErrors && upkeep.JudgeTraffic(limits, totals) != "" {
-			return upkeep.Traffic{RefreshTraffic: totals}
+		if oldOnesWorked && hasEarlierErrors && totals.FailsMore(g.RolloutOrDefault()) {
+			return totals
 		}
 	}
 	return traffic

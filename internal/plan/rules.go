@@ -19,6 +19,8 @@ type RuleInputs struct {
 	Operations control.Operations
 	// TakeResponses is called once for each period of a latency rule. It may be nil.
 	TakeResponses func(group autoscaling.UID) Responses
+	// LastTask returns when a worker of the group was last seen to have ended a task. It may be nil.
+	LastTask func(group autoscaling.UID) autoscaling.Time
 }
 
 // RuleOutcome is the result of an evaluation. Change, Slots and Statuses may be nil.
@@ -162,6 +164,9 @@ func (s *Rules) decide(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 	}
 	observe := func(rule *autoscaling.Rule) scaling.Observation {
 		o := Observe(r, g, rule, now, in.AlarmInputs)
+		if rule.Load != nil && in.LastTask != nil {
+			o.TaskTime = in.LastTask(g.UID)
+		}
 		if rule.Latency() != nil && in.TakeResponses != nil {
 			if counted := in.TakeResponses(g.UID); g.Latency.IsOf(rule) { // or they may be of another objective
 				o.Responses, s.requestsByNode = counted.Responses, counted.ByNode

@@ -172,7 +172,7 @@ func isUnhealthy(g *autoscaling.Group, i *autoscaling.Instance) bool {
 	if i.UnhealthySource() == autoscaling.SourceBalancer && len(i.Balancers) == 1 {
 		marked = false // the pool knows, and sees a recovery first
 	}
-	return marked || i.HostLost || i.AwaitsMachineCheck() ||
+	return marked || i.HostLost || g.IsFailing(i) || i.AwaitsMachineCheck() ||
 		lifecycle.Probes(g) && !i.ProbeHealthy && (i.ProbeChecked || i.State == autoscaling.PendingProceed)
 }
 

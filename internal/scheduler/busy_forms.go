@@ -70,8 +70,21 @@ func (b *busyChecks) ask(ctx context.Context, group autoscaling.UID, id autoscal
 	if isBusy {
 		answer.State = autoscaling.Busy
 	}
+	answer.Remark = b.countTasks(i, output, answer.Time)
 	b.reportAnswer(ctx, i, answer.Check, output)
 	return answer
+}
+
+// countTasks records the totals that a check has printed, or returns what is wrong with them.
+func (b *busyChecks) countTasks(i *autoscaling.Instance, output string, now autoscaling.Time) (remark string) {
+	totals, isFound, err := probe.TasksIn(output)
+	if err != nil {
+		return text.Short(b.t.masker().Text(i, err.Error()), maxBusyMessage)
+	}
+	if isFound {
+		b.t.outcomes.addTasks(i, totals, now)
+	}
+	return ""
 }
 
 // reportAnswer returns when a first answer is in the state. Only then may a decision read it, and remove the instance.

@@ -32,6 +32,8 @@ type taskCloud struct {
 	checks  int
 	output  string // of each check
 	cut     []string
+	// outputOf adds to the output. It may be nil.
+	outputOf func(instance string) string
 	// startLag is how long a machine runs before its start or resume returns.
 	startLag atomic.Int64
 	starting atomic.Int32
@@ -61,6 +63,9 @@ func (c *taskCloud) Exec(ctx context.Context, _, instance string, o providers.Ex
 	doing := c.doing[instance]
 	c.checks++
 	fmt.Fprint(o.Stdout, c.output)
+	if c.outputOf != nil {
+		fmt.Fprint(o.Stdout, c.outputOf(instance))
+	}
 	c.mu.Unlock()
 	if c.failChecks.Load() {
 		doing = "fail"
@@ -167,6 +172,7 @@ func (w *taskGroup) wantFinding(kind, text string) {
 	r := w.View().Reader
 	all := explain.GroupFindings(r, r.Group(w.uid), w.Now())
 	all = append(all, explain.BusyFindings(r, r.Groups(""), w.scheduler.BusyAnswer, w.Now())...)
+	all = append(all, explain.OutcomeFindings(r, r.Groups(""), w.scheduler.BusyAnswer, w.scheduler.Failures, w.Now())...)
 	matches := func(f explain.Finding) bool {
 		return f.Kind == kind && f.Severity == explain.Warning && strings.Contains(f.Cause+f.Command, text)
 	}

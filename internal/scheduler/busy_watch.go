@@ -62,6 +62,9 @@ func (b *busyChecks) askDue(group autoscaling.UID) {
 		}
 		asked := b.entry(i, now)
 		pause, isWanted := asked.pause(r, g, i, hasLoad)
+		if !isWanted && b.t.outcomes.countsTasks(i.ID) {
+			pause, isWanted = idlePause(r, g), true
+		}
 		if !isWanted {
 			continue
 		}
@@ -94,7 +97,19 @@ func (a *askedInstance) pause(r fsm.Reader, g *autoscaling.Group, i *autoscaling
 	if (awaitsFirst || g.SilentReplacement.Awaits(i)) && !keepsFailing {
 		return 0, true
 	}
-	return workerInterval, hasLoad || a.answer.State == autoscaling.BusyUnknown
+	return workerInterval, hasLoad || a.answer.State == autoscaling.BusyUnknown || a.answer.State == ""
+}
+
+// idlePause returns the time between two checks of a worker that counts its tasks, while there is no load. Short tasks may
+// never show as load, so the last workers are asked several times within idle_after.
+func idlePause(r fsm.Reader, g *autoscaling.Group) time.Duration {
+	pause := workerInterval
+	for rule := range r.Rules(g.UID) {
+		if rule.Load != nil && g.Min == 0 && r.Counts(g.UID).Live <= maxGroupBusyChecks {
+			pause = min(pause, rule.Load.IdleAfter/3)
+		}
+	}
+	return pause
 }
 
 // Progress returns what this node has seen of the group's load and workers, if it leads. Any goroutine may call it.

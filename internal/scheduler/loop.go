@@ -216,6 +216,8 @@ func (t *term) look(g *groupState, now autoscaling.Time) (p *plan.Pass, err erro
 		Totals:    t.cohorts.totals,
 		Responses: t.history.of,
 		Counters:  t.queries.tasksOf,
+		Outcomes:  t.outcomes.series,
+		Outlier:   t.outcomes.report(g.uid).Outlier,
 		ParkModes: t.Operations.Platform.ParkModes,
 		Forecast:  t.rules.forecast,
 		Images:    t.images.status,

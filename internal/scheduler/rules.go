@@ -162,7 +162,9 @@ func (r *rules) run(ctx context.Context) {
 
 // turn evaluates the urgent groups, and then those that are due for turnBudget at most. It returns what they decided.
 func (r *rules) turn() (demands []plan.Fact, changes []control.RuleChange) {
-	in := plan.RuleInputs{AlarmInputs: r.t.alarmInputs(), Operations: r.t.Operations, TakeResponses: r.t.responses.take}
+	in := plan.RuleInputs{
+		AlarmInputs: r.t.alarmInputs(), Operations: r.t.Operations, TakeResponses: r.t.responses.take, LastTask: r.t.outcomes.lastTask,
+	}
 	evaluate := func(g *ruleGroup) (wasDue bool) {
 		outcome, next := r.evaluate(g, in)
 		r.wakes.set(g, next)

@@ -35,6 +35,7 @@ type term struct {
 	names    *nameKeeper
 	ports    *portKeeper
 	cohorts  cohorts
+	outcomes *outcomes
 	history  responseHistory
 
 	responses responses
@@ -66,6 +67,7 @@ func newTerm(s *Scheduler, fence providers.Fence) *term {
 	t.reporter = newReporter(t)
 	t.prober = newProber(t)
 	t.answers = newBusyChecks(t)
+	t.outcomes = newOutcomes()
 	t.alarms = newAlarms(t)
 	t.rules = newRules(t)
 	t.demand = newDemand(t)

@@ -92,6 +92,7 @@ func (t *term) measureTraffic(ctx context.Context) {
 		now := t.readTraffic(ctx)
 		t.storeTraffic(before, now, pace)
 		t.cohorts.add(before, now)
+		t.judgeOutcomes(now)
 		t.history.add(t.State.View().Reader, t.Now(), before, now)
 		t.responses.add(t.State.View(), before, now)
 		t.Samples.SeeClients(clientsBetween(before, now), t.Now())

@@ -78,7 +78,7 @@ func (t *Tally) Add(i *autoscaling.Instance) {
 			t.wake = autoscaling.Earliest(t.wake, t.ages.Expiry(i.LifetimeUntil))
 		}
 	}
-	if t.drains.move(t.r, t.g, i, t.now) {
+	if t.drains.move(t.r, t.g, i, t.now) || t.g.IsFailing(i) && i.State == autoscaling.InService {
 		t.isWorn = true
 	}
 	if len(t.forced) < lifecycle.MaxReplacements && t.drains.forces(t.r, t.g, i, t.now) {

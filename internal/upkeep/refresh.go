@@ -29,6 +29,7 @@ func (t *RefreshTally) Due(traffic Traffic) (*RefreshStep, autoscaling.Time) {
 	}
 	d := refreshDecision{RefreshTally: new(*t), traffic: traffic}
 	d.weighCarried()
+	d.gatherOutcomes()
 	hasOwnTraffic := t.f.Advances() && len(t.g.Balancers) > 0
 	if hasOwnTraffic || t.watches() {
 		d.wakeAt(t.now.Add(autoscaling.RefreshInterval))
@@ -36,7 +37,9 @@ func (t *RefreshTally) Due(traffic Traffic) (*RefreshStep, autoscaling.Time) {
 	step := d.requireTrial(d.next())
 	t.Obstacle = d.obstacle
 	if step != nil {
-		step.tally, step.traffic = d.RefreshTally, traffic.RefreshTraffic
+		step.tally = d.RefreshTally
+		step.traffic = d.seenTraffic()
+		step.oldTasks = d.tasks.Old
 	}
 	return step, d.wake
 }
@@ -47,6 +50,9 @@ type refreshDecision struct {
 	traffic Traffic
 	history TaskHistory // as judgeTasks has read it, so that no wait ends by a later reading
 	wake    autoscaling.Time
+	// requests and tasks are by instance. awaitsTotals is set until it is known whether new workers count their tasks.
+	requests, tasks evidence
+	awaitsTotals    bool
 	// obstacle is why the wave that is due does not start.
 	obstacle *lifecycle.Obstacle
 }
@@ -56,7 +62,7 @@ func (d *refreshDecision) wakeAt(t autoscaling.Time) { d.wake = autoscaling.Earl
 func (d *refreshDecision) next() *RefreshStep {
 	f := d.f
 	if f.Advances() {
-		if cause := cmp.Or(d.failure(), d.judgeResponses()); cause != "" {
+		if cause := cmp.Or(d.failure(), d.judgeResponses(), d.judgeOutcomes()); cause != "" {
 			return d.fail(cause)
 		}
 	}
@@ -254,7 +260,9 @@ func (d *refreshDecision) wait() *RefreshStep {
 		return d.awaitContact()
 	case over && !d.f.Approved && len(d.silentWorkers()) > 0:
 		return d.awaitFirstAnswer(end)
-	case over && !d.f.Approved && d.awaitsCounts(end):
+	case over && !d.f.Approved && d.awaitsSuccess(end):
+		return d.update(&RefreshStep{kind: stepWait, message: note.RefreshAwaitsSuccess(string(d.withoutSuccess().kind))})
+	case over && !d.f.Approved && (d.awaitsCounts(end) || d.awaitsLastTotals(end)):
 		return d.update(&RefreshStep{kind: stepWait, message: note.Text("waiting for the last tasks to be counted")})
 	case d.f.Approved, over && !d.g.NeedsApproval():
 		return d.endWait()

@@ -18,6 +18,7 @@ type RefreshStep struct {
 	instances        []autoscaling.InstanceID
 	checkpoint, owed int32
 	traffic          autoscaling.RefreshTraffic
+	oldTasks         autoscaling.TaskCounts
 	watch            *autoscaling.RefreshWatch
 	tasks            autoscaling.RefreshTasks
 
@@ -100,11 +101,12 @@ func (s *RefreshStep) change(f *autoscaling.RefreshStatus, rollout autoscaling.R
 		f.WaitTime = cmp.Or(f.WaitTime, now)
 		f.Checkpoint = max(f.Checkpoint, s.checkpoint)
 		if s.state == autoscaling.RefreshBaking {
-			f.Promoted, f.Traffic = true, s.traffic
+			f.Promoted = true
+			s.recordOutcomes(f)
 		}
 	case stepEndWait:
 		stopWaiting(f, now)
-		f.Traffic = s.traffic
+		s.recordOutcomes(f)
 		last := len(rollout.Checkpoints) - 1
 		f.Promoted = f.Promoted || last < 0 || f.Checkpoint >= rollout.Checkpoints[last]
 	case stepHold:
@@ -138,12 +140,17 @@ func (s *RefreshStep) fail(f *autoscaling.RefreshStatus, now autoscaling.Time) {
 		f.State, f.Progress, f.HoldsBack = s.state, s.message, true
 		return
 	}
-	f.Traffic = s.traffic
+	s.recordOutcomes(f)
 	if s.state == autoscaling.RefreshRollingBack {
 		*f = lifecycle.EnterRollback(*f, s.message, now)
 		return
 	}
 	f.State, f.Cause, f.Progress, f.HoldsBack = s.state, s.message, "", true
+}
+
+func (s *RefreshStep) recordOutcomes(f *autoscaling.RefreshStatus) {
+	f.Traffic = s.traffic
+	f.OldTasks = s.oldTasks
 }
 
 func stopWaiting(f *autoscaling.RefreshStatus, now autoscaling.Time) {

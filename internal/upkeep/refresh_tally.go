@@ -8,6 +8,7 @@ import (
 	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/outcome"
 )
 
 // maxRefreshVictims bounds the old instances among which a wave chooses.
@@ -16,10 +17,11 @@ const maxRefreshVictims = 1000
 // RefreshTally gathers, while a pass goes through a group's instances, what its refresh depends on. New instances are
 // those of the refresh's goal, which in a rollback is its source.
 type RefreshTally struct {
-	// Images, Responses, Counters and Answers may be nil.
+	// Images, Responses, Counters, Outcomes and Answers may be nil.
 	Images    Images
 	Responses Responses
 	Counters  Counters
+	Outcomes  outcome.Source
 	Answers   disruption.Answers
 	// Contact is set before the first Add.
 	Contact Contact
@@ -54,6 +56,8 @@ type RefreshTally struct {
 	// carried counts the instances in service that had the target before the refresh, and stay.
 	carried       int
 	carriedUnseen []autoscaling.InstanceID
+
+	newWorkers, oldWorkers []*autoscaling.Instance // are asked for their tasks
 
 	oldSound, oldFailing         int32 // of the remaining instances that are in service
 	replaced, remaining, skipped int32
@@ -120,9 +124,11 @@ func (t *RefreshTally) Add(i *autoscaling.Instance) {
 		t.addOld(i)
 	case t.goal.Matches(i) && !lifecycle.StopsToRedoPreDeploy(t.r, t.g):
 		t.addNew(i)
+		t.addWorker(&t.newWorkers, i)
 		t.addWarmup(i)
 	default:
 		t.addOld(i)
+		t.addWorker(&t.oldWorkers, i)
 		t.addWarmup(i)
 	}
 }

@@ -19,10 +19,14 @@ const (
 	countTimeout = 30 * time.Second
 )
 
-// comparesTasks reports whether counters judge the refresh.
-func (t *RefreshTally) comparesTasks() bool {
-	isOff := t.f.Fast || t.g.RolloutOrDefault().MaxErrorPercent >= 100
-	return t.Counters != nil && t.f.Advances() && !isOff && lifecycle.CountingRule(t.r, t.g.UID) != nil
+func (t *RefreshTally) judgesTasks() bool {
+	return t.f.Advances() && !t.f.Fast && t.g.RolloutOrDefault().MaxErrorPercent < 100
+}
+
+// comparesTasks reports whether counters judge the refresh. They do not if the new workers count for themselves.
+func (d *refreshDecision) comparesTasks() bool {
+	countThemselves := d.tasks.readTime != autoscaling.Never
+	return d.Counters != nil && d.judgesTasks() && !countThemselves && lifecycle.CountingRule(d.r, d.g.UID) != nil
 }
 
 // judgeTasks returns the step that the newest reading calls for, or nil.
@@ -38,7 +42,7 @@ func (d *refreshDecision) judgeTasks() *RefreshStep {
 	tasks := d.countTasks()
 	test := taskTest{was: rateOf(tasks.Before), limit: d.g.RolloutOrDefault().MaxErrorPercent / 100}
 	is := rateOf(tasks.During)
-	if test.fails(is) {
+	if test.fails(is) && !d.awaitsTotals {
 		return d.fail(note.RefreshTasksFailed(is.errors, is.requests, test.was.errors, test.was.requests))
 	}
 	hasOtherWorkers := tasks.New != d.f.Tasks.New || tasks.Old != d.f.Tasks.Old

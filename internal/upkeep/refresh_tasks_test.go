@@ -99,21 +99,32 @@ func (m *queueModel) passSecond() {
 	} else {
 		m.history = m.history.With(reading, m.Now, m.Group("web").Refresh)
 	}
-	group := m.Group("web").UID
-	outside := plan.Outside{Counters: func(autoscaling.UID) upkeep.TaskHistory { return m.history }}
-	for isBusy := m.Group("web").Refresh.Runs(); isBusy; {
-		for _, portion := range upkeep.Portions(m.View().Reader, m.Platform, group, m.Now, nil) {
-			m.Write(portion)
+	if m.Group("web").Refresh.Runs() {
+		m.decide(plan.Outside{Counters: func(autoscaling.UID) upkeep.TaskHistory { return m.history }})
+	}
+	m.answerAll()
+}
+
+// decide takes all decisions that are due.
+func (d deployment) decide(outside plan.Outside) {
+	group := d.Group("web").UID
+	for isBusy := true; isBusy; {
+		for _, portion := range upkeep.Portions(d.View().Reader, d.Platform, group, d.Now, nil) {
+			d.Write(portion)
 		}
-		due := plan.Look(m.View().Reader, group, m.Now, outside).Decisions
-		for _, d := range due {
-			m.MustDo(func(tx *fsm.Tx) error { return d.Apply(tx, m.Ops) })
+		due := plan.Look(d.View().Reader, group, d.Now, outside).Decisions
+		for _, decision := range due {
+			d.MustDo(func(tx *fsm.Tx) error { return decision.Apply(tx, d.Ops) })
 		}
 		isBusy = len(due) > 0
 	}
-	for i := range m.View().Instances(group) {
+}
+
+// answerAll lets each instance that launches or leaves take one step.
+func (d deployment) answerAll() {
+	for i := range d.View().Instances(d.Group("web").UID) {
 		if i.State != autoscaling.InService && i.State != autoscaling.Initial {
-			m.Write(func(tx *fsm.Tx) { controltest.Answer(tx, m.Ops, i) })
+			d.Write(func(tx *fsm.Tx) { controltest.Answer(tx, d.Ops, i) })
 		}
 	}
 }

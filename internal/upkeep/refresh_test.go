@@ -348,14 +348,20 @@ func TestTrafficIsBadOnlyWithEnoughEvidence(t *testing.T) {
 		"slower by little":   {is: cohort{Requests: 50, LatencyP90: 50 * ms}, was: cohort{Requests: 50, LatencyP90: ms}},
 		"below the factor":   {is: cohort{Requests: 50, LatencyP90: 390 * ms}, was: cohort{Requests: 50, LatencyP90: 200 * ms}},
 	} {
-		limits, traffic := autoscaling.DefaultRollout(), autoscaling.RefreshTraffic{New: c.is, Old: c.was}
-		limits.MaxLatencyFactor = 2
-		if why := upkeep.JudgeTraffic(limits, traffic); (why != "") != c.bad {
-			t.Errorf("%s: %q", name, why)
-		}
-		limits.MaxErrorPercent, limits.MaxLatencyFactor = 100, 0
-		if why := upkeep.JudgeTraffic(limits, traffic); why != "" {
-			t.Errorf("%s, not compared: %q", name, why)
+		for _, isCompared := range []bool{true, false} {
+			d := newDeployment(t, "desired=2", func(r *autoscaling.Rollout) {
+				r.MaxLatencyFactor = 2
+				if !isCompared {
+					r.MaxErrorPercent = 100
+					r.MaxLatencyFactor = 0
+				}
+			})
+			d.apply("v2")
+			traffic := upkeep.Traffic{RefreshTraffic: autoscaling.RefreshTraffic{New: c.is, Old: c.was}, Warm: c.is}
+			d.decide(plan.Outside{Traffic: func(string, string, time.Duration) upkeep.Traffic { return traffic }})
+			if f := d.Group("web").Refresh; (f.Cause != "") != (c.bad && isCompared) {
+				t.Errorf("%s, compared %t: %s %q", name, isCompared, f.State, f.Cause)
+			}
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/scaling"
+	"github.com/asctl/as/internal/outcome"
 )
 
 const (
@@ -46,13 +47,13 @@ const (
 )
 
 // exceeds reports whether the outcome's share among new requests is above another by more than limit and chance allow.
-func (t Traffic) exceeds(outcome int, share float64, limits autoscaling.Rollout) bool {
-	n := int64(t.NewShares[outcome]*float64(t.New.Requests) + 0.5)
+func (t Traffic) exceeds(of int, share float64, limits autoscaling.Rollout) bool {
+	n := int64(t.NewShares[of]*float64(t.New.Requests) + 0.5)
 	return t.HasOldShares && scaling.FailsMore(n, t.New.Requests, share, limits.MaxErrorPercent)
 }
 
-func (t Traffic) describe(as func(...any) note.Note, outcome int) note.Note {
-	return as(int(100*t.NewShares[outcome]+0.5), t.New.Requests, int(100*t.OldShares[outcome]+0.5))
+func (t Traffic) describe(as func(...any) note.Note, of int) note.Note {
+	return as(int(100*t.NewShares[of]+0.5), t.New.Requests, int(100*t.OldShares[of]+0.5))
 }
 
 // judgeResponses returns how the responses of the new instances are worse; "": they are not.
@@ -61,12 +62,27 @@ func (d *refreshDecision) judgeResponses() note.Note {
 	if d.onlyNewOnesRefuse() {
 		return t.describe(note.RefreshClientErrors, OutcomeClientError)
 	}
-	limits.MaxErrorPercent += 100 * t.excusedErrors()
 	oldP90IsOpen := t.OldShares[OutcomeStalled] >= 0.1 && t.Old.LatencyP90 < time.Second // long polls have not ended
-	if oldP90IsOpen || !isSlower(limits, t.Warm, t.Old) {
-		limits.MaxLatencyFactor = 0 // not compared
+	switch {
+	case t.FailsMore(limits):
+		return note.RefreshErrors(t.New.Errors, t.New.Requests, t.Old.Errors, t.Old.Requests)
+	case !oldP90IsOpen && isSlower(limits, t.Warm, t.Old) && isSlower(limits, t.New, t.Old):
+		return note.RefreshLatency(t.New.LatencyP90.Round(time.Millisecond), t.Old.LatencyP90.Round(time.Millisecond/10))
 	}
-	return JudgeTraffic(limits, t.RefreshTraffic)
+	return ""
+}
+
+// FailsMore reports whether the errors of the new instances fail the refresh. Unlike the outcomes of instances, they include
+// refused connections, and requests whose clients gave up.
+func (t Traffic) FailsMore(limits autoscaling.Rollout) bool {
+	oldShare := float64(t.Old.Errors) / float64(max(t.Old.Requests, 1))
+	c := outcome.Comparison{New: outcomesOf(t.New), Old: outcomesOf(t.Old), Usual: min(1, oldShare+t.excusedErrors())}
+	return c.OrAgainst(poorSite).IsWorse(limits.MaxErrorPercent)
+}
+
+// outcomesOf allows for more errors than requests, which are counted when they start.
+func outcomesOf(t autoscaling.CohortTraffic) outcome.Counts {
+	return outcome.Counts{Ended: max(t.Requests, t.Errors), Failed: t.Errors}
 }
 
 // excusedErrors returns the share of new requests that would have failed on old instances, beyond the share in Old.
@@ -134,19 +150,6 @@ func (t *RefreshTally) warmup() time.Duration {
 // WarmFor returns how long all new instances have been warm. It is not positive while one warms up.
 func (t *RefreshTally) WarmFor() time.Duration {
 	return t.now.Sub(max(t.lastEntry, t.f.StartTime)) - t.warmup()
-}
-
-// JudgeTraffic returns how the new instances are worse than the old ones beyond the limits; "": they are not.
-func JudgeTraffic(limits autoscaling.Rollout, traffic autoscaling.RefreshTraffic) note.Note {
-	is, was := traffic.New, traffic.Old
-	oldShare := float64(was.Errors) / float64(max(was.Requests, 1))
-	if scaling.FailsMore(is.Errors, is.Requests, oldShare, limits.MaxErrorPercent) {
-		return note.RefreshErrors(is.Errors, is.Requests, was.Errors, was.Requests)
-	}
-	if isSlower(limits, is, was) {
-		return note.RefreshLatency(is.LatencyP90.Round(time.Millisecond), was.LatencyP90.Round(time.Millisecond/10))
-	}
-	return ""
 }
 
 func isSlower(limits autoscaling.Rollout, is, was autoscaling.CohortTraffic) bool {

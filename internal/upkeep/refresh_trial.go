@@ -89,8 +89,9 @@ func (d *refreshDecision) endWithoutOld() *RefreshStep {
 // describeWeakTrial returns what the refresh could not judge by the end of its last wait, or "".
 func (d *refreshDecision) describeWeakTrial() note.Note {
 	alarms := d.unsettledAlarms()
-	requests := d.traffic.New.Requests
-	oldRequests := d.traffic.Old.Requests
+	requests := d.seenTraffic().New.Requests
+	oldRequests := d.seenTraffic().Old.Requests
+	failed := d.withoutSuccess()
 	switch {
 	case d.onlyTries():
 		return note.Text("all instances are protected and were skipped, so only a canary has tried the version")
@@ -98,6 +99,10 @@ func (d *refreshDecision) describeWeakTrial() note.Note {
 		return note.Text("no new instance was left to watch at the end of the bake time")
 	case len(alarms) > 0:
 		return note.Text(fmt.Sprintf("alarm task %s is still in %s, so it has not judged the version", alarms[0].ID, alarms[0].State))
+	case failed != nil:
+		return note.RefreshOnlyFailed(failed.New.Ended, string(failed.kind), failed.Old.Failed, failed.Old.Ended)
+	case d.tasks.readTime != autoscaling.Never && d.tasks.New.Ended == 0:
+		return note.RefreshNoTask()
 	case d.lacksCounts():
 		return note.Text("the load rule's counters failed and ended could not be read, so failed tasks have not judged the version")
 	case len(d.g.Balancers) > 0 && min(requests, oldRequests) < minCompared:

@@ -12,7 +12,7 @@ import (
 )
 
 // worn are healthy instances that are to be replaced, all for the same kind of reason: their
-// hosts are being drained, they are too old or silent, or a refresh replaces them.
+// hosts are being drained, they are too old, silent or failing, or a refresh replaces them.
 type worn struct {
 	g         *autoscaling.Group
 	kind      disruption.Cause
@@ -29,7 +29,7 @@ func wornOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, all iter.S
 	ages := disruption.NewDecider(r, g, now, nil)
 	var silent, moving, expired []*autoscaling.Instance
 	for i := range all {
-		if slices.Contains(silentIDs, i.ID) {
+		if slices.Contains(silentIDs, i.ID) || g.IsFailing(i) && i.State == autoscaling.InService {
 			silent = append(silent, i)
 		}
 		switch {
@@ -52,6 +52,9 @@ func wornOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, all iter.S
 func (w worn) reason(i *autoscaling.Instance) note.Note {
 	switch w.kind {
 	case disruption.Silence:
+		if w.g.IsFailing(i) {
+			return w.g.FailingInstance.Reason
+		}
 		return note.BusyFails(disruption.BusyFailureLimit)
 	case disruption.Age:
 		return note.TooOld(w.g.MaxInstanceLifetime, i.LifetimeUntil)

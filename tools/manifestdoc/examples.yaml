@@ -68,6 +68,7 @@ spec:
     probe: {http: /up, port: 8080, interval: 5s, timeout: 2s, unhealthyThreshold: 2, healthyThreshold: 2}
     gracePeriod: 30s
     stormThreshold: 30
+    keepFailing: true
   launchTimeout: 2h
   launchFailureLimit: 5
   minUptime: 5s

@@ -15,7 +15,7 @@ var groupFlagSections = []struct{ title, flags string }{
 	{"Traffic", "balancer service-name access-list max-connections"},
 	{"Scaling", "cooldown cooldown-scope warmup termination-policy attached-last new-instances-protected paused suspended-process"},
 	{"Health", "health-check grace-period probe-http probe-tcp probe-port probe-interval probe-timeout probe-healthy-threshold " +
-		"probe-unhealthy-threshold storm-threshold keep-protected-unhealthy replace-unknown failover"},
+		"probe-unhealthy-threshold storm-threshold keep-failing keep-protected-unhealthy replace-unknown failover"},
 	{"Deploys", "on-change pre-deploy pre-deploy-timeout canaries checkpoint checkpoint-delay require-approval bake-time " +
 		"min-healthy-percent max-healthy-percent auto-rollback max-error-percent max-latency-factor watch-group"},
 	{"Workers", "busy-command busy-http busy-port busy-metric max-busy-time replace-silent single-use"},

@@ -34,6 +34,7 @@ var groupFields = []Field{
 		Usage: "time in which failed checks of a new instance are ignored"},
 	{Flag: "storm-threshold", Path: "health_check.storm_threshold",
 		Usage: "`percent` of instances that, if unhealthy at the same time, stop replacement (default 50)"},
+	{Flag: "keep-failing", Path: "health_check.keep_failing", Usage: "only report an instance that fails nearly all its requests"},
 	{Flag: "probe-http", Path: "health_check.probe.http", Usage: "`path` that the probe requests by HTTP; needs --health-check probe"},
 	{Flag: "probe-tcp", Path: "health_check.probe.tcp", Usage: "probe by opening a TCP connection; needs --health-check probe"},
 	{Flag: "probe-port", Path: "health_check.probe.port",

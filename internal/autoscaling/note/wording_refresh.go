@@ -49,7 +49,7 @@ var (
 	RefreshClientErrors = define("REFRESH_CLIENT_ERRORS",
 		"{percent} % of {requests} requests to new instances got a 4xx status, against {oldPercent} % to old ones")
 	RefreshTooLittleTraffic = define("REFRESH_TOO_LITTLE_TRAFFIC", "too little traffic to compare the versions: "+
-		"the built-in balancer saw {requests} requests to new instances and {oldRequests} to old ones, and needs {least} each")
+		"the balancers reported {requests} requests to new instances and {oldRequests} to old ones, and AS needs {least} each")
 	RefreshWaitsForResponses = define("REFRESH_WAITS_FOR_RESPONSES", "waiting for new instances to answer open requests")
 	RefreshWaitsForWarmup    = define("REFRESH_WAITS_FOR_WARMUP", "new instances are slow; waiting for them to warm up")
 	RefreshWarmsUp           = define("REFRESH_WARMS_UP", "waiting for the new instances' warm-up of {warmup}")

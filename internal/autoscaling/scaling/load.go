@@ -22,6 +22,8 @@ func (r *ruleState) timeIdleness(at autoscaling.Time) {
 		r.zeroSince = autoscaling.Never
 	case r.sight == sightWhole && r.zeroSince == autoscaling.Never:
 		r.zeroSince = at
+	case r.zeroSince != autoscaling.Never: // short tasks may all end between two samples
+		r.zeroSince = max(r.zeroSince, r.seen.TaskTime)
 	}
 }
 

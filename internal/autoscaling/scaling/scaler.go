@@ -16,6 +16,8 @@ type Observation struct {
 	Value float64
 	// Time is that of the newest sample. Only single-use groups need it.
 	Time autoscaling.Time
+	// TaskTime is when a worker was last seen to have ended a task. Only load rules get it.
+	TaskTime autoscaling.Time
 	// Serving is the capacity that took load then, warming instances included. Only tracking rules use it.
 	Serving float64
 	Known   bool

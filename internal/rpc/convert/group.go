@@ -112,6 +112,7 @@ func readHealthCheck(m *pb.HealthCheck, h *autoscaling.HealthCheck) {
 		h.Types = All(m.GetTypes(), EnumName[pb.HealthCheck_Type, autoscaling.HealthType])
 	}
 	h.GracePeriod = DurationOr(m.GetGracePeriod(), h.GracePeriod)
+	h.KeepFailing = m.GetKeepFailing()
 	if m != nil {
 		h.StormThreshold = ValueOr(m.StormThreshold, h.StormThreshold)
 	}

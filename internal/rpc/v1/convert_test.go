@@ -45,7 +45,7 @@ func TestGroupSpecsComeBackAsTheyWere(t *testing.T) {
 		HealthCheck: autoscaling.HealthCheck{
 			Types:       []autoscaling.HealthType{autoscaling.HealthProvider, autoscaling.HealthBalancer, autoscaling.HealthProbe},
 			Probe:       &autoscaling.Probe{HTTPPath: "/ok", Port: 81, Interval: time.Second, Timeout: 2 * time.Second, UnhealthyThreshold: 4, HealthyThreshold: 5},
-			GracePeriod: 9 * time.Second, StormThreshold: 60,
+			GracePeriod: 9 * time.Second, StormThreshold: 60, KeepFailing: true,
 		},
 		TerminationPolicies: []autoscaling.TerminationRule{
 			autoscaling.TerminateDefault, autoscaling.TerminateOldestInstance, autoscaling.TerminateNewestInstance,

@@ -89,6 +89,7 @@ func (s decisionService) observedFindings(
 		explain.LoadFindings(r, groups, s.shortages),
 		explain.BusyFindings(r, groups, s.lastAnswer, now),
 		explain.StallFindings(r, groups, s.lastAnswer, s.progress, now),
+		explain.OutcomeFindings(r, groups, s.lastAnswer, s.failures, now),
 		explain.RuleFindings(r, groups, s.evaluations, now),
 		explain.SharingFindings(r, groups, s.operations.Ownership, now, sees),
 		explain.RentalFindings(r, groups, s.operations.Ownership.Clouds),

@@ -198,7 +198,7 @@ func configurationReference(c autoscaling.ConfigurationRef) *pb.Group_Configurat
 
 func healthCheckMessage(h *autoscaling.HealthCheck) *pb.HealthCheck {
 	storm := h.StormThreshold
-	m := &pb.HealthCheck{GracePeriod: duration(h.GracePeriod), StormThreshold: &storm}
+	m := &pb.HealthCheck{GracePeriod: duration(h.GracePeriod), StormThreshold: &storm, KeepFailing: h.KeepFailing}
 	m.Types = convertAll(h.Types, func(t autoscaling.HealthType) pb.HealthCheck_Type {
 		return enum[pb.HealthCheck_Type](pb.HealthCheck_Type_value, string(t))
 	})

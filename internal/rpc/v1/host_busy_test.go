@@ -8,6 +8,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/outcome"
 	"github.com/asctl/as/internal/rpc/rpctest"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -17,6 +18,8 @@ type askedWorker struct {
 	mu         sync.Mutex
 	last, next autoscaling.BusyAnswer
 }
+
+func (*askedWorker) Failures(autoscaling.UID) outcome.Report { return outcome.Report{} }
 
 func (*askedWorker) Progress(autoscaling.UID) autoscaling.Progress { return autoscaling.Progress{} }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/outcome"
 	"github.com/asctl/as/internal/rpc"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -25,6 +26,8 @@ type BusyChecks interface {
 	BusyAnswer(*autoscaling.Instance) autoscaling.BusyAnswer
 	// Progress returns what the leader has seen of the group's load and workers.
 	Progress(group autoscaling.UID) autoscaling.Progress
+	// Failures returns what the requests and tasks of the group's instances say.
+	Failures(group autoscaling.UID) outcome.Report
 	// CheckBusy returns when the instances have answered anew, or when the context ends.
 	CheckBusy(context.Context, []*autoscaling.Instance)
 	// Signals reports whether the compute provider can send a stop signal without a kill.
@@ -96,6 +99,13 @@ func (a *api) progress(group autoscaling.UID) autoscaling.Progress {
 		return autoscaling.Progress{}
 	}
 	return a.busy.Progress(group)
+}
+
+func (a *api) failures(group autoscaling.UID) outcome.Report {
+	if a.busy == nil {
+		return outcome.Report{}
+	}
+	return a.busy.Failures(group)
 }
 
 // withAnswer adds the instance's last answer to its message.

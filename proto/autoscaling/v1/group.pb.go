@@ -1463,7 +1463,8 @@ func (x *Cost) GetUnpricedMachines() int32 {
 // but those below is unknown, and counts as busy.
 type BusyCheck struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// A command that runs in the instance, which must be a container. Exit status 0 is busy, and 1 is idle.
+	// A command that runs in the instance, which must be a container. Exit status 0 is busy, and 1 is idle. A line
+	// `as-tasks: ENDED FAILED` in its output has the totals of this instance, by which deploys are judged.
 	Command []string `protobuf:"bytes,1,rep,name=command,proto3" json:"command,omitempty"`
 	// A path that answers with status 200: a number above 0 or `true` is busy, and `0` or `false` is idle.
 	Http string `protobuf:"bytes,2,opt,name=http,proto3" json:"http,omitempty"`
@@ -1630,8 +1631,11 @@ type HealthCheck struct {
 	// Replacement stops (condition `HEALTH_STORM`) if more than this percentage of the group, and at least 3 instances,
 	// are unhealthy at the same time; 1 to 100, default 50.
 	StormThreshold *int32 `protobuf:"varint,4,opt,name=storm_threshold,json=stormThreshold,proto3,oneof" json:"storm_threshold,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// An instance that fails nearly all its requests while the others serve theirs is only reported. Otherwise it gets no
+	// more requests, and is replaced. Groups that are created through a dialect have it set.
+	KeepFailing   bool `protobuf:"varint,5,opt,name=keep_failing,json=keepFailing,proto3" json:"keep_failing,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *HealthCheck) Reset() {
@@ -1690,6 +1694,13 @@ func (x *HealthCheck) GetStormThreshold() int32 {
 		return *x.StormThreshold
 	}
 	return 0
+}
+
+func (x *HealthCheck) GetKeepFailing() bool {
+	if x != nil {
+		return x.KeepFailing
+	}
+	return false
 }
 
 type CreateGroupRequest struct {
@@ -4475,12 +4486,13 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\x11MaintenanceWindow\x12\x1c\n" +
 	"\x04cron\x18\x01 \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\x04cron\x12%\n" +
 	"\ttime_zone\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\btimeZone\x125\n" +
-	"\bduration\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\bduration\"\xa7\x06\n" +
+	"\bduration\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\bduration\"\xca\x06\n" +
 	"\vHealthCheck\x12K\n" +
 	"\x05types\x18\x01 \x03(\x0e2 .autoscaling.v1.HealthCheck.TypeB\x13\xbaH\x10\x92\x01\r\x10\b\x18\x01\"\a\x82\x01\x04\x10\x01 \x00R\x05types\x127\n" +
 	"\x05probe\x18\x02 \x01(\v2!.autoscaling.v1.HealthCheck.ProbeR\x05probe\x12L\n" +
 	"\fgrace_period\x18\x03 \x01(\v2\x19.google.protobuf.DurationB\x0e\xbaH\v\xaa\x01\b\"\x04\b\x80\xa3\x052\x00R\vgracePeriod\x127\n" +
-	"\x0fstorm_threshold\x18\x04 \x01(\x05B\t\xbaH\x06\x1a\x04\x18d(\x01H\x00R\x0estormThreshold\x88\x01\x01\x1a\xb1\x03\n" +
+	"\x0fstorm_threshold\x18\x04 \x01(\x05B\t\xbaH\x06\x1a\x04\x18d(\x01H\x00R\x0estormThreshold\x88\x01\x01\x12!\n" +
+	"\fkeep_failing\x18\x05 \x01(\bR\vkeepFailing\x1a\xb1\x03\n" +
 	"\x05Probe\x12!\n" +
 	"\x04http\x18\x01 \x01(\tB\v\xbaH\br\x06\x18\x80\b:\x01/H\x00R\x04http\x12\x1b\n" +
 	"\x03tcp\x18\x02 \x01(\bB\a\xbaH\x04j\x02\b\x01H\x00R\x03tcp\x12\x1f\n" +

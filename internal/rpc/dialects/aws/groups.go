@@ -103,7 +103,7 @@ func createGroup(ctx context.Context, c *call, in createGroupRequest) (none, err
 	case in.LaunchConfigurationName == "" && in.LaunchTemplate == nil:
 		return none{}, dialects.Refuse("LaunchTemplate or LaunchConfigurationName", "is required")
 	}
-	g := &pb.Group{ZoneRebalance: pb.Group_ON, HealthCheck: &pb.HealthCheck{}}
+	g := &pb.Group{ZoneRebalance: pb.Group_ON, HealthCheck: &pb.HealthCheck{KeepFailing: true}}
 	if err := in.apply(ctx, c, g); err != nil {
 		return none{}, err
 	}

@@ -143,6 +143,7 @@ func createGroup(ctx context.Context, c *call, in createGroupRequest) (out group
 		Paused: true, DesiredMode: pb.Group_FOLLOWS, ZonePolicy: pb.Group_PRIORITY, AttachedLast: true, KeepProtectedUnhealthy: true,
 		TerminationPolicies: []pb.Group_TerminationPolicy{pb.Group_OLDEST_CONFIGURATION, pb.Group_OLDEST_INSTANCE},
 		Labels:              map[string]string{},
+		HealthCheck:         &pb.HealthCheck{Types: []pb.HealthCheck_Type{pb.HealthCheck_PROVIDER}, KeepFailing: true},
 	}
 	if len(in.VSwitchIds) == 0 && in.VSwitchId != "" {
 		in.VSwitchIds = []string{in.VSwitchId}

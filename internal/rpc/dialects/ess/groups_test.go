@@ -18,7 +18,7 @@ func TestANewGroupHasTheCloudsDefaultsAndWaitsToBeEnabled(t *testing.T) {
 	f.want(f.ok("DescribeScalingGroups"), firstGroup, "LifecycleState=Inactive", "MinSize=1", "MaxSize=3", "DesiredCapacity",
 		"EnableDesiredCapacity=false", "DefaultCooldown=300", "MultiAZPolicy=PRIORITY", "HealthCheckType=ECS", "TotalCapacity=0",
 		"RemovalPolicies.0=OldestScalingConfiguration", "RemovalPolicies.1=OldestInstance", "RegionId=cn-hangzhou", "CreationTime=2026-11-21T12:00Z")
-	if g := f.group(); !g.AttachedLast || !g.KeepProtectedUnhealthy || g.DesiredMode != pb.Group_FOLLOWS {
+	if g := f.group(); !g.AttachedLast || !g.KeepProtectedUnhealthy || !g.HealthCheck.KeepFailing || g.DesiredMode != pb.Group_FOLLOWS {
 		t.Error(g)
 	}
 	f.refused("MissingActiveScalingConfiguration", "", "EnableScalingGroup", web)

@@ -58,7 +58,7 @@ func createGroup(ctx context.Context, c *call, in struct {
 	if in.HealthPeriodicAuditMethod == "ELB_AUDIT" {
 		in.HealthPeriodicAuditGracePeriod = cmp.Or(in.HealthPeriodicAuditGracePeriod, new(int32(600)))
 	}
-	g := &pb.Group{MaxSize: new(int32(0)), AttachedLast: true, Paused: true}
+	g := &pb.Group{MaxSize: new(int32(0)), AttachedLast: true, Paused: true, HealthCheck: &pb.HealthCheck{KeepFailing: true}}
 	addTags(g, in.Tags)
 	if err := in.apply(c, g); err != nil {
 		return out, err

@@ -1,0 +1,84 @@
+package outcome
+
+import (
+	"slices"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+)
+
+const (
+	// soundShare is the highest share of failures of peers that still work.
+	soundShare = 0.1
+	// lasting is how long an instance has to have failed. Readings are a few seconds apart, so that is less than a Window.
+	lasting = Window - 5*time.Second
+	// TaskWindow is how long the failed tasks of a group count. Workers are asked only once a minute.
+	TaskWindow = 5 * time.Minute
+)
+
+// Report is what the outcomes of a group's instances in service say outside of a deploy.
+type Report struct {
+	// Tasks are the recent ones, if at least half of them have failed, and not by chance.
+	Tasks Counts
+	// Outlier may be nil.
+	Outlier *Outlier
+}
+
+// Outlier is an instance that has failed nearly all its outcomes for a minute, while its peers have worked.
+type Outlier struct {
+	Instance   autoscaling.InstanceID
+	Kind       Kind
+	Own, Peers Counts
+	IsSticky   bool
+}
+
+// Describe says how the instance has done.
+func (o *Outlier) Describe() note.Note {
+	return note.FailsMoreThanPeers(o.Own.Failed, o.Own.Ended, string(o.Kind), o.Peers.Failed, o.Peers.Ended)
+}
+
+// ReportOf judges the series of a group's instances in service.
+func ReportOf(all []Series, kind Kind, now autoscaling.Time) Report {
+	report := Report{Outlier: outlierOf(all, kind, now)}
+	if kind != Tasks {
+		return report
+	}
+	if tasks := merged(all).from(now.Add(-TaskWindow)).sum(); tasks.Failed >= minFailures && shareOf(tasks) >= 0.5 {
+		report.Tasks = tasks
+	}
+	return report
+}
+
+// outlierOf judges only the instance with the most failures. Its peers include any other that fails.
+func outlierOf(all []Series, kind Kind, now autoscaling.Time) *Outlier {
+	var worst samples
+	var found Outlier
+	var at int
+	for n, s := range all {
+		own := s.samples.recent(now.Add(-Window), enough)
+		if sum := own.sum(); sum.Failed > found.Own.Failed && sum.Ended >= enough && shareOf(sum) >= nearlyAll {
+			worst = own
+			found = Outlier{Instance: s.Instance.ID, Kind: kind, Own: sum, IsSticky: s.IsSticky}
+			at = n
+		}
+	}
+	if worst == nil {
+		return nil
+	}
+	first := worst[slices.IndexFunc(worst, func(s sample) bool { return shareOf(s.Counts) >= nearlyAll })]
+	last := worst[len(worst)-1]
+	stillFails := last.Failed > 0 && now.Sub(last.time) < Retention
+	if !stillFails || last.time.Sub(first.time) < lasting {
+		return nil
+	}
+	for n, s := range all {
+		if n != at {
+			found.Peers = found.Peers.Plus(s.samples.from(worst[0].since).sum())
+		}
+	}
+	if found.Peers.Ended < enough || shareOf(found.Peers) > soundShare {
+		return nil
+	}
+	return &found
+}

@@ -1,0 +1,99 @@
+package outcome
+
+import (
+	"math"
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+)
+
+func second(n int) autoscaling.Time { return autoscaling.Time(1).Add(time.Duration(n) * time.Second) }
+
+func TestASeriesKeepsTwoMinutesAndAHundredOutcomes(t *testing.T) {
+	for interval, want := range map[int]int{1: 120, 3600: depth} {
+		var s Series
+		for n := range 1000 {
+			s = s.With(&autoscaling.Instance{}, Counts{Ended: 1}, second(n*interval))
+		}
+		if len(s.samples) != want {
+			t.Errorf("every %d s: %d samples, want %d", interval, len(s.samples), want)
+		}
+	}
+}
+
+// The first is the lady who tastes tea.
+func TestChanceIsThatOfFishersTest(t *testing.T) {
+	for _, c := range []struct {
+		a, b Counts
+		want float64
+	}{
+		{Counts{Ended: 4, Failed: 3}, Counts{Ended: 4, Failed: 1}, 17.0 / 70},
+		{Counts{Ended: 5, Failed: 5}, Counts{Ended: 5}, 1.0 / 252},
+		{Counts{Ended: 9, Failed: 9}, Counts{}, 1},
+	} {
+		if got := chanceOf(c.a, c.b); math.Abs(got-c.want) > 1e-9 {
+			t.Errorf("%v against %v: %v, want %v", c.a, c.b, got, c.want)
+		}
+	}
+}
+
+// firstOutlier returns the second at which one of three instances is found, or -1. They are read every 2 s.
+func firstOutlier(seconds int, perSecond float64, failing func(instance, second int) float64) int {
+	random := rand.New(rand.NewPCG(1, 2))
+	all := make([]Series, 3)
+	for at := 2; at <= seconds; at += 2 {
+		for n := range all {
+			var more Counts
+			for range int(2*perSecond + random.Float64()) {
+				more.Ended++
+				if random.Float64() < failing(n, at) {
+					more.Failed++
+				}
+			}
+			all[n] = all[n].With(&autoscaling.Instance{CreateTime: second(0)}, more, second(at))
+		}
+		if ReportOf(all, Requests, second(at)).Outlier != nil {
+			return at
+		}
+	}
+	return -1
+}
+
+func TestAnInstanceThatFailsAloneIsFoundAfterAMinute(t *testing.T) {
+	for _, perSecond := range []float64{0.3, 1, 50} {
+		for _, start := range []int{0, 600} {
+			got := firstOutlier(1000, perSecond, func(instance, at int) float64 {
+				if instance == 1 && at > start {
+					return 1
+				}
+				return 0.01
+			})
+			if got < start+55 || got > start+90 {
+				t.Errorf("with %v requests a second, and failures from %d s: found at %d s", perSecond, start, got)
+			}
+		}
+	}
+}
+
+func TestNoInstanceIsBlamedForWhatFailsAnywhere(t *testing.T) {
+	during := func(holds bool) float64 {
+		if holds {
+			return 1
+		}
+		return 0
+	}
+	for name, failing := range map[string]func(instance, at int) float64{
+		"a path that always fails":    func(int, int) float64 { return 0.4 },
+		"outages of the database":     func(_, at int) float64 { return during(at%1800 > 1500) },
+		"one reconnects half as fast": func(n, at int) float64 { return during(at%1800 > 1500 || n == 0 && at%1800 < 40) },
+		"one fails for 40 s":          func(n, at int) float64 { return during(n == 0 && at%600 < 40) },
+	} {
+		for _, perSecond := range []float64{0.05, 0.5, 5} {
+			if at := firstOutlier(86400, perSecond, failing); at >= 0 {
+				t.Errorf("%s, with %v requests a second: an outlier at %d s", name, perSecond, at)
+			}
+		}
+	}
+}

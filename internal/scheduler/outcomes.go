@@ -1,0 +1,228 @@
+package scheduler
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/outcome"
+	"github.com/asctl/as/internal/upkeep"
+)
+
+// outcomes turns the totals that balancers and busy checks report into a series for each instance.
+type outcomes struct {
+	// requestTotals has the last reading of each process that was not silent. measureTraffic owns it.
+	requestTotals map[poolProcess]map[string]outcome.Counts
+
+	mu         sync.Mutex
+	groups     map[groupKind]*groupOutcomes
+	taskTotals map[autoscaling.InstanceID]outcome.Counts
+	sweepTime  autoscaling.Time
+}
+
+type groupKind struct {
+	group autoscaling.UID
+	kind  outcome.Kind
+}
+
+type groupOutcomes struct {
+	series map[autoscaling.InstanceID]outcome.Series
+	// endTime and failureTime are those of the last readings that had an outcome, and a failure.
+	endTime, failureTime autoscaling.Time
+	report               outcome.Report
+}
+
+func newOutcomes() *outcomes {
+	return &outcomes{
+		requestTotals: map[poolProcess]map[string]outcome.Counts{},
+		groups:        map[groupKind]*groupOutcomes{},
+		taskTotals:    map[autoscaling.InstanceID]outcome.Counts{},
+	}
+}
+
+// endedBetween returns what was ended between two totals. Those that have gone down have started from 0 again.
+func endedBetween(was, is outcome.Counts) outcome.Counts {
+	more := outcome.Counts{Ended: is.Ended - was.Ended, Failed: is.Failed - was.Failed}
+	if more.Failed < 0 || more.Ended < more.Failed {
+		return is
+	}
+	return more
+}
+
+// addRequests takes a reading of all pools. It leaves out instances that leave, since their stop cuts what is still open.
+func (o *outcomes) addRequests(r fsm.Reader, pools map[poolKey]reading, now autoscaling.Time) {
+	type increases struct {
+		known, first outcome.Counts // by whether the process had been read before
+		isSticky     bool
+	}
+	round := map[string]increases{}
+	for key, pool := range pools {
+		for name, process := range pool.processes {
+			if process.Outcomes == nil {
+				continue
+			}
+			was, isKnown := o.requestTotals[poolProcess{key, name}]
+			o.requestTotals[poolProcess{key, name}] = process.Outcomes
+			for id, is := range process.Outcomes {
+				sum := round[id]
+				if isKnown {
+					sum.known = sum.known.Plus(endedBetween(was[id], is))
+				} else {
+					sum.first = sum.first.Plus(is)
+				}
+				sum.isSticky = sum.isSticky || process.IsSticky
+				round[id] = sum
+			}
+		}
+	}
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for id, sum := range round {
+		i := r.FindInstance(autoscaling.InstanceID(id))
+		if i == nil || !i.State.Staying() {
+			continue
+		}
+		g := o.of(i.Group, outcome.Requests)
+		if _, wasRead := g.series[i.ID]; !wasRead { // later, the first totals of a process would pass for recent ones
+			sum.known = sum.known.Plus(sum.first)
+		}
+		g.add(i, sum.known, sum.isSticky, now)
+	}
+}
+
+// addTasks takes the totals of an instance's busy check.
+func (o *outcomes) addTasks(i *autoscaling.Instance, totals outcome.Counts, now autoscaling.Time) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.of(i.Group, outcome.Tasks).add(i, endedBetween(o.taskTotals[i.ID], totals), false, now)
+	o.taskTotals[i.ID] = totals
+}
+
+// of returns the outcomes of a group, for a change. The caller holds mu.
+func (o *outcomes) of(group autoscaling.UID, kind outcome.Kind) *groupOutcomes {
+	key := groupKind{group, kind}
+	if o.groups[key] == nil {
+		o.groups[key] = &groupOutcomes{series: map[autoscaling.InstanceID]outcome.Series{}}
+	}
+	return o.groups[key]
+}
+
+func (g *groupOutcomes) add(i *autoscaling.Instance, more outcome.Counts, isSticky bool, now autoscaling.Time) {
+	s := g.series[i.ID].With(i, more, now)
+	s.IsSticky = isSticky
+	g.series[i.ID] = s
+	if more.Ended > 0 {
+		g.endTime = now
+	}
+	if more.Failed > 0 {
+		g.failureTime = now
+	}
+}
+
+// judge renews the reports of the groups that have lately had a failure, and returns those with an outlier.
+func (o *outcomes) judge(r fsm.Reader, now autoscaling.Time) (withOutlier []autoscaling.UID) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.sweep(r, now)
+	for key, g := range o.groups {
+		g.report = outcome.Report{}
+		if now.Sub(g.failureTime) > outcome.TaskWindow {
+			continue
+		}
+		var serving []outcome.Series
+		for id, s := range g.series {
+			if i := r.Instance(key.group, id); i != nil && i.State == autoscaling.InService {
+				serving = append(serving, s)
+			}
+		}
+		g.report = outcome.ReportOf(serving, key.kind, now)
+		if g.report.Outlier != nil {
+			withOutlier = append(withOutlier, key.group)
+		}
+	}
+	return withOutlier
+}
+
+// sweep drops the series of instances that have ended, unless a refresh compares with them. The caller holds mu.
+func (o *outcomes) sweep(r fsm.Reader, now autoscaling.Time) {
+	if now.Sub(o.sweepTime).Abs() < outcome.Window {
+		return
+	}
+	o.sweepTime = now
+	for key, g := range o.groups {
+		if group := r.Group(key.group); group != nil && group.Refresh.Advances() {
+			continue
+		}
+		for id := range g.series {
+			if i := r.Instance(key.group, id); i == nil || i.State.Final() {
+				delete(g.series, id)
+				delete(o.taskTotals, id)
+			}
+		}
+		if len(g.series) == 0 {
+			delete(o.groups, key)
+		}
+	}
+}
+
+// series implements outcome.Source.
+func (o *outcomes) series(group autoscaling.UID, kind outcome.Kind) []outcome.Series {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return slices.Collect(maps.Values(o.read(group, kind).series))
+}
+
+// read returns the outcomes of a group, which may be empty. The caller holds mu.
+func (o *outcomes) read(group autoscaling.UID, kind outcome.Kind) groupOutcomes {
+	if g := o.groups[groupKind{group, kind}]; g != nil {
+		return *g
+	}
+	return groupOutcomes{}
+}
+
+// countsTasks reports whether the instance's busy check has had totals.
+func (o *outcomes) countsTasks(id autoscaling.InstanceID) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	_, isKnown := o.taskTotals[id]
+	return isKnown
+}
+
+// lastTask returns when a busy check of the group has last shown that a task has ended.
+func (o *outcomes) lastTask(group autoscaling.UID) autoscaling.Time {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.read(group, outcome.Tasks).endTime
+}
+
+func (o *outcomes) report(group autoscaling.UID) outcome.Report {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	report := o.read(group, outcome.Tasks).report
+	report.Outlier = cmp.Or(o.read(group, outcome.Requests).report.Outlier, report.Outlier)
+	return report
+}
+
+// judgeOutcomes takes a reading of all pools, and has a pass made over each group whose outlier is to be replaced.
+func (t *term) judgeOutcomes(pools map[poolKey]reading) {
+	r := t.State.View().Reader
+	now := t.Now()
+	t.outcomes.addRequests(r, pools, now)
+	for _, group := range t.outcomes.judge(r, now) {
+		if g := r.Group(group); g != nil && upkeep.FailingDue(r, g, t.outcomes.report(group).Outlier, now) {
+			t.post(func(context.Context) { t.mark(t.group(group)) })
+		}
+	}
+}
+
+// Failures returns what the outcomes of the group's instances say, if this node leads.
+func (s *Scheduler) Failures(group autoscaling.UID) outcome.Report {
+	if t := s.current.Load(); t != nil {
+		return t.outcomes.report(group)
+	}
+	return outcome.Report{}
+}
