@@ -29,6 +29,7 @@ import (
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/outcome"
 	"github.com/asctl/as/internal/ownership"
 	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/reports"
@@ -162,6 +163,8 @@ func startComposeWorld(t testing.TB, start clusterStarter, hasRepository bool) *
 func (*composeWorld) CheckBusy(context.Context, []*autoscaling.Instance) {}
 
 func (*composeWorld) Progress(autoscaling.UID) autoscaling.Progress { return autoscaling.Progress{} }
+
+func (*composeWorld) Failures(autoscaling.UID) outcome.Report { return outcome.Report{} }
 
 func (*composeWorld) Signals(string) bool { return true }
 

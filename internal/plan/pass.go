@@ -29,6 +29,8 @@ type Outside struct {
 	Counters upkeep.Counters
 	// Outcomes has the requests and tasks of each instance. It may be nil.
 	Outcomes outcome.Source
+	// AskForTasks keeps those of a worker current. It may be nil.
+	AskForTasks disruption.Answers
 	// Outlier is the group's instance that fails alone. It may be nil.
 	Outlier *outcome.Outlier
 	// ParkModes returns the modes in which a provider parks machines. It may be nil.

@@ -32,6 +32,7 @@ func (l *look) refreshStep(outside Outside) *upkeep.RefreshStep {
 	l.refresh.Responses = outside.Responses
 	l.refresh.Counters = outside.Counters
 	l.refresh.Outcomes = outside.Outcomes
+	l.refresh.AskForTasks = outside.AskForTasks
 	l.refresh.Answers = l.answers
 	step, wake := l.refresh.Due(traffic)
 	l.wakeAt(wake)

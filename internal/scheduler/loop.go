@@ -224,6 +224,8 @@ func (t *term) look(g *groupState, now autoscaling.Time) (p *plan.Pass, err erro
 		Answers:   t.answers.read,
 		Workers:   upkeep.Workers{LastAnswer: t.BusyAnswer, Progress: t.Progress},
 		Contact:   t.contact(g, now),
+
+		AskForTasks: t.answers.askForTasks,
 	})
 	t.askForListings(g, p.Unseen, now)
 	if p.Held {

@@ -31,7 +31,7 @@ type evidence struct {
 // asksForTasks reports whether the totals of busy checks may judge the refresh.
 func (t *RefreshTally) asksForTasks() bool {
 	hasCommand := t.g.BusyCheck != nil && len(t.g.BusyCheck.Command) > 0
-	return hasCommand && !t.g.SingleUse && t.Answers != nil && t.Outcomes != nil && t.judgesTasks()
+	return hasCommand && !t.g.SingleUse && t.AskForTasks != nil && t.Outcomes != nil && t.judgesTasks()
 }
 
 // addWorker adds the instance to those that are asked, if they are few.
@@ -59,10 +59,10 @@ func (d *refreshDecision) gatherOutcomes() {
 // askWorkers keeps the leader asking. It reports whether a new worker has answered, or is unlikely to.
 func (d *refreshDecision) askWorkers() (isKnown bool) {
 	for _, i := range d.oldWorkers {
-		d.Answers(i)
+		d.AskForTasks(i)
 	}
 	for _, i := range d.newWorkers {
-		answer := d.Answers(i)
+		answer := d.AskForTasks(i)
 		keepsFailing := answer.State == autoscaling.BusyUnknown && answer.Time.Sub(answer.Since) >= countTimeout
 		isKnown = isKnown || answer.State == autoscaling.Busy || answer.State == autoscaling.Idle || keepsFailing
 	}

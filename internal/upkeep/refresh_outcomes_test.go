@@ -91,7 +91,7 @@ func (m *outcomeModel) pass() {
 	m.decide(plan.Outside{
 		Outcomes: func(autoscaling.UID, outcome.Kind) []outcome.Series { return slices.Collect(maps.Values(m.series)) },
 		Outlier:  m.report("").Outlier,
-		Answers: func(*autoscaling.Instance) autoscaling.BusyAnswer {
+		AskForTasks: func(*autoscaling.Instance) autoscaling.BusyAnswer {
 			return autoscaling.BusyAnswer{State: autoscaling.Idle, Time: m.Now}
 		},
 	})

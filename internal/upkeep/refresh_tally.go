@@ -23,6 +23,8 @@ type RefreshTally struct {
 	Counters  Counters
 	Outcomes  outcome.Source
 	Answers   disruption.Answers
+	// AskForTasks keeps the totals of a worker current, and returns its last answer. It may be nil.
+	AskForTasks disruption.Answers
 	// Contact is set before the first Add.
 	Contact Contact
 	// Unseen are the instances whose machines a listing has to show before the wait can end. Add collects them.
