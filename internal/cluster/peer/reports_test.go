@@ -47,6 +47,7 @@ func TestEachChangeOfAQueueIsShipped(t *testing.T) {
 	changes := []Queue{
 		{Arrivals: 1}, {Completed: 1}, {LongWaits: 1}, {Waits: []uint64{1}}, {Queued: 1}, {Oldest: 1}, {GivingUp: true},
 		{Hidden: 1}, {Parallel: 1}, {Pinned: 1}, {Good: map[string]uint64{"i": 1}}, {Errors: map[string]uint64{"i": 1}},
+		{Broken: map[string]uint64{"i": 1}},
 	}
 	if fields := reflect.TypeFor[Queue]().NumField(); fields != len(changes) {
 		t.Errorf("a Queue has %d fields, of which %d are tested", fields, len(changes))
