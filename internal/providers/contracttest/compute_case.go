@@ -62,7 +62,12 @@ func (c computeCase) stop(t T, epoch uint64, instance string) {
 
 func (c computeCase) remove(t T, epoch uint64, instance string) {
 	t.Helper()
-	if err := c.Provider.Remove(t.Context(), fence(epoch), c.host(), instance); err != nil {
+	var err error
+	await(t, "a removal that is not throttled", func() bool { // a cloud may still work on an earlier call
+		err = c.Provider.Remove(t.Context(), fence(epoch), c.host(), instance)
+		return err == nil || providers.ClassOf(err) != providers.Throttled
+	})
+	if err != nil {
 		t.Fatalf("remove %s: %v", instance, err)
 	}
 }
