@@ -2,9 +2,16 @@ package load
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
+)
+
+// The code of checks and wrappers is left out, as an argument and in a script.
+var (
+	wrapperCode = regexp.MustCompile(`^(# |import os; )`)
+	quotedCode  = regexp.MustCompile(` '# ('\\''|[^'])*'`)
 )
 
 // translatedWorker returns the refusals, or else what matters of the worker in one line, and its warnings.
@@ -17,7 +24,8 @@ func translatedWorker(t *testing.T, keys, queue string) string {
 	}
 	s := p.Services[0]
 	line := func(words []string) string {
-		return strings.Join(slices.DeleteFunc(words, func(word string) bool { return len(word) > 300 }), " ")
+		words = slices.DeleteFunc(words, wrapperCode.MatchString)
+		return quotedCode.ReplaceAllString(strings.Join(words, " "), "")
 	}
 	load := s.Rules[0].Spec.GetLoad()
 	source := s.Sources[0].Spec
@@ -46,13 +54,13 @@ func TestAWorkersCommandIsRead(t *testing.T) {
 		`celery -A worker worker --autoscale=6,2 -Q a`:      `LLEN "a\x06\x169" + HLEN unacked / 6`,
 		`celery worker`:                                     "set x-as.queue.names",
 		`celery worker -Qa`:                                 "set x-as.queue.perInstance",
-		`uv run celery worker -Qa -n mail@%h`:               "sh -c mail@%h.",
+		`uv run celery worker -Qa -n mail@%h`:               "sh -c mail@%h a.",
 		`/venv/bin/celery worker -Qa`:                       "runs sh -c sh /venv/bin/celery",
 		`celery worker -Qa -n one`:                          "need names of their own",
 		`celery -b amqp://hunter22@broker worker`:           "for another broker",
 		`sh start.sh celery worker -Qa -c 4`:                "HLEN unacked / 4",
-		`sh start.sh bash -eo pipefail -c 'sidekiq -qa'`:    "-c exec sidekiq",
-		`sh -c 'echo starting sidekiq && sidekiq -qa'`:      "&& exec sidekiq",
+		`sh start.sh bash -eo pipefail -c 'sidekiq -qa'`:    "-c exec sh -c sh sidekiq",
+		`sh -c 'echo starting sidekiq && sidekiq -qa'`:      "&& exec sh -c sh sidekiq",
 		`sh -c 'celery worker $${OPTIONS:--Qa}'`:            "set x-as.queue.names",
 		`sh -c 'export REDIS_URL=redis://b/3; sidekiq -qa'`: "at redis://b/3",
 		`sh -c 'export Q=$$QUEUES; rq worker $$Q'`:          "set x-as.queue.names",
@@ -87,8 +95,9 @@ func TestAWorkersCommandIsRead(t *testing.T) {
 		`bundle exec sidekiq -q a,2 -q b`:                         "counts LLEN queue:a + LLEN queue:b + HSUM processes busy",
 		`sidekiq -qa -t 25`:                                       "Sidekiq cuts its tasks",
 		`sidekiq -C config/sidekiq.yml`:                           "set x-as.queue.names",
-		`bash -ec "cd /app && A=1 bundle exec sidekiq -qa 2>&1;"`: "cd /app && A=1 exec bundle exec sidekiq -qa --timeout 3600 2>&1;.",
-		`sh -c "exec sidekiq -qa"`:                                "runs sh -c exec sidekiq -qa --timeout 3600.",
+		`bash -ec "cd /app && A=1 bundle exec sidekiq -qa 2>&1;"`: "&& A=1 exec bundle exec sh -c sh sidekiq -qa --timeout 3600 2>&1;.",
+		`sh -c "exec sidekiq -qa"`:                                "runs sh -c exec sh -c sh sidekiq -qa --timeout 3600.",
+		`ruby bin/sidekiq -qa`:                                    "runs ruby bin/sidekiq -qa --timeout 3600.",
 	} {
 		got := translatedWorker(t, "command: "+command, "{}")
 		if !strings.Contains(got, want) || strings.Contains(got, "hunter22") {
@@ -109,7 +118,10 @@ func TestTheKeysOfAQueueSayWhatTheCommandDoesNot(t *testing.T) {
 		{"command: celery worker -Qa\n    environment: {CELERY_WORKER_BEAT: 1}", "{}", "give beat a service"},
 		{"command: celery worker -Qa\n    environment: {CELERY_BROKER_READ_URL: 'redis://b/5'}", "{}", "at redis://b/5"},
 		{"", "{library: huey}", "must be one of bullmq, celery, rq, sidekiq"},
-		{"entrypoint: [sidekiq, -qa]", "{}", "runs sidekiq -qa --timeout 3600."},
+		{"entrypoint: [sidekiq, -qa]", "{}", "runs sh -c sh sidekiq -qa --timeout 3600."},
+		{"command: sidekiq -qa", "{stop: own}", "runs sidekiq -qa."},
+		{"command: celery worker -Qb,c", "{names: [a, b, c]}", "celery@%h b,c."},
+		{"command: celery worker", "{names: [a, b]}", "celery@%h a,b."},
 		{"command: sidekiq -qa", "{library: rq}", "says RQ, but the command runs Sidekiq"},
 		{"command: sidekiq -qa", "{name: a}", "names"},
 		{"command: sidekiq -qa", "{names: []}", "must be a list of queues"},
@@ -188,15 +200,17 @@ func TestAWorkersPasswordIsKeptOrRefused(t *testing.T) {
 }
 
 func TestALongScriptStillFitsWithItsWrapper(t *testing.T) {
-	script := "echo " + strings.Repeat("x", 4000) + "; rq worker"
-	p, err := convert(t, files{"compose.yaml": web("command: [sh, -c, '" + script + "']\n    x-as: {queue: {url: 'redis://redis'}}")})
-	if err != nil {
-		t.Fatal(err)
-	}
-	c := p.Services[0].Configuration
-	words := slices.Concat(c.Command, c.Args)
-	if size := len(words[len(words)-1]); size > 8192 || !strings.Contains(c.Env["AS_QUEUE_WRAPPER"], "import") {
-		t.Errorf("the script has %d bytes, and the variable is %q", size, c.Env["AS_QUEUE_WRAPPER"])
+	long := "echo " + strings.Repeat("x", 6000)
+	for _, command := range []string{"[sh, -c, '" + long + "; rq worker']", "[sh, -c, '" + long + "; sidekiq -qa']", "celery worker -Qa"} {
+		p, err := convert(t, files{"compose.yaml": web("command: " + command + "\n    x-as: {queue: {url: 'redis://redis'}}")})
+		if err != nil {
+			t.Fatal(err)
+		}
+		c := p.Services[0].Configuration
+		isTooLong := slices.ContainsFunc(slices.Concat(c.Command, c.Args), func(word string) bool { return len(word) > 8192 })
+		if isTooLong || !strings.Contains(c.Env["AS_QUEUE_WRAPPER"], "as-tasks") {
+			t.Errorf("%.40s: too long: %t; the variable is %q", command, isTooLong, c.Env["AS_QUEUE_WRAPPER"])
+		}
 	}
 }
 

@@ -58,6 +58,8 @@ type worker struct {
 	// check is the busy check. obstacle says why the library's does not fit.
 	check    []string
 	obstacle string
+	// checksBacklog reports that the check's last argument is to be the worker's queues.
+	checksBacklog bool
 	// wrapper goes before the worker's command, and options behind it.
 	wrapper, options []string
 	// needs is what the files cannot show.
@@ -291,11 +293,19 @@ func (w *worker) query(names []string) string {
 	return strings.Join(append(terms, w.library.sharedTerms...), " + ")
 }
 
+// ownQueues returns those of the rule's queues that the command names, or all if it names none of them.
+func (w *worker) ownQueues(names []string) []string {
+	named := w.splitNames(strings.Join(w.names, ","))
+	own := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !slices.Contains(named, name) })
+	if len(own) == 0 {
+		return names
+	}
+	return own
+}
+
 // counter returns a query for one queue that the worker reads. It registers with each, so more would count a task twice.
 func (w *worker) counter(names, terms []string) string {
-	own := w.splitNames(strings.Join(w.names, ","))
-	n := max(0, slices.IndexFunc(names, func(name string) bool { return slices.Contains(own, name) }))
-	return strings.Join(termsFor(names[n:n+1], terms), " + ")
+	return strings.Join(termsFor(w.ownQueues(names)[:1], terms), " + ")
 }
 
 func (w *worker) addQueueRule(source string) {
@@ -306,6 +316,9 @@ func (w *worker) addQueueRule(source string) {
 	if slices.ContainsFunc(w.Rules, func(r Rule) bool { return r.ID == queueRuleID }) {
 		w.refuse(at("x-as", "rules"), "x-as.queue adds the rule %s: remove yours, or give it another name", queueRuleID)
 		return
+	}
+	if w.checksBacklog {
+		w.check = append(w.check, strings.Join(w.ownQueues(names), ","))
 	}
 	load := maps.Clone(w.x.queue)
 	maps.DeleteFunc(load, func(key string, _ any) bool { return !slices.Contains(loadKeys, key) })
@@ -340,11 +353,16 @@ func adviseBusyTime(seconds int) string {
 	return fmt.Sprintf("to give its tasks that time, add busyCheck: {maxBusyTime: %ds} to x-as.group", seconds)
 }
 
+func (w *worker) hasOwnCheck() bool {
+	check := w.Group.BusyCheck
+	return len(check.GetCommand()) > 0 || check.GetHttp() != "" || check.GetMetric() != ""
+}
+
 // addBusyCheck completes x-as.group.busyCheck.
 func (w *worker) addBusyCheck() {
 	check := cmp.Or(w.Group.BusyCheck, &pb.BusyCheck{})
 	switch {
-	case len(check.Command) > 0, check.Http != "", check.Metric != "":
+	case w.hasOwnCheck():
 	case w.obstacle != "":
 		w.refuse(queueKey, "AS cannot tell when it is busy: %s; change that, or set x-as.group.busyCheck", w.obstacle)
 	case w.check == nil:

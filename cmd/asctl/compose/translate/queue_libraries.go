@@ -24,9 +24,13 @@ type queueLibrary struct {
 	memoryMiB int32
 	// failed and ended are the terms of the rule's counters, if the broker has such counts.
 	failed, ended []string
+	// runsVariable is the code that runs the code of wrapperVariable.
+	runsVariable string
 	// read fills in what the command and the environment say.
 	read func(w *worker)
 }
+
+const pythonRunsVariable = `import os; exec(os.environ["` + wrapperVariable + `"])`
 
 var queueLibraries = map[string]*queueLibrary{
 	"rq": {
@@ -39,6 +43,7 @@ var queueLibraries = map[string]*queueLibrary{
 		memoryMiB:    4,
 		failed:       []string{"HSUM rq:workers:Q failed_job_count"},
 		ended:        []string{"HSUM rq:workers:Q failed_job_count", "HSUM rq:workers:Q successful_job_count"},
+		runsVariable: pythonRunsVariable,
 		read:         (*worker).readRQ,
 	},
 	"celery": {
@@ -49,6 +54,7 @@ var queueLibraries = map[string]*queueLibrary{
 		queueSetting: "the setting task_queues",
 		sharedTerms:  []string{"HLEN unacked"},
 		memoryMiB:    96,
+		runsVariable: pythonRunsVariable,
 		read:         (*worker).readCelery,
 	},
 	"sidekiq": {
@@ -61,6 +67,7 @@ var queueLibraries = map[string]*queueLibrary{
 		memoryMiB:    32,
 		failed:       []string{"GET stat:failed"},
 		ended:        []string{"GET stat:processed"},
+		runsVariable: `eval(ENV.fetch("` + wrapperVariable + `", ""))`,
 		read:         (*worker).readSidekiq,
 	},
 	"bullmq": {
@@ -81,8 +88,20 @@ var (
 	pythonLauncher string
 	//go:embed scripts/parents.sh
 	parentsCheck string
+	//go:embed scripts/ruby.sh
+	rubyLauncher string
+	//go:embed scripts/program.py
+	pythonProgram string
+	//go:embed scripts/counts.py
+	pythonCounts string
+	//go:embed scripts/counts.sh
+	countsCheck string
 	//go:embed scripts/rq-stop.py
-	rqStop string
+	rqChanges string
+	//go:embed scripts/celery-count.py
+	celeryChanges string
+	//go:embed scripts/sidekiq-count.rb
+	sidekiqCounting string
 	//go:embed scripts/celery-stop.py
 	celeryStop string
 	//go:embed scripts/celery.py
@@ -96,11 +115,14 @@ var (
 	//go:embed scripts/celery.sh
 	celeryProcesses string
 
-	rqCheck      = stoppedCheck + rqProcesses
-	sidekiqCheck = stoppedCheck + parentsCheck + sidekiqProcesses
+	rqStop         = pythonProgram + pythonCounts + rqChanges
+	celeryCounting = pythonProgram + pythonCounts + celeryChanges
+
+	rqCheck      = stoppedCheck + countsCheck + rqProcesses
+	sidekiqCheck = stoppedCheck + countsCheck + parentsCheck + sidekiqProcesses
 	celeryCheck  = celeryControl + celeryQuestions
 	// byAnswer runs a program that prints busy or idle. Python and its launchers exit with 1 after any error.
-	byAnswer = stoppedCheck + celeryProcesses
+	byAnswer = stoppedCheck + countsCheck + celeryProcesses
 )
 
 // hostProgram matches the programs that take a library's command as an argument, and run it in their own process.
@@ -112,7 +134,7 @@ func pythonWrapper(code string) []string {
 }
 
 func celeryStopOf(node string) string {
-	return fmt.Sprintf("node = %q\ncontrol = r'''%s'''\n%s", node, celeryControl, celeryStop)
+	return fmt.Sprintf("node = %q\ncontrol = r'''%s'''\ncounting = r'''%s'''\n%s", node, celeryControl, celeryCounting, celeryStop)
 }
 
 // start returns the index of the word that starts the worker: its program, or the one that runs that.
@@ -231,6 +253,7 @@ func (w *worker) readCelery() {
 		return
 	}
 	w.check = []string{"sh", "-c", byAnswer, "sh", "-c", celeryCheck, node}
+	w.checksBacklog = true
 	w.wrapper = pythonWrapper(celeryStopOf(node))
 }
 
@@ -249,6 +272,9 @@ func (w *worker) readSidekiq() {
 		w.warn(queueKey, "at size 0, nothing sends the periodic jobs of sidekiq-cron or sidekiq-scheduler: if it has any, set minSize: 1")
 	}
 	w.check = []string{"sh", "-c", sidekiqCheck, "sh", sidekiqHeartbeat, "parents"}
+	if !w.hasOwnCheck() && runsAnyCommand(w.line.words[:w.start()]) { // it only counts, so no worker is refused for it
+		w.wrapper = []string{"sh", "-c", rubyLauncher, "sh", sidekiqCounting}
+	}
 	if w.compose.Hostname != "" {
 		w.Configuration.Env["AS_SHARED_HOSTNAME"] = "1"
 	}

@@ -105,17 +105,23 @@ func runsAnyCommand(words []string) bool {
 	return true
 }
 
-// maxScript is how long an argument may be, less the words that editCommand adds besides the wrapper.
-const maxScript = 8192 - len(" exec ")
+const (
+	// maxArgument is how long an argument may be, less the words that editCommand adds besides the wrapper.
+	maxArgument     = 8192 - len(" exec ")
+	wrapperVariable = "AS_QUEUE_WRAPPER"
+)
 
-// fitWrapper moves the wrapper's code into a variable if a script has no room for it.
+// fitWrapper moves the wrapper's code into a variable if its argument would be too long.
 func (w *worker) fitWrapper() {
-	if w.line.script == nil || len(*w.line.script)+len(ShellWords(w.wrapper...)) <= maxScript {
-		return
-	}
 	code := &w.wrapper[len(w.wrapper)-1]
-	w.Configuration.Env["AS_QUEUE_WRAPPER"] = *code
-	*code = `import os; exec(os.environ["AS_QUEUE_WRAPPER"])`
+	size := len(*code)
+	if w.line.script != nil {
+		size = len(*w.line.script) + len(ShellWords(w.wrapper...))
+	}
+	if size > maxArgument {
+		w.Configuration.Env[wrapperVariable] = *code
+		*code = w.library.runsVariable
+	}
 }
 
 func (w *worker) editCommand() {

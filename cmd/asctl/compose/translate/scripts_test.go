@@ -85,6 +85,10 @@ func TestAWorkerProvesItself(t *testing.T) {
 		"certificate celery":  certificate,
 		"certificate sidekiq": certificate,
 		"capsules sidekiq":    "idle: 1 Q\nonly capsules: 1 Q\n",
+		"deaf celery":         "idle: 1 Q\na task waits: 1 as-queues:\nagain: 1 as-queues:\nlater: 2\nit consumes again: 0 Q\n",
+		"limited celery":      "tasks wait: 1 Q\nlater: 1 Q\n",
+		"unwrapped celery":    "idle: 1 Q\ntask: 0 Q\n",
+		"unwrapped sidekiq":   "idle: 1 Q\ntask: 0 Q\n",
 		"unwrapped rq":        "idle: 1\ntask: 0\n",
 		"pool rq":             "idle: 1 Q\ncrashing children: 2\n",
 		"scheduler rq":        "idle: 1 Q\nthe delayed task has started: True\n",
@@ -101,6 +105,40 @@ func TestAWorkerProvesItself(t *testing.T) {
 			}
 			expectOutput(t, "busybox ip link set lo up; AS_QUEUE_URL=redis://127.0.0.1/1 python3 checks.py "+story,
 				strings.ReplaceAll(want, "Q", queues))
+		})
+	}
+}
+
+func TestAWorkerCountsItsTasks(t *testing.T) {
+	tier.Soak(t, "projects", "newest")
+	const (
+		common = "nothing: 0 0\nsuccess: 1 0\nerror: 2 1\nretry: 3 2\nunknown: 4 3\n"
+		celery = common + "ignore, success: 5 3\npostpone, success: 6 3\n"
+		paced  = "at most a quarter has failed in a minute: True\nit still takes tasks: True\nthe check agrees: True\n" +
+			"a success ends the pace: True\n"
+	)
+	for story, want := range map[string]string{
+		"outcomes rq":                         common + "kill: 5 4\n",
+		"outcomes celery":                     celery + "kill: 7 4\nhang: 8 5\n",
+		"outcomes celery -P threads":          celery,
+		"outcomes sidekiq":                    common + "skip, success: 5 3\nshutdown, success: 6 3\n",
+		"uncounted rq":                        "the task has run; counts: None\n",
+		"uncounted celery":                    "the task has run; counts: None\n",
+		"uncounted sidekiq":                   "the task has run; counts: None\n",
+		"backlog rq error":                    paced,
+		"backlog rq error worker-pool":        paced,
+		"backlog celery error":                paced,
+		"backlog celery unknown":              paced,
+		"backlog celery slow -c 8":            paced,
+		"backlog celery slow -c 8 -P threads": paced,
+		"backlog sidekiq unknown":             paced,
+	} {
+		t.Run(story, func(t *testing.T) {
+			if strings.HasSuffix(story, "worker-pool") && os.Getenv(newestWorkers) == "" {
+				t.Skipf("%s: newest", tier.Elsewhere) // the RQ of Debian 12 has no pool
+			}
+			t.Parallel()
+			expectOutput(t, "busybox ip link set lo up; AS_QUEUE_URL=redis://127.0.0.1/1 python3 counts.py "+story, want)
 		})
 	}
 }
@@ -123,10 +161,12 @@ func expectOutput(t *testing.T, script, want string) {
 		"PATH=" + cmp.Or(os.Getenv(newestWorkers), "/usr/bin") + ":/usr/bin:/bin", "LANG=C.UTF-8",
 		"PYTHONDONTWRITEBYTECODE=1", "AS_QUEUE_URL=redis://127.0.0.1", "VERB=worker",
 		"RQ=" + rqCheck, "SIDEKIQ=" + sidekiqCheck, "ANSWER=" + byAnswer,
-		"LAUNCHER=" + pythonLauncher, "RQ_STOP=" + rqStop, "CELERY_STOP=" + celeryStopOf("celery@%h"),
+		"LAUNCHER=" + pythonLauncher, "RQ_STOP=" + rqStop, "CELERY_STOP=" + pythonRunsVariable,
+		wrapperVariable + "=" + celeryStopOf("celery@%h"),
 		"RQ_CHECK=" + ShellWords("busybox", "sh", "-c", rqCheck),
-		"CELERY_CHECK=busybox " + ShellWords("sh", "-c", byAnswer, "sh", "-c", celeryCheck, "celery@%h"),
+		"CELERY_CHECK=busybox " + ShellWords("sh", "-c", byAnswer, "sh", "-c", celeryCheck, "celery@%h", "mail"),
 		"SIDEKIQ_CHECK=busybox " + ShellWords("sh", "-c", sidekiqCheck, "sh", sidekiqHeartbeat),
+		"RUBY_LAUNCHER=" + rubyLauncher, "SIDEKIQ_COUNTING=" + sidekiqCounting,
 		"PARENTS=" + parentsCheck + "check_parents $$",
 	}
 	var log strings.Builder
@@ -134,5 +174,10 @@ func expectOutput(t *testing.T, script, want string) {
 	out, err := c.Output()
 	if err != nil || string(out) != want {
 		t.Errorf("got %q, %v; want %q\n%s", out, err, want, &log)
+	}
+	for line := range strings.Lines(log.String()) {
+		if figure, ok := strings.CutPrefix(line, "measured: "); ok {
+			t.Log(figure)
+		}
 	}
 }

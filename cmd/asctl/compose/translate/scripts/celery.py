@@ -1,4 +1,5 @@
-# Talks to the node NODE. With NODE PID as-watch, waits for that child, and stops it on SIGTERM.
+# Talks to the node NODE. The check has the arguments NODE QUEUES. With NODE PID as-watch,
+# it waits for that child, and stops it on SIGTERM.
 import sys
 del sys.path[:sys.path[0] == ""]
 import os, signal, socket, threading, time
@@ -58,5 +59,5 @@ def watch(pid):
         if signal.sigwait([signal.SIGTERM, signal.SIGCHLD]) == signal.SIGTERM:
             words = open("/proc/self/cmdline").read().split("\0")
             os.execv(sys.executable, words[:-2] + ["as-stop"])  # which the check sees
-if sys.argv[2:]:
+if sys.argv[3:]:
     watch(int(sys.argv[2]))

@@ -5,13 +5,19 @@ for p in /proc/[0-9]*; do
   case $line in *celery*) check_runs "$p" ;; esac
   case ${line%% *} in /*/python*) ;; *) continue ;; esac
   case $line in
-  *' as-stop ') exit 0 ;; # it may still take a task
+  *' as-stop ') # it may still take a task
+    print_counts
+    exit 0
+    ;;
   *' as-watch ' | */celery\ *worker*) python=${line%% *} ;;
   esac
 done
 answer=$("$python" "$@")
 case $answer in
-*busy) printf %s "${answer%busy}" && exit 0 ;;
-*idle) printf %s "${answer%idle}" && exit 1 ;;
+*busy) status=0 ;;
+*idle) status=1 ;;
+*) exit 2 ;;
 esac
-exit 2
+print_counts
+printf %s "${answer%????}"
+exit $status

@@ -1,9 +1,4 @@
 # Runs a program whose RQ stops only during a task or between two pops. Anywhere else, RQ drops the task that it takes.
-import sys
-del sys.argv[0], sys.path[:sys.path[0] == ""]
-import contextlib, os, runpy, time
-is_module = sys.argv[0] == "-m"
-sys.path.insert(0, os.getcwd() if is_module else os.path.dirname(os.path.realpath(sys.argv[0])))
 stopping = []
 workers = {}  # by process id, since a task's fork inherits them
 records = "/dev/shm/as-rq/"
@@ -44,6 +39,17 @@ def record_heartbeats(worker):
                 print(uptime.read().split(".")[0], redis, *names, file=record)
             os.rename(path + ".new", path)
     worker.heartbeat = heartbeat
+def count_tasks(worker):
+    succeed, fail = worker.handle_job_success, worker.handle_job_failure
+    def handle_success(*args, **options):
+        succeed(*args, **options)
+        count_task(False)
+    def handle_failure(job, *args, **options):  # also after the kill of a work horse
+        if getattr(worker, "_stopped_job_id", None) != job.id:
+            count_task(True)
+        fail(job, *args, **options)
+    worker.handle_job_success, worker.handle_job_failure = handle_success, handle_failure
+    start_counts()
 def take_over(scheduler):  # RQ tries that only every ten minutes
     if scheduler and not (scheduler._process and scheduler._process.is_alive()):
         scheduler._acquired_locks = set()
@@ -69,6 +75,9 @@ def pop_briefly(cls, queues, timeout, *args, **options):
         stop(stopping.pop())
     if timeout and os.getpid() in workers and is_due("schedule"):
         take_over(workers[os.getpid()].scheduler)
+    if os.getpid() in workers and not may_take_task():
+        time.sleep(0.25)
+        raise DequeueTimeout(timeout, queues)
     return pop(cls, queues, timeout and min(timeout, 2), *args, **options)
 def despite_outage(report):
     def attempt(worker, *args, **options):
@@ -85,11 +94,14 @@ def register_if_known(worker):
     if is_changed or worker.queue_class.dequeue_any.__func__ is not pop_briefly:
         refuse(type(worker).__name__)
     workers[os.getpid()] = worker
+    with contextlib.suppress(AttributeError):
+        count_tasks(worker)
     record_heartbeats(worker)
     return register(worker)
 try:
     from redis import Redis, RedisError
     from rq import Queue, Worker, scheduler
+    from rq.exceptions import DequeueTimeout
     scheduler.DEFAULT_SCHEDULER_FALLBACK_PERIOD = 10  # for the queues that another worker's scheduler had
     scheduler.RQScheduler.enqueue_scheduled_jobs = take_turns(scheduler.RQScheduler.enqueue_scheduled_jobs)
     for name in "set_shutdown_requested_date", "set_current_job_working_time", "maintain_heartbeats":
@@ -100,8 +112,4 @@ try:
     next(base for base in Worker.__mro__ if "register_birth" in vars(base)).register_birth = register_if_known
 except AttributeError as error:
     refuse("this version of RQ (%s)" % error)
-if is_module:
-    del sys.argv[0]
-    runpy.run_module(sys.argv[0], run_name="__main__", alter_sys=True)
-else:
-    runpy.run_path(sys.argv[0], run_name="__main__")
+run_program()

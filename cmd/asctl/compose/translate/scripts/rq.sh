@@ -28,6 +28,7 @@ for p in /proc/[0-9]*; do
     [ $((now - beat)) -lt 120 ] && alive=1
   fi
 done
+print_counts
 [ "$line" ] && echo "$line"
 [ "$busy" ] && [ "$found" ] && exit 0
 [ "$busy" ] && [ ! -d $records ] && exit 0

@@ -29,6 +29,7 @@ for p in /proc/[0-9]*; do
   names="$names $queues"
   [ "$status" = 0 ] || status=$answer
 done
+print_counts
 [ "$status" ] && echo "as-queues:$names" && exit "$status"
 echo "$problem"
 exit 2

@@ -18,11 +18,16 @@ from redis import Redis
 
 URL = "redis://localhost/1"  # AS_QUEUE_URL spells it in another way
 redis = Redis.from_url(URL)
+RUBY_WRAPPER = ["busybox", "sh", "-c", os.environ["RUBY_LAUNCHER"], "sh", os.environ["SIDEKIQ_COUNTING"]]
 
 
 def work():
     redis.rpush("started", 1)
     redis.blpop("end", 4) or work()
+
+
+def rest():
+    pass
 
 
 if "celery" in sys.argv[0] + sys.argv[-1]:
@@ -31,14 +36,15 @@ if "celery" in sys.argv[0] + sys.argv[-1]:
     app = Celery(broker=URL)
     app.conf.update(task_default_queue="mail", worker_direct=True)
     app.task(name="work")(work)
+    app.task(name="limited", rate_limit="1/h")(rest)
 
 
 def start(*options, url=URL, verb="worker", is_wrapped=True):
     wrapper = ["busybox", "sh", "-c", os.environ["LAUNCHER"], "sh", os.getenv(library.upper() + "_STOP")]
     command = {
         "rq": wrapper * is_wrapped + ["rq", verb, "-u", url, "mail", "exports"],
-        "celery": wrapper + ["celery", "-A", "checks", "-b", url, verb, "-c", "1", "--without-mingle"],
-        "sidekiq": ["sidekiq", "-r", "./checks.rb", "-q", "mail", "-q", "exports"],
+        "celery": wrapper * is_wrapped + ["celery", "-A", "checks", "-b", url, verb, "-c", "1", "--without-mingle"],
+        "sidekiq": RUBY_WRAPPER * is_wrapped + ["sidekiq", "-r", "./checks.rb", "-q", "mail", "-q", "exports"],
     }[library]
     return subprocess.Popen(command + list(options), stdout=sys.stderr, env={**os.environ, "REDIS_URL": url})
 
@@ -103,7 +109,7 @@ def youngest(worker):
 
 def let_time_pass():
     """Moves the records' heartbeats 130 s into the past."""
-    for record in filter(Path.is_file, Path("/dev/shm").rglob("*")):
+    for record in [path for pattern in ("as-rq/*", "as-sidekiq.*", "as-celery") for path in Path("/dev/shm").glob(pattern)]:
         beat, rest = record.read_text().split(" ", 1)
         record.write_text(f"{int(beat) - 130} {rest}")
 
@@ -172,7 +178,35 @@ def unwrapped():
     start(is_wrapped=False)
     report("idle", 1)
     send()
-    report("task")
+    report("task", 0 if library == "sidekiq" else None)  # whose title changes with a heartbeat
+    assert not Path("/dev/shm/as-tasks").exists()
+
+
+def deaf():
+    start()
+    report("idle", 1)
+    app.control.cancel_consumer("mail", reply=True, limit=1, timeout=20)
+    time.sleep(2)  # for its last pop
+    app.send_task("work")
+    report("a task waits")
+    report("again")
+    let_time_pass()
+    report("later")
+    app.control.add_consumer("mail")
+    assert redis.blpop("started", 60), "the task has not started"
+    report("it consumes again")
+
+
+def limited():
+    """A rate limit keeps a sound worker idle beside a backlog."""
+    for _ in range(10):
+        app.send_task("limited")
+    start()
+    while redis.llen("mail") > 5:
+        time.sleep(0.1)
+    report("tasks wait", 1)
+    let_time_pass()
+    report("later")
 
 
 def pool():
