@@ -164,6 +164,8 @@ func (s Start) hostProspect() (*autoscaling.Group, note.Note) {
 	w, m := WorkloadOf(r, hosts.HostGroup, s.g, s.v), MarketOf(r, hosts, now)
 	if s.anyway <= asLastResort {
 		w = w.WithNeed()
+	} else {
+		w = w.WithNeedWithin(m.all)
 	}
 	switch never := w.Obstacle(m.all); {
 	case never == note.FitsNoHostType() && m.reservesAll():

@@ -177,7 +177,7 @@ func (c *census) addMissing(g *autoscaling.Group, w *hostplan.Workload, displace
 		return
 	}
 	beforeGrowth := min(missing+displaced, int(lifecycle.InstancesBeforeGrowth(c.r, g)))
-	w.Repairs = min(missing, beforeGrowth, int(lifecycle.InstancesAtOnce(c.r, g)))
+	w.Repairs = min(beforeGrowth, int(lifecycle.InstancesAtOnce(c.r, g)))
 	w.Pending = beforeGrowth - w.Repairs
 	w.Growth = missing + displaced - beforeGrowth
 	for place, size := range lifecycle.FreedRoom(c.r, g) {

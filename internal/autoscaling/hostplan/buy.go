@@ -48,7 +48,7 @@ func (p *packing) placeDemand() []Purchase {
 // placeAll places n such instances, and buys hosts for those that fit on none.
 func (b *buyer) placeAll(i instance, n int, why func(...any) note.Note) {
 	for n = b.placeWanted(i, n, 0); n > 0; n = b.placeWanted(i, n, len(b.bins)-1) {
-		w := i.forRenting()
+		w := i.forRenting(b.Offers)
 		if w.Obstacle(b.Offers) != "" || !b.buy(w, why(i.Group)) {
 			return
 		}

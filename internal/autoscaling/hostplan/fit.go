@@ -20,10 +20,23 @@ func (h *Host) Readmits(w *Workload, kept autoscaling.Resources) bool {
 	return isOpen && isSameSize && w.Suits(h.Shape) && h.Capacity.Hold(h.Taken.Plus(kept, 1))
 }
 
-// forRenting returns the workload that an offer has to suit.
-func (i instance) forRenting() *Workload {
+// WithNeedWithin is WithNeed for an instance that starts wherever its limits fit. A need above all offers gets the largest.
+func (w *Workload) WithNeedWithin(offers []Offer) *Workload {
+	largest := w.Size.MemoryMiB
+	for _, o := range offers {
+		if w.Suits(o.Shape) {
+			largest = max(largest, o.Capacity.MemoryMiB)
+		}
+	}
+	whole := w.WithNeed()
+	whole.Size.MemoryMiB = min(whole.Size.MemoryMiB, largest)
+	return whole
+}
+
+// forRenting returns the workload that one of the offers has to suit.
+func (i instance) forRenting(offers []Offer) *Workload {
 	if i.beside == placement.BesideLimits {
-		return i.Workload
+		return i.WithNeedWithin(offers)
 	}
 	return i.WithNeed()
 }

@@ -35,7 +35,7 @@ func TestALaunchRentsForWhatItMustFitBeside(t *testing.T) {
 		"a larger type":          {nil, func(s *scene) { s.web.Growth, s.web.NeedMiB = 1, 9000 }, []string{"a8"}},
 		"a need above all types": {nil, func(s *scene) { s.web.Growth, s.web.NeedMiB = 1, 99000 }, nil},
 		"a repair":               {[]int{6}, func(s *scene) { s.web.Repairs = 3 }, nil},
-		"a repair without hosts": {nil, func(s *scene) { s.web.Repairs = 1 }, nil},
+		"a repair without hosts": {nil, func(s *scene) { s.web.Repairs = 1 }, []string{"a4"}},
 		"a floor beyond the use": {[]int{4}, func(s *scene) { s.web.Pending = 1 }, []string{"a4"}},
 		"a floor beside the use": {[]int{4}, func(s *scene) { s.web.Pending, s.Hosts[0].Load.UseMiB = 2, 4096 }, nil},
 		"growth beside the use":  {[]int{4}, func(s *scene) { s.web.Growth, s.Hosts[0].Load.UseMiB = 1, 4096 }, []string{"a4"}},
