@@ -206,6 +206,8 @@ type GroupStatus struct {
 	GrowthMeasured bool `cbor:"106,keyasint,omitempty"`
 	// SmallEngines are the types of a host group whose engines have less memory than the type says.
 	SmallEngines []SmallEngine `cbor:"107,keyasint,omitempty"`
+	// StarvedStart is nil once an instance of that version has lasted.
+	StarvedStart *StarvedStart `cbor:"109,keyasint,omitempty"`
 	// DeclaredPaths is nil until a launch has left a rented host because of its image's volumes.
 	DeclaredPaths *DeclaredPaths `cbor:"103,keyasint,omitempty"`
 }

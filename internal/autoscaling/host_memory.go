@@ -41,13 +41,13 @@ func (m *HostMemory) Of(id InstanceID) MachineUse {
 	return m.Machines[at]
 }
 
-// HighestOf returns the highest use among the group's instances, without its jobs.
+// HighestOf returns the highest current use among the group's instances, without its jobs.
 func (m *HostMemory) HighestOf(group UID) (mib int32) {
 	if m == nil {
 		return 0
 	}
 	for _, u := range m.Machines {
-		if u.Group == group && !u.Instance.IsJob() {
+		if u.Group == group && u.Since != 0 && !u.Instance.IsJob() {
 			mib = max(mib, u.MiB)
 		}
 	}

@@ -17,6 +17,12 @@ type MemoryNeed struct {
 	FirstDayMiB int32 `cbor:"6,keyasint,omitempty"`
 }
 
+// StarvedStart is what a version counts with after the kernel has killed one of its instances at its start.
+type StarvedStart struct {
+	Digest string `cbor:"1,keyasint,omitempty"`
+	MiB    int32  `cbor:"2,keyasint,omitempty"`
+}
+
 // MemoryNeeds returns the measured needs: that of the version that the group launches, and then those of others.
 func (g *Group) MemoryNeeds() []MemoryNeed {
 	if g.MemoryNeed == nil {

@@ -14,17 +14,19 @@ func MemoryNeedOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configurati
 	case v == nil, v.Template.MemoryMiB > 0:
 		return 0, false
 	case g.MemoryReservationMiB > 0:
-		return max(g.MemoryReservationMiB, highestUse(r, g)), false
+		return max(g.MemoryReservationMiB, highestUse(r, g), starvedNeed(g, v)), false
 	case MeasuredNeed(g, v) != nil:
-		return MeasuredNeed(g, v).MiB, false
+		return max(MeasuredNeed(g, v).MiB, starvedNeed(g, v)), false
 	}
-	return 0, r.MeasuresMemory(v.Template.Provider)
+	return starvedNeed(g, v), r.MeasuresMemory(v.Template.Provider)
 }
 
 // highestUse returns the most MiB that an instance of the group uses now.
 func highestUse(r fsm.Reader, g *autoscaling.Group) (mib int32) {
 	for h := range r.HostsOfGroup(g.UID) {
-		mib = max(mib, r.HostMemory(h.Provider, h.ID).HighestOf(g.UID))
+		if !h.IsSilent() {
+			mib = max(mib, r.HostMemory(h.Provider, h.ID).HighestOf(g.UID))
+		}
 	}
 	return mib
 }
@@ -50,7 +52,7 @@ func NeededOnHost(r fsm.Reader, h *autoscaling.Host) (mib int64) {
 
 // countedNeed returns the MiB that each live instance of the group counts with in the sum of needs.
 func countedNeed(r fsm.Reader, g *autoscaling.Group) int64 {
-	if g.MemoryNeed == nil && g.MemoryReservationMiB == 0 { // spares the lookup of the version
+	if g.MemoryNeed == nil && g.MemoryReservationMiB == 0 && g.StarvedStart == nil { // spares the lookup of the version
 		return 0
 	}
 	return needOf(r, g, ConfigurationOf(r, g))

@@ -54,8 +54,8 @@ func (m *Room) Without(load placement.Load, i *autoscaling.Instance) placement.L
 	return host.Load
 }
 
-// MemoryLeftFor returns the MiB that the use of all other containers leaves the instance of its host.
-func MemoryLeftFor(r fsm.Reader, h *autoscaling.Host, i *autoscaling.Instance, now autoscaling.Time) int64 {
+// memoryLeftFor returns the MiB that the use of all other containers leaves the instance of its host.
+func memoryLeftFor(r fsm.Reader, h *autoscaling.Host, i *autoscaling.Instance, now autoscaling.Time) int64 {
 	room := RoomFor(r, r.Group(i.Group), now)
 	host := room.host(h)
 	room.shareOf(i).addTo(&host, -1)

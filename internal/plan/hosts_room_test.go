@@ -59,13 +59,27 @@ func TestWorkersGiveWay(t *testing.T) {
 func TestWorkersGiveWayToAnInstanceThatIsKilledAtItsStart(t *testing.T) {
 	const opening = backlog + "; uses db 900; uses web 1000; needs api 0; scale api 1; 30s; ? gave 0"
 	playHosts(t, opening, map[string]string{
-		"in its first minute": "starve api; 5m; ? api 1/1, web 2/9, gave 1",
-		"not later":           "uses api 50; starve api; 5m; ? api 1/1, gave 0",
+		"in its first minute":  "starve api; 40s; ? api 1/1, web 2/9, gave 1",
+		"until one has lasted": "starve api; 40s; uses api 50; 5m; ? api 1/1, web 3/9, gave 1",
+		"not later":            "1m; starve api; 5m; ? api 1/1, gave 0",
 	})
 }
 
 func TestAKillAtTheStartCountsUnreadNeighboursWithTheirNeeds(t *testing.T) {
-	newHostWorld(t, 1).play(backlog + "; uses db 900; needs api 0; scale api 1; 30s; starve api; 5m; ? api 1/1, web 2/9, gave 1")
+	newHostWorld(t, 1).play(backlog + "; uses db 900; needs api 0; scale api 1; 30s; starve api; 40s; ? api 1/1, web 2/9, gave 1")
+}
+
+func TestAYoungVictimOfANeighbourRentsNothing(t *testing.T) {
+	newHostWorld(t, 1).play(`small-fixed; hosts max=8; web n=1 cpu=0 memory=0; 1m; needs web 200; scale web 2; 2m; uses web 170;
+		scale web 3; 10s; starve web; scale web 8; 10m; ? web 8/8, bought 0`)
+}
+
+func TestWhatFollowsALostHostIsNotHeldByItsLastReadings(t *testing.T) {
+	playHosts(t, "huge-fixed; hosts max=5", map[string]string{
+		"a spike above a reservation": "api n=2 min=2 cpu=0 memory=0 reservation=500; 1m; uses api 50000; lose-own; 1h; ? api 2/2, hosts [2]",
+		"a need above the type":       "api n=1 min=1 cpu=0 memory=0; 1m; needs api 50000; lose-own; 1h; ? hosts [1], bought 1",
+		"the same with a limit":       "api n=1 min=1 cpu=100 memory=0; 1m; needs api 50000; lose-own; 1h; ? hosts [1], bought 1",
+	})
 }
 
 func TestWorkersGiveWayForLimits(t *testing.T) {

@@ -79,6 +79,14 @@ func (w *hostWorld) request(tx *fsm.Tx, verb, arg string) error {
 	case "small-fixed":
 		tx.PutHost(&autoscaling.Host{Provider: "sim", ID: "own", Capacity: autoscaling.Resources{CPUMillis: 4000, MemoryMiB: 4000}})
 		return nil
+	case "huge-fixed":
+		tx.PutHost(&autoscaling.Host{Provider: "sim", ID: "own", Capacity: autoscaling.Resources{CPUMillis: 4000, MemoryMiB: 64000}})
+		return nil
+	case "lose-own":
+		own := w.fixedHosts()
+		own[0].Problem = "no route"
+		reports.RecordHosts(tx, "sim", own)
+		return errorOf(o.LoseHost(tx, control.LoseHostRequest{HostRequest: hostRequest("own")}))
 	case "needs":
 		tx.ChangeGroup(w.named(id).UID, func(g *autoscaling.Group) bool {
 			g.MemoryNeed = &autoscaling.MemoryNeed{MiB: numberOf(option), Time: tx.Now(), Provider: "sim"}

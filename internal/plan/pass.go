@@ -319,6 +319,11 @@ func (l *look) decideGroup(outside Outside) {
 	if upkeep.ProviderDownIsOver(l.r, l.g) {
 		l.decide("provider", func(tx *fsm.Tx) { upkeep.EndProviderDown(tx, group) })
 	}
+	if isOver, wake := lifecycle.StarvedStartIsOver(l.r, l.g, l.now); isOver {
+		l.decide("need", func(tx *fsm.Tx) { lifecycle.EndStarvedStart(tx, group) })
+	} else {
+		l.wakeAt(wake)
+	}
 	step := l.refreshStep(outside)
 	if step != nil && step.Urgent() {
 		l.decideRefresh(outside, step)

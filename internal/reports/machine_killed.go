@@ -55,7 +55,7 @@ func RecordMemoryKills(tx *fsm.Tx, r MemoryKills) {
 	if r.LimitMiB == 0 {
 		end.Kind = autoscaling.EndHostMemory
 		end.Message = note.KilledByHost(i.Host, countProcesses(kills.Count))
-		raiseNeedAfterKill(tx, i)
+		lifecycle.RecordStarvedStart(tx, i)
 	}
 	c := *i
 	c.ChangeTrouble(func(t *autoscaling.Trouble) { t.MemoryKills = &kills })
