@@ -30,7 +30,7 @@ func clusterOf(containers int, seed uint64) hostplan.Input {
 		}
 		for _, at := range random.Perm(len(in.Hosts)) {
 			if h := &in.Hosts[at]; w.Pending > 1 && w.Suits(h.Shape) && h.Capacity.Hold(h.Taken.Plus(w.Size, 1)) {
-				h.Taken, h.Tenants = h.Taken.Plus(w.Size, 1), append(h.Tenants, w)
+				h.Taken, h.Movable = h.Taken.Plus(w.Size, 1), append(h.Movable, w)
 				w.Pending--
 			}
 		}
