@@ -28,10 +28,10 @@ func firstMeasurement(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) 
 	return o
 }
 
-// dueMeasuring returns what Group.MeasuringSince should be. A group that goes to size 0 unmeasured waits again.
+// dueMeasuring returns what Group.MeasuringSince should be. A group that returns to its floor unmeasured waits again.
 func dueMeasuring(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) autoscaling.Time {
 	switch {
-	case g.Desired == 0 && !g.GrowthMeasured:
+	case g.MeasuringSince != 0 && !g.GrowthMeasured && g.Desired <= max(g.Min, 1):
 		return 0
 	case g.MeasuringSince == 0 && growsUnmeasured(r, g) && hasRunningMachine(r, g):
 		return now

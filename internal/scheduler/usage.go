@@ -46,7 +46,7 @@ func (t *term) measure(ctx context.Context) {
 			asked := time.Now()
 			usages := t.usages(ctx, name, calls)
 			asking += time.Since(asked)
-			t.reporter.all(histories.follow(t.State.View(), usages, t.Now()))
+			t.reporter.all(histories.follow(t.State.View(), usages, t.Progress, t.Now()))
 			t.reporter.all(hosts.follow(t.State.View(), usages, t.Now()))
 			t.storeUsages(usages, groups, pace, means)
 		}

@@ -9,6 +9,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/bubble"
+	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/control/controltest"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
@@ -124,6 +126,30 @@ func TestTheFirstGrowthIsSizedByABusyWorker(t *testing.T) {
 		w.mib.Store(200)
 		w.eventually(5*time.Second, "growth", func() bool { return len(w.instances(w.uid)) > 1 })
 		time.Sleep(time.Minute)
+		if n := len(w.instances(w.uid)); n != 4 {
+			t.Errorf("%d instances that need 230 MiB run", n)
+		}
+	})
+}
+
+func TestABacklogThatHasPassedMeasuresNoGrowth(t *testing.T) {
+	withMeasuredWorker(t, func(t *testing.T, w measuredWorker) {
+		t.Helper()
+		w.must(func(tx *fsm.Tx) error {
+			name := control.GroupName{Namespace: "default", ID: "worker"}
+			_, err := w.ops.UpdateGroup(tx, controltest.EditGroup(tx.Reader, name, func(s *autoscaling.GroupSpec) {
+				s.BusyCheck = &autoscaling.BusyCheck{HTTPPath: "/busy", MaxBusyTime: time.Minute}
+				s.Max = 10
+			}))
+			return err
+		})
+		w.createRule("worker", "queue", followsLoad(1))
+		w.push(w.uid, 2, time.Second, 2*time.Second)
+		w.push(w.uid, 0, time.Second, 15*time.Minute)
+		w.wantDesired(w.uid, 1, "after the first backlog")
+		w.push(w.uid, 10, time.Second, 3*time.Second)
+		w.mib.Store(200)
+		w.push(w.uid, 10, time.Second, 30*time.Second)
 		if n := len(w.instances(w.uid)); n != 4 {
 			t.Errorf("%d instances that need 230 MiB run", n)
 		}

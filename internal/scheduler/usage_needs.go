@@ -36,7 +36,9 @@ type historyKey struct {
 
 // follow adds a provider's reading, and returns the facts for the needs that change. It follows all groups that have or
 // await a need, whatever the pace of their metrics: the next launch may depend on a rise.
-func (all memoryHistories) follow(v fsm.View, usages *usageReading, now autoscaling.Time) (facts []plan.Fact) {
+func (all memoryHistories) follow(
+	v fsm.View, usages *usageReading, progress func(autoscaling.UID) autoscaling.Progress, now autoscaling.Time,
+) (facts []plan.Fact) {
 	if !v.MeasuresMemory(usages.provider) {
 		return nil
 	}
@@ -61,12 +63,15 @@ func (all memoryHistories) follow(v fsm.View, usages *usageReading, now autoscal
 		if !slices.Equal(needs, stored) {
 			facts = append(facts, func(tx *fsm.Tx) { reports.ReportMemoryNeeds(tx, g, needs) })
 		}
-		if isMeasured && len(needs) > 0 {
+		if isMeasured && len(needs) > 0 && !hasNoWork(progress(g.UID)) {
 			facts = append(facts, func(tx *fsm.Tx) { reports.ReportGrowthMeasured(tx, g) })
 		}
 	}
 	return facts
 }
+
+// hasNoWork reports whether the backlog that asked for growth has passed, so that a reading may be of an idle worker.
+func hasNoWork(p autoscaling.Progress) bool { return p.KnownSince != autoscaling.Never && p.Load == 0 }
 
 // forget drops the histories of groups that are gone, or have got a limit or another provider.
 func (all memoryHistories) forget(v fsm.View) {
