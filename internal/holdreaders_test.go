@@ -35,6 +35,7 @@ var holdReaders = map[string][]string{
 	"they count capacity, or judge a version or a change of the group": {
 		"lifecycle/comeback.go staysForOthers", "plan/demand_size.go", "upkeep/host_demand.go leavesSoon",
 		"upkeep/refresh_busy.go", "upkeep/refresh_outcomes.go", "control/busy_check.go", "control/single_use.go hidesTasks",
+		"explain/doubts_inherited.go",
 	},
 	"they find the cause of a removal, which then needs its verdict": {
 		"upkeep/silent.go judge",

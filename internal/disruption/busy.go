@@ -54,13 +54,33 @@ func failedBesideProgram(i *autoscaling.Instance) bool {
 
 // MayBeBusy reports whether the instance has a busy check, and may have a task that is worth waiting for.
 func MayBeBusy(g *autoscaling.Group, i *autoscaling.Instance) bool {
-	if g.BusyCheckOf(i) == nil || i.ID.IsJob() || !i.RunsProgram() {
+	if !canBeAsked(g, i) {
 		return false
 	}
-	hasFailedLaunch := !i.Served && i.Failure() != "" && !failedBesideProgram(i)
 	wasOnlyCutOff := i.UnhealthySource() == autoscaling.SourceHost && !g.Exclusive // which says nothing about the program
 	isBroken := i.Health == autoscaling.HealthUnhealthy && !wasOnlyCutOff
-	return !isBroken && !i.HostLost && !hasFailedLaunch
+	return !isBroken && !hasFailedLaunch(i)
+}
+
+func canBeAsked(g *autoscaling.Group, i *autoscaling.Instance) bool {
+	return g.BusyCheckOf(i) != nil && !i.ID.IsJob() && i.RunsProgram() && !i.HostLost
+}
+
+func hasFailedLaunch(i *autoscaling.Instance) bool {
+	return !i.Served && i.Failure() != "" && !failedBesideProgram(i)
+}
+
+// IsSuspect reports whether only a health check or its launch speaks against the instance, whose program may still work.
+// Nothing waits for it to be idle, but it may finish for as long as it answers busy. In an exclusive group that would
+// prolong an outage.
+func IsSuspect(g *autoscaling.Group, i *autoscaling.Instance) bool {
+	switch {
+	case g.Exclusive:
+		return false
+	case i.Health == autoscaling.HealthUnhealthy:
+		return i.UnhealthySource().IsFallible()
+	}
+	return hasFailedLaunch(i)
 }
 
 func isIdle(answer autoscaling.BusyAnswer, now autoscaling.Time) bool {

@@ -15,6 +15,9 @@ func IsForced(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now a
 
 // MayFinish reports whether the instance gets only its stop signal at the end of its removal, whatever has caused that.
 func MayFinish(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
+	if canBeAsked(g, i) && IsSuspect(g, i) {
+		return !IsForced(r, g, i, now)
+	}
 	if g == nil || holdsOf(r, g, i) == 0 {
 		return false
 	}
@@ -56,8 +59,12 @@ func KillDue(r fsm.Reader, i *autoscaling.Instance, stopTimeout time.Duration, n
 	case now >= f.KillTime():
 		return note.KilledBusy(f.Limit), 0
 	}
-	if answer := answers.of(i); isIdle(answer, now) && answer.AskTime >= timeoutEnd {
+	switch answer := answers.of(i); {
+	case answer.AskTime < timeoutEnd:
+	case isIdle(answer, now):
 		return note.KilledIdle(stopTimeout), 0
+	case answer.State == autoscaling.BusyUnknown && IsSuspect(g, i):
+		return note.KilledAtStop(stopTimeout), 0
 	}
 	return "", f.KillTime()
 }

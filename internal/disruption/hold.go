@@ -21,7 +21,7 @@ const (
 	// SingleUse is an instance of a single-use group without a busy check, unless it is unhealthy,
 	// or the metric of its queue shows no work.
 	SingleUse
-	// Busy is a busy check that has not just answered idle. It does not hold an unhealthy instance.
+	// Busy is a busy check that has not just answered idle. It does not hold an unhealthy instance, although that may finish.
 	Busy
 	// Window is a `maintenanceWindow` that is closed. It holds only what has not begun.
 	Window

@@ -104,7 +104,7 @@ func LongestTask(g *autoscaling.Group) time.Duration {
 func HasTasksToFinish(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) bool {
 	for i := range r.InstancesOnHost(h.Provider, h.ID) {
 		g := r.Group(i.Group)
-		hasWork := disruption.MayBeBusy(g, i) || staysForHookJob(i, now)
+		hasWork := disruption.MayFinish(r, g, i, now) || staysForHookJob(i, now)
 		mayFinish := i.State.LeavingForGood() && hasWork && !disruption.IsForced(r, g, i, now)
 		if mayFinish || disruption.OutlastsForce(r, h, i, now) {
 			return true
@@ -119,7 +119,8 @@ func NeedsSignal(i *autoscaling.Instance) bool {
 }
 
 // GiveUpSignal gives an ordinary stop to an instance whose signal has just failed again, once it would have been killed
-// after a signal. If that stop fails too, it would only cut a task later, so it needs force. i is the caller's own copy.
+// after a signal. If that stop fails too, it would only cut a task later, so it needs force. An instance that has
+// failed a health check or its launch may be frozen, and waits only for its stop timeout. i is the caller's own copy.
 func GiveUpSignal(tx *fsm.Tx, i *autoscaling.Instance, stopFailsToo bool) {
 	const leastAttempts = 5
 	waited := tx.Now().Sub(i.StateTime)
@@ -130,7 +131,8 @@ func GiveUpSignal(tx *fsm.Tx, i *autoscaling.Instance, stopFailsToo bool) {
 		return
 	}
 	isStopDue := waited >= i.Finish().Limit && !stopFailsToo
-	if isStopDue || disruption.IsForced(tx.Reader, tx.Group(i.Group), i, tx.Now()) {
+	g := tx.Group(i.Group)
+	if isStopDue || disruption.IsSuspect(g, i) || disruption.IsForced(tx.Reader, g, i, tx.Now()) {
 		i.ChangeTrouble(func(t *autoscaling.Trouble) { t.Finish = nil })
 	}
 }

@@ -108,6 +108,8 @@ func RecordFinishingKilled(tx *fsm.Tx, group autoscaling.UID, id autoscaling.Ins
 	case i == nil:
 	case why.SameCode(note.KilledBusy("")):
 		recordKill(tx, i, why, i.Finish().Limit)
+	case why.SameCode(note.KilledAtStop("")):
+		recordKill(tx, i, why, lifecycle.StopTimeout(i))
 	default:
 		recordKill(tx, i, why, 0)
 	}

@@ -32,6 +32,7 @@ type taskCloud struct {
 	checks  int
 	output  string // of each check
 	cut     []string
+	isSick  func(autoscaling.InstanceID) bool // selects those whose health check fails; may be nil
 	// outputOf adds to the output. It may be nil.
 	outputOf func(instance string) string
 	// startLag is how long a machine runs before its start or resume returns.
@@ -50,7 +51,11 @@ func (c *taskCloud) lag() {
 
 func (c *taskCloud) StartAll(ctx context.Context, fence providers.Fence, host string, instances []string) []providers.Result {
 	defer c.lag()
-	return c.Cloud.StartAll(ctx, fence, host, instances)
+	results := c.Cloud.StartAll(ctx, fence, host, instances)
+	for n := range results {
+		c.addHealthCheck(&results[n].Machine)
+	}
+	return results
 }
 
 func (c *taskCloud) Resume(ctx context.Context, fence providers.Fence, host, instance string) (providers.Machine, error) {

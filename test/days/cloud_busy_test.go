@@ -46,7 +46,11 @@ func (c cloud) Exec(_ context.Context, _, instance string, o providers.ExecOptio
 	c.d.mu.Lock()
 	defer c.d.mu.Unlock()
 	c.d.askTime = time.Now()
-	switch w := c.d.workers[instance]; {
+	w := c.d.workers[instance]
+	if w != nil {
+		w.gaveNoAnswer = c.d.refusal != nil || !c.d.answers(w)
+	}
+	switch {
 	case c.d.refusal != nil:
 		return 0, c.d.refusal
 	case w == nil || !w.runs():

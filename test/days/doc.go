@@ -9,6 +9,7 @@
 //	G3  Tasks       A worker that has protected itself loses its task only if it is unhealthy, or the user removes it.
 //	                With a busy check, a scale-in and parking take idle workers, and an idle group is asked only for a departure.
 //	                The signal comes once. The kill waits for stopTimeout and an idle answer to that leader, or for maxBusyTime.
+//	                After a failed health check or launch, any answer but busy ends that wait.
 //	                A single-use worker without a busy check stays until the queue has been empty for idleAfter.
 //	                It also keeps a task of a queue that the rule no longer reads.
 //	G4  Deploys     A good version is deployed under any backlog. A bad one is rolled back, and does not hold up the next.

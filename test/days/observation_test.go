@@ -40,6 +40,7 @@ type history struct {
 	wasUnhealthy  bool   // perhaps, when it left service
 	isSignalShown bool   // by the API
 	idleTerm      uint64 // in which it last answered that it is idle
+	gaveNoAnswer  bool   // to its last busy check
 	lastRefusal   string
 }
 

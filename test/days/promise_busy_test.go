@@ -74,6 +74,7 @@ func (d *days) checkKill(w *worker) {
 		if w.isBusy() {
 			d.after(time.Minute, func() { d.expectFinding("STOP_TIMED_OUT") })
 		}
+	case hasFailed && w.gaveNoAnswer:
 	case w.isBusy():
 		d.breakf(tasks, "%s is busy, and is killed before its maxBusyTime", w.id)
 	case w.idleTerm != d.term.Load():

@@ -31,6 +31,7 @@ const (
 	InstancesCrashing Code = "INSTANCES_CRASHING"
 	Unanswered        Code = "UNANSWERED"
 	Untried           Code = "UNTRIED"
+	ImageCheckFails   Code = "IMAGE_CHECK_FAILS"
 	QueueNotCounted   Code = "QUEUE_NOT_COUNTED"
 	QueueStalled      Code = "QUEUE_STALLED"
 	KeptSettings      Code = "KEPT_SETTINGS"

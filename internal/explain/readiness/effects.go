@@ -58,6 +58,7 @@ var effects = map[Code][Version]effect{
 	InstancesCrashing: {ignored, failsLast, failsLast, failsLast},
 	Unanswered:        {ignored, failsIfSilent, failsIfSilent, failsIfSilent},
 	Untried:           {ignored, warns, warns, failsIfSilent},
+	ImageCheckFails:   {ignored, fails, fails, fails},
 	QueueNotCounted:   {ignored, warns, warns, warns},
 	QueueStalled:      {ignored, warns, warns, warns},
 	KeptSettings:      {ignored, warns, warns, warns},

@@ -30,9 +30,23 @@ func (s decisionService) readiness(
 	}
 	needed, growth := explain.NeededOf(r, g, req.GetSize(), now)
 	doubts := slices.Concat(s.readinessDoubts(ctx, r, needed, now), s.sourceDoubts(ctx, r, g, req.GetRule()),
-		explain.WorkerDoubts(r, g, s.lastAnswer), growth, explain.KeptDoubts(r, g), explain.FindingDoubts(findings))
+		explain.WorkerDoubts(r, g, s.lastAnswer), s.inheritedCheckDoubts(ctx, r, g),
+		growth, explain.KeptDoubts(r, g), explain.FindingDoubts(findings))
 	v := readiness.Judge(explain.ReadinessOf(r, needed, now), doubts, q, now)
 	return &pb.Readiness{State: pb.Readiness_State(v.State), Usable: v.IsUsable, Doubts: convertAll(v.Doubts, doubtMessage)}
+}
+
+// inheritedCheckDoubts asks a worker that fails its image's health check. The next call reads an answer that comes too late.
+func (s decisionService) inheritedCheckDoubts(ctx context.Context, r fsm.Reader, g *autoscaling.Group) []explain.Doubt {
+	if s.busy == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
+	defer cancel()
+	return explain.InheritedCheckDoubts(r, g, func(i *autoscaling.Instance) autoscaling.BusyAnswer {
+		s.busy.CheckBusy(ctx, []*autoscaling.Instance{i})
+		return s.lastAnswer(i)
+	})
 }
 
 // sourceDoubts polls the source that the rule reads, if it is one of the namespace. The rule's status may be a period old.
