@@ -41,6 +41,8 @@ type RefreshStatus struct {
 	// Retries is set if instances of Target are left from that time. They prove nothing, so they are replaced, too.
 	UnprovenTime Time `cbor:"45,keyasint,omitempty" time:"since"`
 	Retries      bool `cbor:"44,keyasint,omitempty"`
+	// EarlierEndTime is set until an alarm no longer holds the refresh. It is the end of the last one that was not held.
+	EarlierEndTime Time `cbor:"47,keyasint,omitempty" time:"since"`
 	// Warmup is how long a new instance is in service before it takes the place of an old one. Until then it is a canary.
 	Warmup time.Duration `cbor:"26,keyasint,omitempty"`
 	// PreDeployJob runs or ran with Target. With CancelAsked, the refresh is cancelled when the group's job ends.
@@ -162,6 +164,12 @@ func (f *RefreshStatus) MayHaveRaised(a *AlarmTask, now Time) bool {
 	hasJustGivenUp := f.GoesBack() && now < f.EndTime.Add(a.SettleTime())
 	return f.Runs() || hasJustGivenUp
 }
+
+// AwaitsAlarm reports whether the refresh starts nothing, because an earlier one has left an alarm in ALARM.
+func (f *RefreshStatus) AwaitsAlarm() bool { return f.Is(RefreshCanary) && f.EarlierEndTime != Never }
+
+// KeepsVersion reports whether the refresh only leads back to Source, so that it has no version to try.
+func (f *RefreshStatus) KeepsVersion() bool { return f.Source.Digest == f.Target.Digest && !f.All }
 
 // Goal returns the version that the refresh's waves launch.
 func (f *RefreshStatus) Goal() VersionRef {

@@ -50,6 +50,12 @@ func (o Operations) RefreshGroup(tx *fsm.Tx, req RefreshGroupRequest) (*autoscal
 // ContinueRefresh ends the present wait of the group's refresh.
 func (o Operations) ContinueRefresh(tx *fsm.Tx, req GroupRequest) (*autoscaling.Group, error) {
 	return changeRefresh(tx, req.Name, func(g *autoscaling.Group) error {
+		if g.Refresh.AwaitsAlarm() {
+			f := *g.Refresh
+			lifecycle.EndAlarmHold(&f, note.RefreshApproved(req.name()), tx.Now())
+			lifecycle.SetRefresh(tx, g, f)
+			return nil
+		}
 		if g.Refresh == nil || g.Refresh.WaitTime == 0 {
 			return wrongRefreshState(g, "is at no canary wait, checkpoint or bake time")
 		}
@@ -204,6 +210,9 @@ func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.
 			f.RenewalTime = before.RenewalTime
 		}
 		lifecycle.ContinueTrial(tx.Reader, g, &f)
+		if !replacesNothing {
+			lifecycle.HoldForAlarms(tx.Reader, g, &f, tx.Now())
+		}
 		if needsJob {
 			f.EarlierSource = lifecycle.EarlierSource(before, &f)
 		}

@@ -79,6 +79,9 @@ func refreshNext(g *autoscaling.Group) (next, command string) {
 	switch f, end := g.Refresh, g.RefreshWaitEnd(); {
 	case f.FrozenTime != autoscaling.Never:
 		return "the refresh continues when the group is not paused and REFRESH, LAUNCH and TERMINATE are not suspended", ""
+	case f.AwaitsAlarm():
+		return "the refresh starts when the alarm is OK or has had its time to settle, or when it is continued",
+			asctl(g.Namespace, "group", "continue-refresh", g.ID)
 	case f.Advances() && g.NeedsPreDeploy(f.Target.Digest):
 		return "the refresh waits until its preDeploy job has ended", ""
 	case f.Progress.SameCode(note.WatchConfirms("")):

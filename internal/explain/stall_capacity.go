@@ -123,7 +123,7 @@ func (f *finder) aboveDesired(g *autoscaling.Group) {
 // heldRefresh adds a deploy or rollback that does not advance. The waits that its settings ask for do not count.
 func (f *finder) heldRefresh(g *autoscaling.Group) {
 	r := g.Refresh
-	if !r.Runs() || mentions(r.Progress, note.RefreshWarmsUp(""), note.RefreshWaitsForClients()) {
+	if !r.Runs() || r.AwaitsAlarm() || mentions(r.Progress, note.RefreshWarmsUp(""), note.RefreshWaitsForClients()) {
 		return
 	}
 	s := stall{

@@ -10,9 +10,10 @@ import (
 )
 
 // PendingPreDeploy returns the version that the group is deploying, if its preDeploy job is still to start or to end.
+// A deploy that an alarm holds has not begun.
 func PendingPreDeploy(r fsm.Reader, g *autoscaling.Group) *autoscaling.ConfigurationVersion {
 	goesBack := g.Refresh.Governs() && !g.Refresh.Advances()
-	if g.PreDeploy() == nil || g.PreDeploys.Failure != "" || goesBack {
+	if g.PreDeploy() == nil || g.PreDeploys.Failure != "" || goesBack || g.Refresh.AwaitsAlarm() {
 		return nil
 	}
 	v := ConfigurationOf(r, AtRefreshGoal(g))

@@ -91,6 +91,8 @@ func (d *refreshDecision) next() *RefreshStep {
 		return d.update(&RefreshStep{kind: stepFreeze, message: frozen})
 	case f.FrozenTime != 0:
 		return &RefreshStep{kind: stepResume, message: f.Progress}
+	case f.AwaitsAlarm():
+		return d.holdCanary()
 	case d.awaitsPreDeploy() && d.lacksGap():
 		return d.blocked()
 	case d.awaitsPreDeploy():
@@ -118,7 +120,7 @@ func (d *refreshDecision) next() *RefreshStep {
 func RefreshWakes(r fsm.Reader, g *autoscaling.Group) bool {
 	isEmpty := g.IsAsleep() || lifecycle.AwaitsTasks(r, g)
 	return g.Refresh.Is(autoscaling.RefreshCanary) && isEmpty && describeFreeze(g) == "" &&
-		!g.NeedsPreDeploy(g.Refresh.Target.Digest)
+		!g.NeedsPreDeploy(g.Refresh.Target.Digest) && !g.Refresh.AwaitsAlarm()
 }
 
 // describeFreeze returns why the refresh neither starts waves nor lets its time run; "": it does.

@@ -5,12 +5,13 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/lifecycle"
 )
 
 // What an alarm with fails_refresh says about a version depends on when it entered ALARM:
 //
 //	during this refresh     the refresh fails
-//	during an earlier one   the version has to end it, so the bake time waits for that
+//	during an earlier one   the canary waits until it ends or settles; if it lasts, the bake time waits for it too
 //	at another time         nothing, since it may have no cause in any version
 
 // unsettledAlarms returns the group's alarms with fails_refresh that are not OK.
@@ -33,11 +34,20 @@ func (t *RefreshTally) alarmFailure() note.Note {
 	return ""
 }
 
+// holdCanary continues or ends the wait before the canary.
+func (d *refreshDecision) holdCanary() *RefreshStep {
+	a, until := lifecycle.HoldingAlarm(d.r, d.g, d.f.EarlierEndTime, d.now)
+	if a == nil {
+		return &RefreshStep{kind: stepStart, message: note.RefreshStarts()}
+	}
+	d.wakeAt(d.now.Add(autoscaling.RefreshInterval))
+	return d.update(&RefreshStep{kind: stepBlock, message: note.RefreshWaitsForAlarm(a.ID, until, d.g.ID, d.g.Namespace)})
+}
+
 // awaitAlarms extends the refresh's last wait while the alarm of an earlier refresh may still end, and then fails it. It
 // reports false if there is nothing to wait for.
 func (d *refreshDecision) awaitAlarms() (*RefreshStep, bool) {
-	returnsToSource := d.f.Source.Digest == d.f.Target.Digest && !d.f.All
-	if d.f.Approved || returnsToSource {
+	if d.f.Approved || d.f.KeepsVersion() {
 		return nil, false
 	}
 	for _, a := range d.unsettledAlarms() {

@@ -2,10 +2,12 @@ package upkeep_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 )
 
 func deploymentWithAlarm(t *testing.T) deployment {
@@ -34,9 +36,128 @@ func alarmedDeployment(t *testing.T) deployment {
 	return d
 }
 
+func (d deployment) loseAlarmData() {
+	d.MustDo(func(tx *fsm.Tx) error {
+		report := control.AlarmReport{Group: d.Group("web").UID, ID: "faults"}
+		report.Evaluation.State = autoscaling.AlarmInsufficientData
+		return d.Ops.ReportAlarm(tx, report)
+	})
+}
+
+// almostSettle advances the time to a second before the alarm's settling time since the end of the refresh.
+func (d deployment) almostSettle(earlier *autoscaling.RefreshStatus) {
+	end := earlier.EndTime.Add(d.View().AlarmTask(d.Group("web").UID, "faults").SettleTime())
+	d.run("advance " + (end.Sub(d.Now) - time.Second).String())
+}
+
+func TestTheAlarmOfAnEarlierRefreshHoldsTheCanary(t *testing.T) {
+	for name, release := range map[string]func(deployment){
+		"OK":       func(d deployment) { d.run("report web/faults 0") },
+		"settled":  func(d deployment) { d.run("advance 1s") },
+		"continue": func(d deployment) { d.wantReason(d.call(d.Ops.ContinueRefresh), "") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := alarmedDeployment(t)
+			earlier := d.Group("web").Refresh
+			d.apply("v3")
+			d.almostSettle(earlier)
+			d.want("2 CANARY: 2×v1, launches v1", "alarm task faults", "asctl group continue-refresh web")
+			d.wantAdvice("REFRESH_RUNNING", "asctl group continue-refresh web")
+			d.wantAdvice("REFRESH_HELD", "")
+			release(d)
+			d.want("2 CANARY: 2×v1 1×v3, launches v1", "watching the canaries")
+			d.run("advance 29s")
+			d.want("2 CANARY: 2×v1 1×v3, launches v1", "watching the canaries")
+		})
+	}
+}
+
+func TestAHoldOutlastsAGapInTheDataAndIsNotRenewedByTheNextVersion(t *testing.T) {
+	d := alarmedDeployment(t)
+	earlier := d.Group("web").Refresh
+	d.apply("v3")
+	d.loseAlarmData()
+	d.run("advance 1m")
+	d.apply("v4")
+	d.almostSettle(earlier)
+	d.want("3 CANARY: 2×v1, launches v1", "alarm task faults")
+	d.run("advance 1s")
+	d.want("3 CANARY: 2×v1 1×v4, launches v1")
+}
+
+func TestAnAlarmHoldsNoFastRefreshAndNoRollback(t *testing.T) {
+	d := alarmedDeployment(t)
+	d.apply("v3")
+	d.wantReason(d.call(d.Ops.RollbackGroup), "")
+	d.want("2 ROLLED_BACK: 2×v1, launches v1, not rolled out")
+	d.wantReason(d.refresh(false, true), "")
+	d.want("3 SUCCESSFUL: 2×v3, launches v3")
+}
+
+func TestAnAlarmHoldsNoFixIfOnlyTheBadVersionServes(t *testing.T) {
+	d := deploymentWithAlarm(t)
+	d.editRollout(func(r *autoscaling.Rollout) { r.AutoRollback = false })
+	d.apply("v2")
+	d.run("advance 30s")
+	d.run("advance 1s; report web/faults 5")
+	d.want("1 FAILED: 2×v2, launches v1, not rolled out")
+	d.apply("v3")
+	d.want("2 CANARY: 2×v2 1×v3, launches v1")
+}
+
+func TestAnAlarmHoldsThePreDeployJobButNoRepair(t *testing.T) {
+	for _, isExclusive := range []bool{false, true} {
+		d := alarmedDeployment(t)
+		d.run("set-desired web 1")
+		d.edit(func(g *autoscaling.GroupSpec) {
+			g.Max = 1
+			g.Exclusive = isExclusive
+		})
+		d.editRollout(func(r *autoscaling.Rollout) {
+			r.PreDeploy = &autoscaling.JobSpec{Command: []string{"migrate"}, Timeout: time.Hour}
+		})
+		d.apply("v3")
+		for i := range d.View().Instances(d.Group("web").UID) {
+			d.Gone(i)
+		}
+		d.run("drive; advance 1m")
+		d.want("2 CANARY: 1×v1, launches v1", "alarm task faults")
+		if lifecycle.RunningPreDeploy(d.View().Reader, d.Group("web")) != nil {
+			t.Fatalf("exclusive %t: the job runs during the hold", isExclusive)
+		}
+		d.run("report web/faults 0")
+		if lifecycle.RunningPreDeploy(d.View().Reader, d.Group("web")) == nil {
+			t.Fatalf("exclusive %t: the job does not run after the hold", isExclusive)
+		}
+	}
+}
+
+func TestAnAlarmHoldsTheCanaryOfAnEmptyGroupOfWorkers(t *testing.T) {
+	d := alarmedDeployment(t)
+	d.run("set-desired web 0")
+	d.edit(func(g *autoscaling.GroupSpec) {
+		g.BusyCheck = &autoscaling.BusyCheck{Metric: "busy", MaxBusyTime: time.Hour}
+	})
+	d.MustDo(func(tx *fsm.Tx) error {
+		load := autoscaling.LoadRule{
+			Metric:      autoscaling.Metric{Source: "push", Name: "tasks", Statistic: autoscaling.StatisticAverage},
+			PerInstance: 1, Period: 15 * time.Second, ScaleInWindow: time.Minute, IdleAfter: time.Minute,
+		}
+		_, err := d.Ops.CreateRule(tx, control.CreateChildRequest[autoscaling.Rule]{
+			Parent: webGroup, NewMeta: control.NewMeta{ID: "tasks"}, Record: autoscaling.Rule{Load: &load},
+		})
+		return err
+	})
+	d.apply("v3")
+	d.want("2 CANARY:, launches v1", "alarm task faults")
+	d.run("report web/faults 0")
+	d.want("2 CANARY: 1×v3, launches v1")
+}
+
 func TestARepeatedRefreshFailsUnderTheAlarmOfItsVersion(t *testing.T) {
 	d := alarmedDeployment(t)
 	d.wantReason(d.refresh(false, false), "")
+	d.run("advance 15m")
 	d.run("advance 30s")
 	d.run("advance 15m")
 	d.want("2 ROLLED_BACK: 2×v1, launches v1, not rolled out", "alarm task faults")
@@ -45,12 +166,9 @@ func TestARepeatedRefreshFailsUnderTheAlarmOfItsVersion(t *testing.T) {
 func TestAGapInItsDataEndsNoAlarm(t *testing.T) {
 	d := alarmedDeployment(t)
 	d.apply("v3")
+	d.wantReason(d.call(d.Ops.ContinueRefresh), "")
 	d.run("advance 30s")
-	d.MustDo(func(tx *fsm.Tx) error {
-		report := control.AlarmReport{Group: d.Group("web").UID, ID: "faults"}
-		report.Evaluation.State = autoscaling.AlarmInsufficientData
-		return d.Ops.ReportAlarm(tx, report)
-	})
+	d.loseAlarmData()
 	d.run("advance 3m")
 	d.want("2 BAKING: 2×v3, launches v3", "to return to OK")
 	d.run("advance 15m")
@@ -64,6 +182,7 @@ func TestTheNextVersionHasToEndTheAlarm(t *testing.T) {
 	} {
 		d := alarmedDeployment(t)
 		d.apply("v3")
+		d.wantReason(d.call(d.Ops.ContinueRefresh), "")
 		d.run("advance 30s")
 		d.run("advance 1m")
 		d.want("2 BAKING: 2×v3, launches v3", "to return to OK")

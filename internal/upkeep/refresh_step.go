@@ -28,6 +28,7 @@ type RefreshStep struct {
 type stepKind string
 
 const (
+	stepStart   stepKind = "start"    // ends the hold by an earlier refresh's alarm
 	stepWave    stepKind = "wave"     // replaces the instances
 	stepEnter   stepKind = "enter"    // enters a state without a wait
 	stepWait    stepKind = "wait"     // starts or continues a wait
@@ -88,6 +89,8 @@ func (s *RefreshStep) change(f *autoscaling.RefreshStatus, rollout autoscaling.R
 		f.ProgressTime = max(f.ProgressTime, now.Add(-stallTimeout/2)) // what follows the tasks needs some time, too
 	}
 	switch s.kind {
+	case stepStart:
+		lifecycle.EndAlarmHold(f, s.message, now)
 	case stepWave:
 		replacesFinishedCanary := f.Finished > 0 && f.WaitTime != 0
 		if replacesFinishedCanary || f.Is(autoscaling.RefreshCheckpoint) {

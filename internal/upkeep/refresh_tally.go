@@ -194,6 +194,8 @@ func (t *RefreshTally) isUnwanted(i *autoscaling.Instance) bool {
 		return false
 	case f.State == autoscaling.RefreshSuccessful:
 		return i.CreateTime <= f.OldLaunchesUntil() && !t.goal.Matches(i)
+	case f.AwaitsAlarm():
+		return !t.source.Matches(i)
 	case lifecycle.StopsToRedoPreDeploy(t.r, t.g):
 		return true
 	case !f.Runs(), t.goal.Matches(i):

@@ -6,7 +6,7 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// alarmSettleTime is how long a bake time waits for the episode's alarm to end: two periods, and five minutes.
+// alarmSettleTime is how long a canary or a bake time waits for the episode's alarm to end: two periods, and five minutes.
 const alarmSettleTime = 6 * time.Minute
 
 // repeatUnderAlarm deploys a version that raises an alarm, and repeats the refresh while that alarm stands. The group

@@ -42,7 +42,7 @@ func (d *days) checkDeploy() {
 	if d.files.isSingleUse && refresh.GetSource().GetVersion() > int32(p.version) {
 		g.takes += d.files.canaryTime // an instance from before the deploy is watched first, and its finish proves nothing
 	}
-	if p.underAlarm && refresh.GetState() == pb.Refresh_BAKING {
+	if p.underAlarm && (isAtCanary || refresh.GetState() == pb.Refresh_BAKING) {
 		g.takes += alarmSettleTime
 	}
 	isGoal := isNew

@@ -61,6 +61,11 @@ var (
 	RefreshKeepsSecret       = define("REFRESH_KEEPS_SECRET", "{cause}; secret {secret} keeps its new value, which every launch gets")
 )
 
+// RefreshWaitsForAlarm is why a refresh does not start its canary.
+var RefreshWaitsForAlarm = define("REFRESH_WAITS_FOR_ALARM",
+	"an earlier refresh has left alarm task {alarm} in ALARM, so it could not judge this version; "+
+		"waiting for it to return to OK, at most until {until:time}; to go on now: asctl group continue-refresh {group} -n {namespace}")
+
 // RefreshTasksFailed is what the counters of a load rule say against a refresh.
 var RefreshTasksFailed = define("REFRESH_TASKS_FAILED",
 	"{failed} of {ended} tasks failed, against {oldFailed} of {oldEnded} before the refresh")
