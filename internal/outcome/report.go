@@ -11,8 +11,6 @@ import (
 const (
 	// soundShare is the highest share of failures of peers that still work.
 	soundShare = 0.1
-	// lasting is how long an instance has to have failed. Readings are a few seconds apart, so that is less than a Window.
-	lasting = Window - 5*time.Second
 	// TaskWindow is how long the failed tasks of a group count. Workers are asked only once a minute.
 	TaskWindow = 5 * time.Minute
 )
@@ -66,10 +64,9 @@ func outlierOf(all []Series, kind Kind, now autoscaling.Time) *Outlier {
 	if worst == nil {
 		return nil
 	}
-	first := worst[slices.IndexFunc(worst, func(s sample) bool { return shareOf(s.Counts) >= nearlyAll })]
 	last := worst[len(worst)-1]
 	stillFails := last.Failed > 0 && now.Sub(last.time) < Retention
-	if !stillFails || last.time.Sub(first.time) < lasting {
+	if !stillFails || last.time.Sub(failsSince(all[at].samples)) < Window {
 		return nil
 	}
 	for n, s := range all {
@@ -81,4 +78,17 @@ func outlierOf(all []Series, kind Kind, now autoscaling.Time) *Outlier {
 		return nil
 	}
 	return &found
+}
+
+// failsSince returns the time of the oldest failed sample from which nearly all have failed.
+func failsSince(all samples) autoscaling.Time {
+	since := all[len(all)-1].time
+	var sum Counts
+	for _, s := range slices.Backward(all) {
+		sum = sum.Plus(s.Counts)
+		if shareOf(s.Counts) >= nearlyAll && shareOf(sum) >= nearlyAll {
+			since = s.time
+		}
+	}
+	return since
 }

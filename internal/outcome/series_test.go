@@ -39,14 +39,14 @@ func TestChanceIsThatOfFishersTest(t *testing.T) {
 	}
 }
 
-// firstOutlier returns the second at which one of three instances is found, or -1. They are read every 2 s.
-func firstOutlier(seconds int, perSecond float64, failing func(instance, second int) float64) int {
+// firstOutlier returns the second at which one of three instances is found, or -1. They are read at the interval.
+func firstOutlier(seconds, interval int, perSecond float64, failing func(instance, second int) float64) int {
 	random := rand.New(rand.NewPCG(1, 2))
 	all := make([]Series, 3)
-	for at := 2; at <= seconds; at += 2 {
+	for at := interval; at <= seconds; at += interval {
 		for n := range all {
 			var more Counts
-			for range int(2*perSecond + random.Float64()) {
+			for range int(float64(interval)*perSecond + random.Float64()) {
 				more.Ended++
 				if random.Float64() < failing(n, at) {
 					more.Failed++
@@ -63,8 +63,8 @@ func firstOutlier(seconds int, perSecond float64, failing func(instance, second 
 
 func TestAnInstanceThatFailsAloneIsFoundAfterAMinute(t *testing.T) {
 	for _, perSecond := range []float64{0.3, 1, 50} {
-		for _, start := range []int{0, 600} {
-			got := firstOutlier(1000, perSecond, func(instance, at int) float64 {
+		for start, interval := range map[int]int{0: 2, 600: 2, 300: 10} {
+			got := firstOutlier(1000, interval, perSecond, func(instance, at int) float64 {
 				if instance == 1 && at > start {
 					return 1
 				}
@@ -91,9 +91,24 @@ func TestNoInstanceIsBlamedForWhatFailsAnywhere(t *testing.T) {
 		"one fails for 40 s":          func(n, at int) float64 { return during(n == 0 && at%600 < 40) },
 	} {
 		for _, perSecond := range []float64{0.05, 0.5, 5} {
-			if at := firstOutlier(86400, perSecond, failing); at >= 0 {
+			if at := firstOutlier(86400, 2, perSecond, failing); at >= 0 {
 				t.Errorf("%s, with %v requests a second: an outlier at %d s", name, perSecond, at)
 			}
 		}
+	}
+}
+
+func TestAFewOldFailuresExcuseNoVersionThatOnlyFails(t *testing.T) {
+	var older, newer Series
+	for at := 1; at <= 100; at++ {
+		one := Counts{Ended: 1}
+		if at%7 == 0 || at >= 99 {
+			one.Failed = 1
+		}
+		older = older.With(&autoscaling.Instance{CreateTime: second(0)}, one, second(at))
+	}
+	newer = newer.With(&autoscaling.Instance{CreateTime: second(101)}, Counts{Ended: 5, Failed: 5}, second(110))
+	if c := Compare([]Series{newer}, []Series{older}, second(100), second(110)); !c.IsWorse(5) {
+		t.Errorf("%+v is not worse", c)
 	}
 }

@@ -48,9 +48,17 @@ func expectedShare(is, was samples) float64 {
 		for known < len(was) && was[known].time <= s.time {
 			known++
 		}
-		failures += float64(s.Ended) * shareOf(was[:known].last(minFailures).sum())
+		failures += float64(s.Ended) * latestShare(was[:known])
 	}
 	return failures / float64(max(is.sum().Ended, 1))
+}
+
+// latestShare takes the very last outcomes only if they show an outage. Otherwise they are too few to excuse anything.
+func latestShare(all samples) float64 {
+	if share := shareOf(all.last(minFailures).sum()); share >= nearlyAll {
+		return share
+	}
+	return shareOf(all.last(enough).sum())
 }
 
 // OrAgainst returns the comparison with other old outcomes, if it has hardly any.

@@ -1002,6 +1002,7 @@ type Readiness_Doubt struct {
 	//   - `SOURCE_FAILING`, `RULE_BLIND`: the request's `rule` gets no number, or any rule has no data.
 	//   - `UNANSWERED`, `UNTRIED`: in a group with a `load` rule, no worker of the version has answered its busy check.
 	//     With the second, none is in service.
+	//   - `IMAGE_CHECK_FAILS`: the health check of a worker's image fails, while the worker answers its busy check.
 	//   - `DEPENDENCY_MISSING`, `QUEUE_NOT_COUNTED`, `QUEUE_STALLED`: the findings of these names.
 	//
 	// More may be added.
