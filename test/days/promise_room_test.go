@@ -145,10 +145,11 @@ func (f *fleet) isAboveFloor(c *container) bool {
 	return f.elders(c, (*smallHost).takesLaunches) >= max(1, f.floorOf(c.service))
 }
 
-// isDeployed reports whether the container is the extra instance of a deploy.
+// isDeployed reports whether the container is the extra instance of a deploy, or follows one that a wave has removed first.
 func (f *fleet) isDeployed(c *container) bool {
 	i := f.recordOf(c)
-	return f.groupOf(c.service).Refresh.Runs() && i != nil && (i.Canary || i.Replaces != "")
+	followsWave := hasRecent(f.places, func(old *container) bool { return old.service == c.service && old.release != c.release })
+	return f.groupOf(c.service).Refresh.Runs() && i != nil && (i.Canary || i.Replaces != "" || followsWave)
 }
 
 // checkGrowthFits counts each container with its peak. The first version of a group counts with what it uses when it is
