@@ -59,7 +59,7 @@ func countFinish(tx *fsm.Tx, f *autoscaling.RefreshStatus, i *autoscaling.Instan
 	if hasOwnPlace && !f.Promoted {
 		f.Owed += i.Capacity() // its successor is new, too, or the waves would reach no checkpoint
 	}
-	if f.Finished >= provingFinishes || runLengthOf(i, tx.Now()) >= shortestOldRun(tx.Reader, i.Group, f) {
+	if f.Finished >= provingFinishes || mayHaveWorked(tx.Reader, f, i, tx.Now()) {
 		f.Finished++
 		return
 	}
@@ -70,9 +70,23 @@ func countFinish(tx *fsm.Tx, f *autoscaling.RefreshStatus, i *autoscaling.Instan
 	}
 }
 
-// shortestOldRun returns how briefly instances of the refresh's source have lately served before they finished. It is
-// at least servedBriefly.
-func shortestOldRun(r fsm.Reader, group autoscaling.UID, f *autoscaling.RefreshStatus) runLength {
+// mayHaveWorked compares the instance with the old ones that have finished. If none has, its time alone proves nothing: a
+// program may load slowly, and then crash with status 0.
+func mayHaveWorked(r fsm.Reader, f *autoscaling.RefreshStatus, i *autoscaling.Instance, now autoscaling.Time) bool {
+	shortest, isKnown := shortestOldRun(r, i.Group, f)
+	return runLengthOf(i, now) >= shortest && (isKnown || !lacksProof(r, i))
+}
+
+// lacksProof reports whether the instance's version has never answered a check that proves a worker.
+func lacksProof(r fsm.Reader, i *autoscaling.Instance) bool {
+	g := r.Group(i.Group)
+	id := g.CheckIDOf(r.ConfigurationVersion(i.Configuration, i.Version))
+	return id != "" && g.BusyCheckOf(i).ReplaceSilent && WatchesWorkers(r, g) && g.Answered(id) == nil
+}
+
+// shortestOldRun returns how briefly instances of the refresh's source have lately served before they finished, and whether
+// any has. It is at least servedBriefly.
+func shortestOldRun(r fsm.Reader, group autoscaling.UID, f *autoscaling.RefreshStatus) (_ runLength, isKnown bool) {
 	source := MatchVersion(r, f.Source.Digest)
 	goal := MatchRefreshGoal(r, f)
 	compared := 0
@@ -80,14 +94,15 @@ func shortestOldRun(r fsm.Reader, group autoscaling.UID, f *autoscaling.RefreshS
 		isOld := source.Matches(i) && !goal.Matches(i)
 		hasFinished := HasFinished(i.UnhealthyReason()) || HasFinished(i.Failure())
 		if isOld && hasFinished && runLengthOf(i, i.UnhealthySince()) < servedLonger {
-			return servedBriefly
+			return servedBriefly, true
 		}
+		isKnown = isKnown || isOld && hasFinished
 		compared++
 		if compared == maxCompared {
 			break
 		}
 	}
-	return servedLonger
+	return servedLonger, isKnown
 }
 
 // RestartCount returns how many instances are launching in place of workers that have finished. Under a backlog some

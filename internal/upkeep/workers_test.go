@@ -78,6 +78,23 @@ func TestBakeTimeDoesNotEndBetweenQuickExits(t *testing.T) {
 	d.workUntil(autoscaling.RefreshRolledBack, time.Hour, time.Second)
 }
 
+func TestAWorkerThatLoadsSlowlyAndExitsWithoutAnAnswerHasNotFinished(t *testing.T) {
+	d := newWorkers(t, 2, 2)
+	d.edit(func(g *autoscaling.GroupSpec) {
+		g.BusyCheck = &autoscaling.BusyCheck{Command: []string{"busy"}, MaxBusyTime: time.Minute, ReplaceSilent: true}
+	})
+	d.Write(func(tx *fsm.Tx) {
+		rule := &autoscaling.Rule{Group: d.Group("web").UID, Load: &autoscaling.LoadRule{PerInstance: 1}}
+		rule.Namespace = "default"
+		rule.ID = "queue"
+		rule.UID = tx.NewUID()
+		tx.PutRule(rule)
+	})
+	d.run("drive")
+	d.apply("v2")
+	d.workUntil(autoscaling.RefreshRolledBack, time.Hour, 8*time.Second)
+}
+
 func TestRefreshOfWorkersThatFinishWithinTheWarmup(t *testing.T) {
 	for _, old := range []time.Duration{20 * time.Second, time.Hour} {
 		d := newWorkers(t, 4, 4)
