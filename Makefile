@@ -249,7 +249,7 @@ bench-surge: $(if $(BIN),,build) ## Overload gunicorn on three nodes, beside HAP
 .PHONY: bench-console
 bench-console: ## Measure the web console's size, speed and growth of memory. Takes over an hour (MINUTES; ONLY=speed or memory).
 	$(BUILD) -o bin/ ./cmd/asserver ./cmd/asctl
-	tools/console.sh run node bench/run.js $(if $(ONLY),--only $(ONLY)) $(if $(MINUTES),--minutes $(MINUTES))
+	tools/console.sh run node bench/main.ts $(if $(ONLY),--only $(ONLY)) $(if $(MINUTES),--minutes $(MINUTES))
 
 SHAPES       := 1x1000,1x10000,1x100000,1000x1,1000x10,1000x100
 WITH_MILLION := ,10000x100 --rest 1h

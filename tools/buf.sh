@@ -2,7 +2,7 @@
 # Runs buf, in the version below: its binary comes through npm into tools/node_modules, or, where there is no npm
 # or no binary for the machine, from its Go module into tools/bin (several minutes, once).
 set -eu
-version=1.75.0 # the same as in tools/package.json
+version=1.76.0 # the same as in tools/package.json
 tools=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 
 # The .proto files of other projects that proto/ imports; buf.yaml names the directory.

@@ -7,8 +7,8 @@ set -eu
 cd "$(dirname -- "$0")/.."
 . tools/go-env.sh
 
-if ! node -e 'const [a, b] = process.versions.node.split(".").map(Number); process.exit(a > 20 || (a == 20 && b >= 19) ? 0 : 1)'; then
-	echo "the console needs Node.js 20.19 or later, with npm" >&2
+if ! node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)'; then
+	echo "the console needs Node.js 26 or later, with npm" >&2
 	exit 1
 fi
 if ! cmp -s console/package-lock.json console/node_modules/.installed; then

@@ -20,7 +20,7 @@ is_installed() {
 	guest-cloud-init) [ -d /opt/cloud-init ] ;;
 	guest-kernel) ls "$guest_kernel"/boot/vmlinuz-*-cloud-* ;;
 	mkdocs-material) [ -d /usr/share/mkdocs/themes/material ] ;;
-	node) node -e 'const [a, b] = process.versions.node.split(".").map(Number); process.exit(a > 20 || (a == 20 && b >= 19) ? 0 : 1)' ;;
+	node) node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' ;;
 	node-programs) cmp test/programs/node/package-lock.json test/programs/node/node_modules/.installed ;;
 	pebble) go version -m "$(command -v pebble)" | grep "pebble/v2.$pebble_release" ;;
 	php-fpm) ls /usr/sbin/php-fpm[0-9]* ;;
@@ -39,7 +39,7 @@ other_source() {
 	console-modules) echo "npm packages into console/node_modules" ;;
 	# Compose needs buildx 0.17. Debian 13 has an older one, and that of conda-forge does not know its version.
 	docker-buildx) echo "docker-buildx of Debian's testing release, only unpacked, into /opt/docker-buildx and /usr/local" ;;
-	# Debian 12 has the predecessor of Compose, and Node.js 18. The console needs 20.19.
+	# Debian 12 has the predecessor of Compose, and Node.js 18. The console needs 26.
 	docker-compose | node) ! command -v micromamba >/dev/null || echo "$1 from conda-forge, into /opt/$1 and /usr/local" ;;
 	gitea) echo "Gitea from conda-forge, with micromamba, into /opt/$1 and /usr/local/bin" ;;
 	guest-cloud-init) echo "Debian's cloud-init, only unpacked, into /opt/cloud-init" ;;
@@ -166,7 +166,7 @@ install_other() {
 		ln -sf "/opt/$1/bin/postgres" "/usr/local/bin/$1"
 		;;
 	node)
-		micromamba create -y -q -p /opt/node -c conda-forge 'nodejs>=20.19'
+		micromamba create -y -q -p /opt/node -c conda-forge 'nodejs>=26'
 		ln -sf /opt/node/bin/node /opt/node/bin/npm /usr/local/bin
 		;;
 	node-programs) install_modules test/programs/node ;;

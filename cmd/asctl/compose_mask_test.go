@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/compose-spec/compose-go/v2/schema"
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/asctl/as/cmd/asctl/app"

@@ -1,10 +1,10 @@
 // Measures the console in Chromium against three nodes. See `make bench-console`.
 import { parseArgs } from "node:util";
 import type { Browser } from "playwright-core";
-import { launch } from "../test/harness/browser";
-import { Cluster } from "../test/harness/cluster";
-import { memory } from "./memory";
-import { speed } from "./speed";
+import { launch } from "../test/harness/browser.ts";
+import { Cluster } from "../test/harness/cluster.ts";
+import { memory } from "./memory.ts";
+import { speed } from "./speed.ts";
 
 const { values } = parseArgs({ options: { only: { type: "string" }, minutes: { type: "string", default: "60" } } });
 const minutes = Number(values.minutes);

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Browser, CDPSession } from "playwright-core";
-import { profile } from "../test/harness/browser";
-import { type Cluster, manifest } from "../test/harness/cluster";
-import { report } from "./report";
+import { profile } from "../test/harness/browser.ts";
+import { type Cluster, manifest } from "../test/harness/cluster.ts";
+import { report } from "./report.ts";
 
 const groups = ["web", "api", "worker"];
 const pages = { groups: "", overview: "default/groups/web?range=15m", events: "events" };

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Browser, Page } from "playwright-core";
-import { profile } from "../test/harness/browser";
-import { type Cluster, manifest, until } from "../test/harness/cluster";
-import { report, reportMedian } from "./report";
+import { profile } from "../test/harness/browser.ts";
+import { type Cluster, manifest, until } from "../test/harness/cluster.ts";
+import { report, reportMedian } from "./report.ts";
 
 declare global {
   interface Window {

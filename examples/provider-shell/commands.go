@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"github.com/asctl/as/plugin"
 	"github.com/asctl/as/proto/provider/v1"

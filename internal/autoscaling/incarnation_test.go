@@ -3,8 +3,7 @@ package autoscaling
 import (
 	"testing"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 )
 
 func TestAnIncarnationReplacesAllFormerOnesWhateverTheClock(t *testing.T) {
@@ -14,8 +13,8 @@ func TestAnIncarnationReplacesAllFormerOnesWhateverTheClock(t *testing.T) {
 		t.Error("random incarnations have an order")
 	}
 	for _, clock := range []Time{now, now, now.Add(100 * 365 * 24 * time.Hour), now, 0} {
-		next := NextIncarnation(clock, UID(uuid.NewString()), all...)
-		if u, err := uuid.Parse(string(next)); err != nil || u.Version() != 7 || u.Variant() != uuid.RFC4122 {
+		next := NextIncarnation(clock, UID(uuid.New().String()), all...)
+		if u, err := uuid.Parse(string(next)); err != nil || u[6]>>4 != 7 || u[8]>>6 != 0b10 {
 			t.Errorf("%s is no UUID of version 7: %v", next, err)
 		}
 		for _, former := range all {

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"math"
 	"testing"
+	"uuid"
 
-	"github.com/google/uuid"
 	"pgregory.net/rapid"
 )
 
@@ -28,7 +28,7 @@ func TestUIDsOfInstancesAndActivitiesCarryTheID(t *testing.T) {
 		}
 		for _, u := range []UID{iu, au} {
 			parsed, err := uuid.Parse(string(u))
-			if err != nil || parsed.Version() != 8 || parsed.Variant() != uuid.RFC4122 || !IsUID(string(u)) {
+			if err != nil || parsed[6]>>4 != 8 || parsed[8]>>6 != 0b10 || !IsUID(string(u)) {
 				t.Fatalf("%s is no version 8 UUID: %v", u, err)
 			}
 		}

@@ -5,8 +5,7 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"sync"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/asctl/as/internal/autoscaling"
 )
@@ -23,7 +22,7 @@ type RandomIDs struct {
 // idDistance is the highest distance between two ids. A million ids take all numbers once.
 const idDistance = 1 << 45
 
-func (*RandomIDs) UID() autoscaling.UID { return autoscaling.UID(uuid.NewString()) }
+func (*RandomIDs) UID() autoscaling.UID { return autoscaling.UID(uuid.New().String()) }
 
 func (r *RandomIDs) InstanceID() autoscaling.InstanceID {
 	r.mu.Lock()

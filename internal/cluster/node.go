@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"sync/atomic"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
@@ -141,7 +141,7 @@ func New(cfg Config) (*Node, error) {
 	record.StateLevel = cfg.StateLevel
 	n.cfg.Record = record
 	n.peers = peer.New(peer.Config{
-		Record: record, Boot: uuid.NewString(),
+		Record: record, Boot: uuid.New().String(),
 		State: n.state, Clock: cfg.Clock, Dial: n.dialPeer,
 		Identity: n.identity, Claim: n.claim, Meet: n.meet, Greeted: n.greeted, Forgot: n.forgot,
 		Agree: n.agree, Admit: n.admit, Voters: n.voters,

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/console"

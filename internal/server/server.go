@@ -12,8 +12,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/go-hclog"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
@@ -167,7 +167,7 @@ func (n *Node) build() error {
 
 	store := metrics.NewStore(n.cluster.Now, n.alarmTasks)
 	n.shipper = metrics.NewShipper(metrics.ShipperConfig{
-		Node: c.NodeID, Boot: uuid.NewString(), Store: store, Carrier: n.cluster, Now: n.cluster.Now, Keep: n.hasGroup,
+		Node: c.NodeID, Boot: uuid.New().String(), Store: store, Carrier: n.cluster, Now: n.cluster.Now, Keep: n.hasGroup,
 	})
 	n.platform = newPlatform(n.outside, store)
 	operations := control.Operations{Platform: n.platform, CheckKey: n.keys.Check, Ownership: c.Providers.ownership()}

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
@@ -131,7 +131,7 @@ func TestOneRequestIDIsOneActivityAcrossALeaderChange(t *testing.T) {
 	w.createConfiguration(&pb.Configuration{Provider: "sim"})
 	w.createGroup("web", simGroup(0))
 	w.createRule("web", "add-one", 1)
-	request := &pb.ExecuteRuleRequest{Name: groupName("web") + "/rules/add-one", RequestId: uuid.NewString()}
+	request := &pb.ExecuteRuleRequest{Name: groupName("web") + "/rules/add-one", RequestId: uuid.New().String()}
 	execute := func(answer **pb.Activity) {
 		w.must("execute", func(ctx context.Context, a api) (err error) {
 			*answer, err = a.rules.ExecuteRule(ctx, request)

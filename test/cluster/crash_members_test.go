@@ -9,8 +9,7 @@ import (
 	"testing"
 	"text/tabwriter"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"github.com/asctl/as/test/cluster/nodes"
@@ -219,6 +218,6 @@ func (r *ring) String() string {
 // call repeats a request until a node responds. Its request id makes the repeats safe.
 func (w *world) call(what string, call func(ctx context.Context, a api, requestID string) error) {
 	w.Helper()
-	id := uuid.NewString()
+	id := uuid.New().String()
 	w.must(what, func(ctx context.Context, a api) error { return call(ctx, a, id) })
 }

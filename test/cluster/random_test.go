@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"google.golang.org/protobuf/proto"
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -88,7 +88,7 @@ func TestRandomKillsEndInOrder(t *testing.T) {
 // moveDesired sets desired to anything between 0 and 6, now and then.
 func (w *world) moveDesired(ctx context.Context, r *rand.Rand) {
 	for ctx.Err() == nil {
-		request := &pb.SetDesiredCapacityRequest{Name: groupName("web"), DesiredCapacity: proto.Int32(r.Int32N(7)), RequestId: uuid.NewString()}
+		request := &pb.SetDesiredCapacityRequest{Name: groupName("web"), DesiredCapacity: proto.Int32(r.Int32N(7)), RequestId: uuid.New().String()}
 		err := w.attempt(func(ctx context.Context, a api) error {
 			_, err := a.groups.SetDesiredCapacity(ctx, request)
 			return err

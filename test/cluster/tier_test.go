@@ -7,8 +7,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
@@ -92,7 +92,7 @@ func (w *world) createAlarm(group, id string, comparison pb.AlarmTask_Comparison
 
 func (w *world) executeRule(group, rule string) *pb.Activity {
 	w.Helper()
-	id := uuid.NewString()
+	id := uuid.New().String()
 	var activity *pb.Activity
 	w.must("execute rule "+rule, func(ctx context.Context, a api) (err error) {
 		activity, err = a.rules.ExecuteRule(ctx, &pb.ExecuteRuleRequest{Name: groupName(group) + "/rules/" + rule, RequestId: id})
@@ -103,7 +103,7 @@ func (w *world) executeRule(group, rule string) *pb.Activity {
 
 func (w *world) setDesired(group string, desired int32) *pb.Activity {
 	w.Helper()
-	id := uuid.NewString()
+	id := uuid.New().String()
 	var activity *pb.Activity
 	w.must("set desired capacity", func(ctx context.Context, a api) (err error) {
 		activity, err = a.groups.SetDesiredCapacity(ctx, &pb.SetDesiredCapacityRequest{Name: groupName(group), DesiredCapacity: proto.Int32(desired), RequestId: id})
@@ -127,7 +127,7 @@ func (w *world) endCooldown(group string) {
 
 func (w *world) deleteGroup(group string) {
 	w.Helper()
-	id := uuid.NewString()
+	id := uuid.New().String()
 	w.must("delete group "+group, func(ctx context.Context, a api) error {
 		_, err := a.groups.DeleteGroup(ctx, &pb.DeleteGroupRequest{Name: groupName(group), Force: true, RequestId: id})
 		return err

@@ -7,9 +7,9 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+	"uuid"
 
 	"github.com/anishathalye/porcupine"
-	"github.com/google/uuid"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -271,7 +271,7 @@ func (c *callers) create(r *rand.Rand, client int) {
 // settle makes one change at any node, with one request id, until its outcome is
 // known. While the cluster is down that takes as long as it is down.
 func (c *callers) settle(call func(ctx context.Context, node int, request string) error) error {
-	request := uuid.NewString()
+	request := uuid.New().String()
 	var last error
 	for deadline := time.Now().Add(3 * patience); last == nil || time.Now().Before(deadline) && !c.l.Failed(); {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)

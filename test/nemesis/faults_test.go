@@ -5,8 +5,7 @@ import (
 	"fmt"
 	"syscall"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"github.com/asctl/as/test/cluster/nodes"
@@ -182,7 +181,7 @@ func (l *lane) failOver() {
 	other := pb.NewConfigurationServiceClient(l.conns[l.Nodes[l.another(i)]])
 	request := &pb.CreateConfigurationRequest{
 		Parent: namespace, ConfigurationId: fmt.Sprintf("fail-over-%d", len(l.failOvers)),
-		Configuration: &pb.Configuration{Provider: "sim"}, RequestId: uuid.NewString(),
+		Configuration: &pb.Configuration{Provider: "sim"}, RequestId: uuid.New().String(),
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()

@@ -16,7 +16,7 @@ import (
 	"text/template"
 
 	"github.com/spf13/pflag"
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"github.com/asctl/as/cmd/asserver/config"
 	"github.com/asctl/as/internal/server"

@@ -10,8 +10,7 @@ import (
 	"path/filepath"
 
 	"buf.build/gen/go/bufbuild/protovalidate/protocolbuffers/go/buf/validate"
-	"github.com/jhump/protoreflect/desc"
-	"github.com/jhump/protoreflect/desc/protoprint"
+	"github.com/jhump/protoreflect/v2/protoprint"
 	"google.golang.org/genproto/googleapis/api/annotations"
 	"google.golang.org/genproto/googleapis/rpc/status"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -41,10 +40,6 @@ func main() {
 
 // write replaces the file atomically, because another buf may be reading it.
 func write(dir string, file protoreflect.FileDescriptor) error {
-	wrapped, err := desc.WrapFile(file)
-	if err != nil {
-		return err
-	}
 	path := filepath.Join(dir, file.Path())
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return err
@@ -53,7 +48,7 @@ func write(dir string, file protoreflect.FileDescriptor) error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(new(protoprint.Printer).PrintProtoFile(wrapped, temp), temp.Chmod(0o644), temp.Close()); err != nil {
+	if err := errors.Join(new(protoprint.Printer).PrintProtoFile(file, temp), temp.Chmod(0o644), temp.Close()); err != nil {
 		return err
 	}
 	return os.Rename(temp.Name(), path)

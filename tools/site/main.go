@@ -12,7 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 )
 
 //go:embed manual.css

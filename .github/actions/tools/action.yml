@@ -8,7 +8,7 @@ runs:
       shell: sh
     - uses: actions/setup-go@v6
       with:
-        go-version: "1.26" # go.mod would select the first patch release, without the later security fixes
+        go-version: "1.27" # go.mod would select the first patch release, without the later security fixes
         check-latest: true
         cache: false # the jobs compile with different flags, but would share one entry
     - uses: mamba-org/setup-micromamba@v2

@@ -2,8 +2,8 @@ package client
 
 import (
 	"strconv"
+	"uuid"
 
-	"github.com/google/uuid"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
@@ -46,11 +46,11 @@ func (c *Cluster) requestID() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.options.RequestID == "" {
-		c.options.RequestID = uuid.NewString()
+		c.options.RequestID = uuid.New().String()
 	}
 	if c.options.Converges {
 		// The next run leaves out what this one has done, so that numbers would go to other changes.
-		return c.options.RequestID + "." + uuid.NewString()[:8]
+		return c.options.RequestID + "." + uuid.New().String()[:8]
 	}
 	if c.changes++; c.changes == 1 {
 		return c.options.RequestID

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"uuid"
 
-	"github.com/google/uuid"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/asctl/as/cmd/asctl/app"
@@ -203,7 +203,7 @@ func (t *targetChange) finish(ctx context.Context, response proto.Message, failu
 	switch {
 	case t.newSecret == "":
 	case failure != nil:
-		_, _ = t.Call(ctx, "DeleteSecret", &pb.DeleteSecretRequest{Name: t.secretName(t.newSecret), RequestId: uuid.NewString()})
+		_, _ = t.Call(ctx, "DeleteSecret", &pb.DeleteSecretRequest{Name: t.secretName(t.newSecret), RequestId: uuid.New().String()})
 	case t.Flags.DryRun:
 		w := response.(*pb.NotificationTarget).GetWebhook()
 		w.Url = ""
@@ -246,7 +246,7 @@ func (t *targetChange) isOwnSecret(ctx context.Context, id string) bool {
 
 // setSecret has a request id of its own, so that --request-id stands for the change of the target.
 func (t *targetChange) setSecret(ctx context.Context, id, url string) error {
-	_, err := t.Call(ctx, "SetSecret", &pb.SetSecretRequest{Name: t.secretName(id), Value: []byte(url), RequestId: uuid.NewString()})
+	_, err := t.Call(ctx, "SetSecret", &pb.SetSecretRequest{Name: t.secretName(id), Value: []byte(url), RequestId: uuid.New().String()})
 	return err
 }
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"buf.build/go/protovalidate"
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"github.com/asctl/as/internal/violation"
 )

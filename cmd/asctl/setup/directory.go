@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"github.com/asctl/as/cmd/asctl/client"
 	"github.com/asctl/as/internal/autoscaling"

@@ -4,7 +4,7 @@ import (
 	"regexp"
 
 	"github.com/spf13/pflag"
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 )
 
 // describe returns the settings that were given, wherever, as a configuration file without secrets.

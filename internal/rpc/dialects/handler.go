@@ -8,8 +8,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/intake"
@@ -80,7 +79,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	c := newCall(h, d.Name, r)
-	c.Header, c.RequestID = w.Header(), uuid.NewString()
+	c.Header, c.RequestID = w.Header(), uuid.New().String()
 	response, err := h.serveWithinBudget(r.Context(), d, c)
 	if err != nil {
 		response = d.Fail(c, AsError(err))

@@ -1380,50 +1380,50 @@ var File_autoscaling_v1_activity_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_activity_proto_rawDesc = "" +
 	"\n" +
-	"\x1dautoscaling/v1/activity.proto\x12\x0eautoscaling.v1\x1a\x1fautoscaling/v1/attachment.proto\x1a\"autoscaling/v1/configuration.proto\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x87\x1d\n" +
-	"\bActivity\x12\x17\n" +
-	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
-	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
-	"\x03uid\x18\x03 \x01(\tB\x03\xe0A\x03R\x03uid\x12W\n" +
-	"\x0eexternal_names\x18\x04 \x03(\v2+.autoscaling.v1.Activity.ExternalNamesEntryB\x03\xe0A\x03R\rexternalNames\x12A\n" +
-	"\x06labels\x18\x05 \x03(\v2$.autoscaling.v1.Activity.LabelsEntryB\x03\xe0A\x03R\x06labels\x12@\n" +
-	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
-	"createTime\x12@\n" +
-	"\vupdate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
-	"updateTime\x12\x17\n" +
-	"\x04etag\x18\b \x01(\tB\x03\xe0A\x03R\x04etag\x12\x19\n" +
+	"\x1dautoscaling/v1/activity.proto\x12\x0eautoscaling.v1\x1a\x1fautoscaling/v1/attachment.proto\x1a\"autoscaling/v1/configuration.proto\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa8\x1d\n" +
+	"\bActivity\x12\x18\n" +
+	"\x04name\x18\x01 \x01(\tB\x04\xe2A\x01\bR\x04name\x12\x16\n" +
+	"\x03ari\x18\x02 \x01(\tB\x04\xe2A\x01\x03R\x03ari\x12\x16\n" +
+	"\x03uid\x18\x03 \x01(\tB\x04\xe2A\x01\x03R\x03uid\x12X\n" +
+	"\x0eexternal_names\x18\x04 \x03(\v2+.autoscaling.v1.Activity.ExternalNamesEntryB\x04\xe2A\x01\x03R\rexternalNames\x12B\n" +
+	"\x06labels\x18\x05 \x03(\v2$.autoscaling.v1.Activity.LabelsEntryB\x04\xe2A\x01\x03R\x06labels\x12A\n" +
+	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
+	"createTime\x12A\n" +
+	"\vupdate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
+	"updateTime\x12\x18\n" +
+	"\x04etag\x18\b \x01(\tB\x04\xe2A\x01\x03R\x04etag\x12\x1a\n" +
 	"\x05group\x18\n" +
-	" \x01(\tB\x03\xe0A\x03R\x05group\x126\n" +
-	"\x04kind\x18\v \x01(\x0e2\x1d.autoscaling.v1.Activity.KindB\x03\xe0A\x03R\x04kind\x12<\n" +
-	"\x06status\x18\f \x01(\x0e2\x1f.autoscaling.v1.Activity.StatusB\x03\xe0A\x03R\x06status\x12?\n" +
-	"\atrigger\x18\r \x01(\v2 .autoscaling.v1.Activity.TriggerB\x03\xe0A\x03R\atrigger\x12\x19\n" +
-	"\x05cause\x18\x0e \x01(\tB\x03\xe0A\x03R\x05cause\x12-\n" +
-	"\rfrom_capacity\x18\x0f \x01(\x05B\x03\xe0A\x03H\x00R\ffromCapacity\x88\x01\x01\x12)\n" +
-	"\vto_capacity\x18\x10 \x01(\x05B\x03\xe0A\x03H\x01R\n" +
-	"toCapacity\x88\x01\x01\x12\x1e\n" +
-	"\x05count\x18\x11 \x01(\x05B\x03\xe0A\x03H\x02R\x05count\x88\x01\x01\x12O\n" +
-	"\rconfiguration\x18\x12 \x01(\v2$.autoscaling.v1.ConfigurationVersionB\x03\xe0A\x03R\rconfiguration\x12B\n" +
-	"\vattachments\x18\x13 \x01(\v2\x1b.autoscaling.v1.AttachmentsB\x03\xe0A\x03R\vattachments\x123\n" +
-	"\x10progress_percent\x18\x14 \x01(\x05B\x03\xe0A\x03H\x03R\x0fprogressPercent\x88\x01\x01\x12I\n" +
-	"\tinstances\x18\x15 \x03(\v2&.autoscaling.v1.Activity.InstanceEntryB\x03\xe0A\x03R\tinstances\x12\x1b\n" +
-	"\x06reason\x18\x16 \x01(\tB\x03\xe0A\x03R\x06reason\x12\"\n" +
-	"\arepeats\x18\x17 \x01(\x05B\x03\xe0A\x03H\x04R\arepeats\x88\x01\x01\x12<\n" +
-	"\tlast_time\x18\x18 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\blastTime\x12>\n" +
+	" \x01(\tB\x04\xe2A\x01\x03R\x05group\x127\n" +
+	"\x04kind\x18\v \x01(\x0e2\x1d.autoscaling.v1.Activity.KindB\x04\xe2A\x01\x03R\x04kind\x12=\n" +
+	"\x06status\x18\f \x01(\x0e2\x1f.autoscaling.v1.Activity.StatusB\x04\xe2A\x01\x03R\x06status\x12@\n" +
+	"\atrigger\x18\r \x01(\v2 .autoscaling.v1.Activity.TriggerB\x04\xe2A\x01\x03R\atrigger\x12\x1a\n" +
+	"\x05cause\x18\x0e \x01(\tB\x04\xe2A\x01\x03R\x05cause\x12.\n" +
+	"\rfrom_capacity\x18\x0f \x01(\x05B\x04\xe2A\x01\x03H\x00R\ffromCapacity\x88\x01\x01\x12*\n" +
+	"\vto_capacity\x18\x10 \x01(\x05B\x04\xe2A\x01\x03H\x01R\n" +
+	"toCapacity\x88\x01\x01\x12\x1f\n" +
+	"\x05count\x18\x11 \x01(\x05B\x04\xe2A\x01\x03H\x02R\x05count\x88\x01\x01\x12P\n" +
+	"\rconfiguration\x18\x12 \x01(\v2$.autoscaling.v1.ConfigurationVersionB\x04\xe2A\x01\x03R\rconfiguration\x12C\n" +
+	"\vattachments\x18\x13 \x01(\v2\x1b.autoscaling.v1.AttachmentsB\x04\xe2A\x01\x03R\vattachments\x124\n" +
+	"\x10progress_percent\x18\x14 \x01(\x05B\x04\xe2A\x01\x03H\x03R\x0fprogressPercent\x88\x01\x01\x12J\n" +
+	"\tinstances\x18\x15 \x03(\v2&.autoscaling.v1.Activity.InstanceEntryB\x04\xe2A\x01\x03R\tinstances\x12\x1c\n" +
+	"\x06reason\x18\x16 \x01(\tB\x04\xe2A\x01\x03R\x06reason\x12#\n" +
+	"\arepeats\x18\x17 \x01(\x05B\x04\xe2A\x01\x03H\x04R\arepeats\x88\x01\x01\x12=\n" +
+	"\tlast_time\x18\x18 \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\blastTime\x12?\n" +
 	"\n" +
-	"start_time\x18\x19 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\tstartTime\x12:\n" +
-	"\bend_time\x18\x1a \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\aendTime\x12\x1d\n" +
-	"\amessage\x18\x1b \x01(\tB\x03\xe0A\x03R\amessage\x12\x19\n" +
-	"\x05notes\x18\x1c \x03(\tB\x03\xe0A\x03R\x05notes\x12>\n" +
-	"\avictims\x18\x1d \x03(\v2\x1f.autoscaling.v1.Activity.VictimB\x03\xe0A\x03R\avictims\x12G\n" +
+	"start_time\x18\x19 \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\tstartTime\x12;\n" +
+	"\bend_time\x18\x1a \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\aendTime\x12\x1e\n" +
+	"\amessage\x18\x1b \x01(\tB\x04\xe2A\x01\x03R\amessage\x12\x1a\n" +
+	"\x05notes\x18\x1c \x03(\tB\x04\xe2A\x01\x03R\x05notes\x12?\n" +
+	"\avictims\x18\x1d \x03(\v2\x1f.autoscaling.v1.Activity.VictimB\x04\xe2A\x01\x03R\avictims\x12H\n" +
 	"\n" +
-	"violations\x18\x1e \x03(\v2\".autoscaling.v1.Activity.ViolationB\x03\xe0A\x03R\n" +
-	"violations\x12B\n" +
-	"\bdecision\x18\x1f \x01(\v2!.autoscaling.v1.Activity.DecisionB\x03\xe0A\x03R\bdecision\x12\"\n" +
+	"violations\x18\x1e \x03(\v2\".autoscaling.v1.Activity.ViolationB\x04\xe2A\x01\x03R\n" +
+	"violations\x12C\n" +
+	"\bdecision\x18\x1f \x01(\v2!.autoscaling.v1.Activity.DecisionB\x04\xe2A\x01\x03R\bdecision\x12#\n" +
 	"\n" +
-	"is_restore\x18  \x01(\bB\x03\xe0A\x03R\tisRestore\x12&\n" +
-	"\fother_groups\x18! \x03(\tB\x03\xe0A\x03R\votherGroups\x12E\n" +
+	"is_restore\x18  \x01(\bB\x04\xe2A\x01\x03R\tisRestore\x12'\n" +
+	"\fother_groups\x18! \x03(\tB\x04\xe2A\x01\x03R\votherGroups\x12F\n" +
 	"\n" +
-	"note_kinds\x18\" \x03(\v2!.autoscaling.v1.Activity.NoteKindB\x03\xe0A\x03R\tnoteKinds\x1a\x9b\x03\n" +
+	"note_kinds\x18\" \x03(\v2!.autoscaling.v1.Activity.NoteKindB\x04\xe2A\x01\x03R\tnoteKinds\x1a\x9b\x03\n" +
 	"\bDecision\x12Z\n" +
 	"\x0frecommendations\x18\x01 \x03(\v20.autoscaling.v1.Activity.Decision.RecommendationR\x0frecommendations\x12\x16\n" +
 	"\x06winner\x18\x02 \x01(\tR\x06winner\x12\x14\n" +
@@ -1535,12 +1535,12 @@ const file_autoscaling_v1_activity_proto_rawDesc = "" +
 	"\x06_countB\x13\n" +
 	"\x11_progress_percentB\n" +
 	"\n" +
-	"\b_repeats\"\xce\x01\n" +
-	"\x12GetActivityRequest\x12o\n" +
-	"\x04name\x18\x01 \x01(\tB[\xe0A\x02\xbaHU\xc8\x01\x01rP2N^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/activities/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
-	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xed\x02\n" +
-	"\x15ListActivitiesRequest\x12X\n" +
-	"\x06parent\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
+	"\b_repeats\"\xcf\x01\n" +
+	"\x12GetActivityRequest\x12p\n" +
+	"\x04name\x18\x01 \x01(\tB\\\xe2A\x01\x02\xbaHU\xc8\x01\x01rP2N^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/activities/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
+	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xee\x02\n" +
+	"\x15ListActivitiesRequest\x12Y\n" +
+	"\x06parent\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
 	"\tpage_size\x18\x02 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\bpageSize\x12'\n" +
 	"\n" +
 	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\bR\tpageToken\x12\x1b\n" +

@@ -927,37 +927,36 @@ var File_autoscaling_v1_alarm_task_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_alarm_task_proto_rawDesc = "" +
 	"\n" +
-	"\x1fautoscaling/v1/alarm_task.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1bautoscaling/v1/metric.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x8a\r\n" +
-	"\tAlarmTask\x12\x17\n" +
-	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
-	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
-	"\x03uid\x18\x03 \x01(\tB\x03\xe0A\x03R\x03uid\x12n\n" +
+	"\x1fautoscaling/v1/alarm_task.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1bautoscaling/v1/metric.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x95\r\n" +
+	"\tAlarmTask\x12\x18\n" +
+	"\x04name\x18\x01 \x01(\tB\x04\xe2A\x01\bR\x04name\x12\x16\n" +
+	"\x03ari\x18\x02 \x01(\tB\x04\xe2A\x01\x03R\x03ari\x12\x16\n" +
+	"\x03uid\x18\x03 \x01(\tB\x04\xe2A\x01\x03R\x03uid\x12n\n" +
 	"\x0eexternal_names\x18\x04 \x03(\v2,.autoscaling.v1.AlarmTask.ExternalNamesEntryB\x19\xbaH\x16\x9a\x01\x13\x10\x10\"\x06r\x04\x10\x01\x18?*\ar\x05\x10\x01\x18\xff\x01R\rexternalNames\x12W\n" +
-	"\x06labels\x18\x05 \x03(\v2%.autoscaling.v1.AlarmTask.LabelsEntryB\x18\xbaH\x15\x9a\x01\x12\x10@\"\ar\x05\x10\x01\x18\x80\x01*\x05r\x03\x18\x80\x02R\x06labels\x12@\n" +
-	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
-	"createTime\x12@\n" +
-	"\vupdate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
+	"\x06labels\x18\x05 \x03(\v2%.autoscaling.v1.AlarmTask.LabelsEntryB\x18\xbaH\x15\x9a\x01\x12\x10@\"\ar\x05\x10\x01\x18\x80\x01*\x05r\x03\x18\x80\x02R\x06labels\x12A\n" +
+	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
+	"createTime\x12A\n" +
+	"\vupdate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
 	"updateTime\x12\x1c\n" +
 	"\x04etag\x18\b \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x04etag\x12m\n" +
-	"\x0edialect_fields\x18\t \x03(\v2,.autoscaling.v1.AlarmTask.DialectFieldsEntryB\x18\xbaH\x15\x9a\x01\x12\x10\b\"\x06r\x04\x10\x01\x18?*\x06r\x04(\x80\x80\x01R\rdialectFields\x123\n" +
+	"\x0edialect_fields\x18\t \x03(\v2,.autoscaling.v1.AlarmTask.DialectFieldsEntryB\x18\xbaH\x15\x9a\x01\x12\x10\b\"\x06r\x04\x10\x01\x18?*\x06r\x04(\x80\x80\x01R\rdialectFields\x124\n" +
 	"\x06metric\x18\n" +
-	" \x01(\v2\x16.autoscaling.v1.MetricB\x03\xe0A\x02R\x06metric\x12C\n" +
+	" \x01(\v2\x16.autoscaling.v1.MetricB\x04\xe2A\x01\x02R\x06metric\x12C\n" +
 	"\x06period\x18\v \x01(\v2\x19.google.protobuf.DurationB\x10\xbaH\r\xaa\x01\n" +
-	"\"\x04\b\x80\xa3\x052\x02\b\x01R\x06period\x12Q\n" +
+	"\"\x04\b\x80\xa3\x052\x02\b\x01R\x06period\x12R\n" +
 	"\n" +
-	"comparison\x18\f \x01(\x0e2$.autoscaling.v1.AlarmTask.ComparisonB\v\xe0A\x02\xbaH\x05\x82\x01\x02\x10\x01R\n" +
-	"comparison\x12-\n" +
-	"\tthreshold\x18\r \x01(\x01B\n" +
-	"\xe0A\x02\xbaH\x04\x12\x02@\x01H\x00R\tthreshold\x88\x01\x01\x12=\n" +
+	"comparison\x18\f \x01(\x0e2$.autoscaling.v1.AlarmTask.ComparisonB\f\xe2A\x01\x02\xbaH\x05\x82\x01\x02\x10\x01R\n" +
+	"comparison\x12.\n" +
+	"\tthreshold\x18\r \x01(\x01B\v\xe2A\x01\x02\xbaH\x04\x12\x02@\x01H\x00R\tthreshold\x88\x01\x01\x12=\n" +
 	"\x12evaluation_periods\x18\x0e \x01(\x05B\t\xbaH\x06\x1a\x04\x18d(\x01H\x01R\x11evaluationPeriods\x88\x01\x01\x12>\n" +
 	"\x13datapoints_to_alarm\x18\x0f \x01(\x05B\t\xbaH\x06\x1a\x04\x18d(\x01H\x02R\x11datapointsToAlarm\x88\x01\x01\x12)\n" +
 	"\x05rules\x18\x10 \x03(\tB\x13\xbaH\x10\x92\x01\r\x10\x14\x18\x01\"\ar\x05\x10\x01\x18\xff\x01R\x05rules\x12\x1d\n" +
 	"\aenabled\x18\x11 \x01(\bH\x03R\aenabled\x88\x01\x01\x12#\n" +
-	"\rfails_refresh\x18\x12 \x01(\bR\ffailsRefresh\x12:\n" +
-	"\x05state\x18\x1e \x01(\x0e2\x1f.autoscaling.v1.AlarmTask.StateB\x03\xe0A\x03R\x05state\x12&\n" +
-	"\fstate_reason\x18\x1f \x01(\tB\x03\xe0A\x03R\vstateReason\x12>\n" +
+	"\rfails_refresh\x18\x12 \x01(\bR\ffailsRefresh\x12;\n" +
+	"\x05state\x18\x1e \x01(\x0e2\x1f.autoscaling.v1.AlarmTask.StateB\x04\xe2A\x01\x03R\x05state\x12'\n" +
+	"\fstate_reason\x18\x1f \x01(\tB\x04\xe2A\x01\x03R\vstateReason\x12?\n" +
 	"\n" +
-	"state_time\x18  \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\tstateTime\x1a@\n" +
+	"state_time\x18  \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\tstateTime\x1a@\n" +
 	"\x12ExternalNamesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a9\n" +
@@ -984,20 +983,21 @@ const file_autoscaling_v1_alarm_task_proto_rawDesc = "" +
 	"\x13_evaluation_periodsB\x16\n" +
 	"\x14_datapoints_to_alarmB\n" +
 	"\n" +
-	"\b_enabled\"\xd9\x02\n" +
-	"\x16CreateAlarmTaskRequest\x12X\n" +
-	"\x06parent\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12R\n" +
-	"\ralarm_task_id\x18\x02 \x01(\tB.\xe0A\x02\xbaH(\xc8\x01\x01r#2!^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$R\valarmTaskId\x12C\n" +
+	"\b_enabled\"\xdc\x02\n" +
+	"\x16CreateAlarmTaskRequest\x12Y\n" +
+	"\x06parent\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12S\n" +
+	"\ralarm_task_id\x18\x02 \x01(\tB/\xe2A\x01\x02\xbaH(\xc8\x01\x01r#2!^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$R\valarmTaskId\x12D\n" +
 	"\n" +
-	"alarm_task\x18\x03 \x01(\v2\x19.autoscaling.v1.AlarmTaskB\t\xe0A\x02\xbaH\x03\xc8\x01\x01R\talarmTask\x12'\n" +
+	"alarm_task\x18\x03 \x01(\v2\x19.autoscaling.v1.AlarmTaskB\n" +
+	"\xe2A\x01\x02\xbaH\x03\xc8\x01\x01R\talarmTask\x12'\n" +
 	"\n" +
 	"request_id\x18\x04 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\"\xcf\x01\n" +
-	"\x13GetAlarmTaskRequest\x12o\n" +
-	"\x04name\x18\x01 \x01(\tB[\xe0A\x02\xbaHU\xc8\x01\x01rP2N^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/alarmTasks/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
-	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xed\x02\n" +
-	"\x15ListAlarmTasksRequest\x12X\n" +
-	"\x06parent\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
+	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\"\xd0\x01\n" +
+	"\x13GetAlarmTaskRequest\x12p\n" +
+	"\x04name\x18\x01 \x01(\tB\\\xe2A\x01\x02\xbaHU\xc8\x01\x01rP2N^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/alarmTasks/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
+	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xee\x02\n" +
+	"\x15ListAlarmTasksRequest\x12Y\n" +
+	"\x06parent\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
 	"\tpage_size\x18\x02 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\bpageSize\x12'\n" +
 	"\n" +
 	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\bR\tpageToken\x12\x1b\n" +
@@ -1011,28 +1011,29 @@ const file_autoscaling_v1_alarm_task_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\"\n" +
 	"\n" +
 	"total_size\x18\x03 \x01(\x05H\x00R\ttotalSize\x88\x01\x01B\r\n" +
-	"\v_total_size\"\xca\x03\n" +
-	"\x16UpdateAlarmTaskRequest\x12C\n" +
+	"\v_total_size\"\xcb\x03\n" +
+	"\x16UpdateAlarmTaskRequest\x12D\n" +
 	"\n" +
-	"alarm_task\x18\x01 \x01(\v2\x19.autoscaling.v1.AlarmTaskB\t\xe0A\x02\xbaH\x03\xc8\x01\x01R\talarmTask\x12;\n" +
+	"alarm_task\x18\x01 \x01(\v2\x19.autoscaling.v1.AlarmTaskB\n" +
+	"\xe2A\x01\x02\xbaH\x03\xc8\x01\x01R\talarmTask\x12;\n" +
 	"\vupdate_mask\x18\x02 \x01(\v2\x1a.google.protobuf.FieldMaskR\n" +
 	"updateMask\x12'\n" +
 	"\n" +
 	"request_id\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly:\xdf\x01\xbaH\xdb\x01\x1a\xd8\x01\n" +
-	"\x0falarm_task.name\x12Ualarm_task.name must be namespaces/{namespace}/groups/{group}/alarmTasks/{alarm_task}\x1anthis.alarm_task.name.matches('^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/alarmTasks/[a-z0-9-]{1,63}$')\"\xd7\x01\n" +
-	"\x16DeleteAlarmTaskRequest\x12o\n" +
-	"\x04name\x18\x01 \x01(\tB[\xe0A\x02\xbaHU\xc8\x01\x01rP2N^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/alarmTasks/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
-	"\n" +
-	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xd7\x01\n" +
-	"\x16EnableAlarmTaskRequest\x12o\n" +
-	"\x04name\x18\x01 \x01(\tB[\xe0A\x02\xbaHU\xc8\x01\x01rP2N^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/alarmTasks/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
+	"\x0falarm_task.name\x12Ualarm_task.name must be namespaces/{namespace}/groups/{group}/alarmTasks/{alarm_task}\x1anthis.alarm_task.name.matches('^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/alarmTasks/[a-z0-9-]{1,63}$')\"\xd8\x01\n" +
+	"\x16DeleteAlarmTaskRequest\x12p\n" +
+	"\x04name\x18\x01 \x01(\tB\\\xe2A\x01\x02\xbaHU\xc8\x01\x01rP2N^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/alarmTasks/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xd8\x01\n" +
-	"\x17DisableAlarmTaskRequest\x12o\n" +
-	"\x04name\x18\x01 \x01(\tB[\xe0A\x02\xbaHU\xc8\x01\x01rP2N^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/alarmTasks/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
+	"\x16EnableAlarmTaskRequest\x12p\n" +
+	"\x04name\x18\x01 \x01(\tB\\\xe2A\x01\x02\xbaHU\xc8\x01\x01rP2N^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/alarmTasks/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
+	"\n" +
+	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xd9\x01\n" +
+	"\x17DisableAlarmTaskRequest\x12p\n" +
+	"\x04name\x18\x01 \x01(\tB\\\xe2A\x01\x02\xbaHU\xc8\x01\x01rP2N^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/alarmTasks/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly2\xcc\b\n" +

@@ -433,18 +433,18 @@ var File_autoscaling_v1_certificate_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_certificate_proto_rawDesc = "" +
 	"\n" +
-	" autoscaling/v1/certificate.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xcc\x02\n" +
-	"\vCertificate\x12\x17\n" +
-	"\x04name\x18\x01 \x01(\tB\x03\xe0A\x03R\x04name\x12!\n" +
-	"\thostnames\x18\x02 \x03(\tB\x03\xe0A\x03R\thostnames\x12\x1b\n" +
-	"\x06source\x18\x03 \x01(\tB\x03\xe0A\x03R\x06source\x12\x19\n" +
-	"\x05state\x18\x04 \x01(\tB\x03\xe0A\x03R\x05state\x12@\n" +
-	"\vexpire_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
-	"expireTime\x12G\n" +
-	"\x0fnext_order_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\rnextOrderTime\x12\"\n" +
+	" autoscaling/v1/certificate.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xd4\x02\n" +
+	"\vCertificate\x12\x18\n" +
+	"\x04name\x18\x01 \x01(\tB\x04\xe2A\x01\x03R\x04name\x12\"\n" +
+	"\thostnames\x18\x02 \x03(\tB\x04\xe2A\x01\x03R\thostnames\x12\x1c\n" +
+	"\x06source\x18\x03 \x01(\tB\x04\xe2A\x01\x03R\x06source\x12\x1a\n" +
+	"\x05state\x18\x04 \x01(\tB\x04\xe2A\x01\x03R\x05state\x12A\n" +
+	"\vexpire_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
+	"expireTime\x12H\n" +
+	"\x0fnext_order_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\rnextOrderTime\x12#\n" +
 	"\n" +
-	"last_error\x18\a \x01(\tB\x03\xe0A\x03R\tlastError\x12\x1a\n" +
-	"\x06key_id\x18\b \x01(\tB\x03\xe0A\x03R\x05keyId\"\xf0\x01\n" +
+	"last_error\x18\a \x01(\tB\x04\xe2A\x01\x03R\tlastError\x12\x1b\n" +
+	"\x06key_id\x18\b \x01(\tB\x04\xe2A\x01\x03R\x05keyId\"\xf0\x01\n" +
 	"\x15SetCertificateRequest\x129\n" +
 	"\x04name\x18\x01 \x01(\tB%\xbaH\"r 2\x1e^certificates/[a-z0-9-]{1,63}$R\x04name\x12\x1f\n" +
 	"\x05chain\x18\x02 \x01(\fB\t\xbaH\x06z\x04\x18\x80\x80\x04R\x05chain\x12-\n" +

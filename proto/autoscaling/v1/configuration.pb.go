@@ -1623,22 +1623,21 @@ var File_autoscaling_v1_configuration_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_configuration_proto_rawDesc = "" +
 	"\n" +
-	"\"autoscaling/v1/configuration.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xc4\x10\n" +
-	"\rConfiguration\x12\x17\n" +
-	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
-	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
-	"\x03uid\x18\x03 \x01(\tB\x03\xe0A\x03R\x03uid\x12r\n" +
+	"\"autoscaling/v1/configuration.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xcc\x10\n" +
+	"\rConfiguration\x12\x18\n" +
+	"\x04name\x18\x01 \x01(\tB\x04\xe2A\x01\bR\x04name\x12\x16\n" +
+	"\x03ari\x18\x02 \x01(\tB\x04\xe2A\x01\x03R\x03ari\x12\x16\n" +
+	"\x03uid\x18\x03 \x01(\tB\x04\xe2A\x01\x03R\x03uid\x12r\n" +
 	"\x0eexternal_names\x18\x04 \x03(\v20.autoscaling.v1.Configuration.ExternalNamesEntryB\x19\xbaH\x16\x9a\x01\x13\x10\x10\"\x06r\x04\x10\x01\x18?*\ar\x05\x10\x01\x18\xff\x01R\rexternalNames\x12[\n" +
-	"\x06labels\x18\x05 \x03(\v2).autoscaling.v1.Configuration.LabelsEntryB\x18\xbaH\x15\x9a\x01\x12\x10@\"\ar\x05\x10\x01\x18\x80\x01*\x05r\x03\x18\x80\x02R\x06labels\x12@\n" +
-	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
-	"createTime\x12@\n" +
-	"\vupdate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
+	"\x06labels\x18\x05 \x03(\v2).autoscaling.v1.Configuration.LabelsEntryB\x18\xbaH\x15\x9a\x01\x12\x10@\"\ar\x05\x10\x01\x18\x80\x01*\x05r\x03\x18\x80\x02R\x06labels\x12A\n" +
+	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
+	"createTime\x12A\n" +
+	"\vupdate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
 	"updateTime\x12\x1c\n" +
 	"\x04etag\x18\b \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x04etag\x12q\n" +
-	"\x0edialect_fields\x18\t \x03(\v20.autoscaling.v1.Configuration.DialectFieldsEntryB\x18\xbaH\x15\x9a\x01\x12\x10\b\"\x06r\x04\x10\x01\x18?*\x06r\x04(\x80\x80\x01R\rdialectFields\x12&\n" +
+	"\x0edialect_fields\x18\t \x03(\v20.autoscaling.v1.Configuration.DialectFieldsEntryB\x18\xbaH\x15\x9a\x01\x12\x10\b\"\x06r\x04\x10\x01\x18?*\x06r\x04(\x80\x80\x01R\rdialectFields\x12'\n" +
 	"\bprovider\x18\n" +
-	" \x01(\tB\n" +
-	"\xe0A\x02\xbaH\x04r\x02\x18?R\bprovider\x12M\n" +
+	" \x01(\tB\v\xe2A\x01\x02\xbaH\x04r\x02\x18?R\bprovider\x12M\n" +
 	"\x0einstance_types\x18\v \x03(\v2\x1c.autoscaling.v1.InstanceTypeB\b\xbaH\x05\x92\x01\x02\x10(R\rinstanceTypes\x12\x1e\n" +
 	"\x05image\x18\f \x01(\tB\b\xbaH\x05r\x03\x18\x80\bR\x05image\x12*\n" +
 	"\acommand\x18\r \x03(\tB\x10\xbaH\r\x92\x01\n" +
@@ -1661,9 +1660,9 @@ const file_autoscaling_v1_configuration_proto_rawDesc = "" +
 	"\n" +
 	"secret_env\x18\x19 \x03(\v2,.autoscaling.v1.Configuration.SecretEnvEntryB\x12\xbaH\x0f\x9a\x01\f\x10\x80\x02\"\ar\x05\x10\x01\x18\xff\x01R\tsecretEnv\x12*\n" +
 	"\x11image_pull_secret\x18\x1a \x01(\tR\x0fimagePullSecret\x124\n" +
-	"\x05files\x18\x1b \x03(\v2\x14.autoscaling.v1.FileB\b\xbaH\x05\x92\x01\x02\x10 R\x05files\x12\x1d\n" +
-	"\aversion\x18\x1e \x01(\x05B\x03\xe0A\x03R\aversion\x12\x1b\n" +
-	"\x06digest\x18\x1f \x01(\tB\x03\xe0A\x03R\x06digest\x120\n" +
+	"\x05files\x18\x1b \x03(\v2\x14.autoscaling.v1.FileB\b\xbaH\x05\x92\x01\x02\x10 R\x05files\x12\x1e\n" +
+	"\aversion\x18\x1e \x01(\x05B\x04\xe2A\x01\x03R\aversion\x12\x1c\n" +
+	"\x06digest\x18\x1f \x01(\tB\x04\xe2A\x01\x03R\x06digest\x120\n" +
 	"\x0fdefault_version\x18  \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\x0edefaultVersion\x1a@\n" +
 	"\x12ExternalNamesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
@@ -1682,35 +1681,36 @@ const file_autoscaling_v1_configuration_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a<\n" +
 	"\x0eSecretEnvEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"e\n" +
-	"\fInstanceType\x12!\n" +
-	"\x04type\x18\x01 \x01(\tB\r\xe0A\x02\xbaH\ar\x05\x10\x01\x18\x80\x01R\x04type\x12'\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"f\n" +
+	"\fInstanceType\x12\"\n" +
+	"\x04type\x18\x01 \x01(\tB\x0e\xe2A\x01\x02\xbaH\ar\x05\x10\x01\x18\x80\x01R\x04type\x12'\n" +
 	"\x06weight\x18\x02 \x01(\x05B\n" +
 	"\xbaH\a\x1a\x05\x18\xe7\a(\x01H\x00R\x06weight\x88\x01\x01B\t\n" +
-	"\a_weight\"e\n" +
-	"\x04File\x12\x17\n" +
-	"\x04path\x18\x01 \x01(\tB\x03\xe0A\x02R\x04path\x12\x18\n" +
+	"\a_weight\"f\n" +
+	"\x04File\x12\x18\n" +
+	"\x04path\x18\x01 \x01(\tB\x04\xe2A\x01\x02R\x04path\x12\x18\n" +
 	"\acontent\x18\x02 \x01(\tR\acontent\x12\x16\n" +
 	"\x06secret\x18\x03 \x01(\tR\x06secret\x12\x12\n" +
-	"\x04mode\x18\x04 \x01(\tR\x04mode\"O\n" +
-	"\x04Disk\x12)\n" +
-	"\bsize_gib\x18\x01 \x01(\x05B\x0e\xe0A\x02\xbaH\b\x1a\x06\x18\x80\x80\x04(\x01R\asizeGib\x12\x1c\n" +
+	"\x04mode\x18\x04 \x01(\tR\x04mode\"P\n" +
+	"\x04Disk\x12*\n" +
+	"\bsize_gib\x18\x01 \x01(\x05B\x0f\xe2A\x01\x02\xbaH\b\x1a\x06\x18\x80\x80\x04(\x01R\asizeGib\x12\x1c\n" +
 	"\x04type\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x04type\"D\n" +
 	"\x14ConfigurationVersion\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
-	"\aversion\x18\x02 \x01(\x05R\aversion\"\xd8\x02\n" +
-	"\x1aCreateConfigurationRequest\x12A\n" +
-	"\x06parent\x18\x01 \x01(\tB)\xe0A\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12Y\n" +
-	"\x10configuration_id\x18\x02 \x01(\tB.\xe0A\x02\xbaH(\xc8\x01\x01r#2!^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$R\x0fconfigurationId\x12N\n" +
-	"\rconfiguration\x18\x03 \x01(\v2\x1d.autoscaling.v1.ConfigurationB\t\xe0A\x02\xbaH\x03\xc8\x01\x01R\rconfiguration\x12'\n" +
+	"\aversion\x18\x02 \x01(\x05R\aversion\"\xdb\x02\n" +
+	"\x1aCreateConfigurationRequest\x12B\n" +
+	"\x06parent\x18\x01 \x01(\tB*\xe2A\x01\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12Z\n" +
+	"\x10configuration_id\x18\x02 \x01(\tB/\xe2A\x01\x02\xbaH(\xc8\x01\x01r#2!^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$R\x0fconfigurationId\x12O\n" +
+	"\rconfiguration\x18\x03 \x01(\v2\x1d.autoscaling.v1.ConfigurationB\n" +
+	"\xe2A\x01\x02\xbaH\x03\xc8\x01\x01R\rconfiguration\x12'\n" +
 	"\n" +
 	"request_id\x18\x04 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\"\xc0\x01\n" +
-	"\x17GetConfigurationRequest\x12\\\n" +
-	"\x04name\x18\x01 \x01(\tBH\xe0A\x02\xbaHB\xc8\x01\x01r=2;^namespaces/[a-z0-9-]{1,63}/configurations/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
-	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xda\x02\n" +
-	"\x19ListConfigurationsRequest\x12A\n" +
-	"\x06parent\x18\x01 \x01(\tB)\xe0A\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
+	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\"\xc1\x01\n" +
+	"\x17GetConfigurationRequest\x12]\n" +
+	"\x04name\x18\x01 \x01(\tBI\xe2A\x01\x02\xbaHB\xc8\x01\x01r=2;^namespaces/[a-z0-9-]{1,63}/configurations/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
+	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xdb\x02\n" +
+	"\x19ListConfigurationsRequest\x12B\n" +
+	"\x06parent\x18\x01 \x01(\tB*\xe2A\x01\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
 	"\tpage_size\x18\x02 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\bpageSize\x12'\n" +
 	"\n" +
 	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\bR\tpageToken\x12\x1b\n" +
@@ -1723,23 +1723,24 @@ const file_autoscaling_v1_configuration_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\"\n" +
 	"\n" +
 	"total_size\x18\x03 \x01(\x05H\x00R\ttotalSize\x88\x01\x01B\r\n" +
-	"\v_total_size\"\xc7\x03\n" +
-	"\x1aUpdateConfigurationRequest\x12N\n" +
-	"\rconfiguration\x18\x01 \x01(\v2\x1d.autoscaling.v1.ConfigurationB\t\xe0A\x02\xbaH\x03\xc8\x01\x01R\rconfiguration\x12;\n" +
+	"\v_total_size\"\xc8\x03\n" +
+	"\x1aUpdateConfigurationRequest\x12O\n" +
+	"\rconfiguration\x18\x01 \x01(\v2\x1d.autoscaling.v1.ConfigurationB\n" +
+	"\xe2A\x01\x02\xbaH\x03\xc8\x01\x01R\rconfiguration\x12;\n" +
 	"\vupdate_mask\x18\x02 \x01(\v2\x1a.google.protobuf.FieldMaskR\n" +
 	"updateMask\x12'\n" +
 	"\n" +
 	"request_id\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly:\xcd\x01\xbaH\xc9\x01\x1a\xc6\x01\n" +
-	"\x12configuration.name\x12Pconfiguration.name must be namespaces/{namespace}/configurations/{configuration}\x1a^this.configuration.name.matches('^namespaces/[a-z0-9-]{1,63}/configurations/[a-z0-9-]{1,63}$')\"\xe4\x01\n" +
-	"\x1aDeleteConfigurationRequest\x12\\\n" +
-	"\x04name\x18\x01 \x01(\tBH\xe0A\x02\xbaHB\xc8\x01\x01r=2;^namespaces/[a-z0-9-]{1,63}/configurations/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
+	"\x12configuration.name\x12Pconfiguration.name must be namespaces/{namespace}/configurations/{configuration}\x1a^this.configuration.name.matches('^namespaces/[a-z0-9-]{1,63}/configurations/[a-z0-9-]{1,63}$')\"\xe5\x01\n" +
+	"\x1aDeleteConfigurationRequest\x12]\n" +
+	"\x04name\x18\x01 \x01(\tBI\xe2A\x01\x02\xbaHB\xc8\x01\x01r=2;^namespaces/[a-z0-9-]{1,63}/configurations/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\x12\x1a\n" +
-	"\bdeferred\x18\x04 \x01(\bR\bdeferred\"\x80\x03\n" +
-	" ListConfigurationVersionsRequest\x12`\n" +
-	"\x06parent\x18\x01 \x01(\tBH\xe0A\x02\xbaHB\xc8\x01\x01r=2;^namespaces/[a-z0-9-]{1,63}/configurations/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
+	"\bdeferred\x18\x04 \x01(\bR\bdeferred\"\x81\x03\n" +
+	" ListConfigurationVersionsRequest\x12a\n" +
+	"\x06parent\x18\x01 \x01(\tBI\xe2A\x01\x02\xbaHB\xc8\x01\x01r=2;^namespaces/[a-z0-9-]{1,63}/configurations/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
 	"\tpage_size\x18\x02 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\bpageSize\x12'\n" +
 	"\n" +
 	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\bR\tpageToken\x12\x1b\n" +
@@ -1752,10 +1753,11 @@ const file_autoscaling_v1_configuration_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\"\n" +
 	"\n" +
 	"total_size\x18\x03 \x01(\x05H\x00R\ttotalSize\x88\x01\x01B\r\n" +
-	"\v_total_size\"\x8d\x02\n" +
-	"\x13InspectImageRequest\x12A\n" +
-	"\x06parent\x18\x01 \x01(\tB)\xe0A\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12N\n" +
-	"\rconfiguration\x18\x02 \x01(\v2\x1d.autoscaling.v1.ConfigurationB\t\xe0A\x02\xbaH\x03\xc8\x01\x01R\rconfiguration\x12.\n" +
+	"\v_total_size\"\x8f\x02\n" +
+	"\x13InspectImageRequest\x12B\n" +
+	"\x06parent\x18\x01 \x01(\tB*\xe2A\x01\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12O\n" +
+	"\rconfiguration\x18\x02 \x01(\v2\x1d.autoscaling.v1.ConfigurationB\n" +
+	"\xe2A\x01\x02\xbaH\x03\xc8\x01\x01R\rconfiguration\x12.\n" +
 	"\x05group\x18\x03 \x01(\tB\x18\xbaH\x15r\x132\x11^[a-z0-9-]{0,63}$R\x05group\x12\x12\n" +
 	"\x04pull\x18\x04 \x01(\bR\x04pull\x12\x1f\n" +
 	"\vnew_version\x18\x05 \x01(\bR\n" +
@@ -1775,9 +1777,9 @@ const file_autoscaling_v1_configuration_proto_rawDesc = "" +
 	"\bbalancer\x18\x01 \x01(\tR\bbalancer\x12\x12\n" +
 	"\x04pool\x18\x02 \x01(\tR\x04pool\x12)\n" +
 	"\x10routes_hostnames\x18\x03 \x01(\bR\x0froutesHostnames\x12\x10\n" +
-	"\x03tcp\x18\x04 \x01(\bR\x03tcp\"\xd1\x02\n" +
-	"\x10ListPoolsRequest\x12A\n" +
-	"\x06parent\x18\x01 \x01(\tB)\xe0A\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
+	"\x03tcp\x18\x04 \x01(\bR\x03tcp\"\xd2\x02\n" +
+	"\x10ListPoolsRequest\x12B\n" +
+	"\x06parent\x18\x01 \x01(\tB*\xe2A\x01\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
 	"\tpage_size\x18\x02 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\bpageSize\x12'\n" +
 	"\n" +
 	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\bR\tpageToken\x12\x1b\n" +

@@ -970,40 +970,40 @@ func (x *ListFindingsResponse) GetTotalSize() int32 {
 
 type Readiness_Doubt struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	//   - `HOST_SILENT`: capacity is missing because a host does not respond.
-	//   - `HOST_NEEDED`: the same, and nothing is replaced without a person; or the provider is missing, or the node ends.
-	//   - `SHORT`: capacity is missing for another reason.
-	//   - `MACHINE_DOWN`: a host shows an instance as stopped, paused or restarted; or all fail the check of a pool,
-	//     or lack a port that their version has opened before.
-	//   - `HOST_LATE`: a host that is not recorded as silent has not confirmed in time that the instances still run.
-	//   - `CANNOT_PUBLISH`: a host with instances of the group starts no container with published ports.
-	//   - `CRASH_LOOP`: instances fail one after another, soon after they enter service.
-	//   - `EXIT_LOOP`: the same for workers that exit with status 0.
-	//   - `STARTING`, `UNPROVEN`: it is too early to tell whether the program stays up. With the second, it listens,
-	//     or the leader has no result of its changed health check.
-	//   - `PORT_CLOSED`: the service names lead to no port, although one is expected.
-	//   - `OUTDATED`: an instance has another version than the group names, and no refresh runs.
-	//   - `KEPT_SETTINGS`: a version to which the group has gone back keeps earlier settings. Waiting does not end this warning.
-	//   - `VOLUME_HAS_BACKUP`, `BACKUPS_NOT_LISTED`: a launch does not create a volume that has a backup, or may have one.
+	// - `HOST_SILENT`: capacity is missing because a host does not respond.
+	// - `HOST_NEEDED`: the same, and nothing is replaced without a person; or the provider is missing, or the node ends.
+	// - `SHORT`: capacity is missing for another reason.
+	// - `MACHINE_DOWN`: a host shows an instance as stopped, paused or restarted; or all fail the check of a pool,
+	//   or lack a port that their version has opened before.
+	// - `HOST_LATE`: a host that is not recorded as silent has not confirmed in time that the instances still run.
+	// - `CANNOT_PUBLISH`: a host with instances of the group starts no container with published ports.
+	// - `CRASH_LOOP`: instances fail one after another, soon after they enter service.
+	// - `EXIT_LOOP`: the same for workers that exit with status 0.
+	// - `STARTING`, `UNPROVEN`: it is too early to tell whether the program stays up. With the second, it listens,
+	//   or the leader has no result of its changed health check.
+	// - `PORT_CLOSED`: the service names lead to no port, although one is expected.
+	// - `OUTDATED`: an instance has another version than the group names, and no refresh runs.
+	// - `KEPT_SETTINGS`: a version to which the group has gone back keeps earlier settings. Waiting does not end this warning.
+	// - `VOLUME_HAS_BACKUP`, `BACKUPS_NOT_LISTED`: a launch does not create a volume that has a backup, or may have one.
 	//
 	// Only if the request has a demand:
 	//
-	//   - `DELETING`: the group is being deleted.
-	//   - `HALTED`, `DEPLOY_HALTED`: a pause or a suspended process holds back capacity or a task, or only a deploy.
-	//   - `DEPLOYING`, `PRE_DEPLOY`: a refresh runs, or the group waits for its `preDeploy` job without one.
-	//   - `PRE_DEPLOY_FAILED`, `ROLLED_BACK`: the deploy has failed.
-	//   - `LAUNCH_WAITS`: launches wait for a predecessor, a job or a host.
-	//   - `LAUNCH_FAILED`, `LAUNCH_BLOCKED`, `LAUNCH_DELAYED`, `STALLED`: capacity is missing, and launches fail, or a
-	//     condition prevents them, or they pause after a loop, or nothing is launched, as on full hosts.
-	//   - `GROWING`: the minimum serves, but not yet all that the rules ask for.
-	//   - `RELAY_FAILING`: a host does not take the service names.
-	//   - `NO_CONNECTION`: the connections of a host's relay to the group fail, although the group listens.
-	//   - `RULE_MISSING`: the request's `rule` does not exist.
-	//   - `SOURCE_FAILING`, `RULE_BLIND`: the request's `rule` gets no number, or any rule has no data.
-	//   - `UNANSWERED`, `UNTRIED`: in a group with a `load` rule, no worker of the version has answered its busy check.
-	//     With the second, none is in service.
-	//   - `IMAGE_CHECK_FAILS`: the health check of a worker's image fails, while the worker answers its busy check.
-	//   - `DEPENDENCY_MISSING`, `QUEUE_NOT_COUNTED`, `QUEUE_STALLED`: the findings of these names.
+	// - `DELETING`: the group is being deleted.
+	// - `HALTED`, `DEPLOY_HALTED`: a pause or a suspended process holds back capacity or a task, or only a deploy.
+	// - `DEPLOYING`, `PRE_DEPLOY`: a refresh runs, or the group waits for its `preDeploy` job without one.
+	// - `PRE_DEPLOY_FAILED`, `ROLLED_BACK`: the deploy has failed.
+	// - `LAUNCH_WAITS`: launches wait for a predecessor, a job or a host.
+	// - `LAUNCH_FAILED`, `LAUNCH_BLOCKED`, `LAUNCH_DELAYED`, `STALLED`: capacity is missing, and launches fail, or a
+	//   condition prevents them, or they pause after a loop, or nothing is launched, as on full hosts.
+	// - `GROWING`: the minimum serves, but not yet all that the rules ask for.
+	// - `RELAY_FAILING`: a host does not take the service names.
+	// - `NO_CONNECTION`: the connections of a host's relay to the group fail, although the group listens.
+	// - `RULE_MISSING`: the request's `rule` does not exist.
+	// - `SOURCE_FAILING`, `RULE_BLIND`: the request's `rule` gets no number, or any rule has no data.
+	// - `UNANSWERED`, `UNTRIED`: in a group with a `load` rule, no worker of the version has answered its busy check.
+	//   With the second, none is in service.
+	// - `IMAGE_CHECK_FAILS`: the health check of a worker's image fails, while the worker answers its busy check.
+	// - `DEPENDENCY_MISSING`, `QUEUE_NOT_COUNTED`, `QUEUE_STALLED`: the findings of these names.
 	//
 	// More may be added.
 	Code string `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
@@ -1171,31 +1171,31 @@ var File_autoscaling_v1_decision_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_decision_proto_rawDesc = "" +
 	"\n" +
-	"\x1dautoscaling/v1/decision.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xdd\x02\n" +
-	"\vExplanation\x12\x1f\n" +
-	"\bresource\x18\x01 \x01(\tB\x03\xe0A\x03R\bresource\x123\n" +
-	"\x04time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\x04time\x12\x1d\n" +
-	"\asummary\x18\x03 \x01(\tB\x03\xe0A\x03R\asummary\x12>\n" +
+	"\x1dautoscaling/v1/decision.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xe5\x02\n" +
+	"\vExplanation\x12 \n" +
+	"\bresource\x18\x01 \x01(\tB\x04\xe2A\x01\x03R\bresource\x124\n" +
+	"\x04time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\x04time\x12\x1e\n" +
+	"\asummary\x18\x03 \x01(\tB\x04\xe2A\x01\x03R\asummary\x12?\n" +
 	"\n" +
-	"statements\x18\x04 \x03(\v2\x19.autoscaling.v1.StatementB\x03\xe0A\x03R\n" +
-	"statements\x12\x1f\n" +
-	"\boverview\x18\x05 \x03(\tB\x03\xe0A\x03R\boverview\x12\x1b\n" +
-	"\x06advice\x18\x06 \x01(\tB\x03\xe0A\x03R\x06advice\x12\x1d\n" +
-	"\acommand\x18\a \x01(\tB\x03\xe0A\x03R\acommand\x12<\n" +
-	"\treadiness\x18\b \x01(\v2\x19.autoscaling.v1.ReadinessB\x03\xe0A\x03R\treadiness\"\xd3\x04\n" +
-	"\tReadiness\x12<\n" +
-	"\x06doubts\x18\x01 \x03(\v2\x1f.autoscaling.v1.Readiness.DoubtB\x03\xe0A\x03R\x06doubts\x12:\n" +
-	"\x05state\x18\x02 \x01(\x0e2\x1f.autoscaling.v1.Readiness.StateB\x03\xe0A\x03R\x05state\x12\x1b\n" +
-	"\x06usable\x18\x03 \x01(\bB\x03\xe0A\x03R\x06usable\x1a\x95\x02\n" +
-	"\x05Doubt\x12\x17\n" +
-	"\x04code\x18\x01 \x01(\tB\x03\xe0A\x03R\x04code\x12\x1b\n" +
-	"\x06reason\x18\x02 \x01(\tB\x03\xe0A\x03R\x06reason\x12\x1b\n" +
-	"\x06advice\x18\x03 \x01(\tB\x03\xe0A\x03R\x06advice\x12\x1d\n" +
-	"\acommand\x18\x04 \x01(\tB\x03\xe0A\x03R\acommand\x12\x1f\n" +
-	"\binstance\x18\x05 \x01(\tB\x03\xe0A\x03R\binstance\x12:\n" +
-	"\x05state\x18\x06 \x01(\x0e2\x1f.autoscaling.v1.Readiness.StateB\x03\xe0A\x03R\x05state\x12=\n" +
+	"statements\x18\x04 \x03(\v2\x19.autoscaling.v1.StatementB\x04\xe2A\x01\x03R\n" +
+	"statements\x12 \n" +
+	"\boverview\x18\x05 \x03(\tB\x04\xe2A\x01\x03R\boverview\x12\x1c\n" +
+	"\x06advice\x18\x06 \x01(\tB\x04\xe2A\x01\x03R\x06advice\x12\x1e\n" +
+	"\acommand\x18\a \x01(\tB\x04\xe2A\x01\x03R\acommand\x12=\n" +
+	"\treadiness\x18\b \x01(\v2\x19.autoscaling.v1.ReadinessB\x04\xe2A\x01\x03R\treadiness\"\xdd\x04\n" +
+	"\tReadiness\x12=\n" +
+	"\x06doubts\x18\x01 \x03(\v2\x1f.autoscaling.v1.Readiness.DoubtB\x04\xe2A\x01\x03R\x06doubts\x12;\n" +
+	"\x05state\x18\x02 \x01(\x0e2\x1f.autoscaling.v1.Readiness.StateB\x04\xe2A\x01\x03R\x05state\x12\x1c\n" +
+	"\x06usable\x18\x03 \x01(\bB\x04\xe2A\x01\x03R\x06usable\x1a\x9c\x02\n" +
+	"\x05Doubt\x12\x18\n" +
+	"\x04code\x18\x01 \x01(\tB\x04\xe2A\x01\x03R\x04code\x12\x1c\n" +
+	"\x06reason\x18\x02 \x01(\tB\x04\xe2A\x01\x03R\x06reason\x12\x1c\n" +
+	"\x06advice\x18\x03 \x01(\tB\x04\xe2A\x01\x03R\x06advice\x12\x1e\n" +
+	"\acommand\x18\x04 \x01(\tB\x04\xe2A\x01\x03R\acommand\x12 \n" +
+	"\binstance\x18\x05 \x01(\tB\x04\xe2A\x01\x03R\binstance\x12;\n" +
+	"\x05state\x18\x06 \x01(\x0e2\x1f.autoscaling.v1.Readiness.StateB\x04\xe2A\x01\x03R\x05state\x12>\n" +
 	"\n" +
-	"grace_time\x18\a \x01(\v2\x19.google.protobuf.DurationB\x03\xe0A\x03R\tgraceTime\"S\n" +
+	"grace_time\x18\a \x01(\v2\x19.google.protobuf.DurationB\x04\xe2A\x01\x03R\tgraceTime\"S\n" +
 	"\x06Demand\x12\x16\n" +
 	"\x12DEMAND_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aVOLUMES\x10\x01\x12\f\n" +
@@ -1225,39 +1225,39 @@ const file_autoscaling_v1_decision_proto_rawDesc = "" +
 	"\aPRESENT\x10\x03\x12\v\n" +
 	"\aPROBLEM\x10\x04\x12\b\n" +
 	"\x04NEXT\x10\x05\x12\a\n" +
-	"\x03END\x10\x06\"\xee\x03\n" +
-	"\aFinding\x12\x17\n" +
-	"\x04kind\x18\x01 \x01(\tB\x03\xe0A\x03R\x04kind\x12A\n" +
-	"\bseverity\x18\x02 \x01(\x0e2 .autoscaling.v1.Finding.SeverityB\x03\xe0A\x03R\bseverity\x12\x1f\n" +
-	"\bresource\x18\x03 \x01(\tB\x03\xe0A\x03R\bresource\x12\x19\n" +
-	"\x05group\x18\x04 \x01(\tB\x03\xe0A\x03R\x05group\x12\x1d\n" +
-	"\aproblem\x18\x05 \x01(\tB\x03\xe0A\x03R\aproblem\x12\x19\n" +
-	"\x05cause\x18\x06 \x01(\tB\x03\xe0A\x03R\x05cause\x12\x17\n" +
-	"\x04next\x18\a \x01(\tB\x03\xe0A\x03R\x04next\x12\x1d\n" +
-	"\acommand\x18\b \x01(\tB\x03\xe0A\x03R\acommand\x125\n" +
-	"\x05since\x18\t \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\x05since\x12;\n" +
+	"\x03END\x10\x06\"\xf9\x03\n" +
+	"\aFinding\x12\x18\n" +
+	"\x04kind\x18\x01 \x01(\tB\x04\xe2A\x01\x03R\x04kind\x12B\n" +
+	"\bseverity\x18\x02 \x01(\x0e2 .autoscaling.v1.Finding.SeverityB\x04\xe2A\x01\x03R\bseverity\x12 \n" +
+	"\bresource\x18\x03 \x01(\tB\x04\xe2A\x01\x03R\bresource\x12\x1a\n" +
+	"\x05group\x18\x04 \x01(\tB\x04\xe2A\x01\x03R\x05group\x12\x1e\n" +
+	"\aproblem\x18\x05 \x01(\tB\x04\xe2A\x01\x03R\aproblem\x12\x1a\n" +
+	"\x05cause\x18\x06 \x01(\tB\x04\xe2A\x01\x03R\x05cause\x12\x18\n" +
+	"\x04next\x18\a \x01(\tB\x04\xe2A\x01\x03R\x04next\x12\x1e\n" +
+	"\acommand\x18\b \x01(\tB\x04\xe2A\x01\x03R\acommand\x126\n" +
+	"\x05since\x18\t \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\x05since\x12<\n" +
 	"\bdeadline\x18\n" +
-	" \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\bdeadline\x12\x1b\n" +
-	"\x06advice\x18\v \x01(\tB\x03\xe0A\x03R\x06advice\"H\n" +
+	" \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\bdeadline\x12\x1c\n" +
+	"\x06advice\x18\v \x01(\tB\x04\xe2A\x01\x03R\x06advice\"H\n" +
 	"\bSeverity\x12\x18\n" +
 	"\x14SEVERITY_UNSPECIFIED\x10\x00\x12\n" +
 	"\n" +
 	"\x06NOTICE\x10\x01\x12\v\n" +
 	"\aWARNING\x10\x02\x12\t\n" +
-	"\x05ERROR\x10\x03\"\x92\x03\n" +
-	"\x13ExplainGroupRequest\x12T\n" +
-	"\x04name\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
+	"\x05ERROR\x10\x03\"\x93\x03\n" +
+	"\x13ExplainGroupRequest\x12U\n" +
+	"\x04name\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
 	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\x12B\n" +
 	"\x06demand\x18\x03 \x01(\x0e2 .autoscaling.v1.Readiness.DemandB\b\xbaH\x05\x82\x01\x02\x10\x01R\x06demand\x12\x1b\n" +
 	"\x04size\x18\x04 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\x04size\x12\x18\n" +
 	"\aapplied\x18\x05 \x01(\bR\aapplied\x12\x1b\n" +
 	"\x04rule\x18\x06 \x01(\tB\a\xbaH\x04r\x02\x18?R\x04rule\x12D\n" +
-	"\x10grace_start_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\x0egraceStartTime\"\xd1\x01\n" +
-	"\x16ExplainInstanceRequest\x12n\n" +
-	"\x04name\x18\x01 \x01(\tBZ\xe0A\x02\xbaHT\xc8\x01\x01rO2M^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/instances/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
-	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\x87\x03\n" +
-	"\x13ListFindingsRequest\x12A\n" +
-	"\x06parent\x18\x01 \x01(\tB)\xe0A\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
+	"\x10grace_start_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\x0egraceStartTime\"\xd2\x01\n" +
+	"\x16ExplainInstanceRequest\x12o\n" +
+	"\x04name\x18\x01 \x01(\tB[\xe2A\x01\x02\xbaHT\xc8\x01\x01rO2M^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/instances/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
+	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\x88\x03\n" +
+	"\x13ListFindingsRequest\x12B\n" +
+	"\x06parent\x18\x01 \x01(\tB*\xe2A\x01\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
 	"\tpage_size\x18\x02 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\bpageSize\x12'\n" +
 	"\n" +
 	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\bR\tpageToken\x12\x1b\n" +

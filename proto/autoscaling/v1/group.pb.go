@@ -4210,22 +4210,22 @@ var File_autoscaling_v1_group_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\n" +
-	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\"autoscaling/v1/backup_policy.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/host.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xe2?\n" +
-	"\x05Group\x12\x17\n" +
-	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
-	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
-	"\x03uid\x18\x03 \x01(\tB\x03\xe0A\x03R\x03uid\x12j\n" +
+	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\"autoscaling/v1/backup_policy.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/host.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xfc?\n" +
+	"\x05Group\x12\x18\n" +
+	"\x04name\x18\x01 \x01(\tB\x04\xe2A\x01\bR\x04name\x12\x16\n" +
+	"\x03ari\x18\x02 \x01(\tB\x04\xe2A\x01\x03R\x03ari\x12\x16\n" +
+	"\x03uid\x18\x03 \x01(\tB\x04\xe2A\x01\x03R\x03uid\x12j\n" +
 	"\x0eexternal_names\x18\x04 \x03(\v2(.autoscaling.v1.Group.ExternalNamesEntryB\x19\xbaH\x16\x9a\x01\x13\x10\x10\"\x06r\x04\x10\x01\x18?*\ar\x05\x10\x01\x18\xff\x01R\rexternalNames\x12S\n" +
-	"\x06labels\x18\x05 \x03(\v2!.autoscaling.v1.Group.LabelsEntryB\x18\xbaH\x15\x9a\x01\x12\x10@\"\ar\x05\x10\x01\x18\x80\x01*\x05r\x03\x18\x80\x02R\x06labels\x12@\n" +
-	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
-	"createTime\x12@\n" +
-	"\vupdate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
+	"\x06labels\x18\x05 \x03(\v2!.autoscaling.v1.Group.LabelsEntryB\x18\xbaH\x15\x9a\x01\x12\x10@\"\ar\x05\x10\x01\x18\x80\x01*\x05r\x03\x18\x80\x02R\x06labels\x12A\n" +
+	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
+	"createTime\x12A\n" +
+	"\vupdate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
 	"updateTime\x12\x1c\n" +
 	"\x04etag\x18\b \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x04etag\x12i\n" +
 	"\x0edialect_fields\x18\t \x03(\v2(.autoscaling.v1.Group.DialectFieldsEntryB\x18\xbaH\x15\x9a\x01\x12\x10\b\"\x06r\x04\x10\x01\x18?*\x06r\x04(\x80\x80\x01R\rdialectFields\x12+\n" +
 	"\bmin_size\x18\n" +
-	" \x01(\x05B\v\xbaH\b\x1a\x06\x18\xc0\x84=(\x00H\x00R\aminSize\x88\x01\x01\x12.\n" +
-	"\bmax_size\x18\v \x01(\x05B\x0e\xe0A\x02\xbaH\b\x1a\x06\x18\xc0\x84=(\x00H\x01R\amaxSize\x88\x01\x01\x12;\n" +
+	" \x01(\x05B\v\xbaH\b\x1a\x06\x18\xc0\x84=(\x00H\x00R\aminSize\x88\x01\x01\x12/\n" +
+	"\bmax_size\x18\v \x01(\x05B\x0f\xe2A\x01\x02\xbaH\b\x1a\x06\x18\xc0\x84=(\x00H\x01R\amaxSize\x88\x01\x01\x12;\n" +
 	"\x10desired_capacity\x18\f \x01(\x05B\v\xbaH\b\x1a\x06\x18\xc0\x84=(\x00H\x02R\x0fdesiredCapacity\x88\x01\x01\x12N\n" +
 	"\fdesired_mode\x18\r \x01(\x0e2!.autoscaling.v1.Group.DesiredModeB\b\xbaH\x05\x82\x01\x02\x10\x01R\vdesiredMode\x12R\n" +
 	"\rconfiguration\x18\x0e \x01(\v2,.autoscaling.v1.Group.ConfigurationReferenceR\rconfiguration\x12:\n" +
@@ -4248,10 +4248,10 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\x14launch_failure_limit\x18\x1f \x01(\x05B\n" +
 	"\xbaH\a\x1a\x05\x18\xe8\a(\x01H\x03R\x12launchFailureLimit\x88\x01\x01\x12c\n" +
 	"\x13suspended_processes\x18  \x03(\x0e2\x1d.autoscaling.v1.Group.ProcessB\x13\xbaH\x10\x92\x01\r\x10\x10\x18\x01\"\a\x82\x01\x04\x10\x01 \x00R\x12suspendedProcesses\x12i\n" +
-	"\x13deletion_protection\x18! \x01(\x0e2..autoscaling.v1.Group.DeletionProtection.LevelB\b\xbaH\x05\x82\x01\x02\x10\x01R\x12deletionProtection\x12\x1b\n" +
-	"\x06paused\x18\" \x01(\bB\x03\xe0A\x04R\x06paused\x12@\n" +
-	"\x11propagated_labels\x18# \x03(\tB\x13\xbaH\x10\x92\x01\r\x10@\x18\x01\"\ar\x05\x10\x01\x18\x80\x01R\x10propagatedLabels\x12@\n" +
-	"\x05hooks\x18$ \x03(\v2\x1d.autoscaling.v1.LifecycleHookB\v\xe0A\x04\xbaH\x05\x92\x01\x02\x102R\x05hooks\x12C\n" +
+	"\x13deletion_protection\x18! \x01(\x0e2..autoscaling.v1.Group.DeletionProtection.LevelB\b\xbaH\x05\x82\x01\x02\x10\x01R\x12deletionProtection\x12\x1c\n" +
+	"\x06paused\x18\" \x01(\bB\x04\xe2A\x01\x04R\x06paused\x12@\n" +
+	"\x11propagated_labels\x18# \x03(\tB\x13\xbaH\x10\x92\x01\r\x10@\x18\x01\"\ar\x05\x10\x01\x18\x80\x01R\x10propagatedLabels\x12A\n" +
+	"\x05hooks\x18$ \x03(\v2\x1d.autoscaling.v1.LifecycleHookB\f\xe2A\x01\x04\xbaH\x05\x92\x01\x02\x102R\x05hooks\x12C\n" +
 	"\vmaintenance\x18% \x01(\v2!.autoscaling.v1.Group.MaintenanceR\vmaintenance\x12^\n" +
 	"\x15max_instance_lifetime\x18& \x01(\v2\x19.google.protobuf.DurationB\x0f\xbaH\f\xaa\x01\t\"\x05\b\x80\xe7\x84\x0f2\x00R\x13maxInstanceLifetime\x12G\n" +
 	"\n" +
@@ -4280,24 +4280,24 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\x0eshared_volumes\x18G \x03(\tB\x13\xbaH\x10\x92\x01\r\x10@\x18\x01\"\ar\x05\x10\x01\x18\xff\x01R\rsharedVolumes\x12\x1a\n" +
 	"\bfailover\x18H \x01(\bR\bfailover\x124\n" +
 	"\x06backup\x18I \x01(\v2\x1c.autoscaling.v1.BackupPolicyR\x06backup\x124\n" +
-	"\x0fmax_connections\x18J \x01(\x05B\v\xbaH\b\x1a\x06\x18\xc0\x84=(\x00R\x0emaxConnections\x126\n" +
-	"\x05state\x182 \x01(\x0e2\x1b.autoscaling.v1.Group.StateB\x03\xe0A\x03R\x05state\x12>\n" +
+	"\x0fmax_connections\x18J \x01(\x05B\v\xbaH\b\x1a\x06\x18\xc0\x84=(\x00R\x0emaxConnections\x127\n" +
+	"\x05state\x182 \x01(\x0e2\x1b.autoscaling.v1.Group.StateB\x04\xe2A\x01\x03R\x05state\x12?\n" +
 	"\n" +
-	"conditions\x183 \x03(\v2\x19.autoscaling.v1.ConditionB\x03\xe0A\x03R\n" +
-	"conditions\x129\n" +
-	"\x06counts\x184 \x01(\v2\x1c.autoscaling.v1.Group.CountsB\x03\xe0A\x03R\x06counts\x12F\n" +
-	"\x0ecooldown_until\x185 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\rcooldownUntil\x12#\n" +
+	"conditions\x183 \x03(\v2\x19.autoscaling.v1.ConditionB\x04\xe2A\x01\x03R\n" +
+	"conditions\x12:\n" +
+	"\x06counts\x184 \x01(\v2\x1c.autoscaling.v1.Group.CountsB\x04\xe2A\x01\x03R\x06counts\x12G\n" +
+	"\x0ecooldown_until\x185 \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\rcooldownUntil\x12$\n" +
 	"\n" +
-	"generation\x186 \x01(\x05B\x03\xe0A\x03R\n" +
-	"generation\x12X\n" +
-	"\x14launch_configuration\x187 \x01(\v2 .autoscaling.v1.VersionReferenceB\x03\xe0A\x03R\x13launchConfiguration\x126\n" +
-	"\arefresh\x188 \x01(\v2\x17.autoscaling.v1.RefreshB\x03\xe0A\x03R\arefresh\x12V\n" +
-	"\x11pre_deploy_status\x189 \x01(\v2%.autoscaling.v1.Group.PreDeployStatusB\x03\xe0A\x03R\x0fpreDeployStatus\x12N\n" +
-	"\fvolume_hosts\x18: \x03(\v2&.autoscaling.v1.Group.VolumeHostsEntryB\x03\xe0A\x03R\vvolumeHosts\x12-\n" +
-	"\x04cost\x18; \x01(\v2\x14.autoscaling.v1.CostB\x03\xe0A\x03R\x04cost\x12&\n" +
-	"\fimage_digest\x18< \x01(\tB\x03\xe0A\x03R\vimageDigest\x12\x1c\n" +
-	"\aused_by\x18= \x03(\tB\x03\xe0A\x03R\x06usedBy\x12F\n" +
-	"\vmemory_need\x18> \x01(\v2 .autoscaling.v1.Group.MemoryNeedB\x03\xe0A\x03R\n" +
+	"generation\x186 \x01(\x05B\x04\xe2A\x01\x03R\n" +
+	"generation\x12Y\n" +
+	"\x14launch_configuration\x187 \x01(\v2 .autoscaling.v1.VersionReferenceB\x04\xe2A\x01\x03R\x13launchConfiguration\x127\n" +
+	"\arefresh\x188 \x01(\v2\x17.autoscaling.v1.RefreshB\x04\xe2A\x01\x03R\arefresh\x12W\n" +
+	"\x11pre_deploy_status\x189 \x01(\v2%.autoscaling.v1.Group.PreDeployStatusB\x04\xe2A\x01\x03R\x0fpreDeployStatus\x12O\n" +
+	"\fvolume_hosts\x18: \x03(\v2&.autoscaling.v1.Group.VolumeHostsEntryB\x04\xe2A\x01\x03R\vvolumeHosts\x12.\n" +
+	"\x04cost\x18; \x01(\v2\x14.autoscaling.v1.CostB\x04\xe2A\x01\x03R\x04cost\x12'\n" +
+	"\fimage_digest\x18< \x01(\tB\x04\xe2A\x01\x03R\vimageDigest\x12\x1d\n" +
+	"\aused_by\x18= \x03(\tB\x04\xe2A\x01\x03R\x06usedBy\x12G\n" +
+	"\vmemory_need\x18> \x01(\v2 .autoscaling.v1.Group.MemoryNeedB\x04\xe2A\x01\x03R\n" +
 	"memoryNeed\x1aB\n" +
 	"\fAntiAffinity\"2\n" +
 	"\x05Scope\x12\x15\n" +
@@ -4310,17 +4310,17 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\x04NONE\x10\x01\x12\x0e\n" +
 	"\n" +
 	"FORCE_ONLY\x10\x02\x12\a\n" +
-	"\x03ALL\x10\x03\x1aL\n" +
-	"\x04Zone\x12 \n" +
-	"\x04zone\x18\x01 \x01(\tB\f\xe0A\x02\xbaH\x06r\x04\x10\x01\x18?R\x04zone\x12\"\n" +
+	"\x03ALL\x10\x03\x1aM\n" +
+	"\x04Zone\x12!\n" +
+	"\x04zone\x18\x01 \x01(\tB\r\xe2A\x01\x02\xbaH\x06r\x04\x10\x01\x18?R\x04zone\x12\"\n" +
 	"\anetwork\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\anetwork\x1a\xef\x02\n" +
 	"\x16ConfigurationReference\x12\x1c\n" +
 	"\x04name\x18\x01 \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\x04name\x12\xb6\x02\n" +
 	"\aversion\x18\x02 \x01(\v2\x16.google.protobuf.ValueB\x83\x02\xbaH\xff\x01\xba\x01\xfb\x01\n" +
-	"\x1fconfiguration_reference.version\x121must be a version's number, \"LATEST\" or \"DEFAULT\"\x1a\xa4\x01type(this) == double ? this >= 1.0 && this <= 2147483647.0 && this == double(int(this)) : type(this) == string && this.matches('^(LATEST|DEFAULT|[1-9][0-9]{0,8})$')R\aversion\x1a\xc0\x06\n" +
-	"\bBalancer\x12(\n" +
-	"\bprovider\x18\x01 \x01(\tB\f\xe0A\x02\xbaH\x06r\x04\x10\x01\x18?R\bprovider\x12!\n" +
-	"\x04pool\x18\x02 \x01(\tB\r\xe0A\x02\xbaH\ar\x05\x10\x01\x18\xff\x01R\x04pool\x12\x1f\n" +
+	"\x1fconfiguration_reference.version\x121must be a version's number, \"LATEST\" or \"DEFAULT\"\x1a\xa4\x01type(this) == double ? this >= 1.0 && this <= 2147483647.0 && this == double(int(this)) : type(this) == string && this.matches('^(LATEST|DEFAULT|[1-9][0-9]{0,8})$')R\aversion\x1a\xc2\x06\n" +
+	"\bBalancer\x12)\n" +
+	"\bprovider\x18\x01 \x01(\tB\r\xe2A\x01\x02\xbaH\x06r\x04\x10\x01\x18?R\bprovider\x12\"\n" +
+	"\x04pool\x18\x02 \x01(\tB\x0e\xe2A\x01\x02\xbaH\ar\x05\x10\x01\x18\xff\x01R\x04pool\x12\x1f\n" +
 	"\x04port\x18\x03 \x01(\x05B\v\xbaH\b\x1a\x06\x18\xff\xff\x03(\x00R\x04port\x12'\n" +
 	"\x06weight\x18\x04 \x01(\x05B\n" +
 	"\xbaH\a\x1a\x05\x18\x80\x02(\x00H\x00R\x06weight\x88\x01\x01\x12M\n" +
@@ -4343,11 +4343,11 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\aVERSION\x10\x01\x12\f\n" +
 	"\bINSTANCE\x10\x02\x12\b\n" +
 	"\x04NONE\x10\x03B\t\n" +
-	"\a_weight\x1aY\n" +
+	"\a_weight\x1a[\n" +
 	"\n" +
-	"AccessList\x12(\n" +
-	"\bprovider\x18\x01 \x01(\tB\f\xe0A\x02\xbaH\x06r\x04\x10\x01\x18?R\bprovider\x12!\n" +
-	"\x04list\x18\x02 \x01(\tB\r\xe0A\x02\xbaH\ar\x05\x10\x01\x18\xff\x01R\x04list\x1a\xbe\x01\n" +
+	"AccessList\x12)\n" +
+	"\bprovider\x18\x01 \x01(\tB\r\xe2A\x01\x02\xbaH\x06r\x04\x10\x01\x18?R\bprovider\x12\"\n" +
+	"\x04list\x18\x02 \x01(\tB\x0e\xe2A\x01\x02\xbaH\ar\x05\x10\x01\x18\xff\x01R\x04list\x1a\xbe\x01\n" +
 	"\vMaintenance\x12>\n" +
 	"\x13min_healthy_percent\x18\x01 \x01(\x05B\t\xbaH\x06\x1a\x04\x18d(\x00H\x00R\x11minHealthyPercent\x88\x01\x01\x12?\n" +
 	"\x13max_healthy_percent\x18\x02 \x01(\x05B\n" +
@@ -4509,21 +4509,22 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\bPROVIDER\x10\x01\x12\f\n" +
 	"\bBALANCER\x10\x02\x12\t\n" +
 	"\x05PROBE\x10\x03B\x12\n" +
-	"\x10_storm_threshold\"\xa8\x02\n" +
-	"\x12CreateGroupRequest\x12A\n" +
-	"\x06parent\x18\x01 \x01(\tB)\xe0A\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12I\n" +
-	"\bgroup_id\x18\x02 \x01(\tB.\xe0A\x02\xbaH(\xc8\x01\x01r#2!^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$R\agroupId\x126\n" +
-	"\x05group\x18\x03 \x01(\v2\x15.autoscaling.v1.GroupB\t\xe0A\x02\xbaH\x03\xc8\x01\x01R\x05group\x12'\n" +
+	"\x10_storm_threshold\"\xab\x02\n" +
+	"\x12CreateGroupRequest\x12B\n" +
+	"\x06parent\x18\x01 \x01(\tB*\xe2A\x01\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12J\n" +
+	"\bgroup_id\x18\x02 \x01(\tB/\xe2A\x01\x02\xbaH(\xc8\x01\x01r#2!^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$R\agroupId\x127\n" +
+	"\x05group\x18\x03 \x01(\v2\x15.autoscaling.v1.GroupB\n" +
+	"\xe2A\x01\x02\xbaH\x03\xc8\x01\x01R\x05group\x12'\n" +
 	"\n" +
 	"request_id\x18\x04 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\"\xd1\x01\n" +
-	"\x0fGetGroupRequest\x12T\n" +
-	"\x04name\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
+	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\"\xd2\x01\n" +
+	"\x0fGetGroupRequest\x12U\n" +
+	"\x04name\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
 	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\x12\x1f\n" +
 	"\vcheck_image\x18\x03 \x01(\bR\n" +
-	"checkImage\"\xd2\x02\n" +
-	"\x11ListGroupsRequest\x12A\n" +
-	"\x06parent\x18\x01 \x01(\tB)\xe0A\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
+	"checkImage\"\xd3\x02\n" +
+	"\x11ListGroupsRequest\x12B\n" +
+	"\x06parent\x18\x01 \x01(\tB*\xe2A\x01\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
 	"\tpage_size\x18\x02 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\bpageSize\x12'\n" +
 	"\n" +
 	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\bR\tpageToken\x12\x1b\n" +
@@ -4536,47 +4537,48 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\"\n" +
 	"\n" +
 	"total_size\x18\x03 \x01(\x05H\x00R\ttotalSize\x88\x01\x01B\r\n" +
-	"\v_total_size\"\xf7\x02\n" +
-	"\x12UpdateGroupRequest\x126\n" +
-	"\x05group\x18\x01 \x01(\v2\x15.autoscaling.v1.GroupB\t\xe0A\x02\xbaH\x03\xc8\x01\x01R\x05group\x12;\n" +
+	"\v_total_size\"\xf8\x02\n" +
+	"\x12UpdateGroupRequest\x127\n" +
+	"\x05group\x18\x01 \x01(\v2\x15.autoscaling.v1.GroupB\n" +
+	"\xe2A\x01\x02\xbaH\x03\xc8\x01\x01R\x05group\x12;\n" +
 	"\vupdate_mask\x18\x02 \x01(\v2\x1a.google.protobuf.FieldMaskR\n" +
 	"updateMask\x12'\n" +
 	"\n" +
 	"request_id\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly:\x9d\x01\xbaH\x99\x01\x1a\x96\x01\n" +
 	"\n" +
-	"group.name\x128group.name must be namespaces/{namespace}/groups/{group}\x1aNthis.group.name.matches('^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$')\"\xa1\x02\n" +
-	"\x12DeleteGroupRequest\x12T\n" +
-	"\x04name\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12\x14\n" +
+	"group.name\x128group.name must be namespaces/{namespace}/groups/{group}\x1aNthis.group.name.matches('^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$')\"\xa2\x02\n" +
+	"\x12DeleteGroupRequest\x12U\n" +
+	"\x04name\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12\x14\n" +
 	"\x05force\x18\x02 \x01(\bR\x05force\x12'\n" +
 	"\n" +
 	"request_id\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly\x12\x1d\n" +
 	"\n" +
 	"skip_hooks\x18\x05 \x01(\bR\tskipHooks\x122\n" +
-	"\x15unless_protected_task\x18\x06 \x01(\bR\x13unlessProtectedTask\"\xbb\x01\n" +
-	"\x15ReconcileGroupRequest\x12T\n" +
-	"\x04name\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
+	"\x15unless_protected_task\x18\x06 \x01(\bR\x13unlessProtectedTask\"\xbc\x01\n" +
+	"\x15ReconcileGroupRequest\x12U\n" +
+	"\x04name\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xe2\x01\n" +
-	"\x15RebalanceGroupRequest\x12T\n" +
-	"\x04name\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xe3\x01\n" +
+	"\x15RebalanceGroupRequest\x12U\n" +
+	"\x04name\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\x12%\n" +
-	"\x0ehonor_cooldown\x18\x04 \x01(\bR\rhonorCooldown\"\xbe\x02\n" +
-	"\x19SetDesiredCapacityRequest\x12T\n" +
-	"\x04name\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12A\n" +
-	"\x10desired_capacity\x18\x02 \x01(\x05B\x11\xe0A\x02\xbaH\v\xc8\x01\x01\x1a\x06\x18\xc0\x84=(\x00H\x00R\x0fdesiredCapacity\x88\x01\x01\x12%\n" +
+	"\x0ehonor_cooldown\x18\x04 \x01(\bR\rhonorCooldown\"\xc0\x02\n" +
+	"\x19SetDesiredCapacityRequest\x12U\n" +
+	"\x04name\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12B\n" +
+	"\x10desired_capacity\x18\x02 \x01(\x05B\x12\xe2A\x01\x02\xbaH\v\xc8\x01\x01\x1a\x06\x18\xc0\x84=(\x00H\x00R\x0fdesiredCapacity\x88\x01\x01\x12%\n" +
 	"\x0ehonor_cooldown\x18\x03 \x01(\bR\rhonorCooldown\x12'\n" +
 	"\n" +
 	"request_id\x18\x04 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnlyB\x13\n" +
-	"\x11_desired_capacity\"\x88\x02\n" +
-	"\x1eBatchSetDesiredCapacityRequest\x12A\n" +
-	"\x06parent\x18\x01 \x01(\tB)\xe0A\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12V\n" +
-	"\brequests\x18\x02 \x03(\v2).autoscaling.v1.SetDesiredCapacityRequestB\x0f\xe0A\x02\xbaH\t\xc8\x01\x01\x92\x01\x03\x10\xe8\aR\brequests\x12&\n" +
+	"\x11_desired_capacity\"\x8a\x02\n" +
+	"\x1eBatchSetDesiredCapacityRequest\x12B\n" +
+	"\x06parent\x18\x01 \x01(\tB*\xe2A\x01\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12W\n" +
+	"\brequests\x18\x02 \x03(\v2).autoscaling.v1.SetDesiredCapacityRequestB\x10\xe2A\x01\x02\xbaH\t\xc8\x01\x01\x92\x01\x03\x10\xe8\aR\brequests\x12&\n" +
 	"\n" +
 	"request_id\x18\x03 \x01(\tB\a\xbaH\x04r\x02\x18|R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly\"\xec\x01\n" +
@@ -4585,61 +4587,61 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\x06Result\x126\n" +
 	"\bactivity\x18\x01 \x01(\v2\x18.autoscaling.v1.ActivityH\x00R\bactivity\x12*\n" +
 	"\x05error\x18\x02 \x01(\v2\x12.google.rpc.StatusH\x00R\x05errorB\t\n" +
-	"\aoutcome\"\xd4\x03\n" +
-	"\x12AdjustGroupRequest\x12T\n" +
-	"\x04name\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12\\\n" +
-	"\x0fadjustment_type\x18\x02 \x01(\x0e2#.autoscaling.v1.Rule.AdjustmentTypeB\x0e\xe0A\x02\xbaH\b\xc8\x01\x01\x82\x01\x02\x10\x01R\x0eadjustmentType\x12?\n" +
+	"\aoutcome\"\xd7\x03\n" +
+	"\x12AdjustGroupRequest\x12U\n" +
+	"\x04name\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12]\n" +
+	"\x0fadjustment_type\x18\x02 \x01(\x0e2#.autoscaling.v1.Rule.AdjustmentTypeB\x0f\xe2A\x01\x02\xbaH\b\xc8\x01\x01\x82\x01\x02\x10\x01R\x0eadjustmentType\x12@\n" +
 	"\n" +
-	"adjustment\x18\x03 \x01(\x05B\x1a\xe0A\x02\xbaH\x14\xc8\x01\x01\x1a\x0f\x18\xc0\x84=(\xc0\xfb\xc2\xff\xff\xff\xff\xff\xff\x01H\x00R\n" +
+	"adjustment\x18\x03 \x01(\x05B\x1b\xe2A\x01\x02\xbaH\x14\xc8\x01\x01\x1a\x0f\x18\xc0\x84=(\xc0\xfb\xc2\xff\xff\xff\xff\xff\xff\x01H\x00R\n" +
 	"adjustment\x88\x01\x01\x12E\n" +
 	"\x18min_adjustment_magnitude\x18\x04 \x01(\x05B\v\xbaH\b\x1a\x06\x18\xc0\x84=(\x00R\x16minAdjustmentMagnitude\x12%\n" +
 	"\x0ehonor_cooldown\x18\x05 \x01(\bR\rhonorCooldown\x12'\n" +
 	"\n" +
 	"request_id\x18\x06 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\a \x01(\bR\fvalidateOnlyB\r\n" +
-	"\v_adjustment\"\xb7\x01\n" +
-	"\x11PauseGroupRequest\x12T\n" +
-	"\x04name\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
+	"\v_adjustment\"\xb8\x01\n" +
+	"\x11PauseGroupRequest\x12U\n" +
+	"\x04name\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xb8\x01\n" +
-	"\x12ResumeGroupRequest\x12T\n" +
-	"\x04name\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xb9\x01\n" +
+	"\x12ResumeGroupRequest\x12U\n" +
+	"\x04name\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\x94\x02\n" +
-	"\x17SuspendProcessesRequest\x12T\n" +
-	"\x04name\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12U\n" +
-	"\tprocesses\x18\x02 \x03(\x0e2\x1d.autoscaling.v1.Group.ProcessB\x18\xe0A\x02\xbaH\x12\x92\x01\x0f\b\x01\x10\x10\x18\x01\"\a\x82\x01\x04\x10\x01 \x00R\tprocesses\x12'\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\x96\x02\n" +
+	"\x17SuspendProcessesRequest\x12U\n" +
+	"\x04name\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12V\n" +
+	"\tprocesses\x18\x02 \x03(\x0e2\x1d.autoscaling.v1.Group.ProcessB\x19\xe2A\x01\x02\xbaH\x12\x92\x01\x0f\b\x01\x10\x10\x18\x01\"\a\x82\x01\x04\x10\x01 \x00R\tprocesses\x12'\n" +
 	"\n" +
 	"request_id\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly\"\x93\x02\n" +
-	"\x16ResumeProcessesRequest\x12T\n" +
-	"\x04name\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12U\n" +
-	"\tprocesses\x18\x02 \x03(\x0e2\x1d.autoscaling.v1.Group.ProcessB\x18\xe0A\x02\xbaH\x12\x92\x01\x0f\b\x01\x10\x10\x18\x01\"\a\x82\x01\x04\x10\x01 \x00R\tprocesses\x12'\n" +
+	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly\"\x95\x02\n" +
+	"\x16ResumeProcessesRequest\x12U\n" +
+	"\x04name\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12V\n" +
+	"\tprocesses\x18\x02 \x03(\x0e2\x1d.autoscaling.v1.Group.ProcessB\x19\xe2A\x01\x02\xbaH\x12\x92\x01\x0f\b\x01\x10\x10\x18\x01\"\a\x82\x01\x04\x10\x01 \x00R\tprocesses\x12'\n" +
 	"\n" +
 	"request_id\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly\"\xa2\x02\n" +
-	"\x13RefreshGroupRequest\x12T\n" +
-	"\x04name\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
+	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly\"\xa3\x02\n" +
+	"\x13RefreshGroupRequest\x12U\n" +
+	"\x04name\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\x12\x10\n" +
 	"\x03all\x18\x04 \x01(\bR\x03all\x12\x12\n" +
 	"\x04fast\x18\x05 \x01(\bR\x04fast\x12A\n" +
-	"\x06warmup\x18\x06 \x01(\v2\x19.google.protobuf.DurationB\x0e\xbaH\v\xaa\x01\b\"\x04\b\x80\xa3\x052\x00R\x06warmup\"\xbc\x01\n" +
-	"\x16ContinueRefreshRequest\x12T\n" +
-	"\x04name\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
+	"\x06warmup\x18\x06 \x01(\v2\x19.google.protobuf.DurationB\x0e\xbaH\v\xaa\x01\b\"\x04\b\x80\xa3\x052\x00R\x06warmup\"\xbd\x01\n" +
+	"\x16ContinueRefreshRequest\x12U\n" +
+	"\x04name\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xba\x01\n" +
-	"\x14CancelRefreshRequest\x12T\n" +
-	"\x04name\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xbb\x01\n" +
+	"\x14CancelRefreshRequest\x12U\n" +
+	"\x04name\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xba\x01\n" +
-	"\x14RollbackGroupRequest\x12T\n" +
-	"\x04name\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xbb\x01\n" +
+	"\x14RollbackGroupRequest\x12U\n" +
+	"\x04name\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xb4\x01\n" +

@@ -2268,42 +2268,41 @@ var File_autoscaling_v1_host_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"\n" +
-	"\x19autoscaling/v1/host.proto\x12\x0eautoscaling.v1\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa1\x13\n" +
-	"\x04Host\x12\x17\n" +
-	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x1f\n" +
-	"\bprovider\x18\x02 \x01(\tB\x03\xe0A\x03R\bprovider\x12\x17\n" +
-	"\x04zone\x18\x03 \x01(\tB\x03\xe0A\x05R\x04zone\x125\n" +
-	"\x05state\x18\x04 \x01(\x0e2\x1a.autoscaling.v1.Host.StateB\x03\xe0A\x03R\x05state\x12%\n" +
-	"\vschedulable\x18\x05 \x01(\bB\x03\xe0A\x03R\vschedulable\x12?\n" +
-	"\bcapacity\x18\x06 \x01(\v2\x1e.autoscaling.v1.Host.ResourcesB\x03\xe0A\x03R\bcapacity\x12A\n" +
-	"\tallocated\x18\a \x01(\v2\x1e.autoscaling.v1.Host.ResourcesB\x03\xe0A\x03R\tallocated\x125\n" +
-	"\x05drain\x18\b \x01(\v2\x1a.autoscaling.v1.Host.DrainB\x03\xe0A\x03R\x05drain\x12@\n" +
-	"\vupdate_time\x18\t \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
-	"updateTime\x12J\n" +
+	"\x19autoscaling/v1/host.proto\x12\x0eautoscaling.v1\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb8\x13\n" +
+	"\x04Host\x12\x18\n" +
+	"\x04name\x18\x01 \x01(\tB\x04\xe2A\x01\bR\x04name\x12 \n" +
+	"\bprovider\x18\x02 \x01(\tB\x04\xe2A\x01\x03R\bprovider\x12\x18\n" +
+	"\x04zone\x18\x03 \x01(\tB\x04\xe2A\x01\x05R\x04zone\x126\n" +
+	"\x05state\x18\x04 \x01(\x0e2\x1a.autoscaling.v1.Host.StateB\x04\xe2A\x01\x03R\x05state\x12&\n" +
+	"\vschedulable\x18\x05 \x01(\bB\x04\xe2A\x01\x03R\vschedulable\x12@\n" +
+	"\bcapacity\x18\x06 \x01(\v2\x1e.autoscaling.v1.Host.ResourcesB\x04\xe2A\x01\x03R\bcapacity\x12B\n" +
+	"\tallocated\x18\a \x01(\v2\x1e.autoscaling.v1.Host.ResourcesB\x04\xe2A\x01\x03R\tallocated\x126\n" +
+	"\x05drain\x18\b \x01(\v2\x1a.autoscaling.v1.Host.DrainB\x04\xe2A\x01\x03R\x05drain\x12A\n" +
+	"\vupdate_time\x18\t \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
+	"updateTime\x12K\n" +
 	"\x10unreachable_time\x18\n" +
-	" \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\x0funreachableTime\x12\x1d\n" +
-	"\aproblem\x18\v \x01(\tB\x03\xe0A\x03R\aproblem\x12Q\n" +
+	" \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\x0funreachableTime\x12\x1e\n" +
+	"\aproblem\x18\v \x01(\tB\x04\xe2A\x01\x03R\aproblem\x12Q\n" +
 	"\x06labels\x18\f \x03(\v2 .autoscaling.v1.Host.LabelsEntryB\x17\xbaH\x14\x9a\x01\x11\x10@\"\x06r\x04\x10\x01\x18?*\x05r\x03\x18\xff\x01R\x06labels\x129\n" +
 	"\breserved\x18\r \x01(\v2\x1d.autoscaling.v1.Host.ReservedR\breserved\x12?\n" +
 	"\n" +
 	"overcommit\x18\x0e \x01(\v2\x1f.autoscaling.v1.Host.OvercommitR\n" +
-	"overcommit\x12>\n" +
+	"overcommit\x12?\n" +
 	"\n" +
-	"conditions\x18\x0f \x03(\v2\x19.autoscaling.v1.ConditionB\x03\xe0A\x03R\n" +
+	"conditions\x18\x0f \x03(\v2\x19.autoscaling.v1.ConditionB\x04\xe2A\x01\x03R\n" +
 	"conditions\x12\x1c\n" +
-	"\x04etag\x18\x10 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x04etag\x12E\n" +
-	"\vallocatable\x18\x11 \x01(\v2\x1e.autoscaling.v1.Host.ResourcesB\x03\xe0A\x03R\vallocatable\x12$\n" +
-	"\aaddress\x18\x12 \x01(\tB\n" +
-	"\xe0A\x05\xbaH\x04r\x02\x18@R\aaddress\x12/\n" +
-	"\x03ssh\x18\x13 \x01(\v2\x18.autoscaling.v1.Host.SshB\x03\xe0A\x05R\x03ssh\x127\n" +
-	"\x06bought\x18\x14 \x01(\v2\x1a.autoscaling.v1.BoughtHostB\x03\xe0A\x03R\x06bought\x12'\n" +
-	"\farchitecture\x18\x1e \x01(\tB\x03\xe0A\x03R\farchitecture\x125\n" +
-	"\x05usage\x18\x1f \x01(\v2\x1a.autoscaling.v1.Host.UsageB\x03\xe0A\x03R\x05usage\x12\x1b\n" +
-	"\x06public\x18  \x01(\bB\x03\xe0A\x03R\x06public\x12(\n" +
-	"\rports_address\x18! \x01(\tB\x03\xe0A\x03R\fportsAddress\x12/\n" +
-	"\x11needed_memory_mib\x18\" \x01(\x05B\x03\xe0A\x03R\x0fneededMemoryMib\x12(\n" +
-	"\rprivate_ports\x18# \x01(\bB\x03\xe0A\x03R\fprivatePorts\x12+\n" +
-	"\x0fused_memory_mib\x18( \x01(\x05B\x03\xe0A\x03R\rusedMemoryMib\x1ag\n" +
+	"\x04etag\x18\x10 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x04etag\x12F\n" +
+	"\vallocatable\x18\x11 \x01(\v2\x1e.autoscaling.v1.Host.ResourcesB\x04\xe2A\x01\x03R\vallocatable\x12%\n" +
+	"\aaddress\x18\x12 \x01(\tB\v\xe2A\x01\x05\xbaH\x04r\x02\x18@R\aaddress\x120\n" +
+	"\x03ssh\x18\x13 \x01(\v2\x18.autoscaling.v1.Host.SshB\x04\xe2A\x01\x05R\x03ssh\x128\n" +
+	"\x06bought\x18\x14 \x01(\v2\x1a.autoscaling.v1.BoughtHostB\x04\xe2A\x01\x03R\x06bought\x12(\n" +
+	"\farchitecture\x18\x1e \x01(\tB\x04\xe2A\x01\x03R\farchitecture\x126\n" +
+	"\x05usage\x18\x1f \x01(\v2\x1a.autoscaling.v1.Host.UsageB\x04\xe2A\x01\x03R\x05usage\x12\x1c\n" +
+	"\x06public\x18  \x01(\bB\x04\xe2A\x01\x03R\x06public\x12)\n" +
+	"\rports_address\x18! \x01(\tB\x04\xe2A\x01\x03R\fportsAddress\x120\n" +
+	"\x11needed_memory_mib\x18\" \x01(\x05B\x04\xe2A\x01\x03R\x0fneededMemoryMib\x12)\n" +
+	"\rprivate_ports\x18# \x01(\bB\x04\xe2A\x01\x03R\fprivatePorts\x12,\n" +
+	"\x0fused_memory_mib\x18( \x01(\x05B\x04\xe2A\x01\x03R\rusedMemoryMib\x1ag\n" +
 	"\tResources\x12\x1d\n" +
 	"\n" +
 	"cpu_millis\x18\x01 \x01(\x05R\tcpuMillis\x12\x1d\n" +
@@ -2378,9 +2377,9 @@ const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"\n" +
 	"public_key\x18\x01 \x01(\tR\tpublicKey\x120\n" +
 	"\x14authorized_keys_line\x18\x02 \x01(\tR\x12authorizedKeysLine\x12\x1c\n" +
-	"\tproviders\x18\x03 \x03(\tR\tproviders\"\x9f\x01\n" +
-	"\x0eGetHostRequest\x12D\n" +
-	"\x04name\x18\x01 \x01(\tB0\xe0A\x02\xbaH*\xc8\x01\x01r%2#^hosts/[a-z0-9-]{1,63}/[^/]{1,255}$R\x04name\x12G\n" +
+	"\tproviders\x18\x03 \x03(\tR\tproviders\"\xa0\x01\n" +
+	"\x0eGetHostRequest\x12E\n" +
+	"\x04name\x18\x01 \x01(\tB1\xe2A\x01\x02\xbaH*\xc8\x01\x01r%2#^hosts/[a-z0-9-]{1,63}/[^/]{1,255}$R\x04name\x12G\n" +
 	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xee\x02\n" +
 	"\x10ListHostsRequest\x129\n" +
 	"\x06parent\x18\x01 \x01(\tB!\xbaH\x1er\x1c2\x1a^(hosts/[a-z0-9-]{1,63})?$R\x06parent\x12$\n" +
@@ -2405,9 +2404,9 @@ const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"\tinstances\x18\x04 \x01(\x05H\x00R\tinstances\x88\x01\x01\x12\x1a\n" +
 	"\bobstacle\x18\x05 \x01(\tR\bobstacleB\f\n" +
 	"\n" +
-	"_instances\"\xf4\x02\n" +
-	"\x14ListOfferingsRequest\x12`\n" +
-	"\x06parent\x18\x01 \x01(\tBH\xe0A\x02\xbaHB\xc8\x01\x01r=2;^namespaces/[a-z0-9-]{1,63}/configurations/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
+	"_instances\"\xf5\x02\n" +
+	"\x14ListOfferingsRequest\x12a\n" +
+	"\x06parent\x18\x01 \x01(\tBI\xe2A\x01\x02\xbaHB\xc8\x01\x01r=2;^namespaces/[a-z0-9-]{1,63}/configurations/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
 	"\tpage_size\x18\x02 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\bpageSize\x12'\n" +
 	"\n" +
 	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\bR\tpageToken\x12\x1b\n" +
@@ -2420,45 +2419,47 @@ const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\"\n" +
 	"\n" +
 	"total_size\x18\x03 \x01(\x05H\x00R\ttotalSize\x88\x01\x01B\r\n" +
-	"\v_total_size\"\xc8\x02\n" +
-	"\x11CreateHostRequest\x12<\n" +
-	"\x06parent\x18\x01 \x01(\tB$\xe0A\x02\xbaH\x1e\xc8\x01\x01r\x192\x17^hosts/[a-z0-9-]{1,63}$R\x06parent\x12&\n" +
-	"\ahost_id\x18\x02 \x01(\tB\r\xe0A\x02\xbaH\a\xc8\x01\x01r\x02\x18?R\x06hostId\x123\n" +
-	"\x04host\x18\x03 \x01(\v2\x14.autoscaling.v1.HostB\t\xe0A\x02\xbaH\x03\xc8\x01\x01R\x04host\x12'\n" +
+	"\v_total_size\"\xcb\x02\n" +
+	"\x11CreateHostRequest\x12=\n" +
+	"\x06parent\x18\x01 \x01(\tB%\xe2A\x01\x02\xbaH\x1e\xc8\x01\x01r\x192\x17^hosts/[a-z0-9-]{1,63}$R\x06parent\x12'\n" +
+	"\ahost_id\x18\x02 \x01(\tB\x0e\xe2A\x01\x02\xbaH\a\xc8\x01\x01r\x02\x18?R\x06hostId\x124\n" +
+	"\x04host\x18\x03 \x01(\v2\x14.autoscaling.v1.HostB\n" +
+	"\xe2A\x01\x02\xbaH\x03\xc8\x01\x01R\x04host\x12'\n" +
 	"\n" +
 	"request_id\x18\x04 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\x12\x18\n" +
 	"\areplace\x18\x06 \x01(\bR\areplace\x120\n" +
-	"\x14allow_public_address\x18\a \x01(\bR\x12allowPublicAddress\"\xa7\x01\n" +
-	"\x11DeleteHostRequest\x12D\n" +
-	"\x04name\x18\x01 \x01(\tB0\xe0A\x02\xbaH*\xc8\x01\x01r%2#^hosts/[a-z0-9-]{1,63}/[^/]{1,255}$R\x04name\x12'\n" +
+	"\x14allow_public_address\x18\a \x01(\bR\x12allowPublicAddress\"\xa8\x01\n" +
+	"\x11DeleteHostRequest\x12E\n" +
+	"\x04name\x18\x01 \x01(\tB1\xe2A\x01\x02\xbaH*\xc8\x01\x01r%2#^hosts/[a-z0-9-]{1,63}/[^/]{1,255}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"g\n" +
 	"\x17EnsureHostSshKeyRequest\x12'\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x02 \x01(\bR\fvalidateOnly\"\xcf\x02\n" +
-	"\x11UpdateHostRequest\x123\n" +
-	"\x04host\x18\x01 \x01(\v2\x14.autoscaling.v1.HostB\t\xe0A\x02\xbaH\x03\xc8\x01\x01R\x04host\x12;\n" +
+	"\rvalidate_only\x18\x02 \x01(\bR\fvalidateOnly\"\xd0\x02\n" +
+	"\x11UpdateHostRequest\x124\n" +
+	"\x04host\x18\x01 \x01(\v2\x14.autoscaling.v1.HostB\n" +
+	"\xe2A\x01\x02\xbaH\x03\xc8\x01\x01R\x04host\x12;\n" +
 	"\vupdate_mask\x18\x02 \x01(\v2\x1a.google.protobuf.FieldMaskR\n" +
 	"updateMask\x12'\n" +
 	"\n" +
 	"request_id\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly:z\xbaHw\x1au\n" +
-	"\thost.name\x12)host.name must be hosts/{provider}/{host}\x1a=this.host.name.matches('^hosts/[a-z0-9-]{1,63}/[^/]{1,255}$')\"\xa7\x01\n" +
-	"\x11CordonHostRequest\x12D\n" +
-	"\x04name\x18\x01 \x01(\tB0\xe0A\x02\xbaH*\xc8\x01\x01r%2#^hosts/[a-z0-9-]{1,63}/[^/]{1,255}$R\x04name\x12'\n" +
+	"\thost.name\x12)host.name must be hosts/{provider}/{host}\x1a=this.host.name.matches('^hosts/[a-z0-9-]{1,63}/[^/]{1,255}$')\"\xa8\x01\n" +
+	"\x11CordonHostRequest\x12E\n" +
+	"\x04name\x18\x01 \x01(\tB1\xe2A\x01\x02\xbaH*\xc8\x01\x01r%2#^hosts/[a-z0-9-]{1,63}/[^/]{1,255}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xa9\x01\n" +
-	"\x13UncordonHostRequest\x12D\n" +
-	"\x04name\x18\x01 \x01(\tB0\xe0A\x02\xbaH*\xc8\x01\x01r%2#^hosts/[a-z0-9-]{1,63}/[^/]{1,255}$R\x04name\x12'\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xaa\x01\n" +
+	"\x13UncordonHostRequest\x12E\n" +
+	"\x04name\x18\x01 \x01(\tB1\xe2A\x01\x02\xbaH*\xc8\x01\x01r%2#^hosts/[a-z0-9-]{1,63}/[^/]{1,255}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xda\x02\n" +
-	"\x10DrainHostRequest\x12D\n" +
-	"\x04name\x18\x01 \x01(\tB0\xe0A\x02\xbaH*\xc8\x01\x01r%2#^hosts/[a-z0-9-]{1,63}/[^/]{1,255}$R\x04name\x12'\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xdb\x02\n" +
+	"\x10DrainHostRequest\x12E\n" +
+	"\x04name\x18\x01 \x01(\tB1\xe2A\x01\x02\xbaH*\xc8\x01\x01r%2#^hosts/[a-z0-9-]{1,63}/[^/]{1,255}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\x126\n" +
@@ -2467,20 +2468,20 @@ const file_autoscaling_v1_host_proto_rawDesc = "" +
 	"\x06reason\x18\x06 \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\x06reason\x12#\n" +
 	"\bparallel\x18\a \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\bparallel\x12\x1d\n" +
 	"\n" +
-	"for_reboot\x18\b \x01(\bR\tforReboot\"\xac\x01\n" +
-	"\x16CancelHostDrainRequest\x12D\n" +
-	"\x04name\x18\x01 \x01(\tB0\xe0A\x02\xbaH*\xc8\x01\x01r%2#^hosts/[a-z0-9-]{1,63}/[^/]{1,255}$R\x04name\x12'\n" +
+	"for_reboot\x18\b \x01(\bR\tforReboot\"\xad\x01\n" +
+	"\x16CancelHostDrainRequest\x12E\n" +
+	"\x04name\x18\x01 \x01(\tB1\xe2A\x01\x02\xbaH*\xc8\x01\x01r%2#^hosts/[a-z0-9-]{1,63}/[^/]{1,255}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xbd\x01\n" +
-	"\x0fLoseHostRequest\x12D\n" +
-	"\x04name\x18\x01 \x01(\tB0\xe0A\x02\xbaH*\xc8\x01\x01r%2#^hosts/[a-z0-9-]{1,63}/[^/]{1,255}$R\x04name\x12'\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xbe\x01\n" +
+	"\x0fLoseHostRequest\x12E\n" +
+	"\x04name\x18\x01 \x01(\tB1\xe2A\x01\x02\xbaH*\xc8\x01\x01r%2#^hosts/[a-z0-9-]{1,63}/[^/]{1,255}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\x12\x16\n" +
-	"\x06fenced\x18\x04 \x01(\bR\x06fenced\"\xa7\x01\n" +
-	"\x11ForgetHostRequest\x12D\n" +
-	"\x04name\x18\x01 \x01(\tB0\xe0A\x02\xbaH*\xc8\x01\x01r%2#^hosts/[a-z0-9-]{1,63}/[^/]{1,255}$R\x04name\x12'\n" +
+	"\x06fenced\x18\x04 \x01(\bR\x06fenced\"\xa8\x01\n" +
+	"\x11ForgetHostRequest\x12E\n" +
+	"\x04name\x18\x01 \x01(\tB1\xe2A\x01\x02\xbaH*\xc8\x01\x01r%2#^hosts/[a-z0-9-]{1,63}/[^/]{1,255}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly2\xdd\v\n" +

@@ -563,21 +563,21 @@ var File_autoscaling_v1_image_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_image_proto_rawDesc = "" +
 	"\n" +
-	"\x1aautoscaling/v1/image.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xdb\x02\n" +
-	"\x05Image\x12\x17\n" +
-	"\x04name\x18\x01 \x01(\tB\x03\xe0A\x03R\x04name\x12!\n" +
-	"\treference\x18\x02 \x01(\tB\x03\xe0A\x03R\treference\x12(\n" +
-	"\rconfig_digest\x18\x03 \x01(\tB\x03\xe0A\x03R\fconfigDigest\x12'\n" +
-	"\farchitecture\x18\x04 \x01(\tB\x03\xe0A\x03R\farchitecture\x12\"\n" +
+	"\x1aautoscaling/v1/image.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xe3\x02\n" +
+	"\x05Image\x12\x18\n" +
+	"\x04name\x18\x01 \x01(\tB\x04\xe2A\x01\x03R\x04name\x12\"\n" +
+	"\treference\x18\x02 \x01(\tB\x04\xe2A\x01\x03R\treference\x12)\n" +
+	"\rconfig_digest\x18\x03 \x01(\tB\x04\xe2A\x01\x03R\fconfigDigest\x12(\n" +
+	"\farchitecture\x18\x04 \x01(\tB\x04\xe2A\x01\x03R\farchitecture\x12#\n" +
 	"\n" +
-	"size_bytes\x18\x05 \x01(\x03B\x03\xe0A\x03R\tsizeBytes\x12\x1b\n" +
-	"\x06groups\x18\x06 \x03(\tB\x03\xe0A\x03R\x06groups\x12@\n" +
-	"\vcreate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
-	"createTime\x12@\n" +
-	"\vexpire_time\x18\b \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
-	"expireTime\"\xf9\x01\n" +
-	"\x10PushImageRequest\x12A\n" +
-	"\x06parent\x18\x01 \x01(\tB)\xe0A\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12(\n" +
+	"size_bytes\x18\x05 \x01(\x03B\x04\xe2A\x01\x03R\tsizeBytes\x12\x1c\n" +
+	"\x06groups\x18\x06 \x03(\tB\x04\xe2A\x01\x03R\x06groups\x12A\n" +
+	"\vcreate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
+	"createTime\x12A\n" +
+	"\vexpire_time\x18\b \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
+	"expireTime\"\xfa\x01\n" +
+	"\x10PushImageRequest\x12B\n" +
+	"\x06parent\x18\x01 \x01(\tB*\xe2A\x01\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12(\n" +
 	"\n" +
 	"repository\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\n" +
 	"repository\x12\x1b\n" +
@@ -588,12 +588,12 @@ const file_autoscaling_v1_image_proto_rawDesc = "" +
 	"ends_layer\x18\x06 \x01(\bR\tendsLayer\"g\n" +
 	"\x11PushImageResponse\x12%\n" +
 	"\x0emissing_layers\x18\x01 \x03(\tR\rmissingLayers\x12+\n" +
-	"\x05image\x18\x02 \x01(\v2\x15.autoscaling.v1.ImageR\x05image\"\xb0\x01\n" +
-	"\x0fGetImageRequest\x12T\n" +
-	"\x04name\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/images/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
-	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xd2\x02\n" +
-	"\x11ListImagesRequest\x12A\n" +
-	"\x06parent\x18\x01 \x01(\tB)\xe0A\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
+	"\x05image\x18\x02 \x01(\v2\x15.autoscaling.v1.ImageR\x05image\"\xb1\x01\n" +
+	"\x0fGetImageRequest\x12U\n" +
+	"\x04name\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/images/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
+	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xd3\x02\n" +
+	"\x11ListImagesRequest\x12B\n" +
+	"\x06parent\x18\x01 \x01(\tB*\xe2A\x01\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
 	"\tpage_size\x18\x02 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\bpageSize\x12'\n" +
 	"\n" +
 	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\bR\tpageToken\x12\x1b\n" +
@@ -606,9 +606,9 @@ const file_autoscaling_v1_image_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\"\n" +
 	"\n" +
 	"total_size\x18\x03 \x01(\x05H\x00R\ttotalSize\x88\x01\x01B\r\n" +
-	"\v_total_size\"\xb8\x01\n" +
-	"\x12DeleteImageRequest\x12T\n" +
-	"\x04name\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/images/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
+	"\v_total_size\"\xb9\x01\n" +
+	"\x12DeleteImageRequest\x12U\n" +
+	"\x04name\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/images/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly2\xd9\x03\n" +

@@ -2690,62 +2690,62 @@ var File_autoscaling_v1_instance_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_instance_proto_rawDesc = "" +
 	"\n" +
-	"\x1dautoscaling/v1/instance.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1fautoscaling/v1/attachment.proto\x1a\"autoscaling/v1/configuration.proto\x1a autoscaling/v1/consistency.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xf7\x1b\n" +
-	"\bInstance\x12\x17\n" +
-	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
-	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
-	"\x03uid\x18\x03 \x01(\tB\x03\xe0A\x03R\x03uid\x12W\n" +
-	"\x0eexternal_names\x18\x04 \x03(\v2+.autoscaling.v1.Instance.ExternalNamesEntryB\x03\xe0A\x03R\rexternalNames\x12A\n" +
-	"\x06labels\x18\x05 \x03(\v2$.autoscaling.v1.Instance.LabelsEntryB\x03\xe0A\x03R\x06labels\x12@\n" +
-	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
-	"createTime\x12@\n" +
-	"\vupdate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
-	"updateTime\x12\x17\n" +
-	"\x04etag\x18\b \x01(\tB\x03\xe0A\x03R\x04etag\x129\n" +
+	"\x1dautoscaling/v1/instance.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1fautoscaling/v1/attachment.proto\x1a\"autoscaling/v1/configuration.proto\x1a autoscaling/v1/consistency.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa6\x1c\n" +
+	"\bInstance\x12\x18\n" +
+	"\x04name\x18\x01 \x01(\tB\x04\xe2A\x01\bR\x04name\x12\x16\n" +
+	"\x03ari\x18\x02 \x01(\tB\x04\xe2A\x01\x03R\x03ari\x12\x16\n" +
+	"\x03uid\x18\x03 \x01(\tB\x04\xe2A\x01\x03R\x03uid\x12X\n" +
+	"\x0eexternal_names\x18\x04 \x03(\v2+.autoscaling.v1.Instance.ExternalNamesEntryB\x04\xe2A\x01\x03R\rexternalNames\x12B\n" +
+	"\x06labels\x18\x05 \x03(\v2$.autoscaling.v1.Instance.LabelsEntryB\x04\xe2A\x01\x03R\x06labels\x12A\n" +
+	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
+	"createTime\x12A\n" +
+	"\vupdate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
+	"updateTime\x12\x18\n" +
+	"\x04etag\x18\b \x01(\tB\x04\xe2A\x01\x03R\x04etag\x12:\n" +
 	"\x05state\x18\n" +
-	" \x01(\x0e2\x1e.autoscaling.v1.Instance.StateB\x03\xe0A\x03R\x05state\x12<\n" +
-	"\x06health\x18\v \x01(\x0e2\x1f.autoscaling.v1.Instance.HealthB\x03\xe0A\x03R\x06health\x126\n" +
-	"\x04pool\x18\f \x01(\x0e2\x1d.autoscaling.v1.Instance.PoolB\x03\xe0A\x03R\x04pool\x12\x17\n" +
-	"\x04zone\x18\r \x01(\tB\x03\xe0A\x03R\x04zone\x12O\n" +
-	"\rconfiguration\x18\x0e \x01(\v2$.autoscaling.v1.ConfigurationVersionB\x03\xe0A\x03R\rconfiguration\x12\x1f\n" +
-	"\bprovider\x18\x0f \x01(\tB\x03\xe0A\x03R\bprovider\x12\"\n" +
+	" \x01(\x0e2\x1e.autoscaling.v1.Instance.StateB\x04\xe2A\x01\x03R\x05state\x12=\n" +
+	"\x06health\x18\v \x01(\x0e2\x1f.autoscaling.v1.Instance.HealthB\x04\xe2A\x01\x03R\x06health\x127\n" +
+	"\x04pool\x18\f \x01(\x0e2\x1d.autoscaling.v1.Instance.PoolB\x04\xe2A\x01\x03R\x04pool\x12\x18\n" +
+	"\x04zone\x18\r \x01(\tB\x04\xe2A\x01\x03R\x04zone\x12P\n" +
+	"\rconfiguration\x18\x0e \x01(\v2$.autoscaling.v1.ConfigurationVersionB\x04\xe2A\x01\x03R\rconfiguration\x12 \n" +
+	"\bprovider\x18\x0f \x01(\tB\x04\xe2A\x01\x03R\bprovider\x12#\n" +
 	"\n" +
-	"machine_id\x18\x10 \x01(\tB\x03\xe0A\x03R\tmachineId\x12O\n" +
-	"\x13machine_create_time\x18\x11 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\x11machineCreateTime\x12!\n" +
-	"\taddresses\x18\x12 \x03(\tB\x03\xe0A\x03R\taddresses\x12!\n" +
-	"\tprotected\x18\x13 \x01(\bB\x03\xe0A\x03R\tprotected\x12<\n" +
-	"\x06origin\x18\x14 \x01(\x0e2\x1f.autoscaling.v1.Instance.OriginB\x03\xe0A\x03R\x06origin\x12!\n" +
-	"\tentrusted\x18\x15 \x01(\bB\x03\xe0A\x03R\tentrusted\x12 \n" +
-	"\x06weight\x18\x16 \x01(\x05B\x03\xe0A\x03H\x00R\x06weight\x88\x01\x01\x12\x1f\n" +
-	"\bactivity\x18\x17 \x01(\tB\x03\xe0A\x03R\bactivity\x12G\n" +
-	"\btimeline\x18\x18 \x03(\v2&.autoscaling.v1.Instance.TimelineEntryB\x03\xe0A\x03R\btimeline\x12B\n" +
-	"\vattachments\x18\x19 \x01(\v2\x1b.autoscaling.v1.AttachmentsB\x03\xe0A\x03R\vattachments\x12(\n" +
-	"\rstatus_reason\x18\x1a \x01(\tB\x03\xe0A\x03R\fstatusReason\x12>\n" +
+	"machine_id\x18\x10 \x01(\tB\x04\xe2A\x01\x03R\tmachineId\x12P\n" +
+	"\x13machine_create_time\x18\x11 \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\x11machineCreateTime\x12\"\n" +
+	"\taddresses\x18\x12 \x03(\tB\x04\xe2A\x01\x03R\taddresses\x12\"\n" +
+	"\tprotected\x18\x13 \x01(\bB\x04\xe2A\x01\x03R\tprotected\x12=\n" +
+	"\x06origin\x18\x14 \x01(\x0e2\x1f.autoscaling.v1.Instance.OriginB\x04\xe2A\x01\x03R\x06origin\x12\"\n" +
+	"\tentrusted\x18\x15 \x01(\bB\x04\xe2A\x01\x03R\tentrusted\x12!\n" +
+	"\x06weight\x18\x16 \x01(\x05B\x04\xe2A\x01\x03H\x00R\x06weight\x88\x01\x01\x12 \n" +
+	"\bactivity\x18\x17 \x01(\tB\x04\xe2A\x01\x03R\bactivity\x12H\n" +
+	"\btimeline\x18\x18 \x03(\v2&.autoscaling.v1.Instance.TimelineEntryB\x04\xe2A\x01\x03R\btimeline\x12C\n" +
+	"\vattachments\x18\x19 \x01(\v2\x1b.autoscaling.v1.AttachmentsB\x04\xe2A\x01\x03R\vattachments\x12)\n" +
+	"\rstatus_reason\x18\x1a \x01(\tB\x04\xe2A\x01\x03R\fstatusReason\x12?\n" +
 	"\n" +
-	"warm_until\x18\x1b \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\twarmUntil\x12(\n" +
-	"\rinstance_type\x18\x1c \x01(\tB\x03\xe0A\x03R\finstanceType\x12\x17\n" +
-	"\x04step\x18\x1d \x01(\tB\x03\xe0A\x03R\x04step\x12;\n" +
-	"\bdeadline\x18\x1e \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\bdeadline\x12 \n" +
-	"\tnext_step\x18\x1f \x01(\tB\x03\xe0A\x03R\bnextStep\x128\n" +
-	"\x05waits\x18  \x03(\v2\x1d.autoscaling.v1.Instance.WaitB\x03\xe0A\x03R\x05waits\x12 \n" +
-	"\trun_hooks\x18! \x01(\bB\x03\xe0A\x03R\brunHooks\x12K\n" +
-	"\x11lifetime_end_time\x18\" \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\x0flifetimeEndTime\x12\x1f\n" +
-	"\breplaces\x18# \x01(\tB\x03\xe0A\x03R\breplaces\x12F\n" +
-	"\x0eunhealthy_time\x18$ \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\runhealthyTime\x12\x17\n" +
-	"\x04host\x18% \x01(\tB\x03\xe0A\x03R\x04host\x12D\n" +
-	"\tendpoints\x18& \x03(\v2!.autoscaling.v1.Instance.EndpointB\x03\xe0A\x03R\tendpoints\x12*\n" +
-	"\x0eshared_address\x18' \x01(\bB\x03\xe0A\x03R\rsharedAddress\x12U\n" +
-	"\x16protection_expire_time\x18( \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\x14protectionExpireTime\x12\x1b\n" +
-	"\x06canary\x18) \x01(\bB\x03\xe0A\x03R\x06canary\x12&\n" +
-	"\fimage_digest\x18* \x01(\tB\x03\xe0A\x03R\vimageDigest\x12$\n" +
-	"\vstatus_code\x18+ \x01(\tB\x03\xe0A\x03R\n" +
-	"statusCode\x123\n" +
-	"\x04busy\x18, \x01(\v2\x1a.autoscaling.v1.BusyAnswerB\x03\xe0A\x03R\x04busy\x12!\n" +
-	"\tfinishing\x18- \x01(\bB\x03\xe0A\x03R\tfinishing\x12@\n" +
-	"\vsignal_time\x18. \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
-	"signalTime\x12<\n" +
-	"\tkill_time\x18/ \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\bkillTime\x121\n" +
-	"\x12has_protected_task\x180 \x01(\bB\x03\xe0A\x03R\x10hasProtectedTask\x1a\xfc\x02\n" +
+	"warm_until\x18\x1b \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\twarmUntil\x12)\n" +
+	"\rinstance_type\x18\x1c \x01(\tB\x04\xe2A\x01\x03R\finstanceType\x12\x18\n" +
+	"\x04step\x18\x1d \x01(\tB\x04\xe2A\x01\x03R\x04step\x12<\n" +
+	"\bdeadline\x18\x1e \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\bdeadline\x12!\n" +
+	"\tnext_step\x18\x1f \x01(\tB\x04\xe2A\x01\x03R\bnextStep\x129\n" +
+	"\x05waits\x18  \x03(\v2\x1d.autoscaling.v1.Instance.WaitB\x04\xe2A\x01\x03R\x05waits\x12!\n" +
+	"\trun_hooks\x18! \x01(\bB\x04\xe2A\x01\x03R\brunHooks\x12L\n" +
+	"\x11lifetime_end_time\x18\" \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\x0flifetimeEndTime\x12 \n" +
+	"\breplaces\x18# \x01(\tB\x04\xe2A\x01\x03R\breplaces\x12G\n" +
+	"\x0eunhealthy_time\x18$ \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\runhealthyTime\x12\x18\n" +
+	"\x04host\x18% \x01(\tB\x04\xe2A\x01\x03R\x04host\x12E\n" +
+	"\tendpoints\x18& \x03(\v2!.autoscaling.v1.Instance.EndpointB\x04\xe2A\x01\x03R\tendpoints\x12+\n" +
+	"\x0eshared_address\x18' \x01(\bB\x04\xe2A\x01\x03R\rsharedAddress\x12V\n" +
+	"\x16protection_expire_time\x18( \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\x14protectionExpireTime\x12\x1c\n" +
+	"\x06canary\x18) \x01(\bB\x04\xe2A\x01\x03R\x06canary\x12'\n" +
+	"\fimage_digest\x18* \x01(\tB\x04\xe2A\x01\x03R\vimageDigest\x12%\n" +
+	"\vstatus_code\x18+ \x01(\tB\x04\xe2A\x01\x03R\n" +
+	"statusCode\x124\n" +
+	"\x04busy\x18, \x01(\v2\x1a.autoscaling.v1.BusyAnswerB\x04\xe2A\x01\x03R\x04busy\x12\"\n" +
+	"\tfinishing\x18- \x01(\bB\x04\xe2A\x01\x03R\tfinishing\x12A\n" +
+	"\vsignal_time\x18. \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
+	"signalTime\x12=\n" +
+	"\tkill_time\x18/ \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\bkillTime\x122\n" +
+	"\x12has_protected_task\x180 \x01(\bB\x04\xe2A\x01\x03R\x10hasProtectedTask\x1a\xfc\x02\n" +
 	"\x04Wait\x12\x12\n" +
 	"\x04hook\x18\x01 \x01(\tR\x04hook\x129\n" +
 	"\n" +
@@ -2819,23 +2819,23 @@ const file_autoscaling_v1_instance_proto_rawDesc = "" +
 	"\x11STATE_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04BUSY\x10\x01\x12\b\n" +
 	"\x04IDLE\x10\x02\x12\v\n" +
-	"\aUNKNOWN\x10\x03\"l\n" +
-	"\x10CheckBusyRequest\x12X\n" +
-	"\x06parent\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\"K\n" +
+	"\aUNKNOWN\x10\x03\"m\n" +
+	"\x10CheckBusyRequest\x12Y\n" +
+	"\x06parent\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\"K\n" +
 	"\x11CheckBusyResponse\x126\n" +
-	"\tinstances\x18\x01 \x03(\v2\x18.autoscaling.v1.InstanceR\tinstances\"\xde\x02\n" +
-	"\x0fReleasedMachine\x12\x1f\n" +
-	"\bprovider\x18\x01 \x01(\tB\x03\xe0A\x03R\bprovider\x12\"\n" +
+	"\tinstances\x18\x01 \x03(\v2\x18.autoscaling.v1.InstanceR\tinstances\"\xe6\x02\n" +
+	"\x0fReleasedMachine\x12 \n" +
+	"\bprovider\x18\x01 \x01(\tB\x04\xe2A\x01\x03R\bprovider\x12#\n" +
 	"\n" +
-	"machine_id\x18\x02 \x01(\tB\x03\xe0A\x03R\tmachineId\x12\x1f\n" +
-	"\binstance\x18\x03 \x01(\tB\x03\xe0A\x03R\binstance\x12\x19\n" +
-	"\x05group\x18\x04 \x01(\tB\x03\xe0A\x03R\x05group\x12!\n" +
-	"\taddresses\x18\x05 \x03(\tB\x03\xe0A\x03R\taddresses\x12B\n" +
-	"\frelease_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\vreleaseTime\x12\x1f\n" +
-	"\bactivity\x18\a \x01(\tB\x03\xe0A\x03R\bactivity\x12B\n" +
-	"\fmissing_time\x18\b \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\vmissingTime\"\x91\x03\n" +
-	"\x14ListInstancesRequest\x12X\n" +
-	"\x06parent\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
+	"machine_id\x18\x02 \x01(\tB\x04\xe2A\x01\x03R\tmachineId\x12 \n" +
+	"\binstance\x18\x03 \x01(\tB\x04\xe2A\x01\x03R\binstance\x12\x1a\n" +
+	"\x05group\x18\x04 \x01(\tB\x04\xe2A\x01\x03R\x05group\x12\"\n" +
+	"\taddresses\x18\x05 \x03(\tB\x04\xe2A\x01\x03R\taddresses\x12C\n" +
+	"\frelease_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\vreleaseTime\x12 \n" +
+	"\bactivity\x18\a \x01(\tB\x04\xe2A\x01\x03R\bactivity\x12C\n" +
+	"\fmissing_time\x18\b \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\vmissingTime\"\x92\x03\n" +
+	"\x14ListInstancesRequest\x12Y\n" +
+	"\x06parent\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
 	"\tpage_size\x18\x02 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\bpageSize\x12'\n" +
 	"\n" +
 	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\bR\tpageToken\x12\x1b\n" +
@@ -2849,42 +2849,42 @@ const file_autoscaling_v1_instance_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\"\n" +
 	"\n" +
 	"total_size\x18\x03 \x01(\x05H\x00R\ttotalSize\x88\x01\x01B\r\n" +
-	"\v_total_size\"\xcd\x01\n" +
-	"\x12GetInstanceRequest\x12n\n" +
-	"\x04name\x18\x01 \x01(\tBZ\xe0A\x02\xbaHT\xc8\x01\x01rO2M^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/instances/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
-	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xb6\x02\n" +
-	"\x16AttachInstancesRequest\x12X\n" +
-	"\x06parent\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x129\n" +
-	"\vmachine_ids\x18\x02 \x03(\tB\x18\xe0A\x02\xbaH\x12\x92\x01\x0f\b\x01\x10d\x18\x01\"\ar\x05\x10\x01\x18\xff\x01R\n" +
+	"\v_total_size\"\xce\x01\n" +
+	"\x12GetInstanceRequest\x12o\n" +
+	"\x04name\x18\x01 \x01(\tB[\xe2A\x01\x02\xbaHT\xc8\x01\x01rO2M^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/instances/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
+	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xb8\x02\n" +
+	"\x16AttachInstancesRequest\x12Y\n" +
+	"\x06parent\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12:\n" +
+	"\vmachine_ids\x18\x02 \x03(\tB\x19\xe2A\x01\x02\xbaH\x12\x92\x01\x0f\b\x01\x10d\x18\x01\"\ar\x05\x10\x01\x18\xff\x01R\n" +
 	"machineIds\x12\x1c\n" +
 	"\tentrusted\x18\x03 \x01(\bR\tentrusted\x12\x1b\n" +
 	"\trun_hooks\x18\x04 \x01(\bR\brunHooks\x12'\n" +
 	"\n" +
 	"request_id\x18\x05 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x06 \x01(\bR\fvalidateOnly\"\xc2\x02\n" +
-	"\x16DetachInstancesRequest\x12X\n" +
-	"\x06parent\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x126\n" +
-	"\tinstances\x18\x02 \x03(\tB\x18\xe0A\x02\xbaH\x12\x92\x01\x0f\b\x01\x10d\x18\x01\"\ar\x05\x10\x01\x18\xff\x01R\tinstances\x12+\n" +
+	"\rvalidate_only\x18\x06 \x01(\bR\fvalidateOnly\"\xc4\x02\n" +
+	"\x16DetachInstancesRequest\x12Y\n" +
+	"\x06parent\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x127\n" +
+	"\tinstances\x18\x02 \x03(\tB\x19\xe2A\x01\x02\xbaH\x12\x92\x01\x0f\b\x01\x10d\x18\x01\"\ar\x05\x10\x01\x18\xff\x01R\tinstances\x12+\n" +
 	"\x11decrement_desired\x18\x03 \x01(\bR\x10decrementDesired\x12\x1b\n" +
 	"\trun_hooks\x18\x04 \x01(\bR\brunHooks\x12'\n" +
 	"\n" +
 	"request_id\x18\x05 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x06 \x01(\bR\fvalidateOnly\"\xa2\x02\n" +
-	"\x13EnterStandbyRequest\x12X\n" +
-	"\x06parent\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x126\n" +
-	"\tinstances\x18\x02 \x03(\tB\x18\xe0A\x02\xbaH\x12\x92\x01\x0f\b\x01\x10d\x18\x01\"\ar\x05\x10\x01\x18\xff\x01R\tinstances\x12+\n" +
+	"\rvalidate_only\x18\x06 \x01(\bR\fvalidateOnly\"\xa4\x02\n" +
+	"\x13EnterStandbyRequest\x12Y\n" +
+	"\x06parent\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x127\n" +
+	"\tinstances\x18\x02 \x03(\tB\x19\xe2A\x01\x02\xbaH\x12\x92\x01\x0f\b\x01\x10d\x18\x01\"\ar\x05\x10\x01\x18\xff\x01R\tinstances\x12+\n" +
 	"\x11decrement_desired\x18\x03 \x01(\bR\x10decrementDesired\x12'\n" +
 	"\n" +
 	"request_id\x18\x04 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\"\xf4\x01\n" +
-	"\x12ExitStandbyRequest\x12X\n" +
-	"\x06parent\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x126\n" +
-	"\tinstances\x18\x02 \x03(\tB\x18\xe0A\x02\xbaH\x12\x92\x01\x0f\b\x01\x10d\x18\x01\"\ar\x05\x10\x01\x18\xff\x01R\tinstances\x12'\n" +
+	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\"\xf6\x01\n" +
+	"\x12ExitStandbyRequest\x12Y\n" +
+	"\x06parent\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x127\n" +
+	"\tinstances\x18\x02 \x03(\tB\x19\xe2A\x01\x02\xbaH\x12\x92\x01\x0f\b\x01\x10d\x18\x01\"\ar\x05\x10\x01\x18\xff\x01R\tinstances\x12'\n" +
 	"\n" +
 	"request_id\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly\"\xdc\x02\n" +
-	"\x1bListReleasedMachinesRequest\x12A\n" +
-	"\x06parent\x18\x01 \x01(\tB)\xe0A\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
+	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly\"\xdd\x02\n" +
+	"\x1bListReleasedMachinesRequest\x12B\n" +
+	"\x06parent\x18\x01 \x01(\tB*\xe2A\x01\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
 	"\tpage_size\x18\x02 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\bpageSize\x12'\n" +
 	"\n" +
 	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\bR\tpageToken\x12\x1b\n" +
@@ -2897,35 +2897,35 @@ const file_autoscaling_v1_instance_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\"\n" +
 	"\n" +
 	"total_size\x18\x03 \x01(\x05H\x00R\ttotalSize\x88\x01\x01B\r\n" +
-	"\v_total_size\"\xbb\x02\n" +
-	"\x16RemoveInstancesRequest\x12X\n" +
-	"\x06parent\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x126\n" +
-	"\tinstances\x18\x02 \x03(\tB\x18\xe0A\x02\xbaH\x12\x92\x01\x0f\b\x01\x10d\x18\x01\"\ar\x05\x10\x01\x18\xff\x01R\tinstances\x12+\n" +
+	"\v_total_size\"\xbd\x02\n" +
+	"\x16RemoveInstancesRequest\x12Y\n" +
+	"\x06parent\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x127\n" +
+	"\tinstances\x18\x02 \x03(\tB\x19\xe2A\x01\x02\xbaH\x12\x92\x01\x0f\b\x01\x10d\x18\x01\"\ar\x05\x10\x01\x18\xff\x01R\tinstances\x12+\n" +
 	"\x11decrement_desired\x18\x03 \x01(\bR\x10decrementDesired\x12'\n" +
 	"\n" +
 	"request_id\x18\x04 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\x12\x14\n" +
-	"\x05force\x18\x06 \x01(\bR\x05force\"\xdb\x02\n" +
-	"\x1cSetInstanceProtectionRequest\x12X\n" +
-	"\x06parent\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x127\n" +
-	"\tinstances\x18\x02 \x03(\tB\x19\xe0A\x02\xbaH\x13\x92\x01\x10\b\x01\x10\xe8\a\x18\x01\"\ar\x05\x10\x01\x18\xff\x01R\tinstances\x12\x1c\n" +
+	"\x05force\x18\x06 \x01(\bR\x05force\"\xdd\x02\n" +
+	"\x1cSetInstanceProtectionRequest\x12Y\n" +
+	"\x06parent\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x128\n" +
+	"\tinstances\x18\x02 \x03(\tB\x1a\xe2A\x01\x02\xbaH\x13\x92\x01\x10\b\x01\x10\xe8\a\x18\x01\"\ar\x05\x10\x01\x18\xff\x01R\tinstances\x12\x1c\n" +
 	"\tprotected\x18\x03 \x01(\bR\tprotected\x12'\n" +
 	"\n" +
 	"request_id\x18\x04 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\x12<\n" +
 	"\fexpire_after\x18\x06 \x01(\v2\x19.google.protobuf.DurationR\vexpireAfter\"W\n" +
 	"\x1dSetInstanceProtectionResponse\x126\n" +
-	"\tinstances\x18\x01 \x03(\v2\x18.autoscaling.v1.InstanceR\tinstances\"\xd5\x02\n" +
-	"\x18SetInstanceHealthRequest\x12n\n" +
-	"\x04name\x18\x01 \x01(\tBZ\xe0A\x02\xbaHT\xc8\x01\x01rO2M^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/instances/[a-z0-9-]{1,63}$R\x04name\x12I\n" +
-	"\x06health\x18\x02 \x01(\x0e2\x1f.autoscaling.v1.Instance.HealthB\x10\xe0A\x02\xbaH\n" +
+	"\tinstances\x18\x01 \x03(\v2\x18.autoscaling.v1.InstanceR\tinstances\"\xd7\x02\n" +
+	"\x18SetInstanceHealthRequest\x12o\n" +
+	"\x04name\x18\x01 \x01(\tB[\xe2A\x01\x02\xbaHT\xc8\x01\x01rO2M^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/instances/[a-z0-9-]{1,63}$R\x04name\x12J\n" +
+	"\x06health\x18\x02 \x01(\x0e2\x1f.autoscaling.v1.Instance.HealthB\x11\xe2A\x01\x02\xbaH\n" +
 	"\xc8\x01\x01\x82\x01\x04\x18\x02\x18\x03R\x06health\x120\n" +
 	"\x14respect_grace_period\x18\x03 \x01(\bR\x12respectGracePeriod\x12'\n" +
 	"\n" +
 	"request_id\x18\x04 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\"\xb7\x02\n" +
-	"\x19StreamInstanceLogsRequest\x12k\n" +
-	"\x04name\x18\x01 \x01(\tBW\xe0A\x02\xbaHQrO2M^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/instances/[a-z0-9-]{1,63}$R\x04name\x12\x16\n" +
+	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\"\xb8\x02\n" +
+	"\x19StreamInstanceLogsRequest\x12l\n" +
+	"\x04name\x18\x01 \x01(\tBX\xe2A\x01\x02\xbaHQrO2M^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/instances/[a-z0-9-]{1,63}$R\x04name\x12\x16\n" +
 	"\x06follow\x18\x02 \x01(\bR\x06follow\x12+\n" +
 	"\n" +
 	"tail_lines\x18\x03 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00H\x00R\ttailLines\x88\x01\x01\x129\n" +
@@ -2941,9 +2941,9 @@ const file_autoscaling_v1_instance_proto_rawDesc = "" +
 	"\x11working_directory\x18\x03 \x01(\tR\x10workingDirectory\x12\x1e\n" +
 	"\n" +
 	"timestamps\x18\x04 \x01(\bR\n" +
-	"timestamps\"\xc9\x02\n" +
-	"\x13ExecInstanceRequest\x12n\n" +
-	"\x04name\x18\x01 \x01(\tBZ\xe0A\x02\xbaHTrR2P^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}(/instances/[a-z0-9-]{1,63})?$R\x04name\x12#\n" +
+	"timestamps\"\xca\x02\n" +
+	"\x13ExecInstanceRequest\x12o\n" +
+	"\x04name\x18\x01 \x01(\tB[\xe2A\x01\x02\xbaHTrR2P^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}(/instances/[a-z0-9-]{1,63})?$R\x04name\x12#\n" +
 	"\acommand\x18\x02 \x03(\tB\t\xbaH\x06\x92\x01\x03\x10\x80\bR\acommand\x12\x1a\n" +
 	"\bterminal\x18\x03 \x01(\bR\bterminal\x12\x1d\n" +
 	"\x04rows\x18\x04 \x01(\rB\t\xbaH\x06*\x04\x18\xff\xff\x03R\x04rows\x12#\n" +

@@ -1722,22 +1722,22 @@ var File_autoscaling_v1_lifecycle_hook_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_lifecycle_hook_proto_rawDesc = "" +
 	"\n" +
-	"#autoscaling/v1/lifecycle_hook.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xbf\r\n" +
-	"\rLifecycleHook\x12\x17\n" +
-	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
-	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
-	"\x03uid\x18\x03 \x01(\tB\x03\xe0A\x03R\x03uid\x12r\n" +
+	"#autoscaling/v1/lifecycle_hook.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xc6\r\n" +
+	"\rLifecycleHook\x12\x18\n" +
+	"\x04name\x18\x01 \x01(\tB\x04\xe2A\x01\bR\x04name\x12\x16\n" +
+	"\x03ari\x18\x02 \x01(\tB\x04\xe2A\x01\x03R\x03ari\x12\x16\n" +
+	"\x03uid\x18\x03 \x01(\tB\x04\xe2A\x01\x03R\x03uid\x12r\n" +
 	"\x0eexternal_names\x18\x04 \x03(\v20.autoscaling.v1.LifecycleHook.ExternalNamesEntryB\x19\xbaH\x16\x9a\x01\x13\x10\x10\"\x06r\x04\x10\x01\x18?*\ar\x05\x10\x01\x18\xff\x01R\rexternalNames\x12[\n" +
-	"\x06labels\x18\x05 \x03(\v2).autoscaling.v1.LifecycleHook.LabelsEntryB\x18\xbaH\x15\x9a\x01\x12\x10@\"\ar\x05\x10\x01\x18\x80\x01*\x05r\x03\x18\x80\x02R\x06labels\x12@\n" +
-	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
-	"createTime\x12@\n" +
-	"\vupdate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
+	"\x06labels\x18\x05 \x03(\v2).autoscaling.v1.LifecycleHook.LabelsEntryB\x18\xbaH\x15\x9a\x01\x12\x10@\"\ar\x05\x10\x01\x18\x80\x01*\x05r\x03\x18\x80\x02R\x06labels\x12A\n" +
+	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
+	"createTime\x12A\n" +
+	"\vupdate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
 	"updateTime\x12\x1c\n" +
 	"\x04etag\x18\b \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x04etag\x12q\n" +
-	"\x0edialect_fields\x18\t \x03(\v20.autoscaling.v1.LifecycleHook.DialectFieldsEntryB\x18\xbaH\x15\x9a\x01\x12\x10\b\"\x06r\x04\x10\x01\x18?*\x06r\x04(\x80\x80\x01R\rdialectFields\x12U\n" +
+	"\x0edialect_fields\x18\t \x03(\v20.autoscaling.v1.LifecycleHook.DialectFieldsEntryB\x18\xbaH\x15\x9a\x01\x12\x10\b\"\x06r\x04\x10\x01\x18?*\x06r\x04(\x80\x80\x01R\rdialectFields\x12V\n" +
 	"\n" +
 	"transition\x18\n" +
-	" \x01(\x0e2(.autoscaling.v1.LifecycleHook.TransitionB\v\xe0A\x02\xbaH\x05\x82\x01\x02\x10\x01R\n" +
+	" \x01(\x0e2(.autoscaling.v1.LifecycleHook.TransitionB\f\xe2A\x01\x02\xbaH\x05\x82\x01\x02\x10\x01R\n" +
 	"transition\x12X\n" +
 	"\x11heartbeat_timeout\x18\v \x01(\v2\x19.google.protobuf.DurationB\x10\xbaH\r\xaa\x01\n" +
 	"\"\x04\b\x80\xa3\x052\x02\b\x1eR\x10heartbeatTimeout\x12\x9f\x01\n" +
@@ -1749,8 +1749,8 @@ const file_autoscaling_v1_lifecycle_hook_proto_rawDesc = "" +
 	"\tjob_group\x18\x10 \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\bjobGroup\x12J\n" +
 	"\x06causes\x18\x11 \x03(\x0e2#.autoscaling.v1.LifecycleHook.CauseB\r\xbaH\n" +
 	"\x92\x01\a\"\x05\x82\x01\x02\x10\x01R\x06causes\x12!\n" +
-	"\fnext_version\x18\x12 \x01(\bR\vnextVersion\x12(\n" +
-	"\rfirst_version\x18\x13 \x01(\x05B\x03\xe0A\x03R\ffirstVersion\x12,\n" +
+	"\fnext_version\x18\x12 \x01(\bR\vnextVersion\x12)\n" +
+	"\rfirst_version\x18\x13 \x01(\x05B\x04\xe2A\x01\x03R\ffirstVersion\x12,\n" +
 	"\x12optional_in_repair\x18\x14 \x01(\bR\x10optionalInRepair\x1a@\n" +
 	"\x12ExternalNamesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
@@ -1778,39 +1778,40 @@ const file_autoscaling_v1_lifecycle_hook_proto_rawDesc = "" +
 	"\n" +
 	"\x06DEPLOY\x10\x03\x12\f\n" +
 	"\bFINISHED\x10\x04\x12\t\n" +
-	"\x05OTHER\x10\x05\"\x8f\x06\n" +
-	"\x0fLifecycleAction\x12\x19\n" +
-	"\x05token\x18\x01 \x01(\tB\x03\xe0A\x03R\x05token\x12\x1f\n" +
-	"\binstance\x18\x02 \x01(\tB\x03\xe0A\x03R\binstance\x12\x17\n" +
-	"\x04hook\x18\x03 \x01(\tB\x03\xe0A\x03R\x04hook\x12M\n" +
+	"\x05OTHER\x10\x05\"\x9e\x06\n" +
+	"\x0fLifecycleAction\x12\x1a\n" +
+	"\x05token\x18\x01 \x01(\tB\x04\xe2A\x01\x03R\x05token\x12 \n" +
+	"\binstance\x18\x02 \x01(\tB\x04\xe2A\x01\x03R\binstance\x12\x18\n" +
+	"\x04hook\x18\x03 \x01(\tB\x04\xe2A\x01\x03R\x04hook\x12N\n" +
 	"\n" +
-	"transition\x18\x04 \x01(\x0e2(.autoscaling.v1.LifecycleHook.TransitionB\x03\xe0A\x03R\n" +
-	"transition\x12\x1f\n" +
-	"\bactivity\x18\x05 \x01(\tB\x03\xe0A\x03R\bactivity\x12>\n" +
+	"transition\x18\x04 \x01(\x0e2(.autoscaling.v1.LifecycleHook.TransitionB\x04\xe2A\x01\x03R\n" +
+	"transition\x12 \n" +
+	"\bactivity\x18\x05 \x01(\tB\x04\xe2A\x01\x03R\bactivity\x12?\n" +
 	"\n" +
-	"start_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\tstartTime\x12;\n" +
-	"\bdeadline\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\bdeadline\x12D\n" +
-	"\rlast_deadline\x18\b \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\flastDeadline\x12K\n" +
-	"\x11heartbeat_timeout\x18\t \x01(\v2\x19.google.protobuf.DurationB\x03\xe0A\x03R\x10heartbeatTimeout\x12P\n" +
+	"start_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\tstartTime\x12<\n" +
+	"\bdeadline\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\bdeadline\x12E\n" +
+	"\rlast_deadline\x18\b \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\flastDeadline\x12L\n" +
+	"\x11heartbeat_timeout\x18\t \x01(\v2\x19.google.protobuf.DurationB\x04\xe2A\x01\x03R\x10heartbeatTimeout\x12Q\n" +
 	"\x0edefault_result\x18\n" +
-	" \x01(\x0e2$.autoscaling.v1.LifecycleHook.ResultB\x03\xe0A\x03R\rdefaultResult\x12\x1f\n" +
-	"\bmetadata\x18\v \x01(\tB\x03\xe0A\x03R\bmetadata\x12A\n" +
-	"\x06result\x18\f \x01(\x0e2$.autoscaling.v1.LifecycleHook.ResultB\x03\xe0A\x03R\x06result\x12:\n" +
-	"\bend_time\x18\r \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\aendTime\x12\x1e\n" +
-	"\bended_by\x18\x0e \x01(\tB\x03\xe0A\x03R\aendedBy\x12\x15\n" +
-	"\x03job\x18\x0f \x01(\tB\x03\xe0A\x03R\x03job\"\xf1\x02\n" +
-	"\x1aCreateLifecycleHookRequest\x12X\n" +
-	"\x06parent\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12Z\n" +
-	"\x11lifecycle_hook_id\x18\x02 \x01(\tB.\xe0A\x02\xbaH(\xc8\x01\x01r#2!^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$R\x0flifecycleHookId\x12O\n" +
-	"\x0elifecycle_hook\x18\x03 \x01(\v2\x1d.autoscaling.v1.LifecycleHookB\t\xe0A\x02\xbaH\x03\xc8\x01\x01R\rlifecycleHook\x12'\n" +
+	" \x01(\x0e2$.autoscaling.v1.LifecycleHook.ResultB\x04\xe2A\x01\x03R\rdefaultResult\x12 \n" +
+	"\bmetadata\x18\v \x01(\tB\x04\xe2A\x01\x03R\bmetadata\x12B\n" +
+	"\x06result\x18\f \x01(\x0e2$.autoscaling.v1.LifecycleHook.ResultB\x04\xe2A\x01\x03R\x06result\x12;\n" +
+	"\bend_time\x18\r \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\aendTime\x12\x1f\n" +
+	"\bended_by\x18\x0e \x01(\tB\x04\xe2A\x01\x03R\aendedBy\x12\x16\n" +
+	"\x03job\x18\x0f \x01(\tB\x04\xe2A\x01\x03R\x03job\"\xf4\x02\n" +
+	"\x1aCreateLifecycleHookRequest\x12Y\n" +
+	"\x06parent\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12[\n" +
+	"\x11lifecycle_hook_id\x18\x02 \x01(\tB/\xe2A\x01\x02\xbaH(\xc8\x01\x01r#2!^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$R\x0flifecycleHookId\x12P\n" +
+	"\x0elifecycle_hook\x18\x03 \x01(\v2\x1d.autoscaling.v1.LifecycleHookB\n" +
+	"\xe2A\x01\x02\xbaH\x03\xc8\x01\x01R\rlifecycleHook\x12'\n" +
 	"\n" +
 	"request_id\x18\x04 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\"\xd7\x01\n" +
-	"\x17GetLifecycleHookRequest\x12s\n" +
-	"\x04name\x18\x01 \x01(\tB_\xe0A\x02\xbaHY\xc8\x01\x01rT2R^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/lifecycleHooks/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
-	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xf1\x02\n" +
-	"\x19ListLifecycleHooksRequest\x12X\n" +
-	"\x06parent\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
+	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\"\xd8\x01\n" +
+	"\x17GetLifecycleHookRequest\x12t\n" +
+	"\x04name\x18\x01 \x01(\tB`\xe2A\x01\x02\xbaHY\xc8\x01\x01rT2R^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/lifecycleHooks/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
+	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xf2\x02\n" +
+	"\x19ListLifecycleHooksRequest\x12Y\n" +
+	"\x06parent\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
 	"\tpage_size\x18\x02 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\bpageSize\x12'\n" +
 	"\n" +
 	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\bR\tpageToken\x12\x1b\n" +
@@ -1823,24 +1824,25 @@ const file_autoscaling_v1_lifecycle_hook_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\"\n" +
 	"\n" +
 	"total_size\x18\x03 \x01(\x05H\x00R\ttotalSize\x88\x01\x01B\r\n" +
-	"\v_total_size\"\xf2\x03\n" +
-	"\x1aUpdateLifecycleHookRequest\x12O\n" +
-	"\x0elifecycle_hook\x18\x01 \x01(\v2\x1d.autoscaling.v1.LifecycleHookB\t\xe0A\x02\xbaH\x03\xc8\x01\x01R\rlifecycleHook\x12;\n" +
+	"\v_total_size\"\xf3\x03\n" +
+	"\x1aUpdateLifecycleHookRequest\x12P\n" +
+	"\x0elifecycle_hook\x18\x01 \x01(\v2\x1d.autoscaling.v1.LifecycleHookB\n" +
+	"\xe2A\x01\x02\xbaH\x03\xc8\x01\x01R\rlifecycleHook\x12;\n" +
 	"\vupdate_mask\x18\x02 \x01(\v2\x1a.google.protobuf.FieldMaskR\n" +
 	"updateMask\x12'\n" +
 	"\n" +
 	"request_id\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly:\xf7\x01\xbaH\xf3\x01\x1a\xf0\x01\n" +
-	"\x13lifecycle_hook.name\x12alifecycle_hook.name must be namespaces/{namespace}/groups/{group}/lifecycleHooks/{lifecycle_hook}\x1avthis.lifecycle_hook.name.matches('^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/lifecycleHooks/[a-z0-9-]{1,63}$')\"\xb0\x02\n" +
-	"\x1aDeleteLifecycleHookRequest\x12s\n" +
-	"\x04name\x18\x01 \x01(\tB_\xe0A\x02\xbaHY\xc8\x01\x01rT2R^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/lifecycleHooks/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
+	"\x13lifecycle_hook.name\x12alifecycle_hook.name must be namespaces/{namespace}/groups/{group}/lifecycleHooks/{lifecycle_hook}\x1avthis.lifecycle_hook.name.matches('^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/lifecycleHooks/[a-z0-9-]{1,63}$')\"\xb1\x02\n" +
+	"\x1aDeleteLifecycleHookRequest\x12t\n" +
+	"\x04name\x18\x01 \x01(\tB`\xe2A\x01\x02\xbaHY\xc8\x01\x01rT2R^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/lifecycleHooks/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\x12*\n" +
 	"\x11keep_for_rollback\x18\x04 \x01(\bR\x0fkeepForRollback\x12#\n" +
-	"\rbefore_deploy\x18\x05 \x01(\bR\fbeforeDeploy\"\xf3\x02\n" +
-	"\x1bListLifecycleActionsRequest\x12X\n" +
-	"\x06parent\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
+	"\rbefore_deploy\x18\x05 \x01(\bR\fbeforeDeploy\"\xf4\x02\n" +
+	"\x1bListLifecycleActionsRequest\x12Y\n" +
+	"\x06parent\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
 	"\tpage_size\x18\x02 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\bpageSize\x12'\n" +
 	"\n" +
 	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\bR\tpageToken\x12\x1b\n" +
@@ -1853,23 +1855,23 @@ const file_autoscaling_v1_lifecycle_hook_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\"\n" +
 	"\n" +
 	"total_size\x18\x03 \x01(\x05H\x00R\ttotalSize\x88\x01\x01B\r\n" +
-	"\v_total_size\"\xac\x05\n" +
-	"\x1eCompleteLifecycleActionRequest\x12X\n" +
-	"\x06parent\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12\x1d\n" +
+	"\v_total_size\"\xae\x05\n" +
+	"\x1eCompleteLifecycleActionRequest\x12Y\n" +
+	"\x06parent\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12\x1d\n" +
 	"\x05token\x18\x02 \x01(\tB\a\xbaH\x04r\x02\x18@R\x05token\x12$\n" +
 	"\binstance\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\binstance\x12\x1c\n" +
 	"\x04hook\x18\x04 \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\x04hook\x12$\n" +
-	"\bactivity\x18\x05 \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\bactivity\x12L\n" +
-	"\x06result\x18\x06 \x01(\x0e2$.autoscaling.v1.LifecycleHook.ResultB\x0e\xe0A\x02\xbaH\b\xc8\x01\x01\x82\x01\x02\x10\x01R\x06result\x12'\n" +
+	"\bactivity\x18\x05 \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\bactivity\x12M\n" +
+	"\x06result\x18\x06 \x01(\x0e2$.autoscaling.v1.LifecycleHook.ResultB\x0f\xe2A\x01\x02\xbaH\b\xc8\x01\x01\x82\x01\x02\x10\x01R\x06result\x12'\n" +
 	"\n" +
 	"request_id\x18\a \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\b \x01(\bR\fvalidateOnly:\x8a\x02\xbaH\x86\x02\x1a\x83\x02\n" +
 	"!complete_lifecycle_action.one_way\x12Gname the action by token, by instance and hook, or by activity and hook\x1a\x94\x01this.token != '' ? this.instance == '' && this.hook == '' && this.activity == '' : this.hook != '' && (this.instance == '') != (this.activity == '')\"o\n" +
 	"\x1fCompleteLifecycleActionResponse\x12L\n" +
-	"\x11lifecycle_actions\x18\x01 \x03(\v2\x1f.autoscaling.v1.LifecycleActionR\x10lifecycleActions\"\x93\x02\n" +
-	"$BatchCompleteLifecycleActionsRequest\x12A\n" +
-	"\x06parent\x18\x01 \x01(\tB)\xe0A\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12[\n" +
-	"\brequests\x18\x02 \x03(\v2..autoscaling.v1.CompleteLifecycleActionRequestB\x0f\xe0A\x02\xbaH\t\xc8\x01\x01\x92\x01\x03\x10\xe8\aR\brequests\x12&\n" +
+	"\x11lifecycle_actions\x18\x01 \x03(\v2\x1f.autoscaling.v1.LifecycleActionR\x10lifecycleActions\"\x95\x02\n" +
+	"$BatchCompleteLifecycleActionsRequest\x12B\n" +
+	"\x06parent\x18\x01 \x01(\tB*\xe2A\x01\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12\\\n" +
+	"\brequests\x18\x02 \x03(\v2..autoscaling.v1.CompleteLifecycleActionRequestB\x10\xe2A\x01\x02\xbaH\t\xc8\x01\x01\x92\x01\x03\x10\xe8\aR\brequests\x12&\n" +
 	"\n" +
 	"request_id\x18\x03 \x01(\tB\a\xbaH\x04r\x02\x18|R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly\"\x92\x02\n" +
@@ -1878,9 +1880,9 @@ const file_autoscaling_v1_lifecycle_hook_proto_rawDesc = "" +
 	"\x06Result\x12O\n" +
 	"\tcompleted\x18\x01 \x01(\v2/.autoscaling.v1.CompleteLifecycleActionResponseH\x00R\tcompleted\x12*\n" +
 	"\x05error\x18\x02 \x01(\v2\x12.google.rpc.StatusH\x00R\x05errorB\t\n" +
-	"\aoutcome\"\xed\x04\n" +
-	"%RecordLifecycleActionHeartbeatRequest\x12X\n" +
-	"\x06parent\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12\x1d\n" +
+	"\aoutcome\"\xee\x04\n" +
+	"%RecordLifecycleActionHeartbeatRequest\x12Y\n" +
+	"\x06parent\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12\x1d\n" +
 	"\x05token\x18\x02 \x01(\tB\a\xbaH\x04r\x02\x18@R\x05token\x12$\n" +
 	"\binstance\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\binstance\x12\x1c\n" +
 	"\x04hook\x18\x04 \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\x04hook\x12$\n" +

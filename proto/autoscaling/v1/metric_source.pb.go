@@ -1123,16 +1123,16 @@ var File_autoscaling_v1_metric_source_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_metric_source_proto_rawDesc = "" +
 	"\n" +
-	"\"autoscaling/v1/metric_source.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xeb\x06\n" +
-	"\fMetricSource\x12\x17\n" +
-	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
-	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
-	"\x03uid\x18\x03 \x01(\tB\x03\xe0A\x03R\x03uid\x12q\n" +
+	"\"autoscaling/v1/metric_source.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xf1\x06\n" +
+	"\fMetricSource\x12\x18\n" +
+	"\x04name\x18\x01 \x01(\tB\x04\xe2A\x01\bR\x04name\x12\x16\n" +
+	"\x03ari\x18\x02 \x01(\tB\x04\xe2A\x01\x03R\x03ari\x12\x16\n" +
+	"\x03uid\x18\x03 \x01(\tB\x04\xe2A\x01\x03R\x03uid\x12q\n" +
 	"\x0eexternal_names\x18\x04 \x03(\v2/.autoscaling.v1.MetricSource.ExternalNamesEntryB\x19\xbaH\x16\x9a\x01\x13\x10\x10\"\x06r\x04\x10\x01\x18?*\ar\x05\x10\x01\x18\xff\x01R\rexternalNames\x12Z\n" +
-	"\x06labels\x18\x05 \x03(\v2(.autoscaling.v1.MetricSource.LabelsEntryB\x18\xbaH\x15\x9a\x01\x12\x10@\"\ar\x05\x10\x01\x18\x80\x01*\x05r\x03\x18\x80\x02R\x06labels\x12@\n" +
-	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
-	"createTime\x12@\n" +
-	"\vupdate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
+	"\x06labels\x18\x05 \x03(\v2(.autoscaling.v1.MetricSource.LabelsEntryB\x18\xbaH\x15\x9a\x01\x12\x10@\"\ar\x05\x10\x01\x18\x80\x01*\x05r\x03\x18\x80\x02R\x06labels\x12A\n" +
+	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
+	"createTime\x12A\n" +
+	"\vupdate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
 	"updateTime\x12\x1c\n" +
 	"\x04etag\x18\b \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x04etag\x12\x1a\n" +
 	"\bexternal\x18\n" +
@@ -1142,8 +1142,8 @@ const file_autoscaling_v1_metric_source_proto_rawDesc = "" +
 	"\thttp_json\x18\x16 \x01(\v2\x1e.autoscaling.v1.HttpJsonSourceH\x00R\bhttpJson\x12B\n" +
 	"\n" +
 	"prometheus\x18\x17 \x01(\v2 .autoscaling.v1.PrometheusSourceH\x00R\n" +
-	"prometheus\x12\x1b\n" +
-	"\x06groups\x182 \x03(\tB\x03\xe0A\x03R\x06groups\x1a@\n" +
+	"prometheus\x12\x1c\n" +
+	"\x06groups\x182 \x03(\tB\x04\xe2A\x01\x03R\x06groups\x1a@\n" +
 	"\x12ExternalNamesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a9\n" +
@@ -1155,13 +1155,13 @@ const file_autoscaling_v1_metric_source_proto_rawDesc = "" +
 	"\x03url\x18\x01 \x01(\tR\x03url\x12\x1d\n" +
 	"\n" +
 	"url_secret\x18\x02 \x01(\tR\turlSecret\x12'\n" +
-	"\x0fpassword_secret\x18\x03 \x01(\tR\x0epasswordSecret\"\x9c\x01\n" +
-	"\tSqlSource\x12\x1b\n" +
-	"\x06driver\x18\x01 \x01(\tB\x03\xe0A\x02R\x06driver\x12\"\n" +
+	"\x0fpassword_secret\x18\x03 \x01(\tR\x0epasswordSecret\"\x9f\x01\n" +
+	"\tSqlSource\x12\x1c\n" +
+	"\x06driver\x18\x01 \x01(\tB\x04\xe2A\x01\x02R\x06driver\x12#\n" +
 	"\n" +
-	"dsn_secret\x18\x02 \x01(\tB\x03\xe0A\x02R\tdsnSecret\x12\x19\n" +
-	"\x05query\x18\x03 \x01(\tB\x03\xe0A\x02R\x05query\x123\n" +
-	"\atimeout\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\atimeout\"\xea\x02\n" +
+	"dsn_secret\x18\x02 \x01(\tB\x04\xe2A\x01\x02R\tdsnSecret\x12\x1a\n" +
+	"\x05query\x18\x03 \x01(\tB\x04\xe2A\x01\x02R\x05query\x123\n" +
+	"\atimeout\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\atimeout\"\xeb\x02\n" +
 	"\x0eHttpJsonSource\x12\x10\n" +
 	"\x03url\x18\x01 \x01(\tR\x03url\x12\x1d\n" +
 	"\n" +
@@ -1169,8 +1169,8 @@ const file_autoscaling_v1_metric_source_proto_rawDesc = "" +
 	"\atimeout\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\atimeout\x12E\n" +
 	"\aheaders\x18\x04 \x03(\v2+.autoscaling.v1.HttpJsonSource.HeadersEntryR\aheaders\x12*\n" +
 	"\x11basic_auth_secret\x18\x05 \x01(\tR\x0fbasicAuthSecret\x12.\n" +
-	"\x13bearer_token_secret\x18\x06 \x01(\tR\x11bearerTokenSecret\x12\x13\n" +
-	"\x02jq\x18\a \x01(\tB\x03\xe0A\x02R\x02jq\x1a:\n" +
+	"\x13bearer_token_secret\x18\x06 \x01(\tR\x11bearerTokenSecret\x12\x14\n" +
+	"\x02jq\x18\a \x01(\tB\x04\xe2A\x01\x02R\x02jq\x1a:\n" +
 	"\fHeadersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd9\x02\n" +
@@ -1184,19 +1184,20 @@ const file_autoscaling_v1_metric_source_proto_rawDesc = "" +
 	"\x13bearer_token_secret\x18\x06 \x01(\tR\x11bearerTokenSecret\x1a:\n" +
 	"\fHeadersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd4\x02\n" +
-	"\x19CreateMetricSourceRequest\x12A\n" +
-	"\x06parent\x18\x01 \x01(\tB)\xe0A\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12X\n" +
-	"\x10metric_source_id\x18\x02 \x01(\tB.\xe0A\x02\xbaH(\xc8\x01\x01r#2!^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$R\x0emetricSourceId\x12L\n" +
-	"\rmetric_source\x18\x03 \x01(\v2\x1c.autoscaling.v1.MetricSourceB\t\xe0A\x02\xbaH\x03\xc8\x01\x01R\fmetricSource\x12'\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd7\x02\n" +
+	"\x19CreateMetricSourceRequest\x12B\n" +
+	"\x06parent\x18\x01 \x01(\tB*\xe2A\x01\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12Y\n" +
+	"\x10metric_source_id\x18\x02 \x01(\tB/\xe2A\x01\x02\xbaH(\xc8\x01\x01r#2!^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$R\x0emetricSourceId\x12M\n" +
+	"\rmetric_source\x18\x03 \x01(\v2\x1c.autoscaling.v1.MetricSourceB\n" +
+	"\xe2A\x01\x02\xbaH\x03\xc8\x01\x01R\fmetricSource\x12'\n" +
 	"\n" +
 	"request_id\x18\x04 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\"\xbe\x01\n" +
-	"\x16GetMetricSourceRequest\x12[\n" +
-	"\x04name\x18\x01 \x01(\tBG\xe0A\x02\xbaHA\xc8\x01\x01r<2:^namespaces/[a-z0-9-]{1,63}/metricSources/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
-	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xd9\x02\n" +
-	"\x18ListMetricSourcesRequest\x12A\n" +
-	"\x06parent\x18\x01 \x01(\tB)\xe0A\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
+	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\"\xbf\x01\n" +
+	"\x16GetMetricSourceRequest\x12\\\n" +
+	"\x04name\x18\x01 \x01(\tBH\xe2A\x01\x02\xbaHA\xc8\x01\x01r<2:^namespaces/[a-z0-9-]{1,63}/metricSources/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
+	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xda\x02\n" +
+	"\x18ListMetricSourcesRequest\x12B\n" +
+	"\x06parent\x18\x01 \x01(\tB*\xe2A\x01\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
 	"\tpage_size\x18\x02 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\bpageSize\x12'\n" +
 	"\n" +
 	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\bR\tpageToken\x12\x1b\n" +
@@ -1209,22 +1210,23 @@ const file_autoscaling_v1_metric_source_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\"\n" +
 	"\n" +
 	"total_size\x18\x03 \x01(\x05H\x00R\ttotalSize\x88\x01\x01B\r\n" +
-	"\v_total_size\"\xc2\x03\n" +
-	"\x19UpdateMetricSourceRequest\x12L\n" +
-	"\rmetric_source\x18\x01 \x01(\v2\x1c.autoscaling.v1.MetricSourceB\t\xe0A\x02\xbaH\x03\xc8\x01\x01R\fmetricSource\x12;\n" +
+	"\v_total_size\"\xc3\x03\n" +
+	"\x19UpdateMetricSourceRequest\x12M\n" +
+	"\rmetric_source\x18\x01 \x01(\v2\x1c.autoscaling.v1.MetricSourceB\n" +
+	"\xe2A\x01\x02\xbaH\x03\xc8\x01\x01R\fmetricSource\x12;\n" +
 	"\vupdate_mask\x18\x02 \x01(\v2\x1a.google.protobuf.FieldMaskR\n" +
 	"updateMask\x12'\n" +
 	"\n" +
 	"request_id\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly:\xcb\x01\xbaH\xc7\x01\x1a\xc4\x01\n" +
-	"\x12metric_source.name\x12Ometric_source.name must be namespaces/{namespace}/metricSources/{metric_source}\x1a]this.metric_source.name.matches('^namespaces/[a-z0-9-]{1,63}/metricSources/[a-z0-9-]{1,63}$')\"\xc6\x01\n" +
-	"\x19DeleteMetricSourceRequest\x12[\n" +
-	"\x04name\x18\x01 \x01(\tBG\xe0A\x02\xbaHA\xc8\x01\x01r<2:^namespaces/[a-z0-9-]{1,63}/metricSources/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
+	"\x12metric_source.name\x12Ometric_source.name must be namespaces/{namespace}/metricSources/{metric_source}\x1a]this.metric_source.name.matches('^namespaces/[a-z0-9-]{1,63}/metricSources/[a-z0-9-]{1,63}$')\"\xc7\x01\n" +
+	"\x19DeleteMetricSourceRequest\x12\\\n" +
+	"\x04name\x18\x01 \x01(\tBH\xe2A\x01\x02\xbaHA\xc8\x01\x01r<2:^namespaces/[a-z0-9-]{1,63}/metricSources/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\x96\x01\n" +
-	"\x17TestMetricSourceRequest\x12[\n" +
-	"\x04name\x18\x01 \x01(\tBG\xe0A\x02\xbaHA\xc8\x01\x01r<2:^namespaces/[a-z0-9-]{1,63}/metricSources/[a-z0-9-]{1,63}$R\x04name\x12\x1e\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\x97\x01\n" +
+	"\x17TestMetricSourceRequest\x12\\\n" +
+	"\x04name\x18\x01 \x01(\tBH\xe2A\x01\x02\xbaHA\xc8\x01\x01r<2:^namespaces/[a-z0-9-]{1,63}/metricSources/[a-z0-9-]{1,63}$R\x04name\x12\x1e\n" +
 	"\x05query\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80 R\x05query\"|\n" +
 	"\x18TestMetricSourceResponse\x12\x19\n" +
 	"\x05value\x18\x01 \x01(\x01H\x00R\x05value\x88\x01\x01\x12\x18\n" +

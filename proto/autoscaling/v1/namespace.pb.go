@@ -748,22 +748,22 @@ var File_autoscaling_v1_namespace_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_namespace_proto_rawDesc = "" +
 	"\n" +
-	"\x1eautoscaling/v1/namespace.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x86\a\n" +
-	"\tNamespace\x12\x17\n" +
-	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
-	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
-	"\x03uid\x18\x03 \x01(\tB\x03\xe0A\x03R\x03uid\x12n\n" +
+	"\x1eautoscaling/v1/namespace.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x8d\a\n" +
+	"\tNamespace\x12\x18\n" +
+	"\x04name\x18\x01 \x01(\tB\x04\xe2A\x01\bR\x04name\x12\x16\n" +
+	"\x03ari\x18\x02 \x01(\tB\x04\xe2A\x01\x03R\x03ari\x12\x16\n" +
+	"\x03uid\x18\x03 \x01(\tB\x04\xe2A\x01\x03R\x03uid\x12n\n" +
 	"\x0eexternal_names\x18\x04 \x03(\v2,.autoscaling.v1.Namespace.ExternalNamesEntryB\x19\xbaH\x16\x9a\x01\x13\x10\x10\"\x06r\x04\x10\x01\x18?*\ar\x05\x10\x01\x18\xff\x01R\rexternalNames\x12W\n" +
-	"\x06labels\x18\x05 \x03(\v2%.autoscaling.v1.Namespace.LabelsEntryB\x18\xbaH\x15\x9a\x01\x12\x10@\"\ar\x05\x10\x01\x18\x80\x01*\x05r\x03\x18\x80\x02R\x06labels\x12@\n" +
-	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
-	"createTime\x12@\n" +
-	"\vupdate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
+	"\x06labels\x18\x05 \x03(\v2%.autoscaling.v1.Namespace.LabelsEntryB\x18\xbaH\x15\x9a\x01\x12\x10@\"\ar\x05\x10\x01\x18\x80\x01*\x05r\x03\x18\x80\x02R\x06labels\x12A\n" +
+	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
+	"createTime\x12A\n" +
+	"\vupdate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
 	"updateTime\x12\x1c\n" +
 	"\x04etag\x18\b \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x04etag\x12M\n" +
 	"\x06quotas\x18\n" +
-	" \x03(\v2%.autoscaling.v1.Namespace.QuotasEntryB\x0e\xbaH\v\x9a\x01\b\x10\x10*\x04\x1a\x02(\x00R\x06quotas\x12?\n" +
-	"\x05usage\x18\v \x03(\v2$.autoscaling.v1.Namespace.UsageEntryB\x03\xe0A\x03R\x05usage\x12E\n" +
-	"\rproject_marks\x18\f \x03(\v2\x1b.autoscaling.v1.ProjectMarkB\x03\xe0A\x03R\fprojectMarks\x1a@\n" +
+	" \x03(\v2%.autoscaling.v1.Namespace.QuotasEntryB\x0e\xbaH\v\x9a\x01\b\x10\x10*\x04\x1a\x02(\x00R\x06quotas\x12@\n" +
+	"\x05usage\x18\v \x03(\v2$.autoscaling.v1.Namespace.UsageEntryB\x04\xe2A\x01\x03R\x05usage\x12F\n" +
+	"\rproject_marks\x18\f \x03(\v2\x1b.autoscaling.v1.ProjectMarkB\x04\xe2A\x01\x03R\fprojectMarks\x1a@\n" +
 	"\x12ExternalNamesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a9\n" +
@@ -782,24 +782,25 @@ const file_autoscaling_v1_namespace_proto_rawDesc = "" +
 	"\x06digest\x18\x02 \x01(\tR\x06digest\x129\n" +
 	"\n" +
 	"start_time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12\x1c\n" +
-	"\tprincipal\x18\x04 \x01(\tR\tprincipal\"\xbd\x02\n" +
-	"\x12MarkProjectRequest\x12=\n" +
-	"\x04name\x18\x01 \x01(\tB)\xe0A\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x04name\x12(\n" +
-	"\aproject\x18\x02 \x01(\tB\x0e\xe0A\x02\xbaH\b\xc8\x01\x01r\x03\x18\x80\x02R\aproject\x125\n" +
-	"\x06digest\x18\x03 \x01(\tB\x1d\xe0A\x02\xbaH\x17\xc8\x01\x01r\x122\x10^[0-9a-f]{1,64}$R\x06digest\x129\n" +
+	"\tprincipal\x18\x04 \x01(\tR\tprincipal\"\xc0\x02\n" +
+	"\x12MarkProjectRequest\x12>\n" +
+	"\x04name\x18\x01 \x01(\tB*\xe2A\x01\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x04name\x12)\n" +
+	"\aproject\x18\x02 \x01(\tB\x0f\xe2A\x01\x02\xbaH\b\xc8\x01\x01r\x03\x18\x80\x02R\aproject\x126\n" +
+	"\x06digest\x18\x03 \x01(\tB\x1e\xe2A\x01\x02\xbaH\x17\xc8\x01\x01r\x122\x10^[0-9a-f]{1,64}$R\x06digest\x129\n" +
 	"\n" +
 	"start_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12'\n" +
 	"\n" +
 	"request_id\x18\x05 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x06 \x01(\bR\fvalidateOnly\"\xfd\x01\n" +
-	"\x16CreateNamespaceRequest\x12Q\n" +
-	"\fnamespace_id\x18\x01 \x01(\tB.\xe0A\x02\xbaH(\xc8\x01\x01r#2!^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$R\vnamespaceId\x12B\n" +
-	"\tnamespace\x18\x02 \x01(\v2\x19.autoscaling.v1.NamespaceB\t\xe0A\x02\xbaH\x03\xc8\x01\x01R\tnamespace\x12'\n" +
+	"\rvalidate_only\x18\x06 \x01(\bR\fvalidateOnly\"\xff\x01\n" +
+	"\x16CreateNamespaceRequest\x12R\n" +
+	"\fnamespace_id\x18\x01 \x01(\tB/\xe2A\x01\x02\xbaH(\xc8\x01\x01r#2!^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$R\vnamespaceId\x12C\n" +
+	"\tnamespace\x18\x02 \x01(\v2\x19.autoscaling.v1.NamespaceB\n" +
+	"\xe2A\x01\x02\xbaH\x03\xc8\x01\x01R\tnamespace\x12'\n" +
 	"\n" +
 	"request_id\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly\"\x9d\x01\n" +
-	"\x13GetNamespaceRequest\x12=\n" +
-	"\x04name\x18\x01 \x01(\tB)\xe0A\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
+	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly\"\x9e\x01\n" +
+	"\x13GetNamespaceRequest\x12>\n" +
+	"\x04name\x18\x01 \x01(\tB*\xe2A\x01\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
 	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\x93\x02\n" +
 	"\x15ListNamespacesRequest\x12$\n" +
 	"\tpage_size\x18\x02 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\bpageSize\x12'\n" +
@@ -816,17 +817,18 @@ const file_autoscaling_v1_namespace_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\"\n" +
 	"\n" +
 	"total_size\x18\x03 \x01(\x05H\x00R\ttotalSize\x88\x01\x01B\r\n" +
-	"\v_total_size\"\xeb\x02\n" +
-	"\x16UpdateNamespaceRequest\x12B\n" +
-	"\tnamespace\x18\x01 \x01(\v2\x19.autoscaling.v1.NamespaceB\t\xe0A\x02\xbaH\x03\xc8\x01\x01R\tnamespace\x12;\n" +
+	"\v_total_size\"\xec\x02\n" +
+	"\x16UpdateNamespaceRequest\x12C\n" +
+	"\tnamespace\x18\x01 \x01(\v2\x19.autoscaling.v1.NamespaceB\n" +
+	"\xe2A\x01\x02\xbaH\x03\xc8\x01\x01R\tnamespace\x12;\n" +
 	"\vupdate_mask\x18\x02 \x01(\v2\x1a.google.protobuf.FieldMaskR\n" +
 	"updateMask\x12'\n" +
 	"\n" +
 	"request_id\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly:\x81\x01\xbaH~\x1a|\n" +
-	"\x0enamespace.name\x12-namespace.name must be namespaces/{namespace}\x1a;this.namespace.name.matches('^namespaces/[a-z0-9-]{1,63}$')\"\xa5\x01\n" +
-	"\x16DeleteNamespaceRequest\x12=\n" +
-	"\x04name\x18\x01 \x01(\tB)\xe0A\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
+	"\x0enamespace.name\x12-namespace.name must be namespaces/{namespace}\x1a;this.namespace.name.matches('^namespaces/[a-z0-9-]{1,63}$')\"\xa6\x01\n" +
+	"\x16DeleteNamespaceRequest\x12>\n" +
+	"\x04name\x18\x01 \x01(\tB*\xe2A\x01\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly2\x8f\x06\n" +

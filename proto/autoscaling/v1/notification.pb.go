@@ -2410,16 +2410,16 @@ var File_autoscaling_v1_notification_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_notification_proto_rawDesc = "" +
 	"\n" +
-	"!autoscaling/v1/notification.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1aautoscaling/v1/event.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xed\t\n" +
-	"\x12NotificationTarget\x12\x17\n" +
-	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
-	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
-	"\x03uid\x18\x03 \x01(\tB\x03\xe0A\x03R\x03uid\x12w\n" +
+	"!autoscaling/v1/notification.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1aautoscaling/v1/event.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xf3\t\n" +
+	"\x12NotificationTarget\x12\x18\n" +
+	"\x04name\x18\x01 \x01(\tB\x04\xe2A\x01\bR\x04name\x12\x16\n" +
+	"\x03ari\x18\x02 \x01(\tB\x04\xe2A\x01\x03R\x03ari\x12\x16\n" +
+	"\x03uid\x18\x03 \x01(\tB\x04\xe2A\x01\x03R\x03uid\x12w\n" +
 	"\x0eexternal_names\x18\x04 \x03(\v25.autoscaling.v1.NotificationTarget.ExternalNamesEntryB\x19\xbaH\x16\x9a\x01\x13\x10\x10\"\x06r\x04\x10\x01\x18?*\ar\x05\x10\x01\x18\xff\x01R\rexternalNames\x12`\n" +
-	"\x06labels\x18\x05 \x03(\v2..autoscaling.v1.NotificationTarget.LabelsEntryB\x18\xbaH\x15\x9a\x01\x12\x10@\"\ar\x05\x10\x01\x18\x80\x01*\x05r\x03\x18\x80\x02R\x06labels\x12@\n" +
-	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
-	"createTime\x12@\n" +
-	"\vupdate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
+	"\x06labels\x18\x05 \x03(\v2..autoscaling.v1.NotificationTarget.LabelsEntryB\x18\xbaH\x15\x9a\x01\x12\x10@\"\ar\x05\x10\x01\x18\x80\x01*\x05r\x03\x18\x80\x02R\x06labels\x12A\n" +
+	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
+	"createTime\x12A\n" +
+	"\vupdate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
 	"updateTime\x12\x1c\n" +
 	"\x04etag\x18\b \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x04etag\x12\x1d\n" +
 	"\aenabled\x18\n" +
@@ -2428,8 +2428,8 @@ const file_autoscaling_v1_notification_proto_rawDesc = "" +
 	"\x0eall_namespaces\x18\f \x01(\bR\rallNamespaces\x127\n" +
 	"\theartbeat\x18\r \x01(\v2\x19.google.protobuf.DurationR\theartbeat\x123\n" +
 	"\awebhook\x18\x14 \x01(\v2\x17.autoscaling.v1.WebhookH\x00R\awebhook\x12*\n" +
-	"\x04mail\x18\x15 \x01(\v2\x14.autoscaling.v1.MailH\x00R\x04mail\x12F\n" +
-	"\x06status\x182 \x01(\v2).autoscaling.v1.NotificationTarget.StatusB\x03\xe0A\x03R\x06status\x1a\xc8\x01\n" +
+	"\x04mail\x18\x15 \x01(\v2\x14.autoscaling.v1.MailH\x00R\x04mail\x12G\n" +
+	"\x06status\x182 \x01(\v2).autoscaling.v1.NotificationTarget.StatusB\x04\xe2A\x01\x03R\x06status\x1a\xc8\x01\n" +
 	"\x06Status\x12\x1d\n" +
 	"\apending\x18\x01 \x01(\x05H\x00R\apending\x88\x01\x01\x12&\n" +
 	"\fdead_letters\x18\x02 \x01(\x05H\x01R\vdeadLetters\x88\x01\x01\x12;\n" +
@@ -2452,12 +2452,12 @@ const file_autoscaling_v1_notification_proto_rawDesc = "" +
 	"\aWARNING\x10\x02B\x06\n" +
 	"\x04kindB\n" +
 	"\n" +
-	"\b_enabled\"\x8a\x04\n" +
+	"\b_enabled\"\x8b\x04\n" +
 	"\aWebhook\x12\x1a\n" +
 	"\x03url\x18\x01 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x10R\x03url\x12#\n" +
 	"\x06secret\x18\x02 \x01(\tB\v\xbaH\x05r\x03\x18\x80\x01\x80\x01\x01R\x06secret\x12C\n" +
-	"\atimeout\x18\x03 \x01(\v2\x19.google.protobuf.DurationB\x0e\xbaH\v\xaa\x01\b\"\x02\b\x1e2\x02\b\x01R\atimeout\x12D\n" +
-	"\asecrets\x18\x04 \x03(\v2%.autoscaling.v1.Webhook.SecretVersionB\x03\xe0A\x03R\asecrets\x12@\n" +
+	"\atimeout\x18\x03 \x01(\v2\x19.google.protobuf.DurationB\x0e\xbaH\v\xaa\x01\b\"\x02\b\x1e2\x02\b\x01R\atimeout\x12E\n" +
+	"\asecrets\x18\x04 \x03(\v2%.autoscaling.v1.Webhook.SecretVersionB\x04\xe2A\x01\x03R\asecrets\x12@\n" +
 	"\x06format\x18\x05 \x01(\x0e2\x1e.autoscaling.v1.Webhook.FormatB\b\xbaH\x05\x82\x01\x02\x10\x01R\x06format\x12\x1d\n" +
 	"\n" +
 	"url_secret\x18\x06 \x01(\tR\turlSecret\x1a\x89\x01\n" +
@@ -2470,27 +2470,27 @@ const file_autoscaling_v1_notification_proto_rawDesc = "" +
 	"\x12FORMAT_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vCLOUDEVENTS\x10\x01\x12\t\n" +
 	"\x05SLACK\x10\x02\x12\b\n" +
-	"\x04TEXT\x10\x03\"\xa7\x01\n" +
-	"\x04Mail\x12\x1b\n" +
-	"\x06server\x18\x01 \x01(\tB\x03\xe0A\x02R\x06server\x12\x12\n" +
+	"\x04TEXT\x10\x03\"\xaa\x01\n" +
+	"\x04Mail\x12\x1c\n" +
+	"\x06server\x18\x01 \x01(\tB\x04\xe2A\x01\x02R\x06server\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12'\n" +
-	"\x0fpassword_secret\x18\x03 \x01(\tR\x0epasswordSecret\x12\x17\n" +
-	"\x04from\x18\x04 \x01(\tB\x03\xe0A\x02R\x04from\x12\x13\n" +
-	"\x02to\x18\x05 \x03(\tB\x03\xe0A\x02R\x02to\x12\x17\n" +
-	"\aca_cert\x18\x06 \x01(\tR\x06caCert\"\xe5\x05\n" +
-	"\fNotification\x12\x17\n" +
-	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
-	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
-	"\x03uid\x18\x03 \x01(\tB\x03\xe0A\x03R\x03uid\x12q\n" +
+	"\x0fpassword_secret\x18\x03 \x01(\tR\x0epasswordSecret\x12\x18\n" +
+	"\x04from\x18\x04 \x01(\tB\x04\xe2A\x01\x02R\x04from\x12\x14\n" +
+	"\x02to\x18\x05 \x03(\tB\x04\xe2A\x01\x02R\x02to\x12\x17\n" +
+	"\aca_cert\x18\x06 \x01(\tR\x06caCert\"\xeb\x05\n" +
+	"\fNotification\x12\x18\n" +
+	"\x04name\x18\x01 \x01(\tB\x04\xe2A\x01\bR\x04name\x12\x16\n" +
+	"\x03ari\x18\x02 \x01(\tB\x04\xe2A\x01\x03R\x03ari\x12\x16\n" +
+	"\x03uid\x18\x03 \x01(\tB\x04\xe2A\x01\x03R\x03uid\x12q\n" +
 	"\x0eexternal_names\x18\x04 \x03(\v2/.autoscaling.v1.Notification.ExternalNamesEntryB\x19\xbaH\x16\x9a\x01\x13\x10\x10\"\x06r\x04\x10\x01\x18?*\ar\x05\x10\x01\x18\xff\x01R\rexternalNames\x12Z\n" +
-	"\x06labels\x18\x05 \x03(\v2(.autoscaling.v1.Notification.LabelsEntryB\x18\xbaH\x15\x9a\x01\x12\x10@\"\ar\x05\x10\x01\x18\x80\x01*\x05r\x03\x18\x80\x02R\x06labels\x12@\n" +
-	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
-	"createTime\x12@\n" +
-	"\vupdate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
+	"\x06labels\x18\x05 \x03(\v2(.autoscaling.v1.Notification.LabelsEntryB\x18\xbaH\x15\x9a\x01\x12\x10@\"\ar\x05\x10\x01\x18\x80\x01*\x05r\x03\x18\x80\x02R\x06labels\x12A\n" +
+	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
+	"createTime\x12A\n" +
+	"\vupdate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
 	"updateTime\x12\x1c\n" +
-	"\x04etag\x18\b \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x04etag\x12#\n" +
+	"\x04etag\x18\b \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x04etag\x12$\n" +
 	"\x06target\x18\n" +
-	" \x01(\tB\v\xe0A\x02\xbaH\x05r\x03\x18\xff\x01R\x06target\x12P\n" +
+	" \x01(\tB\f\xe2A\x01\x02\xbaH\x05r\x03\x18\xff\x01R\x06target\x12P\n" +
 	"\vevent_types\x18\v \x03(\x0e2\x1a.autoscaling.v1.Event.TypeB\x13\xbaH\x10\x92\x01\r\x10d\x18\x01\"\a\x82\x01\x04\x10\x01 \x00R\n" +
 	"eventTypes\x12\x1d\n" +
 	"\aenabled\x18\f \x01(\bH\x00R\aenabled\x88\x01\x01\x1a@\n" +
@@ -2501,35 +2501,36 @@ const file_autoscaling_v1_notification_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\n" +
 	"\n" +
-	"\b_enabled\"\xd7\x03\n" +
-	"\bDelivery\x12\x13\n" +
-	"\x02id\x18\x01 \x01(\tB\x03\xe0A\x03R\x02id\x129\n" +
-	"\x05state\x18\x02 \x01(\x0e2\x1e.autoscaling.v1.Delivery.StateB\x03\xe0A\x03R\x05state\x120\n" +
-	"\x05event\x18\x03 \x01(\v2\x15.autoscaling.v1.EventB\x03\xe0A\x03R\x05event\x12$\n" +
-	"\battempts\x18\x04 \x01(\x05B\x03\xe0A\x03H\x00R\battempts\x88\x01\x01\x12\"\n" +
+	"\b_enabled\"\xdf\x03\n" +
+	"\bDelivery\x12\x14\n" +
+	"\x02id\x18\x01 \x01(\tB\x04\xe2A\x01\x03R\x02id\x12:\n" +
+	"\x05state\x18\x02 \x01(\x0e2\x1e.autoscaling.v1.Delivery.StateB\x04\xe2A\x01\x03R\x05state\x121\n" +
+	"\x05event\x18\x03 \x01(\v2\x15.autoscaling.v1.EventB\x04\xe2A\x01\x03R\x05event\x12%\n" +
+	"\battempts\x18\x04 \x01(\x05B\x04\xe2A\x01\x03H\x00R\battempts\x88\x01\x01\x12#\n" +
 	"\n" +
-	"last_error\x18\x05 \x01(\tB\x03\xe0A\x03R\tlastError\x12<\n" +
-	"\tnext_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\bnextTime\x12A\n" +
-	"\fgive_up_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
-	"giveUpTime\x12:\n" +
-	"\bend_time\x18\b \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\aendTime\"5\n" +
+	"last_error\x18\x05 \x01(\tB\x04\xe2A\x01\x03R\tlastError\x12=\n" +
+	"\tnext_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\bnextTime\x12B\n" +
+	"\fgive_up_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
+	"giveUpTime\x12;\n" +
+	"\bend_time\x18\b \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\aendTime\"5\n" +
 	"\x05State\x12\x15\n" +
 	"\x11STATE_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aPENDING\x10\x01\x12\b\n" +
 	"\x04DEAD\x10\x02B\v\n" +
-	"\t_attempts\"\xf8\x02\n" +
-	"\x1fCreateNotificationTargetRequest\x12A\n" +
-	"\x06parent\x18\x01 \x01(\tB)\xe0A\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12d\n" +
-	"\x16notification_target_id\x18\x02 \x01(\tB.\xe0A\x02\xbaH(\xc8\x01\x01r#2!^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$R\x14notificationTargetId\x12^\n" +
-	"\x13notification_target\x18\x03 \x01(\v2\".autoscaling.v1.NotificationTargetB\t\xe0A\x02\xbaH\x03\xc8\x01\x01R\x12notificationTarget\x12'\n" +
+	"\t_attempts\"\xfb\x02\n" +
+	"\x1fCreateNotificationTargetRequest\x12B\n" +
+	"\x06parent\x18\x01 \x01(\tB*\xe2A\x01\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12e\n" +
+	"\x16notification_target_id\x18\x02 \x01(\tB/\xe2A\x01\x02\xbaH(\xc8\x01\x01r#2!^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$R\x14notificationTargetId\x12_\n" +
+	"\x13notification_target\x18\x03 \x01(\v2\".autoscaling.v1.NotificationTargetB\n" +
+	"\xe2A\x01\x02\xbaH\x03\xc8\x01\x01R\x12notificationTarget\x12'\n" +
 	"\n" +
 	"request_id\x18\x04 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\"\xca\x01\n" +
-	"\x1cGetNotificationTargetRequest\x12a\n" +
-	"\x04name\x18\x01 \x01(\tBM\xe0A\x02\xbaHG\xc8\x01\x01rB2@^namespaces/[a-z0-9-]{1,63}/notificationTargets/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
-	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xdf\x02\n" +
-	"\x1eListNotificationTargetsRequest\x12A\n" +
-	"\x06parent\x18\x01 \x01(\tB)\xe0A\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
+	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\"\xcb\x01\n" +
+	"\x1cGetNotificationTargetRequest\x12b\n" +
+	"\x04name\x18\x01 \x01(\tBN\xe2A\x01\x02\xbaHG\xc8\x01\x01rB2@^namespaces/[a-z0-9-]{1,63}/notificationTargets/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
+	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xe0\x02\n" +
+	"\x1eListNotificationTargetsRequest\x12B\n" +
+	"\x06parent\x18\x01 \x01(\tB*\xe2A\x01\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
 	"\tpage_size\x18\x02 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\bpageSize\x12'\n" +
 	"\n" +
 	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\bR\tpageToken\x12\x1b\n" +
@@ -2542,33 +2543,34 @@ const file_autoscaling_v1_notification_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\"\n" +
 	"\n" +
 	"total_size\x18\x03 \x01(\x05H\x00R\ttotalSize\x88\x01\x01B\r\n" +
-	"\v_total_size\"\xfe\x03\n" +
-	"\x1fUpdateNotificationTargetRequest\x12^\n" +
-	"\x13notification_target\x18\x01 \x01(\v2\".autoscaling.v1.NotificationTargetB\t\xe0A\x02\xbaH\x03\xc8\x01\x01R\x12notificationTarget\x12;\n" +
+	"\v_total_size\"\xff\x03\n" +
+	"\x1fUpdateNotificationTargetRequest\x12_\n" +
+	"\x13notification_target\x18\x01 \x01(\v2\".autoscaling.v1.NotificationTargetB\n" +
+	"\xe2A\x01\x02\xbaH\x03\xc8\x01\x01R\x12notificationTarget\x12;\n" +
 	"\vupdate_mask\x18\x02 \x01(\v2\x1a.google.protobuf.FieldMaskR\n" +
 	"updateMask\x12'\n" +
 	"\n" +
 	"request_id\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly:\xef\x01\xbaH\xeb\x01\x1a\xe8\x01\n" +
-	"\x18notification_target.name\x12anotification_target.name must be namespaces/{namespace}/notificationTargets/{notification_target}\x1aithis.notification_target.name.matches('^namespaces/[a-z0-9-]{1,63}/notificationTargets/[a-z0-9-]{1,63}$')\"\xd2\x01\n" +
-	"\x1fDeleteNotificationTargetRequest\x12a\n" +
-	"\x04name\x18\x01 \x01(\tBM\xe0A\x02\xbaHG\xc8\x01\x01rB2@^namespaces/[a-z0-9-]{1,63}/notificationTargets/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
+	"\x18notification_target.name\x12anotification_target.name must be namespaces/{namespace}/notificationTargets/{notification_target}\x1aithis.notification_target.name.matches('^namespaces/[a-z0-9-]{1,63}/notificationTargets/[a-z0-9-]{1,63}$')\"\xd3\x01\n" +
+	"\x1fDeleteNotificationTargetRequest\x12b\n" +
+	"\x04name\x18\x01 \x01(\tBN\xe2A\x01\x02\xbaHG\xc8\x01\x01rB2@^namespaces/[a-z0-9-]{1,63}/notificationTargets/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xfd\x01\n" +
-	"%RotateNotificationTargetSecretRequest\x12a\n" +
-	"\x04name\x18\x01 \x01(\tBM\xe0A\x02\xbaHG\xc8\x01\x01rB2@^namespaces/[a-z0-9-]{1,63}/notificationTargets/[a-z0-9-]{1,63}$R\x04name\x12#\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xfe\x01\n" +
+	"%RotateNotificationTargetSecretRequest\x12b\n" +
+	"\x04name\x18\x01 \x01(\tBN\xe2A\x01\x02\xbaHG\xc8\x01\x01rB2@^namespaces/[a-z0-9-]{1,63}/notificationTargets/[a-z0-9-]{1,63}$R\x04name\x12#\n" +
 	"\x06secret\x18\x02 \x01(\tB\v\xbaH\x05r\x03\x18\x80\x01\x80\x01\x01R\x06secret\x12'\n" +
 	"\n" +
 	"request_id\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly\"\xd0\x01\n" +
-	"\x1dTestNotificationTargetRequest\x12a\n" +
-	"\x04name\x18\x01 \x01(\tBM\xe0A\x02\xbaHG\xc8\x01\x01rB2@^namespaces/[a-z0-9-]{1,63}/notificationTargets/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
+	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly\"\xd1\x01\n" +
+	"\x1dTestNotificationTargetRequest\x12b\n" +
+	"\x04name\x18\x01 \x01(\tBN\xe2A\x01\x02\xbaHG\xc8\x01\x01rB2@^namespaces/[a-z0-9-]{1,63}/notificationTargets/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xfa\x02\n" +
-	"\x15ListDeliveriesRequest\x12e\n" +
-	"\x06parent\x18\x01 \x01(\tBM\xe0A\x02\xbaHG\xc8\x01\x01rB2@^namespaces/[a-z0-9-]{1,63}/notificationTargets/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xfb\x02\n" +
+	"\x15ListDeliveriesRequest\x12f\n" +
+	"\x06parent\x18\x01 \x01(\tBN\xe2A\x01\x02\xbaHG\xc8\x01\x01rB2@^namespaces/[a-z0-9-]{1,63}/notificationTargets/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
 	"\tpage_size\x18\x02 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\bpageSize\x12'\n" +
 	"\n" +
 	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\bR\tpageToken\x12\x1b\n" +
@@ -2583,9 +2585,9 @@ const file_autoscaling_v1_notification_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\"\n" +
 	"\n" +
 	"total_size\x18\x03 \x01(\x05H\x00R\ttotalSize\x88\x01\x01B\r\n" +
-	"\v_total_size\"\xfb\x02\n" +
-	"\x16ListDeadLettersRequest\x12e\n" +
-	"\x06parent\x18\x01 \x01(\tBM\xe0A\x02\xbaHG\xc8\x01\x01rB2@^namespaces/[a-z0-9-]{1,63}/notificationTargets/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
+	"\v_total_size\"\xfc\x02\n" +
+	"\x16ListDeadLettersRequest\x12f\n" +
+	"\x06parent\x18\x01 \x01(\tBN\xe2A\x01\x02\xbaHG\xc8\x01\x01rB2@^namespaces/[a-z0-9-]{1,63}/notificationTargets/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
 	"\tpage_size\x18\x02 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\bpageSize\x12'\n" +
 	"\n" +
 	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\bR\tpageToken\x12\x1b\n" +
@@ -2598,9 +2600,9 @@ const file_autoscaling_v1_notification_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\"\n" +
 	"\n" +
 	"total_size\x18\x03 \x01(\x05H\x00R\ttotalSize\x88\x01\x01B\r\n" +
-	"\v_total_size\"\x99\x02\n" +
-	"\x1bRedeliverDeadLettersRequest\x12e\n" +
-	"\x06parent\x18\x01 \x01(\tBM\xe0A\x02\xbaHG\xc8\x01\x01rB2@^namespaces/[a-z0-9-]{1,63}/notificationTargets/[a-z0-9-]{1,63}$R\x06parent\x12E\n" +
+	"\v_total_size\"\x9a\x02\n" +
+	"\x1bRedeliverDeadLettersRequest\x12f\n" +
+	"\x06parent\x18\x01 \x01(\tBN\xe2A\x01\x02\xbaHG\xc8\x01\x01rB2@^namespaces/[a-z0-9-]{1,63}/notificationTargets/[a-z0-9-]{1,63}$R\x06parent\x12E\n" +
 	"\fdead_letters\x18\x02 \x03(\tB\"\xbaH\x1f\x92\x01\x1c\x10d\x18\x01\"\x16r\x142\x12^[1-9][0-9]{0,19}$R\vdeadLetters\x12'\n" +
 	"\n" +
 	"request_id\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
@@ -2609,19 +2611,20 @@ const file_autoscaling_v1_notification_proto_rawDesc = "" +
 	"\x05count\x18\x01 \x01(\x05H\x00R\x05count\x88\x01\x01\x12\x17\n" +
 	"\x04left\x18\x02 \x01(\x05H\x01R\x04left\x88\x01\x01B\b\n" +
 	"\x06_countB\a\n" +
-	"\x05_left\"\xe9\x02\n" +
-	"\x19CreateNotificationRequest\x12X\n" +
-	"\x06parent\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12W\n" +
-	"\x0fnotification_id\x18\x02 \x01(\tB.\xe0A\x02\xbaH(\xc8\x01\x01r#2!^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$R\x0enotificationId\x12K\n" +
-	"\fnotification\x18\x03 \x01(\v2\x1c.autoscaling.v1.NotificationB\t\xe0A\x02\xbaH\x03\xc8\x01\x01R\fnotification\x12'\n" +
+	"\x05_left\"\xec\x02\n" +
+	"\x19CreateNotificationRequest\x12Y\n" +
+	"\x06parent\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12X\n" +
+	"\x0fnotification_id\x18\x02 \x01(\tB/\xe2A\x01\x02\xbaH(\xc8\x01\x01r#2!^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$R\x0enotificationId\x12L\n" +
+	"\fnotification\x18\x03 \x01(\v2\x1c.autoscaling.v1.NotificationB\n" +
+	"\xe2A\x01\x02\xbaH\x03\xc8\x01\x01R\fnotification\x12'\n" +
 	"\n" +
 	"request_id\x18\x04 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\"\xd5\x01\n" +
-	"\x16GetNotificationRequest\x12r\n" +
-	"\x04name\x18\x01 \x01(\tB^\xe0A\x02\xbaHX\xc8\x01\x01rS2Q^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/notifications/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
-	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xf0\x02\n" +
-	"\x18ListNotificationsRequest\x12X\n" +
-	"\x06parent\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
+	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\"\xd6\x01\n" +
+	"\x16GetNotificationRequest\x12s\n" +
+	"\x04name\x18\x01 \x01(\tB_\xe2A\x01\x02\xbaHX\xc8\x01\x01rS2Q^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/notifications/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
+	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xf1\x02\n" +
+	"\x18ListNotificationsRequest\x12Y\n" +
+	"\x06parent\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
 	"\tpage_size\x18\x02 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\bpageSize\x12'\n" +
 	"\n" +
 	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\bR\tpageToken\x12\x1b\n" +
@@ -2634,17 +2637,18 @@ const file_autoscaling_v1_notification_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\"\n" +
 	"\n" +
 	"total_size\x18\x03 \x01(\x05H\x00R\ttotalSize\x88\x01\x01B\r\n" +
-	"\v_total_size\"\xe3\x03\n" +
-	"\x19UpdateNotificationRequest\x12K\n" +
-	"\fnotification\x18\x01 \x01(\v2\x1c.autoscaling.v1.NotificationB\t\xe0A\x02\xbaH\x03\xc8\x01\x01R\fnotification\x12;\n" +
+	"\v_total_size\"\xe4\x03\n" +
+	"\x19UpdateNotificationRequest\x12L\n" +
+	"\fnotification\x18\x01 \x01(\v2\x1c.autoscaling.v1.NotificationB\n" +
+	"\xe2A\x01\x02\xbaH\x03\xc8\x01\x01R\fnotification\x12;\n" +
 	"\vupdate_mask\x18\x02 \x01(\v2\x1a.google.protobuf.FieldMaskR\n" +
 	"updateMask\x12'\n" +
 	"\n" +
 	"request_id\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly:\xed\x01\xbaH\xe9\x01\x1a\xe6\x01\n" +
-	"\x11notification.name\x12\\notification.name must be namespaces/{namespace}/groups/{group}/notifications/{notification}\x1asthis.notification.name.matches('^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/notifications/[a-z0-9-]{1,63}$')\"\xdd\x01\n" +
-	"\x19DeleteNotificationRequest\x12r\n" +
-	"\x04name\x18\x01 \x01(\tB^\xe0A\x02\xbaHX\xc8\x01\x01rS2Q^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/notifications/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
+	"\x11notification.name\x12\\notification.name must be namespaces/{namespace}/groups/{group}/notifications/{notification}\x1asthis.notification.name.matches('^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/notifications/[a-z0-9-]{1,63}$')\"\xde\x01\n" +
+	"\x19DeleteNotificationRequest\x12s\n" +
+	"\x04name\x18\x01 \x01(\tB_\xe2A\x01\x02\xbaHX\xc8\x01\x01rS2Q^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/notifications/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly2\xfd\x14\n" +

@@ -415,9 +415,9 @@ var File_autoscaling_v1_request_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_request_proto_rawDesc = "" +
 	"\n" +
-	"\x1cautoscaling/v1/request.proto\x12\x0eautoscaling.v1\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xc0\x02\n" +
-	"\x14QueryRequestsRequest\x12U\n" +
-	"\x06parent\x18\x01 \x01(\tB=\xe0A\x02\xbaH7r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12\x16\n" +
+	"\x1cautoscaling/v1/request.proto\x12\x0eautoscaling.v1\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xc1\x02\n" +
+	"\x14QueryRequestsRequest\x12V\n" +
+	"\x06parent\x18\x01 \x01(\tB>\xe2A\x01\x02\xbaH7r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12\x16\n" +
 	"\x06status\x18\x02 \x01(\tR\x06status\x12D\n" +
 	"\vslower_than\x18\x03 \x01(\v2\x19.google.protobuf.DurationB\b\xbaH\x05\xaa\x01\x022\x00R\n" +
 	"slowerThan\x129\n" +

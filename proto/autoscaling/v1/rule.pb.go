@@ -2254,16 +2254,16 @@ var File_autoscaling_v1_rule_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_rule_proto_rawDesc = "" +
 	"\n" +
-	"\x19autoscaling/v1/rule.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a autoscaling/v1/consistency.proto\x1a\x1bautoscaling/v1/metric.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xc5\x14\n" +
-	"\x04Rule\x12\x17\n" +
-	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
-	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
-	"\x03uid\x18\x03 \x01(\tB\x03\xe0A\x03R\x03uid\x12i\n" +
+	"\x19autoscaling/v1/rule.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a autoscaling/v1/consistency.proto\x1a\x1bautoscaling/v1/metric.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xcb\x14\n" +
+	"\x04Rule\x12\x18\n" +
+	"\x04name\x18\x01 \x01(\tB\x04\xe2A\x01\bR\x04name\x12\x16\n" +
+	"\x03ari\x18\x02 \x01(\tB\x04\xe2A\x01\x03R\x03ari\x12\x16\n" +
+	"\x03uid\x18\x03 \x01(\tB\x04\xe2A\x01\x03R\x03uid\x12i\n" +
 	"\x0eexternal_names\x18\x04 \x03(\v2'.autoscaling.v1.Rule.ExternalNamesEntryB\x19\xbaH\x16\x9a\x01\x13\x10\x10\"\x06r\x04\x10\x01\x18?*\ar\x05\x10\x01\x18\xff\x01R\rexternalNames\x12R\n" +
-	"\x06labels\x18\x05 \x03(\v2 .autoscaling.v1.Rule.LabelsEntryB\x18\xbaH\x15\x9a\x01\x12\x10@\"\ar\x05\x10\x01\x18\x80\x01*\x05r\x03\x18\x80\x02R\x06labels\x12@\n" +
-	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
-	"createTime\x12@\n" +
-	"\vupdate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
+	"\x06labels\x18\x05 \x03(\v2 .autoscaling.v1.Rule.LabelsEntryB\x18\xbaH\x15\x9a\x01\x12\x10@\"\ar\x05\x10\x01\x18\x80\x01*\x05r\x03\x18\x80\x02R\x06labels\x12A\n" +
+	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
+	"createTime\x12A\n" +
+	"\vupdate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
 	"updateTime\x12\x1c\n" +
 	"\x04etag\x18\b \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x04etag\x12h\n" +
 	"\x0edialect_fields\x18\t \x03(\v2'.autoscaling.v1.Rule.DialectFieldsEntryB\x18\xbaH\x15\x9a\x01\x12\x10\b\"\x06r\x04\x10\x01\x18?*\x06r\x04(\x80\x80\x01R\rdialectFields\x12\x1d\n" +
@@ -2274,8 +2274,8 @@ const file_autoscaling_v1_rule_proto_rawDesc = "" +
 	"maxScaleIn\x12=\n" +
 	"\n" +
 	"when_blind\x18\r \x01(\v2\x1e.autoscaling.v1.Rule.WhenBlindR\twhenBlind\x127\n" +
-	"\x04mode\x18\x0e \x01(\x0e2\x19.autoscaling.v1.Rule.ModeB\b\xbaH\x05\x82\x01\x02\x10\x01R\x04mode\x128\n" +
-	"\x06status\x18\x0f \x01(\v2\x1b.autoscaling.v1.Rule.StatusB\x03\xe0A\x03R\x06status\x12\"\n" +
+	"\x04mode\x18\x0e \x01(\x0e2\x19.autoscaling.v1.Rule.ModeB\b\xbaH\x05\x82\x01\x02\x10\x01R\x04mode\x129\n" +
+	"\x06status\x18\x0f \x01(\v2\x1b.autoscaling.v1.Rule.StatusB\x04\xe2A\x01\x03R\x06status\x12\"\n" +
 	"\n" +
 	"from_queue\x18\x10 \x01(\bH\x02R\tfromQueue\x88\x01\x01\x124\n" +
 	"\x06simple\x18\x14 \x01(\v2\x1a.autoscaling.v1.SimpleRuleH\x00R\x06simple\x12.\n" +
@@ -2410,12 +2410,12 @@ const file_autoscaling_v1_rule_proto_rawDesc = "" +
 	"\ttime_zone\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\btimeZone\x125\n" +
 	"\bduration\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\bduration\x12\x1f\n" +
 	"\bcapacity\x18\x04 \x01(\x05H\x00R\bcapacity\x88\x01\x01B\v\n" +
-	"\t_capacity\"\xcd\x03\n" +
+	"\t_capacity\"\xcf\x03\n" +
 	"\n" +
-	"SimpleRule\x12Y\n" +
-	"\x0fadjustment_type\x18\x01 \x01(\x0e2#.autoscaling.v1.Rule.AdjustmentTypeB\v\xe0A\x02\xbaH\x05\x82\x01\x02\x10\x01R\x0eadjustmentType\x12<\n" +
+	"SimpleRule\x12Z\n" +
+	"\x0fadjustment_type\x18\x01 \x01(\x0e2#.autoscaling.v1.Rule.AdjustmentTypeB\f\xe2A\x01\x02\xbaH\x05\x82\x01\x02\x10\x01R\x0eadjustmentType\x12=\n" +
 	"\n" +
-	"adjustment\x18\x02 \x01(\x05B\x17\xe0A\x02\xbaH\x11\x1a\x0f\x18\xc0\x84=(\xc0\xfb\xc2\xff\xff\xff\xff\xff\xff\x01H\x00R\n" +
+	"adjustment\x18\x02 \x01(\x05B\x18\xe2A\x01\x02\xbaH\x11\x1a\x0f\x18\xc0\x84=(\xc0\xfb\xc2\xff\xff\xff\xff\xff\xff\x01H\x00R\n" +
 	"adjustment\x88\x01\x01\x12E\n" +
 	"\x18min_adjustment_magnitude\x18\x03 \x01(\x05B\v\xbaH\b\x1a\x06\x18\xc0\x84=(\x00R\x16minAdjustmentMagnitude\x12E\n" +
 	"\bcooldown\x18\x04 \x01(\v2\x19.google.protobuf.DurationB\x0e\xbaH\v\xaa\x01\b\"\x04\b\x80\xa3\x052\x00R\bcooldown\x12I\n" +
@@ -2424,19 +2424,20 @@ const file_autoscaling_v1_rule_proto_rawDesc = "" +
 	"\x14ROUNDING_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aDEFAULT\x10\x01\x12\v\n" +
 	"\aNEAREST\x10\x02B\r\n" +
-	"\v_adjustment\"\xb9\x02\n" +
-	"\x11CreateRuleRequest\x12X\n" +
-	"\x06parent\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12G\n" +
-	"\arule_id\x18\x02 \x01(\tB.\xe0A\x02\xbaH(\xc8\x01\x01r#2!^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$R\x06ruleId\x123\n" +
-	"\x04rule\x18\x03 \x01(\v2\x14.autoscaling.v1.RuleB\t\xe0A\x02\xbaH\x03\xc8\x01\x01R\x04rule\x12'\n" +
+	"\v_adjustment\"\xbc\x02\n" +
+	"\x11CreateRuleRequest\x12Y\n" +
+	"\x06parent\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12H\n" +
+	"\arule_id\x18\x02 \x01(\tB/\xe2A\x01\x02\xbaH(\xc8\x01\x01r#2!^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$R\x06ruleId\x124\n" +
+	"\x04rule\x18\x03 \x01(\v2\x14.autoscaling.v1.RuleB\n" +
+	"\xe2A\x01\x02\xbaH\x03\xc8\x01\x01R\x04rule\x12'\n" +
 	"\n" +
 	"request_id\x18\x04 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\"\xc5\x01\n" +
-	"\x0eGetRuleRequest\x12j\n" +
-	"\x04name\x18\x01 \x01(\tBV\xe0A\x02\xbaHP\xc8\x01\x01rK2I^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/rules/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
-	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xe8\x02\n" +
-	"\x10ListRulesRequest\x12X\n" +
-	"\x06parent\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
+	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\"\xc6\x01\n" +
+	"\x0eGetRuleRequest\x12k\n" +
+	"\x04name\x18\x01 \x01(\tBW\xe2A\x01\x02\xbaHP\xc8\x01\x01rK2I^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/rules/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
+	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xe9\x02\n" +
+	"\x10ListRulesRequest\x12Y\n" +
+	"\x06parent\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
 	"\tpage_size\x18\x02 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\bpageSize\x12'\n" +
 	"\n" +
 	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\bR\tpageToken\x12\x1b\n" +
@@ -2449,22 +2450,23 @@ const file_autoscaling_v1_rule_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\"\n" +
 	"\n" +
 	"total_size\x18\x03 \x01(\x05H\x00R\ttotalSize\x88\x01\x01B\r\n" +
-	"\v_total_size\"\x93\x03\n" +
-	"\x11UpdateRuleRequest\x123\n" +
-	"\x04rule\x18\x01 \x01(\v2\x14.autoscaling.v1.RuleB\t\xe0A\x02\xbaH\x03\xc8\x01\x01R\x04rule\x12;\n" +
+	"\v_total_size\"\x94\x03\n" +
+	"\x11UpdateRuleRequest\x124\n" +
+	"\x04rule\x18\x01 \x01(\v2\x14.autoscaling.v1.RuleB\n" +
+	"\xe2A\x01\x02\xbaH\x03\xc8\x01\x01R\x04rule\x12;\n" +
 	"\vupdate_mask\x18\x02 \x01(\v2\x1a.google.protobuf.FieldMaskR\n" +
 	"updateMask\x12'\n" +
 	"\n" +
 	"request_id\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly:\xbd\x01\xbaH\xb9\x01\x1a\xb6\x01\n" +
-	"\trule.name\x12Drule.name must be namespaces/{namespace}/groups/{group}/rules/{rule}\x1acthis.rule.name.matches('^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/rules/[a-z0-9-]{1,63}$')\"\xcd\x01\n" +
-	"\x11DeleteRuleRequest\x12j\n" +
-	"\x04name\x18\x01 \x01(\tBV\xe0A\x02\xbaHP\xc8\x01\x01rK2I^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/rules/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
+	"\trule.name\x12Drule.name must be namespaces/{namespace}/groups/{group}/rules/{rule}\x1acthis.rule.name.matches('^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/rules/[a-z0-9-]{1,63}$')\"\xce\x01\n" +
+	"\x11DeleteRuleRequest\x12k\n" +
+	"\x04name\x18\x01 \x01(\tBW\xe2A\x01\x02\xbaHP\xc8\x01\x01rK2I^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/rules/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xcc\x01\n" +
-	"\x10ResetRuleRequest\x12j\n" +
-	"\x04name\x18\x01 \x01(\tBV\xe0A\x02\xbaHP\xc8\x01\x01rK2I^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/rules/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xcd\x01\n" +
+	"\x10ResetRuleRequest\x12k\n" +
+	"\x04name\x18\x01 \x01(\tBW\xe2A\x01\x02\xbaHP\xc8\x01\x01rK2I^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/rules/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\x91\x04\n" +
@@ -2479,9 +2481,9 @@ const file_autoscaling_v1_rule_proto_rawDesc = "" +
 	"\x10breach_threshold\x18\a \x01(\x01B\a\xbaH\x04\x12\x02@\x01H\x01R\x0fbreachThreshold\x88\x01\x01:q\xbaHn\x1al\n" +
 	"\x15execute_rule.one_name\x12,name the rule by name or by ari, one of them\x1a%(this.name == '') != (this.ari == '')B\x0f\n" +
 	"\r_metric_valueB\x13\n" +
-	"\x11_breach_threshold\"\xca\x01\n" +
-	"\x13ForecastRuleRequest\x12j\n" +
-	"\x04name\x18\x01 \x01(\tBV\xe0A\x02\xbaHP\xc8\x01\x01rK2I^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/rules/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
+	"\x11_breach_threshold\"\xcb\x01\n" +
+	"\x13ForecastRuleRequest\x12k\n" +
+	"\x04name\x18\x01 \x01(\tBW\xe2A\x01\x02\xbaHP\xc8\x01\x01rK2I^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/rules/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
 	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xcd\x02\n" +
 	"\x14ForecastRuleResponse\x12?\n" +
 	"\x05slots\x18\x01 \x03(\v2).autoscaling.v1.ForecastRuleResponse.SlotR\x05slots\x12.\n" +

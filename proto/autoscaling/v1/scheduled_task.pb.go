@@ -960,16 +960,16 @@ var File_autoscaling_v1_scheduled_task_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_scheduled_task_proto_rawDesc = "" +
 	"\n" +
-	"#autoscaling/v1/scheduled_task.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x82\x0f\n" +
-	"\rScheduledTask\x12\x17\n" +
-	"\x04name\x18\x01 \x01(\tB\x03\xe0A\bR\x04name\x12\x15\n" +
-	"\x03ari\x18\x02 \x01(\tB\x03\xe0A\x03R\x03ari\x12\x15\n" +
-	"\x03uid\x18\x03 \x01(\tB\x03\xe0A\x03R\x03uid\x12r\n" +
+	"#autoscaling/v1/scheduled_task.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x8b\x0f\n" +
+	"\rScheduledTask\x12\x18\n" +
+	"\x04name\x18\x01 \x01(\tB\x04\xe2A\x01\bR\x04name\x12\x16\n" +
+	"\x03ari\x18\x02 \x01(\tB\x04\xe2A\x01\x03R\x03ari\x12\x16\n" +
+	"\x03uid\x18\x03 \x01(\tB\x04\xe2A\x01\x03R\x03uid\x12r\n" +
 	"\x0eexternal_names\x18\x04 \x03(\v20.autoscaling.v1.ScheduledTask.ExternalNamesEntryB\x19\xbaH\x16\x9a\x01\x13\x10\x10\"\x06r\x04\x10\x01\x18?*\ar\x05\x10\x01\x18\xff\x01R\rexternalNames\x12[\n" +
-	"\x06labels\x18\x05 \x03(\v2).autoscaling.v1.ScheduledTask.LabelsEntryB\x18\xbaH\x15\x9a\x01\x12\x10@\"\ar\x05\x10\x01\x18\x80\x01*\x05r\x03\x18\x80\x02R\x06labels\x12@\n" +
-	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
-	"createTime\x12@\n" +
-	"\vupdate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
+	"\x06labels\x18\x05 \x03(\v2).autoscaling.v1.ScheduledTask.LabelsEntryB\x18\xbaH\x15\x9a\x01\x12\x10@\"\ar\x05\x10\x01\x18\x80\x01*\x05r\x03\x18\x80\x02R\x06labels\x12A\n" +
+	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
+	"createTime\x12A\n" +
+	"\vupdate_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
 	"updateTime\x12\x1c\n" +
 	"\x04etag\x18\b \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\x04etag\x12q\n" +
 	"\x0edialect_fields\x18\t \x03(\v20.autoscaling.v1.ScheduledTask.DialectFieldsEntryB\x18\xbaH\x15\x9a\x01\x12\x10\b\"\x06r\x04\x10\x01\x18?*\x06r\x04(\x80\x80\x01R\rdialectFields\x129\n" +
@@ -985,11 +985,11 @@ const file_autoscaling_v1_scheduled_task_proto_rawDesc = "" +
 	"\xbaH\ar\x05\x10\x01\x18\xff\x01H\x01R\x04rule\x12D\n" +
 	"\bcapacity\x18\x10 \x01(\v2&.autoscaling.v1.ScheduledTask.CapacityH\x01R\bcapacity\x12+\n" +
 	"\x03job\x18\x12 \x01(\v2\x17.autoscaling.v1.JobSpecH\x01R\x03job\x12\x1d\n" +
-	"\aenabled\x18\x11 \x01(\bH\x02R\aenabled\x88\x01\x01\x12C\n" +
-	"\rnext_run_time\x18\x1e \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\vnextRunTime\x12A\n" +
-	"\blast_run\x18\x1f \x01(\v2!.autoscaling.v1.ScheduledTask.RunB\x03\xe0A\x03R\alastRun\x12\x1e\n" +
-	"\blast_job\x18  \x01(\tB\x03\xe0A\x03R\alastJob\x12$\n" +
-	"\vjob_failure\x18! \x01(\tB\x03\xe0A\x03R\n" +
+	"\aenabled\x18\x11 \x01(\bH\x02R\aenabled\x88\x01\x01\x12D\n" +
+	"\rnext_run_time\x18\x1e \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\vnextRunTime\x12B\n" +
+	"\blast_run\x18\x1f \x01(\v2!.autoscaling.v1.ScheduledTask.RunB\x04\xe2A\x01\x03R\alastRun\x12\x1f\n" +
+	"\blast_job\x18  \x01(\tB\x04\xe2A\x01\x03R\alastJob\x12%\n" +
+	"\vjob_failure\x18! \x01(\tB\x04\xe2A\x01\x03R\n" +
 	"jobFailure\x1a\xd0\x01\n" +
 	"\bCapacity\x12+\n" +
 	"\bmin_size\x18\x01 \x01(\x05B\v\xbaH\b\x1a\x06\x18\xc0\x84=(\x00H\x00R\aminSize\x88\x01\x01\x12;\n" +
@@ -1023,19 +1023,20 @@ const file_autoscaling_v1_scheduled_task_proto_rawDesc = "" +
 	"recurrenceB\b\n" +
 	"\x06actionB\n" +
 	"\n" +
-	"\b_enabled\"\xf1\x02\n" +
-	"\x1aCreateScheduledTaskRequest\x12X\n" +
-	"\x06parent\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12Z\n" +
-	"\x11scheduled_task_id\x18\x02 \x01(\tB.\xe0A\x02\xbaH(\xc8\x01\x01r#2!^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$R\x0fscheduledTaskId\x12O\n" +
-	"\x0escheduled_task\x18\x03 \x01(\v2\x1d.autoscaling.v1.ScheduledTaskB\t\xe0A\x02\xbaH\x03\xc8\x01\x01R\rscheduledTask\x12'\n" +
+	"\b_enabled\"\xf4\x02\n" +
+	"\x1aCreateScheduledTaskRequest\x12Y\n" +
+	"\x06parent\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12[\n" +
+	"\x11scheduled_task_id\x18\x02 \x01(\tB/\xe2A\x01\x02\xbaH(\xc8\x01\x01r#2!^[a-z]([a-z0-9-]{0,61}[a-z0-9])?$R\x0fscheduledTaskId\x12P\n" +
+	"\x0escheduled_task\x18\x03 \x01(\v2\x1d.autoscaling.v1.ScheduledTaskB\n" +
+	"\xe2A\x01\x02\xbaH\x03\xc8\x01\x01R\rscheduledTask\x12'\n" +
 	"\n" +
 	"request_id\x18\x04 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\"\xd7\x01\n" +
-	"\x17GetScheduledTaskRequest\x12s\n" +
-	"\x04name\x18\x01 \x01(\tB_\xe0A\x02\xbaHY\xc8\x01\x01rT2R^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/scheduledTasks/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
-	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xf1\x02\n" +
-	"\x19ListScheduledTasksRequest\x12X\n" +
-	"\x06parent\x18\x01 \x01(\tB@\xe0A\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
+	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\"\xd8\x01\n" +
+	"\x17GetScheduledTaskRequest\x12t\n" +
+	"\x04name\x18\x01 \x01(\tB`\xe2A\x01\x02\xbaHY\xc8\x01\x01rT2R^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/scheduledTasks/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
+	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xf2\x02\n" +
+	"\x19ListScheduledTasksRequest\x12Y\n" +
+	"\x06parent\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
 	"\tpage_size\x18\x02 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\bpageSize\x12'\n" +
 	"\n" +
 	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\bR\tpageToken\x12\x1b\n" +
@@ -1048,17 +1049,18 @@ const file_autoscaling_v1_scheduled_task_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\"\n" +
 	"\n" +
 	"total_size\x18\x03 \x01(\x05H\x00R\ttotalSize\x88\x01\x01B\r\n" +
-	"\v_total_size\"\xf2\x03\n" +
-	"\x1aUpdateScheduledTaskRequest\x12O\n" +
-	"\x0escheduled_task\x18\x01 \x01(\v2\x1d.autoscaling.v1.ScheduledTaskB\t\xe0A\x02\xbaH\x03\xc8\x01\x01R\rscheduledTask\x12;\n" +
+	"\v_total_size\"\xf3\x03\n" +
+	"\x1aUpdateScheduledTaskRequest\x12P\n" +
+	"\x0escheduled_task\x18\x01 \x01(\v2\x1d.autoscaling.v1.ScheduledTaskB\n" +
+	"\xe2A\x01\x02\xbaH\x03\xc8\x01\x01R\rscheduledTask\x12;\n" +
 	"\vupdate_mask\x18\x02 \x01(\v2\x1a.google.protobuf.FieldMaskR\n" +
 	"updateMask\x12'\n" +
 	"\n" +
 	"request_id\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly:\xf7\x01\xbaH\xf3\x01\x1a\xf0\x01\n" +
-	"\x13scheduled_task.name\x12ascheduled_task.name must be namespaces/{namespace}/groups/{group}/scheduledTasks/{scheduled_task}\x1avthis.scheduled_task.name.matches('^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/scheduledTasks/[a-z0-9-]{1,63}$')\"\xdf\x01\n" +
-	"\x1aDeleteScheduledTaskRequest\x12s\n" +
-	"\x04name\x18\x01 \x01(\tB_\xe0A\x02\xbaHY\xc8\x01\x01rT2R^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/scheduledTasks/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
+	"\x13scheduled_task.name\x12ascheduled_task.name must be namespaces/{namespace}/groups/{group}/scheduledTasks/{scheduled_task}\x1avthis.scheduled_task.name.matches('^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/scheduledTasks/[a-z0-9-]{1,63}$')\"\xe0\x01\n" +
+	"\x1aDeleteScheduledTaskRequest\x12t\n" +
+	"\x04name\x18\x01 \x01(\tB`\xe2A\x01\x02\xbaHY\xc8\x01\x01rT2R^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}/scheduledTasks/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly2\xed\x06\n" +

@@ -500,30 +500,30 @@ var File_autoscaling_v1_secret_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_secret_proto_rawDesc = "" +
 	"\n" +
-	"\x1bautoscaling/v1/secret.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xe1\x02\n" +
-	"\x06Secret\x12\x17\n" +
-	"\x04name\x18\x01 \x01(\tB\x03\xe0A\x03R\x04name\x12\x1d\n" +
-	"\aversion\x18\x02 \x01(\x03B\x03\xe0A\x03R\aversion\x12@\n" +
-	"\vcreate_time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
-	"createTime\x12@\n" +
-	"\vupdate_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
-	"updateTime\x12\x1a\n" +
-	"\x06key_id\x18\x05 \x01(\tB\x03\xe0A\x03R\x05keyId\x12\x1b\n" +
-	"\x06groups\x18\x06 \x03(\tB\x03\xe0A\x03R\x06groups\x126\n" +
-	"\x14notification_targets\x18\a \x03(\tB\x03\xe0A\x03R\x13notificationTargets\x12*\n" +
-	"\x0emetric_sources\x18\b \x03(\tB\x03\xe0A\x03R\rmetricSources\"\xfc\x01\n" +
-	"\x10SetSecretRequest\x12U\n" +
-	"\x04name\x18\x01 \x01(\tBA\xe0A\x02\xbaH;\xc8\x01\x01r624^namespaces/[a-z0-9-]{1,63}/secrets/[a-z0-9-]{1,63}$R\x04name\x12\x1f\n" +
-	"\x05value\x18\x02 \x01(\fB\t\xe0A\x02\xe0A\x04\x80\x01\x01R\x05value\x12'\n" +
+	"\x1bautoscaling/v1/secret.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xe9\x02\n" +
+	"\x06Secret\x12\x18\n" +
+	"\x04name\x18\x01 \x01(\tB\x04\xe2A\x01\x03R\x04name\x12\x1e\n" +
+	"\aversion\x18\x02 \x01(\x03B\x04\xe2A\x01\x03R\aversion\x12A\n" +
+	"\vcreate_time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
+	"createTime\x12A\n" +
+	"\vupdate_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
+	"updateTime\x12\x1b\n" +
+	"\x06key_id\x18\x05 \x01(\tB\x04\xe2A\x01\x03R\x05keyId\x12\x1c\n" +
+	"\x06groups\x18\x06 \x03(\tB\x04\xe2A\x01\x03R\x06groups\x127\n" +
+	"\x14notification_targets\x18\a \x03(\tB\x04\xe2A\x01\x03R\x13notificationTargets\x12+\n" +
+	"\x0emetric_sources\x18\b \x03(\tB\x04\xe2A\x01\x03R\rmetricSources\"\xfc\x01\n" +
+	"\x10SetSecretRequest\x12V\n" +
+	"\x04name\x18\x01 \x01(\tBB\xe2A\x01\x02\xbaH;\xc8\x01\x01r624^namespaces/[a-z0-9-]{1,63}/secrets/[a-z0-9-]{1,63}$R\x04name\x12\x1e\n" +
+	"\x05value\x18\x02 \x01(\fB\b\xe2A\x02\x02\x04\x80\x01\x01R\x05value\x12'\n" +
 	"\n" +
 	"request_id\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly\x12\"\n" +
-	"\rname_by_value\x18\x05 \x01(\bR\vnameByValue\"\xb2\x01\n" +
-	"\x10GetSecretRequest\x12U\n" +
-	"\x04name\x18\x01 \x01(\tBA\xe0A\x02\xbaH;\xc8\x01\x01r624^namespaces/[a-z0-9-]{1,63}/secrets/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
-	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xd3\x02\n" +
-	"\x12ListSecretsRequest\x12A\n" +
-	"\x06parent\x18\x01 \x01(\tB)\xe0A\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
+	"\rname_by_value\x18\x05 \x01(\bR\vnameByValue\"\xb3\x01\n" +
+	"\x10GetSecretRequest\x12V\n" +
+	"\x04name\x18\x01 \x01(\tBB\xe2A\x01\x02\xbaH;\xc8\x01\x01r624^namespaces/[a-z0-9-]{1,63}/secrets/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
+	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xd4\x02\n" +
+	"\x12ListSecretsRequest\x12B\n" +
+	"\x06parent\x18\x01 \x01(\tB*\xe2A\x01\x02\xbaH#\xc8\x01\x01r\x1e2\x1c^namespaces/[a-z0-9-]{1,63}$R\x06parent\x12$\n" +
 	"\tpage_size\x18\x02 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\bpageSize\x12'\n" +
 	"\n" +
 	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\bR\tpageToken\x12\x1b\n" +
@@ -536,9 +536,9 @@ const file_autoscaling_v1_secret_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\"\n" +
 	"\n" +
 	"total_size\x18\x03 \x01(\x05H\x00R\ttotalSize\x88\x01\x01B\r\n" +
-	"\v_total_size\"\xba\x01\n" +
-	"\x13DeleteSecretRequest\x12U\n" +
-	"\x04name\x18\x01 \x01(\tBA\xe0A\x02\xbaH;\xc8\x01\x01r624^namespaces/[a-z0-9-]{1,63}/secrets/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
+	"\v_total_size\"\xbb\x01\n" +
+	"\x13DeleteSecretRequest\x12V\n" +
+	"\x04name\x18\x01 \x01(\tBB\xe2A\x01\x02\xbaH;\xc8\x01\x01r624^namespaces/[a-z0-9-]{1,63}/secrets/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly2\x82\x04\n" +

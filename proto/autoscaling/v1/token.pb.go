@@ -866,39 +866,39 @@ var File_autoscaling_v1_token_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_token_proto_rawDesc = "" +
 	"\n" +
-	"\x1aautoscaling/v1/token.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xac\x01\n" +
-	"\x05Grant\x12 \n" +
-	"\x04role\x18\x01 \x01(\tB\f\xe0A\x02\xbaH\x06r\x04\x10\x01\x18?R\x04role\x12?\n" +
-	"\tnamespace\x18\x02 \x01(\tB!\xe0A\x02\xbaH\x1br\x192\x17^([*]|[a-z0-9-]{1,63})$R\tnamespace\x12 \n" +
+	"\x1aautoscaling/v1/token.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xae\x01\n" +
+	"\x05Grant\x12!\n" +
+	"\x04role\x18\x01 \x01(\tB\r\xe2A\x01\x02\xbaH\x06r\x04\x10\x01\x18?R\x04role\x12@\n" +
+	"\tnamespace\x18\x02 \x01(\tB\"\xe2A\x01\x02\xbaH\x1br\x192\x17^([*]|[a-z0-9-]{1,63})$R\tnamespace\x12 \n" +
 	"\x06groups\x18\x03 \x03(\tB\b\xbaH\x05\x92\x01\x02\x10dR\x06groups\x12\x1e\n" +
-	"\x05rules\x18\x04 \x03(\tB\b\xbaH\x05\x92\x01\x02\x10dR\x05rules\"\xfa\x04\n" +
-	"\x05Token\x12\x17\n" +
-	"\x04name\x18\x01 \x01(\tB\x03\xe0A\x03R\x04name\x12,\n" +
-	"\vdescription\x18\x02 \x01(\tB\n" +
-	"\xe0A\x02\xbaH\x04r\x02\x18@R\vdescription\x12:\n" +
-	"\x06grants\x18\x03 \x03(\v2\x15.autoscaling.v1.GrantB\v\xe0A\x02\xbaH\x05\x92\x01\x02\x10\x14R\x06grants\x12B\n" +
-	"\x03ttl\x18\x04 \x01(\v2\x19.google.protobuf.DurationB\x15\xe0A\x04\xbaH\x0f\xaa\x01\f\"\x06\b\x80\x86\xb0\x96\x012\x02\b<R\x03ttl\x12@\n" +
-	"\vexpire_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
-	"expireTime\x12@\n" +
-	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\n" +
-	"createTime\x12\"\n" +
+	"\x05rules\x18\x04 \x03(\tB\b\xbaH\x05\x92\x01\x02\x10dR\x05rules\"\x86\x05\n" +
+	"\x05Token\x12\x18\n" +
+	"\x04name\x18\x01 \x01(\tB\x04\xe2A\x01\x03R\x04name\x12-\n" +
+	"\vdescription\x18\x02 \x01(\tB\v\xe2A\x01\x02\xbaH\x04r\x02\x18@R\vdescription\x12;\n" +
+	"\x06grants\x18\x03 \x03(\v2\x15.autoscaling.v1.GrantB\f\xe2A\x01\x02\xbaH\x05\x92\x01\x02\x10\x14R\x06grants\x12C\n" +
+	"\x03ttl\x18\x04 \x01(\v2\x19.google.protobuf.DurationB\x16\xe2A\x01\x04\xbaH\x0f\xaa\x01\f\"\x06\b\x80\x86\xb0\x96\x012\x02\b<R\x03ttl\x12A\n" +
+	"\vexpire_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
+	"expireTime\x12A\n" +
+	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
+	"createTime\x12#\n" +
 	"\n" +
-	"created_by\x18\a \x01(\tB\x03\xe0A\x03R\tcreatedBy\x12E\n" +
-	"\x0elast_used_time\x18\b \x01(\v2\x1a.google.protobuf.TimestampB\x03\xe0A\x03R\flastUsedTime\x12\x19\n" +
-	"\x05token\x18\t \x01(\tB\x03\xe0A\x03R\x05token\x12\x1d\n" +
+	"created_by\x18\a \x01(\tB\x04\xe2A\x01\x03R\tcreatedBy\x12F\n" +
+	"\x0elast_used_time\x18\b \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\flastUsedTime\x12\x1a\n" +
+	"\x05token\x18\t \x01(\tB\x04\xe2A\x01\x03R\x05token\x12\x1d\n" +
 	"\n" +
 	"access_key\x18\n" +
-	" \x01(\bR\taccessKey\x12'\n" +
-	"\raccess_key_id\x18\v \x01(\tB\x03\xe0A\x03R\vaccessKeyId\x12/\n" +
-	"\x11secret_access_key\x18\f \x01(\tB\x03\xe0A\x03R\x0fsecretAccessKey\x12'\n" +
-	"\rmaster_key_id\x18\r \x01(\tB\x03\xe0A\x03R\vmasterKeyId\"\x9a\x01\n" +
-	"\x12CreateTokenRequest\x126\n" +
-	"\x05token\x18\x01 \x01(\v2\x15.autoscaling.v1.TokenB\t\xe0A\x02\xbaH\x03\xc8\x01\x01R\x05token\x12'\n" +
+	" \x01(\bR\taccessKey\x12(\n" +
+	"\raccess_key_id\x18\v \x01(\tB\x04\xe2A\x01\x03R\vaccessKeyId\x120\n" +
+	"\x11secret_access_key\x18\f \x01(\tB\x04\xe2A\x01\x03R\x0fsecretAccessKey\x12(\n" +
+	"\rmaster_key_id\x18\r \x01(\tB\x04\xe2A\x01\x03R\vmasterKeyId\"\x9b\x01\n" +
+	"\x12CreateTokenRequest\x127\n" +
+	"\x05token\x18\x01 \x01(\v2\x15.autoscaling.v1.TokenB\n" +
+	"\xe2A\x01\x02\xbaH\x03\xc8\x01\x01R\x05token\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\x95\x01\n" +
-	"\x0fGetTokenRequest\x129\n" +
-	"\x04name\x18\x01 \x01(\tB%\xe0A\x02\xbaH\x1f\xc8\x01\x01r\x1a2\x18^tokens/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\x96\x01\n" +
+	"\x0fGetTokenRequest\x12:\n" +
+	"\x04name\x18\x01 \x01(\tB&\xe2A\x01\x02\xbaH\x1f\xc8\x01\x01r\x1a2\x18^tokens/[a-z0-9-]{1,63}$R\x04name\x12G\n" +
 	"\vconsistency\x18\x02 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xb0\x02\n" +
 	"\x11ListTokensRequest\x12\x1f\n" +
 	"\x06parent\x18\x01 \x01(\tB\a\xbaH\x04r\x02\x18\x00R\x06parent\x12$\n" +
@@ -914,9 +914,9 @@ const file_autoscaling_v1_token_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\"\n" +
 	"\n" +
 	"total_size\x18\x03 \x01(\x05H\x00R\ttotalSize\x88\x01\x01B\r\n" +
-	"\v_total_size\"\x9d\x01\n" +
-	"\x12RevokeTokenRequest\x129\n" +
-	"\x04name\x18\x01 \x01(\tB%\xe0A\x02\xbaH\x1f\xc8\x01\x01r\x1a2\x18^tokens/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
+	"\v_total_size\"\x9e\x01\n" +
+	"\x12RevokeTokenRequest\x12:\n" +
+	"\x04name\x18\x01 \x01(\tB&\xe2A\x01\x02\xbaH\x1f\xc8\x01\x01r\x1a2\x18^tokens/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"e\n" +

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"github.com/asctl/as/cmd/asctl/manifest"
 	"github.com/asctl/as/internal/autoscaling"

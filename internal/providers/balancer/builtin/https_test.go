@@ -23,7 +23,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/configfile"

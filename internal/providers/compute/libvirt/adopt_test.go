@@ -2,9 +2,9 @@ package libvirt
 
 import (
 	"testing"
+	"uuid"
 
 	"github.com/digitalocean/go-libvirt"
-	"github.com/google/uuid"
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/test/tier"

@@ -3,9 +3,9 @@ package libvirt
 import (
 	"os"
 	"testing"
+	"uuid"
 
 	"github.com/digitalocean/go-libvirt"
-	"github.com/google/uuid"
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
@@ -116,7 +116,7 @@ func (d *simulated) crash(t *testing.T) {
 // outsider runs a domain that the service did not make.
 func (d *simulated) outsider(t *testing.T) string {
 	t.Helper()
-	name := uuid.NewString()
+	name := uuid.New().String()
 	ref, err := d.Keeper.DomainDefineXMLFlags(`<domain type="test"><name>`+name+`</name><memory unit="MiB">8</memory>`+
 		`<os><type>hvm</type></os>`+
 		`<devices><interface type="network"><source network="default"/></interface></devices></domain>`, 0)

@@ -3,9 +3,9 @@ package libvirt
 import (
 	"maps"
 	"time"
+	"uuid"
 
 	"github.com/digitalocean/go-libvirt"
-	"github.com/google/uuid"
 
 	"github.com/asctl/as/internal/providers"
 )

@@ -2,9 +2,9 @@ package libvirt
 
 import (
 	"encoding/xml"
+	"uuid"
 
 	"github.com/digitalocean/go-libvirt"
-	"github.com/google/uuid"
 )
 
 // recordsName is the domain whose metadata has what must outlive the domains of instances. It never runs. Its UUID
@@ -48,7 +48,7 @@ func (s *session) defineRecords() error {
 	if err != nil {
 		return err
 	}
-	text := `<domain type="` + platform.virt + `"><name>` + recordsName + `</name><uuid>` + uuid.NewString() + `</uuid>` +
+	text := `<domain type="` + platform.virt + `"><name>` + recordsName + `</name><uuid>` + uuid.New().String() + `</uuid>` +
 		`<title>Records of the auto scaling service: do not start or remove</title>` +
 		`<memory unit="MiB">1</memory><os><type>hvm</type></os></domain>`
 	_, err = s.rpc.DomainDefineXMLFlags(text, 0)

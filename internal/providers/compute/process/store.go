@@ -6,8 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"strings"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/asctl/as/internal/providers"
 )
@@ -24,7 +23,7 @@ func openStore(p paths) (string, error) {
 		return "", fmt.Errorf("make the store id: %w", err)
 	}
 	defer func() { _ = os.Remove(temporary.Name()) }()
-	_, err = temporary.WriteString(uuid.NewString() + "\n")
+	_, err = temporary.WriteString(uuid.New().String() + "\n")
 	// This file must survive a power failure: without it, the directory looks like an empty one.
 	if err := errors.Join(err, temporary.Sync(), temporary.Close()); err != nil {
 		return "", fmt.Errorf("make the store id: %w", err)
@@ -41,7 +40,7 @@ func readStore(p paths) (string, error) {
 		return "", fmt.Errorf("read the store id: %w", err)
 	}
 	id := strings.TrimSpace(string(content))
-	if err := uuid.Validate(id); err != nil {
+	if _, err := uuid.Parse(id); err != nil {
 		return "", fmt.Errorf("read the store id in %s: %w", p.store(), err)
 	}
 	return id, nil

@@ -15,8 +15,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"google.golang.org/protobuf/types/known/fieldmaskpb"
 
 	"github.com/asctl/as/internal/rpc/dialects"
@@ -74,7 +74,7 @@ func parameters(members []string) url.Values {
 func signedV1(version, action string, members ...string) *http.Request {
 	values := parameters(append([]string{
 		"Action=" + action, "Version=" + version, "AccessKeyId=KEY", "SignatureMethod=HMAC-SHA1", "SignatureVersion=1.0", "Format=JSON",
-		"SignatureNonce=" + uuid.NewString(), "Timestamp=" + time.Now().UTC().Format(time.RFC3339),
+		"SignatureNonce=" + uuid.New().String(), "Timestamp=" + time.Now().UTC().Format(time.RFC3339),
 	}, members...))
 	mac := hmac.New(sha1.New, []byte("secret&"))
 	mac.Write([]byte("POST&%2F&" + url.QueryEscape(strings.ReplaceAll(values.Encode(), "+", "%20"))))
@@ -89,7 +89,7 @@ func signedV3(version, action string, members ...string) *http.Request {
 	query := strings.ReplaceAll(parameters(members).Encode(), "+", "%20")
 	r := httptest.NewRequest(http.MethodPost, "/?"+query, nil)
 	headers := map[string]string{
-		"host": r.Host, "x-acs-action": action, "x-acs-version": version, "x-acs-signature-nonce": uuid.NewString(),
+		"host": r.Host, "x-acs-action": action, "x-acs-version": version, "x-acs-signature-nonce": uuid.New().String(),
 		"x-acs-date": time.Now().UTC().Format(time.RFC3339),
 	}
 	names, lines := slices.Sorted(maps.Keys(headers)), ""
