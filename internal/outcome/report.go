@@ -48,36 +48,35 @@ func ReportOf(all []Series, kind Kind, now autoscaling.Time) Report {
 	return report
 }
 
-// outlierOf judges only the instance with the most failures. Its peers include any other that fails.
+// outlierOf judges the broken instance with the most failures against those that are not broken. These have to be at least
+// half of all: one accident may hit several instances, but one that hits most is an outage.
 func outlierOf(all []Series, kind Kind, now autoscaling.Time) *Outlier {
-	var worst samples
-	var found Outlier
-	var at int
-	for n, s := range all {
-		own := s.samples.recent(now.Add(-Window), enough)
-		if sum := own.sum(); sum.Failed > found.Own.Failed && sum.Ended >= enough && shareOf(sum) >= nearlyAll {
-			worst = own
-			found = Outlier{Instance: s.Instance.ID, Kind: kind, Own: sum, IsSticky: s.IsSticky}
-			at = n
+	var worst Series
+	var own samples
+	var peers []Series
+	for _, s := range all {
+		recent := s.samples.recent(now.Add(-Window), enough)
+		switch sum := recent.sum(); {
+		case sum.Failed < minFailures || shareOf(sum) < nearlyAll:
+			peers = append(peers, s)
+		case sum.Ended >= enough && sum.Failed > own.sum().Failed:
+			worst = s
+			own = recent
 		}
 	}
-	if worst == nil {
+	if own == nil || 2*len(peers) < len(all) {
 		return nil
 	}
-	last := worst[len(worst)-1]
+	last := own[len(own)-1]
 	stillFails := last.Failed > 0 && now.Sub(last.time) < Retention
-	if !stillFails || last.time.Sub(failsSince(all[at].samples)) < Window {
+	if !stillFails || last.time.Sub(failsSince(worst.samples)) < Window {
 		return nil
 	}
-	for n, s := range all {
-		if n != at {
-			found.Peers = found.Peers.Plus(s.samples.from(worst[0].since).sum())
-		}
-	}
-	if found.Peers.Ended < enough || shareOf(found.Peers) > soundShare {
+	others := merged(peers).from(own[0].since).sum()
+	if others.Ended < enough || shareOf(others) > soundShare {
 		return nil
 	}
-	return &found
+	return &Outlier{Instance: worst.Instance.ID, Kind: kind, Own: own.sum(), Peers: others, IsSticky: worst.IsSticky}
 }
 
 // failsSince returns the time of the oldest failed sample from which nearly all have failed.

@@ -39,10 +39,10 @@ func TestChanceIsThatOfFishersTest(t *testing.T) {
 	}
 }
 
-// firstOutlier returns the second at which one of three instances is found, or -1. They are read at the interval.
+// firstOutlier returns the second at which one of four instances is found, or -1. They are read at the interval.
 func firstOutlier(seconds, interval int, perSecond float64, failing func(instance, second int) float64) int {
 	random := rand.New(rand.NewPCG(1, 2))
-	all := make([]Series, 3)
+	all := make([]Series, 4)
 	for at := interval; at <= seconds; at += interval {
 		for n := range all {
 			var more Counts
@@ -73,6 +73,15 @@ func TestAnInstanceThatFailsAloneIsFoundAfterAMinute(t *testing.T) {
 			if got < start+55 || got > start+90 {
 				t.Errorf("with %v requests a second, and failures from %d s: found at %d s", perSecond, start, got)
 			}
+		}
+	}
+}
+
+func TestHalfOfTheInstancesDoNotHideEachOther(t *testing.T) {
+	for broken, isFound := range map[int]bool{2: true, 3: false} {
+		got := firstOutlier(120, 2, 1, func(instance, _ int) float64 { return float64(min(1, max(0, broken-instance))) })
+		if got >= 0 != isFound {
+			t.Errorf("with %d of 4 broken: found at %d s", broken, got)
 		}
 	}
 }
