@@ -129,7 +129,7 @@ func TestTheOldestUnfinishedHeadGivesUpItsMemory(t *testing.T) {
 	for name, text := range map[string]string{
 		"first":         line + numbered("h%x:,,,\r\n", 900),
 		"pipelined":     getOf("/") + line + numbered("h%x:\r\n", 400),
-		"TLS first":     line + numbered("h%x:\r\n", 3000),
+		"TLS first":     line + numbered("h%x: a-value-of-some-size\r\n", 900),
 		"TLS pipelined": getOf("/") + line + numbered("h%x:\r\n", 100),
 		"no handler":    line + "Expect: much\r\nContent-Length: 9\r\n" + numbered("h%x:,,,\r\n", 900) + "\r\n",
 	} {

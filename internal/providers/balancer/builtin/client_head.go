@@ -40,7 +40,6 @@ type headMeter struct {
 	hasIdleTimeout bool // the server has set it since the last request
 
 	byteCost int64 // 0: the bytes are in the clear
-	lines    int   // in the clear
 	cost     int64
 	charged  int64         // the part of cost that the budget has; written under both mutexes
 	place    *list.Element // under the budget's mutex; nil: not charged, or evicted
@@ -48,10 +47,6 @@ type headMeter struct {
 
 // Read charges what was read before, so a head that arrives in one piece never touches the budget.
 func (c *clientConn) Read(p []byte) (int, error) {
-	if len(p) > 1 && c.dropLongHead() { // the server reads single bytes only behind a head
-		clear(p) // it runs into its limit of bytes, and responds with status 431 without parsing more fields
-		return len(p), nil
-	}
 	if !c.chargeHead(0) {
 		return 0, &net.OpError{Op: "read", Err: errNoMemory}
 	}
@@ -67,22 +62,10 @@ func (c *clientConn) Read(p []byte) (int, error) {
 		c.head.cost += int64(n) * c.head.byteCost
 	default:
 		lines := bytes.Count(p[:n], []byte("\n"))
-		c.head.lines += lines
 		fields := lines + bytes.Count(p[:n], []byte(",")) // commas announce trailers
 		c.head.cost += int64(2*n + fields*fieldCost)
 	}
 	return n, err
-}
-
-// dropLongHead reports whether the unfinished head has too many lines, and then stops counting it.
-func (c *clientConn) dropLongHead() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.head.serving || c.head.lines <= maxHeadLines {
-		return false
-	}
-	c.clearHead()
-	return true
 }
 
 // SetReadDeadline notices a pipelined request: the server replaces its idle timeout although it has read nothing.
@@ -120,7 +103,7 @@ func (c *clientConn) awaitRequest() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.clearHead()
-	c.head.serving, c.head.hasIdleTimeout, c.head.lines = false, false, 0
+	c.head.serving, c.head.hasIdleTimeout = false, false
 	if !c.head.http1 {
 		c.head.byteCost = http2ByteCost
 	}

@@ -217,6 +217,7 @@ func (f *httpFront) serve(ctx context.Context, listener net.Listener, grace time
 		ConnState:         f.countConn,
 		HTTP2:             http2Config(),
 
+		MaxHeaderValueCount:          maxHeadLines,
 		DisableGeneralOptionsHandler: true, // OPTIONS * is for the targets
 	}
 	ended := make(chan error, 1)

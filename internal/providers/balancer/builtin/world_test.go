@@ -42,7 +42,7 @@ func startBackend(t *testing.T, instance string, handler http.Handler) *backend 
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.server = &http.Server{Handler: handler}
+	b.server = &http.Server{Handler: handler, MaxHeaderValueCount: 2 * maxFields}
 	go func() {
 		defer close(b.done)
 		_ = b.server.Serve(l) // until it is closed
