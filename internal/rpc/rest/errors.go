@@ -32,7 +32,7 @@ func (h *handler) callError(
 
 // The gateway's errors about a parameter, a field of the body, and a path in it.
 var (
-	badParameter = regexp.MustCompile(`^parsing field "([\w.]+)": .*parsing (time )?("[^"]*")`)
+	badParameter = regexp.MustCompile(`^parsing field "([\w.]+)": .*(?:parsing|invalid syntax) (time )?("[^"]*")`)
 	badField     = regexp.MustCompile(`^\(line \d+:\d+\): (invalid value) for \w+ field (\w+)(: .*)$`)
 	badPath      = regexp.MustCompile(`^([\w.]+\[\d+\][\w.]*): (.*)$`)
 )

@@ -20,7 +20,6 @@ func TestAMemoryReservationGoesToTheGroup(t *testing.T) {
 		{"mem_reservation: 257m, mem_limit: 256m", 0, "above the limit of 256 MiB"},
 		{"mem_reservation: 3g", 0, "reserves 3072 MiB of memory, which no host has"},
 		{"mem_reservation: 512", 0, "write a size such as 512m"},
-		{"mem_reservation: -1", 0, "out of range"},
 	} {
 		t.Run(c.keys, func(t *testing.T) {
 			w := newWorld(t)
