@@ -32,8 +32,8 @@ func (r row) sum(names ...string) (sum int64) {
 	return sum
 }
 
-// spreading are the algorithms whose choice of a server does not depend on the request.
-var spreading = []string{"roundrobin", "static-rr", "leastconn", "first", "random"}
+// spreading are the algorithms whose choice of a server does not depend on the request. HAProxy 2.6 has no name for random.
+var spreading = []string{"roundrobin", "static-rr", "leastconn", "first", "random", "unknown"}
 
 // bindsRequests reports whether the backend sends the same clients or paths to the same server. tables is the reply to
 // "show table".
