@@ -269,7 +269,7 @@ func TestUsageIsMeasured(t *testing.T) {
 	}
 }
 
-func TestAPersonsCommandDoesNotCountAsTheUseOfTheInstance(t *testing.T) {
+func TestAReadingTellsOfAPersonsCommand(t *testing.T) {
 	tier.Real(t)
 	p := newProvider(t, sharedDaemon(t))
 	spec := specOf(testInstance, "spin", "1")
@@ -290,8 +290,8 @@ func TestAPersonsCommandDoesNotCountAsTheUseOfTheInstance(t *testing.T) {
 	for deadline := time.Now().Add(30 * time.Second); u.MemoryPercent < 45 && time.Now().Before(deadline); {
 		u = measured(t, p)
 	}
-	if u.MemoryPercent < 45 || u.MemoryBytes > 32<<20 {
-		t.Errorf("it uses %.0f %% of its limit, and %d bytes count", u.MemoryPercent, u.MemoryBytes)
+	if u.MemoryPercent < 45 || !u.InSession {
+		t.Errorf("it uses %.0f %% of its limit, in a session: %t", u.MemoryPercent, u.InSession)
 	}
 }
 
