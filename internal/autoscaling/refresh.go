@@ -132,6 +132,8 @@ type CohortTraffic struct {
 	Requests   int64         `cbor:"1,keyasint,omitempty"`
 	Errors     int64         `cbor:"2,keyasint,omitempty"`
 	LatencyP90 time.Duration `cbor:"3,keyasint,omitempty"`
+	// IsUntimed is set for the counts of a balancer that measures no latency, and keeps no requests.
+	IsUntimed bool `cbor:"4,keyasint,omitempty"`
 }
 
 const (

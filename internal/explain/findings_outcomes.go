@@ -47,15 +47,16 @@ func (f *finder) failingTasks(g *autoscaling.Group, tasks outcome.Counts) {
 		Kind: KindTasksFailing, Severity: Warning, Resource: name, Group: name,
 		Problem: fmt.Sprintf("%d of the last %d tasks of group %s failed", tasks.Failed, tasks.Ended, g.ID),
 		Next:    "the workers go on taking tasks",
-		Advice:  rollbackAdvice(g, g.Refresh != nil && 2*g.Refresh.OldTasks.Failed > g.Refresh.OldTasks.Ended, f.now),
+		Advice:  rollbackAdvice(g, f.now),
 		Command: f.groupLogsCommand(g, "--tail", "20"),
 	})
 }
 
-// rollbackAdvice names the rollback of a young version, unless the one before it has failed too.
-func rollbackAdvice(g *autoscaling.Group, oldOnesFailed bool, now autoscaling.Time) string {
+// rollbackAdvice names the rollback of a young version. Failures of the one before it do not clear it: they may have been an
+// outage that hid its own.
+func rollbackAdvice(g *autoscaling.Group, now autoscaling.Time) string {
 	f := g.Refresh
-	if !f.Is(autoscaling.RefreshSuccessful) || f.Source.Digest == f.Target.Digest || now.Sub(f.EndTime) > youngVersion || oldOnesFailed {
+	if !f.Is(autoscaling.RefreshSuccessful) || f.Source.Digest == f.Target.Digest || now.Sub(f.EndTime) > youngVersion {
 		return ""
 	}
 	return fmt.Sprintf("if the failures began with %s, which was deployed at %s, `%s` returns to %s",
@@ -75,7 +76,13 @@ func (f *finder) failingInstance(g *autoscaling.Group, o *outcome.Outlier) {
 		found.Since = g.FailingInstance.StartTime
 		found.Problem = fmt.Sprintf("instance %s of group %s fails alone: %s", i.ID, g.ID, g.FailingInstance.Reason)
 		found.Next = "it gets no more requests, and is replaced"
-		found.Command = asctl(g.Namespace, "explain group", g.ID)
+		found.Command = asctl(g.Namespace, "activity list", g.ID)
+		if !disruption.Decide(f.Reader, g, i, disruption.Silence, f.now).MayGo() {
+			found.Next = "it gets no more requests, and is replaced when its protection ends"
+			found.Command = asctl(g.Namespace, "instance unprotect", g.ID+"/"+string(i.ID))
+		} else if g.LaunchFailures > 0 {
+			found.Cause = "its successor has failed to launch: " + g.LastLaunchError.String()
+		}
 	case o != nil && !upkeep.FailingDue(f.Reader, g, o, f.now):
 		found.Problem = fmt.Sprintf("instance %s of group %s fails alone: %s", o.Instance, g.ID, o.Describe())
 		found.Next = "AS does not replace it, because " + upkeep.WhyOutlierStays(f.Reader, g, o, f.now)

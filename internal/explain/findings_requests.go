@@ -53,10 +53,6 @@ func RequestFindings(r fsm.Reader, groups iter.Seq[*autoscaling.Group], of func(
 	return f.sorted()
 }
 
-func oldRequestsFailed(old autoscaling.CohortTraffic) bool {
-	return old.Errors >= minFailures && float64(old.Errors) >= failingShare*float64(old.Requests)
-}
-
 func (f *finder) requests(g *autoscaling.Group, seen Requests) {
 	failed := seen.Errors + seen.Unanswered
 	all := max(seen.All, failed) // a request is counted when it arrives, and its failure later
@@ -69,7 +65,7 @@ func (f *finder) requests(g *autoscaling.Group, seen Requests) {
 		Problem: fmt.Sprintf("%.0f %% of the requests failed in the last minute", 100*failed/all),
 		Cause:   "the program responds with status 5xx, or the balancer does because no instance responds",
 		Next:    "an instance is replaced only if it also fails a health check, or fails alone",
-		Advice:  rollbackAdvice(g, g.Refresh != nil && oldRequestsFailed(g.Refresh.Traffic.Old), seen.Time),
+		Advice:  rollbackAdvice(g, seen.Time),
 		Command: f.groupLogsCommand(g, "--tail", "20"),
 	}
 	if seen.IsTCP {

@@ -23,7 +23,7 @@ func showRequestsOfRollback(g *autoscaling.Group) string {
 		oldLatency := values[1].String()
 		return showRequests(g.Namespace, g.ID, "--slower", oldLatency)
 	}
-	if _, found := cause.Find(note.RefreshErrors(0, 0, 0, 0)); found {
+	if _, found := cause.Find(note.RefreshErrors(0, 0, 0, 0)); found && !g.Refresh.Traffic.New.IsUntimed {
 		return showRequests(g.Namespace, g.ID, "--status", "5xx")
 	}
 	if _, found := cause.Find(note.RefreshClientErrors(0, 0, 0)); found {

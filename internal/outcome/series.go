@@ -39,6 +39,8 @@ type Series struct {
 	ReadTime autoscaling.Time
 	// IsSticky is set if a pool's own settings send the same clients or paths to the same instance.
 	IsSticky bool
+	// IsAwaited is set if it had an open request at the last reading, and its balancer cannot tell a hang.
+	IsAwaited bool
 
 	samples samples
 }

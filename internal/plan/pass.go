@@ -31,6 +31,8 @@ type Outside struct {
 	Outcomes outcome.Source
 	// AskForTasks keeps those of a worker current. It may be nil.
 	AskForTasks disruption.Answers
+	// IsTCP reports whether a pool sees only connections. It may be nil.
+	IsTCP func(autoscaling.BalancerRef) bool
 	// Outlier is the group's instance that fails alone. It may be nil.
 	Outlier *outcome.Outlier
 	// ParkModes returns the modes in which a provider parks machines. It may be nil.

@@ -33,6 +33,7 @@ func (l *look) refreshStep(outside Outside) *upkeep.RefreshStep {
 	l.refresh.Counters = outside.Counters
 	l.refresh.Outcomes = outside.Outcomes
 	l.refresh.AskForTasks = outside.AskForTasks
+	l.refresh.IsTCP = outside.IsTCP
 	l.refresh.Answers = l.answers
 	step, wake := l.refresh.Due(traffic)
 	l.wakeAt(wake)

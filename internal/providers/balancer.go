@@ -120,6 +120,10 @@ type Traffic struct {
 	OpenOn map[string]int32
 	// Outcomes has what each instance has ended, where a missing one has ended nothing; nil: not counted.
 	Outcomes map[string]autoscaling.TaskCounts
+	// Awaited are the instances with an open request. A balancer whose Cohorts show hangs leaves it empty.
+	Awaited []string
+	// IsTCP is set if the pool passes connections on, and so sees no responses.
+	IsTCP bool
 	// IsSticky is set if the balancer's own settings send the same clients or paths to the same instance.
 	IsSticky bool
 	// Age is how long ago the counts were taken; 0: during the call.

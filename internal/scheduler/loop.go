@@ -226,6 +226,7 @@ func (t *term) look(g *groupState, now autoscaling.Time) (p *plan.Pass, err erro
 		Contact:   t.contact(g, now),
 
 		AskForTasks: t.answers.askForTasks,
+		IsTCP:       t.outcomes.isTCP,
 	})
 	t.askForListings(g, p.Unseen, now)
 	if p.Held {

@@ -21,6 +21,7 @@ type outcomes struct {
 	mu         sync.Mutex
 	groups     map[groupKind]*groupOutcomes
 	taskTotals map[autoscaling.InstanceID]outcome.Counts
+	tcpPools   map[poolKey]bool
 	sweepTime  autoscaling.Time
 }
 
@@ -58,10 +59,13 @@ func (o *outcomes) addRequests(r fsm.Reader, pools map[poolKey]reading, now auto
 	type increases struct {
 		known, first outcome.Counts // by whether the process had been read before
 		isSticky     bool
+		isAwaited    bool
 	}
 	round := map[string]increases{}
+	tcpPools := map[poolKey]bool{}
 	for key, pool := range pools {
 		for name, process := range pool.processes {
+			tcpPools[key] = tcpPools[key] || process.IsTCP
 			if process.Outcomes == nil {
 				continue
 			}
@@ -77,10 +81,16 @@ func (o *outcomes) addRequests(r fsm.Reader, pools map[poolKey]reading, now auto
 				sum.isSticky = sum.isSticky || process.IsSticky
 				round[id] = sum
 			}
+			for _, id := range process.Awaited {
+				sum := round[id]
+				sum.isAwaited = true
+				round[id] = sum
+			}
 		}
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	o.tcpPools = tcpPools
 	for id, sum := range round {
 		i := r.FindInstance(autoscaling.InstanceID(id))
 		if i == nil || !i.State.Staying() {
@@ -90,7 +100,10 @@ func (o *outcomes) addRequests(r fsm.Reader, pools map[poolKey]reading, now auto
 		if _, wasRead := g.series[i.ID]; !wasRead { // later, the first totals of a process would pass for recent ones
 			sum.known = sum.known.Plus(sum.first)
 		}
-		g.add(i, sum.known, sum.isSticky, now)
+		s := g.add(i, sum.known, now)
+		s.IsSticky = sum.isSticky
+		s.IsAwaited = sum.isAwaited
+		g.series[i.ID] = s
 	}
 }
 
@@ -98,7 +111,7 @@ func (o *outcomes) addRequests(r fsm.Reader, pools map[poolKey]reading, now auto
 func (o *outcomes) addTasks(i *autoscaling.Instance, totals outcome.Counts, now autoscaling.Time) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.of(i.Group, outcome.Tasks).add(i, endedBetween(o.taskTotals[i.ID], totals), false, now)
+	o.of(i.Group, outcome.Tasks).add(i, endedBetween(o.taskTotals[i.ID], totals), now)
 	o.taskTotals[i.ID] = totals
 }
 
@@ -111,16 +124,15 @@ func (o *outcomes) of(group autoscaling.UID, kind outcome.Kind) *groupOutcomes {
 	return o.groups[key]
 }
 
-func (g *groupOutcomes) add(i *autoscaling.Instance, more outcome.Counts, isSticky bool, now autoscaling.Time) {
-	s := g.series[i.ID].With(i, more, now)
-	s.IsSticky = isSticky
-	g.series[i.ID] = s
+func (g *groupOutcomes) add(i *autoscaling.Instance, more outcome.Counts, now autoscaling.Time) outcome.Series {
+	g.series[i.ID] = g.series[i.ID].With(i, more, now)
 	if more.Ended > 0 {
 		g.endTime = now
 	}
 	if more.Failed > 0 {
 		g.failureTime = now
 	}
+	return g.series[i.ID]
 }
 
 // judge renews the reports of the groups that have lately had a failure, and returns those with an outlier.
@@ -182,6 +194,13 @@ func (o *outcomes) read(group autoscaling.UID, kind outcome.Kind) groupOutcomes 
 		return *g
 	}
 	return groupOutcomes{}
+}
+
+// isTCP reports whether the pool was last seen to pass connections on.
+func (o *outcomes) isTCP(b autoscaling.BalancerRef) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.tcpPools[poolKey{b.Provider, b.Pool}]
 }
 
 // countsTasks reports whether the instance's busy check has had totals.

@@ -1,6 +1,7 @@
 package upkeep
 
 import (
+	"slices"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -26,6 +27,8 @@ type evidence struct {
 	kind outcome.Kind
 	// readTime is that of the last reading of a new instance; Never if none counts.
 	readTime autoscaling.Time
+	// isAwaited is set if a new instance has an open request.
+	isAwaited bool
 }
 
 // asksForTasks reports whether the totals of busy checks may judge the refresh.
@@ -78,6 +81,7 @@ func (d *refreshDecision) evidenceOf(kind outcome.Kind, stored outcome.Counts) e
 		case d.goal.Matches(i):
 			newer = append(newer, s)
 			e.readTime = max(e.readTime, s.ReadTime)
+			e.isAwaited = e.isAwaited || s.IsAwaited && d.now.Sub(s.ReadTime) < countDelay
 		case d.f.Retries && lifecycle.IsUnproven(d.r, d.f, i):
 		case s.ReadTime > d.f.StartTime, d.source.Matches(i): // others may be of a bad version that was rolled back
 			older = append(older, s)
@@ -102,12 +106,13 @@ func (d *refreshDecision) judgeOutcomes() note.Note {
 	return ""
 }
 
-// withoutSuccess returns the kind of outcomes of which the new instances have had only failures, or nil.
+// withoutSuccess returns the kind of outcomes of which the new instances have had some, but no success; or nil. An open
+// request may be one that hangs, and fails only at the balancer's timeout.
 func (d *refreshDecision) withoutSuccess() *evidence {
 	switch {
 	case d.g.RolloutOrDefault().MaxErrorPercent >= 100:
 		return nil
-	case d.requests.OnlyFails():
+	case d.requests.OnlyFails(), d.requests.isAwaited && d.requests.New.Ended == 0:
 		return &d.requests
 	case d.tasks.OnlyFails():
 		return &d.tasks
@@ -115,7 +120,7 @@ func (d *refreshDecision) withoutSuccess() *evidence {
 	return nil
 }
 
-// awaitsSuccess reports whether a wait that is over goes on, because the new instances have only failed.
+// awaitsSuccess reports whether a wait that is over goes on, because the new instances have had no success.
 func (d *refreshDecision) awaitsSuccess(end autoscaling.Time) bool {
 	return d.withoutSuccess() != nil && !d.g.NeedsApproval() && d.now < end.Add(successTimeout)
 }
@@ -126,15 +131,22 @@ func (d *refreshDecision) awaitsLastTotals(end autoscaling.Time) bool {
 	return isCounted && d.isAtLastWait() && d.tasks.readTime < end && d.now < end.Add(countTimeout)
 }
 
+// seesOnlyConnections reports whether the group has pools, and none of them sees a response.
+func (d *refreshDecision) seesOnlyConnections() bool {
+	isHTTP := func(b autoscaling.BalancerRef) bool { return d.IsTCP == nil || !d.IsTCP(b) }
+	return len(d.g.Balancers) > 0 && !slices.ContainsFunc(d.g.Balancers, isHTTP)
+}
+
 // seenTraffic returns the requests that the refresh records: those of the built-in balancer, or else of any other.
 func (d *refreshDecision) seenTraffic() autoscaling.RefreshTraffic {
 	seen := d.traffic.RefreshTraffic
 	if seen.New.Requests < d.requests.New.Ended && seen.New.LatencyP90 == 0 {
-		seen.New = autoscaling.CohortTraffic{Requests: d.requests.New.Ended, Errors: d.requests.New.Failed}
+		seen.New = autoscaling.CohortTraffic{Requests: d.requests.New.Ended, Errors: d.requests.New.Failed, IsUntimed: true}
 	}
 	if seen.Old.Requests < min(d.requests.Old.Ended, minCompared) {
 		seen.Old.Requests = d.requests.Old.Ended
 		seen.Old.Errors = d.requests.Old.Failed
+		seen.Old.IsUntimed = seen.Old.LatencyP90 == 0
 	}
 	return seen
 }

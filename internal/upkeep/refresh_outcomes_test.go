@@ -24,6 +24,8 @@ type outcomeModel struct {
 	kind      outcome.Kind
 	perSecond float64
 	failing   func(i *autoscaling.Instance, second int) float64
+	hangTime  time.Duration // for which the requests of a new instance stay open, from its start
+	isTCP     bool
 
 	second, failures, fifth int // failures are those of new versions
 	totals                  map[autoscaling.InstanceID]outcome.Counts
@@ -82,19 +84,29 @@ func (m *outcomeModel) pass() {
 		more[i.ID] = more[i.ID].Plus(one)
 	}
 	for _, i := range serving {
+		hangs := i.Version > 1 && m.Now.Sub(i.StateTime) < m.hangTime
+		if hangs {
+			delete(more, i.ID)
+		}
 		m.totals[i.ID] = m.totals[i.ID].Plus(more[i.ID])
 		if _, wasRead := m.series[i.ID]; !wasRead {
 			more[i.ID] = m.totals[i.ID]
 		}
-		m.series[i.ID] = m.series[i.ID].With(i, more[i.ID], m.Now)
+		s := m.series[i.ID].With(i, more[i.ID], m.Now)
+		s.IsAwaited = hangs
+		m.series[i.ID] = s
 	}
 	m.decide(plan.Outside{
 		Outcomes: func(autoscaling.UID, outcome.Kind) []outcome.Series { return slices.Collect(maps.Values(m.series)) },
+		IsTCP:    func(autoscaling.BalancerRef) bool { return m.isTCP },
 		Outlier:  m.report("").Outlier,
 		AskForTasks: func(*autoscaling.Instance) autoscaling.BusyAnswer {
 			return autoscaling.BusyAnswer{State: autoscaling.Idle, Time: m.Now}
 		},
 	})
+	if m.LaunchFails != nil {
+		m.Drive()
+	}
 	for range 5 {
 		m.answerAll()
 	}
@@ -179,6 +191,35 @@ func TestWhatOutcomesSayOfADeploy(t *testing.T) {
 	}
 }
 
+func TestADeployWaitsForTheTimeoutOfRequestsThatHang(t *testing.T) {
+	for hangTime, want := range map[time.Duration]string{90 * time.Second: "ROLL", time.Hour: "none has had a response"} {
+		m := newOutcomeModel(t, 1, outcome.Requests, 3)
+		m.failing = byVersion(0, 1)
+		m.hangTime = hangTime
+		if got := m.deploy(0); !strings.Contains(got, want) {
+			t.Errorf("with a timeout of %s: %s", hangTime, got)
+		}
+	}
+}
+
+func TestADeploySaysThatOnlyConnectionsHaveJudgedIt(t *testing.T) {
+	m := newOutcomeModel(t, 1, outcome.Requests, 3)
+	m.failing = byVersion(0, 0)
+	m.isTCP = true
+	if got := m.deploy(0); !strings.Contains(got, "only connections") {
+		t.Error(got)
+	}
+}
+
+func TestAFailingInstanceWhoseSuccessorCannotLaunchSaysSo(t *testing.T) {
+	m := newOutcomeModel(t, 1, outcome.Requests, 2)
+	m.perSecond = 5
+	m.failLaunchesOf("v1")
+	if m.breakOne() || !strings.Contains(m.findings(), "exit status 3") {
+		t.Errorf("got %q", m.findings())
+	}
+}
+
 func TestAtMostOneOf500GoodDeploysIsRolledBackForItsOutcomes(t *testing.T) {
 	tier.Long(t)
 	var rolledBack []string
@@ -217,7 +258,7 @@ func (m *outcomeModel) findings() (text string) {
 	r := m.View().Reader
 	noAnswer := func(*autoscaling.Instance) autoscaling.BusyAnswer { return autoscaling.BusyAnswer{} }
 	for _, f := range explain.OutcomeFindings(r, r.Groups(""), noAnswer, m.report, m.Now) {
-		text += fmt.Sprintln(f.Kind, f.Next, f.Advice)
+		text += fmt.Sprintln(f.Kind, f.Cause, f.Next, f.Advice)
 	}
 	return text
 }

@@ -25,6 +25,8 @@ type RefreshTally struct {
 	Answers   disruption.Answers
 	// AskForTasks keeps the totals of a worker current, and returns its last answer. It may be nil.
 	AskForTasks disruption.Answers
+	// IsTCP reports whether a pool sees only connections. It may be nil.
+	IsTCP func(autoscaling.BalancerRef) bool
 	// Contact is set before the first Add.
 	Contact Contact
 	// Unseen are the instances whose machines a listing has to show before the wait can end. Add collects them.

@@ -99,6 +99,8 @@ func (d *refreshDecision) describeWeakTrial() note.Note {
 		return note.Text("no new instance was left to watch at the end of the bake time")
 	case len(alarms) > 0:
 		return note.Text(fmt.Sprintf("alarm task %s is still in %s, so it has not judged the version", alarms[0].ID, alarms[0].State))
+	case failed != nil && failed.New.Ended == 0:
+		return note.RefreshNoResponse()
 	case failed != nil:
 		return note.RefreshOnlyFailed(failed.New.Ended, string(failed.kind), failed.Old.Failed, failed.Old.Ended)
 	case d.tasks.readTime != autoscaling.Never && d.tasks.New.Ended == 0:
@@ -107,6 +109,8 @@ func (d *refreshDecision) describeWeakTrial() note.Note {
 		return note.Text("the load rule's counters failed and ended could not be read, so failed tasks have not judged the version")
 	case len(d.g.Balancers) > 0 && min(requests, oldRequests) < minCompared:
 		return note.RefreshTooLittleTraffic(requests, oldRequests, minCompared)
+	case d.seesOnlyConnections():
+		return note.RefreshOnlyConnections()
 	}
 	return ""
 }

@@ -155,7 +155,8 @@ func (v *refreshView) explanation(g *pb.Group) string {
 	if traffic := resource.RefreshTraffic(f); traffic != "" && judged {
 		text += "\n  " + traffic
 	}
-	if judged && f.GetTraffic().GetNew().GetRequests() > 0 {
+	areKept := f.GetTraffic().GetNew().GetLatencyP90() != nil // by the built-in balancer, which alone measures that
+	if judged && areKept && f.GetTraffic().GetNew().GetRequests() > 0 {
 		text += "\n  see: " + requestsCommand(g)
 	}
 	return text

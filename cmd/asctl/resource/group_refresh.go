@@ -54,6 +54,9 @@ func RefreshTraffic(f *pb.Refresh) string {
 		if c.GetRequests() == 0 {
 			return "no requests"
 		}
+		if c.LatencyP90 == nil {
+			return fmt.Sprintf("%d of %d requests failed", c.Errors, c.Requests)
+		}
 		if noneEnded := c.Errors == 0 && c.LatencyP90.AsDuration() == 0; noneEnded {
 			return fmt.Sprintf("%d requests, none answered", c.Requests)
 		}

@@ -56,7 +56,11 @@ func refreshMessage(g *autoscaling.Group) *pb.Refresh {
 }
 
 func cohortMessage(c autoscaling.CohortTraffic) *pb.Refresh_Cohort {
-	return &pb.Refresh_Cohort{Requests: c.Requests, Errors: c.Errors, LatencyP90: duration(c.LatencyP90)}
+	m := &pb.Refresh_Cohort{Requests: c.Requests, Errors: c.Errors}
+	if !c.IsUntimed {
+		m.LatencyP90 = duration(c.LatencyP90)
+	}
+	return m
 }
 
 func versionReference(v autoscaling.VersionRef) *pb.VersionReference {

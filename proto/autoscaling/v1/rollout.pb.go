@@ -167,7 +167,8 @@ type Rollout struct {
 	// The wait after the last replacement; up to 24 h, default 30 s.
 	BakeTime *durationpb.Duration `protobuf:"bytes,6,opt,name=bake_time,json=bakeTime,proto3" json:"bake_time,omitempty"`
 	// The refresh fails if the share of errors is this many percentage points higher for new instances than for old
-	// ones; 0 to 100, default 5. 100: errors are not compared. Only the built-in balancer is compared.
+	// ones; 0 to 100, default 5. 100: errors are not compared. That covers the requests of the built-in balancer and of
+	// HAProxy, and the tasks that workers count.
 	MaxErrorPercent *float64 `protobuf:"fixed64,7,opt,name=max_error_percent,json=maxErrorPercent,proto3,oneof" json:"max_error_percent,omitempty"`
 	// The refresh fails if the p90 latency of new instances is this many times that of old ones, and 50 ms above it;
 	// above 1 and up to 1000, default 0: latency is not compared.
@@ -644,7 +645,7 @@ func (x *Refresh) GetMessageCode() string {
 	return ""
 }
 
-// What the built-in balancer has seen of new or of old instances in 60 s.
+// What the balancers have lately seen of new or of old instances. Only the built-in one gives a latency.
 type Refresh_Cohort struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Requests int64                  `protobuf:"varint,1,opt,name=requests,proto3" json:"requests,omitempty"`

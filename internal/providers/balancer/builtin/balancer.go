@@ -180,6 +180,7 @@ func (b *Balancer) Traffic(_ context.Context, pool string) ([]providers.Traffic,
 		t.Queues = r.Queues
 		t.OpenOn = r.Open
 		t.Outcomes = outcomesOf(r)
+		t.IsTCP = r.Latencies == nil
 		for _, open := range r.Open {
 			t.Open += int64(open)
 		}

@@ -3,6 +3,7 @@ package haproxy
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -36,6 +37,9 @@ func TestCheckThatWaitsBehindARequestIsExcused(t *testing.T) {
 	})
 	if s := readStatus(t, b)["i-1"]; s.Health == providers.TargetUnhealthy {
 		t.Fatalf("during its request: %+v", s)
+	}
+	if got := trafficOf(t, b, "http").Awaited; !slices.Equal(got, []string{"i-1"}) {
+		t.Errorf("%q are awaited", got)
 	}
 	release()
 	<-served

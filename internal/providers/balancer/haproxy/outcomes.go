@@ -16,13 +16,24 @@ func (r reading) outcomes() map[string]autoscaling.TaskCounts {
 			continue
 		}
 		failed := row.sum("hrsp_5xx", "eresp", "econ", "wredis")
-		ended := failed + row.sum("hrsp_1xx", "hrsp_2xx", "hrsp_3xx", "hrsp_4xx", "hrsp_other")
+		begun := row.sum("hrsp_1xx", "hrsp_2xx", "hrsp_3xx", "hrsp_4xx", "hrsp_other")
+		ended := failed + max(0, begun-row.sum("srv_abrt")) // a response that is cut off also counts by its status
 		if r.isTCP() {
 			ended = max(failed, row.sum("stot"))
 		}
 		all[instance] = all[instance].Plus(autoscaling.TaskCounts{Ended: ended, Failed: failed})
 	}
 	return all
+}
+
+// awaited returns the instances that have an open request.
+func (r reading) awaited() (instances []string) {
+	for _, row := range r.rows {
+		if instance, ours := instanceOf(row.text("svname")); ours && row.open() > 0 && !r.isTCP() {
+			instances = append(instances, instance)
+		}
+	}
+	return instances
 }
 
 func (r row) sum(names ...string) (sum int64) {

@@ -32,7 +32,7 @@ func TestTrafficIsCounted(t *testing.T) {
 		for _, path := range []string{"/", "/", "/broken"} {
 			p.get(t, pool, path)
 		}
-		want := providers.Traffic{Process: p.socket(), Requests: before.Requests + 3, Errors: before.Errors}
+		want := providers.Traffic{Process: p.socket(), Requests: before.Requests + 3, Errors: before.Errors, IsTCP: pool == "tcp"}
 		if pool == "http" {
 			want.Errors++
 		}
