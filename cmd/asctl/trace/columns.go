@@ -45,7 +45,10 @@ func (t *table) columnWith(name string) int {
 	if _, err := t.column("", name); err == nil || isGap(name) || isNumber(name) {
 		return -1
 	}
-	for r := range t.rows() { // choosing the load reports an error
+	for r, err := range t.rows() {
+		if err != nil { // choosing the load reports it
+			break
+		}
 		if i := slices.Index(r.cells, name); i >= 0 {
 			return i
 		}

@@ -88,7 +88,7 @@ func (e *engine) awaitExit(ctx context.Context, id string) {
 	wait := e.client().ContainerWait(ctx, id, client.ContainerWaitOptions{})
 	select {
 	case <-wait.Result:
-	case <-wait.Error:
+	case <-wait.Error: //nolint:errcheck // a failed call ends the wait, too
 	}
 }
 
