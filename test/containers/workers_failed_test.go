@@ -42,7 +42,7 @@ func TestAWorkerThatFailsItsTasksIsRolledBack(t *testing.T) {
 		p.must(err)
 		p.writeFile(b.file, strings.Replace(string(program), b.before, b.line+b.before, 1))
 		start := time.Now()
-		p.want(1, "tasks failed, against", "apply", "--wait")
+		p.want(1, "tasks of new instances failed, against", "apply", "--wait")
 		took := time.Since(start)
 		p.Logf("after %s: %s", took, p.asctl("group", "get", "jobs", "-n", p.name, "--jq", ".refresh | [.state, .message]"))
 		p.awaitOutput("ROLLED_BACK", "group", "get", "jobs", "-n", p.name, "--jq", ".refresh.state")
