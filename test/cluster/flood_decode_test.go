@@ -104,7 +104,7 @@ func expandingFloods() []expandingFlood {
 		{"unsigned forms", 200, wirePost("/", form, "A="+strings.Repeat("!", 300_000)), 400},
 		{"empty REST messages", 1000, wirePost("/v1/namespaces/default/groups?groupId=g", "", hooks), 400},
 		{"header fields", 2000, fields + "\r\n", 431},
-		{"header fields without an end", 2000, fields, 0},
+		{"header fields without an end", 2000, fields, 431},
 	}
 }
 
