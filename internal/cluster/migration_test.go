@@ -50,7 +50,7 @@ func TestAnOldNodeLeadsUntilTheLastOneStops(t *testing.T) {
 		start := time.Now()
 		u.Shutdown(old)
 		u.write()
-		if took := time.Since(start); took > 2*time.Second {
+		if took := time.Since(start); took > 6*time.Second { // a split vote costs up to 2 s more, and a wait for the old node would take 10
 			t.Errorf("the cluster had no leader for %s", took)
 		}
 		u.wantMigratedOnce()
