@@ -13,6 +13,7 @@ import (
 
 	"github.com/moby/moby/client"
 
+	"github.com/asctl/as/internal/providers/dockertest"
 	"github.com/asctl/as/test/tier"
 )
 
@@ -187,6 +188,7 @@ func (r *registry) applyTellsOfABuildOnTheHost() {
 		if err != nil { // the host has only the digest
 			continue
 		}
+		r.must(dockertest.Import(r.Context(), h.Client, r.bin+"/app", "app")) // a prune may have removed it
 		_, err = h.Client.ImageTag(r.Context(), client.ImageTagOptions{Source: "app", Target: reusedTag})
 		r.must(err)
 		r.wantText(r.apply("2"), "now names another image")
