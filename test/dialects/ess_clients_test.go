@@ -4,9 +4,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"reflect"
 	"strings"
+	"time"
 
 	openapi "github.com/alibabacloud-go/darabonba-openapi/v2/client"
 	ess2022 "github.com/alibabacloud-go/ess-20220222/v2/client"
@@ -60,6 +62,14 @@ func (w *world) client2022(key accessKey, endpoint string) *ess2022.Client {
 	return client
 }
 
+// isTransient reports whether a caller would repeat the call.
+func isTransient(err error) bool {
+	if e, ok := errors.AsType[*tea.SDKError](err); ok {
+		return tea.IntValue(e.StatusCode) >= http.StatusInternalServerError
+	}
+	return err != nil
+}
+
 func (w *world) user2022(client *ess2022.Client) essUser {
 	return essUser{w, func(_, operation, input string) ([]byte, error) {
 		method := reflect.ValueOf(client).MethodByName(operation + "WithOptions")
@@ -69,7 +79,15 @@ func (w *world) user2022(client *ess2022.Client) essUser {
 		if err := decoder.Decode(request.Interface()); err != nil {
 			return nil, err
 		}
-		out := method.Call([]reflect.Value{request, reflect.ValueOf(&util.RuntimeOptions{Autoretry: new(true), MaxAttempts: new(essAttempts)})})
+		var out []reflect.Value
+		for range essAttempts { // this SDK repeats no call whose connection has failed
+			out = method.Call([]reflect.Value{request, reflect.ValueOf(&util.RuntimeOptions{})})
+			err, _ := out[1].Interface().(error)
+			if !isTransient(err) {
+				break
+			}
+			time.Sleep(time.Second / 2)
+		}
 		if err, failed := out[1].Interface().(error); failed {
 			if e, ok := errors.AsType[*tea.SDKError](err); ok {
 				err = fmt.Errorf("error %s: %s", tea.StringValue(e.Code), tea.StringValue(e.Message))
