@@ -6,6 +6,9 @@ go 1.27.0
 // raft-boltdb v2.3.1. bbolt is newer than raft-boltdb asks for. Bump one module
 // at a time.
 //
+// grpc stays at 1.85, and the gateway with it: with 1.86, clients that read no responses
+// take a node beyond its bound of memory (the part floods of soak).
+//
 // btree stays at v1: each node of v2 has room for 63 entries, and the state has several
 // small trees for each group, which a write copies.
 require (
@@ -31,7 +34,7 @@ require (
 	github.com/google/go-containerregistry v0.22.1
 	github.com/google/nftables v0.3.0
 	github.com/gophercloud/gophercloud/v2 v2.16.0
-	github.com/grpc-ecosystem/grpc-gateway/v2 v2.35.0
+	github.com/grpc-ecosystem/grpc-gateway/v2 v2.34.0
 	github.com/guptarohit/asciigraph v0.10.0
 	github.com/hashicorp/go-hclog v1.6.3
 	github.com/hashicorp/go-metrics v0.6.1
@@ -77,7 +80,7 @@ require (
 	gonum.org/v1/plot v0.17.0
 	google.golang.org/genproto/googleapis/api v0.0.0-20261221170044-6871568f69e5
 	google.golang.org/genproto/googleapis/rpc v0.0.0-20261221170044-6871568f69e5
-	google.golang.org/grpc v1.86.0
+	google.golang.org/grpc v1.85.0
 	google.golang.org/protobuf v1.36.12
 	libvirt.org/go/libvirtxml v1.12008.0
 	pgregory.net/rapid v1.3.0
@@ -156,7 +159,7 @@ require (
 	go.opentelemetry.io/otel/metric v1.48.0 // indirect
 	go.uber.org/atomic v1.12.0 // indirect
 	go.yaml.in/yaml/v3 v3.0.6 // indirect
-	golang.org/x/exp v0.0.0-20261014143641-f0251eb4aa3e // indirect
+	golang.org/x/exp v0.0.0-20261113113407-e3970619a1a4 // indirect
 	golang.org/x/image v0.30.0 // indirect
 	golang.org/x/oauth2 v0.38.0 // indirect
 	golang.org/x/tools v0.53.0 // indirect
