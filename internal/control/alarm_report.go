@@ -94,7 +94,7 @@ func (o Operations) ReportAlarm(tx *fsm.Tx, req AlarmReport) error {
 		Source:  autoscaling.AlarmTaskARI(tx.ClusterName(), g.Namespace, g.ID, a.ID),
 		Why:     a.StateReason,
 
-		MetricValue: req.value(a.ID), BreachThreshold: &a.Threshold,
+		MetricValue: req.value(a.ID), BreachThreshold: &a.Threshold, comparison: a.Comparison,
 	})
 	return err
 }

@@ -25,12 +25,13 @@ func (req AlarmReport) value(alarm string) *float64 {
 // would mostly refuse them too and leave a record of each in every period.
 func ruleToRequest(r fsm.Reader, g *autoscaling.Group, a *autoscaling.AlarmTask, req AlarmReport,
 	now autoscaling.Time) (largest *autoscaling.Rule, proposal scaling.Proposal) {
+	breach := ExecuteRuleRequest{MetricValue: req.value(a.ID), BreachThreshold: &a.Threshold, comparison: a.Comparison}
 	for _, id := range a.Rules {
 		rule := r.Rule(g.UID, id)
 		if rule == nil || rule.Disabled && len(a.Rules) > 1 {
 			continue
 		}
-		if p, _ := proposeRule(r, g, rule, req.value(a.ID), &a.Threshold, now); largest == nil || p.To > proposal.To {
+		if p, _ := proposeRule(r, g, rule, breach, now); largest == nil || p.To > proposal.To {
 			largest, proposal = rule, p
 		}
 	}

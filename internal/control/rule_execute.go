@@ -25,6 +25,8 @@ type ExecuteRuleRequest struct {
 	// MetricValue and BreachThreshold are part of the cause, and choose the step of a step rule.
 	MetricValue     *float64
 	BreachThreshold *float64
+
+	comparison autoscaling.Comparison // of the alarm
 }
 
 // ExecuteRule executes a rule for every trigger: scheduled tasks, alarms and callers.

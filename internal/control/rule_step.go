@@ -21,10 +21,12 @@ func checkBreach(rule *autoscaling.Rule, req ExecuteRuleRequest) error {
 }
 
 // proposeRule returns what a triggered rule asks for now, and when the capacity that it counts as warming can be warm.
-func proposeRule(r fsm.Reader, g *autoscaling.Group, rule *autoscaling.Rule, value, threshold *float64,
+func proposeRule(r fsm.Reader, g *autoscaling.Group, rule *autoscaling.Rule, req ExecuteRuleRequest,
 	now autoscaling.Time) (p scaling.Proposal, warm autoscaling.Time) {
 	in := scaling.InputOf(g)
-	in.Value, in.Threshold = value, threshold
+	in.Value = req.MetricValue
+	in.Threshold = req.BreachThreshold
+	in.Comparison = req.comparison
 	if rule.Step != nil {
 		in.Warming, warm = lifecycle.WarmingCapacity(r, g, now)
 	}
@@ -41,7 +43,7 @@ func (o Operations) executeStep(tx *fsm.Tx, g *autoscaling.Group, rule *autoscal
 	if err := checkBreach(rule, req); err != nil {
 		return nil, err
 	}
-	p, warm := proposeRule(tx.Reader, g, rule, req.MetricValue, req.BreachThreshold, tx.Now())
+	p, warm := proposeRule(tx.Reader, g, rule, req, tx.Now())
 	a.kind, a.allowBusy, a.allowInCooldown = p.Kind, true, !req.HonorCooldown
 	if p.Step != 0 {
 		a.reason = note.InStep(a.reason, *req.MetricValue, p.Step)

@@ -51,7 +51,7 @@ func (a *alarm) isBreached() bool { return a.evaluation.State == autoscaling.Ala
 // largestProposal returns the alarm's rule that proposes the largest capacity; nil if it has none.
 func (g *group) largestProposal(f *Fleet, a *alarm) (largest *autoscaling.Rule, proposal scaling.Proposal) {
 	for _, rule := range a.rules {
-		if p := g.propose(f, rule, &a.evaluation.Value, &a.task.Threshold); largest == nil || p.To > proposal.To {
+		if p := g.propose(f, rule, a); largest == nil || p.To > proposal.To {
 			largest, proposal = rule, p
 		}
 	}

@@ -138,10 +138,13 @@ func (g *group) observe(rule *autoscaling.Rule) scaling.Observation {
 	return o
 }
 
-// propose returns what a triggered rule asks for. value and threshold are those of an alarm, or nil.
-func (g *group) propose(f *Fleet, rule *autoscaling.Rule, value, threshold *float64) scaling.Proposal {
-	in := scaling.Input{
-		Desired: f.Desired, Min: g.spec.Min, Max: g.spec.Max, Cooldown: g.spec.DefaultCooldown, Value: value, Threshold: threshold,
+// propose returns what a triggered rule asks for. a is the alarm that executes it, or nil.
+func (g *group) propose(f *Fleet, rule *autoscaling.Rule, a *alarm) scaling.Proposal {
+	in := scaling.Input{Desired: f.Desired, Min: g.spec.Min, Max: g.spec.Max, Cooldown: g.spec.DefaultCooldown}
+	if a != nil {
+		in.Value = &a.evaluation.Value
+		in.Threshold = &a.task.Threshold
+		in.Comparison = a.task.Comparison
 	}
 	if rule.Step != nil {
 		in.Warming = f.warming()

@@ -50,7 +50,7 @@ func (g *group) runTasks(f *Fleet) {
 // runTask reports whether the run was refused for a reason that may pass.
 func (g *group) runTask(f *Fleet, t *task) (mayPass bool) {
 	if t.rule != nil {
-		return !t.rule.Disabled && g.execute(f, t.rule, g.propose(f, t.rule, nil, nil), false)
+		return !t.rule.Disabled && g.execute(f, t.rule, g.propose(f, t.rule, nil), false)
 	}
 	c := t.Capacity
 	low, high, to := *cmp.Or(c.Min, &g.spec.Min), *cmp.Or(c.Max, &g.spec.Max), *cmp.Or(c.Desired, &f.Desired)

@@ -14,6 +14,8 @@ type Input struct {
 	// Value is the metric's value and Threshold the limit that it crossed. Either is
 	// nil if the request names none.
 	Value, Threshold *float64
+	// Comparison is that of the alarm that executes the rule, and empty for a caller.
+	Comparison autoscaling.Comparison
 	// Warming is the part of Desired that is being launched, or is in service and still warms up. Only step rules read it.
 	Warming int32
 }

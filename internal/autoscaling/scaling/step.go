@@ -15,7 +15,7 @@ func proposeStep(r *autoscaling.StepRule, in Input) wish {
 	if in.Value == nil || in.Threshold == nil {
 		return w
 	}
-	n := slices.IndexFunc(r.Steps, func(s autoscaling.RuleStep) bool { return isInStep(s, *in.Value, *in.Threshold) })
+	n := stepOf(r, in.Comparison, *in.Value, *in.Threshold)
 	if n < 0 {
 		return w
 	}
@@ -28,6 +28,37 @@ func proposeStep(r *autoscaling.StepRule, in Input) wish {
 		w.to = max(w.to, int64(base)+by)
 	}
 	return w
+}
+
+// stepOf returns the index of the step that holds for the value, or -1. With the comparison <=, the threshold is part
+// of the breach below it, so it belongs to the step on that side if there is one.
+func stepOf(r *autoscaling.StepRule, c autoscaling.Comparison, value, threshold float64) int {
+	if c == autoscaling.LessThanOrEqual && value == threshold {
+		if n := slices.IndexFunc(r.Steps, isJustBelowThreshold); n >= 0 {
+			return n
+		}
+	}
+	return slices.IndexFunc(r.Steps, func(s autoscaling.RuleStep) bool { return isInStep(s, value, threshold) })
+}
+
+func isJustBelowThreshold(s autoscaling.RuleStep) bool {
+	lower, upper := s.Bounds()
+	return lower < 0 && upper >= 0
+}
+
+// StepsOfBreach returns the steps that a value can be in if it breaches a threshold by the comparison.
+func StepsOfBreach(c autoscaling.Comparison, r *autoscaling.StepRule) []autoscaling.RuleStep {
+	var steps []autoscaling.RuleStep
+	for n, s := range r.Steps {
+		lower, upper := s.Bounds()
+		below := breaches(c, -1, 0) && lower < 0
+		above := breaches(c, 1, 0) && upper > 0
+		atThreshold := breaches(c, 0, 0) && stepOf(r, c, 0, 0) == n
+		if below || above || atThreshold {
+			steps = append(steps, s)
+		}
+	}
+	return steps
 }
 
 // isInStep reports whether the step holds for the value. A bound belongs to the step that is farther from the
@@ -69,12 +100,9 @@ func alarmCanMove(a *autoscaling.AlarmTask, r *autoscaling.Rule, desired int32, 
 	if r.Step == nil {
 		return r.Simple != nil && sign(change(r.Simple, desired)) == direction
 	}
-	return slices.ContainsFunc(r.Step.Steps, func(s autoscaling.RuleStep) bool {
-		lower, upper := s.Bounds()
+	return slices.ContainsFunc(StepsOfBreach(a.Comparison, r.Step), func(s autoscaling.RuleStep) bool {
 		adjustment := r.Step.Simple(s)
-		breaching := breaches(a.Comparison, -1, 0) && lower < 0 || breaches(a.Comparison, 1, 0) && upper > 0 ||
-			breaches(a.Comparison, 0, 0) && isInStep(s, 0, 0)
-		return breaching && sign(change(&adjustment, desired)) == direction
+		return sign(change(&adjustment, desired)) == direction
 	})
 }
 

@@ -124,10 +124,38 @@ func TestDirectionsOfAStepRule(t *testing.T) {
 		t.Error("a rule can scale in if one of its steps does")
 	}
 	for comparison, want := range map[autoscaling.Comparison]bool{
-		autoscaling.GreaterThan: true, autoscaling.GreaterThanOrEqual: true, autoscaling.LessThan: false, autoscaling.LessThanOrEqual: true,
+		autoscaling.GreaterThan: true, autoscaling.GreaterThanOrEqual: true, autoscaling.LessThan: false, autoscaling.LessThanOrEqual: false,
 	} {
 		if got := AlarmCanScaleOut(&autoscaling.AlarmTask{Comparison: comparison}, both, 5); got != want {
 			t.Errorf("an alarm with %s can scale out: %t, want %t", comparison, got, want)
+		}
+	}
+}
+
+func TestTheComparisonDecidesTheSideOfTheThreshold(t *testing.T) {
+	both := stepsAt(autoscaling.ChangeInCapacity, []float64{0}, -1, 1)
+	below := &autoscaling.Rule{Step: &autoscaling.StepRule{AdjustmentType: autoscaling.ChangeInCapacity, Steps: both.Step.Steps[:1]}}
+	above := &autoscaling.Rule{Step: &autoscaling.StepRule{AdjustmentType: autoscaling.ChangeInCapacity, Steps: both.Step.Steps[1:]}}
+	for name, c := range map[string]struct {
+		rule       *autoscaling.Rule
+		comparison autoscaling.Comparison
+		to         int32
+		reachable  bool
+	}{
+		"an empty queue":        {below, autoscaling.LessThanOrEqual, 2, true},
+		"both sides, from <=":   {both, autoscaling.LessThanOrEqual, 2, true},
+		"both sides, from >=":   {both, autoscaling.GreaterThanOrEqual, 4, true},
+		"only above, from <=":   {above, autoscaling.LessThanOrEqual, 4, true},
+		"only below, from >=":   {below, autoscaling.GreaterThanOrEqual, 3, false},
+		"only above, from <":    {above, autoscaling.LessThan, 4, false},
+		"a caller's own values": {both, "", 4, false},
+	} {
+		in := Input{Desired: 3, Max: 5, Value: new(0.0), Threshold: new(0.0), Comparison: c.comparison}
+		if p := Propose(c.rule, in); p.To != c.to {
+			t.Errorf("%s: desired %d, want %d", name, p.To, c.to)
+		}
+		if got := len(StepsOfBreach(c.comparison, c.rule.Step)) > 0; got != c.reachable {
+			t.Errorf("%s: a breach reaches a step: %t", name, got)
 		}
 	}
 }

@@ -41,6 +41,7 @@ func (a *api) warn(ctx context.Context, response proto.Message) {
 		a.warnOfKeeping(ctx, groupOf(childName(m.GetName())), m)
 	case *pb.Rule:
 		a.warnOfMetric(ctx, m)
+		a.warnOfUnreachedRule(ctx, m)
 		a.warnOfSleep(ctx, groupOf(childName(m.GetName())))
 	case *pb.Configuration:
 		a.warnOfCloudGroups(ctx, m)
@@ -59,6 +60,7 @@ func (a *api) warn(ctx context.Context, response proto.Message) {
 	case *pb.AlarmTask:
 		a.warnOfCloudMetric(ctx, m.GetName(), m.GetMetric())
 		a.warnOfNoBalancer(ctx, "alarm", m.GetName(), m.GetMetric())
+		a.warnOfAlarmWithoutStep(ctx, m)
 		name := childName(m.GetName())
 		task := autoscaling.AlarmTask{
 			Metric: autoscaling.Metric{Source: m.GetMetric().GetSource(), Name: m.GetMetric().GetName()},
