@@ -95,22 +95,26 @@ func (s *Store) Level(uid autoscaling.UID, w Window) Level {
 	return l
 }
 
-// interval returns the usual time between the seconds that have samples: the median of the last three, so that neither an
-// outage nor a burst changes it.
+// rhythmGaps is how many gaps between samples show their rhythm. It covers two rounds of 30 senders.
+const rhythmGaps = 64
+
+// interval returns the longest time that recurs between the seconds that have samples: the second longest of the last gaps.
+// So neither one outage nor a burst changes it, and several senders that push at about the same time have their common one.
 func (s *series) interval() time.Duration {
 	all := s.fine.buckets
-	gap := func(back int) time.Duration {
-		n := max(len(all)-back, 1)
-		return time.Duration(all[n].start-all[n-1].start) * time.Second
-	}
-	if len(all) < 2 {
+	switch len(all) {
+	case 0, 1:
 		return firstInterval
+	case 2:
+		return time.Duration(all[1].start-all[0].start) * time.Second
 	}
-	a, b, c := gap(1), gap(2), gap(3)
-	if len(all) < 4 {
-		return min(a, b)
+	var longest, next int64
+	for n := max(len(all)-rhythmGaps, 1); n < len(all); n++ {
+		gap := all[n].start - all[n-1].start
+		next = max(next, min(gap, longest))
+		longest = max(longest, gap)
 	}
-	return max(min(a, b), min(max(a, b), c))
+	return time.Duration(next) * time.Second
 }
 
 // load returns Level's Mean and Serving. There must be a bucket.

@@ -57,6 +57,8 @@ func TestNewestSampleStandsForTwoIntervals(t *testing.T) {
 		"once a minute":          {[]int{0, 60, 120, 180}, 15 * time.Second, 121 * time.Second},
 		"and one in between":     {[]int{0, 60, 120, 121}, 15 * time.Second, 121 * time.Second},
 		"after an outage":        {[]int{0, 2, 4, 600}, time.Second, 15 * time.Second},
+		"two a minute":           {[]int{0, 2, 60, 62, 120, 122}, 15 * time.Second, 117 * time.Second},
+		"four a minute":          {[]int{0, 1, 2, 3, 60, 61, 62, 63, 120, 121, 122, 123}, 15 * time.Second, 115 * time.Second},
 		"only one":               {[]int{0}, time.Second, 31 * time.Second},
 		"rarely":                 {[]int{0, 600}, time.Second, 5 * time.Minute},
 	} {
