@@ -74,6 +74,18 @@ type Window struct {
 	Born autoscaling.Time
 }
 
+// Overhang returns by how much the newest period of Datapoints can be longer than Period. For that long, a sample is
+// still in the newest period although a period has passed since its arrival.
+func (w Window) Overhang() time.Duration {
+	switch {
+	case w.Metric.Statistic == autoscaling.StatisticSum:
+		return 0
+	case w.Period >= coarseWidth*time.Second && time.Duration(w.Periods)*w.Period > autoscaling.SecondsKept:
+		return coarseWidth * time.Second
+	}
+	return fineWidth * time.Second
+}
+
 // Datapoints returns the periods of a window, oldest first. A period without
 // samples has a point that is not present.
 //

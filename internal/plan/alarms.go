@@ -66,6 +66,13 @@ func evaluateAlarm(
 	}
 	points := in.Samples.Datapoints(g.UID, w)
 	e := scaling.EvaluateAlarm(alarm, points)
+	if e.State == autoscaling.AlarmAlarm && repeatsInOverhang(alarm, w) {
+		w.Until = now.Add(w.Overhang())
+		points = in.Samples.Datapoints(g.UID, w)
+		if e = scaling.EvaluateAlarm(alarm, points); e.State != autoscaling.AlarmAlarm {
+			return control.AlarmReport{}, false
+		}
+	}
 	if e.Blind {
 		e.Reason = whyBlind(r, g, alarm, now, in)
 	}
@@ -83,6 +90,13 @@ func evaluateAlarm(
 		report.Evaluation.Reason = scaling.ExplainAlarm(alarm, points)
 	}
 	return report, due
+}
+
+// repeatsInOverhang reports whether the alarm is to execute its rules again while its newest period may still have the
+// samples that caused the last execution. The breach then has to hold without them.
+func repeatsInOverhang(alarm *autoscaling.AlarmTask, w metrics.Window) bool {
+	due := alarm.RequestTime.Add(alarm.Period)
+	return alarm.RequestTime != 0 && due <= w.Until && w.Until < due.Add(w.Overhang())
 }
 
 // whyBlind returns why the alarm has no data.
