@@ -38,7 +38,7 @@ var policy = [causeCount][holdCount]Action{
 	Silence:          {Skip, Wait, Wait, Go, Skip, Finish, Go},
 	Drain:            {Skip, Wait, Wait, Wait, Wait, Finish, Go},
 	Reboot:           {Go, Bounded, Bounded, Go, Bounded, Bounded, Go},
-	GiveBack:         {Wait, Wait, Wait, Wait, Wait, Wait, Go},
+	GiveBack:         {Wait, Wait, Wait, Wait, Wait, Wait, Wait},
 	hostRemoval:      {Go, Go, Go, Go, Bounded, Finish, Go},
 	WriterStop:       {Skip, Go, Skip, Skip, Wait, Wait, Go},
 	Restore:          {Go, Go, Go, Go, Go, Finish, Go},

@@ -312,6 +312,8 @@ func applyGroupSetting(g *autoscaling.GroupSpec, key, value string) {
 		g.OnePerHost = true
 	case "rebalance":
 		g.ZoneRebalance = true
+	case "window": // an hour from the hour of the day; the world begins at 8
+		g.MaintenanceWindow = &autoscaling.MaintenanceWindow{Cron: "0 " + value + " * * *", Duration: time.Hour}
 	case "lifetime":
 		g.MaxInstanceLifetime, _ = time.ParseDuration(value)
 	case "timeout":

@@ -136,16 +136,19 @@ func (c *census) addGroup(g *autoscaling.Group) *hostplan.Workload {
 	if immobile == "" && g.Refresh.Runs() {
 		immobile = note.IsDeploying()
 	}
-	ages := disruption.NewDecider(c.r, g, c.Now, nil)
+	decider := disruption.NewDecider(c.r, g, c.Now, nil)
 	displaced, expired := 0, 0
 	for i := range c.r.Instances(g.UID) {
 		moves := lifecycle.IsStaying(i) && !i.Warm && !replaced[i.ID]
 		if i.Provider == c.Settings.Provider {
 			c.addInstance(g, i, w, moves, immobile)
 		}
+		if i.Provider == c.Settings.Provider && moves {
+			c.awaitWindow(g, i, decider.Opening(disruption.GiveBack))
+		}
 		if moves && c.isDisplaced(g, i) {
 			displaced++
-		} else if moves && ages.IsExpired(i) {
+		} else if moves && decider.IsExpired(i) {
 			expired = 1 // they can take turns
 		}
 	}
@@ -266,6 +269,13 @@ func (c *census) addInstance(g *autoscaling.Group, i *autoscaling.Instance, w *h
 		if !g.Refresh.Runs() {
 			c.pinned = append(c.pinned, h)
 		}
+	}
+}
+
+// awaitWindow delays the drain of the instance's host until the opening. A drain that has begun goes on.
+func (c *census) awaitWindow(g *autoscaling.Group, i *autoscaling.Instance, opening autoscaling.Time) {
+	if h := c.byID[i.Host]; h != nil && h.Busy == "" && c.Now < opening {
+		h.Busy = note.HostKeptBy(i.ID, g.Namespace+"/"+g.ID, note.AwaitsWindow(opening))
 	}
 }
 
