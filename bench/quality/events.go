@@ -42,6 +42,15 @@ func (s scene) stuckAt(value float64, from, steps int) scene {
 	return s
 }
 
+// withOutage leaves a tenth of the load between two steps.
+func (s scene) withOutage(from, to int) scene {
+	s.Load = slices.Clone(s.Load)
+	for k := from; k < to; k++ {
+		s.Load[k] /= 10
+	}
+	return s
+}
+
 // run scores some steps of a rule with the target 80.
 func (s scene) run(from, steps int) simulate.Result {
 	rules := trackingCandidate(s.cpu, 80).Rules
@@ -118,6 +127,11 @@ func (m *measurements) measureIncidents(w *simulate.Workload) {
 	m.addEvent("CPU stuck for 20m: cost of the next day", 1, cost(cpu.stuckAt(100, at, stepsPerHour/3))/cost(cpu), 1.05)
 	usual := overload(cpu)
 	m.addEvent("no load for 3m: minutes overloaded after", usual, overload(cpu.stuckAt(0, at, 3*stepsPerMinute)), usual)
+	for _, minutes := range []int{10, 30, 55} {
+		end := at + minutes*stepsPerMinute
+		unserved := func(s scene) float64 { return s.run(end, stepsPerHour/4).UnservedPercent }
+		m.addEvent("a tenth of the load for 10 to 55m: % unserved after", unserved(cpu), unserved(cpu.withOutage(at, end)), 1)
+	}
 }
 
 // measureWrongMetrics has the metrics that do not fall when instances are added, or fall late.

@@ -31,6 +31,16 @@ type Learned struct {
 	Products []float64 `cbor:"8,keyasint,omitempty"`
 	Moments  []float64 `cbor:"9,keyasint,omitempty"`
 	Weights  []float64 `cbor:"10,keyasint,omitempty"`
+	// Outage is zero unless the rule takes a fall of its load for one. It is also written between slots.
+	Outage Outage `cbor:"11,keyasint,omitempty"`
+}
+
+// Outage is a sudden fall of the load, far below what is usual at that time of day.
+type Outage struct {
+	// Since is its start. If time is set back before that, the rule drops the outage.
+	Since Time `cbor:"1,keyasint,omitempty" time:"history"`
+	// Load is that before the fall.
+	Load float64 `cbor:"2,keyasint,omitempty"`
 }
 
 // LearnedSlot is what a predictive rule saw in one slot, in the metric's unit.

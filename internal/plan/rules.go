@@ -29,6 +29,8 @@ type RuleOutcome struct {
 	Change *control.RuleChange
 	// Slots writes the history and what the rules have learned, after a slot has ended.
 	Slots Fact
+	// Outages write that rules have begun to hold capacity for an outage.
+	Outages []Fact
 	// Latency writes what a latency rule has learned, and its witness. It may be nil.
 	Latency Fact
 	// DemandSize writes the demand size. It may be nil, and is to be written before Change, which could rent hosts.
@@ -88,6 +90,7 @@ func (s *Rules) Evaluate(r fsm.Reader, g *autoscaling.Group, now autoscaling.Tim
 	if s.setRules(r, g, now); len(s.rules) == 0 {
 		return outcome
 	}
+	s.endOverruledOutages(r, g)
 	s.progress = s.nextProgress(r, g, now, in.AlarmInputs)
 	outcome.WasDue = now >= s.scaler.Next()
 	to := s.decide(r, g, now, in, outcome.WasDue)
@@ -105,6 +108,7 @@ func (s *Rules) Evaluate(r fsm.Reader, g *autoscaling.Group, now autoscaling.Tim
 	if outcome.WasDue {
 		s.slot.addLoad(lifecycle.HistoryRule(r, g.UID), outcome.Statuses, now)
 		outcome.Latency = s.latencyStatus(r, g, to)
+		outcome.Outages = s.newOutages(r, g)
 	}
 	outcome.DemandSize = s.demandSize(r, g)
 	outcome.Backlog = s.judgeBacklog(r, g, now, in.AlarmInputs)

@@ -180,6 +180,9 @@ func (r *rules) turn() (demands []plan.Fact, changes []control.RuleChange) {
 		if outcome.Slots != nil {
 			r.slots.put(outcome.Slots)
 		}
+		for _, fact := range outcome.Outages {
+			r.slots.put(fact)
+		}
 		if outcome.Latency != nil {
 			r.slots.put(outcome.Latency)
 		}

@@ -19,6 +19,9 @@ var (
 		"{arithmetic}; keeps {capacity}, since scale-in needs room for {margin} more load")
 	RecommendsDip = define("RECOMMENDS_DIP",
 		"{arithmetic}; keeps {capacity} until {until:time}, in case the load returns to {load}")
+	RecommendsOutage = define("RECOMMENDS_OUTAGE",
+		"{arithmetic}; keeps {capacity} until {until:time} at the latest, since the fall from a load of {load} at {since:time} "+
+			"looks like an outage; setting a size ends this hold")
 	RecommendsStalled = define("RECOMMENDS_STALLED",
 		"{arithmetic}; stopped growing at {capacity}, since more instances than {serving} left the metric at {value}")
 	RecommendsUnproven = define("RECOMMENDS_UNPROVEN",

@@ -16,11 +16,6 @@ const (
 	surgeProbation = 5 * time.Minute
 	// An incident recurs if there was one a day before, give or take recurrenceSlack.
 	recurrenceSlack = 10 * time.Minute
-	// A load below dipShare of its average of five minutes is a dip, and below outageShare an outage.
-	dipShare    = 0.7
-	outageShare = 0.25
-	// dipHold covers a dip of three minutes and the samples at its edges.
-	dipHold = 3*time.Minute + 30*time.Second
 )
 
 // surge is a time in which the load exceeds what the group carried. The rule follows it and learns from it, but stores
@@ -72,24 +67,4 @@ func (f *forecaster) endSurge(wasIncident bool) {
 		}
 	}
 	f.surge.since = autoscaling.Never
-}
-
-// dip is a sudden fall of the load, as when a balancer or a dependency fails for a moment.
-type dip struct {
-	isLow bool
-	from  float64          // the load before it
-	until autoscaling.Time // the rule keeps the capacity for that load
-}
-
-// see starts the hold when the load falls. It reports whether the sample is of an outage, which teaches nothing.
-func (d *dip) see(s sample, f *forecaster) (isOutage bool) {
-	wasLow, average := d.isLow, f.a5
-	if f.surge.since != autoscaling.Never { // the end of an incident is no dip
-		average = f.surge.before.a5
-	}
-	d.isLow = s.load < dipShare*average && average-s.load > marginCapacity*s.unit
-	if d.isLow && !wasLow {
-		d.from, d.until = average, s.end.Add(dipHold)
-	}
-	return s.end < d.until && s.load < outageShare*d.from
 }

@@ -27,7 +27,7 @@ func (s *Scaler) TakeLearned() []EndedSlot {
 			Metric: r.metric, Observed: f.observed, Scored: f.scored,
 			Averages: []float64{f.a1, f.a5, f.a30, f.p30}, Recent: f.recent, Usual: f.usual,
 			Products: slices.Clone(f.fit.products[:]), Moments: slices.Clone(f.fit.moments[:]),
-			Weights: slices.Clone(f.fit.weights[:]),
+			Weights: slices.Clone(f.fit.weights[:]), Outage: r.tracking.dip.outage(),
 		}
 		for n := f.untaken; n <= f.days.newest; n++ {
 			if slot, known := f.days.get(n); known {
@@ -55,11 +55,12 @@ func (s *Scaler) Restore(rule *autoscaling.Rule, l *autoscaling.Learned, slots i
 	copy(f.fit.products[:], l.Products)
 	f.days.putAll(slots)
 	r.tracking.forecaster = f
+	r.tracking.dip.restore(l.Outage)
 	return true
 }
 
 func isWellFormed(l *autoscaling.Learned) bool {
 	return len(l.Averages) == 4 && len(l.Products) == len(fit{}.products) && len(l.Moments) == termCount && len(l.Weights) == termCount &&
 		min(l.Recent, l.Usual, slices.Min(l.Averages)) >= 0 && min(l.Observed, l.Scored) >= 0 &&
-		areFinite(slices.Concat(l.Averages, l.Products, l.Moments, l.Weights, []float64{l.Recent, l.Usual})...)
+		areFinite(slices.Concat(l.Averages, l.Products, l.Moments, l.Weights, []float64{l.Recent, l.Usual, l.Outage.Load})...)
 }

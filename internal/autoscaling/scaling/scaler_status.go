@@ -164,6 +164,8 @@ func (r *ruleState) withWhatItKeeps(why note.Note, minSize int32) note.Note {
 		return note.RecommendsMinimum(why, minSize)
 	case r.tracking.withMargin >= r.capacity:
 		return note.RecommendsMargin(why, r.capacity, rounded(r.tracking.margin))
+	case r.tracking.forDip >= r.capacity && r.tracking.dip.isOutage:
+		return note.RecommendsOutage(why, r.capacity, r.tracking.dip.until, rounded(r.tracking.dip.from), r.tracking.dip.since)
 	case r.tracking.forDip >= r.capacity:
 		return note.RecommendsDip(why, r.capacity, r.tracking.dip.until, rounded(r.tracking.dip.from))
 	case r.kept.highest() >= r.capacity:

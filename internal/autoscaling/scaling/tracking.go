@@ -100,17 +100,21 @@ func (r *ruleState) stepTracking(at autoscaling.Time, period time.Duration, f *F
 
 	t.shortfall, t.margin = shortfall, max(shortfall, marginShare*need)+marginCapacity*rule.Target
 	t.withMargin, t.forDip = r.withSpare((need+t.margin)/rule.Target), 0
-	if at < t.dip.until && rule.ScaleInWindow >= autoscaling.DefaultScaleInWindow {
+	if at < t.dip.until && isCautious(rule) {
 		t.forDip = r.withSpare((t.dip.from + rule.Headroom*shortfall + t.margin) / rule.Target)
 	}
 	return t.withMargin
 }
 
-// keepWhileNew slows the scale-ins of a predictive rule in its first hour, unless its window asks for quick ones.
+// isCautious reports whether the rule keeps capacity in case its load returns. A short window asks for quick scale-ins.
+func isCautious(rule *autoscaling.TrackingRule) bool {
+	return rule.Predictive && rule.ScaleInWindow >= autoscaling.DefaultScaleInWindow
+}
+
+// keepWhileNew slows the scale-ins of a cautious rule in its first hour.
 func (r *ruleState) keepWhileNew(at autoscaling.Time, keep int32) {
 	rule, t := r.rule.TargetTracking, &r.tracking
-	isCautious := rule.Predictive && rule.ScaleInWindow >= autoscaling.DefaultScaleInWindow
-	if !isCautious || t.forecaster.observed >= fitAfter {
+	if !isCautious(rule) || t.forecaster.observed >= fitAfter {
 		t.whileNew = nil
 		return
 	}
@@ -169,7 +173,7 @@ func (r *ruleState) predict(s sample, f *Fleet) (shortfall float64) {
 	}
 	isEstimate := t.saturatedFor > 0 && !t.isFromQueue
 	isSound := r.sight == sightWhole && learner.screen(s, s.unit*r.seen.Serving, isEstimate, f)
-	if !isSound || t.dip.see(s, learner) {
+	if !isSound || t.dip.see(s, learner, isCautious(r.rule.TargetTracking)) {
 		learner.skip(s.end, s.period)
 		return learner.shortfall(s.load, s.unit, s.end.Add(min(f.LaunchTime, longestHorizon)))
 	}

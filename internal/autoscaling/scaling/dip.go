@@ -1,0 +1,98 @@
+package scaling
+
+import (
+	"iter"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+)
+
+const (
+	// A load below dipShare of its average of five minutes is a dip. Below deepShare it teaches nothing.
+	dipShare  = 0.7
+	deepShare = 0.25
+	// dipHold covers a dip of three minutes and the samples at its edges.
+	dipHold = 3*time.Minute + 30*time.Second
+	// A dip is an outage while its load is below outageShare of both the load before it and the usual one.
+	outageShare = 0.5
+	// outageHold is how long after its start an outage becomes the new load.
+	outageHold = time.Hour
+)
+
+// dip is a sudden fall of the load, as when a balancer or a dependency fails.
+type dip struct {
+	isLow    bool
+	isOutage bool             // it was one at some time
+	from     float64          // the load before it
+	since    autoscaling.Time // its start
+	until    autoscaling.Time // the rule keeps the capacity for that load
+}
+
+// see starts the hold when the load falls, and prolongs it in an outage. It reports whether the sample teaches nothing.
+func (d *dip) see(s sample, f *forecaster, mayProlong bool) (isIgnored bool) {
+	if s.end < d.since { // it was restored from before time was set back
+		*d = dip{}
+	}
+	wasLow, average := d.isLow, f.a5
+	if f.surge.since != autoscaling.Never { // the end of an incident is no dip
+		average = f.surge.before.a5
+	}
+	d.isLow = s.load < dipShare*average && average-s.load > marginCapacity*s.unit
+	isHeldOutage := d.isOutage && s.end < d.until // another fall does not start its hour again
+	if d.isLow && !wasLow && !isHeldOutage {
+		*d = dip{isLow: true, from: average, since: s.end, until: s.end.Add(dipHold)}
+	}
+	switch {
+	case s.end >= d.until:
+		d.isOutage = d.isOutage && d.isLow
+		return false
+	case mayProlong && d.showsOutage(s, &f.days):
+		d.isOutage = true
+		d.until = d.since.Add(outageHold)
+		return true
+	}
+	d.until = min(d.until, s.end.Add(dipHold)) // the load may return in waves
+	return s.load < deepShare*d.from
+}
+
+// showsOutage takes the usual load from dipHold ahead, so that a fall which comes each day is no outage even if its slot
+// began before it.
+func (d *dip) showsOutage(s sample, days *Profile) bool {
+	usual, isKnown := days.meanLoad(slotOf(s.end.Add(dipHold)))
+	return isKnown && s.load < outageShare*min(d.from, usual)
+}
+
+// outage returns what a successor needs. It lasts beyond the hold until the averages have followed the load, or the
+// successor would see the same fall again.
+func (d *dip) outage() autoscaling.Outage {
+	if !d.isOutage {
+		return autoscaling.Outage{}
+	}
+	return autoscaling.Outage{Since: d.since, Load: d.from}
+}
+
+// restore continues from the outage of another Scaler, which may be zero.
+func (d *dip) restore(o autoscaling.Outage) {
+	if o.Since != autoscaling.Never {
+		*d = dip{isLow: true, isOutage: true, from: o.Load, since: o.Since, until: o.Since.Add(outageHold)}
+	}
+}
+
+// Outages returns the rules that held capacity for an outage at the last Step, or will at the first.
+func (s *Scaler) Outages() iter.Seq2[*autoscaling.Rule, autoscaling.Outage] {
+	return func(yield func(*autoscaling.Rule, autoscaling.Outage) bool) {
+		for _, r := range s.rules {
+			d := &r.tracking.dip
+			if d.isOutage && s.now < d.until && !yield(r.rule, d.outage()) {
+				return
+			}
+		}
+	}
+}
+
+// EndOutage ends the rule's hold, because a person has chosen a size.
+func (s *Scaler) EndOutage(rule *autoscaling.Rule) {
+	t := &s.stateOf(rule).tracking
+	t.dip.until = autoscaling.Never
+	t.forDip = 0
+}
