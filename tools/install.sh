@@ -20,6 +20,7 @@ is_installed() {
 	guest-cloud-init) [ -d /opt/cloud-init ] ;;
 	guest-kernel) ls "$guest_kernel"/boot/vmlinuz-*-cloud-* ;;
 	mkdocs-material) [ -d /usr/share/mkdocs/themes/material ] ;;
+	moto) [ -x /opt/moto/bin/moto_server ] ;;
 	node) node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' ;;
 	node-programs) cmp test/programs/node/package-lock.json test/programs/node/node_modules/.installed ;;
 	pebble) go version -m "$(command -v pebble)" | grep "pebble/v2.$pebble_release" ;;
@@ -44,6 +45,7 @@ other_source() {
 	gitea) echo "Gitea from conda-forge, with micromamba, into /opt/$1 and /usr/local/bin" ;;
 	guest-cloud-init) echo "Debian's cloud-init, only unpacked, into /opt/cloud-init" ;;
 	guest-kernel) echo "Debian's cloud kernel, only unpacked, into $guest_kernel" ;;
+	moto) echo "moto, which imitates AWS, from conda-forge, with micromamba, into /opt/$1" ;;
 	node-programs) echo "npm packages into test/programs/node/node_modules" ;;
 	pebble) echo "pebble $pebble_release from its Go module, into /usr/local/bin" ;;
 	pgvector) echo "PostgreSQL 18 with pgvector from conda-forge, with micromamba, into /opt/$1 and /usr/local/bin" ;;
@@ -73,6 +75,7 @@ debian_packages() {
 	nft) echo nftables ;;
 	nginx) echo nginx-light ;;
 	node) [ -n "$(other_source node)" ] || echo nodejs npm ;;
+	openstack) echo python3-openstackclient ;;
 	postgres) echo postgresql ;;
 	ps) echo procps ;;
 	qemu-aarch64) echo qemu-user ;;
@@ -157,6 +160,7 @@ install_other() {
 		image=$(apt-cache depends "linux-image-cloud-$(dpkg --print-architecture)" | sed -n 's/.*Depends: \(linux-image-[^ ]*\).*/\1/p')
 		unpack "$image" "$guest_kernel"
 		;;
+	moto) micromamba create -y -q -p /opt/moto -c conda-forge moto=5.1 ;;
 	pgvector)
 		micromamba create -y -q -p "/opt/$1" -c conda-forge postgresql=18 pgvector
 		ln -sf "/opt/$1/bin/postgres" "/usr/local/bin/$1"

@@ -23,3 +23,21 @@ func TestConformSaysWhyNothingIsTested(t *testing.T) {
 		}
 	}
 }
+
+func TestConformRefusesWhatCannotWorkBeforeItRents(t *testing.T) {
+	const lxc = "--commands ../../examples/commands/lxc.yaml "
+	for flags, want := range map[string]string{
+		"":                                   "either the ADDRESS",
+		lxc + "unix:///plugin.sock":          "either the ADDRESS",
+		"--commands none.yaml --image x":     "no such file",
+		"--commands ../../examples/web.yaml": "web.yaml",
+		lxc:                                  "image: a cloud machine needs one",
+		lxc + "--image file:///x":            `image: "file:///x"`,
+		lxc + "--image x --instance-type y":  "instance_types: the command create does not use it",
+	} {
+		r := run(t, &fake{}, "", append([]string{"provider", "conform"}, strings.Fields(flags)...)...)
+		if r.code != app.ExitUsage || !strings.Contains(r.err.String(), want) || r.out.Len() > 0 {
+			t.Errorf("%s: exit code %d, output %q, errors %q; want %q", flags, r.code, &r.out, &r.err, want)
+		}
+	}
+}

@@ -15,11 +15,13 @@ const (
 	KindLeftDisk           = "LEFT_DISK"
 	KindLockedClone        = "LOCKED_CLONE"
 	KindMachineUnreachable = "MACHINE_UNREACHABLE"
+	KindProgramMissing     = "PROGRAM_MISSING"
 )
 
 var (
 	lockedClone = phrasePattern(phrase.CloneIsLocked, 1)
 	leftDisk    = phrasePattern(phrase.DiskIsLeft, 2)
+	noProgram   = phrasePattern(phrase.ProgramIsMissing, 1)
 )
 
 // platformRemedies has what helps against the errors of a platform. $1 and $2 are the values of the phrase.
@@ -32,6 +34,10 @@ var platformRemedies = []struct {
 		pattern: phrasePattern(phrase.AddressesUsedUp, 0),
 		advice: "enlarge `address-pool` of the provider on each node, or run fewer instances; " +
 			"a refresh needs spare addresses, and copies of machines hold theirs",
+	},
+	{
+		pattern: noProgram,
+		advice:  "install $1 on each node, outside /home and /root, or give its absolute path as `program` in the file of commands",
 	},
 	{
 		pattern: phrasePattern(phrase.TokenRefused, 0),
@@ -139,6 +145,10 @@ func PlatformFindings(r fsm.Reader, problems map[string][]string) []Finding {
 			if leftDisk.MatchString(problem) {
 				found.Kind = KindLeftDisk
 				found.Next = "this is shown for a day, also if you delete the disk"
+			}
+			if noProgram.MatchString(problem) {
+				found.Kind = KindProgramMissing
+				found.Next = "no machine of the provider is launched, checked or deleted"
 			}
 			f.add(found)
 		}

@@ -33,6 +33,8 @@ type Dependencies struct {
 	SecretsOf  func(instance string) map[string]Secret
 	// RecordedMachine returns the id of an instance's machine in this node's state, or "". It may be nil.
 	RecordedMachine func(instance string) string
+	// RecordedStore returns the store of a provider in this node's state, or "". It may be nil.
+	RecordedStore func(provider string) string
 	// IsLive reports whether this node's state has the instance, and it has not ended. LiveMachines returns such
 	// instances at a provider, by the ids of their machines. Both may be nil.
 	IsLive       func(instance string) bool

@@ -53,3 +53,10 @@ func (n *Node) cloudsWithCPU() map[string]bool {
 	}
 	return measures
 }
+
+func (n *Node) recordedStore(provider string) string {
+	if s := n.cluster.View().ProviderStore(provider); s != nil {
+		return s.Store
+	}
+	return ""
+}

@@ -21,6 +21,7 @@ import (
 	"github.com/asctl/as/internal/providers/balancer/builtin"
 	"github.com/asctl/as/internal/providers/balancer/haproxy"
 	"github.com/asctl/as/internal/providers/balancer/targetfiles"
+	"github.com/asctl/as/internal/providers/compute/cli"
 	"github.com/asctl/as/internal/providers/compute/docker"
 	"github.com/asctl/as/internal/providers/compute/hetzner"
 	"github.com/asctl/as/internal/providers/compute/incus"
@@ -40,6 +41,7 @@ import (
 // The types of providers, by their name in the configuration file. A new type is a package and one line here.
 var (
 	computeTypes = types[providers.Compute]{
+		"cli":       &cli.Settings{},
 		"docker":    &docker.Settings{},
 		"hetzner":   &hetzner.Settings{},
 		"incus":     &incus.Settings{},

@@ -99,6 +99,7 @@ func New(config Config, log hclog.Logger) (*Node, error) {
 	dependencies.AddedHosts, dependencies.SSHKey, dependencies.EnsureSSHKey = n.addedHosts, n.sshKey, n.ensureSSHKey
 	dependencies.ClusterAccess = n.clusterAccess
 	dependencies.RecordedMachine = n.recordedMachine
+	dependencies.RecordedStore = n.recordedStore
 	dependencies.IsLive = n.isLive
 	dependencies.IsPending = n.isPending
 	dependencies.LiveMachines = n.liveMachines

@@ -21,6 +21,7 @@ type proxy struct {
 	URL       string
 	transport *http.Transport
 	requests  atomic.Int64
+	header    http.Header // is added to each request
 
 	mu     sync.Mutex
 	faults []*fault
@@ -81,9 +82,11 @@ func (p *proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	out := r.Clone(context.WithoutCancel(r.Context()))
 	out.RequestURI, out.URL.Scheme, out.URL.Host = "", "http", "upstream.invalid"
 	out.Header.Del("Accept-Encoding")
+	maps.Copy(out.Header, p.header)
 	if len(body) > 0 {
 		out.Body = io.NopCloser(bytes.NewReader(body))
 	}
+	r.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil }
 	f := p.faultFor(r)
 	got := f.effect(func() *response { return p.forward(out) })
 	f.struck.Add(1)
@@ -94,6 +97,13 @@ func (p *proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Del("Content-Length")
 	w.WriteHeader(got.status)
 	_, _ = w.Write(got.body)
+}
+
+// bodyOf returns the body of a request that a fault is matched against.
+func bodyOf(r *http.Request) string {
+	reader, _ := r.GetBody()
+	body, _ := io.ReadAll(reader)
+	return string(body)
 }
 
 func (p *proxy) forward(r *http.Request) *response {

@@ -14,6 +14,7 @@ const (
 	balancerCode   = "internal/providers/balancer/builtin internal/autoscaling/overload"
 	backupCode     = "internal/volumes"
 	buildCode      = "internal/layers cmd/asctl/image"
+	commandsCode   = "internal/providers/compute/cli examples/commands"
 	cloudCode      = "internal/providers/compute/cloud docs/providers"
 	composeCode    = "cmd/asctl/compose"
 	decisionCode   = "internal/lifecycle internal/upkeep internal/reports internal/control"
@@ -167,7 +168,7 @@ func hostParts() []part {
 		marked("setup", stack).inHalves().watching(setupCode, "docs/guide/production.md"),
 		marked("lost-hosts", stack, "python3-aiosmtpd").inHalves().watching(setupCode, "internal/alerting docs/operate/host-failures.md"),
 		marked("recipes", stack, lxd).inHalves().watching("examples docs/guide"),
-		marked("compose", stack, lxd, "mariadbd").inHalves().watching(composeCode, "docs/guide/compose.md"),
+		marked("compose", stack, lxd, "mariadbd").inHalves().watching(composeCode, commandsCode, "docs/guide/compose.md"),
 		marked("proxied", stack).watching("internal/upkeep"),
 		marked("volumes", stack).inHalves().
 			watching(backupCode, setupCode, "docs/guide/backups.md docs/operate/snapshots.md docs/applications/move-volumes.md",
@@ -205,10 +206,10 @@ func outsideParts() []part {
 				packages: words("internal/providers/compute/... internal/..."), except: words(dockerProvider),
 			}},
 		},
-		marked("clouds", lxd, "gitea python3").inHalves().atATime(3).watching(cloudCode,
-			"internal/providers/compute/hetzner internal/providers/compute/incus", "internal/providers/compute/proxmox"),
-		partOf("openstack", openstack, "curl ip python3").inHalves().
-			watching(cloudCode, "internal/providers/compute/openstack"),
+		marked("clouds", lxd, "gitea python3 aws-clients moto").inHalves().atATime(3).watching(cloudCode,
+			"internal/providers/compute/hetzner internal/providers/compute/incus", "internal/providers/compute/proxmox", commandsCode),
+		partOf("openstack", openstack, "curl ip python3 openstack").inHalves().
+			watching(cloudCode, commandsCode, "internal/providers/compute/openstack"),
 		partOf("dialects", dialects, "aws-clients python3-boto3 prometheus ip").watching("internal/rpc/dialects"),
 		{name: "newest", programs: programs(queues, "postgres mariadbd prometheus redis-server busybox sidekiq"), steps: []step{
 			newest("postgresql", "postgres", "internal/providers/accesslist/postgres internal/providers/metricsource/sql"),

@@ -3,6 +3,7 @@ package command
 import (
 	"context"
 	"fmt"
+	"io/fs"
 	"slices"
 	"strings"
 
@@ -13,7 +14,7 @@ import (
 func exampleVerb() verb {
 	name := ""
 	return verb{
-		name: "example", short: "List the built-in manifests, or print one",
+		name: "example", short: "List the built-in manifests and files of commands, or print one",
 		long: `With "asserver --dev" running, this serves http://127.0.0.1:7500/:
 
   asctl example web | asctl apply -f - --wait`,
@@ -46,9 +47,10 @@ func exampleVerb() verb {
 }
 
 func exampleNames() (names []string) {
-	files, _ := builtin.Manifests.ReadDir(".") // they are embedded
-	for _, f := range files {
-		names = append(names, strings.TrimSuffix(f.Name(), ".yaml"))
+	manifests, _ := fs.Glob(builtin.Manifests, "*.yaml") // the patterns are valid
+	commands, _ := fs.Glob(builtin.Manifests, "commands/*.yaml")
+	for _, file := range slices.Concat(manifests, commands) {
+		names = append(names, strings.TrimSuffix(file, ".yaml"))
 	}
 	return names
 }

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,39 +26,61 @@ import (
 // conformTimeout is how long a call to the plug-in may take.
 const conformTimeout = 2 * time.Minute
 
+// conformMachines is the default of --machines for a plugin.
+const conformMachines = 20
+
 func conformVerb() verb {
 	address, zone, machines := "", "", uint(0)
+	commands, secrets := "", []string(nil)
 	return verb{
-		name: "conform", short: "Test whether a plugin keeps the rules of compute providers",
+		name: "conform", short: "Test whether a plugin or a file of commands keeps the rules of compute providers",
 		long: `ADDRESS is that of the plugin: unix://PATH, or HOST:PORT with --ca-cert, --client-cert and
 --client-key. The tests make machines as a configuration with the same flags does, and remove them. They leave all
 others alone.
 
-Exit codes: 0 the plugin keeps all rules that could be tested, 1 it breaks one, 6 it does not respond.`,
-		examples: []string{"provider conform unix:///run/as/plugin.sock --port 8080 -- asserver example-app"},
-		request:  &pb.Configuration{},
+With --commands and no ADDRESS, the tests rent machines through that file of the provider "cli", and stop at the
+first failure. Its program runs on this computer, and gets only PATH, HOME, --env and --secret.
+
+Exit codes: 0 it keeps all rules that could be tested, 1 it breaks one, 6 it does not respond.`,
+		examples: []string{
+			"provider conform unix:///run/as/plugin.sock --port 8080 -- asserver example-app",
+			"provider conform --commands lxc.yaml --image debian",
+		},
+		request: &pb.Configuration{},
 		flags: slices.DeleteFunc(slices.Clone(resource.Configurations.Fields), func(f resource.Field) bool {
 			return f.Flag == "provider"
 		}),
 		args: []argument{
-			{label: "ADDRESS", read: func(_ *call, words []string) error { address = words[0]; return nil }},
+			{label: "ADDRESS", optional: true, read: func(_ *call, words []string) error { address = words[0]; return nil }},
 			commandAfterDashes(),
 		},
 		setup: func(c *call) {
 			c.command.Flags().StringVar(&zone, "zone", "default", "`zone` of the machines, if the plugin has no hosts")
-			c.command.Flags().UintVar(&machines, "machines", 20, "`number` of machines that run at once in one of the tests")
+			c.command.Flags().UintVar(&machines, "machines", 0,
+				"`number` of machines that run at once in one of the tests (default 20, or 3 with --commands)")
+			c.command.Flags().StringVar(&commands, "commands", "", "`file` of commands to test, instead of a plugin")
+			c.command.Flags().StringArrayVar(&secrets, "secret", nil,
+				"`name` of an environment variable with a credential for the program of --commands; may be repeated")
 		},
 		run: func(ctx context.Context, c *call) error {
-			settings, err := c.pluginSettings(address)
-			if err != nil {
-				return app.Usage(err)
+			if (address == "") == (commands == "") {
+				return app.Usagef("expected either the ADDRESS of a plugin or --commands FILE")
 			}
 			spec, err := machineSpec(c.request.(*pb.Configuration))
 			if err != nil {
 				return err
 			}
 			spec.Zone = zone
-			return c.conform(ctx, settings, spec, int(machines))
+			if commands != "" {
+				return c.conformCommands(ctx, commands, secrets, spec, cmp.Or(int(machines), conformServers))
+			}
+			settings, err := c.pluginSettings(address)
+			if err != nil {
+				return app.Usage(err)
+			}
+			return c.reportConformance(func(ended func(contracttest.Outcome)) error {
+				return conform.Run(ctx, settings, spec, cmp.Or(int(machines), conformMachines), ended)
+			})
 		},
 	}
 }
@@ -78,10 +101,11 @@ func (c *call) pluginSettings(address string) (*plugin.Settings, error) {
 	return s, errors.Join(s.Validate(1)...)
 }
 
-func (c *call) conform(ctx context.Context, settings *plugin.Settings, spec providers.MachineSpec, many int) error {
+// reportConformance runs tests, and prints each outcome and the totals.
+func (c *call) reportConformance(run func(ended func(contracttest.Outcome)) error) error {
 	passed, failed := 0, 0
 	skipped := map[string]int{} // by reason
-	err := conform.Run(ctx, settings, spec, many, func(o contracttest.Outcome) {
+	err := run(func(o contracttest.Outcome) {
 		switch {
 		case len(o.Failures) > 0:
 			failed++

@@ -144,7 +144,8 @@ func (r *settingsReader) scalar(path, value string) (string, error) {
 		return "", fmt.Errorf("%s is a node's private address, and %s is public", addressVariable, r.address)
 	}
 	value = strings.NewReplacer(addressVariable+":", endpoint(r.address, ""), addressVariable, r.address.String()).Replace(value)
-	namesInput := strings.HasSuffix(path, "-file") && path != "-audit-file"
+	namesCommands := strings.HasPrefix(path, "-providers-compute-") && strings.HasSuffix(path, "-commands")
+	namesInput := namesCommands || strings.HasSuffix(path, "-file") && path != "-audit-file"
 	if !namesInput || value == "" || filepath.IsAbs(value) {
 		return value, nil
 	}

@@ -56,6 +56,9 @@ const (
 	DiskIsLeft     = "a deletion on node %s has left disk %s behind"
 )
 
+// ProgramIsMissing is why a provider cannot run the commands of its file.
+const ProgramIsMissing = "the program %s is not installed, or the node may not run it"
+
 // OtherStore is what a provider that has lost its data responds from.
 const OtherStore = "another or empty store"
 

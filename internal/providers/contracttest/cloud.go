@@ -12,10 +12,15 @@ import (
 // a machine that is off has run. The fixture needs Reopen, Crash, Runs and Describe. Machines are slow, so steps share
 // them.
 func Cloud(t *testing.T, fresh func(t *testing.T) ComputeFixture) {
-	for _, test := range []struct {
-		name string
-		run  func(T, computeCase)
-	}{
+	for _, test := range CloudTests() {
+		t.Run(test.name, func(t *testing.T) { test.run(t, computeCase{ComputeFixture: fresh(t)}) })
+	}
+	testSignaller(t, fresh)
+}
+
+// CloudTests returns the tests that every cloud must pass.
+func CloudTests() []CloudTest {
+	return []CloudTest{
 		{"a valid specification is accepted, an invalid one refused with a message", specIsValidated},
 		{"Start of a machine that was never made is NotFound", startOfMissing},
 		{"an ended context is an error", endedContext},
@@ -26,10 +31,7 @@ func Cloud(t *testing.T, fresh func(t *testing.T) ComputeFixture) {
 		{"attach: no call ends a machine that was not entrusted, and a removal leaves it as it was", keptIsOnlyReleased},
 		{"attach: a released machine keeps its id and address, and ends only with its next instance", releasedIsAttachedAgain},
 		{"attach: a machine that is missing, taken or off is refused", unfitIsNotAttached},
-	} {
-		t.Run(test.name, func(t *testing.T) { test.run(t, computeCase{ComputeFixture: fresh(t)}) })
 	}
-	testSignaller(t, fresh)
 }
 
 func nodesTakeTurns(t T, c computeCase) {

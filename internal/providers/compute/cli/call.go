@@ -1,0 +1,219 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/itchyny/gojq"
+
+	"github.com/asctl/as/internal/providers"
+)
+
+// maxQuote is the number of bytes that an error quotes from the end of the program's message.
+const maxQuote = 600
+
+// call is one call of the platform. All its runs have the same credentials.
+type call struct {
+	*Platform
+	env   *environment
+	slots chan struct{}
+}
+
+// begin reads the credentials for a call whose runs each take one of the slots.
+func (p *Platform) begin(slots chan struct{}) (call, error) {
+	env, err := p.settings.environment()
+	return call{Platform: p, env: env, slots: slots}, err
+}
+
+// change runs a command whose output does not matter, once for each list of arguments that it yields.
+func (c call) change(ctx context.Context, name string, v variables) error {
+	command := c.file.commands[name]
+	lists, err := command.arguments(ctx, v)
+	if err != nil {
+		return err
+	}
+	for _, args := range lists {
+		if _, err := c.run(ctx, command, args, v); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// once runs a command that must yield one list of arguments, and returns its output.
+func (c call) once(ctx context.Context, name string, v variables) ([]byte, error) {
+	command := c.file.commands[name]
+	lists, err := command.arguments(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+	if len(lists) > 1 {
+		return nil, invalid("%s yields %d lists, and must yield one", command.args.place, len(lists))
+	}
+	return c.run(ctx, command, lists[0], v)
+}
+
+// read runs a command once, and returns its result.
+func (c call) read(ctx context.Context, name string, v variables) (any, error) {
+	output, err := c.once(ctx, name, v)
+	if err != nil {
+		return nil, err
+	}
+	value, err := decode(output)
+	if result := c.file.commands[name].result; err == nil && result != nil {
+		value, err = result.one(ctx, value, v)
+	}
+	if err != nil {
+		return nil, c.malformed(name, err)
+	}
+	return value, nil
+}
+
+// readList is read for a command whose result is an array.
+func (c call) readList(ctx context.Context, name string, v variables) ([]any, error) {
+	value, err := c.read(ctx, name, v)
+	if err != nil {
+		return nil, err
+	}
+	items, isList := value.([]any)
+	if !isList {
+		return nil, c.malformed(name, fmt.Errorf("the result must be an array, not %s", gojq.TypeOf(value)))
+	}
+	return items, nil
+}
+
+// decode returns the one JSON value of an output.
+func decode(output []byte) (value any, err error) {
+	decoder := json.NewDecoder(bytes.NewReader(output))
+	decoder.UseNumber() // ids may have more digits than a float
+	switch err := decoder.Decode(&value); {
+	case errors.Is(err, io.EOF):
+		return nil, errors.New("it is empty")
+	case err != nil:
+		return nil, fmt.Errorf("it is cut off or not JSON: %w", err)
+	case len(bytes.TrimSpace(output[decoder.InputOffset():])) > 0:
+		return nil, errors.New("more follows after its JSON")
+	}
+	return value, nil
+}
+
+// malformed returns the error for output that cannot be used. The command may have had its effect.
+func (c call) malformed(name string, cause error) error {
+	return providers.Errorf(providers.UnknownOutcome, "the output of %s for %s: %s", c.file.program, name, c.env.mask.Apply(cause.Error()))
+}
+
+// run waits for a slot, and runs the program if the budget allows it.
+func (c call) run(ctx context.Context, command *command, args []string, v variables) (output []byte, err error) {
+	input, err := command.inputOf(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+	select {
+	case c.slots <- struct{}{}:
+		defer func() { <-c.slots }()
+	case <-ctx.Done():
+	}
+	if ctx.Err() != nil {
+		busy := providers.Errorf(providers.Throttled, "%s waits for earlier runs of %s", command.name, c.file.program)
+		busy.RetryAfter = time.Second
+		return nil, busy
+	}
+	err = c.gate.Do(ctx, func() error {
+		ended, err := process{c.file.program, args, c.env.variables, input, c.settings.Timeout}.run(ctx)
+		if err != nil {
+			return providers.Errorf(providers.ClassOf(err), "%s for %s: %w", c.file.program, command.name, err)
+		}
+		output = ended.stdout
+		return c.judge(command, ended, v)
+	})
+	return output, err
+}
+
+// judge returns the error that the end of a program means, if any.
+func (c call) judge(command *command, ended exit, v variables) error {
+	if ended.code == 0 {
+		return nil
+	}
+	message := string(ended.stderr)
+	if strings.TrimSpace(message) == "" {
+		message = string(ended.stdout)
+	}
+	if command.ignore != nil && command.ignore.MatchString(message) {
+		return nil
+	}
+	class := c.file.classOf(ended.code, message, providers.UnknownOutcome)
+	if command.saysNotFound(message, v) {
+		class = providers.NotFound
+	}
+	quote := strings.Join(strings.Fields(c.env.mask.Apply(message)), " ")
+	quote = cmp.Or(quote[max(0, len(quote)-maxQuote):], "no message")
+	err := providers.Errorf(class, "%s (%s for %s, exit code %d)", quote, c.file.program, command.name, ended.code)
+	err.Answered = true
+	return err
+}
+
+func (c *command) saysNotFound(message string, v variables) bool {
+	if c.notFound == "" {
+		return false
+	}
+	id := v["$id"].(string)
+	// The pattern may have an alternative without the id.
+	matches, _ := regexp.MatchString(strings.ReplaceAll(c.notFound, idPlaceholder, regexp.QuoteMeta(id)), message)
+	return matches && strings.Contains(message, id)
+}
+
+// arguments returns the lists that args yields, of which there is at least one.
+func (c *command) arguments(ctx context.Context, v variables) ([][]string, error) {
+	values, err := c.args.all(ctx, nil, v)
+	if err != nil {
+		return nil, invalid("%w", err)
+	}
+	if len(values) == 0 {
+		return nil, invalid("%s yields nothing", c.args.place)
+	}
+	lists := make([][]string, len(values))
+	for n, value := range values {
+		items, isList := value.([]any)
+		if !isList {
+			return nil, invalid("%s must yield an array, not %s", c.args.place, gojq.TypeOf(value))
+		}
+		for position, item := range items {
+			argument, ok := word(item)
+			if !ok {
+				return nil, invalid("%s: argument %d must be text or a number, not %s", c.args.place, position+1, gojq.TypeOf(item))
+			}
+			lists[n] = append(lists[n], argument)
+		}
+	}
+	return lists, nil
+}
+
+// inputOf returns the program's standard input: a text as it is, nothing for null, and JSON for any other value.
+func (c *command) inputOf(ctx context.Context, v variables) ([]byte, error) {
+	if c.input == nil {
+		return nil, nil
+	}
+	value, err := c.input.one(ctx, nil, v)
+	if err != nil {
+		return nil, invalid("%w", err)
+	}
+	switch value := value.(type) {
+	case nil:
+		return nil, nil
+	case string:
+		return []byte(value), nil
+	}
+	return gojq.Marshal(value)
+}
+
+func invalid(format string, args ...any) error {
+	return providers.Errorf(providers.InvalidConfiguration, format, args...)
+}

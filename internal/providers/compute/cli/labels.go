@@ -1,0 +1,43 @@
+package cli
+
+import (
+	"context"
+
+	"github.com/asctl/as/internal/providers/compute/cloud"
+)
+
+// Relabel implements cloud.Platform. Some programs change one label in a run, so the cluster's label goes first and comes
+// last: in between, the server is nobody's.
+func (p *Platform) Relabel(ctx context.Context, s cloud.Server, labels map[string]string) error {
+	removedCluster, removed := ownLabelsMissingFrom(labels, s.Labels)
+	addedCluster, added := ownLabelsMissingFrom(s.Labels, labels)
+	for _, step := range []struct {
+		command string
+		labels  map[string]any
+	}{{"unlabel", removedCluster}, {"unlabel", removed}, {"label", added}, {"label", addedCluster}} {
+		if len(step.labels) == 0 {
+			continue
+		}
+		if err := p.changeServer(ctx, step.command, variables{"$id": s.ID, "$labels": step.labels}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// ownLabelsMissingFrom returns those of the service's labels that base lacks: the cluster's, and the others.
+func ownLabelsMissingFrom(base, labels map[string]string) (cluster, others map[string]any) {
+	cluster = map[string]any{}
+	others = map[string]any{}
+	for key, value := range labels {
+		present, has := base[key]
+		switch {
+		case !cloud.IsOwnLabel(key), has && present == value:
+		case key == cloud.ClusterLabel:
+			cluster[key] = value
+		default:
+			others[key] = value
+		}
+	}
+	return cluster, others
+}

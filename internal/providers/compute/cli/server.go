@@ -1,0 +1,150 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/itchyny/gojq"
+
+	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/compute/cloud"
+)
+
+// deleted is the state of a server that the cloud still shows for a while after its deletion.
+const deleted cloud.State = "deleted"
+
+// states are the states of servers, by their names in a file.
+var states = map[string]cloud.State{
+	"building": cloud.Building, "failed": cloud.Failed, "off": cloud.Off, "starting": cloud.Starting,
+	"running": cloud.Running, "unknown": cloud.Running,
+	"stopped": cloud.Stopped, "deleting": cloud.Deleting, "deleted": deleted,
+}
+
+// server is what the expression "server" yields.
+type server struct {
+	ID        any               `json:"id"`
+	Name      string            `json:"name"`
+	State     string            `json:"state"`
+	Labels    map[string]string `json:"labels"`
+	Addresses []string          `json:"addresses"`
+	Created   string            `json:"created"`
+	Type      string            `json:"type"`
+	Zone      string            `json:"zone"`
+	Message   string            `json:"message"`
+}
+
+// readServers runs a command that lists, and returns the servers that exist. One that cannot be read fails the list.
+func (c call) readServers(ctx context.Context, name string, v variables) (servers []cloud.Server, err error) {
+	items, err := c.readList(ctx, name, v)
+	if err != nil {
+		return nil, err
+	}
+	for _, item := range items {
+		s, err := c.convert(ctx, item)
+		if err != nil {
+			return nil, c.malformed(name, err)
+		}
+		if s.State != deleted {
+			servers = append(servers, s)
+		}
+	}
+	return servers, nil
+}
+
+// convert returns the server that an item of the program's output describes.
+func (c call) convert(ctx context.Context, item any) (cloud.Server, error) {
+	value, err := c.file.server.one(ctx, item, nil)
+	if err != nil {
+		return cloud.Server{}, err
+	}
+	var raw server
+	if err := reshape(value, &raw); err != nil {
+		return cloud.Server{}, fmt.Errorf("server: %w", err)
+	}
+	id, err := c.file.idOf(raw.ID)
+	if err != nil {
+		return cloud.Server{}, fmt.Errorf("server: %w", err)
+	}
+	s := cloud.Server{ID: id, Name: raw.Name, State: states[raw.State], Labels: raw.Labels, Type: raw.Type, Zone: raw.Zone}
+	if s.State == deleted {
+		return s, nil
+	}
+	if err := raw.complete(&s); err != nil {
+		return cloud.Server{}, fmt.Errorf("server %s: %w", id, err)
+	}
+	message := c.env.mask.Apply(raw.Message)
+	if s.State == cloud.Stopped {
+		s.Message = cmp.Or(message, "it is powered off")
+	}
+	if s.State == cloud.Failed && message != "" {
+		s.Err = providers.Errorf(c.file.classOf(0, raw.Message, providers.Failed), "%s", message)
+	}
+	s.PoweredOff = s.State == cloud.Off || s.State == cloud.Stopped && message == ""
+	if s.Labels[cloud.ClusterLabel] == "" { // a change of its labels has ended halfway; see Relabel
+		delete(s.Labels, cloud.InstanceLabel)
+	}
+	return s, nil
+}
+
+// complete adds what a server that exists must have.
+func (raw server) complete(s *cloud.Server) (err error) {
+	if s.State == "" {
+		return fmt.Errorf("state %q must be one of %s", raw.State, strings.Join(slices.Sorted(maps.Keys(states)), ", "))
+	}
+	if s.Labels == nil {
+		return errors.New("labels must be an object, which is {} if there are none")
+	}
+	if s.CreateTime, err = time.Parse(time.RFC3339, raw.Created); err != nil {
+		return fmt.Errorf("created %q must be a time such as 2030-01-31T12:00:00Z", raw.Created)
+	}
+	for _, address := range raw.Addresses {
+		if address == "" {
+			continue
+		}
+		if _, err := netip.ParseAddr(address); err != nil {
+			return fmt.Errorf("addresses: %q is not an IP address", address)
+		}
+		s.Addresses = append(s.Addresses, address)
+	}
+	return nil
+}
+
+// isID reports whether the text can be the id of a server.
+func (f *file) isID(text string) bool { return plainValue.MatchString(text) && f.id.MatchString(text) }
+
+// idOf returns the id in a value of the output. So a pattern that is too narrow fails here, and never hides a server.
+func (f *file) idOf(value any) (string, error) {
+	id, _ := word(value)
+	if !f.isID(id) {
+		return "", fmt.Errorf("the id %s must match %s and %s", gojq.Preview(value), f.id, plainValue)
+	}
+	return id, nil
+}
+
+// reshape sets a struct from an object that has no other keys.
+func reshape(value, into any) error {
+	if _, isObject := value.(map[string]any); !isObject {
+		return fmt.Errorf("must be an object, not %s", gojq.TypeOf(value))
+	}
+	encoded, err := gojq.Marshal(value)
+	if err != nil {
+		return err
+	}
+	decoder := json.NewDecoder(bytes.NewReader(encoded))
+	decoder.UseNumber()
+	decoder.DisallowUnknownFields()
+	err = decoder.Decode(into)
+	if shape, ok := errors.AsType[*json.UnmarshalTypeError](err); ok { // its text names Go types
+		return fmt.Errorf("%s cannot have a JSON %s", shape.Field, shape.Value)
+	}
+	return err
+}

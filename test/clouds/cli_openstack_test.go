@@ -1,0 +1,73 @@
+package clouds
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/compute/cloud"
+	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/test/tier"
+)
+
+func (p *openStackProject) openCommands() *cloud.Provider {
+	contracttest.NeedProgram(p.t, "openstack", "openstack")
+	return openCommands(p.t, commandsFile(p.t, "openstack"), map[string]string{
+		"OS_AUTH_URL": keystone, "OS_REGION_NAME": p.name, "OS_USERNAME": p.name, "OS_PASSWORD": p.password, "OS_PROJECT_NAME": p.name,
+		"OS_USER_DOMAIN_ID": "default", "OS_PROJECT_DOMAIN_ID": "default", "HOME": p.t.TempDir(),
+	})
+}
+
+func TestCommandsOfOpenStackKeepTheContract(t *testing.T) {
+	tier.Soak(t, "openstack")
+	contracttest.Cloud(t, func(t *testing.T) contracttest.ComputeFixture {
+		p := newOpenStackProject(t)
+		t.Parallel()
+		return contracttest.ComputeFixture{
+			Provider: p.openCommands(), Spec: novaSpec, Machines: 6, // two pages
+			Invalid: []providers.MachineSpec{
+				{Image: "i"},
+				{Image: "i", InstanceType: "a", UserData: "a\r\n"},
+				{Image: "i", InstanceType: "a", Config: []byte(`{"vm": true}`)},
+			},
+			Reopen:   func() providers.Compute { return p.openCommands() },
+			Outside:  p.addOwnServer,
+			Runs:     func(id string) bool { return p.server(id).Status == "ACTIVE" },
+			Describe: p.describe,
+			Crash: func(instance string) {
+				p.call("POST", nova+"/servers/"+p.serversNamed(instance)[0]+"/action", `{"os-stop": null}`)
+			},
+		}
+	})
+}
+
+func TestCommandsOfOpenStackPassUserDataAndTakeNoFaultForALoss(t *testing.T) {
+	tier.Soak(t, "openstack")
+	p, ctx := newOpenStackProject(t), t.Context()
+	provider, spec := p.openCommands(), novaSpec("i-1")
+	spec.UserData, spec.Network, spec.Config = oddUserData, "private", []byte(`{"securityGroups": ["default"]}`)
+	m, err := provider.Ensure(ctx, novaFence, spec)
+	check(t, err)
+	if got := p.server(m.ID).UserData; string(got) != spec.UserData || m.Type != spec.InstanceType {
+		t.Errorf("%+v has the user data %q", m, got)
+	}
+	if c, err := provider.Catalog(ctx); c.Type("m1.small", "").MemoryMiB != 512 {
+		t.Errorf("catalog %+v, error %v", c, err)
+	}
+	down := p.proxy.always(func(r *http.Request) bool { return strings.HasSuffix(r.URL.Path, m.ID) },
+		func(func() *response) *response { return &response{status: http.StatusInternalServerError} })
+	_, err = provider.FindMachine(ctx, "", m.ID)
+	contracttest.WantError(t, err, providers.UnknownOutcome)
+	t.Log(err)
+	p.proxy.heal(down)
+
+	spec = novaSpec("i-2")
+	spec.InstanceType = "huge"
+	p.admin.call("PUT", nova+"/os-quota-sets/"+p.id, `{"quota_set": {"ram": -1}}`)
+	_, err = provider.Ensure(ctx, novaFence, spec)
+	contracttest.WantError(t, err, providers.OutOfCapacity, "No valid host")
+	if left := p.serversNamed("as-i-2"); len(left) > 0 {
+		t.Errorf("left behind: %q", left)
+	}
+}
