@@ -6,7 +6,8 @@ type Usage struct {
 	// served and are not yet confirmed deleted.
 	Bound int32
 	// LeavingServed is the capacity of the instances that have served and are
-	// leaving for good, and of those that were given up with their host, were set aside or linger.
+	// leaving for good, and of those that were given up with their host, were set aside, linger, or have
+	// served and have a removal deadline.
 	LeavingServed int32
 	// Finishing is the part of LeavingServed whose machines run only to end their tasks.
 	Finishing int32
@@ -19,7 +20,7 @@ func (u *Usage) Add(i *Instance) {
 	case i.IsFinishing():
 		u.LeavingServed += i.Capacity()
 		u.Finishing += i.Capacity()
-	case i.HostLost, i.IsSetAside(), i.lingers():
+	case i.HostLost, i.IsSetAside(), i.lingers(), i.Served && i.RemovalDeadline() != nil:
 		u.LeavingServed += i.Capacity()
 	case i.State.Counted() || !i.Served:
 		u.Bound += i.Capacity()

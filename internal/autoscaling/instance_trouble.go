@@ -30,6 +30,8 @@ type Trouble struct {
 	JobsUntil Time `cbor:"117,keyasint,omitempty" time:"deadline"`
 
 	LateTaskTime Time `cbor:"118,keyasint,omitempty" time:"since"`
+
+	RemovalDeadline *RemovalDeadline `cbor:"119,keyasint,omitempty"`
 }
 
 // noTrouble is never written.

@@ -1,6 +1,8 @@
 package control
 
 import (
+	"time"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/disruption"
@@ -19,12 +21,23 @@ type RemoveInstancesRequest struct {
 	Decrement bool
 	// Force does not wait for tasks. It also accepts instances that are leaving already.
 	Force bool
+	// Within is the time until the machines end; nil: there is no deadline.
+	Within *time.Duration
+	// BySelf is set if the caller is the one instance that the request names.
+	BySelf bool
 }
 
 // RemoveInstances opens a REMOVE activity. Without Decrement it includes the
 // replacements. In a group that launches first, an instance that serves stays until its
 // replacement does.
 func (o Operations) RemoveInstances(tx *fsm.Tx, req RemoveInstancesRequest) (*autoscaling.Activity, error) {
+	if req.BySelf && (req.Within == nil || req.Decrement) {
+		return nil, autoscaling.Errorf(autoscaling.PermissionDenied,
+			"an instance's own token may remove it only with within, and cannot lower the desired capacity")
+	}
+	if req.Within != nil {
+		return o.removeWithin(tx, req)
+	}
 	g, instances, a, err := newMove(tx, req.Caller, req.Group, req.Instances, autoscaling.Remove, note.Removed)
 	if err != nil {
 		return nil, err

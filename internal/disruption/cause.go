@@ -58,6 +58,9 @@ const (
 	UnseenStart
 	// Request is `asctl instance remove`.
 	Request
+	// deadline is `asctl instance remove --within`. A job holds until the instance has to be drained. What may finish is
+	// killed at the deadline, and without a busy check no earlier.
+	deadline
 	// Deletion is the deletion of the group.
 	Deletion
 	// CarefulDeletion is a deletion with `--unless-protected-task`, or by `--remove-orphans`. It is refused if it would skip one.
@@ -66,7 +69,7 @@ const (
 	NodeEnd
 	// Cleanup is an instance without work: one that has no machine yet, is warm, has done its one task, or is gone.
 	Cleanup
-	// force is `--force` of a removal or a drain, or `--skip-hooks` of a deletion.
+	// force is `--force` of a removal or a drain, `--skip-hooks` of a deletion, or a removal whose deadline has passed.
 	force
 
 	causeCount
@@ -83,6 +86,8 @@ func (d Decider) narrow(i *autoscaling.Instance, cause Cause) Cause {
 		return keptHealth
 	case (cause == Request || cause == Deletion) && IsForced(d.r, d.g, i, d.now):
 		return force
+	case cause == Request && i.RemovalDeadline() != nil:
+		return deadline
 	case cause == Drain:
 		return drainOf(d.r, d.r.Host(i.Provider, i.Host), d.now)
 	}
@@ -101,7 +106,7 @@ func drainOf(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) Cause {
 		return Drain
 	}
 	hosts := r.Group(h.Bought.Group)
-	isByHostGroup := h.Bought.Leaving && hosts != nil && !hosts.SkipHooks
+	isByHostGroup := h.Bought.Leaving && hosts != nil && !hosts.SkipHooks && !hasDeadline(r, h)
 	switch {
 	case isForced && !isByHostGroup:
 		return force
@@ -109,4 +114,10 @@ func drainOf(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) Cause {
 		return Cleanup
 	}
 	return hostRemoval
+}
+
+// hasDeadline reports whether a caller has removed the rented host with a deadline.
+func hasDeadline(r fsm.Reader, h *autoscaling.Host) bool {
+	i := r.Instance(h.Bought.Group, autoscaling.InstanceID(h.ID))
+	return i != nil && i.RemovalDeadline() != nil
 }

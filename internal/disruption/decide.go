@@ -133,10 +133,12 @@ func (d Decider) bound(v Verdict) Verdict {
 	case hostRemoval:
 		start = d.r.Host(i.Provider, i.Host).Drain.Deadline
 	}
-	switch v.strictest {
-	case Busy:
+	switch {
+	case v.cause == deadline:
+		v.End = i.RemovalDeadline().DrainTime
+	case v.strictest == Busy:
 		v.End = start.Add(MaxBusyTime(d.g, i))
-	case SingleUse:
+	case v.strictest == SingleUse:
 		v.End = start.Add(d.g.MaxInstanceLifetime)
 	default:
 		v.End = start.Add(autoscaling.MaxProtection)

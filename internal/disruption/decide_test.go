@@ -89,6 +89,13 @@ func keeps(s *scene)      { s.g.KeepProtectedUnhealthy = true }
 func forcedOut(s *scene)  { s.i.ChangeTrouble(func(t *autoscaling.Trouble) { t.ForcedOut = true }) }
 func skipsHooks(s *scene) { s.g.SkipHooks = true }
 
+func deadlineIn(d time.Duration) change {
+	return func(s *scene) {
+		deadline := &autoscaling.RemovalDeadline{Time: now.Add(d), DrainTime: now.Add(d / 2)}
+		s.i.ChangeTrouble(func(t *autoscaling.Trouble) { t.RemovalDeadline = deadline })
+	}
+}
+
 func forcedDrain(s *scene) {
 	s.h.Drain.Force = true
 	s.h.Drain.Deadline = now
@@ -141,6 +148,8 @@ func TestEachCellOfTheTable(t *testing.T) {
 		{"unconfirmed start", disruption.UnconfirmedStart, unchanged, "go wait wait go bounded finish go"},
 		{"unseen start", disruption.UnseenStart, unchanged, "wait wait wait wait bounded finish go"},
 		{"request", disruption.Request, unchanged, "go go go go go finish go"},
+		{"request with a deadline", disruption.Request, deadlineIn(time.Hour), "go bounded finish go finish finish go"},
+		{"request past its deadline", disruption.Request, deadlineIn(0), "go go go go go go go"},
 		{"deletion", disruption.Deletion, unchanged, "go go go go go finish go"},
 		{"careful deletion", disruption.CarefulDeletion, unchanged, "go skip skip go go finish go"},
 		{"end of a node", disruption.NodeEnd, unchanged, "go wait wait go wait finish go"},
@@ -209,6 +218,8 @@ func TestVerdictsOverTimeAndOfSeveralHolds(t *testing.T) {
 		{"a removed host waits for the lifetime", disruption.Drain, []change{removedHost, singleUse}, 0, "bounded", 6 * time.Hour},
 		{"and no longer", disruption.Drain, []change{removedHost, singleUse}, 6 * time.Hour, "go", 0},
 		{"a forced drain ends a protection", disruption.Drain, []change{protection, forcedSoon}, 0, "skip", time.Second},
+		{"a job holds until the drain for a deadline", disruption.Request, []change{job, deadlineIn(time.Minute)}, 0, "bounded", time.Minute / 2},
+		{"and no longer", disruption.Request, []change{job, deadlineIn(time.Minute)}, time.Minute / 2, "go", 0},
 		{"age waits for the window", disruption.Age, []change{closedWindow}, 0, "wait", time.Hour},
 		{"and goes once it is open", disruption.Age, []change{closedWindow}, time.Hour, "go", 0},
 	} {

@@ -10,6 +10,9 @@ import (
 
 // IsForced reports whether a caller wants the instance gone regardless of its task.
 func IsForced(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
+	if i.RemovalDeadline().HasPassed(now) {
+		return true
+	}
 	return i.IsForcedOut() || g.SkipHooks || drainOf(r, r.Host(i.Provider, i.Host), now) == force
 }
 
@@ -22,13 +25,25 @@ func MayFinish(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now 
 		return false
 	}
 	own := *i // Decide lets its pointer escape, which would move the instance of every step of a lifecycle to the heap
-	return Decide(r, g, &own, Request, now).Action == Finish
+	return Decide(r, g, &own, Request, now).By(Task | SingleUse | Busy)
+}
+
+// FinishLimit returns how long an instance that may finish has after its signal. Without a busy check, only a removal
+// deadline lets it finish, and bounds that.
+func FinishLimit(g *autoscaling.Group, i *autoscaling.Instance, stopTimeout time.Duration) time.Duration {
+	if g.BusyCheckOf(i) == nil {
+		return autoscaling.MaxRemovalWithin
+	}
+	return max(MaxBusyTime(g, i), stopTimeout)
 }
 
 // GainsTime reports whether the instance has had its signal, and max_busy_time was raised above its limit.
 func GainsTime(g *autoscaling.Group, i *autoscaling.Instance) bool {
 	awaitsKill := i.IsFinishing() && i.Finish().SignalTime != 0 && !i.IsForcedOut()
-	return awaitsKill && g.BusyCheck != nil && g.BusyCheck.MaxBusyTime > i.Finish().Limit
+	if !awaitsKill || i.RemovalDeadline() != nil {
+		return false
+	}
+	return g.BusyCheck != nil && g.BusyCheck.MaxBusyTime > i.Finish().Limit
 }
 
 // LeastSignalPause is the first pause between two shutdowns of a guest. It grows to a quarter of the time since the first.
@@ -47,6 +62,8 @@ func KillDue(r fsm.Reader, i *autoscaling.Instance, stopTimeout time.Duration, n
 		return note.KilledForced(), 0
 	case f.SignalTime == 0:
 		return "", 0
+	case i.RemovalDeadline().HasPassed(now):
+		return note.KilledAtDeadline(), 0
 	case now < firstCheck:
 		return "", firstCheck
 	case now < timeoutEnd:
@@ -58,6 +75,9 @@ func KillDue(r fsm.Reader, i *autoscaling.Instance, stopTimeout time.Duration, n
 		return "", 0
 	case now >= f.KillTime():
 		return note.KilledBusy(f.Limit), 0
+	}
+	if i.RemovalDeadline() != nil && g.BusyCheckOf(i) == nil {
+		return "", f.KillTime()
 	}
 	switch answer := answers.of(i); {
 	case answer.AskTime < timeoutEnd:

@@ -46,6 +46,7 @@ var policy = [causeCount][holdCount]Action{
 	UnconfirmedStart: {Go, Wait, Wait, Go, Bounded, Finish, Go},
 	UnseenStart:      {Wait, Wait, Wait, Wait, Bounded, Finish, Go},
 	Request:          {Go, Go, Go, Go, Go, Finish, Go},
+	deadline:         {Go, Bounded, Finish, Go, Finish, Finish, Go},
 	Deletion:         {Go, Go, Go, Go, Go, Finish, Go},
 	CarefulDeletion:  {Go, Skip, Skip, Go, Go, Finish, Go},
 	NodeEnd:          {Go, Wait, Wait, Go, Wait, Finish, Go},

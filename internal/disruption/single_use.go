@@ -8,7 +8,11 @@ import (
 // MayHaveTask reports whether the instance is of a single-use group, and nothing can tell that it has no task. A program
 // may take one as soon as its machine exists.
 func MayHaveTask(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bool {
-	if g == nil || !hidesTasks(g, i) || !i.State.Staying() {
+	if g == nil || !hidesTasks(g, i) {
+		return false
+	}
+	mayFinish := i.RemovalDeadline() != nil && i.RunsProgram()
+	if !i.State.Staying() && !mayFinish {
 		return false
 	}
 	if g.Uses().IsIdle && !MayReadFormerQueue(r, g, i) {

@@ -31,6 +31,7 @@ func Group(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, statuses ..
 	t.brokenHosts()
 	t.forcedEnds()
 	t.exclusiveWait()
+	t.removalDeadlines()
 	t.blindAlarms()
 	t.activitiesInProgress()
 	t.upcoming()

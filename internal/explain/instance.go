@@ -14,6 +14,7 @@ func Instance(r fsm.Reader, i *autoscaling.Instance, now autoscaling.Time) Expla
 	t.origin(i)
 	t.history(i)
 	t.leaving(i)
+	t.removalDeadline(i)
 	t.currentState(i)
 	t.boughtHost(i)
 	t.problems(i)

@@ -22,6 +22,8 @@ type Counts struct {
 	Balanced int32
 	// Replacing instances are being launched to replace another one.
 	Replacing int32
+	// WithDeadline instances have to be gone by a time.
+	WithDeadline int32
 	// ToLaunch and ToRemove are the capacity that running activities have still to launch
 	// and to remove. One of them is 0.
 	ToLaunch, ToRemove int32
@@ -84,5 +86,8 @@ func (c *Counts) add(i *autoscaling.Instance, by int32) {
 	}
 	if i.Replacing() {
 		c.Replacing += by
+	}
+	if i.RemovalDeadline() != nil {
+		c.WithDeadline += by
 	}
 }

@@ -200,6 +200,7 @@ func (st *state) putInstance(s *shard, next *autoscaling.Instance) (replaced *au
 			s.separateNew()
 		}
 		s.indexCreation(replaced, next)
+		s.indexDeadline(replaced, next)
 		if next.Replacing() {
 			edit(&s.replacing, s.owner).set(next.ID, struct{}{})
 		} else if replaced != nil && replaced.Replacing() {
@@ -265,6 +266,7 @@ func (st *state) unlinkInstance(s *shard, i *autoscaling.Instance) {
 		s.live.delete(s.owner, i.ID)
 		s.byCreation.delete(s.owner, creationKey(i))
 		s.replacing.delete(s.owner, i.ID)
+		s.deadlines.delete(s.owner, i.ID)
 	}
 }
 

@@ -45,6 +45,11 @@ func (c *check) groupActivities(s *shard) {
 			t.leaving++
 			waits[left] = t
 		}
+		if d := i.RemovalDeadline(); d != nil && d.Activity != left {
+			t := waits[d.Activity]
+			t.leaving++
+			waits[d.Activity] = t
+		}
 	}
 	running := 0
 	for id, k := range s.activities.all(c.st.mutable) {
@@ -138,6 +143,8 @@ func (c *check) groupInstances(s *shard) {
 	}
 	c.must(s.replacing.len() == int(s.counts.Replacing),
 		"%d instances are replacements, their index has %d", s.counts.Replacing, s.replacing.len())
+	c.must(s.deadlines.len() == int(s.counts.WithDeadline),
+		"%d instances have a removal deadline, their index has %d", s.counts.WithDeadline, s.deadlines.len())
 	for id := range s.replacing.all(c.st.mutable) {
 		i, _ := s.live.get(id)
 		c.must(i != nil && i.Replacing(), "instance %s is in the index of replacements", id)

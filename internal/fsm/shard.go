@@ -24,6 +24,7 @@ type shard struct {
 	jobs       table[autoscaling.InstanceID, *autoscaling.Instance] // not final, and not in live
 	byCreation table[string, struct{}]                              // the live ones, oldest first; the key ends with the id
 	replacing  table[autoscaling.InstanceID, struct{}]
+	deadlines  table[autoscaling.InstanceID, struct{}] // the live ones with a removal deadline
 	final      table[autoscaling.InstanceID, codec.Encoded]
 	finalOrder table[string, codec.Encoded] // newest end first
 	activities table[autoscaling.ActivityID, kept[autoscaling.Activity]]

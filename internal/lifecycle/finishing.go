@@ -14,13 +14,14 @@ import (
 
 // beginStop decides whether the instance may finish, and sets the step's deadline. i is the caller's own copy.
 func beginStop(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
+	limitStop(i, tx.Now())
 	allowFinish(tx, g, i)
 	i.Deadline = tx.Now().Add(LongestStop(i))
 }
 
 func allowFinish(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 	if i.Finish() == nil && disruption.MayFinish(tx.Reader, g, i, tx.Now()) {
-		limit := max(disruption.MaxBusyTime(g, i), StopTimeout(i))
+		limit := disruption.FinishLimit(g, i, StopTimeout(i))
 		i.ChangeTrouble(func(t *autoscaling.Trouble) { t.Finish = &autoscaling.Finish{Limit: limit} })
 		i.MachineRunning = true // also within min_uptime, so that listings notice its end
 	}
@@ -144,7 +145,7 @@ func RecordSignal(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID, 
 		return
 	}
 	c := *i
-	f := autoscaling.Finish{SignalTime: tx.Now(), Limit: i.Finish().Limit}
+	f := autoscaling.Finish{SignalTime: tx.Now(), Limit: i.RemovalDeadline().Limit(tx.Now(), i.Finish().Limit)}
 	c.ChangeTrouble(func(t *autoscaling.Trouble) { t.Finish = &f })
 	if c.IsFinishing() { // or it has ended at the signal, and a listing was quicker
 		c.StatusReason = note.Signalled(f.KillTime())
@@ -183,7 +184,7 @@ func ForceOut(tx *fsm.Tx, i *autoscaling.Instance, a *autoscaling.Activity, call
 	c := *i
 	c.ChangeTrouble(func(t *autoscaling.Trouble) { t.ForcedOut = true })
 	c.StatusReason = note.ForcedOutBy(caller)
-	if a == nil || !i.IsFinishing() {
+	if a == nil || !i.IsFinishing() || i.RemovalDeadline() != nil { // the activity of a deadline keeps its instance
 		PutInstance(tx, &c)
 		return
 	}

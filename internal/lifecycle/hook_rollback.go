@@ -18,6 +18,8 @@ func obstacleToRollBack(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Insta
 		return note.GroupIsDeleted()
 	case i.Health == autoscaling.HealthUnhealthy, i.Stopped:
 		return note.NotHealthy()
+	case i.RemovalDeadline() != nil:
+		return note.HasDeadline()
 	case i.Warm:
 		return note.WarmStaysOut()
 	case !i.Served:

@@ -62,6 +62,7 @@ func openWaits(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 			tx.PutLifecycleHook(&keeping)
 		}
 	}
+	limitWaits(i)
 	i.Deadline = EarliestWaitDeadline(i)
 }
 

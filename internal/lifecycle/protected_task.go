@@ -24,7 +24,7 @@ func RecordLateTask(tx *fsm.Tx, i *autoscaling.Instance) {
 // IsNextToLeave reports whether only a protection could keep the instance from being replaced now. A worker with a
 // backlog is unprotected for a moment between two tasks, which a pass would miss.
 func IsNextToLeave(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
-	if i.WithdrawTime() != 0 || IsLeftoverCanary(g, i) {
+	if i.WithdrawTime() != 0 || i.RemovalDeadline() != nil || IsLeftoverCanary(g, i) {
 		return true
 	}
 	if i.State != autoscaling.InService {

@@ -38,12 +38,17 @@ func LaunchingCount(c fsm.Counts) int32 {
 	return by[autoscaling.Initial] + by[autoscaling.Pending] + by[autoscaling.PendingWait] + by[autoscaling.PendingProceed]
 }
 
-// BeingReplaced returns the counted instances whose replacement is starting.
+// BeingReplaced returns the counted instances whose replacement is starting, and those with a removal deadline.
 func BeingReplaced(r fsm.Reader, group autoscaling.UID) map[autoscaling.InstanceID]bool {
-	if r.Counts(group).Replacing == 0 {
+	if c := r.Counts(group); c.Replacing+c.WithDeadline == 0 {
 		return nil
 	}
 	found := map[autoscaling.InstanceID]bool{}
+	for i := range r.InstancesWithDeadline(group) {
+		if i.Counted() {
+			found[i.ID] = true
+		}
+	}
 	for i := range r.ReplacingInstances(group) {
 		if v := r.Instance(group, i.Replaces); v != nil && v.State.Counted() {
 			found[v.ID] = true

@@ -25,6 +25,7 @@ func EnterState(tx *fsm.Tx, i *autoscaling.Instance, s autoscaling.InstanceState
 	}
 	PutInstance(tx, i)
 	countArrival(tx, i, first)
+	countDeadlineMet(tx, i)
 }
 
 // EnterStateUncounted is EnterState for callers that count in the activity by
@@ -32,6 +33,7 @@ func EnterState(tx *fsm.Tx, i *autoscaling.Instance, s autoscaling.InstanceState
 func EnterStateUncounted(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, s autoscaling.InstanceState, message note.Note) {
 	passTo(tx, g, i, s, message)
 	PutInstance(tx, i)
+	countDeadlineMet(tx, i)
 }
 
 // passTo is EnterState without putting the record and without counting.

@@ -108,6 +108,7 @@ func Look(r fsm.Reader, group autoscaling.UID, now autoscaling.Time, outside Out
 			l.addInstance(i)
 		}
 	}
+	l.decideDeadlines()
 	l.decideExclusive()
 	l.decideSingleUse()
 	l.decideLongerFinishes()

@@ -44,6 +44,7 @@ func causesByFile() map[string][]cause {
 		"move":         {volumeMove},
 		"rented-host":  rentedHosts,
 		"remove":       requests,
+		"deadline":     deadlines,
 		"deletion":     deletions,
 		"dev-node":     nodeEnds,
 	}

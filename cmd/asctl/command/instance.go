@@ -21,6 +21,7 @@ func instanceVerbs() []verb {
 	}
 	runHooks := resource.Field{Flag: "run-hooks", Path: "run_hooks", Usage: "let the group's terminating hooks hold the instances"}
 	force := resource.Field{Flag: "force", Path: "force", Usage: "do not wait for their tasks, and kill those that are finishing"}
+	within := resource.Field{Flag: "within", Path: "within", Usage: "the time until their machines end, as after a spot notice; at most 48h"}
 	return []verb{
 		attachVerb(),
 		{
@@ -33,9 +34,10 @@ func instanceVerbs() []verb {
 			name: "remove", short: "Terminate instances of a group",
 			long: "Replacements are launched unless desired capacity is reduced. If the group has --min-healthy-percent 100\n" +
 				"and a higher --max-healthy-percent, an instance that serves leaves when its replacement is in service,\n" +
-				"and stays if that fails. In a group with a busy check, an instance may finish its task.\n" + sameGroup,
-			examples: []string{"instance remove web/i-0123456789abcdef0 --wait"},
-			method:   "RemoveInstances", args: instances, flags: append(decrement, force),
+				"and stays if that fails. In a group with a busy check, an instance may finish its task.\n" +
+				"With --within, it is drained when its replacement serves, or else in time for that deadline.\n" + sameGroup,
+			examples: []string{"instance remove web/i-0123456789abcdef0 --wait", "instance remove web/i-0123456789abcdef0 --within 2m"},
+			method:   "RemoveInstances", args: instances, flags: append(decrement, force, within),
 		},
 		logsVerb(), execVerb(),
 		listAs("released", resource.ReleasedMachines,

@@ -60,6 +60,9 @@ func instanceMessage(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance
 		m.Replaces = autoscaling.InstanceResource(g.Namespace, g.ID, i.Replaces)
 	}
 	setFinish(m, i)
+	if d := i.RemovalDeadline(); d != nil {
+		m.RemovalDeadline = timestamp(d.Time)
+	}
 	if i.Warm {
 		m.Pool = pb.Instance_WARM
 	}
@@ -122,6 +125,9 @@ func instanceEtag(i *autoscaling.Instance) string {
 	}
 	if i.Protected {
 		values = append(values, 1)
+	}
+	if d := i.RemovalDeadline(); d != nil {
+		values = append(values, int64(d.Time))
 	}
 	if end := i.ProtectionEnd(); end != 0 {
 		values = append(values, int64(end))

@@ -3,8 +3,10 @@ package v1
 import (
 	"context"
 
+	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/rpc"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -71,8 +73,15 @@ func (s instanceService) RemoveInstances(ctx context.Context, req *pb.RemoveInst
 	if err != nil {
 		return nil, err
 	}
+	call := rpc.CallOf(ctx)
+	for _, id := range ids {
+		if err := call.CheckInstance(autoscaling.InstanceID(id)); err != nil {
+			return nil, err
+		}
+	}
 	return startActivity(ctx, s.api, req, s.operations.RemoveInstances, control.RemoveInstancesRequest{
 		Caller: caller(ctx, req), Group: group, Instances: ids, Decrement: req.GetDecrementDesired(), Force: req.GetForce(),
+		Within: optionalDuration(req.GetWithin()), BySelf: call.IsInstance(),
 	})
 }
 

@@ -432,8 +432,10 @@ type Instance struct {
 	KillTime *timestamppb.Timestamp `protobuf:"bytes,47,opt,name=kill_time,json=killTime,proto3" json:"kill_time,omitempty"`
 	// Its machine runs, and one of its protections has an expiry, so its program may be in a task.
 	HasProtectedTask bool `protobuf:"varint,48,opt,name=has_protected_task,json=hasProtectedTask,proto3" json:"has_protected_task,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// By when the instance must be gone, if it was removed with `within`.
+	RemovalDeadline *timestamppb.Timestamp `protobuf:"bytes,49,opt,name=removal_deadline,json=removalDeadline,proto3" json:"removal_deadline,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Instance) Reset() {
@@ -793,6 +795,13 @@ func (x *Instance) GetHasProtectedTask() bool {
 		return x.HasProtectedTask
 	}
 	return false
+}
+
+func (x *Instance) GetRemovalDeadline() *timestamppb.Timestamp {
+	if x != nil {
+		return x.RemovalDeadline
+	}
+	return nil
 }
 
 // What an instance has answered to its busy check. Instances are asked only when one is to leave, or by `CheckBusy`.
@@ -1805,7 +1814,12 @@ type RemoveInstancesRequest struct {
 	// Dry run: all checks are made and the response is returned, but nothing is changed.
 	ValidateOnly bool `protobuf:"varint,5,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
 	// Does not wait for the tasks of the instances, and kills those that are finishing.
-	Force         bool `protobuf:"varint,6,opt,name=force,proto3" json:"force,omitempty"`
+	Force bool `protobuf:"varint,6,opt,name=force,proto3" json:"force,omitempty"`
+	// The machines end after this time, from 1 second to 48 hours, as a spot machine does. Successors start first, except
+	// in an exclusive group. An instance is drained when its successor serves, or else in time for the deadline. A worker
+	// gets its stop signal immediately. The deadline ends tasks and hooks. Instances that are leaving are accepted, and
+	// a repeated request can only bring the deadline forward. It cannot be combined with `force`.
+	Within        *durationpb.Duration `protobuf:"bytes,7,opt,name=within,proto3" json:"within,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1880,6 +1894,13 @@ func (x *RemoveInstancesRequest) GetForce() bool {
 		return x.Force
 	}
 	return false
+}
+
+func (x *RemoveInstancesRequest) GetWithin() *durationpb.Duration {
+	if x != nil {
+		return x.Within
+	}
+	return nil
 }
 
 type SetInstanceProtectionRequest struct {
@@ -2690,7 +2711,7 @@ var File_autoscaling_v1_instance_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_instance_proto_rawDesc = "" +
 	"\n" +
-	"\x1dautoscaling/v1/instance.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1fautoscaling/v1/attachment.proto\x1a\"autoscaling/v1/configuration.proto\x1a autoscaling/v1/consistency.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa6\x1c\n" +
+	"\x1dautoscaling/v1/instance.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\x1fautoscaling/v1/attachment.proto\x1a\"autoscaling/v1/configuration.proto\x1a autoscaling/v1/consistency.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xf3\x1c\n" +
 	"\bInstance\x12\x18\n" +
 	"\x04name\x18\x01 \x01(\tB\x04\xe2A\x01\bR\x04name\x12\x16\n" +
 	"\x03ari\x18\x02 \x01(\tB\x04\xe2A\x01\x03R\x03ari\x12\x16\n" +
@@ -2745,7 +2766,8 @@ const file_autoscaling_v1_instance_proto_rawDesc = "" +
 	"\vsignal_time\x18. \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\n" +
 	"signalTime\x12=\n" +
 	"\tkill_time\x18/ \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\bkillTime\x122\n" +
-	"\x12has_protected_task\x180 \x01(\bB\x04\xe2A\x01\x03R\x10hasProtectedTask\x1a\xfc\x02\n" +
+	"\x12has_protected_task\x180 \x01(\bB\x04\xe2A\x01\x03R\x10hasProtectedTask\x12K\n" +
+	"\x10removal_deadline\x181 \x01(\v2\x1a.google.protobuf.TimestampB\x04\xe2A\x01\x03R\x0fremovalDeadline\x1a\xfc\x02\n" +
 	"\x04Wait\x12\x12\n" +
 	"\x04hook\x18\x01 \x01(\tR\x04hook\x129\n" +
 	"\n" +
@@ -2897,7 +2919,7 @@ const file_autoscaling_v1_instance_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\"\n" +
 	"\n" +
 	"total_size\x18\x03 \x01(\x05H\x00R\ttotalSize\x88\x01\x01B\r\n" +
-	"\v_total_size\"\xbd\x02\n" +
+	"\v_total_size\"\xf0\x02\n" +
 	"\x16RemoveInstancesRequest\x12Y\n" +
 	"\x06parent\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x127\n" +
 	"\tinstances\x18\x02 \x03(\tB\x19\xe2A\x01\x02\xbaH\x12\x92\x01\x0f\b\x01\x10d\x18\x01\"\ar\x05\x10\x01\x18\xff\x01R\tinstances\x12+\n" +
@@ -2905,7 +2927,8 @@ const file_autoscaling_v1_instance_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x04 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\x12\x14\n" +
-	"\x05force\x18\x06 \x01(\bR\x05force\"\xdd\x02\n" +
+	"\x05force\x18\x06 \x01(\bR\x05force\x121\n" +
+	"\x06within\x18\a \x01(\v2\x19.google.protobuf.DurationR\x06within\"\xdd\x02\n" +
 	"\x1cSetInstanceProtectionRequest\x12Y\n" +
 	"\x06parent\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x128\n" +
 	"\tinstances\x18\x02 \x03(\tB\x1a\xe2A\x01\x02\xbaH\x13\x92\x01\x10\b\x01\x10\xe8\a\x18\x01\"\ar\x05\x10\x01\x18\xff\x01R\tinstances\x12\x1c\n" +
@@ -2965,7 +2988,7 @@ const file_autoscaling_v1_instance_proto_rawDesc = "" +
 	"\fEnterStandby\x12#.autoscaling.v1.EnterStandbyRequest\x1a\x18.autoscaling.v1.Activity\"H\x80\xce\x18\a\x82\xd3\xe4\x93\x02>:\x01*\"9/v1/{parent=namespaces/*/groups/*}/instances:enterStandby\x12\x94\x01\n" +
 	"\vExitStandby\x12\".autoscaling.v1.ExitStandbyRequest\x1a\x18.autoscaling.v1.Activity\"G\x80\xce\x18\a\x82\xd3\xe4\x93\x02=:\x01*\"8/v1/{parent=namespaces/*/groups/*}/instances:exitStandby\x12\xa9\x01\n" +
 	"\x14ListReleasedMachines\x12+.autoscaling.v1.ListReleasedMachinesRequest\x1a,.autoscaling.v1.ListReleasedMachinesResponse\"6\x80\xce\x18\x02\x82\xd3\xe4\x93\x02,\x12*/v1/{parent=namespaces/*}/releasedMachines\x12\x97\x01\n" +
-	"\x0fRemoveInstances\x12&.autoscaling.v1.RemoveInstancesRequest\x1a\x18.autoscaling.v1.Activity\"B\x80\xce\x18\a\x82\xd3\xe4\x93\x028:\x01*\"3/v1/{parent=namespaces/*/groups/*}/instances:remove\x12\xbf\x01\n" +
+	"\x0fRemoveInstances\x12&.autoscaling.v1.RemoveInstancesRequest\x1a\x18.autoscaling.v1.Activity\"B\x80\xce\x18\f\x82\xd3\xe4\x93\x028:\x01*\"3/v1/{parent=namespaces/*/groups/*}/instances:remove\x12\xbf\x01\n" +
 	"\x15SetInstanceProtection\x12,.autoscaling.v1.SetInstanceProtectionRequest\x1a-.autoscaling.v1.SetInstanceProtectionResponse\"I\x80\xce\x18\f\x82\xd3\xe4\x93\x02?:\x01*\":/v1/{parent=namespaces/*/groups/*}/instances:setProtection\x12\x9e\x01\n" +
 	"\x11SetInstanceHealth\x12(.autoscaling.v1.SetInstanceHealthRequest\x1a\x18.autoscaling.v1.Instance\"E\x80\xce\x18\f\x82\xd3\xe4\x93\x02;:\x01*\"6/v1/{name=namespaces/*/groups/*/instances/*}:setHealth\x12\x97\x01\n" +
 	"\tCheckBusy\x12 .autoscaling.v1.CheckBusyRequest\x1a!.autoscaling.v1.CheckBusyResponse\"E\x80\xce\x18\b\x82\xd3\xe4\x93\x02;:\x01*\"6/v1/{parent=namespaces/*/groups/*}/instances:checkBusy\x12\xac\x01\n" +
@@ -3050,59 +3073,61 @@ var file_autoscaling_v1_instance_proto_depIdxs = []int32{
 	6,  // 19: autoscaling.v1.Instance.busy:type_name -> autoscaling.v1.BusyAnswer
 	32, // 20: autoscaling.v1.Instance.signal_time:type_name -> google.protobuf.Timestamp
 	32, // 21: autoscaling.v1.Instance.kill_time:type_name -> google.protobuf.Timestamp
-	4,  // 22: autoscaling.v1.BusyAnswer.state:type_name -> autoscaling.v1.BusyAnswer.State
-	32, // 23: autoscaling.v1.BusyAnswer.check_time:type_name -> google.protobuf.Timestamp
-	32, // 24: autoscaling.v1.BusyAnswer.start_time:type_name -> google.protobuf.Timestamp
-	5,  // 25: autoscaling.v1.CheckBusyResponse.instances:type_name -> autoscaling.v1.Instance
-	32, // 26: autoscaling.v1.ReleasedMachine.release_time:type_name -> google.protobuf.Timestamp
-	32, // 27: autoscaling.v1.ReleasedMachine.missing_time:type_name -> google.protobuf.Timestamp
-	35, // 28: autoscaling.v1.ListInstancesRequest.consistency:type_name -> autoscaling.v1.Consistency
-	5,  // 29: autoscaling.v1.ListInstancesResponse.instances:type_name -> autoscaling.v1.Instance
-	35, // 30: autoscaling.v1.GetInstanceRequest.consistency:type_name -> autoscaling.v1.Consistency
-	35, // 31: autoscaling.v1.ListReleasedMachinesRequest.consistency:type_name -> autoscaling.v1.Consistency
-	9,  // 32: autoscaling.v1.ListReleasedMachinesResponse.released_machines:type_name -> autoscaling.v1.ReleasedMachine
-	36, // 33: autoscaling.v1.SetInstanceProtectionRequest.expire_after:type_name -> google.protobuf.Duration
-	5,  // 34: autoscaling.v1.SetInstanceProtectionResponse.instances:type_name -> autoscaling.v1.Instance
-	1,  // 35: autoscaling.v1.SetInstanceHealthRequest.health:type_name -> autoscaling.v1.Instance.Health
-	32, // 36: autoscaling.v1.StreamInstanceLogsRequest.since_time:type_name -> google.protobuf.Timestamp
-	32, // 37: autoscaling.v1.Instance.Wait.start_time:type_name -> google.protobuf.Timestamp
-	32, // 38: autoscaling.v1.Instance.Wait.deadline:type_name -> google.protobuf.Timestamp
-	37, // 39: autoscaling.v1.Instance.Wait.default_result:type_name -> autoscaling.v1.LifecycleHook.Result
-	37, // 40: autoscaling.v1.Instance.Wait.result:type_name -> autoscaling.v1.LifecycleHook.Result
-	32, // 41: autoscaling.v1.Instance.Wait.end_time:type_name -> google.protobuf.Timestamp
-	0,  // 42: autoscaling.v1.Instance.TimelineEntry.state:type_name -> autoscaling.v1.Instance.State
-	32, // 43: autoscaling.v1.Instance.TimelineEntry.time:type_name -> google.protobuf.Timestamp
-	10, // 44: autoscaling.v1.InstanceService.ListInstances:input_type -> autoscaling.v1.ListInstancesRequest
-	12, // 45: autoscaling.v1.InstanceService.GetInstance:input_type -> autoscaling.v1.GetInstanceRequest
-	13, // 46: autoscaling.v1.InstanceService.AttachInstances:input_type -> autoscaling.v1.AttachInstancesRequest
-	14, // 47: autoscaling.v1.InstanceService.DetachInstances:input_type -> autoscaling.v1.DetachInstancesRequest
-	15, // 48: autoscaling.v1.InstanceService.EnterStandby:input_type -> autoscaling.v1.EnterStandbyRequest
-	16, // 49: autoscaling.v1.InstanceService.ExitStandby:input_type -> autoscaling.v1.ExitStandbyRequest
-	17, // 50: autoscaling.v1.InstanceService.ListReleasedMachines:input_type -> autoscaling.v1.ListReleasedMachinesRequest
-	19, // 51: autoscaling.v1.InstanceService.RemoveInstances:input_type -> autoscaling.v1.RemoveInstancesRequest
-	20, // 52: autoscaling.v1.InstanceService.SetInstanceProtection:input_type -> autoscaling.v1.SetInstanceProtectionRequest
-	22, // 53: autoscaling.v1.InstanceService.SetInstanceHealth:input_type -> autoscaling.v1.SetInstanceHealthRequest
-	7,  // 54: autoscaling.v1.InstanceService.CheckBusy:input_type -> autoscaling.v1.CheckBusyRequest
-	23, // 55: autoscaling.v1.InstanceService.StreamInstanceLogs:input_type -> autoscaling.v1.StreamInstanceLogsRequest
-	25, // 56: autoscaling.v1.InstanceService.ExecInstance:input_type -> autoscaling.v1.ExecInstanceRequest
-	11, // 57: autoscaling.v1.InstanceService.ListInstances:output_type -> autoscaling.v1.ListInstancesResponse
-	5,  // 58: autoscaling.v1.InstanceService.GetInstance:output_type -> autoscaling.v1.Instance
-	38, // 59: autoscaling.v1.InstanceService.AttachInstances:output_type -> autoscaling.v1.Activity
-	38, // 60: autoscaling.v1.InstanceService.DetachInstances:output_type -> autoscaling.v1.Activity
-	38, // 61: autoscaling.v1.InstanceService.EnterStandby:output_type -> autoscaling.v1.Activity
-	38, // 62: autoscaling.v1.InstanceService.ExitStandby:output_type -> autoscaling.v1.Activity
-	18, // 63: autoscaling.v1.InstanceService.ListReleasedMachines:output_type -> autoscaling.v1.ListReleasedMachinesResponse
-	38, // 64: autoscaling.v1.InstanceService.RemoveInstances:output_type -> autoscaling.v1.Activity
-	21, // 65: autoscaling.v1.InstanceService.SetInstanceProtection:output_type -> autoscaling.v1.SetInstanceProtectionResponse
-	5,  // 66: autoscaling.v1.InstanceService.SetInstanceHealth:output_type -> autoscaling.v1.Instance
-	8,  // 67: autoscaling.v1.InstanceService.CheckBusy:output_type -> autoscaling.v1.CheckBusyResponse
-	24, // 68: autoscaling.v1.InstanceService.StreamInstanceLogs:output_type -> autoscaling.v1.StreamInstanceLogsResponse
-	26, // 69: autoscaling.v1.InstanceService.ExecInstance:output_type -> autoscaling.v1.ExecInstanceResponse
-	57, // [57:70] is the sub-list for method output_type
-	44, // [44:57] is the sub-list for method input_type
-	44, // [44:44] is the sub-list for extension type_name
-	44, // [44:44] is the sub-list for extension extendee
-	0,  // [0:44] is the sub-list for field type_name
+	32, // 22: autoscaling.v1.Instance.removal_deadline:type_name -> google.protobuf.Timestamp
+	4,  // 23: autoscaling.v1.BusyAnswer.state:type_name -> autoscaling.v1.BusyAnswer.State
+	32, // 24: autoscaling.v1.BusyAnswer.check_time:type_name -> google.protobuf.Timestamp
+	32, // 25: autoscaling.v1.BusyAnswer.start_time:type_name -> google.protobuf.Timestamp
+	5,  // 26: autoscaling.v1.CheckBusyResponse.instances:type_name -> autoscaling.v1.Instance
+	32, // 27: autoscaling.v1.ReleasedMachine.release_time:type_name -> google.protobuf.Timestamp
+	32, // 28: autoscaling.v1.ReleasedMachine.missing_time:type_name -> google.protobuf.Timestamp
+	35, // 29: autoscaling.v1.ListInstancesRequest.consistency:type_name -> autoscaling.v1.Consistency
+	5,  // 30: autoscaling.v1.ListInstancesResponse.instances:type_name -> autoscaling.v1.Instance
+	35, // 31: autoscaling.v1.GetInstanceRequest.consistency:type_name -> autoscaling.v1.Consistency
+	35, // 32: autoscaling.v1.ListReleasedMachinesRequest.consistency:type_name -> autoscaling.v1.Consistency
+	9,  // 33: autoscaling.v1.ListReleasedMachinesResponse.released_machines:type_name -> autoscaling.v1.ReleasedMachine
+	36, // 34: autoscaling.v1.RemoveInstancesRequest.within:type_name -> google.protobuf.Duration
+	36, // 35: autoscaling.v1.SetInstanceProtectionRequest.expire_after:type_name -> google.protobuf.Duration
+	5,  // 36: autoscaling.v1.SetInstanceProtectionResponse.instances:type_name -> autoscaling.v1.Instance
+	1,  // 37: autoscaling.v1.SetInstanceHealthRequest.health:type_name -> autoscaling.v1.Instance.Health
+	32, // 38: autoscaling.v1.StreamInstanceLogsRequest.since_time:type_name -> google.protobuf.Timestamp
+	32, // 39: autoscaling.v1.Instance.Wait.start_time:type_name -> google.protobuf.Timestamp
+	32, // 40: autoscaling.v1.Instance.Wait.deadline:type_name -> google.protobuf.Timestamp
+	37, // 41: autoscaling.v1.Instance.Wait.default_result:type_name -> autoscaling.v1.LifecycleHook.Result
+	37, // 42: autoscaling.v1.Instance.Wait.result:type_name -> autoscaling.v1.LifecycleHook.Result
+	32, // 43: autoscaling.v1.Instance.Wait.end_time:type_name -> google.protobuf.Timestamp
+	0,  // 44: autoscaling.v1.Instance.TimelineEntry.state:type_name -> autoscaling.v1.Instance.State
+	32, // 45: autoscaling.v1.Instance.TimelineEntry.time:type_name -> google.protobuf.Timestamp
+	10, // 46: autoscaling.v1.InstanceService.ListInstances:input_type -> autoscaling.v1.ListInstancesRequest
+	12, // 47: autoscaling.v1.InstanceService.GetInstance:input_type -> autoscaling.v1.GetInstanceRequest
+	13, // 48: autoscaling.v1.InstanceService.AttachInstances:input_type -> autoscaling.v1.AttachInstancesRequest
+	14, // 49: autoscaling.v1.InstanceService.DetachInstances:input_type -> autoscaling.v1.DetachInstancesRequest
+	15, // 50: autoscaling.v1.InstanceService.EnterStandby:input_type -> autoscaling.v1.EnterStandbyRequest
+	16, // 51: autoscaling.v1.InstanceService.ExitStandby:input_type -> autoscaling.v1.ExitStandbyRequest
+	17, // 52: autoscaling.v1.InstanceService.ListReleasedMachines:input_type -> autoscaling.v1.ListReleasedMachinesRequest
+	19, // 53: autoscaling.v1.InstanceService.RemoveInstances:input_type -> autoscaling.v1.RemoveInstancesRequest
+	20, // 54: autoscaling.v1.InstanceService.SetInstanceProtection:input_type -> autoscaling.v1.SetInstanceProtectionRequest
+	22, // 55: autoscaling.v1.InstanceService.SetInstanceHealth:input_type -> autoscaling.v1.SetInstanceHealthRequest
+	7,  // 56: autoscaling.v1.InstanceService.CheckBusy:input_type -> autoscaling.v1.CheckBusyRequest
+	23, // 57: autoscaling.v1.InstanceService.StreamInstanceLogs:input_type -> autoscaling.v1.StreamInstanceLogsRequest
+	25, // 58: autoscaling.v1.InstanceService.ExecInstance:input_type -> autoscaling.v1.ExecInstanceRequest
+	11, // 59: autoscaling.v1.InstanceService.ListInstances:output_type -> autoscaling.v1.ListInstancesResponse
+	5,  // 60: autoscaling.v1.InstanceService.GetInstance:output_type -> autoscaling.v1.Instance
+	38, // 61: autoscaling.v1.InstanceService.AttachInstances:output_type -> autoscaling.v1.Activity
+	38, // 62: autoscaling.v1.InstanceService.DetachInstances:output_type -> autoscaling.v1.Activity
+	38, // 63: autoscaling.v1.InstanceService.EnterStandby:output_type -> autoscaling.v1.Activity
+	38, // 64: autoscaling.v1.InstanceService.ExitStandby:output_type -> autoscaling.v1.Activity
+	18, // 65: autoscaling.v1.InstanceService.ListReleasedMachines:output_type -> autoscaling.v1.ListReleasedMachinesResponse
+	38, // 66: autoscaling.v1.InstanceService.RemoveInstances:output_type -> autoscaling.v1.Activity
+	21, // 67: autoscaling.v1.InstanceService.SetInstanceProtection:output_type -> autoscaling.v1.SetInstanceProtectionResponse
+	5,  // 68: autoscaling.v1.InstanceService.SetInstanceHealth:output_type -> autoscaling.v1.Instance
+	8,  // 69: autoscaling.v1.InstanceService.CheckBusy:output_type -> autoscaling.v1.CheckBusyResponse
+	24, // 70: autoscaling.v1.InstanceService.StreamInstanceLogs:output_type -> autoscaling.v1.StreamInstanceLogsResponse
+	26, // 71: autoscaling.v1.InstanceService.ExecInstance:output_type -> autoscaling.v1.ExecInstanceResponse
+	59, // [59:72] is the sub-list for method output_type
+	46, // [46:59] is the sub-list for method input_type
+	46, // [46:46] is the sub-list for extension type_name
+	46, // [46:46] is the sub-list for extension extendee
+	0,  // [0:46] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_instance_proto_init() }

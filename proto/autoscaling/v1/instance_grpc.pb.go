@@ -84,7 +84,8 @@ type InstanceServiceClient interface {
 	// In a group that launches first (see `Group.Maintenance`), an instance that serves leaves when its replacement is in
 	// service, as many at a time as the surge allows. After a failure the others stay, and the activity does not succeed.
 	// Errors: `NOT_FOUND`, `WRONG_STATE` if an instance is leaving already or no replacement can be launched first,
-	// `OUT_OF_RANGE` below min, `GROUP_DELETING`, `PROCESS_SUSPENDED`.
+	// `OUT_OF_RANGE` below min, `GROUP_DELETING`, `PROCESS_SUSPENDED`. An instance's own token may remove only that
+	// instance, only with `within`, and not if it was attached or is a rented host (`PERMISSION_DENIED`).
 	RemoveInstances(ctx context.Context, in *RemoveInstancesRequest, opts ...grpc.CallOption) (*Activity, error)
 	// Protects instances from scale-in, or ends their protection. An instance's own token may do so for that instance
 	// only, and does not end a protection that others set. Errors: `NOT_FOUND`, `WRONG_STATE`, `PERMISSION_DENIED`.
@@ -303,7 +304,8 @@ type InstanceServiceServer interface {
 	// In a group that launches first (see `Group.Maintenance`), an instance that serves leaves when its replacement is in
 	// service, as many at a time as the surge allows. After a failure the others stay, and the activity does not succeed.
 	// Errors: `NOT_FOUND`, `WRONG_STATE` if an instance is leaving already or no replacement can be launched first,
-	// `OUT_OF_RANGE` below min, `GROUP_DELETING`, `PROCESS_SUSPENDED`.
+	// `OUT_OF_RANGE` below min, `GROUP_DELETING`, `PROCESS_SUSPENDED`. An instance's own token may remove only that
+	// instance, only with `within`, and not if it was attached or is a rented host (`PERMISSION_DENIED`).
 	RemoveInstances(context.Context, *RemoveInstancesRequest) (*Activity, error)
 	// Protects instances from scale-in, or ends their protection. An instance's own token may do so for that instance
 	// only, and does not end a protection that others set. Errors: `NOT_FOUND`, `WRONG_STATE`, `PERMISSION_DENIED`.

@@ -49,8 +49,8 @@ const (
 	Permission_IDENTIFY Permission = 10
 	// To read an instance. Instances may read themselves.
 	Permission_VIEW_INSTANCE Permission = 11
-	// To report the health of an instance, to protect it, and to complete or prolong its lifecycle actions. Instances may
-	// do so for themselves.
+	// To report the health of an instance, to protect or remove it, and to complete or prolong its lifecycle actions.
+	// Instances may do so for themselves.
 	Permission_REPORT_INSTANCE Permission = 12
 )
 

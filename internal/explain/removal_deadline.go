@@ -1,0 +1,48 @@
+package explain
+
+import (
+	"fmt"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/disruption"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+// maxNamedDeadlines bounds the instances with a deadline that the explanation of a group names.
+const maxNamedDeadlines = 10
+
+// removalDeadline explains the deadline of a live instance, and why it has not left yet.
+func (t *explainer) removalDeadline(i *autoscaling.Instance) {
+	d := i.RemovalDeadline()
+	if d == nil || i.State.Final() {
+		return
+	}
+	s := fmt.Sprintf("%s must be gone by %s, because %s", i.ID, formatTime(d.Time), d.Why)
+	t.add(End, s, d.Time, t.linksOf(d.Activity)...)
+	t.add(Next, t.describeDeadlineWait(i), d.DrainTime, t.instanceLink(i.ID))
+}
+
+func (t *explainer) describeDeadlineWait(i *autoscaling.Instance) string {
+	at := formatTime(i.RemovalDeadline().DrainTime)
+	switch {
+	case lifecycle.DrainsHost(i):
+		return fmt.Sprintf("the drain of host %s is forced at %s", i.ID, at)
+	case !lifecycle.IsStaying(i):
+		return ""
+	case !disruption.Decide(t.Reader, t.group, i, disruption.Request, t.now).MayGo():
+		return fmt.Sprintf("%s stays for the job that runs in it, until %s at the latest", i.ID, at)
+	}
+	return fmt.Sprintf("%s serves until its successor does, and is drained at %s at the latest", i.ID, at)
+}
+
+// removalDeadlines explains the deadlines of the group's instances.
+func (t *explainer) removalDeadlines() {
+	named := 0
+	for i := range t.InstancesWithDeadline(t.group.UID) {
+		if named == maxNamedDeadlines {
+			return
+		}
+		t.removalDeadline(i)
+		named++
+	}
+}

@@ -1,0 +1,125 @@
+package lifecycle
+
+import (
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// drainMargin is the time that a drain may need to start: for a change of leader, and to reach the balancers.
+const drainMargin = 5 * time.Second
+
+// DeadlineRequest gives instances a removal deadline.
+type DeadlineRequest struct {
+	Within time.Duration
+	Why    note.Note
+	// BySelf is set if the caller is the one instance that the request names.
+	BySelf bool
+}
+
+// SetDeadlines gives the live instances their deadline, removes those that need not wait, and launches the successors.
+// An earlier deadline stays. Instances that had none are counted in the running activity.
+func SetDeadlines(tx *fsm.Tx, activity autoscaling.ActivityID, instances []*autoscaling.Instance, req DeadlineRequest) {
+	group := instances[0].Group
+	standing := StandingCapacity(tx.Reader, group)
+	for _, i := range instances {
+		if i.RemovalDeadline() == nil {
+			addDeadline(tx, activity, *i, req)
+		}
+	}
+	leaving := standing - StandingCapacity(tx.Reader, group)
+	for _, i := range instances {
+		advanceDeadline(tx, *tx.Instance(group, i.ID), tx.Now().Add(req.Within))
+	}
+	if i := instances[0]; req.BySelf && i.RemovalDeadline() == nil {
+		backOffAfterSelfRequest(tx, tx.Instance(group, i.ID))
+	}
+	if g := *tx.Group(group); leaving > 0 {
+		a := *tx.Activity(activity)
+		Launch(tx, &g, &a, min(leaving, g.Desired-StandingCapacity(tx.Reader, group)))
+	}
+	MeetDeadlines(tx, group)
+	for _, i := range instances {
+		forceHostInTime(tx, tx.Instance(group, i.ID))
+	}
+}
+
+// addDeadline records the request. advanceDeadline finds the time of the drain, once all peers have theirs.
+func addDeadline(tx *fsm.Tx, activity autoscaling.ActivityID, c autoscaling.Instance, req DeadlineRequest) {
+	end := tx.Now().Add(req.Within)
+	d := autoscaling.RemovalDeadline{Time: end, DrainTime: end, RequestTime: tx.Now(), Activity: activity, Why: req.Why}
+	if req.BySelf {
+		d.SelfRequests = 1 + selfRequestsBefore(tx.Reader, &c, tx.Now())
+	}
+	c.ChangeTrouble(func(t *autoscaling.Trouble) { t.RemovalDeadline = &d })
+	changeRunningActivity(tx, activity, func(a *autoscaling.Activity) {
+		a.Removals++
+		addVictim(a, c.ID, req.Why)
+		c.LoweredDesired = c.LoweredDesired || a.To < a.From && c.Counted()
+	})
+	PutInstance(tx, &c)
+}
+
+// advanceDeadline has the instance gone by end, unless its deadline is earlier.
+func advanceDeadline(tx *fsm.Tx, c autoscaling.Instance, end autoscaling.Time) {
+	d := *c.RemovalDeadline()
+	if d.Time < end {
+		return
+	}
+	d.Time = end
+	d.DrainTime = min(d.DrainTime, drainTime(tx.Reader, &c, tx.Now(), end))
+	c.ChangeTrouble(func(t *autoscaling.Trouble) { t.RemovalDeadline = &d })
+	if IsStaying(&c) {
+		c.StatusReason = note.AwaitsSuccessor(d.Time, d.DrainTime)
+	}
+	if f := c.Finish(); f != nil && f.KillTime() > end {
+		shorter := autoscaling.Finish{SignalTime: f.SignalTime, Limit: end.Sub(f.SignalTime)}
+		c.ChangeTrouble(func(t *autoscaling.Trouble) { t.Finish = &shorter })
+		c.StatusReason = note.Signalled(end)
+	}
+	PutInstance(tx, &c)
+}
+
+// drainTime returns when the instance has to leave service to be gone by end. For a rented host, that is the earliest
+// such time of the instances on it.
+func drainTime(r fsm.Reader, i *autoscaling.Instance, now, end autoscaling.Time) autoscaling.Time {
+	lead := leadTime(r, i, "", end.Sub(now))
+	if h := HostOf(r, i); h != nil {
+		for guest := range r.InstancesOnHost(h.Provider, h.ID) {
+			lead = max(lead, leadTime(r, guest, h.ID, end.Sub(now)))
+		}
+	}
+	return max(now, end.Add(-lead))
+}
+
+// leadTime returns how long before its end the instance's drain starts. The successor gets at least half of the time,
+// unless open requests need more and a peer can take the new ones. No peer on the host counts.
+func leadTime(r fsm.Reader, i *autoscaling.Instance, host string, within time.Duration) time.Duration {
+	drain := drainMargin
+	for _, b := range i.Balancers {
+		drain = max(drain, DrainTimeout(b)+drainMargin)
+	}
+	lead := min(drain+StopTimeout(i), within/2)
+	for peer := range r.Instances(i.Group) {
+		goesToo := peer.RemovalDeadline() != nil || host != "" && peer.Host == host
+		if isServing(peer) && !goesToo {
+			return max(lead, drain)
+		}
+	}
+	return lead
+}
+
+// forceHostInTime forces the drain of a rented host at its drain time, unless that happens earlier anyway.
+func forceHostInTime(tx *fsm.Tx, i *autoscaling.Instance) {
+	if !DrainsHost(i) {
+		return
+	}
+	h := *HostOf(tx.Reader, i)
+	if at := i.RemovalDeadline().DrainTime; !h.Drain.Forces(at) {
+		h.ForceDrain(at)
+		h.UpdateTime = tx.Now()
+		tx.PutHost(&h)
+	}
+}
