@@ -36,7 +36,7 @@ func (v *Inventory) Confirm(s Suspect, m providers.Machine, err error) Fact {
 		return nil
 	case err != nil, instanceOf(&m) != i.ID, startIsForgotten && m.Message == "" && !mayBeDone:
 		return gone(i, true, "")
-	case m.State == providers.MachineStopped, startIsForgotten:
+	case ended(i, &m), startIsForgotten:
 		return exited(i, m.Clean())
 	}
 	return nil

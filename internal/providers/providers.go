@@ -286,6 +286,12 @@ type Parker interface {
 	Resume(ctx context.Context, fence Fence, host, instance string) (Machine, error)
 }
 
+// ReadinessNeeder is implemented by Parkers whose new machines must not be parked before a probe, a load balancer's port or
+// a launch hook has shown that they are ready.
+type ReadinessNeeder interface {
+	NeedsReadiness()
+}
+
 // Watcher is implemented by compute providers that notice at once when machines end by themselves.
 //
 // Watch calls changed when it has begun to watch the host, and then after each change there. The call carries no data:

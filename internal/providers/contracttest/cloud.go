@@ -31,6 +31,8 @@ func CloudTests() []CloudTest {
 		{"attach: no call ends a machine that was not entrusted, and a removal leaves it as it was", keptIsOnlyReleased},
 		{"attach: a released machine keeps its id and address, and ends only with its next instance", releasedIsAttachedAgain},
 		{"attach: a machine that is missing, taken or off is refused", unfitIsNotAttached},
+		{"warm pool: nodes take turns in parking and resuming a machine, or the cloud refuses", nodesParkInTurns},
+		{"warm pool: a machine that has ended is not resumed, and a parked one can be removed", onlyParkedIsResumed},
 	}
 }
 

@@ -21,6 +21,7 @@ const (
 	// AttachedLabel has the id of a server that the service has not launched for its instance.
 	AttachedLabel  = labelPrefix + "attached"
 	entrustedLabel = labelPrefix + "entrusted"
+	parkedLabel    = labelPrefix + "parked"
 )
 
 // Name returns the name of an instance's server.
@@ -70,6 +71,10 @@ func (s Server) machine() providers.Machine {
 		Incarnation: s.Labels[incarnationLabel], Zone: cmp.Or(s.Labels[zoneLabel], s.Zone), Type: s.Type,
 		State: machineStates[s.State], Addresses: s.Addresses, CreateTime: s.CreateTime, Message: s.Message,
 		ImageDigest: s.Image, PoweredOff: s.PoweredOff, Interrupted: s.Interrupted, Attached: s.isAttached(), Kept: s.isKept(),
+	}
+	if s.isParked() {
+		m.State = providers.MachineParked
+		m.Message = "it is parked"
 	}
 	if group := s.Labels[GroupLabel]; group != "" {
 		m.Group = autoscaling.GroupResource(s.Labels[NamespaceLabel], group)

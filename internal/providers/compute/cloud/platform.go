@@ -82,6 +82,8 @@ type Server struct {
 	HasUnknownLabels bool
 	// Interrupted is set if it is Stopped from outside, as by a restart of its host.
 	Interrupted bool
+	// IsResumable is set if it is Stopped, and a Resumer can start it.
+	IsResumable bool
 	// BootEnd is until when it may miss a shutdown. Only Get sets it, on a platform that repeats the request.
 	BootEnd time.Time
 	// Age is set by List if State comes from statistics that may be older than the listing by so much.

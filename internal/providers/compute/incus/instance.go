@@ -57,7 +57,9 @@ func (p *platform) observe(i instance, ops operations) cloud.Server {
 	}
 	s := cloud.Server{ID: i.Name, Name: i.Name, Labels: i.labels(), State: cloud.Running, CreateTime: i.Created}
 	s.Image = i.Config["volatile.base_image"]
-	if s.Addresses = i.addresses(); len(s.Addresses) == 0 && i.Created.Equal(last.server.CreateTime) {
+	s.Addresses = i.addresses()
+	mayBeParked := cloud.HasParkedLabel(s.Labels) // its lease may go to another machine meanwhile
+	if len(s.Addresses) == 0 && i.Created.Equal(last.server.CreateTime) && !mayBeParked {
 		s.Addresses = last.server.Addresses
 	}
 	switch cause := find(ops.Failure, "Starting", i.Name).Err; {
@@ -79,13 +81,17 @@ func (p *platform) observe(i instance, ops operations) cloud.Server {
 	case i.Started.Unix() <= 0:
 		s.State = cloud.Off
 	case ops.runs("Stopping", i.Name), ops.runs("Restarting", i.Name), ops.runs("Migrating", i.Name):
+		if mayBeParked {
+			s.State = cloud.Starting
+		}
 	default: // only time tells a reboot from a shutdown, unless somebody has asked for that
-		if find(ops.Success, "Stopping", i.Name).ID != "" {
+		if mayBeParked || find(ops.Success, "Stopping", i.Name).ID != "" {
 			last.stopped = now.Add(-rebootTime)
 		}
 		if last.stopped = cmp.Or(last.stopped, now); now.Sub(last.stopped) >= rebootTime {
 			s.State, s.Message = cloud.Stopped, "it was shut down"
 			s.PoweredOff = true
+			s.IsResumable = true
 		}
 	}
 	p.seen[i.Name] = sighting{server: s, time: now, started: i.Started, stopped: last.stopped}

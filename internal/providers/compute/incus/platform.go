@@ -182,6 +182,9 @@ func (p *platform) Start(ctx context.Context, s cloud.Server) error {
 	return p.change(ctx, http.MethodPut, "/instances/"+s.ID+"/state", object{"action": "start"})
 }
 
+// Resume implements cloud.Resumer.
+func (p *platform) Resume(ctx context.Context, s cloud.Server) error { return p.Start(ctx, s) }
+
 // WaitsForShutdown implements cloud.Patient.
 func (*platform) WaitsForShutdown() {}
 

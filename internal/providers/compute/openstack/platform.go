@@ -110,6 +110,11 @@ func (p *platform) Create(ctx context.Context, name string, spec providers.Machi
 // Start has nothing to do: Nova boots on create, so no server is cloud.Off.
 func (p *platform) Start(context.Context, cloud.Server) error { return nil }
 
+// Resume implements cloud.Resumer.
+func (p *platform) Resume(ctx context.Context, s cloud.Server) error {
+	return p.request(ctx, "compute", http.MethodPost, "servers/"+s.ID+"/action", map[string]any{"os-start": nil}, nil)
+}
+
 // Stop cannot force. Nova cuts the power after its own timeout.
 func (p *platform) Stop(ctx context.Context, s cloud.Server, _ bool) error {
 	err := p.request(ctx, "compute", http.MethodPost, "servers/"+s.ID+"/action", map[string]any{"os-stop": nil}, nil)
@@ -174,6 +179,8 @@ func (s server) state() cloud.State {
 		return cloud.Deleting
 	case s.Status == "BUILD":
 		return cloud.Building
+	case s.Task == "powering-on": // its status is still SHUTOFF
+		return cloud.Starting
 	case s.Status == "ERROR" && s.Launched == "":
 		return cloud.Failed
 	case s.Status == "ERROR" && hasLostPower, // after a failed migration, the guest often runs on
@@ -197,6 +204,7 @@ func (s server) convert() cloud.Server {
 	if c.State == cloud.Stopped {
 		c.Message = cmp.Or(s.Fault.Message, s.Task, "Nova reports "+s.Status)
 		c.PoweredOff = s.Status == "SHUTOFF"
+		c.IsResumable = c.PoweredOff
 	}
 	if c.State == cloud.Failed && s.Fault.Message != "" {
 		c.Err = classify(s.Fault.Message, providers.Errorf(providers.Failed, "%s", s.Fault.Message))

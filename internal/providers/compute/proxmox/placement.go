@@ -259,7 +259,7 @@ func (p *platform) load(s *overview, m mark) (free, siblings map[string]int) {
 		all[v.VMID] = v
 	}
 	for vmid, v := range all {
-		if p.originOf(v) == "" || v.server.State == cloud.Stopped {
+		if p.originOf(v) == "" || !v.holdsMemory() {
 			continue
 		}
 		node := cmp.Or(s.vms[vmid].Node, v.Node)

@@ -30,7 +30,7 @@ type platform struct {
 
 	mu      sync.Mutex
 	known   map[int]vm    // by VMID
-	planned map[string]vm // by instance, until its clone has ended
+	planned map[string]vm // by instance, until its clone or its resume has ended
 	silent  []string      // the problems with nodes, frozen guests and lost marks, by the last listing
 	cutOff  map[int]bool  // by VMID; see noteCutOff
 	isBlind bool          // listings fail, so no machine is seen to run

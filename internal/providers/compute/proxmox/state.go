@@ -59,6 +59,7 @@ func (p *platform) observe(ctx context.Context, s *overview, v vm) (cloud.Server
 		case now.runs():
 			v.server.BootEnd = now.bootEnd()
 		case v.server.State == cloud.Stopped:
+			v.server.IsResumable = true
 			if err := p.explainEnd(ctx, s, &v); err != nil {
 				return cloud.Server{}, err
 			}

@@ -1,0 +1,109 @@
+package cloud
+
+import (
+	"context"
+	"maps"
+	"time"
+
+	"github.com/asctl/as/internal/providers"
+)
+
+// Resumer is implemented by platforms that can have a warm pool. They tell a server that has run from one that has not,
+// and set Server.IsResumable.
+type Resumer interface {
+	// Resume starts a server that IsResumable. Once it has succeeded, Get shows the server as Stopped only if its start
+	// has failed, or it has ended again.
+	Resume(ctx context.Context, s Server) error
+}
+
+// ParkModes implements providers.Parker. There are none unless the platform is a Resumer.
+func (p *Provider) ParkModes() []providers.ParkMode {
+	if _, ok := p.platform.(Resumer); !ok {
+		return nil
+	}
+	return []providers.ParkMode{providers.ParkStopped}
+}
+
+// NeedsReadiness implements providers.ReadinessNeeder. A machine runs long before cloud-init has set it up, and a later
+// boot does not finish what a shutdown has cut off.
+func (*Provider) NeedsReadiness() {}
+
+// Park implements providers.Parker. The label comes first, so that no listing shows the server as ended.
+func (p *Provider) Park(
+	ctx context.Context, fence providers.Fence, _, instance string, mode providers.ParkMode, timeout time.Duration,
+) (providers.Machine, error) {
+	if _, ok := p.platform.(Resumer); !ok || mode != providers.ParkStopped {
+		return providers.Machine{}, providers.Errorf(providers.InvalidConfiguration, "this cloud cannot park machines as %s", mode)
+	}
+	ctx = withPriority(ctx, providers.PriorityProgress)
+	s, err := p.findFresh(ctx, fence, instance)
+	if err != nil || !needsStop(s) {
+		return s.machine(), err
+	}
+	if !HasParkedLabel(s.Labels) {
+		labels := maps.Clone(s.Labels)
+		labels[parkedLabel] = "true"
+		if err := p.platform.Relabel(ctx, s, labels); err != nil {
+			return s.machine(), err
+		}
+	}
+	killed, err := p.StopOrKill(ctx, fence, "", instance, timeout)
+	if err != nil {
+		return s.machine(), err
+	}
+	s, err = p.get(ctx, fence, s.ID, instance)
+	m := s.machine()
+	m.Killed = killed
+	return m, err
+}
+
+// Resume implements providers.Parker. It waits for the machine's address, which may be a new one. The label goes last, so
+// that any leader can repeat the call.
+func (p *Provider) Resume(ctx context.Context, fence providers.Fence, _, instance string) (providers.Machine, error) {
+	resumer, ok := p.platform.(Resumer)
+	if !ok {
+		return providers.Machine{}, providers.Errorf(providers.InvalidConfiguration, "this cloud cannot park machines")
+	}
+	ctx = withPriority(ctx, providers.PriorityProgress)
+	s, err := p.findFresh(ctx, fence, instance)
+	if err != nil || !HasParkedLabel(s.Labels) {
+		return s.machine(), err
+	}
+	if s.isParked() {
+		if err := resumer.Resume(ctx, s); err != nil {
+			return s.machine(), err
+		}
+		s.State = Starting
+	}
+	if s, err = p.await(ctx, s, hasStarted); err != nil {
+		return s.machine(), err
+	}
+	return p.unpark(ctx, fence, s.ID, instance)
+}
+
+// unpark takes the label off a server whose start is over. One that is down again has then ended, and is not started twice.
+func (p *Provider) unpark(ctx context.Context, fence providers.Fence, id, instance string) (providers.Machine, error) {
+	s, err := p.get(ctx, fence, id, instance)
+	switch {
+	case err != nil:
+		return providers.Machine{}, err
+	case s.State == Failed:
+		return s.machine(), p.discard(ctx, s)
+	case !hasStarted(s): // the listing was older than the start
+		return s.machine(), tryLater(time.Second, "server %s is still starting", s.ID)
+	}
+	labels := maps.Clone(s.Labels)
+	delete(labels, parkedLabel)
+	if err := p.platform.Relabel(ctx, s, labels); err != nil {
+		return s.machine(), err
+	}
+	s.Labels = labels
+	return s.machine(), nil
+}
+
+// HasParkedLabel reports whether the service is about to park the server, has parked it, or has not finished resuming it.
+func HasParkedLabel(labels map[string]string) bool { return labels[parkedLabel] != "" }
+
+func (s Server) isParked() bool {
+	return s.State == Stopped && s.IsResumable && HasParkedLabel(s.Labels)
+}

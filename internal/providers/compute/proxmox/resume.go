@@ -1,0 +1,55 @@
+package proxmox
+
+import (
+	"context"
+
+	"github.com/asctl/as/internal/autoscaling/phrase"
+	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/compute/cloud"
+)
+
+// Resume implements cloud.Resumer. A parked machine holds no memory, so its node may have filled up since.
+func (p *platform) Resume(ctx context.Context, s cloud.Server) error {
+	v, overview, err := p.locate(ctx, s.ID)
+	if err != nil {
+		return err
+	}
+	if err := v.checkUnlocked(); err != nil {
+		return err
+	}
+	v.server = v.mark.server(cloud.Starting)
+	if err := p.reserveMemory(overview, v); err != nil {
+		return p.noteFailure(v.Node, v.mark, err)
+	}
+	err = p.powerOn(ctx, v)
+	p.endResume(v)
+	return p.noteFailure(v.Node, v.mark, err)
+}
+
+// reserveMemory has a parked machine count on its node, if it fits there.
+func (p *platform) reserveMemory(s *overview, v vm) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	free, _ := p.load(s, v.mark)
+	if p.settings.CheckMemory && free[v.Node] < v.mark.MemoryMiB {
+		return providers.Errorf(providers.OutOfCapacity, phrase.NodeLacksRoom+": %d MiB, and the parked VM %d needs %d",
+			v.Node, max(0, free[v.Node]), v.VMID, v.mark.MemoryMiB)
+	}
+	p.planned[v.mark.instance()] = v
+	return nil
+}
+
+// endResume has the machine count as starting until it is next observed, and forgets the stop that has parked it.
+func (p *platform) endResume(v vm) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	delete(p.planned, v.mark.instance())
+	delete(p.shutdowns, v.VMID)
+	p.known[v.VMID] = v
+}
+
+// holdsMemory is false for a machine that has ended or is parked. The state of the latter is unknown after each read.
+func (v vm) holdsMemory() bool {
+	mayBeParked := v.server.State == "" && cloud.HasParkedLabel(v.mark.Labels)
+	return v.server.State != cloud.Stopped && !mayBeParked
+}
