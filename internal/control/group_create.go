@@ -52,6 +52,9 @@ func (o Operations) CreateGroup(tx *fsm.Tx, req CreateGroupRequest) (*autoscalin
 	if err := o.createHooks(tx, &g, req.Hooks); err != nil {
 		return nil, err
 	}
+	if err := o.checkReadiness(tx.Reader, &g, nil); err != nil {
+		return nil, err
+	}
 	o.fillNewGroup(tx, g, desired, newManualRequest(req.Caller, note.GroupCreated(req.name(), g.ID)))
 	return tx.Group(g.UID), nil
 }

@@ -50,6 +50,9 @@ func (o Operations) UpdateGroup(tx *fsm.Tx, req UpdateGroupRequest) (*autoscalin
 	if err := checkKeepsBusyCheck(tx, was, g); err != nil {
 		return nil, err
 	}
+	if err := o.checkReadiness(tx.Reader, &g, was); err != nil {
+		return nil, err
+	}
 	if err := checkGroupNames(tx, &g); err != nil {
 		return nil, err
 	}

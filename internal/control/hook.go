@@ -53,6 +53,9 @@ func (o Operations) DeleteLifecycleHook(tx *fsm.Tx, req ChildRequest) error {
 		return cmp.Or(r.LifecycleHook(group, id), retiredHook(r, group, id))
 	}
 	return withRetired.delete(tx, req, func(g *autoscaling.Group, h *autoscaling.LifecycleHook) error {
+		if err := o.checkKeepsReadiness(tx.Reader, g, h); err != nil {
+			return err
+		}
 		forgetFailuresOf(tx, g, h)
 		return nil
 	})
@@ -82,6 +85,11 @@ func (o Operations) PruneLifecycleHook(tx *fsm.Tx, req PruneHookRequest) error {
 func (o Operations) checkHook(tx *fsm.Tx, g *autoscaling.Group, h, was *autoscaling.LifecycleHook) error {
 	if err := autoscaling.ValidateHook(h); err != nil {
 		return err
+	}
+	if was != nil && was.Transition != h.Transition {
+		if err := o.checkKeepsReadiness(tx.Reader, g, was); err != nil {
+			return err
+		}
 	}
 	if err := o.checkHookJob(tx, g, h, was); err != nil {
 		return err

@@ -20,6 +20,8 @@ type Operations struct {
 	HasPrivatePorts func(provider string) bool
 	// Revives reports whether a machine of the compute provider may be started again after its end. Nil: none may.
 	Revives func(provider string) bool
+	// NeedsReadiness reports whether the compute provider is a providers.ReadinessNeeder. Nil: none is.
+	NeedsReadiness func(provider string) bool
 	// WindsDown reports whether the cluster is about to end, so that no worker should take a task. Nil: it is not.
 	WindsDown func() bool
 	// CheckRedisQuery and CheckJQ check the syntax of what a namespace's metric sources evaluate. Nil: the poll does.

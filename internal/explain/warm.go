@@ -25,6 +25,8 @@ func wordsWarmPoolShort(reason string) conditionWords {
 	switch reason {
 	case lifecycle.ReasonModeLacking:
 		return conditionWords{Warning, "the pool stays empty until it has a mode of the provider; the group launches as without it", ""}
+	case lifecycle.ReasonReadinessUnknown:
+		return conditionWords{Warning, "the pool is not filled until the group has one of these", ""}
 	case "LAUNCHES_FAIL":
 		return conditionWords{Warning, "one instance at a time is launched for the pool, after a growing pause", "activity list GROUP"}
 	}

@@ -67,7 +67,7 @@ func reuse(tx *fsm.Tx, g *autoscaling.Group, c *autoscaling.Instance, a *autosca
 	if !g.HasWarmPool() || !g.WarmPool.Reuse || a.Kind != autoscaling.ScaleIn || c.State != autoscaling.InService ||
 		c.Origin == autoscaling.OriginAttached || c.Canary || !c.MachineRunning || c.Health == autoscaling.HealthUnhealthy ||
 		c.FailsCheck() || RoomInWarmPool(tx.Reader, g) == 0 || WarmFitnessOf(tx.Reader, g, tx.Now()).Objection(c) != "" ||
-		slices.ContainsFunc(g.Conditions, func(is autoscaling.Condition) bool { return is.Reason == ReasonModeLacking }) {
+		slices.ContainsFunc(g.Conditions, forbidsParking) {
 		return false
 	}
 	if RunsJobInVictims(tx.Reader, g, autoscaling.CauseScaleIn) {
@@ -91,6 +91,10 @@ func wouldFreezeClients(i *autoscaling.Instance) bool {
 
 // ReasonModeLacking is the reason of the condition WARM_POOL_SHORT while the provider lacks the pool's mode.
 const ReasonModeLacking = "MODE_UNSUPPORTED"
+
+func forbidsParking(is autoscaling.Condition) bool {
+	return is.Reason == ReasonModeLacking || is.Reason == ReasonReadinessUnknown
+}
 
 // arriveInPool puts an instance that has become WARMED, and counts it in the activity that waits for that.
 func arriveInPool(tx *fsm.Tx, c *autoscaling.Instance) {

@@ -36,7 +36,9 @@ type Outside struct {
 	// Outlier is the group's instance that fails alone. It may be nil.
 	Outlier *outcome.Outlier
 	// ParkModes returns the modes in which a provider parks machines. It may be nil.
-	ParkModes upkeep.ParkModes
+	ParkModes func(provider string) []autoscaling.ParkMode
+	// NeedsReadiness reports whether a provider must not park a new machine as soon as it runs. It may be nil.
+	NeedsReadiness func(provider string) bool
 	// Forecast lets host groups buy ahead. It may be nil. The writer calls it, too, so it must not wait.
 	Forecast upkeep.Forecast
 	// Images keeps the instance of an exclusive group until its host has the next image. It may be nil.

@@ -11,9 +11,10 @@ import (
 // decideWarm adds the decisions about the group's warm pool, and about warm instances that use up its quota.
 func (l *look) decideWarm(outside Outside) {
 	group, replaces := l.g.UID, l.upkeep.NeedsSurge(&l.refresh)
-	due, wake := upkeep.WarmDue(l.r, l.g, l.now, outside.ParkModes)
+	parking := upkeep.Parking{Modes: outside.ParkModes, NeedsReadiness: outside.NeedsReadiness}
+	due, wake := upkeep.WarmDue(l.r, l.g, l.now, parking)
 	if due {
-		l.try("warm pool", func(tx *fsm.Tx, _ control.Operations) error { return upkeep.KeepWarm(tx, group, outside.ParkModes) })
+		l.try("warm pool", func(tx *fsm.Tx, _ control.Operations) error { return upkeep.KeepWarm(tx, group, parking) })
 	}
 	l.wakeAt(wake)
 	if len(upkeep.PreemptionVictims(l.r, l.g, l.now, replaces)) > 0 {

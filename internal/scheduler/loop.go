@@ -225,6 +225,8 @@ func (t *term) look(g *groupState, now autoscaling.Time) (p *plan.Pass, err erro
 		Workers:   upkeep.Workers{LastAnswer: t.BusyAnswer, Progress: t.Progress},
 		Contact:   t.contact(g, now),
 
+		NeedsReadiness: t.Operations.NeedsReadiness,
+
 		AskForTasks: t.answers.askForTasks,
 		IsTCP:       t.outcomes.isTCP,
 	})

@@ -97,6 +97,11 @@ func (p *platform) ParkModes(provider string) []autoscaling.ParkMode {
 	return plan.ParkModes(p.outside.compute[provider])
 }
 
+func (p *platform) needsReadiness(provider string) bool {
+	_, needs := p.outside.compute[provider].(providers.ReadinessNeeder)
+	return needs
+}
+
 func (p *platform) Pool(provider, pool string) lifecycle.PoolStatus {
 	if _, ok := p.outside.balancers[provider]; !ok {
 		return lifecycle.PoolStatus{Problem: note.BalancerMissing(provider)}

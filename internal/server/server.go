@@ -176,6 +176,7 @@ func (n *Node) build() error {
 	operations.TakesHosts = c.Providers.takesBoughtHosts
 	operations.HasPrivatePorts = n.hasPrivatePorts
 	operations.Revives = n.platform.revives
+	operations.NeedsReadiness = n.platform.needsReadiness
 	operations.WindsDown = n.windsDown.Load
 	operations.CheckRedisQuery = redis.CheckQuery
 	operations.CheckJQ = httpjson.CheckJQ

@@ -11,9 +11,13 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 )
 
-// ParkModes returns the modes in which a compute provider parks machines; see lifecycle.Platform. If it is nil, every
-// provider has all.
-type ParkModes func(provider string) []autoscaling.ParkMode
+// Parking tells how compute providers park machines.
+type Parking struct {
+	// Modes returns the provider's modes; see lifecycle.Platform. If it is nil, every provider has all.
+	Modes func(provider string) []autoscaling.ParkMode
+	// NeedsReadiness reports whether the provider must not park a new machine as soon as it runs. If it is nil, all may.
+	NeedsReadiness func(provider string) bool
+}
 
 // warmPlan is what there is to do for a group's warm pool now.
 type warmPlan struct {
@@ -24,19 +28,19 @@ type warmPlan struct {
 }
 
 // WarmDue reports whether KeepWarm has something to write, and when to look again; 0: when something changes.
-func WarmDue(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, modes ParkModes) (bool, autoscaling.Time) {
-	p := planWarm(r, g, now, modes)
+func WarmDue(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, parking Parking) (bool, autoscaling.Time) {
+	p := planWarm(r, g, now, parking)
 	return len(p.remove) > 0 || p.fill > 0 || !sameCondition(g, autoscaling.ConditionWarmPoolShort, p.short), p.wake
 }
 
 // KeepWarm removes the instances that are of no use to the group's warm pool, or else fills it. A condition says why it
 // cannot.
-func KeepWarm(tx *fsm.Tx, group autoscaling.UID, modes ParkModes) error {
+func KeepWarm(tx *fsm.Tx, group autoscaling.UID, parking Parking) error {
 	g := tx.Group(group)
 	if g == nil || g.State == autoscaling.GroupDeleted {
 		return nil
 	}
-	p := planWarm(tx.Reader, g, tx.Now(), modes)
+	p := planWarm(tx.Reader, g, tx.Now(), parking)
 	tx.ChangeGroup(group, func(g *autoscaling.Group) bool {
 		return setCondition(tx, g, autoscaling.ConditionWarmPoolShort, p.short)
 	})
@@ -47,7 +51,7 @@ func KeepWarm(tx *fsm.Tx, group autoscaling.UID, modes ParkModes) error {
 	return nil
 }
 
-func planWarm(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, modes ParkModes) (p warmPlan) {
+func planWarm(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, parking Parking) (p warmPlan) {
 	if !g.HasWarmPool() && r.Counts(g.UID).Warm == 0 {
 		return p
 	}
@@ -56,11 +60,16 @@ func planWarm(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, modes Pa
 	if g.State != autoscaling.GroupActive || provider == "" {
 		return p
 	}
-	if modes != nil {
-		if why := lifecycle.DescribeLackingMode(g, provider, modes(provider)); why != "" {
+	if parking.Modes != nil {
+		if why := lifecycle.DescribeLackingMode(g, provider, parking.Modes(provider)); why != "" {
 			p.hold(lifecycle.ReasonModeLacking, why, now.Add(hostsPause)) // a plug-in names its modes once it responds
 			return p
 		}
+	}
+	needsReadiness := parking.NeedsReadiness != nil && parking.NeedsReadiness(provider)
+	if needsReadiness && lifecycle.LacksReadiness(r, g.ForVersion(lifecycle.ConfigurationOf(r, g))) {
+		p.hold(lifecycle.ReasonReadinessUnknown, note.WarmLacksReadiness(provider), now.Add(hostsPause))
+		return p
 	}
 	p.findMissing(r, g, now)
 	if len(p.remove) > 0 {

@@ -43,8 +43,8 @@ var listedSkips = []struct {
 	},
 	{
 		reason:   "It takes minutes, and faster tests cover its parts.",
-		packages: "test/containers",
-		messages: []string{"needs -prove-stops", "needs -workers.full", "needs -prove-room"},
+		packages: "test/containers test/clouds",
+		messages: []string{"needs -prove-stops", "needs -workers.full", "needs -prove-room", "needs -warm-pool"},
 	},
 	{
 		reason:   "Debian 12 has PostgreSQL 15. The part newest runs the test.",

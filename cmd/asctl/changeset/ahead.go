@@ -44,6 +44,7 @@ func (a *Applier) takeAhead(ctx context.Context, s *Step, mayNeedGroup bool) err
 	}
 	switch err := a.Take(ctx, s); {
 	case err == nil, mayNeedGroup && slices.Contains(curableCodes, status.Code(err)):
+	case a.getsReadiness(s, err):
 	case s.Kind == resource.Hooks && a.IsCuredByOthers(s, err):
 		s.setNextVersion(false)
 		a.Note("warning: %s is set only after the change that lets its job run, and may miss instances", resource.NounAndName(s.Name))

@@ -102,7 +102,7 @@ func (a *Applier) checkStep(ctx context.Context, s *Step, earlier map[string]*St
 	}
 	s.checked = nil
 	awaitsSecret := client.Reason(err) == "DEPENDENCY_MISSING" && a.AwaitsSecret != nil && a.AwaitsSecret(spec)
-	if awaitsSecret || a.IsCuredByOthers(s, err) {
+	if awaitsSecret || a.IsCuredByOthers(s, err) || a.getsReadiness(s, err) {
 		return a.checkTarget(ctx, s)
 	}
 	waits := func(name string) bool { return earlier[name] != nil }

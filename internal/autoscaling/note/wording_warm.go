@@ -19,4 +19,7 @@ var (
 	ParkModeLacking = define("PARK_MODE_LACKING", "provider {provider} cannot park machines as {mode}[; it has {modes}]")
 	ParkingTimedOut = define("PARKING_TIMED_OUT", "step {step} of parking did not finish in time[: {last}]")
 	StillRunning    = define("STILL_RUNNING", "the provider has not parked the machine yet")
+
+	WarmLacksReadiness = define("WARM_LACKS_READINESS", "a warm pool of provider {provider} needs a probe, a load balancer "+
+		"or a launch hook, so that no machine is stopped during its first boot")
 )

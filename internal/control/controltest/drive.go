@@ -59,7 +59,7 @@ func (w *World) reconcile(group autoscaling.UID) {
 	for _, portion := range upkeep.Portions(w.View().Reader, w.Platform, group, w.Now, nil) {
 		w.Write(portion)
 	}
-	outside := plan.Outside{Load: w.Ops.Platform.Load, ParkModes: w.Ops.Platform.ParkModes}
+	outside := plan.Outside{Load: w.Ops.Platform.Load, ParkModes: w.Ops.Platform.ParkModes, NeedsReadiness: w.Ops.NeedsReadiness}
 	for _, d := range plan.Look(w.View().Reader, group, w.Now, outside).Decisions {
 		w.MustDo(func(tx *fsm.Tx) error { return d.Apply(tx, w.Ops) })
 	}
