@@ -174,7 +174,7 @@ func ruleOf(pkg string) (found rule, ok bool) {
 // pure packages take time and ids as arguments and touch nothing outside.
 var pure = []string{
 	"internal/autoscaling", "internal/autoscaling/text", "internal/autoscaling/note", "internal/autoscaling/scaling", "internal/autoscaling/placement",
-	"internal/autoscaling/hostplan", "internal/autoscaling/overload", "internal/autoscaling/phrase", "internal/volumes",
+	"internal/autoscaling/hostplan", "internal/autoscaling/overload", "internal/autoscaling/phrase", "internal/autoscaling/formula", "internal/volumes",
 	"internal/outcome", "internal/fsm", "internal/disruption", "internal/lifecycle", "internal/volumes/moves", "internal/volumes/backups", "internal/upkeep", "internal/reports", "internal/ownership",
 	"internal/control", "internal/explain", "internal/explain/readiness", "internal/plan",
 	"internal/redact", "internal/access", "internal/simulate", "internal/acme/renewal", "internal/winddown",
