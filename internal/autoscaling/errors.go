@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling/note"
@@ -93,4 +94,13 @@ func Within(path string, err error) error {
 	c.Field, c.Problem = path, cmp.Or(e.Problem, e.Message)
 	c.Message = path + ": " + c.Problem
 	return &c
+}
+
+// Relocate returns a refusal whose field begins with the prefix to, in place of from.
+func Relocate(from, to string, err error) error {
+	e, ok := errors.AsType[*Error](err)
+	if !ok || !strings.HasPrefix(e.Field, from) {
+		return err
+	}
+	return FieldErrorf(to+strings.TrimPrefix(e.Field, from), "%s", e.Problem)
 }

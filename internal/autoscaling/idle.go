@@ -125,7 +125,10 @@ func idleWarnings(g *GroupSpec) (warnings []string) {
 
 // SleepWarning returns a warning if the group may sleep while the rule measures waiting work, or "".
 func SleepWarning(g *GroupSpec, r *Rule) string {
-	measuresWork := r.Load != nil && r.IsActive() && r.Load.Metric.Source != MetricSourceBalancer
+	isWork := func(in MetricInput) bool {
+		return in.Group != "" || in.IsPolled() || in.Source == MetricSourcePush
+	}
+	measuresWork := r.Load != nil && r.IsActive() && r.Load.Metric.ReadsAny(isWork)
 	if !measuresWork || !g.ScalesToZero() || g.Min > 0 {
 		return ""
 	}

@@ -56,5 +56,11 @@ func (m Metric) Fingerprint() uint64 {
 	for _, key := range slices.Sorted(maps.Keys(m.Dimensions)) {
 		parts = append(parts, key, end, m.Dimensions[key], end)
 	}
+	for _, in := range m.Inputs {
+		parts = append(parts, in.ID, end, in.Group, end, in.Source, end, in.Name, end, in.Query, end, string(in.Statistic), end)
+	}
+	if m.Formula != "" {
+		parts = append(parts, m.Formula)
+	}
 	return StableHash(parts...)
 }

@@ -39,7 +39,7 @@ type LoadRule struct {
 	ScaleInWindow time.Duration `cbor:"4,keyasint,omitempty"`
 	// IdleAfter is how long the metric must be 0 before the recommendation is.
 	IdleAfter time.Duration `cbor:"5,keyasint,omitempty"`
-	// Failed and Ended are queries for the source of Metric, or both empty. They count tasks, and only refreshes use them.
+	// Failed and Ended are queries for CounterSource, or both empty. They count tasks, and only refreshes use them.
 	Failed string `cbor:"6,keyasint,omitempty" text:"lines"`
 	Ended  string `cbor:"7,keyasint,omitempty" text:"lines"`
 	// These are set if the caller has left the field to AS. Period or ScaleInWindow is then 0.

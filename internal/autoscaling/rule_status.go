@@ -1,6 +1,6 @@
 package autoscaling
 
-// The sources that show what the service did. They can be queried, but no alarm or rule can read them. A configured
+// The sources that show what the service did. They can be queried, and a formula can read "group". A configured
 // source with the same name takes their place.
 const (
 	MetricSourceGroup = "group"

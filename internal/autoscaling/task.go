@@ -61,7 +61,7 @@ const (
 	AlarmInsufficientData AlarmState = "INSUFFICIENT_DATA"
 )
 
-// Metric identifies a series of numbers.
+// Metric identifies a series of numbers, or computes one from several. Reads tells what is behind either.
 type Metric struct {
 	Source     string            `cbor:"1,keyasint,omitempty"` // "provider", "push", or a metric source's name
 	Namespace  string            `cbor:"2,keyasint,omitempty"`
@@ -69,6 +69,9 @@ type Metric struct {
 	Dimensions map[string]string `cbor:"4,keyasint,omitempty"`
 	Statistic  Statistic         `cbor:"5,keyasint,omitempty"`
 	Query      string            `cbor:"6,keyasint,omitempty" text:"lines"` // in the language of the source
+	// Formula is set in place of Source, Name and Query. Inputs are sorted by ID.
+	Formula string        `cbor:"7,keyasint,omitempty" text:"lines"`
+	Inputs  []MetricInput `cbor:"8,keyasint,omitempty"`
 }
 
 // Series returns the name of the metric's samples. A source with neither names nor queries has one value.

@@ -45,11 +45,29 @@ func (l *LoadRule) CountersID() uint64 {
 	if l == nil || l.Failed == "" {
 		return 0
 	}
-	return Metric{Source: l.Metric.Source, Query: l.Failed + "\n" + l.Ended}.Fingerprint()
+	return Metric{Source: l.CounterSource(), Query: l.Failed + "\n" + l.Ended}.Fingerprint()
+}
+
+// CounterSource returns the source that the counters ask: that of the metric, or the one source in which the formula has
+// queries. It returns "" for a formula with none or several.
+func (l *LoadRule) CounterSource() string {
+	source := l.Metric.Source
+	for _, in := range l.Metric.Inputs {
+		switch {
+		case in.Query == "":
+		case source != "" && source != in.Source:
+			return ""
+		default:
+			source = in.Source
+		}
+	}
+	return source
 }
 
 func checkCounters(l *LoadRule) error {
 	switch {
+	case l.Failed != "" && l.CounterSource() == "":
+		return FieldErrorf("failed", "needs a formula whose inputs have queries for exactly one source, which the counters ask")
 	case l.Failed == l.Ended && l.Failed != "":
 		return FieldErrorf("failed", "is the same query as ended, so every task would count as failed")
 	case l.Failed == "" && l.Ended != "":

@@ -27,6 +27,9 @@ func ValidateAlarm(a *AlarmTask) error {
 }
 
 func checkMetric(m Metric) error {
+	if m.HasFormula() {
+		return ValidateFormula(m)
+	}
 	return first(
 		checkLength("metric.source", m.Source, 1, 63),
 		checkLength("metric.namespace", m.Namespace, 0, 255),

@@ -156,10 +156,20 @@ func checkPace(period, scaleInWindow time.Duration) error {
 	return first(checkRange("period", period, time.Second, maxRulePeriod), checkRange("scale_in_window", scaleInWindow, 0, maxScaleInWindow))
 }
 
-func checkRuleMetric(m Metric) error {
-	if m.Statistic != StatisticAverage && m.Statistic != "" {
+func checkRuleStatistic(s Statistic) error {
+	if s != StatisticAverage && s != "" {
 		return FieldErrorf("metric.statistic", "must be AVERAGE or unset, not %s: a target_tracking rule reads the mean, "+
-			"and a load rule the newest sample", m.Statistic)
+			"and a load rule the newest sample", s)
+	}
+	return nil
+}
+
+func checkRuleMetric(m Metric) error {
+	if err := checkRuleStatistic(m.Statistic); err != nil {
+		return err
+	}
+	if m.HasFormula() {
+		return checkRuleFormula(m)
 	}
 	if m.Source == MetricSourceBalancer && slices.Contains(balancerTimes, m.Name) {
 		return FieldErrorf("metric.name", "%q is not proportional to load, so no capacity follows from it: use %q, or an alarm",

@@ -91,7 +91,7 @@ func (o Operations) checkAlarm(tx *fsm.Tx, g *autoscaling.Group, a, was *autosca
 			return err
 		}
 	}
-	if err := o.checkMetricSource(tx.Reader, g, a.Metric); err != nil {
+	if err := o.CheckMetricSources(tx.Reader, g, a.Metric); err != nil {
 		return err
 	}
 	switch {
@@ -102,6 +102,22 @@ func (o Operations) checkAlarm(tx *fsm.Tx, g *autoscaling.Group, a, was *autosca
 	default:
 		a.State, a.StateReason, a.StateTime, a.RequestTime = was.State, was.StateReason, was.StateTime, was.RequestTime
 		a.Blind = was.Blind
+	}
+	return nil
+}
+
+// CheckMetricSources checks the source of a valid metric of the group, or those of its inputs.
+func (o Operations) CheckMetricSources(r fsm.Reader, g *autoscaling.Group, m autoscaling.Metric) error {
+	if !m.HasFormula() {
+		return o.checkMetricSource(r, g, m)
+	}
+	for _, input := range m.Inputs {
+		if !input.IsPolled() {
+			continue
+		}
+		if err := o.checkMetricSource(r, g, input.Metric()); err != nil {
+			return input.Locate(err)
+		}
 	}
 	return nil
 }

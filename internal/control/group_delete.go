@@ -21,8 +21,8 @@ type DeleteGroupRequest struct {
 	UnlessProtectedTask bool
 }
 
-// DeleteGroup opens the DELETE_GROUP activity. Without force the group must be empty
-// and idle, and is deleted at once. With force all its instances are removed, protected
+// DeleteGroup opens the DELETE_GROUP activity. Without force the group must be empty,
+// idle and no input of a formula, and is deleted at once. With force all its instances are removed, protected
 // ones included, and the group is deleted with the last of them.
 //
 // A deletion may be requested again with force and SkipHooks while it runs: that ends
@@ -92,6 +92,9 @@ func refuseDelete(tx *fsm.Tx, g *autoscaling.Group, force bool) *refusal {
 		return refuse(autoscaling.Protected, note.ForceForbidden(g.ID))
 	case force:
 		return refuseDuringMove(tx.Reader, g)
+	}
+	for reader, reading := range lifecycle.ReadersOf(tx.Reader, g) {
+		return refuse(autoscaling.InUse, note.GroupIsInput(g.ID, reading.Reader(), reader.ID))
 	}
 	if c := tx.Counts(g.UID); c.Live > c.Warm+c.WarmLeaving { // the warm pool goes with its group
 		return refuse(autoscaling.InUse, note.HasInstances(g.ID, c.Live))

@@ -155,14 +155,9 @@ func checkSourceUnused(r fsm.Reader, s *autoscaling.MetricSource, advice string)
 
 // ReaderOfSource describes a rule or an alarm of the group that names the source, or returns "".
 func ReaderOfSource(r fsm.Reader, g *autoscaling.Group, source string) string {
-	for rule := range r.Rules(g.UID) {
-		if m, _ := rule.Measures(); m != nil && m.Source == source {
-			return "rule " + rule.ID
-		}
-	}
-	for alarm := range r.AlarmTasks(g.UID) {
-		if alarm.Metric.Source == source {
-			return "alarm task " + alarm.ID
+	for reading := range lifecycle.Readings(r, g.UID) {
+		if reading.Source == source {
+			return reading.Reader()
 		}
 	}
 	return ""

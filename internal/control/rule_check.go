@@ -28,7 +28,7 @@ func (o Operations) checkRule(tx *fsm.Tx, g *autoscaling.Group, rule, was *autos
 	metric, _ := rule.Measures()
 	before, _ := was.Measures()
 	if metric != nil && !reflect.DeepEqual(metric, before) {
-		if err := o.checkMetricSource(tx.Reader, g, *metric); err != nil {
+		if err := o.CheckMetricSources(tx.Reader, g, *metric); err != nil {
 			return autoscaling.Within(kindField(rule), err)
 		}
 	}
@@ -46,10 +46,10 @@ func (o Operations) checkCounters(r fsm.Reader, g *autoscaling.Group, l *autosca
 	if l.Failed == "" {
 		return nil
 	}
-	source, _ := o.sourceFor(r, g.Namespace, l.Metric.Source)
-	if autoscaling.HasNames(l.Metric.Source) || !source.TakesQueries {
+	source, _ := o.sourceFor(r, g.Namespace, l.CounterSource())
+	if autoscaling.HasNames(l.CounterSource()) || !source.TakesQueries {
 		return autoscaling.FieldErrorf("load.failed",
-			"the metric source %q takes no queries: counters need one that does, such as Redis or Prometheus", l.Metric.Source)
+			"the metric source %q takes no queries: counters need one that does, such as Redis or Prometheus", l.CounterSource())
 	}
 	if source.CheckQuery == nil {
 		return nil

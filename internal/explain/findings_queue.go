@@ -179,11 +179,14 @@ func balancerFlag(b autoscaling.BalancerRef, concurrency string) string {
 // missedLoad names a CPU rule that stayed far below its target while requests queued, unless another rule follows them.
 func (f *finder) missedLoad(g *autoscaling.Group, statuses []autoscaling.RuleStatus) {
 	var blind *autoscaling.RuleStatus
+	isTraffic := func(in autoscaling.MetricInput) bool {
+		return in.Source == autoscaling.MetricSourceBalancer && in.IsOf(g)
+	}
 	for rule := range f.Rules(g.UID) {
 		if !rule.IsActive() {
 			continue
 		}
-		if m, _ := rule.Measures(); m != nil && m.Source == autoscaling.MetricSourceBalancer {
+		if m, _ := rule.Measures(); m.ReadsAny(isTraffic) {
 			return
 		}
 		if s := rule.StatusIn(statuses); s != nil && s.RequestTarget > 0 {

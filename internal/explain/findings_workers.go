@@ -60,11 +60,14 @@ var listTerm = regexp.MustCompile(`(?i)\bLLEN\s+("(?:[^"\\]|\\.)+"|\S+)`)
 // countedLists returns the keys of the lists that the load rules count. It returns nil if one of them counts something
 // else, which may be any queue.
 func countedLists(r fsm.Reader, g *autoscaling.Group) (keys []string) {
-	for rule := range r.Rules(g.UID) {
-		if rule.Load == nil || !rule.IsActive() {
+	for reading := range lifecycle.Readings(r, g.UID) {
+		if reading.Rule == nil || reading.Rule.Load == nil || !reading.Rule.IsActive() {
 			continue
 		}
-		terms := listTerm.FindAllStringSubmatch(rule.Load.Metric.Query, -1)
+		if reading.IsSize() || reading.Source == autoscaling.MetricSourceProvider { // these inputs count no tasks
+			continue
+		}
+		terms := listTerm.FindAllStringSubmatch(reading.Query, -1)
 		if len(terms) == 0 {
 			return nil
 		}

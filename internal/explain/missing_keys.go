@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 )
 
 // AddMissingKeys names the keys that a group's rules and alarms read, and that their sources do not have. Redis removes
@@ -12,22 +13,18 @@ import (
 func (e *Explanation) AddMissingKeys(r fsm.Reader, g *autoscaling.Group, statuses []autoscaling.RuleStatus,
 	missing func(string, autoscaling.Metric) []string,
 ) {
-	add := func(reader string, m autoscaling.Metric, seesLoad bool) {
-		for n, key := range missing(g.Namespace, m) {
-			text := fmt.Sprintf("%s reads 0 for the missing key %q: the queue is empty, or has another name", reader, key)
+	for reading := range lifecycle.Readings(r, g.UID) {
+		seesLoad := false
+		if reading.Rule != nil {
+			s := reading.Rule.StatusIn(statuses)
+			seesLoad = s != nil && s.Load > 0
+		}
+		for n, key := range missing(g.Namespace, reading.Metric()) {
+			text := fmt.Sprintf("%s reads 0 for the missing key %q: the queue is empty, or has another name", reading.Reader(), key)
 			e.Statements = append(e.Statements, Statement{Topic: Present, Text: sentence(text)})
 			if n == 0 && !seesLoad {
 				e.say(text)
 			}
 		}
-	}
-	for rule := range r.Rules(g.UID) {
-		if m, _ := rule.Measures(); m != nil {
-			s := rule.StatusIn(statuses)
-			add("rule "+rule.ID, *m, s != nil && s.Load > 0)
-		}
-	}
-	for alarm := range r.AlarmTasks(g.UID) {
-		add("alarm task "+alarm.ID, alarm.Metric, false)
 	}
 }

@@ -58,7 +58,9 @@ func (t *explainer) describeMetric(rule *autoscaling.Rule, m *autoscaling.Metric
 	if !isKnown || !isOwn || rule.Load != nil {
 		w.name = cmp.Or(m.Name, "the metric") + " of rule " + rule.ID
 		w.unit = ""
-		if m.Name != "" {
+		if m.HasFormula() {
+			w.name = "the formula of rule " + rule.ID
+		} else if m.Name != "" {
 			w.name = "metric " + m.Name
 		}
 	}

@@ -15,7 +15,7 @@ const (
 	leastMinutes = 15
 )
 
-// Alarms returns the alarm tasks of a group. It must not call the Store.
+// Alarms returns the alarm tasks that may read samples of a group. It must not call the Store.
 type Alarms func(group autoscaling.UID) iter.Seq[*autoscaling.AlarmTask]
 
 // fit counts the memory of a series that has got samples. While the store has too much, it shortens the series to its
@@ -40,15 +40,16 @@ func (s *Store) recount(changed *series) int {
 	return int(s.bytes.Add(int64(by)))
 }
 
-// comparedSince returns the first second that the group's alarms read of each line of the series. Disabled alarms count,
+// comparedSince returns the first second that alarms read of each line of the series. Disabled alarms count,
 // so that they can decide as soon as they are enabled.
 func (s *Store) comparedSince(uid autoscaling.UID, key seriesKey, now autoscaling.Time) (seconds, minutes int64) {
 	seconds, minutes = int64(now/1e6), int64(now/1e6)
 	if s.alarms == nil {
 		return seconds, minutes
 	}
+	isSeries := func(in autoscaling.MetricInput) bool { return keyOf(in.Metric()) == key }
 	for alarm := range s.alarms(uid) {
-		if keyOf(alarm.Metric) != key {
+		if !alarm.Metric.ReadsAny(isSeries) {
 			continue
 		}
 		// Periods of minutes begin at a whole minute, up to one before their window.

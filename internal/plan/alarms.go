@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/scaling"
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
@@ -60,53 +59,38 @@ func EnabledAlarms(r fsm.Reader, groups []autoscaling.UID) iter.Seq2[*autoscalin
 func evaluateAlarm(
 	r fsm.Reader, g *autoscaling.Group, alarm *autoscaling.AlarmTask, now autoscaling.Time, in AlarmInputs, floor control.Floor,
 ) (report control.AlarmReport, due bool) {
-	w := metrics.Window{
-		Metric: alarm.Metric, Period: alarm.Period, Periods: max(alarm.EvaluationPeriods, 1),
-		Until: now, Born: g.CreateTime,
-	}
-	points := in.Samples.Datapoints(g.UID, w)
-	e := scaling.EvaluateAlarm(alarm, points)
-	if e.State == autoscaling.AlarmAlarm && repeatsInOverhang(alarm, w) {
-		w.Until = now.Add(w.Overhang())
-		points = in.Samples.Datapoints(g.UID, w)
-		if e = scaling.EvaluateAlarm(alarm, points); e.State != autoscaling.AlarmAlarm {
+	w := readWindow(r, g, alarm, now, in)
+	e := scaling.EvaluateAlarm(alarm, w.points)
+	overhang := metrics.Window{Metric: alarm.Metric, Period: alarm.Period, Periods: max(alarm.EvaluationPeriods, 1)}.Overhang()
+	if e.State == autoscaling.AlarmAlarm && repeatsInOverhang(alarm, now, overhang) {
+		w = readWindow(r, g, alarm, now.Add(overhang), in)
+		if e = scaling.EvaluateAlarm(alarm, w.points); e.State != autoscaling.AlarmAlarm {
 			return control.AlarmReport{}, false
 		}
 	}
 	if e.Blind {
-		e.Reason = whyBlind(r, g, alarm, now, in)
+		e.Reason = w.whyBlind(r, g, alarm, now, in)
 	}
-	young := now.Add(-time.Duration(w.Periods)*w.Period) < g.CreateTime
+	young := now.Add(-alarm.Window()) < g.CreateTime
 	hold := e.Partial || young || in.HoldScaleIn
 	report = control.AlarmReport{Group: g.UID, ID: alarm.ID, Evaluation: e, HoldScaleIn: hold}
 	if e.State == autoscaling.AlarmAlarm {
-		report.OtherValues = otherValues(r, g, alarm.ID, now, in.Samples)
-		if !hold && control.AlarmScalesIn(r, g, alarm, report, now) {
+		report.OtherValues = otherValues(r, g, alarm.ID, now, in)
+		report.HoldScaleIn = hold || in.queryFailure(g, &alarm.Metric) != "" // the samples are from before the failure
+		if !report.HoldScaleIn && control.AlarmScalesIn(r, g, alarm, report, now) {
 			capacity, objection := floor(r, g, now)
 			report.HoldScaleIn = objection != "" || capacity >= g.Desired
 		}
 	}
 	if due = control.AlarmReportDue(r, report, now); due && !e.Blind {
-		report.Evaluation.Reason = scaling.ExplainAlarm(alarm, points)
+		report.Evaluation.Reason = w.withFormula(&alarm.Metric, scaling.ExplainAlarm(alarm, w.points))
 	}
 	return report, due
 }
 
 // repeatsInOverhang reports whether the alarm is to execute its rules again while its newest period may still have the
 // samples that caused the last execution. The breach then has to hold without them.
-func repeatsInOverhang(alarm *autoscaling.AlarmTask, w metrics.Window) bool {
+func repeatsInOverhang(alarm *autoscaling.AlarmTask, now autoscaling.Time, overhang time.Duration) bool {
 	due := alarm.RequestTime.Add(alarm.Period)
-	return alarm.RequestTime != 0 && due <= w.Until && w.Until < due.Add(w.Overhang())
-}
-
-// whyBlind returns why the alarm has no data.
-func whyBlind(
-	r fsm.Reader, g *autoscaling.Group, alarm *autoscaling.AlarmTask, now autoscaling.Time, in AlarmInputs,
-) note.Note {
-	if in.SourceFailure != nil {
-		if failure := in.SourceFailure(g.Namespace, alarm.Metric); failure != "" {
-			return failure
-		}
-	}
-	return control.WhyBlind(r, g, alarm, now)
+	return alarm.RequestTime != 0 && due <= now && now < due.Add(overhang)
 }

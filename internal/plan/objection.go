@@ -23,7 +23,7 @@ func AlarmObjection(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, in
 		for _, id := range alarm.Rules {
 			if rule := r.Rule(g.UID, id); rule != nil && !rule.Disabled && couldGrow(alarm, rule, g.Desired) {
 				grows = true
-				wantsMore = wantsMore || alarm.State == autoscaling.AlarmAlarm && !stepScalesIn(g, rule, alarm, now, in.Samples)
+				wantsMore = wantsMore || alarm.State == autoscaling.AlarmAlarm && !stepScalesIn(r, g, rule, alarm, now, in)
 			}
 		}
 		if wantsMore && lifecycle.HasActiveRule(r, g.UID) {
@@ -45,11 +45,13 @@ func couldGrow(alarm *autoscaling.AlarmTask, rule *autoscaling.Rule, desired int
 }
 
 // stepScalesIn reports whether the rule has steps, and the one that the alarm's metric is in makes the group smaller.
-func stepScalesIn(g *autoscaling.Group, rule *autoscaling.Rule, alarm *autoscaling.AlarmTask, now autoscaling.Time, s Samples) bool {
+func stepScalesIn(
+	r fsm.Reader, g *autoscaling.Group, rule *autoscaling.Rule, alarm *autoscaling.AlarmTask, now autoscaling.Time, inputs AlarmInputs,
+) bool {
 	if rule.Step == nil {
 		return false
 	}
-	e := evaluateWindow(g, alarm, now, s)
+	e := evaluateWindow(r, g, alarm, now, inputs)
 	in := scaling.InputOf(g)
 	in.Value, in.Threshold = &e.Value, &alarm.Threshold
 	return e.State == autoscaling.AlarmAlarm && !e.Partial && scaling.Propose(rule, in).ScalesIn()
@@ -61,11 +63,28 @@ func whyUnread(r fsm.Reader, g *autoscaling.Group, alarm *autoscaling.AlarmTask,
 	if failure := in.queryFailure(g, &alarm.Metric); failure != "" {
 		return failure
 	}
-	if !isMeasured(r, g, alarm.Metric.Source, now) ||
-		alarm.Metric.Source == autoscaling.MetricSourceBalancer && in.CountsTraffic != nil && !in.CountsTraffic(g) {
+	for input := range alarm.Metric.Reads() {
+		if why := whyInputUnread(r, g, alarm, input, now, in); why != "" {
+			return input.Describe(why)
+		}
+	}
+	return ""
+}
+
+// whyInputUnread returns which samples of one input of the alarm are due and missing, or "".
+func whyInputUnread(
+	r fsm.Reader, reader *autoscaling.Group, alarm *autoscaling.AlarmTask, input autoscaling.MetricInput, now autoscaling.Time, in AlarmInputs,
+) note.Note {
+	g := lifecycle.InputGroup(r, reader, input)
+	if g == nil {
+		return note.InputGroupMissing(input.Group)
+	}
+	if !isMeasured(r, g, input.Source, now) ||
+		input.Source == autoscaling.MetricSourceBalancer && in.CountsTraffic != nil && !in.CountsTraffic(g) {
 		return ""
 	}
-	w := metrics.Window{Metric: alarm.Metric, Period: time.Second, Until: now, Born: g.CreateTime}
+	metric := input.Metric()
+	w := metrics.Window{Metric: metric, Period: time.Second, Until: now, Born: g.CreateTime}
 	// Latencies need requests, and requests_per_target needs instances. Every reading of a balancer has requests.
 	sporadic := w.Metric.Source == autoscaling.MetricSourceBalancer && slices.Contains(sporadicMetrics, w.Metric.Name)
 	if sporadic {
@@ -78,23 +97,24 @@ func whyUnread(r fsm.Reader, g *autoscaling.Group, alarm *autoscaling.AlarmTask,
 	case !level.Present:
 		return note.NoSamples(w.Metric.Source, w.Metric.Series(), level.MaxAge)
 	case level.Doubt == metrics.Silent && level.DoubtTime >= now.Add(-alarm.Window()):
-		return whyDoubted(level.Doubt, &alarm.Metric)
-	case alarm.State == autoscaling.AlarmInsufficientData && !sporadic && breachesNow(g, alarm, now, in.Samples):
+		return whyDoubted(level.Doubt, &metric)
+	case alarm.State == autoscaling.AlarmInsufficientData && !sporadic && breachesNow(r, reader, alarm, now, in):
 		return note.BreachUnconfirmed() // the source is back, and the alarm waits for more datapoints
 	}
 	return ""
 }
 
 // breachesNow reports whether the alarm's newest datapoint breaches its threshold.
-func breachesNow(g *autoscaling.Group, alarm *autoscaling.AlarmTask, now autoscaling.Time, s Samples) bool {
+func breachesNow(r fsm.Reader, g *autoscaling.Group, alarm *autoscaling.AlarmTask, now autoscaling.Time, in AlarmInputs) bool {
 	newest := *alarm
 	newest.EvaluationPeriods, newest.DatapointsToAlarm = 1, 1
-	return evaluateWindow(g, &newest, now, s).State == autoscaling.AlarmAlarm
+	return evaluateWindow(r, g, &newest, now, in).State == autoscaling.AlarmAlarm
 }
 
-func evaluateWindow(g *autoscaling.Group, a *autoscaling.AlarmTask, now autoscaling.Time, s Samples) scaling.AlarmEvaluation {
-	w := metrics.Window{Metric: a.Metric, Period: a.Period, Periods: max(a.EvaluationPeriods, 1), Until: now, Born: g.CreateTime}
-	return scaling.EvaluateAlarm(a, s.Datapoints(g.UID, w))
+func evaluateWindow(
+	r fsm.Reader, g *autoscaling.Group, a *autoscaling.AlarmTask, now autoscaling.Time, in AlarmInputs,
+) scaling.AlarmEvaluation {
+	return scaling.EvaluateAlarm(a, readWindow(r, g, a, now, in).points)
 }
 
 var sporadicMetrics = []string{

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/formula"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/scaling"
 	"github.com/asctl/as/internal/fsm"
@@ -27,28 +28,54 @@ type AlarmInputs struct {
 	// CountsTraffic reports whether all balancers of the group count requests. Otherwise nothing has failed if there are
 	// no samples. It may be nil.
 	CountsTraffic func(*autoscaling.Group) bool
+	// Formulas keeps compiled formulas. It may be nil.
+	Formulas *formula.Cache
 	// HoldScaleIn is set for a while after a change of leader, when samples may be missing.
 	HoldScaleIn bool
 }
 
-// queryFailure returns why the last query for the metric failed, or "".
+// queryFailure returns why the last query for the metric or one of its inputs failed, or "".
 func (in AlarmInputs) queryFailure(g *autoscaling.Group, m *autoscaling.Metric) note.Note {
-	if in.SourceFailure == nil || autoscaling.HasNames(m.Source) {
-		return ""
+	for input := range m.Reads() {
+		if in.SourceFailure == nil || !input.IsPolled() {
+			continue
+		}
+		if failure := in.SourceFailure(g.Namespace, input.Metric()); failure != "" {
+			return input.Describe(failure)
+		}
 	}
-	return in.SourceFailure(g.Namespace, *m)
+	return ""
 }
 
 // Observe returns what a continuous rule knows of its metric now. A rule without a metric knows nothing.
 func Observe(r fsm.Reader, g *autoscaling.Group, rule *autoscaling.Rule, now autoscaling.Time, in AlarmInputs) scaling.Observation {
 	metric, period := rule.Measures()
-	if metric == nil {
+	switch {
+	case metric == nil:
 		return scaling.Observation{}
-	}
-	serving := float64(r.Counts(g.UID).Serving)
-	if serving == 0 && rule.TargetTracking != nil {
+	case rule.TargetTracking != nil && r.Counts(g.UID).Serving == 0:
 		return scaling.Observation{Why: note.NoneMeasured()}
+	case metric.HasFormula():
+		return observeFormula(r, g, rule, now, in)
 	}
+	o := observeSeries(r, g, rule, metric, now, in)
+	if !g.SingleUse {
+		o.Time = autoscaling.Never
+	}
+	if o.Known && metric.Source == autoscaling.MetricSourceProvider && metric.Name == autoscaling.MetricCPU {
+		requests := autoscaling.Metric{Source: autoscaling.MetricSourceBalancer, Name: autoscaling.MetricRequests}
+		rate := ruleLevel(g, &requests, period, now, in.Samples)
+		o.Requests, o.CountsRequests = rate.Mean, rate.Present && rate.DoubtTime < rate.From
+	}
+	return o
+}
+
+// observeSeries returns what the rule knows of one series of the group, which may be another than the rule's own.
+func observeSeries(
+	r fsm.Reader, g *autoscaling.Group, rule *autoscaling.Rule, metric *autoscaling.Metric, now autoscaling.Time, in AlarmInputs,
+) scaling.Observation {
+	_, period := rule.Measures()
+	serving := float64(r.Counts(g.UID).Serving)
 	level, failure := ruleLevel(g, metric, period, now, in.Samples), in.queryFailure(g, metric)
 	switch {
 	case !level.Present && failure != "":
@@ -56,8 +83,8 @@ func Observe(r fsm.Reader, g *autoscaling.Group, rule *autoscaling.Rule, now aut
 	case !level.Present:
 		return scaling.Observation{Why: note.NoSamples(metric.Source, metric.Series(), level.MaxAge)}
 	}
-	o, from := scaling.Observation{Known: true, Value: level.Newest, Serving: serving}, level.Time
-	if rule.TargetTracking != nil {
+	o, from := scaling.Observation{Known: true, Value: level.Newest, Time: level.Time, Serving: serving}, level.Time
+	if rule.TargetTracking != nil || metric.Source == autoscaling.MetricSourceProvider { // one reading of usage is mostly noise
 		o.Value, from = level.Mean, level.From
 		if level.Serving > 0 {
 			o.Serving = level.Serving
@@ -72,15 +99,7 @@ func Observe(r fsm.Reader, g *autoscaling.Group, rule *autoscaling.Rule, now aut
 	case from < level.WholeSince:
 		o.Why = note.PeriodPartial(metric.Series())
 	}
-	if g.SingleUse {
-		o.Time = level.Time
-	}
 	o.LowerBound = o.Why != ""
-	if metric.Source == autoscaling.MetricSourceProvider && metric.Name == autoscaling.MetricCPU {
-		requests := autoscaling.Metric{Source: autoscaling.MetricSourceBalancer, Name: autoscaling.MetricRequests}
-		rate := ruleLevel(g, &requests, period, now, in.Samples)
-		o.Requests, o.CountsRequests = rate.Mean, rate.Present && rate.DoubtTime < rate.From
-	}
 	return o
 }
 

@@ -17,7 +17,14 @@ func (s *Rules) hashMetrics(r fsm.Reader, g *autoscaling.Group) (sum uint64) {
 		}
 		m := rule.Load.Metric
 		text := fmt.Appendln(nil, m.Source, m.Namespace, m.Name, m.Dimensions, m.Query)
-		if source := r.MetricSource(g.Namespace, m.Source); source != nil {
+		if m.HasFormula() {
+			text = fmt.Appendln(text, m.Fingerprint())
+		}
+		for input := range m.Reads() {
+			source := r.MetricSource(g.Namespace, input.Source)
+			if source == nil {
+				continue
+			}
 			text = fmt.Appendln(text, source.URL, source.URLSecret, source.JQ, source.DSNSecret, source.Query)
 			if address := r.Secret(g.Namespace, cmp.Or(source.URLSecret, source.DSNSecret)); address != nil {
 				text = fmt.Appendln(text, address.Version)

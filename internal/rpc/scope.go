@@ -56,6 +56,14 @@ func (c *Call) May(p pb.Permission, resource string) bool {
 	return !c.limited || c.decide(p, resource) == access.Allowed
 }
 
+// CheckSeesGroup refuses a caller who may not view a group of the call's namespace, whether that exists or not.
+func (c *Call) CheckSeesGroup(id string) error {
+	if group := autoscaling.GroupResource(c.Namespace(), id); !c.Sees(group) {
+		return c.denied(pb.Permission_VIEW, group)
+	}
+	return nil
+}
+
 // Check refuses a caller who lacks a further permission for all of the call's resource.
 func (c *Call) Check(p pb.Permission) error {
 	if c.May(p, c.Resource) {

@@ -25,6 +25,9 @@ var multiline = map[protoreflect.FullName]bool{
 	"autoscaling.v1.Metric.query":            true,
 	"google.protobuf.Value.string_value":     true, // in provider_config
 
+	"autoscaling.v1.Metric.formula":                true,
+	"autoscaling.v1.Metric.Input.query":            true,
+	"autoscaling.v1.QueryMetricsRequest.formula":   true,
 	"autoscaling.v1.SqlSource.query":               true,
 	"autoscaling.v1.HttpJsonSource.jq":             true,
 	"autoscaling.v1.TestMetricSourceRequest.query": true,

@@ -41,8 +41,11 @@ func newAlarms(t *term) *alarms {
 func (a *alarms) note(v fsm.View, group autoscaling.UID) {
 	var sources []string
 	for alarm := range v.AlarmTasks(group) {
-		if !alarm.Disabled {
-			sources = append(sources, alarm.Metric.Source)
+		if alarm.Disabled {
+			continue
+		}
+		for input := range alarm.Metric.Reads() {
+			sources = append(sources, input.Source)
 		}
 	}
 	a.mu.Lock()
@@ -70,6 +73,7 @@ func (a *alarms) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
+			a.sampleSizes()
 			groups = a.due()
 		case <-arrivals.Ready:
 			_ = providers.Pause(ctx, arrivalPause)

@@ -10,7 +10,7 @@ import (
 func (t *term) alarmInputs() plan.AlarmInputs {
 	return plan.AlarmInputs{
 		Samples: t.Samples, SourceFailure: t.queries.failure, UsageAnswers: t.usageAnswers, CountsTraffic: t.countsTraffic,
-		HoldScaleIn: t.grace(),
+		Formulas: &t.formulas, HoldScaleIn: t.grace(),
 	}
 }
 

@@ -77,6 +77,7 @@ func (t *term) markChanged(ctx context.Context, groups []autoscaling.UID) {
 		switch {
 		case g.rests && plan.Rests(view.Reader, uid):
 			t.alarms.note(view, uid)
+			t.usageReaders.note(view, uid)
 			t.rules.note(view, uid)
 			t.answers.note(view, uid)
 			t.demand.note(view, uid)
@@ -238,6 +239,7 @@ func (t *term) look(g *groupState, now autoscaling.Time) (p *plan.Pass, err erro
 		t.forget(g)
 	}
 	t.alarms.note(view, g.uid)
+	t.usageReaders.note(view, g.uid)
 	t.rules.note(view, g.uid)
 	t.answers.note(view, g.uid)
 	t.demand.note(view, g.uid)

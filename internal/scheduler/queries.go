@@ -137,8 +137,10 @@ func (q *queries) wanted() map[query]*wanted {
 		w.every = min(w.every, every)
 	}
 	want := func(g *autoscaling.Group, m *autoscaling.Metric, period time.Duration) {
-		if m != nil && !autoscaling.HasNames(m.Source) {
-			add(g, queryFor(view.Reader, g.Namespace, *m), period/2) // a slow reply must not leave a period without a value
+		for input := range m.Reads() {
+			if input.IsPolled() {
+				add(g, queryFor(view.Reader, g.Namespace, input.Metric()), period/2) // a slow reply must not leave a period without a value
+			}
 		}
 	}
 	for g, alarm := range plan.EnabledAlarms(view.Reader, q.t.alarms.watched()) {

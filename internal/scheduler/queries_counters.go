@@ -11,7 +11,7 @@ import (
 )
 
 func countersFor(r fsm.Reader, namespace string, load *autoscaling.LoadRule) query {
-	one := queryFor(r, namespace, load.Metric)
+	one := queryFor(r, namespace, autoscaling.Metric{Source: load.CounterSource()})
 	one.text = load.Ended
 	one.counters.id = load.CountersID()
 	one.counters.failed = load.Failed

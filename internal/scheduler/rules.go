@@ -95,12 +95,13 @@ func (r *rules) note(v fsm.View, uid autoscaling.UID) {
 	r.hurry(g)
 }
 
-// arrived has the groups evaluated whose load rules read the samples.
+// arrived has the groups evaluated whose load rules read the samples. Those of a named group count at the next period.
 func (r *rules) arrived(arrivals []metrics.Arrival) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, a := range arrivals {
-		reads := func(rule *autoscaling.Rule) bool { return rule.Load != nil && rule.Load.Metric.Source == a.Source }
+		hasArrived := func(in autoscaling.MetricInput) bool { return in.Source == a.Source && in.Group == "" }
+		reads := func(rule *autoscaling.Rule) bool { return rule.Load != nil && rule.Load.Metric.ReadsAny(hasArrived) }
 		if g := r.groups[a.Group]; g != nil && slices.ContainsFunc(g.noted, reads) {
 			r.hurry(g)
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/formula"
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/plan"
@@ -22,21 +23,23 @@ type term struct {
 	lastEvent uint64
 	glanced   uint64 // the newest event that a glance has read
 
-	inbox    *inbox
-	reporter *reporter
-	prober   *prober
-	answers  *busyChecks
-	alarms   *alarms
-	rules    *rules
-	demand   *demand
-	queries  *queries
-	preparer *preparer
-	images   *successorImages
-	names    *nameKeeper
-	ports    *portKeeper
-	cohorts  cohorts
-	outcomes *outcomes
-	history  responseHistory
+	inbox        *inbox
+	reporter     *reporter
+	prober       *prober
+	answers      *busyChecks
+	alarms       *alarms
+	rules        *rules
+	formulas     formula.Cache
+	usageReaders usageReaders
+	demand       *demand
+	queries      *queries
+	preparer     *preparer
+	images       *successorImages
+	names        *nameKeeper
+	ports        *portKeeper
+	cohorts      cohorts
+	outcomes     *outcomes
+	history      responseHistory
 
 	responses responses
 	calls     sync.WaitGroup // calls to providers

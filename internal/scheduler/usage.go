@@ -78,23 +78,14 @@ type measuredGroup struct {
 // measured returns the groups that act on usage, or all groups.
 func (t *term) measured(all bool) (groups []measuredGroup) {
 	view := t.State.View()
+	read := t.usageReaders.read(view)
 	for g := range view.LiveGroups() {
 		load := slices.Contains(g.TerminationPolicies, autoscaling.TerminateLeastBusy)
-		if tracked := trackedUsage(view, g.UID); all || load || tracked != 0 || comparesUsage(view, g.UID) {
+		if tracked := trackedUsage(read[g.UID]); all || load || len(read[g.UID].all) > 0 {
 			groups = append(groups, measuredGroup{g.UID, load, tracked})
 		}
 	}
 	return groups
-}
-
-// comparesUsage reports whether an alarm of the group compares what its instances use.
-func comparesUsage(v fsm.View, group autoscaling.UID) bool {
-	for alarm := range v.AlarmTasks(group) {
-		if !alarm.Disabled && alarm.Metric.Source == autoscaling.MetricSourceProvider {
-			return true
-		}
-	}
-	return false
 }
 
 // storeUsages stores what the groups' instances in service use, one group after the other: there may

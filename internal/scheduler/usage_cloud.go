@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -44,15 +45,16 @@ func (m *cloudMeter) run(ctx context.Context) {
 	}
 }
 
-// findGroups finds the groups that act on CPU and have machines of the provider in service.
+// findGroups finds the groups whose CPU is read, and that have machines of the provider in service.
 func (m *cloudMeter) findGroups(v fsm.View) {
 	known := map[autoscaling.UID]*cpuGroup{}
 	for _, g := range m.groups {
 		known[g.uid] = g
 	}
 	m.groups = nil
+	read := m.t.usageReaders.read(v)
 	for group := range v.LiveGroups() {
-		if !actsOnCPU(v, group.UID) {
+		if !slices.Contains(read[group.UID].all, autoscaling.MetricCPU) {
 			continue
 		}
 		g := cmp.Or(known[group.UID], &cpuGroup{uid: group.UID, readings: map[autoscaling.InstanceID]cpuReading{}})
@@ -61,23 +63,6 @@ func (m *cloudMeter) findGroups(v fsm.View) {
 			m.groups = append(m.groups, g)
 		}
 	}
-}
-
-func actsOnCPU(v fsm.View, group autoscaling.UID) bool {
-	isCPU := func(m *autoscaling.Metric) bool {
-		return m != nil && m.Source == autoscaling.MetricSourceProvider && m.Name == autoscaling.MetricCPU
-	}
-	for rule := range v.Rules(group) {
-		if m, _ := rule.Measures(); !rule.Disabled && isCPU(m) {
-			return true
-		}
-	}
-	for alarm := range v.AlarmTasks(group) {
-		if !alarm.Disabled && isCPU(&alarm.Metric) {
-			return true
-		}
-	}
-	return false
 }
 
 // instances returns those that count for the group's mean: the ones that warm up only if there is no other.

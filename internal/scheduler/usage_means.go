@@ -3,6 +3,7 @@ package scheduler
 import (
 	"maps"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -30,16 +31,10 @@ type previousMean struct {
 }
 
 // trackedUsage returns measuredGroup.tracked.
-func trackedUsage(v fsm.View, group autoscaling.UID) (tracked uint8) {
-	for rule := range v.Rules(group) {
-		m, _ := rule.Measures()
-		if m == nil || rule.Disabled || m.Source != autoscaling.MetricSourceProvider {
-			continue
-		}
-		for n := range usageMetrics {
-			if usageMetrics[n].name == m.Name {
-				tracked |= 1 << n
-			}
+func trackedUsage(read usageRead) (tracked uint8) {
+	for n := range usageMetrics {
+		if slices.Contains(read.byRules, usageMetrics[n].name) {
+			tracked |= 1 << n
 		}
 	}
 	return tracked

@@ -58,6 +58,7 @@ type Node struct {
 	platform     *platform
 	keys         masterKeys
 	shipper      *metrics.Shipper
+	alarms       alarmIndex
 	cluster      *cluster.Node
 	certificates *pki.Certificates // nil without TLS
 	reports      chan struct{}     // signals new reports of this node's balancers
@@ -279,7 +280,7 @@ func (n *Node) hasCurrentState() bool {
 func (n *Node) takeSamples(from string, parcel []byte) []byte { return n.shipper.Receive(from, parcel) }
 
 func (n *Node) alarmTasks(group autoscaling.UID) iter.Seq[*autoscaling.AlarmTask] {
-	return n.cluster.View().AlarmTasks(group)
+	return n.alarms.reading(n.cluster.View().Reader, group)
 }
 
 func (n *Node) hasGroup(uid autoscaling.UID) bool {

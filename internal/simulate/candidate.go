@@ -1,6 +1,8 @@
 package simulate
 
 import (
+	"cmp"
+	"errors"
 	"slices"
 	"time"
 
@@ -47,12 +49,13 @@ func (c Candidate) validate() error {
 		return refuse("group", c.Name, autoscaling.FieldErrorf("min_size", "%d is not between 0 and max_size %d", g.Min, g.Max))
 	}
 	for _, r := range c.Rules {
-		if err := autoscaling.ValidateRule(r); err != nil {
+		metric, _ := r.Measures()
+		if err := cmp.Or(autoscaling.ValidateRule(r), checkReplayable(metric, r.Disabled)); err != nil {
 			return refuse("rule", r.ID, err)
 		}
 	}
 	for _, a := range c.Alarms {
-		if err := c.validateAlarm(a); err != nil {
+		if err := cmp.Or(c.validateAlarm(a), checkReplayable(&a.Metric, a.Disabled)); err != nil {
 			return refuse("alarm task", a.ID, err)
 		}
 	}
@@ -60,6 +63,14 @@ func (c Candidate) validate() error {
 		if err := c.validateTask(t); err != nil {
 			return refuse("scheduled task", t.ID, err)
 		}
+	}
+	return nil
+}
+
+// checkReplayable refuses a formula that would be evaluated. m may be nil.
+func checkReplayable(m *autoscaling.Metric, isDisabled bool) error {
+	if m.HasFormula() && !isDisabled {
+		return errors.New("a formula cannot be replayed, since a trace has one series: simulate a copy with a plain metric")
 	}
 	return nil
 }

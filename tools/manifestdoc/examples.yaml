@@ -233,6 +233,17 @@ spec:
     target: 6
 ---
 kind: Rule
+metadata: {name: unless-busy, group: web}
+spec:
+  load:
+    perInstance: 20
+    metric:
+      formula: "db > 80 ? 0 : jobs"
+      inputs:
+        jobs: {source: prom, query: sum(jobs_waiting)}
+        db: {group: singleton, source: provider, name: cpu_utilization, statistic: AVERAGE}
+---
+kind: Rule
 metadata: {name: fast, group: web}
 spec:
   latency: {objective: 300ms, percentile: 90, headroom: 5, timeZone: Europe/Berlin}

@@ -19,6 +19,7 @@ import (
 	"github.com/asctl/as/cmd/asctl/manifest"
 	"github.com/asctl/as/cmd/asctl/resource"
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/rpc/convert"
 	"github.com/asctl/as/internal/simulate"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -190,8 +191,17 @@ func references(d *manifest.Document, spec proto.Message) []string {
 			add(targets, h.NotificationTarget)
 		}
 	}
-	if source := resource.SourceReadBy(spec); source != "" {
-		add(namespace+"/metricSources/", source)
-	}
+	add(namespace+"/metricSources/", resource.SourcesReadBy(spec)...)
+	add(namespace+"/groups/", groupsReadBy(spec)...)
 	return names
+}
+
+// groupsReadBy returns the ids of the groups that the formula of a rule or an alarm names.
+func groupsReadBy(spec proto.Message) (ids []string) {
+	for _, input := range convert.InputsOf(spec) {
+		if input.Group != "" {
+			ids = append(ids, input.Group)
+		}
+	}
+	return ids
 }

@@ -76,7 +76,8 @@ func describeGroups(documents []*manifest.Document) bool {
 	return slices.ContainsFunc(documents, func(d *manifest.Document) bool { return d.Kind.Name == resource.Groups.Manifest })
 }
 
-// deletionOrder returns the documents in reverse order, without those that are deleted with their group.
+// deletionOrder returns the documents in reverse order, without those that are deleted with their group. A formula that
+// names another group goes first, since it keeps that group.
 func deletionOrder(documents []*manifest.Document) []*manifest.Document {
 	groups := map[string]bool{}
 	for _, d := range documents {
@@ -86,7 +87,9 @@ func deletionOrder(documents []*manifest.Document) []*manifest.Document {
 	}
 	var order []*manifest.Document
 	for _, d := range slices.Backward(documents) {
-		if !groups[d.Namespace+"/"+d.Group] {
+		if len(groupsReadBy(d.Spec)) > 0 {
+			order = slices.Insert(order, 0, d)
+		} else if !groups[d.Namespace+"/"+d.Group] {
 			order = append(order, d)
 		}
 	}

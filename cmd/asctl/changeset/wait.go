@@ -32,14 +32,14 @@ func (a *Applier) awaitRules(ctx context.Context) (failures error) {
 	for _, s := range a.Steps {
 		switch {
 		case s.Document == nil:
-		case s.Kind == resource.Rules && resource.SourceReadBy(s.Document.Spec) != "":
+		case s.Kind == resource.Rules && len(resource.SourcesReadBy(s.Document.Spec)) > 0:
 			names = append(names, s.Name)
 		case s.Kind == resource.MetricSources:
 			namespace, id := resource.SplitName(s.Name)
 			_, rules, err := resource.Rules.List(ctx, a.Conn, resource.Query{Parent: namespace + "/groups/-"}, 0)
 			failures = errors.Join(failures, err)
 			for _, rule := range rules {
-				if resource.SourceReadBy(rule) == id {
+				if slices.Contains(resource.SourcesReadBy(rule), id) {
 					names = append(names, resource.NameOf(rule))
 				}
 			}

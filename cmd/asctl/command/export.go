@@ -129,8 +129,10 @@ func isSpent(t *pb.ScheduledTask, now time.Time) bool {
 
 // exportReferences writes the configuration, metric source or notification target that a resource refers to.
 func (e *exporter) exportReferences(ctx context.Context, m proto.Message) error {
-	if source := resource.SourceReadBy(m); source != "" {
-		return e.exportSource(ctx, resource.NamespaceIn(resource.NameOf(m)), source)
+	for _, source := range resource.SourcesReadBy(m) {
+		if err := e.exportSource(ctx, resource.NamespaceIn(resource.NameOf(m)), source); err != nil {
+			return err
+		}
 	}
 	k, reference := resource.NotificationTargets, ""
 	switch m := m.(type) {

@@ -36,8 +36,10 @@ func warnOfNewQueue(ctx context.Context, c *call, g *pb.Group) {
 	start := g.Refresh.GetStartTime().AsTime()
 	for _, m := range rules {
 		rule := m.(*pb.Rule)
-		source := sources[resource.SourceReadBy(rule)]
-		hasChanged := isEditedWithDeploy(rule, start) || isEditedWithDeploy(source, start)
+		hasChanged := isEditedWithDeploy(rule, start)
+		for _, id := range resource.SourcesReadBy(rule) {
+			hasChanged = hasChanged || isEditedWithDeploy(sources[id], start)
+		}
 		isNew := rule.GetCreateTime().AsTime().After(firstOfDeploy(g, start))
 		isRecent := hasChanged || isNew
 		if rule.GetLoad() != nil && isRecent {

@@ -2,6 +2,7 @@ package command
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"strconv"
@@ -74,6 +75,8 @@ func readSamples(c *call, words []string) error {
 
 func queryMetricsVerb() verb {
 	var since time.Duration
+	metric := valueIn("METRIC", resource.Field{Path: "metric"})
+	metric.optional = true
 	return verb{
 		name: "query", short: "Show the points of a metric, the oldest first",
 		long: "A terminal shows a plot, or the points with -o table.",
@@ -81,12 +84,15 @@ func queryMetricsVerb() verb {
 			"metric query web cpu_utilization --source provider --since 10m",
 			"metric query web in_service --source group --since 168h --period 5m",
 			"metric query web cpu/recommendation --source rule",
+			"metric query web --formula 'errors / requests' --input errors=balancer:errors --input requests=balancer:requests",
 		},
 		method: "QueryMetrics",
-		args:   []argument{nameIn("parent", resource.Groups), valueIn("METRIC", resource.Field{Path: "metric"})},
+		args:   []argument{nameIn("parent", resource.Groups), metric},
 		flags: []resource.Field{
 			{Flag: "source", Path: "source",
 				Usage: "metric `source`: provider, balancer, group, rule, push (the default) or one that the servers configure"},
+			resource.FormulaField("formula"),
+			resource.InputField("inputs"),
 			{Flag: "statistic", Path: "statistic", Usage: "statistic that makes a point of a period's samples (default AVERAGE)"},
 			{Flag: "period", Path: "period", Usage: "time that each point covers (default 60s)"},
 			{Flag: "start", Path: "start_time", Usage: "time of the first point (default: an hour before the last)"},
@@ -97,6 +103,9 @@ func queryMetricsVerb() verb {
 			units.AcceptDays(c.command.Flags().Lookup("since"))
 		},
 		check: func(c *call) error {
+			if r := c.request.(*pb.QueryMetricsRequest); r.Metric == "" && r.Formula == "" {
+				return errors.New("missing METRIC or --formula")
+			}
 			if since > 0 {
 				c.request.(*pb.QueryMetricsRequest).StartTime = timestamppb.New(c.Now().Add(-since))
 			}

@@ -38,7 +38,7 @@ func plotPoints(c *call, points []*pb.QueryMetricsResponse_Point) error {
 		}
 		values, known = append(values, p.GetValue()), append(known, p.GetValue())
 	}
-	text := plot.Terminal(plotOptions(c, start, step), plot.Series{Name: request.Metric, Values: values})
+	text := plot.Terminal(plotOptions(c, start, step), plot.Series{Name: cmp.Or(request.Metric, "formula"), Values: values})
 	_, err := fmt.Fprintf(c.Out, "%s\n%d points: lowest %s, highest %s, last %s\n",
 		text, len(known), rounded(slices.Min(known)), rounded(slices.Max(known)), rounded(known[len(known)-1]))
 	return err

@@ -41,8 +41,15 @@ func lacksFromQueue(m *pb.Rule) bool {
 }
 
 func canonicalMetric(m *pb.Metric) {
-	if m != nil {
+	if m == nil {
+		return
+	}
+	if m.Formula == "" {
 		m.Source = cmp.Or(m.Source, "push")
-		m.Statistic = cmp.Or(m.Statistic, pb.Metric_AVERAGE)
+	}
+	m.Statistic = cmp.Or(m.Statistic, pb.Metric_AVERAGE)
+	for _, input := range m.Inputs {
+		input.Source = cmp.Or(input.Source, "push")
+		input.Statistic = cmp.Or(input.Statistic, pb.Metric_AVERAGE)
 	}
 }

@@ -110,6 +110,7 @@ func (w walker) spec(labels *yaml.Node) {
 	before := w.found
 	w.message(d.Spec.ProtoReflect(), node, "")
 	d.defaultAdjustment()
+	d.replaceMetric()
 	if !w.stopped {
 		w.validate(d, node, labels)
 	}

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/rpc/convert"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -80,11 +81,14 @@ var measured = map[string][]string{
 // SourceWarning returns a warning if a rule or an alarm names a metric that AS measures and no source, which means push.
 // It returns "" otherwise.
 func SourceWarning(resource protoreflect.ProtoMessage) string {
-	m := metricOf(resource)
-	for source, names := range measured {
-		if m.GetSource() == "" && slices.Contains(names, m.GetName()) {
-			return "the metric " + m.Name + " has no source, so only pushed samples count: set the source to " + source +
-				" for what AS measures, or to push"
+	m := convert.MetricOf(resource)
+	for _, input := range convert.InputsOf(resource) {
+		hasSource := cmp.Or(m.Source, m.Inputs[input.ID].GetSource()) != ""
+		for source, names := range measured {
+			if !hasSource && slices.Contains(names, input.Name) {
+				return "the metric " + input.Name + " has no source, so only pushed samples count: set the source to " + source +
+					" for what AS measures, or to push"
+			}
 		}
 	}
 	return ""
@@ -94,18 +98,27 @@ func SourceWarning(resource protoreflect.ProtoMessage) string {
 func PercentWarning(resource protoreflect.ProtoMessage, path, typed string) string {
 	number, hasSign := strings.CutSuffix(typed, "%")
 	isLevel := path == "threshold" || path == "target_tracking.target" || path == "target_tracking.ceiling"
-	if !hasSign || !isLevel || strings.HasSuffix(metricOf(resource).GetName(), "_utilization") {
+	if !hasSign || !isLevel || strings.HasSuffix(convert.MetricOf(resource).GetName(), "_utilization") {
 		return ""
 	}
 	return typed + " is read as " + number + ", which is right only for a metric from 0 to 100"
 }
 
-func metricOf(resource protoreflect.ProtoMessage) *pb.Metric {
-	if a, ok := resource.(*pb.AlarmTask); ok {
-		return a.Metric
+// replaceMetric lets a formula replace the series that the server's resource reads, and a series its formula.
+func (d *Document) replaceMetric() {
+	for _, metric := range []string{"metric.", "load.metric.", "target_tracking.metric."} {
+		isSet := func(field string) bool { return d.nodes[metric+field] != nil }
+		var cleared []string
+		switch {
+		case isSet("formula"):
+			cleared = []string{"source", "name", "query", "statistic"}
+		case isSet("source"), isSet("name"):
+			cleared = []string{"formula", "inputs"}
+		}
+		for _, field := range slices.DeleteFunc(cleared, isSet) {
+			d.Paths = append(d.Paths, metric+field)
+		}
 	}
-	r, _ := resource.(*pb.Rule)
-	return cmp.Or(r.GetTargetTracking().GetMetric(), r.GetLoad().GetMetric())
 }
 
 // ReadFrom returns the text of the file that `from` names.

@@ -1,7 +1,6 @@
 package resource
 
 import (
-	"cmp"
 	"strconv"
 	"time"
 
@@ -27,6 +26,8 @@ var AlarmTasks = &Kind{
 		{Flag: "source", Path: "metric.source",
 			Usage: "metric `source`: provider, push (the default) or one that the servers configure"},
 		{Flag: "metric-query", Path: "metric.query", Usage: "`query` for a source that takes one, such as PromQL"},
+		FormulaField("metric.formula"),
+		InputField("metric.inputs"),
 		{Flag: "metric-namespace", Path: "metric.namespace", Usage: "`namespace` of the metric in its source"},
 		{Flag: "dimension", Path: "metric.dimensions", Usage: "dimension of the metric in its source; may be repeated"},
 		{Flag: "statistic", Path: "metric.statistic", Usage: "statistic that makes a point of a period's samples (default AVERAGE)"},
@@ -80,6 +81,9 @@ var comparisons = map[pb.AlarmTask_Comparison]string{
 // without a name is shown by its query or its source.
 func alarmCondition(t *pb.AlarmTask) string {
 	m := t.GetMetric()
-	return m.GetStatistic().String() + " " + cmp.Or(m.GetName(), m.GetQuery(), m.GetSource()) + " " + comparisons[t.Comparison] + " " +
-		strconv.FormatFloat(t.GetThreshold(), 'g', -1, 64)
+	subject := m.GetStatistic().String() + " " + metricTitle(m)
+	if m.GetFormula() != "" {
+		subject = "(" + metricTitle(m) + ")"
+	}
+	return subject + " " + comparisons[t.Comparison] + " " + strconv.FormatFloat(t.GetThreshold(), 'g', -1, 64)
 }

@@ -21,7 +21,7 @@ type Field struct {
 	// Path is the field's path from the message on, in proto names: webhook.secret.
 	Path  string
 	Usage string
-	// Parse reads the value of a field that is a message or a list of messages.
+	// Parse reads the value of a field that is a message, or a list or map of messages.
 	Parse func(string) (proto.Message, error)
 	// Preset is the value that create uses if another field of the same message is given and this one is not.
 	Preset string
@@ -199,7 +199,7 @@ func (v *Value) storeIn(m protoreflect.Message) error {
 		for _, pair := range v.given {
 			key, value, sets := strings.Cut(pair, "=")
 			if sets {
-				parsed, err := parseScalar(v.descriptor.MapValue(), value)
+				parsed, err := v.parse(value)
 				if err != nil {
 					return fmt.Errorf("%s: %w", key, err)
 				}
@@ -246,6 +246,8 @@ func (v *Value) parse(s string) (protoreflect.Value, error) {
 			return protoreflect.Value{}, err
 		}
 		return protoreflect.ValueOfMessage(m.ProtoReflect()), nil
+	case v.descriptor.IsMap():
+		return parseScalar(v.descriptor.MapValue(), s)
 	case v.descriptor.Kind() == protoreflect.EnumKind:
 		number, err := parseEnum(v.descriptor.Enum(), s, v.Choices())
 		return protoreflect.ValueOfEnum(number), err

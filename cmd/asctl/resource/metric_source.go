@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/cmd/asctl/output"
-	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/rpc/convert"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"google.golang.org/protobuf/proto"
 )
@@ -78,13 +78,12 @@ func sourceAddress(s *pb.MetricSource) string {
 	return cmp.Or(s.GetRedis().GetUrl(), s.GetHttpJson().GetUrl(), s.GetPrometheus().GetUrl())
 }
 
-// SourceReadBy returns the id of the source that a rule or an alarm reads, or "" if that cannot be a resource.
-func SourceReadBy(m proto.Message) string {
-	alarm, _ := m.(*pb.AlarmTask)
-	rule, _ := m.(*pb.Rule)
-	source := cmp.Or(alarm.GetMetric(), rule.GetTargetTracking().GetMetric(), rule.GetLoad().GetMetric()).GetSource()
-	if autoscaling.HasNames(source) {
-		return ""
+// SourcesReadBy returns the ids of the sources that a rule or an alarm reads, and that can be resources.
+func SourcesReadBy(m proto.Message) (ids []string) {
+	for _, input := range convert.InputsOf(m) {
+		if input.IsPolled() {
+			ids = append(ids, input.Source)
+		}
 	}
-	return source
+	return ids
 }

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/asctl/as/cmd/asctl/output"
+	"github.com/asctl/as/internal/rpc/convert"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -39,8 +40,7 @@ var Rules = &Kind{
 			if r.GetLatency() != nil {
 				return "requests_per_target"
 			}
-			m := cmp.Or(r.GetTargetTracking().GetMetric(), r.GetLoad().GetMetric())
-			return cmp.Or(m.GetName(), m.GetQuery(), m.GetSource())
+			return metricTitle(convert.MetricOf(r))
 		}),
 		output.Col("VALUE", func(r *pb.Rule) string { return measure(ruleStatus(r).Value) }),
 		output.Col("REASON", func(r *pb.Rule) string { return ruleStatus(r).Reason }),

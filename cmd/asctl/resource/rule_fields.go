@@ -35,6 +35,8 @@ var ruleFields = []Field{
 	{Flag: "source", Path: "target_tracking.metric.source",
 		Usage: "metric `source`: provider, balancer, push (the default) or one that the servers configure"},
 	{Flag: "metric-query", Path: "target_tracking.metric.query", Usage: "`query` for a source that takes one, such as PromQL"},
+	FormulaField("target_tracking.metric.formula"),
+	InputField("target_tracking.metric.inputs"),
 	{Flag: "period", Path: "target_tracking.period", Usage: "time between evaluations of the metric (default 15s; with --per-instance 5s)"},
 	{Flag: "scale-in-window", Path: "target_tracking.scale_in_window",
 		Usage: "scale in to the highest recommendation of this time (default 60s; with --per-instance 30s to 75s, by the launch time)"},

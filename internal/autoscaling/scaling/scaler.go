@@ -14,6 +14,8 @@ type Observation struct {
 	// Value is, for a tracking rule, the mean for each unit of capacity in the period that ends now. For a load rule
 	// it is the newest sample.
 	Value float64
+	// Inputs are the values from which a formula has computed Value.
+	Inputs []float64
 	// Time is that of the newest sample. Only single-use groups need it.
 	Time autoscaling.Time
 	// TaskTime is when a worker was last seen to have ended a task. Only load rules get it.

@@ -124,7 +124,7 @@ func (r *ruleState) arithmetic() (why note.Note) {
 	if r.tracking.saturatedFor > 0 {
 		why = note.RecommendsSaturated(rounded(r.seen.Value), why)
 	}
-	why = r.withExtras(why)
+	why = r.withFormula(r.withExtras(why))
 	switch t := &r.tracking; {
 	case r.out >= t.needs:
 	case t.brake == brakeStartup:
@@ -133,6 +133,14 @@ func (r *ruleState) arithmetic() (why note.Note) {
 		why = note.RecommendsUnproven(why, r.out)
 	case t.brake == brakeStalled:
 		why = note.RecommendsStalled(why, r.out, rounded(t.response.serving), rounded(t.response.value))
+	}
+	return why
+}
+
+// withFormula puts the rule's formula with its numbers before what follows from it.
+func (r *ruleState) withFormula(why note.Note) note.Note {
+	if metric, _ := r.rule.Measures(); metric.HasFormula() {
+		return note.FormulaLeadsTo(metric.Arithmetic(r.seen.Inputs, r.seen.Value), why)
 	}
 	return why
 }
@@ -195,7 +203,7 @@ func (r *ruleState) objection(samplesSince autoscaling.Time) note.Note {
 
 func (r *ruleState) whyBlind() note.Note {
 	if r.sight == sightInvalid {
-		return note.RecommendsInvalid(r.seen.Value, r.seen.Serving)
+		return r.withFormula(note.RecommendsInvalid(r.seen.Value, r.seen.Serving))
 	}
 	return r.seen.Why
 }

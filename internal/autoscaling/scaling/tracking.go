@@ -138,11 +138,16 @@ func (r *ruleState) measure(at autoscaling.Time, period time.Duration, ceiling f
 		t.lag.load, t.lag.serving = r.load, r.seen.Serving
 		return total
 	}
-	if s := rule.Metric.Source; s != autoscaling.MetricSourceProvider && s != autoscaling.MetricSourceBalancer {
+	if rule.Metric.ReadsAny(mayLag) {
 		total = r.seen.Value * t.lag.servingOf(at, &r.seen)
 	}
 	r.load, t.saturatedFor = total, 0
 	return total
+}
+
+// mayLag reports whether the input is measured by another program, whose samples may be older than their time says.
+func mayLag(in autoscaling.MetricInput) bool {
+	return in.IsPolled() || in.Source == autoscaling.MetricSourcePush
 }
 
 // saturatedNeed doubles the total of a metric that stays saturated. It doubles again only when the instances of the

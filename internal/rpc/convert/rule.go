@@ -100,7 +100,7 @@ func trackingRule(m *pb.TargetTrackingRule) (*autoscaling.TrackingRule, error) {
 		return nil, autoscaling.FieldErrorf("target_tracking.ceiling", "must be a finite number above 0, not 0")
 	}
 	return &autoscaling.TrackingRule{
-		Metric:         metric(m.GetMetric()),
+		Metric:         Metric(m.GetMetric()),
 		Target:         m.GetTarget(),
 		Predictive:     ValueOr(m.Predictive, true),
 		Headroom:       ValueOr(m.Headroom, autoscaling.DefaultHeadroom),
@@ -117,7 +117,7 @@ func loadRule(m *pb.LoadRule) (*autoscaling.LoadRule, error) {
 		return nil, autoscaling.FieldErrorf("load.per_instance", "is required")
 	}
 	return &autoscaling.LoadRule{
-		Metric:        metric(m.GetMetric()),
+		Metric:        Metric(m.GetMetric()),
 		PerInstance:   m.GetPerInstance(),
 		Period:        m.GetPeriod().AsDuration(),
 		AutoPeriod:    m.Period == nil,

@@ -2,7 +2,11 @@ package convert
 
 import (
 	"cmp"
+	"maps"
+	"slices"
 	"strings"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/asctl/as/internal/autoscaling"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -21,7 +25,7 @@ func AlarmTask(m *pb.AlarmTask, namespace, group string, a *autoscaling.AlarmTas
 	}
 	a.Labels, a.ExternalNames, a.DialectFields = m.GetLabels(), m.GetExternalNames(), m.GetDialectFields()
 	a.Disabled = !ValueOr(m.Enabled, true)
-	a.Metric = metric(m.GetMetric())
+	a.Metric = Metric(m.GetMetric())
 	a.Period = DurationOr(m.GetPeriod(), d.Period)
 	a.Comparison = EnumName[pb.AlarmTask_Comparison, autoscaling.Comparison](m.GetComparison())
 	a.Threshold = m.GetThreshold()
@@ -31,9 +35,12 @@ func AlarmTask(m *pb.AlarmTask, namespace, group string, a *autoscaling.AlarmTas
 	return nil
 }
 
-// metric reads the metric of an alarm or a rule.
-func metric(m *pb.Metric) autoscaling.Metric {
+// Metric reads the metric of an alarm or a rule.
+func Metric(m *pb.Metric) autoscaling.Metric {
 	d := autoscaling.DefaultAlarmTask().Metric
+	if m.GetFormula() != "" {
+		d.Source = ""
+	}
 	return autoscaling.Metric{
 		Source:     cmp.Or(m.GetSource(), d.Source),
 		Namespace:  m.GetNamespace(),
@@ -41,7 +48,36 @@ func metric(m *pb.Metric) autoscaling.Metric {
 		Dimensions: m.GetDimensions(),
 		Query:      m.GetQuery(),
 		Statistic:  cmp.Or(EnumName[pb.Metric_Statistic, autoscaling.Statistic](m.GetStatistic()), d.Statistic),
+		Formula:    m.GetFormula(),
+		Inputs:     metricInputs(m.GetInputs()),
 	}
+}
+
+func metricInputs(given map[string]*pb.Metric_Input) (inputs []autoscaling.MetricInput) {
+	for _, id := range slices.Sorted(maps.Keys(given)) {
+		in := given[id]
+		m := Metric(&pb.Metric{Source: in.GetSource(), Statistic: in.GetStatistic()})
+		inputs = append(inputs, autoscaling.MetricInput{
+			ID: id, Group: in.GetGroup(), Source: m.Source, Name: in.GetName(), Query: in.GetQuery(), Statistic: m.Statistic,
+		})
+	}
+	return inputs
+}
+
+// MetricOf returns the metric of a rule or an alarm. It returns nil for any other message, and for a rule without one.
+func MetricOf(resource proto.Message) *pb.Metric {
+	alarm, _ := resource.(*pb.AlarmTask)
+	rule, _ := resource.(*pb.Rule)
+	return cmp.Or(alarm.GetMetric(), rule.GetTargetTracking().GetMetric(), rule.GetLoad().GetMetric())
+}
+
+// InputsOf returns what a rule or an alarm reads, as autoscaling.Metric.Reads does.
+func InputsOf(resource proto.Message) []autoscaling.MetricInput {
+	m := MetricOf(resource)
+	if m == nil {
+		return nil
+	}
+	return slices.Collect(new(Metric(m)).Reads())
 }
 
 // ScheduledTask writes the fields that callers write into a scheduled task of the group. A field that is not set gets

@@ -30,6 +30,7 @@ func alarmTaskKind(o control.Operations) childKind[autoscaling.AlarmTask, *pb.Al
 		spec:    alarmTaskSpec,
 		initial: autoscaling.DefaultAlarmTask(),
 		read:    readAlarmTask,
+		metric:  func(a *autoscaling.AlarmTask) *autoscaling.Metric { return &a.Metric },
 		create:  o.CreateAlarmTask,
 		update:  o.UpdateAlarmTask,
 		remove:  o.DeleteAlarmTask,

@@ -30,6 +30,8 @@ type childKind[R any, M childMessage] struct {
 	// read writes the fields that callers write into a record of the group. A field that
 	// is not set gets its default.
 	read func(M, control.GroupName, *R) error
+	// metric returns the metric of a record, if it has one. It is nil for kinds without metrics.
+	metric func(*R) *autoscaling.Metric
 
 	create func(*fsm.Tx, control.CreateChildRequest[R]) (*R, error)
 	update func(*fsm.Tx, control.UpdateChildRequest[R]) (*R, error)
@@ -82,13 +84,22 @@ func newChildren[R any, M childMessage](a *api, kind childKind[R, M]) children[R
 
 func (c children[R, M]) createChild(ctx context.Context, req createRequest, id string, given M) (M, error) {
 	parent, record := groupName(req.GetParent()), c.kind.initial
-	if err := c.kind.read(given, parent, &record); err != nil {
+	if err := c.write(ctx, given, parent, &record); err != nil {
 		var none M
 		return none, err
 	}
 	return change(ctx, c.api, req, c.kind.create, control.CreateChildRequest[R]{
 		Parent: parent, NewMeta: newMeta(id, given), Record: record,
 	}, c.answer(parent))
+}
+
+// write puts the caller's fields into a record, and refuses a change of its metric that the caller may not make.
+func (c children[R, M]) write(ctx context.Context, given M, parent control.GroupName, record *R) error {
+	was := *record
+	if err := c.kind.read(given, parent, record); err != nil || c.kind.metric == nil {
+		return err
+	}
+	return checkSeesInputs(ctx, c.kind.metric(record), c.kind.metric(&was))
 }
 
 func (c children[R, M]) getChild(ctx context.Context, req getRequest) (M, error) {
@@ -158,7 +169,7 @@ func (c children[R, M]) updateChild(ctx context.Context, req updateRequest, give
 		changed := c.kind.spec(was)
 		mask.Apply(changed, given)
 		asked.Record = *was
-		if err := c.kind.read(changed, parent, &asked.Record); err != nil {
+		if err := c.write(ctx, changed, parent, &asked.Record); err != nil {
 			return nil, err
 		}
 		return c.kind.update(tx, asked)

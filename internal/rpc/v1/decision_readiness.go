@@ -49,7 +49,7 @@ func (s decisionService) inheritedCheckDoubts(ctx context.Context, r fsm.Reader,
 	})
 }
 
-// sourceDoubts polls the source that the rule reads, if it is one of the namespace. The rule's status may be a period old.
+// sourceDoubts polls the sources of the namespace that the rule reads. The rule's status may be a period old.
 func (s decisionService) sourceDoubts(ctx context.Context, r fsm.Reader, g *autoscaling.Group, id string) []explain.Doubt {
 	if id == "" {
 		return nil
@@ -62,14 +62,16 @@ func (s decisionService) sourceDoubts(ctx context.Context, r fsm.Reader, g *auto
 		return nil
 	}
 	metric, _ := rule.Measures()
-	if metric == nil || r.MetricSource(g.Namespace, metric.Source) == nil {
-		return nil
-	}
-	source := r.MetricSource(g.Namespace, metric.Source)
-	if _, _, err := s.poll(ctx, r, source, metric.Query); err != nil {
-		d := readiness.SourceDoubt(id, source.ID, err.Error())
-		d.Since = max(rule.UpdateTime, source.UpdateTime)
-		return []explain.Doubt{d}
+	for input := range metric.Reads() {
+		source := r.MetricSource(g.Namespace, input.Source)
+		if source == nil {
+			continue
+		}
+		if _, _, err := s.poll(ctx, r, source, input.Query); err != nil {
+			d := readiness.SourceDoubt(id, source.ID, err.Error())
+			d.Since = max(rule.UpdateTime, source.UpdateTime)
+			return []explain.Doubt{d}
+		}
 	}
 	return nil
 }

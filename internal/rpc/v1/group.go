@@ -146,13 +146,16 @@ func (s groupService) UpdateGroup(ctx context.Context, req *pb.UpdateGroupReques
 }
 
 func (s groupService) DeleteGroup(ctx context.Context, req *pb.DeleteGroupRequest) (*pb.Activity, error) {
-	warning := describeFormerJobsIn(s.node.View().Reader, groupName(req.GetName()))
+	r, name := s.node.View().Reader, groupName(req.GetName())
+	warnings := []string{describeFormerJobsIn(r, name), describeReaders(r, name)}
 	activity, err := startActivity(ctx, s.api, req, s.operations.DeleteGroup, control.DeleteGroupRequest{
 		Caller: caller(ctx, req), Name: groupName(req.GetName()), Force: req.GetForce(), SkipHooks: req.GetSkipHooks(),
 		UnlessProtectedTask: req.GetUnlessProtectedTask(),
 	})
-	if err == nil && warning != "" {
-		rpc.Warn(ctx, warning)
+	for _, warning := range warnings {
+		if err == nil && warning != "" {
+			rpc.Warn(ctx, warning)
+		}
 	}
 	return activity, err
 }

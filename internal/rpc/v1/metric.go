@@ -21,6 +21,7 @@ type metricService struct {
 	pb.UnimplementedMetricServiceServer
 	*api
 	sizes *sizeLog
+	poll  PollSource
 }
 
 // The defaults and the limit of a query.
@@ -111,7 +112,15 @@ func (s metricService) QueryMetrics(
 	if err != nil {
 		return nil, err
 	}
-	points, err := s.points(v, g, q)
+	var points []metrics.Point
+	switch {
+	case req.GetFormula() != "" || len(req.GetInputs()) > 0:
+		points, err = s.formulaPoints(ctx, v, g, req, q)
+	case q.Metric == "":
+		err = autoscaling.FieldErrorf("metric", "is required, unless there is a formula")
+	default:
+		points, err = s.points(v, g, q)
+	}
 	if err != nil {
 		return nil, err
 	}

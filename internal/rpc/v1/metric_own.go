@@ -31,10 +31,10 @@ func (s metricService) points(v fsm.View, g *autoscaling.Group, q metrics.Query)
 
 // groupPoints returns the sizes that this node has seen, and those of the history before them.
 func (s metricService) groupPoints(v fsm.View, g *autoscaling.Group, q metrics.Query) ([]metrics.Point, error) {
-	metric := slices.Index(sizeMetrics, q.Metric)
+	metric := slices.Index(autoscaling.SizeMetrics, q.Metric)
 	if metric < 0 {
 		return nil, autoscaling.FieldErrorf("metric", "%q is not a metric of the source %q, which has %s",
-			q.Metric, q.Source, strings.Join(sizeMetrics, ", "))
+			q.Metric, q.Source, strings.Join(autoscaling.SizeMetrics, ", "))
 	}
 	now := s.node.Now()
 	spans := s.sizes.spans(v, g, metric, now)
@@ -44,7 +44,7 @@ func (s metricService) groupPoints(v fsm.View, g *autoscaling.Group, q metrics.Q
 	return pointsOf(spans, q, now), nil
 }
 
-// sizesInHistory are the sizeMetrics that the history has.
+// sizesInHistory are the SizeMetrics that the history has.
 var sizesInHistory = map[string]func(autoscaling.HistorySlot) float64{
 	"desired":    func(s autoscaling.HistorySlot) float64 { return float64(s.Desired) },
 	"in_service": func(s autoscaling.HistorySlot) float64 { return float64(s.InService) },

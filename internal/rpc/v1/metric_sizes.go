@@ -13,20 +13,13 @@ import (
 	"github.com/asctl/as/internal/rpc"
 )
 
-// size has the values of sizeMetrics, in their order.
-type size [5]int32
-
-// sizeMetrics are the metrics of the source "group".
-var sizeMetrics = []string{"desired", "in_service", "pending", "min", "max"}
-
 // sizeOf returns false if the group does not exist.
-func sizeOf(v fsm.View, uid autoscaling.UID) (size, bool) {
+func sizeOf(v fsm.View, uid autoscaling.UID) (lifecycle.Sizes, bool) {
 	g := v.Group(uid)
 	if g == nil || g.State == autoscaling.GroupDeleted {
-		return size{}, false
+		return lifecycle.Sizes{}, false
 	}
-	c := v.Counts(uid)
-	return size{g.Desired, c.Serving, lifecycle.LaunchingCount(c), g.Min, g.Max}, true
+	return lifecycle.SizesOf(v.Reader, g), true
 }
 
 // sizeLog remembers the sizes that groups had before each change, so an idle group costs neither time nor memory. Each
@@ -47,7 +40,7 @@ type pastSizes struct {
 
 type pastSize struct {
 	until autoscaling.Time
-	size  size
+	size  lifecycle.Sizes
 }
 
 const (
@@ -152,14 +145,14 @@ func (l *sizeLog) sweep(now autoscaling.Time) {
 	}
 }
 
-// spans returns one of the sizeMetrics of a group in v, by its index. The last span has no end.
+// spans returns one of the SizeMetrics of a group in v, by its index. The last span has no end.
 func (l *sizeLog) spans(v fsm.View, g *autoscaling.Group, metric int, now autoscaling.Time) []span {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	past := l.groups[g.UID]
 	from := max(l.since, past.since, createdBy(&g.Meta, now), now.Add(-autoscaling.MinutesKept))
 	var all []span
-	add := func(s size, until autoscaling.Time) {
+	add := func(s lifecycle.Sizes, until autoscaling.Time) {
 		if until > from {
 			all, from = append(all, span{from, until, float64(s[metric])}), until
 		}

@@ -30,7 +30,7 @@ func TestPastSizesAreBounded(t *testing.T) {
 	l := &sizeLog{groups: map[autoscaling.UID]pastSizes{}}
 	var past pastSizes
 	for n := range maxPastSizesShare + 1 {
-		past.all = append(past.all, pastSize{secondAt(n), size{int32(n)}})
+		past.all = append(past.all, pastSize{secondAt(n), [5]int32{int32(n)}})
 	}
 	now := secondAt(maxPastSizesShare)
 	kept := l.trimmed(past, now)

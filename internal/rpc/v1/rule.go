@@ -37,10 +37,16 @@ func ruleKind(o control.Operations) childKind[autoscaling.Rule, *pb.Rule] {
 		message: ruleMessage,
 		spec:    ruleSpec,
 		read:    readRule,
+		metric:  ruleMetric,
 		create:  o.CreateRule,
 		update:  o.UpdateRule,
 		remove:  o.DeleteRule,
 	}
+}
+
+func ruleMetric(r *autoscaling.Rule) *autoscaling.Metric {
+	m, _ := r.Measures()
+	return m
 }
 
 func (s ruleService) CreateRule(ctx context.Context, req *pb.CreateRuleRequest) (*pb.Rule, error) {

@@ -117,7 +117,18 @@ func trackingRuleMessage(t *autoscaling.TrackingRule) *pb.TargetTrackingRule {
 
 // metricMessage shows the metric of a rule or an alarm.
 func metricMessage(m *autoscaling.Metric) *pb.Metric {
+	var inputs map[string]*pb.Metric_Input
+	if m.HasFormula() {
+		inputs = map[string]*pb.Metric_Input{}
+	}
+	for _, in := range m.Inputs {
+		inputs[in.ID] = &pb.Metric_Input{
+			Group: in.Group, Source: in.Source, Name: in.Name, Query: in.Query,
+			Statistic: enum[pb.Metric_Statistic](pb.Metric_Statistic_value, string(in.Statistic)),
+		}
+	}
 	return &pb.Metric{
+		Formula: m.Formula, Inputs: inputs,
 		Source: m.Source, Namespace: m.Namespace, Name: m.Name, Dimensions: m.Dimensions, Query: m.Query,
 		Statistic: enum[pb.Metric_Statistic](pb.Metric_Statistic_value, string(m.Statistic)),
 	}

@@ -178,7 +178,7 @@ func Register(server *rpc.Server, cfg Config) alerting.Source {
 		{pb.NotificationService_ServiceDesc, newNotificationService(a)},
 		{pb.ActivityService_ServiceDesc, activityService{api: a}},
 		{pb.DecisionService_ServiceDesc, decisions},
-		{pb.MetricService_ServiceDesc, metricService{api: a, sizes: sizes}},
+		{pb.MetricService_ServiceDesc, metricService{api: a, sizes: sizes, poll: cfg.PollSource}},
 		{pb.MetricSourceService_ServiceDesc, sourceService{api: a, poll: cfg.PollSource}},
 		{pb.RequestService_ServiceDesc, requestService{api: a, log: cfg.Requests, self: cfg.NodeID}},
 		{pb.EventService_ServiceDesc, events},

@@ -58,8 +58,7 @@ func (a *api) warn(ctx context.Context, response proto.Message) {
 			}
 		}
 	case *pb.AlarmTask:
-		a.warnOfCloudMetric(ctx, m.GetName(), m.GetMetric())
-		a.warnOfNoBalancer(ctx, "alarm", m.GetName(), m.GetMetric())
+		a.warnOfInputs(ctx, "alarm", m)
 		a.warnOfAlarmWithoutStep(ctx, m)
 		name := childName(m.GetName())
 		task := autoscaling.AlarmTask{
@@ -68,10 +67,6 @@ func (a *api) warn(ctx context.Context, response proto.Message) {
 		}
 		if err := autoscaling.ValidateCondition(&task); err != nil {
 			rpc.Warn(ctx, fmt.Sprintf("alarm %s/%s will not work as written: %v", name.Group, name.ID, err))
-		}
-		if m.GetMetric().GetStatistic() == pb.Metric_SUM && !autoscaling.HasNames(task.Metric.Source) {
-			rpc.Warn(ctx, fmt.Sprintf("alarm %s/%s: SUM counts the value of the metric source %q once for each poll; "+
-				"use AVERAGE or MAXIMUM, or sum in the query", name.Group, name.ID, task.Metric.Source))
 		}
 	}
 }

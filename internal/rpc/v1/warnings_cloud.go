@@ -52,18 +52,6 @@ func (a *api) cloudOf(g *autoscaling.Group) string {
 	return v.Template.Provider
 }
 
-// warnOfCloudMetric warns of a rule or an alarm on a metric that the group's cloud does not measure.
-func (a *api) warnOfCloudMetric(ctx context.Context, resource string, metric *pb.Metric) {
-	if len(a.operations.Ownership.Clouds) == 0 || metric.GetSource() != autoscaling.MetricSourceProvider {
-		return
-	}
-	name := childName(resource)
-	g := a.node.View().GroupByID(name.Namespace, name.Group)
-	if g != nil && a.lacksMetric(a.cloudOf(g), metric.GetName()) {
-		warnOfNoUsage(ctx, g, metric.GetName())
-	}
-}
-
 // warnOfCloudGroups warns of the first group that the configuration leaves without the metrics that it scales on,
 // and of host groups whose types it mixes.
 func (a *api) warnOfCloudGroups(ctx context.Context, c *pb.Configuration) {
@@ -79,18 +67,17 @@ func (a *api) warnOfCloudGroups(ctx context.Context, c *pb.Configuration) {
 }
 
 func (a *api) warnOfStoredUsage(ctx context.Context, g *autoscaling.Group, cloud string) (warned bool) {
-	isBlind := func(m *autoscaling.Metric) bool {
-		return m != nil && m.Source == autoscaling.MetricSourceProvider && a.lacksMetric(cloud, m.Name)
+	if cloud == "" {
+		return false
 	}
-	for rule := range a.node.View().Rules(g.UID) {
-		if m, _ := rule.Measures(); isBlind(m) {
-			warnOfNoUsage(ctx, g, m.Name)
-			return true
-		}
+	r := a.node.View().Reader
+	readings := slices.DeleteFunc(slices.Collect(lifecycle.Readings(r, g.UID)), func(r lifecycle.Reading) bool { return !r.IsOf(g) })
+	for _, reading := range lifecycle.ReadersOf(r, g) {
+		readings = append(readings, reading)
 	}
-	for alarm := range a.node.View().AlarmTasks(g.UID) {
-		if isBlind(&alarm.Metric) {
-			warnOfNoUsage(ctx, g, alarm.Metric.Name)
+	for _, reading := range readings {
+		if reading.Source == autoscaling.MetricSourceProvider && a.lacksMetric(cloud, reading.Name) {
+			warnOfNoUsage(ctx, g, reading.Name)
 			return true
 		}
 	}

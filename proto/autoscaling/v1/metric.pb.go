@@ -90,7 +90,7 @@ func (Metric_Statistic) EnumDescriptor() ([]byte, []int) {
 	return file_autoscaling_v1_metric_proto_rawDescGZIP(), []int{0, 0}
 }
 
-// A metric, as alarms name it.
+// A metric, as rules and alarms name it: one series of a source, or a formula over several.
 type Metric struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Name of the source: `push` for samples of PutMetrics, `provider` for those of the compute provider, averaged over
@@ -110,7 +110,13 @@ type Metric struct {
 	// How an alarm combines the samples of a period. A rule takes only AVERAGE.
 	Statistic Metric_Statistic `protobuf:"varint,5,opt,name=statistic,proto3,enum=autoscaling.v1.Metric_Statistic" json:"statistic,omitempty"`
 	// Required for sources that take queries, in their own language, e.g. PromQL for those of type `prometheus`.
-	Query         string `protobuf:"bytes,6,opt,name=query,proto3" json:"query,omitempty"`
+	Query string `protobuf:"bytes,6,opt,name=query,proto3" json:"query,omitempty"`
+	// Computes the metric from `inputs`, in place of a source. It may have numbers, `+ - * / **`, comparisons, `and`, `or`,
+	// `not`, `? :`, `min`, `max`, `abs`, `ceil` and `floor`, in up to 200 nodes and 1000 bytes. A condition yields 1 or 0.
+	// A missing input, or a result that is not finite, is no data.
+	Formula string `protobuf:"bytes,7,opt,name=formula,proto3" json:"formula,omitempty"`
+	// The 1 to 10 metrics that `formula` reads, by their names in it.
+	Inputs        map[string]*Metric_Input `protobuf:"bytes,8,rep,name=inputs,proto3" json:"inputs,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -185,6 +191,20 @@ func (x *Metric) GetQuery() string {
 		return x.Query
 	}
 	return ""
+}
+
+func (x *Metric) GetFormula() string {
+	if x != nil {
+		return x.Formula
+	}
+	return ""
+}
+
+func (x *Metric) GetInputs() map[string]*Metric_Input {
+	if x != nil {
+		return x.Inputs
+	}
+	return nil
 }
 
 // One measurement.
@@ -498,7 +518,7 @@ type QueryMetricsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// `namespaces/{namespace}/groups/{group}`.
 	Parent string `protobuf:"bytes,1,opt,name=parent,proto3" json:"parent,omitempty"`
-	// The metric's name.
+	// The metric's name. Required unless there is a formula.
 	Metric string `protobuf:"bytes,2,opt,name=metric,proto3" json:"metric,omitempty"`
 	// Name of the metric source; default `push`.
 	Source string `protobuf:"bytes,3,opt,name=source,proto3" json:"source,omitempty"`
@@ -509,7 +529,13 @@ type QueryMetricsRequest struct {
 	// Default now.
 	EndTime *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
 	// Length of the period that each point covers; 1 to 86400 s, default 60 s.
-	Period        *durationpb.Duration `protobuf:"bytes,7,opt,name=period,proto3" json:"period,omitempty"`
+	Period *durationpb.Duration `protobuf:"bytes,7,opt,name=period,proto3" json:"period,omitempty"`
+	// A formula as that of a `Metric`, in place of `metric`, `source` and `statistic`. A period has a point if each input
+	// has one, and the result is finite. A source of the namespace that has no samples is polled once for the newest period,
+	// if `end_time` is unset and the caller may test the source.
+	Formula string `protobuf:"bytes,8,opt,name=formula,proto3" json:"formula,omitempty"`
+	// The metrics that `formula` reads, by their names in it.
+	Inputs        map[string]*Metric_Input `protobuf:"bytes,9,rep,name=inputs,proto3" json:"inputs,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -593,6 +619,20 @@ func (x *QueryMetricsRequest) GetPeriod() *durationpb.Duration {
 	return nil
 }
 
+func (x *QueryMetricsRequest) GetFormula() string {
+	if x != nil {
+		return x.Formula
+	}
+	return ""
+}
+
+func (x *QueryMetricsRequest) GetInputs() map[string]*Metric_Input {
+	if x != nil {
+		return x.Inputs
+	}
+	return nil
+}
+
 type QueryMetricsResponse struct {
 	state         protoimpl.MessageState        `protogen:"open.v1"`
 	Points        []*QueryMetricsResponse_Point `protobuf:"bytes,1,rep,name=points,proto3" json:"points,omitempty"`
@@ -637,12 +677,95 @@ func (x *QueryMetricsResponse) GetPoints() []*QueryMetricsResponse_Point {
 	return nil
 }
 
+// A metric that a formula reads.
+type Metric_Input struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Name of the source, as for any metric, or `group` for a group's sizes. Default `push`.
+	Source string `protobuf:"bytes,1,opt,name=source,proto3" json:"source,omitempty"`
+	// The metric's name. `group` has `desired`, `in_service`, `pending`, `min` and `max`.
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// Required for sources that take queries.
+	Query string `protobuf:"bytes,3,opt,name=query,proto3" json:"query,omitempty"`
+	// How an alarm or a query combines the samples of a period, before the formula is applied. A rule takes only AVERAGE.
+	Statistic Metric_Statistic `protobuf:"varint,4,opt,name=statistic,proto3,enum=autoscaling.v1.Metric_Statistic" json:"statistic,omitempty"`
+	// Id of the group of the namespace whose metric this is, for `push`, `provider`, `balancer` and `group`. The caller
+	// must have the right to view it. Default: the group of the rule, alarm or query.
+	Group         string `protobuf:"bytes,5,opt,name=group,proto3" json:"group,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Metric_Input) Reset() {
+	*x = Metric_Input{}
+	mi := &file_autoscaling_v1_metric_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Metric_Input) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Metric_Input) ProtoMessage() {}
+
+func (x *Metric_Input) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_metric_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Metric_Input.ProtoReflect.Descriptor instead.
+func (*Metric_Input) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_metric_proto_rawDescGZIP(), []int{0, 0}
+}
+
+func (x *Metric_Input) GetSource() string {
+	if x != nil {
+		return x.Source
+	}
+	return ""
+}
+
+func (x *Metric_Input) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Metric_Input) GetQuery() string {
+	if x != nil {
+		return x.Query
+	}
+	return ""
+}
+
+func (x *Metric_Input) GetStatistic() Metric_Statistic {
+	if x != nil {
+		return x.Statistic
+	}
+	return Metric_STATISTIC_UNSPECIFIED
+}
+
+func (x *Metric_Input) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
 type QueryMetricsResponse_Point struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Start of the period.
 	Time  *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"`
 	Value *float64               `protobuf:"fixed64,2,opt,name=value,proto3,oneof" json:"value,omitempty"`
-	// Number of samples in the period.
+	// Number of samples in the period. For a formula it is that of the input with the fewest.
 	Samples       *int32 `protobuf:"varint,3,opt,name=samples,proto3,oneof" json:"samples,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -650,7 +773,7 @@ type QueryMetricsResponse_Point struct {
 
 func (x *QueryMetricsResponse_Point) Reset() {
 	*x = QueryMetricsResponse_Point{}
-	mi := &file_autoscaling_v1_metric_proto_msgTypes[9]
+	mi := &file_autoscaling_v1_metric_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -662,7 +785,7 @@ func (x *QueryMetricsResponse_Point) String() string {
 func (*QueryMetricsResponse_Point) ProtoMessage() {}
 
 func (x *QueryMetricsResponse_Point) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_metric_proto_msgTypes[9]
+	mi := &file_autoscaling_v1_metric_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -703,7 +826,7 @@ var File_autoscaling_v1_metric_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_metric_proto_rawDesc = "" +
 	"\n" +
-	"\x1bautoscaling/v1/metric.proto\x12\x0eautoscaling.v1\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xed\x03\n" +
+	"\x1bautoscaling/v1/metric.proto\x12\x0eautoscaling.v1\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x88\a\n" +
 	"\x06Metric\x12\x1f\n" +
 	"\x06source\x18\x01 \x01(\tB\a\xbaH\x04r\x02\x18?R\x06source\x12&\n" +
 	"\tnamespace\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\tnamespace\x12\x1c\n" +
@@ -712,10 +835,22 @@ const file_autoscaling_v1_metric_proto_rawDesc = "" +
 	"dimensions\x18\x04 \x03(\v2&.autoscaling.v1.Metric.DimensionsEntryB\x18\xbaH\x15\x9a\x01\x12\x10\x1e\"\ar\x05\x10\x01\x18\xff\x01*\x05r\x03\x18\xff\x01R\n" +
 	"dimensions\x12H\n" +
 	"\tstatistic\x18\x05 \x01(\x0e2 .autoscaling.v1.Metric.StatisticB\b\xbaH\x05\x82\x01\x02\x10\x01R\tstatistic\x12\x1e\n" +
-	"\x05query\x18\x06 \x01(\tB\b\xbaH\x05r\x03\x18\x80 R\x05query\x1a=\n" +
+	"\x05query\x18\x06 \x01(\tB\b\xbaH\x05r\x03\x18\x80 R\x05query\x12\"\n" +
+	"\aformula\x18\a \x01(\tB\b\xbaH\x05r\x03\x18\x80 R\aformula\x12J\n" +
+	"\x06inputs\x18\b \x03(\v2\".autoscaling.v1.Metric.InputsEntryB\x0e\xbaH\v\x9a\x01\b\x10\n" +
+	"\"\x04r\x02\x18?R\x06inputs\x1a\xcf\x01\n" +
+	"\x05Input\x12\x1f\n" +
+	"\x06source\x18\x01 \x01(\tB\a\xbaH\x04r\x02\x18?R\x06source\x12\x1c\n" +
+	"\x04name\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\x04name\x12\x1e\n" +
+	"\x05query\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80 R\x05query\x12H\n" +
+	"\tstatistic\x18\x04 \x01(\x0e2 .autoscaling.v1.Metric.StatisticB\b\xbaH\x05\x82\x01\x02\x10\x01R\tstatistic\x12\x1d\n" +
+	"\x05group\x18\x05 \x01(\tB\a\xbaH\x04r\x02\x18?R\x05group\x1a=\n" +
 	"\x0fDimensionsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"q\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1aW\n" +
+	"\vInputsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x122\n" +
+	"\x05value\x18\x02 \x01(\v2\x1c.autoscaling.v1.Metric.InputR\x05value:\x028\x01\"q\n" +
 	"\tStatistic\x12\x19\n" +
 	"\x15STATISTIC_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aAVERAGE\x10\x01\x12\v\n" +
@@ -747,17 +882,23 @@ const file_autoscaling_v1_metric_proto_rawDesc = "" +
 	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly\"H\n" +
 	"\x18PutMetricsStreamResponse\x12\x1f\n" +
 	"\baccepted\x18\x01 \x01(\x05H\x00R\baccepted\x88\x01\x01B\v\n" +
-	"\t_accepted\"\xba\x03\n" +
+	"\t_accepted\"\x8a\x05\n" +
 	"\x13QueryMetricsRequest\x12Y\n" +
-	"\x06parent\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12&\n" +
-	"\x06metric\x18\x02 \x01(\tB\x0e\xe2A\x01\x02\xbaH\ar\x05\x10\x01\x18\xff\x01R\x06metric\x12\x1f\n" +
+	"\x06parent\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x06parent\x12 \n" +
+	"\x06metric\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\xff\x01R\x06metric\x12\x1f\n" +
 	"\x06source\x18\x03 \x01(\tB\a\xbaH\x04r\x02\x18?R\x06source\x12H\n" +
 	"\tstatistic\x18\x04 \x01(\x0e2 .autoscaling.v1.Metric.StatisticB\b\xbaH\x05\x82\x01\x02\x10\x01R\tstatistic\x129\n" +
 	"\n" +
 	"start_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x125\n" +
 	"\bend_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x12C\n" +
 	"\x06period\x18\a \x01(\v2\x19.google.protobuf.DurationB\x10\xbaH\r\xaa\x01\n" +
-	"\"\x04\b\x80\xa3\x052\x02\b\x01R\x06period\"\xe4\x01\n" +
+	"\"\x04\b\x80\xa3\x052\x02\b\x01R\x06period\x12\"\n" +
+	"\aformula\x18\b \x01(\tB\b\xbaH\x05r\x03\x18\x80 R\aformula\x12W\n" +
+	"\x06inputs\x18\t \x03(\v2/.autoscaling.v1.QueryMetricsRequest.InputsEntryB\x0e\xbaH\v\x9a\x01\b\x10\n" +
+	"\"\x04r\x02\x18?R\x06inputs\x1aW\n" +
+	"\vInputsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x122\n" +
+	"\x05value\x18\x02 \x01(\v2\x1c.autoscaling.v1.Metric.InputR\x05value:\x028\x01\"\xe4\x01\n" +
 	"\x14QueryMetricsResponse\x12B\n" +
 	"\x06points\x18\x01 \x03(\v2*.autoscaling.v1.QueryMetricsResponse.PointR\x06points\x1a\x87\x01\n" +
 	"\x05Point\x12.\n" +
@@ -766,12 +907,12 @@ const file_autoscaling_v1_metric_proto_rawDesc = "" +
 	"\asamples\x18\x03 \x01(\x05H\x01R\asamples\x88\x01\x01B\b\n" +
 	"\x06_valueB\n" +
 	"\n" +
-	"\b_samples2\xce\x03\n" +
+	"\b_samples2\x85\x04\n" +
 	"\rMetricService\x12\x92\x01\n" +
 	"\n" +
 	"PutMetrics\x12!.autoscaling.v1.PutMetricsRequest\x1a\".autoscaling.v1.PutMetricsResponse\"=\x80\xce\x18\x06\x82\xd3\xe4\x93\x023:\x01*\"./v1/{parent=namespaces/*/groups/*}/metrics:put\x12\x8d\x01\n" +
-	"\x10PutMetricsStream\x12'.autoscaling.v1.PutMetricsStreamRequest\x1a(.autoscaling.v1.PutMetricsStreamResponse\"$\x80\xce\x18\x06\x82\xd3\xe4\x93\x02\x1a:\x01*\"\x15/v1/metrics:putStream(\x01\x12\x97\x01\n" +
-	"\fQueryMetrics\x12#.autoscaling.v1.QueryMetricsRequest\x1a$.autoscaling.v1.QueryMetricsResponse\"<\x80\xce\x18\x03\x82\xd3\xe4\x93\x022\x120/v1/{parent=namespaces/*/groups/*}/metrics:queryB8Z6github.com/asctl/as/proto/autoscaling/v1;autoscalingv1b\x06proto3"
+	"\x10PutMetricsStream\x12'.autoscaling.v1.PutMetricsStreamRequest\x1a(.autoscaling.v1.PutMetricsStreamResponse\"$\x80\xce\x18\x06\x82\xd3\xe4\x93\x02\x1a:\x01*\"\x15/v1/metrics:putStream(\x01\x12\xce\x01\n" +
+	"\fQueryMetrics\x12#.autoscaling.v1.QueryMetricsRequest\x1a$.autoscaling.v1.QueryMetricsResponse\"s\x80\xce\x18\x03\x82\xd3\xe4\x93\x02iZ5:\x01*\"0/v1/{parent=namespaces/*/groups/*}/metrics:query\x120/v1/{parent=namespaces/*/groups/*}/metrics:queryB8Z6github.com/asctl/as/proto/autoscaling/v1;autoscalingv1b\x06proto3"
 
 var (
 	file_autoscaling_v1_metric_proto_rawDescOnce sync.Once
@@ -786,7 +927,7 @@ func file_autoscaling_v1_metric_proto_rawDescGZIP() []byte {
 }
 
 var file_autoscaling_v1_metric_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_autoscaling_v1_metric_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+var file_autoscaling_v1_metric_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_autoscaling_v1_metric_proto_goTypes = []any{
 	(Metric_Statistic)(0),              // 0: autoscaling.v1.Metric.Statistic
 	(*Metric)(nil),                     // 1: autoscaling.v1.Metric
@@ -797,34 +938,42 @@ var file_autoscaling_v1_metric_proto_goTypes = []any{
 	(*PutMetricsStreamResponse)(nil),   // 6: autoscaling.v1.PutMetricsStreamResponse
 	(*QueryMetricsRequest)(nil),        // 7: autoscaling.v1.QueryMetricsRequest
 	(*QueryMetricsResponse)(nil),       // 8: autoscaling.v1.QueryMetricsResponse
-	nil,                                // 9: autoscaling.v1.Metric.DimensionsEntry
-	(*QueryMetricsResponse_Point)(nil), // 10: autoscaling.v1.QueryMetricsResponse.Point
-	(*timestamppb.Timestamp)(nil),      // 11: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),        // 12: google.protobuf.Duration
+	(*Metric_Input)(nil),               // 9: autoscaling.v1.Metric.Input
+	nil,                                // 10: autoscaling.v1.Metric.DimensionsEntry
+	nil,                                // 11: autoscaling.v1.Metric.InputsEntry
+	nil,                                // 12: autoscaling.v1.QueryMetricsRequest.InputsEntry
+	(*QueryMetricsResponse_Point)(nil), // 13: autoscaling.v1.QueryMetricsResponse.Point
+	(*timestamppb.Timestamp)(nil),      // 14: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),        // 15: google.protobuf.Duration
 }
 var file_autoscaling_v1_metric_proto_depIdxs = []int32{
-	9,  // 0: autoscaling.v1.Metric.dimensions:type_name -> autoscaling.v1.Metric.DimensionsEntry
+	10, // 0: autoscaling.v1.Metric.dimensions:type_name -> autoscaling.v1.Metric.DimensionsEntry
 	0,  // 1: autoscaling.v1.Metric.statistic:type_name -> autoscaling.v1.Metric.Statistic
-	11, // 2: autoscaling.v1.Sample.time:type_name -> google.protobuf.Timestamp
-	2,  // 3: autoscaling.v1.PutMetricsRequest.samples:type_name -> autoscaling.v1.Sample
-	2,  // 4: autoscaling.v1.PutMetricsStreamRequest.samples:type_name -> autoscaling.v1.Sample
-	0,  // 5: autoscaling.v1.QueryMetricsRequest.statistic:type_name -> autoscaling.v1.Metric.Statistic
-	11, // 6: autoscaling.v1.QueryMetricsRequest.start_time:type_name -> google.protobuf.Timestamp
-	11, // 7: autoscaling.v1.QueryMetricsRequest.end_time:type_name -> google.protobuf.Timestamp
-	12, // 8: autoscaling.v1.QueryMetricsRequest.period:type_name -> google.protobuf.Duration
-	10, // 9: autoscaling.v1.QueryMetricsResponse.points:type_name -> autoscaling.v1.QueryMetricsResponse.Point
-	11, // 10: autoscaling.v1.QueryMetricsResponse.Point.time:type_name -> google.protobuf.Timestamp
-	3,  // 11: autoscaling.v1.MetricService.PutMetrics:input_type -> autoscaling.v1.PutMetricsRequest
-	5,  // 12: autoscaling.v1.MetricService.PutMetricsStream:input_type -> autoscaling.v1.PutMetricsStreamRequest
-	7,  // 13: autoscaling.v1.MetricService.QueryMetrics:input_type -> autoscaling.v1.QueryMetricsRequest
-	4,  // 14: autoscaling.v1.MetricService.PutMetrics:output_type -> autoscaling.v1.PutMetricsResponse
-	6,  // 15: autoscaling.v1.MetricService.PutMetricsStream:output_type -> autoscaling.v1.PutMetricsStreamResponse
-	8,  // 16: autoscaling.v1.MetricService.QueryMetrics:output_type -> autoscaling.v1.QueryMetricsResponse
-	14, // [14:17] is the sub-list for method output_type
-	11, // [11:14] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	11, // 2: autoscaling.v1.Metric.inputs:type_name -> autoscaling.v1.Metric.InputsEntry
+	14, // 3: autoscaling.v1.Sample.time:type_name -> google.protobuf.Timestamp
+	2,  // 4: autoscaling.v1.PutMetricsRequest.samples:type_name -> autoscaling.v1.Sample
+	2,  // 5: autoscaling.v1.PutMetricsStreamRequest.samples:type_name -> autoscaling.v1.Sample
+	0,  // 6: autoscaling.v1.QueryMetricsRequest.statistic:type_name -> autoscaling.v1.Metric.Statistic
+	14, // 7: autoscaling.v1.QueryMetricsRequest.start_time:type_name -> google.protobuf.Timestamp
+	14, // 8: autoscaling.v1.QueryMetricsRequest.end_time:type_name -> google.protobuf.Timestamp
+	15, // 9: autoscaling.v1.QueryMetricsRequest.period:type_name -> google.protobuf.Duration
+	12, // 10: autoscaling.v1.QueryMetricsRequest.inputs:type_name -> autoscaling.v1.QueryMetricsRequest.InputsEntry
+	13, // 11: autoscaling.v1.QueryMetricsResponse.points:type_name -> autoscaling.v1.QueryMetricsResponse.Point
+	0,  // 12: autoscaling.v1.Metric.Input.statistic:type_name -> autoscaling.v1.Metric.Statistic
+	9,  // 13: autoscaling.v1.Metric.InputsEntry.value:type_name -> autoscaling.v1.Metric.Input
+	9,  // 14: autoscaling.v1.QueryMetricsRequest.InputsEntry.value:type_name -> autoscaling.v1.Metric.Input
+	14, // 15: autoscaling.v1.QueryMetricsResponse.Point.time:type_name -> google.protobuf.Timestamp
+	3,  // 16: autoscaling.v1.MetricService.PutMetrics:input_type -> autoscaling.v1.PutMetricsRequest
+	5,  // 17: autoscaling.v1.MetricService.PutMetricsStream:input_type -> autoscaling.v1.PutMetricsStreamRequest
+	7,  // 18: autoscaling.v1.MetricService.QueryMetrics:input_type -> autoscaling.v1.QueryMetricsRequest
+	4,  // 19: autoscaling.v1.MetricService.PutMetrics:output_type -> autoscaling.v1.PutMetricsResponse
+	6,  // 20: autoscaling.v1.MetricService.PutMetricsStream:output_type -> autoscaling.v1.PutMetricsStreamResponse
+	8,  // 21: autoscaling.v1.MetricService.QueryMetrics:output_type -> autoscaling.v1.QueryMetricsResponse
+	19, // [19:22] is the sub-list for method output_type
+	16, // [16:19] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_metric_proto_init() }
@@ -835,14 +984,14 @@ func file_autoscaling_v1_metric_proto_init() {
 	file_autoscaling_v1_permission_proto_init()
 	file_autoscaling_v1_metric_proto_msgTypes[3].OneofWrappers = []any{}
 	file_autoscaling_v1_metric_proto_msgTypes[5].OneofWrappers = []any{}
-	file_autoscaling_v1_metric_proto_msgTypes[9].OneofWrappers = []any{}
+	file_autoscaling_v1_metric_proto_msgTypes[12].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_metric_proto_rawDesc), len(file_autoscaling_v1_metric_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   10,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

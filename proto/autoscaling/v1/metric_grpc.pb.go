@@ -37,7 +37,8 @@ type MetricServiceClient interface {
 	PutMetrics(ctx context.Context, in *PutMetricsRequest, opts ...grpc.CallOption) (*PutMetricsResponse, error)
 	// Adds many samples. The response is sent when the caller ends the stream. An error ends the stream at once.
 	PutMetricsStream(ctx context.Context, opts ...grpc.CallOption) (grpc.ClientStreamingClient[PutMetricsStreamRequest, PutMetricsStreamResponse], error)
-	// Returns the points of one metric of a group, oldest first. Periods without samples have no point.
+	// Returns the points of one metric of a group, oldest first. Periods without samples have no point. A query with a
+	// formula needs a body, and so POST.
 	QueryMetrics(ctx context.Context, in *QueryMetricsRequest, opts ...grpc.CallOption) (*QueryMetricsResponse, error)
 }
 
@@ -95,7 +96,8 @@ type MetricServiceServer interface {
 	PutMetrics(context.Context, *PutMetricsRequest) (*PutMetricsResponse, error)
 	// Adds many samples. The response is sent when the caller ends the stream. An error ends the stream at once.
 	PutMetricsStream(grpc.ClientStreamingServer[PutMetricsStreamRequest, PutMetricsStreamResponse]) error
-	// Returns the points of one metric of a group, oldest first. Periods without samples have no point.
+	// Returns the points of one metric of a group, oldest first. Periods without samples have no point. A query with a
+	// formula needs a body, and so POST.
 	QueryMetrics(context.Context, *QueryMetricsRequest) (*QueryMetricsResponse, error)
 	mustEmbedUnimplementedMetricServiceServer()
 }

@@ -58,11 +58,12 @@ func (q *sequence) checkSources(ctx context.Context) (failures error) {
 
 // readsOwnSource is false for a rule with a source of the nodes, which cannot be tested.
 func (q *sequence) readsOwnSource(rule proto.Message) bool {
-	id := resource.SourceReadBy(rule)
-	declares := func(t *turn) bool {
-		return slices.ContainsFunc(t.Sources, func(s translate.Source) bool { return s.ID == id })
-	}
-	return q.cluster.Sources[id] != nil || slices.ContainsFunc(q.turns, declares)
+	return slices.ContainsFunc(resource.SourcesReadBy(rule), func(id string) bool {
+		declares := func(t *turn) bool {
+			return slices.ContainsFunc(t.Sources, func(s translate.Source) bool { return s.ID == id })
+		}
+		return q.cluster.Sources[id] != nil || slices.ContainsFunc(q.turns, declares)
+	})
 }
 
 // verifies reports whether the command tests the workers and the sources of the service.

@@ -48,6 +48,9 @@ func (s *service) readList(list string, kind manifest.Kind, noun string, value a
 func (s *service) addRule(id string, m proto.Message) error {
 	spec, _ := m.(*pb.Rule)
 	spec.Labels = s.labels()
+	for _, input := range convert.MetricOf(spec).GetInputs() {
+		input.Group = serviceID(input.Group)
+	}
 	s.Rules = append(s.Rules, Rule{ID: id, Spec: spec})
 	var rule autoscaling.Rule
 	if err := convert.Rule(spec, &rule); err != nil {

@@ -20,6 +20,8 @@ import (
 
 const (
 	queueRuleID = "queue"
+	// queueInput is the name of the queue's length in x-as.queue.formula.
+	queueInput = "jobs"
 	// minWorkerStop is how long a worker has to act on its signal. Until then, it may be idle and still take a task.
 	minWorkerStop = 30 * time.Second
 )
@@ -28,7 +30,7 @@ var (
 	queueKey = at("x-as", "queue")
 	// loadKeys are passed on to the rule.
 	loadKeys  = []string{"perInstance", "period", "scaleInWindow", "idleAfter"}
-	queueKeys = append([]string{"library", "names", "url", "stop"}, loadKeys...)
+	queueKeys = append([]string{"library", "names", "url", "stop", "formula", "inputs"}, loadKeys...)
 )
 
 // worker is a service that takes tasks from queues.
@@ -322,7 +324,7 @@ func (w *worker) addQueueRule(source string) {
 	}
 	load := maps.Clone(w.x.queue)
 	maps.DeleteFunc(load, func(key string, _ any) bool { return !slices.Contains(loadKeys, key) })
-	load["metric"] = map[string]any{"source": source, "query": w.query(names)}
+	load["metric"] = w.withFormula(map[string]any{"source": source, "query": w.query(names)})
 	load["failed"] = w.counter(names, w.library.failed)
 	load["ended"] = w.counter(names, w.library.ended)
 	if load["perInstance"] == nil {
@@ -343,6 +345,23 @@ func (w *worker) addQueueRule(source string) {
 	_, origin := w.findURL()
 	w.QueueNote = strings.TrimSuffix(fmt.Sprintf("service %s follows the %s queue %s at %s, with perInstance %v; %s",
 		w.Name, w.library.title, strings.Join(names, " + "), origin, load["perInstance"], w.needs), "; ")
+}
+
+// withFormula returns the metric of the rule: the queue's length, or the formula that has it as an input.
+func (w *worker) withFormula(length map[string]any) map[string]any {
+	formula, given := w.x.queue["formula"], w.x.queue["inputs"]
+	if formula == nil && given == nil {
+		return length
+	}
+	others, isMapping := given.(map[string]any)
+	if formula == nil || given != nil && !isMapping || others[queueInput] != nil {
+		w.refuse(at("x-as", "queue", "inputs"), "x-as.queue.inputs must be a mapping with the other inputs of x-as.queue.formula; "+
+			"%s is the length of the queue", queueInput)
+		return length
+	}
+	inputs := map[string]any{queueInput: length}
+	maps.Copy(inputs, others)
+	return map[string]any{"formula": formula, "inputs": inputs}
 }
 
 func (w *worker) maxBusyTime() time.Duration {

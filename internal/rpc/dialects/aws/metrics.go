@@ -156,7 +156,8 @@ func (s metricSelector) native(prefix, statistic, group string, period int32) (*
 // metricSelectorOf words a native metric. One that AWS cannot name gets a namespace that is refused when it is sent back.
 func metricSelectorOf(m *pb.Metric, group string) metricSelector {
 	s := metricSelector{
-		Namespace: metricAWSPrefix + m.GetSource(), MetricName: cmp.Or(m.GetName(), m.GetQuery(), m.GetSource()),
+		Namespace:  metricAWSPrefix + cmp.Or(m.GetSource(), "formula"),
+		MetricName: cmp.Or(m.GetFormula(), m.GetName(), m.GetQuery(), m.GetSource()),
 		Dimensions: []metricDimension{{metricGroupDimension, group}},
 		Statistic:  metricStatistics.Word(cmp.Or(m.GetStatistic(), pb.Metric_AVERAGE)),
 	}

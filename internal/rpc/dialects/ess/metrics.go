@@ -76,14 +76,14 @@ func metricOf(c *call, r dialects.Resource, of *pb.Metric) (m metric, scale floa
 			return metric{MetricType: "system", MetricName: systemMetrics.Word(n)}, n.scale
 		}
 	}
-	return metric{MetricType: "custom", MetricName: cmp.Or(of.GetName(), of.GetQuery())}, 1
+	return metric{MetricType: "custom", MetricName: cmp.Or(of.GetFormula(), of.GetName(), of.GetQuery())}, 1
 }
 
 // set changes a resource's metric and its level, a threshold or target, as far as they were sent. The level keeps its
 // number in the cloud's unit. set returns the new scale.
 func (m metric) set(c *call, r dialects.Resource, group string, to *pb.Metric, level **float64, sent *float64) (float64, error) {
 	was, scale := metricOf(c, r, to)
-	if to.Name+to.Query == "" {
+	if to.Name+to.Query+to.Formula == "" {
 		was = metric{}
 	}
 	if was.MetricName == "" || m.MetricType != "" || m.MetricName != "" || m.Dimensions != nil {
@@ -98,6 +98,7 @@ func (m metric) set(c *call, r dialects.Resource, group string, to *pb.Metric, l
 		c.Remember(r, m)
 		sent, scale = cmp.Or(sent, unscaled(*level, scale)), n.scale
 		to.Source, to.Name, to.Query, to.Namespace, to.Dimensions = n.source, n.name, "", "", nil
+		to.Formula, to.Inputs = "", nil
 	}
 	if sent != nil {
 		*level = new(*sent * scale)

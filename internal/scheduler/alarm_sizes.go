@@ -1,0 +1,46 @@
+package scheduler
+
+import (
+	"slices"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/metrics"
+	"github.com/asctl/as/internal/plan"
+)
+
+// sampleSizes stores one sample of each size that a formula of an alarm reads, since an alarm looks at past periods.
+func (a *alarms) sampleSizes() {
+	type series struct {
+		group autoscaling.UID
+		name  string
+	}
+	isTaken := map[series]bool{}
+	view := a.t.State.View()
+	for g, alarm := range plan.EnabledAlarms(view.Reader, a.reading(autoscaling.MetricSourceGroup)) {
+		for input := range alarm.Metric.Reads() {
+			owner := lifecycle.InputGroup(view.Reader, g, input)
+			if !input.IsSize() || owner == nil || isTaken[series{owner.UID, input.Name}] {
+				continue
+			}
+			isTaken[series{owner.UID, input.Name}] = true
+			size := lifecycle.SizesOf(view.Reader, owner)[slices.Index(autoscaling.SizeMetrics, input.Name)]
+			batch := []metrics.Sample{{Metric: input.Name, Value: float64(size), Time: a.t.Now()}}
+			if err := a.t.Measured(owner.UID, autoscaling.MetricSourceGroup, batch); err != nil {
+				a.t.log.Debug("size not kept", "group", owner.UID, "error", err)
+			}
+		}
+	}
+}
+
+// reading returns the groups with an enabled alarm that reads the source.
+func (a *alarms) reading(source string) (groups []autoscaling.UID) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for group, pace := range a.groups {
+		if slices.Contains(pace.sources, source) {
+			groups = append(groups, group)
+		}
+	}
+	return groups
+}

@@ -1,0 +1,62 @@
+package scheduler
+
+import (
+	"sync"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+// usageRead has the names of the provider's metrics that enabled rules and alarms read of one group.
+type usageRead struct {
+	all     []string
+	byRules []string
+}
+
+// usageReaders knows whose usage is read. It remembers the groups whose formulas name a group, since they need have no
+// instance themselves, and a look at all idle groups would be too slow.
+type usageReaders struct {
+	naming sync.Map // by autoscaling.UID
+}
+
+func readsUsage(r lifecycle.Reading) bool {
+	return r.Source == autoscaling.MetricSourceProvider && r.IsEnabled()
+}
+
+// note is called when the group has changed.
+func (u *usageReaders) note(v fsm.View, group autoscaling.UID) {
+	for reading := range lifecycle.Readings(v.Reader, group) {
+		if readsUsage(reading) && reading.Group != "" {
+			u.naming.Store(group, true)
+			return
+		}
+	}
+	u.naming.Delete(group)
+}
+
+// read returns what is read of each group that has instances.
+func (u *usageReaders) read(v fsm.View) map[autoscaling.UID]usageRead {
+	read := map[autoscaling.UID]usageRead{}
+	add := func(uid autoscaling.UID) {
+		for reading := range lifecycle.Readings(v.Reader, uid) {
+			owner := lifecycle.InputGroup(v.Reader, v.Group(uid), reading.MetricInput)
+			if owner == nil || !readsUsage(reading) {
+				continue
+			}
+			names := read[owner.UID]
+			names.all = append(names.all, reading.Name)
+			if reading.Rule != nil {
+				names.byRules = append(names.byRules, reading.Name)
+			}
+			read[owner.UID] = names
+		}
+	}
+	for g := range v.LiveGroups() {
+		add(g.UID)
+	}
+	for uid := range u.naming.Range {
+		add(uid.(autoscaling.UID))
+	}
+	return read
+}

@@ -1,0 +1,45 @@
+package server
+
+import (
+	"iter"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
+)
+
+// alarmIndexAge is how long an alarmIndex is used. A full store asks with each sample, and the index reads all groups.
+const alarmIndexAge = time.Second
+
+// alarmIndex finds the alarms whose formulas read another group.
+type alarmIndex struct {
+	mu      sync.Mutex
+	built   time.Time
+	byGroup map[autoscaling.UID][]*autoscaling.AlarmTask
+}
+
+// reading returns the group's own alarms, and those of other groups that read its samples.
+func (x *alarmIndex) reading(r fsm.Reader, group autoscaling.UID) iter.Seq[*autoscaling.AlarmTask] {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if time.Since(x.built) > alarmIndexAge {
+		x.build(r)
+	}
+	return slices.Values(slices.AppendSeq(slices.Clone(x.byGroup[group]), r.AlarmTasks(group)))
+}
+
+func (x *alarmIndex) build(r fsm.Reader) {
+	x.built = time.Now()
+	x.byGroup = map[autoscaling.UID][]*autoscaling.AlarmTask{}
+	for g := range r.Groups("") {
+		for reading := range lifecycle.Readings(r, g.UID) {
+			owner := lifecycle.InputGroup(r, g, reading.MetricInput)
+			if reading.Alarm != nil && owner != nil && owner != g {
+				x.byGroup[owner.UID] = append(x.byGroup[owner.UID], reading.Alarm)
+			}
+		}
+	}
+}
