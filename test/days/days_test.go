@@ -105,6 +105,7 @@ func runSeed(t *testing.T, seed uint64, length time.Duration) {
 			d.files = drawFiles(newDice(seed, 3), d.program)
 			d.drawWork(newDice(seed, 5))
 			d.drawJobs(newDice(seed, 20))
+			d.drawFormulas(newDice(seed, 77))
 			d.live(length)
 		})
 	})

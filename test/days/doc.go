@@ -72,6 +72,8 @@
 //   - From seed 9000 on, the provider refuses calls during the bake time of a deploy.
 //   - From seed 500000 on, an alarm rolls a deploy back, and the user repeats the refresh while the alarm stands.
 //
+// From seed 500100 on, half of the files have formulas in their rules and alarms, which yield the same numbers.
+//
 // Between episodes, one update drops the busy check and lowers the size below the number of tasks. It has to be refused.
 //
 // To add a behavior of workers, extend program and work. A way of scaling is a feature, and a command or an accident

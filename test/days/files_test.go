@@ -51,6 +51,7 @@ type files struct {
 	minSize, maxSize int
 	features         []feature
 	hooks            []string
+	hasFormulas      bool
 	launchesFirst    bool
 	reusesWarm       bool
 	windowHour       int

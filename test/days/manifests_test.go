@@ -61,19 +61,19 @@ func (f *files) renderFeature(one feature) string {
 	switch one {
 	case simpleAlarms:
 		return document("Rule", "add", "simple: {adjustment: 2}") +
-			document("Rule", "remove", "simple: {adjustment: -1}") + renderAlarms("add", "remove")
+			document("Rule", "remove", "simple: {adjustment: -1}") + f.renderAlarms("add", "remove")
 	case stepAlarms:
 		return document("Rule", "up", "step: {steps: [{lowerBound: 0, upperBound: 9, adjustment: 1}, {lowerBound: 9, adjustment: 3}]}") +
-			document("Rule", "down", "step: {steps: [{upperBound: 0, adjustment: -1}]}") + renderAlarms("up", "down")
+			document("Rule", "down", "step: {steps: [{upperBound: 0, adjustment: -1}]}") + f.renderAlarms("up", "down")
 	case loadRule:
 		source := "queue"
 		if f.queueVersion > 0 {
 			source = secondQueue
 		}
-		return document("Rule", "load", "load: {metric: {source: %s}, perInstance: %d, period: 1m}", source, f.perInstance())
+		return document("Rule", "load", "load: {metric: %s, perInstance: %d, period: 1m}", f.queueMetric(source), f.perInstance())
 	case trackingRule:
 		return document("Rule", "cpu",
-			"targetTracking: {metric: {source: provider, name: cpu_utilization}, target: 70, period: 1m, predictive: false}")
+			"targetTracking: {metric: %s, target: 70, period: 1m, predictive: false}", f.cpuMetric())
 	case windowRule:
 		return document("Rule", "window", `window: {cron: "0 %d * * *", duration: %dh, capacity: %d}`, f.windowHour, windowHours, windowCapacity)
 	case sizeSchedule:
@@ -84,14 +84,14 @@ func (f *files) renderFeature(one feature) string {
 		return document("Rule", fmt.Sprint("to-", daySize), exact, daySize) +
 			document("Rule", fmt.Sprint("to-", nightSize), exact, nightSize) + f.renderSchedule("rule: to-%d")
 	case bareAlarm:
-		return document("AlarmTask", "backlog", "metric: {source: queue}, comparison: GREATER_THAN, threshold: 30")
+		return document("AlarmTask", "backlog", "metric: %s, comparison: GREATER_THAN, threshold: 30", f.queueMetric("queue"))
 	default: // a field of the group
 		return ""
 	}
 }
 
-func renderAlarms(up, down string) string {
-	const spec = "metric: {source: queue}, comparison: %s, threshold: %d, rules: [%s]"
+func (f *files) renderAlarms(up, down string) string {
+	spec := "metric: " + f.queueMetric("queue") + ", comparison: %s, threshold: %d, rules: [%s]"
 	return document("AlarmTask", "high", spec, "GREATER_THAN", highThreshold, up) +
 		document("AlarmTask", "low", spec, "LESS_THAN", 1, down)
 }
