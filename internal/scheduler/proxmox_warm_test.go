@@ -8,6 +8,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/upkeep"
 	"github.com/asctl/as/test/tier"
 )
 
@@ -127,6 +128,35 @@ func TestProxmoxWarmPoolOutlastsARestartOfItsNodes(t *testing.T) {
 		f.wantFewRequests()
 		if f.launched(g) != 2 {
 			t.Error(f.dump())
+		}
+	})
+}
+
+func TestProxmoxRestoredStateNamesParkedMachinesThatItDoesNotKnow(t *testing.T) {
+	tier.Long(t)
+	onProxmox(t, func(t *testing.T, f *pveFixture) {
+		f.resign()
+		g := f.group("web", 0, func(s *autoscaling.GroupSpec) {
+			s.WarmPool = &autoscaling.WarmPoolSpec{Size: 1, Mode: autoscaling.ParkStopped}
+		})
+		saved := f.View()
+		f.failOver()
+		f.waitForPool(g, 0, 1)
+		unknown := f.instances(g)[0].MachineID
+		f.replace(upkeep.Restore(saved))
+		f.replace(upkeep.ConfirmRestore(true, f.scheduler.ListHeld(t.Context(), f.View())))
+		f.failOver()
+		time.Sleep(5 * time.Minute)
+		if named := f.unrecorded(); len(named) != 1 || !strings.HasSuffix(named[0], unknown) {
+			t.Fatalf("doctor says %q\n%s", named, f.dump())
+		}
+		f.must(func(tx *fsm.Tx) error {
+			return f.ops.RemoveMachine(tx, control.RemoveMachineRequest{Provider: "sim", MachineID: unknown})
+		})
+		time.Sleep(5 * time.Minute)
+		f.waitForPool(g, 0, 1)
+		if running, all := f.runningVMs(); running != 0 || all != 1 {
+			t.Errorf("%d of %d machines run\n%s", running, all, f.dump())
 		}
 	})
 }
