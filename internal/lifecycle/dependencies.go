@@ -22,7 +22,9 @@ func CheckAttachments(platform Platform, g *autoscaling.Group, v *autoscaling.Co
 			case !pool.HasHealthCheck && slices.Contains(g.HealthCheck.Types, autoscaling.HealthBalancer):
 				return MissingDependency("balancers", note.PoolUnchecked(b.Pool, b.Provider))
 			case v != nil && targetPort(b, v) == 0:
-				return MissingDependency("balancers", note.PoolWithoutPort(b.Pool, b.Provider, g.Configuration.ID))
+				if problem := checkPortOfPool(platform, g, v, b); problem != nil {
+					return problem
+				}
 			}
 		}
 	}
@@ -39,8 +41,22 @@ func CheckAttachments(platform Platform, g *autoscaling.Group, v *autoscaling.Co
 	return nil
 }
 
+// checkPortOfPool returns an error unless the pool's own port can stand in for one of the group or the version.
+func checkPortOfPool(platform Platform, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, b autoscaling.BalancerRef,
+) *autoscaling.Error {
+	switch port := platform.Pool(b.Provider, b.Pool).Port; {
+	case port == 0:
+		return MissingDependency("balancers", note.PoolWithoutPort(b.Pool, b.Provider, g.Configuration.ID))
+	case platform.HasEndpoints(&v.Template):
+		return MissingDependency("balancers", note.PortNotListed(port, g.Configuration.ID))
+	case g.WarmPool != nil && !Probes(g) && port != ProbePort(g, v):
+		return MissingDependency("warm_pool", note.WarmPoolWithoutPort(g.Configuration.ID))
+	}
+	return nil
+}
+
 // targetPort returns the port that the balancer sends requests to: its own, else the
-// first of the configuration; 0: neither names one.
+// first of the configuration; 0: neither names one, and the pool uses its own.
 func targetPort(b autoscaling.BalancerRef, v *autoscaling.ConfigurationVersion) int32 {
 	if b.Port == 0 && len(v.Template.Ports) > 0 {
 		return v.Template.Ports[0]

@@ -54,6 +54,8 @@ type PoolStatus struct {
 	CannotHold bool
 	// TCP is set if the pool is built in and has mode tcp, so that it sees no host names.
 	TCP bool
+	// Port is where the pool reaches an instance if neither the group nor its configuration names a port; 0: nowhere.
+	Port int32
 }
 
 // ListStatus is the last known state of an access list.

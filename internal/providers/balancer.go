@@ -82,6 +82,12 @@ type Pool struct {
 	HasHealthCheck bool
 }
 
+// PortNamer is implemented by balancers whose pools may have a port for the targets that name none.
+type PortNamer interface {
+	// DefaultPort returns that port, or 0. It makes no request.
+	DefaultPort(pool string) int32
+}
+
 // Balancer puts targets behind the pools of a load balancer.
 //
 // SetTargets returns when the pool serves exactly that set; targets in Drain get no new traffic. An instance may have

@@ -112,6 +112,9 @@ func (p *platform) Pool(provider, pool string) lifecycle.PoolStatus {
 	if !looked {
 		s.HasHealthCheck = true
 	}
+	if namer, ok := p.outside.balancers[provider].(providers.PortNamer); ok {
+		s.Port = namer.DefaultPort(pool)
+	}
 	edge := p.outside.edges[provider]
 	s.CannotHold, s.TCP = edge == nil, edge != nil && edge.Server.IsTCP(pool)
 	return s

@@ -142,3 +142,11 @@ func (p *pool) status(ctx context.Context, n int, process *process) ([]targetSta
 	}
 	return r.statuses(p.lastSet(), p.readLeftover(ctx, process, r)), nil
 }
+
+// DefaultPort implements providers.PortNamer.
+func (b *Balancer) DefaultPort(name string) int32 {
+	if p := b.pools[name]; p != nil {
+		return p.Port
+	}
+	return 0
+}

@@ -108,3 +108,6 @@ func (b *Balancer) Status(ctx context.Context, name string) ([]providers.TargetS
 	}
 	return providers.StatusOfInstances(statuses), nil
 }
+
+// DefaultPort implements providers.PortNamer.
+func (b *Balancer) DefaultPort(name string) int32 { return b.pools[name].Port }
