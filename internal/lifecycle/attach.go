@@ -44,3 +44,16 @@ func zoneOfMachine(g *autoscaling.Group, m MachineStatus, crowd placement.Crowd)
 	}
 	return placement.PickZone(g.ZonePolicy, zones, crowd)
 }
+
+// lowerAfterFailedAttach takes back what the attachment of the instance has added to desired, so that nothing is launched
+// for it. It removes no other instance, even if desired was lowered meanwhile.
+func lowerAfterFailedAttach(tx *fsm.Tx, i *autoscaling.Instance, activity autoscaling.ActivityID) {
+	if a := tx.Activity(activity); a == nil || a.Kind != autoscaling.Attach {
+		return
+	}
+	g := *tx.Group(i.Group)
+	to := max(g.Desired-i.Capacity(), g.Min, StandingCapacity(tx.Reader, g.UID))
+	if to < g.Desired {
+		MoveDesired(tx, &g, to, note.AttachFailed(i.MachineID), activity)
+	}
+}

@@ -43,6 +43,7 @@ func failLaunch(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note, blameVers
 		tx.Emit(InstanceEvent(tx, &c, autoscaling.EventLaunchFailed, reason))
 	}
 	EnterState(tx, &c, firstStateOfFailure(c.State), reason)
+	lowerAfterFailedAttach(tx, &c, activity)
 	changeRunningActivity(tx, activity, func(a *autoscaling.Activity) {
 		a.LaunchesFailed++
 		if i.Served {
