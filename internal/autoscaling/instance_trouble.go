@@ -32,6 +32,8 @@ type Trouble struct {
 	LateTaskTime Time `cbor:"118,keyasint,omitempty" time:"since"`
 
 	RemovalDeadline *RemovalDeadline `cbor:"119,keyasint,omitempty"`
+
+	MachineRemains bool `cbor:"125,keyasint,omitempty"`
 }
 
 // noTrouble is never written.
@@ -94,6 +96,9 @@ func (i *Instance) Unseen() bool { return i.trouble().Unseen }
 
 // Revived reports whether others have started the machine again. It is cleared when each check has had a result since.
 func (i *Instance) Revived() bool { return i.trouble().Revived }
+
+// MachineRemains reports whether the machine of a Stopped instance still exists, and people may look at it or start it.
+func (i *Instance) MachineRemains() bool { return i.trouble().MachineRemains }
 
 // JobsUntil returns until when jobs that run in the instance protect it, or Never.
 func (i *Instance) JobsUntil() Time { return i.trouble().JobsUntil }

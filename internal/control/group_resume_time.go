@@ -11,7 +11,7 @@ import (
 // recordResume sets the ResumeTime of g, the caller's own copy, if its change lets it replace machines that people may
 // have worked on.
 func (o Operations) recordResume(tx *fsm.Tx, was, g *autoscaling.Group) {
-	if !endsHold(was, g) || g.HostGroup != nil {
+	if !endsHold(was, g) {
 		return
 	}
 	for i := range tx.Instances(g.UID) {

@@ -2,7 +2,6 @@ package control
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
@@ -62,13 +61,13 @@ type ExitStandbyRequest struct {
 	Caller
 	Group     GroupName
 	Instances []string // ids or uids, 1 to MaxBatch
-	// Unconfirmed are those of RevivableInstances whose platform has just failed to show them running.
-	Unconfirmed []autoscaling.InstanceID
+	// Runs says for each of RevivableInstances whether its platform has just shown it running.
+	Runs map[autoscaling.InstanceID]bool
 }
 
 // ExitStandby opens an EXIT_STANDBY activity and raises desired by the capacity of the
-// instances. They are registered with the balancers that the group has now. An instance
-// whose machine has ended for good fails at once, and convergence launches another one.
+// instances. They are registered with the balancers that the group has now. It is
+// refused if a machine is not known to run.
 func (o Operations) ExitStandby(tx *fsm.Tx, req ExitStandbyRequest) (*autoscaling.Activity, error) {
 	g, instances, a, err := newMove(tx, req.Caller, req.Group, req.Instances, autoscaling.ExitStandby, note.PutBack)
 	if err != nil {
@@ -82,7 +81,7 @@ func (o Operations) ExitStandby(tx *fsm.Tx, req ExitStandbyRequest) (*autoscalin
 		func() *refusal { return refuseRequest(tx, g, &a) },
 		func() *refusal { return refuseIfSuspended(g, autoscaling.ProcessLaunch) },
 		func() *refusal { return checkStates(instances, autoscaling.Standby) },
-		func() *refusal { return o.refuseWhileOff(g, instances, req.Unconfirmed) },
+		func() *refusal { return o.refuseWhileOff(g, instances, req.Runs) },
 		func() *refusal { return refuseReturn(g, to) },
 		func() *refusal { return o.refuseUnusable(tx, g) },
 		func() *refusal { return refuseBeyondBound(tx, g, to) },
@@ -91,7 +90,7 @@ func (o Operations) ExitStandby(tx *fsm.Tx, req ExitStandbyRequest) (*autoscalin
 	}
 	activity := openMove(tx, *g, to, &a)
 	activity.Launches = int32(len(instances))
-	lifecycle.PutActivity(tx, activity) // those that fail at once count themselves in it
+	lifecycle.PutActivity(tx, activity) // those that serve at once count themselves in it
 	for _, i := range instances {
 		lifecycle.ExitStandby(tx, i, activity.ID, a.action)
 	}
@@ -108,27 +107,38 @@ func (o Operations) RevivableInstances(r fsm.Reader, req ExitStandbyRequest) (fo
 	}
 	for _, id := range req.Instances {
 		i := r.Instance(g.UID, instanceID(id))
-		if i != nil && i.State == autoscaling.Standby && o.isRevivable(g, i) {
+		if i != nil && i.State == autoscaling.Standby && o.revives(i) {
 			found = append(found, i)
 		}
 	}
 	return found
 }
 
-func (o Operations) isRevivable(g *autoscaling.Group, i *autoscaling.Instance) bool {
-	return o.Revives != nil && o.Revives(i.Provider) && !g.SingleUse
+func (o Operations) revives(i *autoscaling.Instance) bool {
+	return o.Revives != nil && o.Revives(i.Provider)
 }
 
-// refuseWhileOff keeps instances on standby whose machines are off and can be started. Their return would delete them.
-func (o Operations) refuseWhileOff(g *autoscaling.Group, instances []*autoscaling.Instance, unconfirmed []autoscaling.InstanceID) *refusal {
-	const remedy = "its machine is not known to run: start it and try again in a minute, or remove the instance; " +
-		"`asctl doctor` shows a platform that does not respond"
+func (o Operations) isRevivable(g *autoscaling.Group, i *autoscaling.Instance) bool {
+	return o.revives(i) && lifecycle.ReusesMachines(g)
+}
+
+// refuseWhileOff keeps instances on standby whose machines may not run. Their return would fail, and delete them.
+func (o Operations) refuseWhileOff(g *autoscaling.Group, instances []*autoscaling.Instance, runs map[autoscaling.InstanceID]bool) *refusal {
 	b := batch{field: "instances"}
 	for n, i := range instances {
-		mayBeOff := i.Stopped || slices.Contains(unconfirmed, i.ID)
-		if mayBeOff && o.isRevivable(g, i) {
-			b.refuse(n, autoscaling.WrongState, note.Because(describeWrongState(i), note.Text(remedy)))
+		remove := fmt.Sprintf("`asctl instance remove %s/%s -n %s`", g.ID, i.ID, g.Namespace)
+		isRunning, wasAsked := runs[i.ID]
+		var remedy string
+		switch {
+		case !i.MachineRunning && !o.isRevivable(g, i):
+			remedy = "its machine has ended, and cannot return: " + remove + " deletes it"
+		case wasAsked && !isRunning, !wasAsked && !i.MachineRunning:
+			remedy = "its machine is not known to run: start it and try again, or delete it with " + remove +
+				"; `asctl doctor` shows a platform that does not respond"
+		default:
+			continue
 		}
+		b.refuse(n, autoscaling.WrongState, note.Because(describeWrongState(i), note.Text(remedy)))
 	}
 	return b.refusal()
 }

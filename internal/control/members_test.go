@@ -194,11 +194,11 @@ func TestOutcomesOfStandby(t *testing.T) {
 	})
 	entering := w.View().Instance(group, autoscaling.InstanceID(ids[0])).Moving
 	w.Drive()
-	w.Gone(w.View().Instance(group, autoscaling.InstanceID(ids[0])))
 	w.MustDo(func(tx *fsm.Tx) error {
 		_, err := w.Ops.ExitStandby(tx, control.ExitStandbyRequest{Group: web, Instances: ids[:2]})
 		return err
 	})
+	w.Gone(w.View().Instance(group, autoscaling.InstanceID(ids[0])))
 	leaving := w.View().Instance(group, autoscaling.InstanceID(ids[1])).Moving
 	w.Drive()
 	for id, want := range map[autoscaling.ActivityID][]autoscaling.OutcomeStatus{

@@ -26,6 +26,10 @@ func ExpireDeadline(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID
 		skipWaits(tx, i)
 		return
 	}
+	if MustStopWaiting(tx.Reader, g, i) {
+		stopWaiting(tx, i)
+		return
+	}
 	if d := DeadlineOf(g, i); d == 0 || tx.Now() < d {
 		return
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // hookHolds reports whether a hook of the instance's transition holds it. Only a job outside the instance has a use for a
-// machine that has ended, or is not recorded yet.
+// machine that has ended, or is not recorded yet. One that remains is also worth a look, or a notification.
 func hookHolds(r fsm.Reader, g *autoscaling.Group, h *autoscaling.LifecycleHook, i *autoscaling.Instance, now autoscaling.Time) bool {
 	if isRestarting(i) {
 		return holdsRestart(h, i)
@@ -28,7 +28,11 @@ func hookHolds(r fsm.Reader, g *autoscaling.Group, h *autoscaling.LifecycleHook,
 		return !h.Job.InInstance || owesJobInside(i)
 	case keepsForInspection(r, g, h, i):
 		mustGo := g.State == autoscaling.GroupDeleting || AwaitsMove(r, g)
-		return isReachable(i) && !mustGo && !keepsAnother(r, h, i) && !blocksSuccessor(r, g, i, now)
+		return canBeInspected(i) && !mustGo && !keepsAnother(r, h, i) && !blocksSuccessor(r, g, i, now)
+	case i.MachineRemains():
+		if h.NotificationTarget == "" || i.State == autoscaling.Detaching {
+			return false
+		}
 	case i.Stopped, i.StoppedFor != "" && !i.MachineRunning:
 		return false
 	}
@@ -82,6 +86,9 @@ func EndInspections(tx *fsm.Tx, group autoscaling.UID) {
 // isReachable reports whether a command can run in the instance.
 func isReachable(i *autoscaling.Instance) bool { return i.MachineRunning && !i.Stopped && !i.HostLost }
 
+// canBeInspected reports whether a person can look into the instance, or at its disk.
+func canBeInspected(i *autoscaling.Instance) bool { return isReachable(i) || i.MachineRemains() }
+
 // endsBeforeTraffic reports whether the instance leaves without having been TERMINATING, as a failed launch does.
 func endsBeforeTraffic(i *autoscaling.Instance) bool {
 	isTerminating := func(e autoscaling.TimelineEntry) bool { return e.State == autoscaling.Terminating }
@@ -110,7 +117,7 @@ func keepsForInspection(r fsm.Reader, g *autoscaling.Group, h *autoscaling.Lifec
 // keepsAnother reports whether the hook still holds the last instance that it kept for inspection.
 func keepsAnother(r fsm.Reader, h *autoscaling.LifecycleHook, i *autoscaling.Instance) bool {
 	kept := r.Instance(h.Group, h.Kept)
-	if kept == nil || kept.ID == i.ID || !isReachable(kept) {
+	if kept == nil || kept.ID == i.ID || !canBeInspected(kept) {
 		return false
 	}
 	return slices.ContainsFunc(kept.Waits, func(w autoscaling.HookWait) bool { return w.Hook == h.ID && w.Open() })

@@ -8,8 +8,12 @@ import (
 
 // EndMachine records that the machine of a live instance has ended without being
 // stopped: the provider lists it as stopped, with message, or no longer lists it
-// (lost). It does nothing if the instance has no machine or the end is known.
+// (lost). It does nothing if the instance has no machine, or if that is known.
 func EndMachine(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID, lost bool, message note.Note) {
+	if i := LiveInstance(tx, group, id); lost && i != nil && i.MachineRemains() {
+		endMachine(tx, i, note.MachineLost(), false)
+		return
+	}
 	if lost {
 		EndMachineFor(tx, group, id, note.MachineLost())
 		return
@@ -23,12 +27,17 @@ func EndMachineFor(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID,
 	if i == nil || i.MachineID == "" || i.Stopped {
 		return
 	}
+	endMachine(tx, i, reason, false)
+}
+
+func endMachine(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note, remains bool) {
 	c := *i
 	c.MachineRunning, c.Stopped = false, true
+	c.ChangeTrouble(func(t *autoscaling.Trouble) { t.MachineRemains = remains })
 	if reason == note.MachineLost() {
 		tx.Emit(InstanceEvent(tx, i, autoscaling.EventMachineLost, reason))
 	}
-	if id.IsJob() { // see ExitJob for one with an exit code
+	if i.ID.IsJob() { // see ExitJob for one with an exit code
 		EndJob(tx, &c, autoscaling.JobUnknown, reason)
 		return
 	}

@@ -26,22 +26,15 @@ func EnterStandby(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, a *
 }
 
 // ExitStandby begins the way of an instance on standby back into service as part of
-// the running activity. An instance whose machine has ended fails at once.
+// the running activity. Its machine runs, even if the state does not know that yet.
 func ExitStandby(tx *fsm.Tx, i *autoscaling.Instance, activity autoscaling.ActivityID, reason note.Note) {
 	c := *i
-	if !c.Stopped && c.MachineRunning {
-		c.Moving = activity
-		c.ChangeTrouble(func(t *autoscaling.Trouble) { t.WithdrawTime = 0 })
-		EnterState(tx, &c, autoscaling.PendingProceed, reason)
-		return
+	if c.Stopped {
+		ReviveMachine(tx, &c)
 	}
-	reason = note.CannotComeBack(c.HealthMessage())
-	c.Moving = 0
-	EnterState(tx, &c, autoscaling.Terminating, reason)
-	changeRunningActivity(tx, activity, func(a *autoscaling.Activity) {
-		a.LaunchesFailed++
-		addMoveOutcome(tx, a, &c, autoscaling.OutcomeFailed, reason)
-	})
+	c.Moving = activity
+	c.ChangeTrouble(func(t *autoscaling.Trouble) { t.WithdrawTime = 0 })
+	EnterState(tx, &c, autoscaling.PendingProceed, reason)
 }
 
 // finishMove ends the way of an instance into or out of standby and counts it in the

@@ -41,7 +41,12 @@ func instanceExited(i *autoscaling.Instance, m providers.Machine) Fact {
 		if live := lifecycle.LiveInstance(tx, i.Group, i.ID); live != nil && live.Step != autoscaling.StepStop {
 			reports.RecordMemoryKills(tx, kills)
 		}
-		lifecycle.EndMachineFor(tx, i.Group, i.ID, endReason(tx.Reader, lifecycle.LiveInstance(tx, i.Group, i.ID), &m, reason))
+		why := endReason(tx.Reader, lifecycle.LiveInstance(tx, i.Group, i.ID), &m, reason)
+		if m.Restartable {
+			lifecycle.EndRestartableMachine(tx, i.Group, i.ID, why)
+			return
+		}
+		lifecycle.EndMachineFor(tx, i.Group, i.ID, why)
 	}
 }
 

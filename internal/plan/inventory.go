@@ -20,8 +20,6 @@ type Inventory struct {
 	Lag time.Duration
 	// Doubts makes Compare report no machine as lost; see Suspects.
 	Doubts bool
-	// Revives is set if a machine that has ended may run again.
-	Revives bool
 	// Missing has the beginning of the first listing in which an instance's machine was missing.
 	Missing map[autoscaling.InstanceID]time.Duration
 
@@ -248,11 +246,11 @@ func (v *Inventory) compareGroup(l *Listing, group autoscaling.UID) (machines in
 			if f := newKills(l.Now.Reader, i, m); f != nil {
 				facts = append(facts, f)
 			}
-			if f := seen(l.Now.Reader, i, m); f != nil && l.predatesResume(i, m) {
+			if f := seen(l.Now.Reader, i, m); f != nil && (l.predatesResume(i, m) || l.predatesReturn(i)) {
 				agrees = false // until a later listing
 			} else if f != nil {
 				facts = append(facts, f)
-			} else if f, sure := v.startedByOthers(l, i, m); sure {
+			} else if f, sure := l.startedByOthers(i, m); sure {
 				facts = append(facts, f)
 			} else if f != nil {
 				agrees = false
@@ -350,7 +348,7 @@ func sameMachine(a, b *providers.Machine) bool {
 		a.Incarnation == b.Incarnation && a.Zone == b.Zone && a.Message == b.Message && a.MinUptime == b.MinUptime &&
 		a.CreateTime.Equal(b.CreateTime) && slices.Equal(a.Addresses, b.Addresses) &&
 		slices.Equal(a.Endpoints, b.Endpoints) && a.SharedAddress == b.SharedAddress && a.Check == b.Check &&
-		a.MemoryKills.Last() == b.MemoryKills.Last()
+		a.MemoryKills.Last() == b.MemoryKills.Last() && a.InDoubt == b.InDoubt
 }
 
 // isMachineOf reports whether a listed machine, which may be nil, can be the one that the instance has had.

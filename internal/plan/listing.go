@@ -64,8 +64,8 @@ func ended(i *autoscaling.Instance, m *providers.Machine) bool {
 
 // startedByOthers returns what to write if a machine runs that the state has as ended or parked. sure is false if the
 // listing may be older than that record.
-func (v *Inventory) startedByOthers(l *Listing, i *autoscaling.Instance, m *providers.Machine) (f Fact, sure bool) {
-	mayRunAgain := v.Revives && m.State == providers.MachineRunning && m.ID == i.MachineID
+func (l *Listing) startedByOthers(i *autoscaling.Instance, m *providers.Machine) (f Fact, sure bool) {
+	mayRunAgain := m.Restartable && m.State == providers.MachineRunning && !m.InDoubt && m.ID == i.MachineID
 	if !mayRunAgain || !reports.MayRevive(l.Now.Reader, i) {
 		return l.unparked(i, m)
 	}
@@ -117,9 +117,20 @@ func (l *Listing) predatesResume(i *autoscaling.Instance, m *providers.Machine) 
 	return wasStopping || isUnconfirmed
 }
 
+// predatesReturn reports whether the listing began before the instance left standby, where its machine may have been off.
+func (l *Listing) predatesReturn(i *autoscaling.Instance) bool {
+	host := l.Covering(i.Host)
+	if host == nil || i.State == autoscaling.Standby {
+		return false
+	}
+	was := host.Before.Instance(i.Group, i.ID)
+	return was != nil && was.State == autoscaling.Standby
+}
+
 // expected reports whether the instance's machine should be listed.
 func expected(i *autoscaling.Instance) bool {
-	return !i.State.Final() && i.HasMachine() && !i.Stopped && i.Step != autoscaling.StepRelease &&
+	mayExist := !i.Stopped || i.MachineRemains()
+	return !i.State.Final() && i.HasMachine() && mayExist && i.Step != autoscaling.StepRelease &&
 		(i.State != autoscaling.TerminatingProceed || i.Step == autoscaling.StepStop)
 }
 

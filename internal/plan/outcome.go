@@ -215,6 +215,7 @@ func (m Machine) launchFailed(message note.Note, cause error) Fact {
 	r := reports.LaunchFailure{
 		Group: m.Instance.Group, Instance: m.Instance.ID, Message: message,
 		OutOfCapacity: providers.ClassOf(cause) == providers.OutOfCapacity,
+		QuotaExceeded: providers.ClassOf(cause) == providers.QuotaExceeded,
 		Blocked:       errors.Is(cause, providers.ErrFrozen) || errors.Is(cause, providers.ErrIncidental),
 		JobMayRun:     m.mayHaveStartedJob(cause),
 	}

@@ -156,7 +156,7 @@ type look struct {
 
 func (l *look) addInstance(i *autoscaling.Instance) {
 	if deadline := lifecycle.DeadlineOf(l.g, i); deadline != 0 {
-		if l.now >= deadline || lifecycle.SkipsHooks(l.g, i) {
+		if l.now >= deadline || lifecycle.SkipsHooks(l.g, i) || lifecycle.MustStopWaiting(l.r, l.g, i) {
 			l.expire = append(l.expire, i.ID)
 			l.decideInstances(maxPerDecision)
 		} else {

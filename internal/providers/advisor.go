@@ -42,6 +42,8 @@ type ProblemReporter interface {
 type Sighter interface {
 	// LastSighting returns what the last listing shows of the machine. It makes no request.
 	LastSighting(machineID string) Sighting
+	// StopsUnnoticed reports whether a machine may stop while listings succeed and do not show that.
+	StopsUnnoticed() bool
 }
 
 // Sighting is what a listing shows of a machine's guest.
@@ -52,20 +54,14 @@ type Sighting struct {
 	Since time.Time
 }
 
-// Reviver is implemented by compute providers on whose platform people may start a machine again after its end.
-type Reviver interface {
-	// Revives reports whether a machine that is listed as RUNNING after its end is certain to run.
-	Revives() bool
-}
-
-// RunChecker is implemented by compute providers that can ask about one of their machines without a listing.
+// RunChecker is implemented by compute providers whose machines are Restartable.
 type RunChecker interface {
-	// Runs reports whether the machine runs now.
+	// Runs reports whether the machine is certain to run now. It needs no listing.
 	Runs(ctx context.Context, machineID string) (bool, error)
 }
 
-// Revives reports whether the provider, which may be nil, is a Reviver that does.
+// Revives reports whether people may start the machines of the provider, which may be nil, again after their end.
 func Revives(c Compute) bool {
-	reviver, ok := c.(Reviver)
-	return ok && reviver.Revives()
+	_, ok := c.(RunChecker)
+	return ok
 }

@@ -67,6 +67,10 @@ type Machine struct {
 	// PoweredOff is set if a machine without an exit status is off, and the platform knows of no crash. A platform that
 	// does not remember starts lists such a machine as CREATED.
 	PoweredOff bool `json:",omitempty"`
+	// Restartable is set if the machine outlasts its end, and people may start it again.
+	Restartable bool `json:",omitempty"`
+	// InDoubt is set if it is RUNNING only because the platform shows no end. That takes back no end that is on record.
+	InDoubt bool `json:",omitempty"`
 	// WrongArchitecture is set if it is STOPPED because its host cannot execute the programs of its image.
 	WrongArchitecture bool `json:",omitempty"`
 	// MemoryKills is nil unless processes of the machine were killed for memory. It may still run.

@@ -13,6 +13,7 @@ type LaunchFailure struct {
 	Instance autoscaling.InstanceID
 	// OutOfCapacity says that the zone or type has no room; the next one is tried at once.
 	OutOfCapacity bool
+	QuotaExceeded bool // of the account at the provider
 	Message       note.Note
 	Blocked       bool // by a frozen node, or by an accident on the platform
 	JobMayRun     bool // its command may have started
@@ -28,6 +29,9 @@ func RecordLaunchFailed(tx *fsm.Tx, r LaunchFailure) {
 	if r.OutOfCapacity && i.Origin != autoscaling.OriginAttached && i.Step == autoscaling.StepCreate &&
 		lifecycle.TryNextPlacement(tx, i, r.Message) {
 		return
+	}
+	if (r.OutOfCapacity || r.QuotaExceeded) && i.Counted() {
+		lifecycle.StopWaitsWhileOff(tx, r.Group)
 	}
 	if r.JobMayRun {
 		lifecycle.EndJob(tx, i, autoscaling.JobUnknown, r.Message)

@@ -4,20 +4,17 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
 
-// MayRevive reports whether the instance's machine has ended, and nothing final has followed from that. A single-use
-// machine has had its task, and a host is fenced.
+// MayRevive reports whether the instance's machine has ended, and nothing final has followed from that.
 func MayRevive(r fsm.Reader, i *autoscaling.Instance) bool {
 	stays := i.State == autoscaling.InService || i.State == autoscaling.Standby
 	if !i.Stopped || !stays || i.ID.IsJob() {
 		return false
 	}
-	g := r.Group(i.Group)
-	return !g.SingleUse && g.HostGroup == nil
+	return lifecycle.ReusesMachines(r.Group(i.Group))
 }
 
 // RecordMachineRevived takes back the end of a machine that others have started again, and the verdict that it led to.
@@ -28,15 +25,8 @@ func RecordMachineRevived(tx *fsm.Tx, group autoscaling.UID, id autoscaling.Inst
 		return
 	}
 	c := *i
-	c.MachineRunning = true
-	c.Stopped = false
-	c.StatusReason = ""
+	lifecycle.ReviveMachine(tx, &c)
 	forgetChecks(tx, &c)
-	if c.UnhealthySource() == autoscaling.SourceProvider {
-		c.Health = autoscaling.HealthHealthy
-		c.SetUnhealthy("", "", 0)
-		tx.Emit(lifecycle.InstanceEvent(tx, &c, autoscaling.EventInstanceHealth, note.Healthy()))
-	}
 	lifecycle.PutInstance(tx, &c)
 }
 
@@ -52,10 +42,7 @@ func forgetChecks(tx *fsm.Tx, c *autoscaling.Instance) {
 		c.Balancers[n].Healthy = false
 	}
 	trackFailure(tx, c, failed)
-	c.ChangeTrouble(func(t *autoscaling.Trouble) {
-		t.HealthMessage = ""
-		t.Revived = true
-	})
+	c.ChangeTrouble(func(t *autoscaling.Trouble) { t.Revived = true })
 	endUnchecked(tx, c)
 }
 

@@ -128,6 +128,7 @@ func inAttachWorld(t *testing.T, platform string, test func(*testing.T, *attachW
 	bubble.Test(t, func(t *testing.T) {
 		w := &attachWorld{fixture: newFixture(t, options{}), faultyAPI: &faultyAPI{listings: map[string][]byte{}}}
 		w.ops.Ownership.Clouds = map[string][]string{"sim": nil}
+		w.ops.Revives = func(string) bool { return true }
 		w.configure()
 		if platform == "proxmox" {
 			w.pve = newPVE(w.fixture)

@@ -11,7 +11,7 @@ import (
 func (o *observer) reportContact() {
 	reporter, isReporter := o.compute.(providers.ProblemReporter)
 	sighter, isSighter := o.compute.(providers.Sighter)
-	if !isReporter || !isSighter || !providers.Revives(o.compute) {
+	if !isReporter || !isSighter || !sighter.StopsUnnoticed() {
 		return
 	}
 	r := o.t.State.View().Reader

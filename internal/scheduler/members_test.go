@@ -300,9 +300,9 @@ func TestStandbyIsOutOfThePoolAndInTheList(t *testing.T) {
 			t.Errorf("it is %s and %d after its machine ended", now.State, now.Health)
 		}
 		f.accepted(func(tx *fsm.Tx) (*autoscaling.Activity, error) {
-			return f.ops.ExitStandby(tx, control.ExitStandbyRequest{Group: theGroup, Instances: []string{string(i.ID)}})
+			return f.ops.RemoveInstances(tx, control.RemoveInstancesRequest{Group: theGroup, Instances: []string{string(i.ID)}})
 		})
-		f.eventually(time.Minute, "replaced", func() bool { return f.inState(g, autoscaling.InService) == 3 && f.idle(g) })
+		f.eventually(time.Minute, "removed", func() bool { return len(f.instances(g)) == 2 && f.idle(g) })
 		if pool, list := in(); pool || list {
 			t.Errorf("in pool: %t, in list: %t", pool, list)
 		}

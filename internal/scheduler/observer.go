@@ -68,7 +68,7 @@ func newObserver(t *term, provider string, c providers.Compute) *observer {
 	return &observer{
 		t: t, provider: provider, compute: c, kick: make(chan struct{}, 1), answers: make(chan answer),
 		waiting: map[string][]func(){}, changed: map[string]bool{}, watched: map[string]bool{}, hosts: map[string]*watchedHost{},
-		inventory: plan.Inventory{Provider: provider, Lag: t.Limits.VisibilityLag, Doubts: doubts, Revives: providers.Revives(c)},
+		inventory: plan.Inventory{Provider: provider, Lag: t.Limits.VisibilityLag, Doubts: doubts},
 		standIns:  withStandIns(t.State.View()),
 	}
 }

@@ -80,6 +80,8 @@ func (l *Listed) compareInstance(c *Comparison, i *autoscaling.Instance) {
 		case !i.Warm && !i.Served && (i.State == autoscaling.Initial || i.State.Launching()):
 			c.Ahead = append(c.Ahead, m)
 		}
+	case listed && i.State == autoscaling.Standby: // people may have stopped it
+		c.Found++
 	case !i.HasMachine() || i.Stopped || i.Released || i.Step == autoscaling.StepRelease: // it expects no machine
 	case listed || l.Complete[ListedHost{i.Provider, i.Host}] || l.Complete[ListedHost{Provider: i.Provider}]:
 		c.Gone = append(c.Gone, i.ID)

@@ -140,8 +140,9 @@ func TestCommandsOfAWSKeepTheContract(t *testing.T) {
 				{Image: "file:///etc/passwd", InstanceType: "t3.small"},
 				{Image: motoImage, InstanceType: "t3.small", Config: []byte(`{"vm": true}`)},
 			},
-			Reopen: func() providers.Compute { return openCommands(t, m.file, m.env()) },
-			Crash:  func(instance string) { m.call("StopInstances&InstanceId.1=" + m.idOf(instance)) },
+			Reopen:  func() providers.Compute { return openCommands(t, m.file, m.env()) },
+			Crash:   func(instance string) { m.call("StopInstances&InstanceId.1=" + m.idOf(instance)) },
+			PowerOn: func(instance string) { m.call("StartInstances&InstanceId.1=" + m.idOf(instance)) },
 			Outside: func() string {
 				const tags = "&TagSpecification.1.ResourceType=instance&TagSpecification.1.Tag.1.Key=team&TagSpecification.1.Tag.1.Value=shop"
 				return m.call("RunInstances&MinCount=1&MaxCount=1&ImageId=" + motoImage + tags).Changed[0].ID

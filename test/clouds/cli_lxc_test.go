@@ -36,6 +36,7 @@ func TestCommandsOfLXCKeepTheContract(t *testing.T) {
 			Invalid: []providers.MachineSpec{{}, {Image: "images:debian"}, {Image: "x", Config: []byte(`{"vm": true}`)}},
 			Reopen:  func() providers.Compute { return open(t) },
 			Crash:   func(instance string) { lxc(t, s, "stop --force "+cloud.Name(instance)) },
+			PowerOn: func(instance string) { lxc(t, s, "start "+cloud.Name(instance)) },
 			Outside: func() string {
 				lxc(t, s, "launch tiny db -c user.label.team=shop -c user.note=mine")
 				for deadline := time.Now().Add(timeout); lxc(t, s, "list db --format=csv --columns=4") == "" && time.Now().Before(deadline); {

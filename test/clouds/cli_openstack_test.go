@@ -35,6 +35,9 @@ func TestCommandsOfOpenStackKeepTheContract(t *testing.T) {
 			Outside:  p.addOwnServer,
 			Runs:     func(id string) bool { return p.server(id).Status == "ACTIVE" },
 			Describe: p.describe,
+			PowerOn: func(instance string) {
+				p.call("POST", nova+"/servers/"+p.serversNamed(instance)[0]+"/action", `{"os-start": null}`)
+			},
 			Crash: func(instance string) {
 				p.call("POST", nova+"/servers/"+p.serversNamed(instance)[0]+"/action", `{"os-stop": null}`)
 			},

@@ -55,6 +55,9 @@ func TestOpenStackKeepsTheContract(t *testing.T) {
 			Outside:  p.addOwnServer,
 			Runs:     func(id string) bool { return p.server(id).Status == "ACTIVE" },
 			Describe: p.describe,
+			PowerOn: func(instance string) {
+				p.call("POST", nova+"/servers/"+p.serversNamed(instance)[0]+"/action", `{"os-start": null}`)
+			},
 			Crash: func(instance string) {
 				p.call("POST", nova+"/servers/"+p.serversNamed(instance)[0]+"/action", `{"os-stop": null}`)
 			},

@@ -9,8 +9,8 @@ import (
 )
 
 // Cloud tests the weaker contract of a providers.ExtraRemover. Its platform may boot on create, and may not know whether
-// a machine that is off has run. The fixture needs Reopen, Crash, Runs and Describe. Machines are slow, so steps share
-// them.
+// a machine that is off has run. The fixture needs Reopen, Crash, PowerOn, Runs and Describe. Machines are slow, so
+// steps share them.
 func Cloud(t *testing.T, fresh func(t *testing.T) ComputeFixture) {
 	for _, test := range CloudTests() {
 		t.Run(test.name, func(t *testing.T) { test.run(t, computeCase{ComputeFixture: fresh(t)}) })
@@ -26,6 +26,7 @@ func CloudTests() []CloudTest {
 		{"an ended context is an error", endedContext},
 		{"nodes take turns in the life of a machine", nodesTakeTurns},
 		{"a machine that is powered off no longer runs", poweredOffIsNoticed},
+		{"a machine that is off remains, and is certain to run only once others have started it", stoppedIsStartedByOthers},
 		{"another cluster sees and touches nothing of ours", clustersAreApart},
 		{"many machines run at once, and List has each once", manyAreListed},
 		{"attach: no call ends a machine that was not entrusted, and a removal leaves it as it was", keptIsOnlyReleased},

@@ -19,6 +19,8 @@ type ComputeFixture struct {
 	Invalid []providers.MachineSpec
 	// Crash ends a running machine without a call of the provider. If it is nil, the tests that need it are skipped.
 	Crash func(instance string)
+	// PowerOn starts a machine that is off, without a call of the provider. Only Cloud needs it.
+	PowerOn func(instance string)
 	// Reopen returns another node's provider on the same machines. If it is nil, the nodes share no machines, and the
 	// tests that need it are skipped.
 	Reopen func() providers.Compute

@@ -79,6 +79,9 @@ func (a *API) routeServers() {
 	a.routeServer("PUT /v1/servers/{id}", update)
 	a.routeServer("GET /v1/servers/{id}/metrics", a.metrics)
 	a.routeServer("DELETE /v1/servers/{id}", func(_ *http.Request, s *Server) (int, object) {
+		if s.Protection.Delete {
+			return refuse(http.StatusLocked, "protected", "server is protected")
+		}
 		s.Status = "deleting"
 		return http.StatusOK, object{"action": a.begin(s, "delete_server", func() { a.remove(s) })}
 	})

@@ -23,12 +23,12 @@ func (s instanceService) ExitStandby(ctx context.Context, req *pb.ExitStandbyReq
 		return nil, err
 	}
 	asked := control.ExitStandbyRequest{Caller: caller(ctx, req), Group: group, Instances: ids}
-	asked.Unconfirmed = s.unconfirmed(ctx, s.operations.RevivableInstances(v.Reader, asked))
+	asked.Runs = s.askWhichRun(ctx, s.operations.RevivableInstances(v.Reader, asked))
 	return startActivity(ctx, s.api, req, s.operations.ExitStandby, asked)
 }
 
-// unconfirmed returns the instances whose machines do not run, or whose platform does not say in time.
-func (a *api) unconfirmed(ctx context.Context, instances []*autoscaling.Instance) (ids []autoscaling.InstanceID) {
+// askWhichRun returns for each instance whether its platform says in time that its machine runs.
+func (a *api) askWhichRun(ctx context.Context, instances []*autoscaling.Instance) map[autoscaling.InstanceID]bool {
 	if a.hasEnded == nil {
 		return nil
 	}
@@ -43,10 +43,9 @@ func (a *api) unconfirmed(ctx context.Context, instances []*autoscaling.Instance
 		})
 	}
 	calls.Wait()
+	byID := map[autoscaling.InstanceID]bool{}
 	for n, i := range instances {
-		if !runs[n] {
-			ids = append(ids, i.ID)
-		}
+		byID[i.ID] = runs[n]
 	}
-	return ids
+	return byID
 }

@@ -88,6 +88,7 @@ func (c call) convert(ctx context.Context, item any) (cloud.Server, error) {
 	if s.State == cloud.Failed && message != "" {
 		s.Err = providers.Errorf(c.file.classOf(0, raw.Message, providers.Failed), "%s", message)
 	}
+	s.InDoubt = raw.State == "unknown"
 	s.PoweredOff = s.State == cloud.Off || s.State == cloud.Stopped && message == ""
 	if s.Labels[cloud.ClusterLabel] == "" { // a change of its labels has ended halfway; see Relabel
 		delete(s.Labels, cloud.InstanceLabel)

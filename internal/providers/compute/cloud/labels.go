@@ -71,6 +71,7 @@ func (s Server) machine() providers.Machine {
 		Incarnation: s.Labels[incarnationLabel], Zone: cmp.Or(s.Labels[zoneLabel], s.Zone), Type: s.Type,
 		State: machineStates[s.State], Addresses: s.Addresses, CreateTime: s.CreateTime, Message: s.Message,
 		ImageDigest: s.Image, PoweredOff: s.PoweredOff, Interrupted: s.Interrupted, Attached: s.isAttached(), Kept: s.isKept(),
+		Restartable: true, InDoubt: s.InDoubt,
 	}
 	if s.isParked() {
 		m.State = providers.MachineParked

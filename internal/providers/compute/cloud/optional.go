@@ -97,11 +97,16 @@ func (p *Provider) IsUnreachable(machineID string) bool {
 func (p *Provider) Runs(ctx context.Context, machineID string) (bool, error) {
 	s, err := p.platform.Get(ctx, machineID)
 	isOurs := s.Labels[InstanceLabel] != ""
-	return isOurs && s.State == Running, unlessGone(err)
+	return isOurs && s.State == Running && !s.InDoubt, unlessGone(err)
 }
 
-// Revives implements providers.Reviver.
-func (p *Provider) Revives() bool {
-	reviver, ok := p.platform.(providers.Reviver)
-	return ok && reviver.Revives()
+// Partitioned is implemented by platforms whose listings succeed while they have lost contact with some machines.
+type Partitioned interface {
+	ListsWithoutContact()
+}
+
+// StopsUnnoticed implements providers.Sighter.
+func (p *Provider) StopsUnnoticed() bool {
+	_, isPartitioned := p.platform.(Partitioned)
+	return isPartitioned
 }

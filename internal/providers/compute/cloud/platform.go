@@ -80,6 +80,8 @@ type Server struct {
 	IsPartlyLabelled bool
 	// HasUnknownLabels is set if the labels cannot be read, so that it may be any instance's.
 	HasUnknownLabels bool
+	// InDoubt is set if it is Running without proof: it is frozen, reboots or shuts down, or the cloud cannot tell.
+	InDoubt bool
 	// Interrupted is set if it is Stopped from outside, as by a restart of its host.
 	Interrupted bool
 	// IsResumable is set if it is Stopped, and a Resumer can start it.

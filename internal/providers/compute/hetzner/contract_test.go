@@ -58,6 +58,16 @@ func serverOf(api *hetznertest.API, id string) (found schema.Server) {
 	return found
 }
 
+func setStatus(api *hetznertest.API, instance, status string) {
+	api.With(func(p *hetznertest.Project) {
+		for _, s := range p.Servers {
+			if s.Name == cloud.Name(instance) {
+				s.Status = status
+			}
+		}
+	})
+}
+
 func TestContract(t *testing.T) {
 	contracttest.Cloud(t, func(t *testing.T) contracttest.ComputeFixture {
 		t.Parallel()
@@ -82,15 +92,8 @@ func TestContract(t *testing.T) {
 				s := serverOf(api, id)
 				return fmt.Sprint(s.Name, s.Labels, s.PublicNet, s.PrivateNet)
 			},
-			Crash: func(instance string) {
-				api.With(func(p *hetznertest.Project) {
-					for _, s := range p.Servers {
-						if s.Name == cloud.Name(instance) {
-							s.Status = "off"
-						}
-					}
-				})
-			},
+			Crash:   func(instance string) { setStatus(api, instance, "off") },
+			PowerOn: func(instance string) { setStatus(api, instance, "running") },
 		}
 	})
 }

@@ -89,6 +89,7 @@ func (p *platform) describe(ctx context.Context, from *hcloud.Server) (cloud.Ser
 		p.launching.Delete(s.ID)
 	}
 	s.PoweredOff = s.State == cloud.Off
+	s.InDoubt = from.Status != hcloud.ServerStatusRunning
 	awaitsNetwork := s.Labels[networkLabel] != "" && len(from.PrivateNet) == 0 && time.Since(s.CreateTime) < time.Hour
 	if s.State == cloud.Off && awaitsNetwork {
 		s.State = cloud.Building // it would boot without the interface
@@ -137,7 +138,12 @@ func (p *platform) Stop(ctx context.Context, s cloud.Server, force bool) error {
 // Delete leaves the primary IPs to Hetzner, which deletes those that it has created with the server.
 func (p *platform) Delete(ctx context.Context, s cloud.Server) error {
 	p.launching.Delete(s.ID)
-	return translateChange(p.api.Server.DeleteWithResult(ctx, &hcloud.Server{ID: number(s.ID)}))
+	result, response, err := p.api.Server.DeleteWithResult(ctx, &hcloud.Server{ID: number(s.ID)})
+	if hcloud.IsError(err, hcloud.ErrorCodeProtected) {
+		return providers.Errorf(providers.Failed,
+			"server %s is protected at Hetzner: `hcloud server disable-protection %[1]s delete rebuild` lets it be deleted", s.ID)
+	}
+	return translateChange(result, response, err)
 }
 
 // Relabel has to send all labels: Hetzner replaces them, and has no conditional request.

@@ -94,6 +94,7 @@ func (p *platform) observe(i instance, ops operations) cloud.Server {
 			s.IsResumable = true
 		}
 	}
+	s.InDoubt = i.Status != "Running"
 	p.seen[i.Name] = sighting{server: s, time: now, started: i.Started, stopped: last.stopped}
 	return s
 }

@@ -84,8 +84,9 @@ func TestContract(t *testing.T) {
 		}
 		return contracttest.ComputeFixture{
 			Provider: l.open(t), Spec: tiny, Machines: 3,
-			Reopen: func() providers.Compute { return l.open(t) },
-			Crash:  func(instance string) { l.lxc(t, "stop --force", cloud.Name(instance)) },
+			Reopen:  func() providers.Compute { return l.open(t) },
+			Crash:   func(instance string) { l.lxc(t, "stop --force", cloud.Name(instance)) },
+			PowerOn: func(instance string) { l.lxc(t, "start", cloud.Name(instance)) },
 			Outside: func() string {
 				l.lxc(t, "launch tiny db -c user.label.team=shop -c user.note=mine")
 				l.lxc(t, "query -X PATCH /1.0/instances/db -d", `{"description": "our database"}`)

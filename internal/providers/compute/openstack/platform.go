@@ -195,6 +195,7 @@ func (s server) convert() cloud.Server {
 	c := cloud.Server{ID: s.ID, Labels: s.Metadata, State: s.state(), Type: s.Flavor.Name, CreateTime: s.Created}
 	c.Name = s.Name
 	c.Zone = s.Zone
+	c.InDoubt = s.Status != "ACTIVE" || s.Task == "powering-off"
 	if cluster := s.Metadata[cloud.ClusterLabel]; cluster != "" && s.Launched != "" { // a build may lack its tags
 		c.IsPartlyLabelled = !slices.Contains(s.Tags, tagPrefix+cluster)
 	}

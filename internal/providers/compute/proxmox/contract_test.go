@@ -67,6 +67,11 @@ func TestContract(t *testing.T) {
 			vmid, _ := splitID(id)
 			check(t, api.get(t.Context(), all.vms[vmid].path()+path, into))
 		}
+		power := func(instance, action string) {
+			all, err := api.overview(t.Context())
+			check(t, err)
+			check(t, api.run(t.Context(), form(http.MethodPost, all.vms[s.vmidOf(instance)].path()+"/status/"+action, nil)))
+		}
 		return contracttest.ComputeFixture{
 			Provider: open(), Reopen: open, Machines: 5, AddressAtEnsure: true,
 			Spec: func(instance string) providers.MachineSpec {
@@ -93,11 +98,8 @@ func TestContract(t *testing.T) {
 				get(id, "/config", &config)
 				return fmt.Sprint(config)
 			},
-			Crash: func(instance string) {
-				all, err := api.overview(t.Context())
-				check(t, err)
-				check(t, api.run(t.Context(), form(http.MethodPost, all.vms[s.vmidOf(instance)].path()+"/status/stop", nil)))
-			},
+			Crash:   func(instance string) { power(instance, "stop") },
+			PowerOn: func(instance string) { power(instance, "start") },
 		}
 	})
 }

@@ -103,8 +103,8 @@ func (p *platform) Store(ctx context.Context) (string, error) {
 	return "", providers.Errorf(providers.Unavailable, "the Proxmox node has no pve-root-ca.pem")
 }
 
-// Revives implements providers.Reviver.
-func (*platform) Revives() bool { return true }
+// ListsWithoutContact implements cloud.Partitioned.
+func (*platform) ListsWithoutContact() {}
 
 // Problems implements providers.ProblemReporter.
 func (p *platform) Problems() []string {

@@ -115,6 +115,9 @@ func (s *Suite) fixture(t contracttest.T, rented *rentals) contracttest.ComputeF
 		Crash: func(instance string) {
 			must(s.platform.Stop(t.Context(), cloud.Server{ID: rented.idOf(cloud.Name(instance))}, true))
 		},
+		PowerOn: func(instance string) {
+			must(s.platform.Start(t.Context(), cloud.Server{ID: rented.idOf(cloud.Name(instance))}))
+		},
 		Runs: func(id string) bool { return get(id).State == cloud.Running },
 		Describe: func(id string) string {
 			server := get(id)
