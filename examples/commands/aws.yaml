@@ -61,7 +61,10 @@ create:
 start:
   args: '["ec2", "start-instances", "--instance-ids", $id]'
 stop:
-  args: '["ec2", "stop-instances", "--instance-ids", $id, (select($force) | "--force")]'
+  # EC2 cannot stop a spot instance, but shuts it down before it terminates it. So "provider conform" needs another type.
+  args: |
+    if $type // "" | startswith("spot/") then ["ec2", "terminate-instances", "--instance-ids", $id]
+    else ["ec2", "stop-instances", "--instance-ids", $id, (select($force) | "--force")] end
 delete:
   args: '["ec2", "terminate-instances", "--instance-ids", $id]'
 label:

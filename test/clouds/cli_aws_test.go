@@ -156,6 +156,14 @@ func TestCommandsOfAWSKeepTheContract(t *testing.T) {
 func TestCommandsOfAWSFallBackFromASpotTypeThatIsSoldOut(t *testing.T) {
 	tier.Soak(t, "clouds")
 	m := newMoto(t, 5102)
+	c, err := openCommands(t, m.file, m.env()).Catalog(t.Context())
+	if got := c.Type("spot/t3.medium", ""); got.CPUMillis != 2000 || got.MemoryMiB != 4096 {
+		t.Errorf("the catalog has %+v, error %v", got, err)
+	}
+	m.proxy.always(func(r *http.Request) bool { return strings.Contains(bodyOf(r), "Action=StopInstances") }, func(func() *response) *response {
+		t.Error("a spot instance was stopped, which EC2 refuses")
+		return nil
+	})
 	// moto has no end of capacity, so the proxy answers as EC2 does.
 	soldOut := m.proxy.always(func(r *http.Request) bool {
 		form := bodyOf(r)
@@ -181,11 +189,6 @@ func TestCommandsOfAWSFallBackFromASpotTypeThatIsSoldOut(t *testing.T) {
 		if i.Type != "t3.medium" || i.Lifecycle != "spot" || string(quoted) != string(userData) || soldOut.struck.Load() == 0 {
 			t.Errorf("%+v has the user data %s, error %v", i, quoted, err)
 		}
-	}
-	t.Log(r.asctl("instance", "list", "web"), r.asctl("explain", "group", "web", "--verbose"))
-	c, err := openCommands(t, m.file, m.env()).Catalog(t.Context())
-	if got := c.Type("spot/t3.medium", ""); got.CPUMillis != 2000 || got.MemoryMiB != 4096 {
-		t.Errorf("the catalog has %+v, error %v", got, err)
 	}
 	r.asctl("group", "delete", "web", "--force", "--yes")
 	r.awaitMachines(nil)

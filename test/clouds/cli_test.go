@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/cli"
@@ -27,6 +28,7 @@ func openCommands(t *testing.T, file string, env map[string]string) *cloud.Provi
 	s := &cli.Settings{Commands: file, Env: env}
 	s.SetDefaults()
 	s.RequestsPerHour = 14400
+	s.Timeout = 2 * time.Minute
 	p, err := s.Open(providers.Dependencies{})
 	check(t, err)
 	return p.(*cloud.Provider)

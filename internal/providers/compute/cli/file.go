@@ -54,7 +54,7 @@ var commandForms = map[string]commandForm{
 	"get":     {variables: []string{"$id"}, keys: []string{"result", "notFound"}},
 	"create":  {variables: createVariables, keys: []string{"result"}},
 	"start":   {variables: []string{"$id"}, keys: []string{"ignore"}},
-	"stop":    {variables: []string{"$id", "$force"}, keys: []string{"ignore"}},
+	"stop":    {variables: []string{"$id", "$type", "$force"}, keys: []string{"ignore"}},
 	"delete":  {variables: []string{"$id"}, keys: []string{"ignore"}},
 	"label":   {variables: []string{"$id", "$labels"}, keys: []string{"ignore"}},
 	"unlabel": {variables: []string{"$id", "$labels"}, keys: []string{"ignore"}},
