@@ -11,6 +11,13 @@ import (
 	"github.com/asctl/as/test/tier"
 )
 
+// clientSpec has a flavor of the first page, which is all that the client searches.
+func clientSpec(instance string) providers.MachineSpec {
+	spec := novaSpec(instance)
+	spec.InstanceType = "a"
+	return spec
+}
+
 func (p *openStackProject) openCommands() *cloud.Provider {
 	contracttest.NeedProgram(p.t, "openstack", "openstack")
 	return openCommands(p.t, commandsFile(p.t, "openstack"), map[string]string{
@@ -25,7 +32,7 @@ func TestCommandsOfOpenStackKeepTheContract(t *testing.T) {
 		p := newOpenStackProject(t)
 		t.Parallel()
 		return contracttest.ComputeFixture{
-			Provider: p.openCommands(), Spec: novaSpec, Machines: 6, // two pages
+			Provider: p.openCommands(), Spec: clientSpec, Machines: 6, // two pages
 			Invalid: []providers.MachineSpec{
 				{Image: "i"},
 				{Image: "i", InstanceType: "a", UserData: "a\r\n"},
@@ -48,7 +55,7 @@ func TestCommandsOfOpenStackKeepTheContract(t *testing.T) {
 func TestCommandsOfOpenStackPassUserDataAndTakeNoFaultForALoss(t *testing.T) {
 	tier.Soak(t, "openstack")
 	p, ctx := newOpenStackProject(t), t.Context()
-	provider, spec := p.openCommands(), novaSpec("i-1")
+	provider, spec := p.openCommands(), clientSpec("i-1")
 	spec.UserData, spec.Network, spec.Config = oddUserData, "private", []byte(`{"securityGroups": ["default"]}`)
 	m, err := provider.Ensure(ctx, novaFence, spec)
 	check(t, err)
@@ -65,7 +72,7 @@ func TestCommandsOfOpenStackPassUserDataAndTakeNoFaultForALoss(t *testing.T) {
 	t.Log(err)
 	p.proxy.heal(down)
 
-	spec = novaSpec("i-2")
+	spec = clientSpec("i-2")
 	spec.InstanceType = "huge"
 	p.admin.call("PUT", nova+"/os-quota-sets/"+p.id, `{"quota_set": {"ram": -1}}`)
 	_, err = provider.Ensure(ctx, novaFence, spec)
