@@ -22,7 +22,7 @@ func (p *openStackProject) openCommands() *cloud.Provider {
 	contracttest.NeedProgram(p.t, "openstack", "openstack")
 	return openCommands(p.t, commandsFile(p.t, "openstack"), map[string]string{
 		"OS_AUTH_URL": keystone, "OS_REGION_NAME": p.name, "OS_USERNAME": p.name, "OS_PASSWORD": p.password, "OS_PROJECT_NAME": p.name,
-		"OS_USER_DOMAIN_ID": "default", "OS_PROJECT_DOMAIN_ID": "default", "HOME": p.t.TempDir(),
+		"OS_USER_DOMAIN_ID": "default", "OS_PROJECT_DOMAIN_ID": "default",
 	})
 }
 
@@ -69,7 +69,6 @@ func TestCommandsOfOpenStackPassUserDataAndTakeNoFaultForALoss(t *testing.T) {
 		func(func() *response) *response { return &response{status: http.StatusInternalServerError} })
 	_, err = provider.FindMachine(ctx, "", m.ID)
 	contracttest.WantError(t, err, providers.UnknownOutcome)
-	t.Log(err)
 	p.proxy.heal(down)
 
 	spec = clientSpec("i-2")
