@@ -23,9 +23,10 @@ export async function sample(
 ): Promise<Samples> {
   const start = Math.floor(from / period) * period;
   const length = Math.floor((to - start) / period) + 1;
-  const columns = lines.map(async ({ source, metric, statistic }) => {
+  const columns = lines.map(async ({ source, metric, statistic, formula }) => {
     const params = { source, metric, statistic, period: `${period}s`, startTime: new Date(start * 1000).toISOString() };
-    const points: Points = await (await send(`${group.name}/metrics:query`, { params, signal })).json();
+    const query = formula ? { body: { ...params, ...formula } } : { params };
+    const points: Points = await (await send(`${group.name}/metrics:query`, { ...query, signal })).json();
     const hasHistory = source === "group" || source === "rule";
     return column(points, start, period, length, hasHistory ? createdOf(group) : 0);
   });

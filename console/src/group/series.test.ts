@@ -28,3 +28,11 @@ test("a query is named after what reads it", () => {
   const views = viewsOf({}, [], [{ name: "long", metric: { source: "prom", query: "sum(jobs)" } }]);
   expect([...views.values()].map((view) => view.title)).toEqual(["metric of alarm long", "cpu_utilization"]);
 });
+
+test("the formula of an alarm has a view of its own", () => {
+  const metric = { formula: "a > 1", inputs: { a: { name: "jobs" } } };
+  const view = viewsOf({}, [], [{ name: "long", metric, threshold: 0 }]).get("formula/alarm/long");
+  expect(view?.title).toBe("formula of alarm long");
+  expect(view?.lines.map((line) => line.formula)).toEqual([metric]);
+  expect(view?.thresholds.map((threshold) => threshold.value)).toEqual([0]);
+});

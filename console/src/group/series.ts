@@ -7,6 +7,8 @@ export interface Line {
   source: string;
   metric: string;
   statistic?: string;
+  /** A formula takes the place of the source and the metric. */
+  formula?: Pick<Metric, "formula" | "inputs">;
   /** A custom property of the style sheet. */
   color: string;
   dashed?: boolean;
@@ -50,6 +52,11 @@ const units: [metric: RegExp, unit: string][] = [
   [/^[^/]+\/(LLEN|ZCARD|SCARD|HLEN|XLEN|ZDUE|HSUM) /i, "tasks"],
 ];
 
+/** inputsOf returns what a metric reads: the inputs of its formula, or else its one series. */
+export function inputsOf(metric: Metric = {}): NonNullable<Metric["inputs"]>[string][] {
+  return metric.formula ? Object.values(metric.inputs ?? {}) : [metric];
+}
+
 /** unitOf knows the units of the metrics that AS measures itself, and of queues. */
 function unitOf({ source, name, query }: Metric): string | undefined {
   return units.find(([metric]) => metric.test(`${source}/${name || query}`))?.[1];
@@ -57,13 +64,21 @@ function unitOf({ source, name, query }: Metric): string | undefined {
 
 /** unitOfLoad names the metric or the source where the unit is unknown. A query can be a page long. */
 export function unitOfLoad(metric: Metric = {}): string {
+  if (metric.formula) return "units of the formula";
   return unitOf(metric) ?? `units of ${metric.name ? `metric ${metric.name}` : `source ${metric.source}`}`;
 }
 
 /** viewsOf returns the metrics that a group has reason to show, by their key in the URL. Those that scale it come first. */
 export function viewsOf(group: Group, rules: Rule[], alarms: AlarmTask[]): Map<string, View> {
   const views = new Map<string, View>();
-  const add = ({ source = "push", name, query, statistic }: Metric, period: number, reader = ""): View => {
+  const add = (of: Metric, period: number, reader = ""): View => {
+    const { source = "push", name, query, statistic, formula, inputs } = of;
+    if (formula) {
+      const line: Line = { label: "formula", source: "", metric: "", formula: { formula, inputs }, color: "--ink" };
+      const view: View = { title: `formula of ${reader}`, lines: [line], period, thresholds: [] };
+      views.set(`formula/${reader.replace(" ", "/")}`, view);
+      return view;
+    }
     const metric = name || query || "value";
     const special = statistic !== "AVERAGE" && statistic?.toLowerCase();
     const key = list([source, metric, special], "/");

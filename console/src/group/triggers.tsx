@@ -9,7 +9,7 @@ import { type Column, Table } from "../parts/table";
 import { Text } from "../parts/text";
 import type { Tone } from "../states";
 
-const metricOf = (m: Metric = {}) => m.name || m.query || m.source;
+const metricOf = (m: Metric = {}) => (m.formula ? `(${m.formula})` : m.name || m.query || m.source);
 const disabled = <State tone="resting" text="disabled" />;
 const named = (title: string): Column<{ name?: string }> => ({
   title,

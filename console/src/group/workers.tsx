@@ -9,11 +9,13 @@ import { instanceState } from "../states";
 import { Backlog } from "./backlog";
 import { CheckBusy, Work } from "./busy";
 import { HookJobs } from "./jobs";
+import { inputsOf } from "./series";
 
 /** useBacklogRules returns the rules by which a group follows a queue. One that follows its pool is a web tier's. */
 export function useBacklogRules(group: string, every?: number): Rule[] {
   const rules = useList<Rule>(`${group}/rules`, {}, every).data?.rows ?? [];
-  return rules.filter((rule) => rule.load && rule.enabled !== false && rule.load.metric?.source !== "balancer");
+  const mayBeQueue = ({ source = "" }) => !["balancer", "provider", "group"].includes(source);
+  return rules.filter((rule) => rule.load && rule.enabled !== false && inputsOf(rule.load.metric).some(mayBeQueue));
 }
 
 function sentence(group: Group, rules: Rule[]): string {
