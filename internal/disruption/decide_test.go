@@ -140,7 +140,7 @@ func TestEachCellOfTheTable(t *testing.T) {
 		{"silence", disruption.Silence, unchanged, "skip wait wait go skip finish go"},
 		{"drain", disruption.Drain, unchanged, "skip wait wait wait wait finish go"},
 		{"reboot", disruption.Reboot, unchanged, "go bounded bounded go bounded bounded go"},
-		{"give back", disruption.GiveBack, unchanged, "wait wait wait wait wait wait go"},
+		{"give back", disruption.GiveBack, unchanged, "wait wait wait wait wait wait wait"},
 		{"drain that a host group forces", disruption.Drain, removedHost, "go go go go bounded finish go"},
 		{"stop of a writer", disruption.WriterStop, unchanged, "skip go skip skip wait wait go"},
 		{"restore", disruption.Restore, unchanged, "go go go go go finish go"},
