@@ -18,7 +18,7 @@ func (t *explainer) removalDeadline(i *autoscaling.Instance) {
 		return
 	}
 	s := fmt.Sprintf("%s must be gone by %s, because %s", i.ID, formatTime(d.Time), d.Why)
-	t.add(End, s, d.Time, t.linksOf(d.Activity)...)
+	t.add(Next, s, d.Time, t.linksOf(d.Activity)...)
 	t.add(Next, t.describeDeadlineWait(i), d.DrainTime, t.instanceLink(i.ID))
 }
 

@@ -186,7 +186,8 @@ func (t *explainer) next(i *autoscaling.Instance) {
 		t.add(Next, "its record is kept until "+formatTime(end), end)
 		return
 	}
-	if i.State != autoscaling.InService || i.Health != autoscaling.HealthUnhealthy {
+	isToLeave := i.Health == autoscaling.HealthUnhealthy || i.RemovalDeadline() != nil
+	if i.State != autoscaling.InService || !isToLeave {
 		t.add(Next, fmt.Sprintf("%s (responsible: %s)", strings.TrimPrefix(cmp.Or(t.hostStep(i), i.NextStep()), "none: "), row.Owner), 0)
 	}
 	if t.now < i.RetryTime {
