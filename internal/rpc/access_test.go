@@ -89,7 +89,7 @@ func mayCall(role autoscaling.Role, method string) bool {
 	case autoscaling.RoleMetricsWriter:
 		return metrics
 	case autoscaling.RoleInstance:
-		return metrics || begins("GetInstance SetInstanceHealth SetInstanceProtection CompleteLifecycleAction RecordLifecycleActionHeartbeat")
+		return metrics || begins("GetInstance RemoveInstances SetInstanceHealth SetInstanceProtection CompleteLifecycleAction RecordLifecycleActionHeartbeat")
 	}
 	return false
 }

@@ -119,7 +119,7 @@ func TestInstancesShowEverythingThatIsKnown(t *testing.T) {
 		InstanceSpec: &autoscaling.InstanceSpec{
 			Zone: "a", Provider: "sim", InstanceType: "big", Weight: 2, Origin: autoscaling.OriginAttached, ImageDigest: "sha256:0a",
 		},
-		Trouble: &autoscaling.Trouble{UnhealthySince: 3},
+		Trouble: &autoscaling.Trouble{UnhealthySince: 3, RemovalDeadline: &autoscaling.RemovalDeadline{Time: 9}},
 		ID:      "i-0000000000000000a", State: autoscaling.TerminatingWait, Step: autoscaling.StepHooks, Health: autoscaling.HealthUnhealthy, Host: "h1",
 		Activity: 7, Leaving: 8, MachineID: "m", MachineCreateTime: 1, Addresses: []string{"10.0.0.1"}, Protected: true,
 		Entrusted: true, Balancers: []autoscaling.BalancerAttachment{{Provider: "edge", Pool: "web", Port: 80}}, CreateTime: 1, StateTime: 2,
