@@ -15,7 +15,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/asctl/as/bench/hpamodel"
 	"github.com/asctl/as/internal/providers"
 )
 
@@ -25,29 +24,28 @@ const (
 	standInTick  = 50 * time.Millisecond
 )
 
-// scaler is AS with its defaults, or a setting of the HPA.
-type scaler struct {
-	name        string
-	isAS        bool
-	window      time.Duration
-	growsFreely bool
-}
-
-var (
-	asDefaults  = scaler{name: "AS", isAS: true}
-	hpaDefaults = scaler{name: "HPA", window: hpamodel.DefaultWindow}
-	hpaTuned    = scaler{name: "tuned HPA, 60 s", window: time.Minute, growsFreely: true}
-	scalers     = []scaler{
-		asDefaults, hpaDefaults, {name: "HPA, 60 s", window: time.Minute}, hpaTuned,
-		{name: "tuned HPA, 30 s", window: 30 * time.Second, growsFreely: true}, {name: "tuned HPA, 0 s", growsFreely: true},
-	}
-)
-
 // contender is a scaler with one load.
 type contender struct {
 	scaler
 	*standIns
 	scraped atomic.Pointer[[]object]
+	syncs   rhythm // of an HPA
+}
+
+// rhythm finds the longest time between two events.
+type rhythm struct {
+	mu      sync.Mutex
+	last    time.Time
+	longest time.Duration
+}
+
+func (r *rhythm) beat() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !r.last.IsZero() {
+		r.longest = max(r.longest, time.Since(r.last))
+	}
+	r.last = time.Now()
 }
 
 // hpaRun has all contenders side by side. The first failure of one of its goroutines ends it.
@@ -100,7 +98,7 @@ func (run *hpaRun) addContenders(seeds string, length time.Duration) error {
 			return fmt.Errorf("--seeds: %q must be different numbers, such as 1,2,3", seeds)
 		}
 		for _, load := range []*seededLoad{queueLoad(seed, length), cpuLoad(seed, length)} {
-			for n, s := range scalers {
+			for n, s := range scalersOf[load.kind] {
 				fleet := &standIns{id: fmt.Sprintf("%s-%d-%d", load.kind, seed, n), load: load, seen: map[string]*standIn{}}
 				run.contenders = append(run.contenders, &contender{scaler: s, standIns: fleet})
 			}

@@ -7,6 +7,8 @@ import (
 	"path"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -52,14 +54,16 @@ func (run *hpaRun) createGroup(ctx context.Context, c *contender) error {
 	})
 }
 
-// rule sets only what has no default. The ceiling is that of a provider's CPU.
+// rule adds what has no default to the scaler's settings. The ceiling is that of a provider's CPU.
 func (c *contender) rule() *pb.Rule {
 	if c.load.isQueue() {
-		return &pb.Rule{Kind: &pb.Rule_Load{Load: &pb.LoadRule{Metric: &pb.Metric{Source: c.id}, PerInstance: new(1.0)}}}
+		rule := &pb.LoadRule{Metric: &pb.Metric{Source: c.id}, PerInstance: new(1.0)}
+		proto.Merge(rule, c.queue)
+		return &pb.Rule{Kind: &pb.Rule_Load{Load: rule}}
 	}
-	return &pb.Rule{Kind: &pb.Rule_TargetTracking{TargetTracking: &pb.TargetTrackingRule{
-		Metric: &pb.Metric{Name: "cpu"}, Target: new(float64(asTarget)), Ceiling: new(100.0),
-	}}}
+	rule := &pb.TargetTrackingRule{Metric: &pb.Metric{Name: "cpu"}, Target: new(float64(c.target)), Ceiling: new(100.0)}
+	proto.Merge(rule, c.tracking)
+	return &pb.Rule{Kind: &pb.Rule_TargetTracking{TargetTracking: rule}}
 }
 
 func (run *hpaRun) createRule(ctx context.Context, c *contender) error {
@@ -121,7 +125,7 @@ func (run *hpaRun) push(ctx context.Context, c *contender, metric string, factor
 
 // excuse lets a run go on through a change of leader, which a stall of the machine can cause.
 func (run *hpaRun) excuse(err error) error {
-	const mostFailures = 200
+	mostFailures := int64(10 * len(run.contenders))
 	if err == nil || run.failedCalls.Add(1) <= mostFailures {
 		return nil
 	}

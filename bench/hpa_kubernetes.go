@@ -67,9 +67,10 @@ func (k *controlPlane) start(run *hpaRun) error {
 	if err := k.registerMetrics(run.ctx); err != nil {
 		return err
 	}
-	// The contenders share the controllers, whose default of 20 requests a second would delay them.
+	// The contenders share the controllers, whose defaults of 20 requests a second and 5 workers would delay them.
 	k.keepRunning(run, "kube-controller-manager", `--kubeconfig=kubeconfig --leader-elect=false --secure-port=0
-		--controllers=deployment,replicaset,horizontalpodautoscaling --kube-api-qps=1000 --kube-api-burst=1000`)
+		--controllers=deployment,replicaset,horizontalpodautoscaling --kube-api-qps=1000 --kube-api-burst=1000
+		--concurrent-horizontal-pod-autoscaler-syncs=100 --concurrent-deployment-syncs=100 --concurrent-replicaset-syncs=100`)
 	return nil
 }
 

@@ -110,23 +110,27 @@ func (l *seededLoad) trace() simulate.Trace {
 	return t
 }
 
-// model returns the score of our model of an HPA with that window.
-func (l *seededLoad) model(window time.Duration) (fleetScore, error) {
+// model returns the score of our model of an HPA with those settings.
+func (l *seededLoad) model(s scaler) (fleetScore, error) {
 	if l.isQueue() {
-		r, err := l.work().Replay(newKEDA(window))
+		r, err := l.work().Replay(newKEDA(s.window))
 		return fleetScore{3600 * r.InstanceHours, r.MeanWait.Seconds()}, err
 	}
 	w, err := simulate.NewWorkload(l.trace(), simulate.Options{Capacity: 1, LaunchTime: l.boot}, hpamodel.Period)
 	if err != nil {
 		return fleetScore{}, err
 	}
-	r := w.Replay(l.initialSize(), &cpuModel{hpamodel.Autoscaler{Tolerance: hpamodel.DefaultTolerance, Window: window}})
+	hpa := hpamodel.Autoscaler{Tolerance: hpamodel.DefaultTolerance, Window: s.window}
+	r := w.Replay(l.initialSize(), &cpuModel{hpa, float64(s.target) / 100})
 	return fleetScore{3600 * r.InstanceHours, r.UnservedPercent}, nil
 }
 
-type cpuModel struct{ hpamodel.Autoscaler }
+type cpuModel struct {
+	hpamodel.Autoscaler
+	target float64
+}
 
 func (m *cpuModel) Decide(_ int, load float64, f *simulate.Fleet) {
-	desired := m.Sync(min(load, float64(f.Serving)), hpaTarget/100.0, f.Desired, f.Serving)
+	desired := m.Sync(min(load, float64(f.Serving)), m.target, f.Desired, f.Serving)
 	f.Resize(max(1, min(desired, dayMaxSize)), 0, 0)
 }

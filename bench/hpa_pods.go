@@ -38,7 +38,7 @@ func (k *controlPlane) createHPA(ctx context.Context, c *contender) error {
 		"scaleTargetRef": object{"apiVersion": "apps/v1", "kind": "Deployment", "name": c.id},
 		"minReplicas":    min(1, c.load.initialSize()), "maxReplicas": dayMaxSize,
 		"metrics": []object{{"type": "Resource", "resource": object{
-			"name": "cpu", "target": object{"type": "Utilization", "averageUtilization": hpaTarget},
+			"name": "cpu", "target": object{"type": "Utilization", "averageUtilization": c.target},
 		}}},
 	}
 	if c.load.isQueue() {
@@ -138,6 +138,7 @@ func (run *hpaRun) metricsHandler() http.Handler {
 			return object{"kind": "APIResourceList", "apiVersion": "v1", "groupVersion": version, "resources": resources}
 		})
 		serve("/apis/"+version+inNamespace+resource, func(c *contender) object {
+			c.syncs.beat()
 			return object{"kind": kind + "List", "apiVersion": version, "items": items(c)}
 		})
 	}

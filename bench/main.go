@@ -66,7 +66,7 @@ func main() {
 	flag.StringVar(&o.before, "before", "", "an earlier asserver to measure beside it")
 	flag.StringVar(&o.etcd, "peers", "", "the etcd server to measure beside it")
 	flag.StringVar(&o.kube, "kubernetes", "", "the directory with etcd, kube-apiserver and kube-controller-manager, for HPA")
-	flag.StringVar(&o.seeds, "seeds", "1001,1002,1003", "the seeds of the loads for HPA, which run side by side")
+	flag.StringVar(&o.seeds, "seeds", "1001,1002,1003,1004,1005,1006", "the seeds of the loads for HPA, which run side by side")
 	flag.IntVar(&o.repeat, "repeat", 5, "interleaved repetitions; medians are quoted")
 	flag.DurationVar(&o.duration, "duration", 4*time.Second, "length of one measurement")
 	flag.IntVar(&o.kills, "kills", 20, "leader kills for the failover measurement")
