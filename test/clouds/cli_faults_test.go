@@ -157,7 +157,10 @@ func TestAnIdleGroupOf100MachinesCostsTwoRunsAMinute(t *testing.T) {
 		Configuration: "image: debian, instanceTypes: [{type: small}]",
 	})
 	r.apply("web", 100, "")
-	r.inService("web", 100)
+	r.eventually("100 are in service", func() (any, bool) { // they are more than one page
+		count := strings.Count(r.asctl("instance", "list", "web"), "IN_SERVICE")
+		return count, count == 100
+	})
 	runs := func() []string {
 		text, err := os.ReadFile(directory + "/runs")
 		check(t, err)
