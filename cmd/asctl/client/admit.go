@@ -36,7 +36,8 @@ var withoutStatus = []pb.Permission{pb.Permission_REPORT_INSTANCE, pb.Permission
 func (c *Cluster) admit(ctx context.Context, method string) error {
 	if d := methods()[path.Base(method)]; d != nil {
 		permission, _ := proto.GetExtension(d.Options(), pb.E_Permission).(pb.Permission)
-		if slices.Contains(withoutStatus, permission) {
+		isRemoval := d.Name() == "RemoveInstances" // an older node would drop its deadline, and remove without one
+		if slices.Contains(withoutStatus, permission) && !isRemoval {
 			return nil
 		}
 	}
