@@ -17,6 +17,8 @@ type Catalog struct {
 	// BillingPeriod is paid in full once it has begun. 0: by the second.
 	BillingPeriod time.Duration `cbor:"2,keyasint,omitempty"`
 	Types         []MachineType `cbor:"3,keyasint,omitempty"`
+	// HasConsoles is set if the provider shows the consoles of its machines.
+	HasConsoles bool `cbor:"4,keyasint,omitempty"`
 }
 
 // MachineType is an instance type of a catalog. A number that is 0 is unknown.
@@ -49,7 +51,8 @@ func (c Catalog) Type(name, zone string) (found MachineType) {
 
 // Equal reports whether the catalogs are the same, with their types in the same order.
 func (c Catalog) Equal(other Catalog) bool {
-	return c.Currency == other.Currency && c.BillingPeriod == other.BillingPeriod && slices.Equal(c.Types, other.Types)
+	hasSameBilling := c.Currency == other.Currency && c.BillingPeriod == other.BillingPeriod
+	return hasSameBilling && c.HasConsoles == other.HasConsoles && slices.Equal(c.Types, other.Types)
 }
 
 // HourlyPrice returns the price of the instance's machine, or 0 if it is unknown.

@@ -17,6 +17,8 @@ type Trouble struct {
 	HealthMessage   note.Note    `cbor:"47,keyasint,omitempty"`
 	FailingSince    Time         `cbor:"63,keyasint,omitempty" time:"since"`
 
+	LastWords note.Note `cbor:"126,keyasint,omitempty"`
+
 	MemoryKills *MemoryKills `cbor:"88,keyasint,omitempty"`
 
 	WithdrawTime Time `cbor:"112,keyasint,omitempty" time:"since"`
@@ -81,6 +83,9 @@ func (i *Instance) UnhealthySource() HealthSource { return i.trouble().Unhealthy
 
 // MissingSince returns when the provider first omitted the machine from its listing.
 func (i *Instance) MissingSince() Time { return i.trouble().MissingSince }
+
+// LastWords returns what the console of a cloud machine said about its failed launch, or "".
+func (i *Instance) LastWords() note.Note { return i.trouble().LastWords }
 
 // Tried returns the zones and types that had no room for the instance, in order.
 func (i *Instance) Tried() []Placement { return i.trouble().Tried }

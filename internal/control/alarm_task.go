@@ -94,6 +94,11 @@ func (o Operations) checkAlarm(tx *fsm.Tx, g *autoscaling.Group, a, was *autosca
 	if err := o.CheckMetricSources(tx.Reader, g, a.Metric); err != nil {
 		return err
 	}
+	if was == nil || !reflect.DeepEqual(a.Metric, was.Metric) {
+		if err := o.checkProviderMetric(tx.Reader, g, a.Metric); err != nil {
+			return err
+		}
+	}
 	switch {
 	case was != nil && a.Disabled && !was.Disabled:
 		resetAlarm(tx, a, note.AlarmNotEnabled())

@@ -24,6 +24,8 @@ type Operations struct {
 	NeedsReadiness func(provider string) bool
 	// WindsDown reports whether the cluster is about to end, so that no worker should take a task. Nil: it is not.
 	WindsDown func() bool
+	// ProviderMetrics has the metrics of the compute providers that know theirs, by name.
+	ProviderMetrics map[string]ProviderMetrics
 	// CheckRedisQuery and CheckJQ check the syntax of what a namespace's metric sources evaluate. Nil: the poll does.
 	CheckRedisQuery, CheckJQ func(string) error
 }

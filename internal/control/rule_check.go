@@ -31,6 +31,9 @@ func (o Operations) checkRule(tx *fsm.Tx, g *autoscaling.Group, rule, was *autos
 		if err := o.CheckMetricSources(tx.Reader, g, *metric); err != nil {
 			return autoscaling.Within(kindField(rule), err)
 		}
+		if err := o.checkProviderMetric(tx.Reader, g, *metric); err != nil {
+			return autoscaling.Within(kindField(rule), err)
+		}
 	}
 	if l := rule.Load; l != nil && l.CountersID() != was.Load.CountersID() {
 		return o.checkCounters(tx.Reader, g, l)

@@ -81,6 +81,9 @@ func (f failure) cause() cause {
 		if values, ok := row.match(f); ok {
 			c := row.word(f, values)
 			c.class = row.class
+			if f.lastWords != "" && !f.hasServed {
+				c.sentence += "; " + f.lastWords.String()
+			}
 			return c.withShortage(f.shortage())
 		}
 	}

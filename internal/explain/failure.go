@@ -30,6 +30,8 @@ type failure struct {
 	note   note.Note
 	text   string // of the note, without output
 	output string // the program's last line in quotes; "": unknown
+	// lastWords are those of the latest failed launch of a cloud machine, and name its instance.
+	lastWords note.Note
 
 	group         *autoscaling.Group // with the settings of the version that fails
 	configuration string             // its id
@@ -69,6 +71,7 @@ func failureOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationV
 	if v != nil {
 		f.template = v.Template
 		f.lacksLogs = lacksLogs(r, v.Template.Provider)
+		f.lastWords = lastWordsOf(r, g, v)
 		if c := r.Configuration(v.Configuration); c != nil {
 			f.configuration = c.ID
 		}

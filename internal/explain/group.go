@@ -18,6 +18,7 @@ func Group(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, statuses ..
 	t.desired()
 	t.recentActivities()
 	t.capacity()
+	t.add(Present, t.describeLaterTypes(), 0)
 	t.boughtHosts()
 	t.continuousRules(statuses)
 	t.outdated()

@@ -44,6 +44,9 @@ func (t *explainer) summary(i *autoscaling.Instance) string {
 		s += ": " + withReason(t.activityName(i.Leaving)+" removed it", t.choiceReason(i.Leaving, i.ID))
 	case i.Failure().String() != "":
 		s += ": its launch failed: " + i.Failure().String()
+		if i.LastWords() != "" {
+			s += "; " + i.LastWords().String()
+		}
 	case i.Restarts():
 		s += ": backup " + string(i.StoppedFor) + " stops it and starts it again"
 	case i.Moving != 0:
@@ -150,6 +153,7 @@ func describeResult(w *autoscaling.HookWait) string {
 func (t *explainer) leaving(i *autoscaling.Instance) {
 	if i.Failure().String() != "" {
 		t.add(End, "its launch failed: "+i.Failure().String(), 0)
+		t.add(End, i.LastWords().String(), 0)
 	}
 	if i.Leaving == 0 {
 		return

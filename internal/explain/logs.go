@@ -2,12 +2,28 @@ package explain
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
 
-// lacksLogs reports whether the provider is known to keep no output of its machines. None that rents them keeps any.
-func lacksLogs(r fsm.Reader, provider string) bool { return lifecycle.Rents(r, provider) }
+// lacksLogs reports whether the provider is known to keep no output of its machines.
+func lacksLogs(r fsm.Reader, provider string) bool {
+	return lifecycle.Rents(r, provider) && !r.Catalog(provider).HasConsoles
+}
+
+// lastWordsOf returns what the console said of the version's instance that has ended last, or "".
+func lastWordsOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) note.Note {
+	if !r.Catalog(v.Template.Provider).HasConsoles {
+		return ""
+	}
+	for i := range r.FinalInstances(g.UID) {
+		if r.SameVersion(v, i.Configuration, i.Version) {
+			return i.LastWords()
+		}
+	}
+	return ""
+}
 
 // groupLogsCommand returns the command for the output of the group's instances, or for their health if there is none.
 func (f *finder) groupLogsCommand(g *autoscaling.Group, flags ...string) string {

@@ -2,6 +2,7 @@ package explain
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -38,6 +39,11 @@ var platformRemedies = []struct {
 	{
 		pattern: noProgram,
 		advice:  "install $1 on each node, outside /home and /root, or give its absolute path as `program` in the file of commands",
+	},
+	{
+		pattern: regexp.MustCompile(fmt.Sprintf(phrase.SpreadIsFull, `(\w+Group)`, `.+?`)),
+		advice: "run fewer instances, or name another group in `providerConfig.$1`; " +
+			"a refresh needs a free place in it, unless `maxHealthyPercent` is 100",
 	},
 	{
 		pattern: phrasePattern(phrase.TokenRefused, 0),

@@ -3,6 +3,8 @@ package providers
 import (
 	"context"
 	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
 )
 
 // Usage is what one running machine uses. CPU and memory are percentages of its allotment; CPU is a percentage of one
@@ -57,18 +59,31 @@ type HostMemory struct {
 	KillTime time.Time
 }
 
-// CPUReader is implemented by compute providers that measure only CPU, and pay for it from a budget of requests.
-type CPUReader interface {
-	// ReadCPU returns the usage of the machine, and of others that the same request tells, by machine id.
-	ReadCPU(ctx context.Context, machineID string) (map[string]CPUUsage, error)
-	// CPUPause returns the least time between two calls of ReadCPU.
-	CPUPause() time.Duration
+// Sampler is implemented by compute providers that pay for measurements from a budget of requests.
+type Sampler interface {
+	MetricLister
+	// Sample returns the readings of the machine, and of others that the same requests tell, by machine id. They may have
+	// more metrics than are wanted.
+	Sample(ctx context.Context, machineID string, wanted []string) (map[string]Readings, error)
+	// SamplePause returns the least time between two calls of Sample.
+	SamplePause() time.Duration
 }
 
-// CPUUsage is a recent average of a machine's CPU. The zero value means that the platform has none.
-type CPUUsage struct {
-	Percent float64   // as in Usage
-	Since   time.Time // the start of the average
+// Readings are those of one machine, by metric. A metric is missing while the platform has no value for it.
+type Readings map[string]Reading
+
+// Reading is a recent value of a metric, in the units of Usage.
+type Reading struct {
+	Value float64
+	Since time.Time // the start of an average, or the earliest that another value is from
+}
+
+// AddNetwork adds the rates between two counts, if they are known.
+func (r Readings) AddNetwork(later, earlier *NetworkBytes, elapsed time.Duration, since time.Time) {
+	if in, out := later.Since(earlier, elapsed); in >= 0 {
+		r[autoscaling.MetricNetworkIn] = Reading{in, since}
+		r[autoscaling.MetricNetworkOut] = Reading{out, since}
+	}
 }
 
 // NetworkBytes is what a machine has received and sent since its interfaces exist.

@@ -149,6 +149,9 @@ func (l *lane) call(ctx context.Context, v fsm.View, m plan.Machine) (providers.
 			return providers.Machine{}, err
 		}
 	}
+	if m.Action == plan.Remove {
+		l.keepLastWords(ctx, i)
+	}
 	timeout := l.t.callTimeout(l.compute)
 	switch m.Action {
 	case plan.Adopt, plan.Resume:

@@ -121,7 +121,7 @@ func (t *term) run(ctx context.Context) error {
 		if _, hasHosts := compute.(providers.HostLister); hasHosts || keepsVolumes {
 			start((&surveyor{t: t, provider: name, keepsVolumes: keepsVolumes}).run)
 		}
-		if reader, ok := compute.(providers.CPUReader); ok {
+		if reader, ok := compute.(providers.Sampler); ok {
 			start((&cloudMeter{t: t, provider: name, reader: reader}).run)
 		}
 		if vendor, ok := compute.(providers.Vendor); ok {

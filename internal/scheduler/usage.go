@@ -39,7 +39,7 @@ func (t *term) measure(ctx context.Context) {
 		all := !began.Before(next)
 		groups, asking := t.measured(all), time.Duration(0)
 		for name, o := range t.observed {
-			_, hasCloudMeter := o.compute.(providers.CPUReader)
+			_, hasCloudMeter := o.compute.(providers.Sampler)
 			if hasCloudMeter || len(groups) == 0 && !t.State.View().MeasuresMemory(name) {
 				continue
 			}

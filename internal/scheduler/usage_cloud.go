@@ -9,23 +9,25 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/metrics"
 	"github.com/asctl/as/internal/providers"
 )
 
-// The readings of a group's last turns stand for it. The groups of a provider share cpuTurns, but each has minCPUTurns.
+// The readings of a group's last turns stand for it. The groups of a provider share sharedTurns, but each has minTurns.
 const (
-	cpuTurns    = 6
-	minCPUTurns = 3
+	sharedTurns = 6
+	minTurns    = 3
 )
 
-// cloudMeter measures the CPU of a provider that needs a request for it. The groups that act on CPU take turns, and so
+// cloudMeter measures the machines of a provider that needs a request for it. The groups that act on usage take turns, and so
 // do the machines of each.
 type cloudMeter struct {
 	t        *term
 	provider string
-	reader   providers.CPUReader
+	reader   providers.Sampler
 
-	groups    []*cpuGroup
+	groups    []*meteredGroup
+	wanted    []string // the metrics that they act on
 	reads     int
 	next      time.Time // of the next read
 	hasFailed bool      // the last read
@@ -39,28 +41,31 @@ func (m *cloudMeter) run(ctx context.Context) {
 			g := m.groups[m.reads%len(m.groups)]
 			m.read(ctx, g.takeTurn().MachineID)
 			m.reads++
-			m.next = time.Now().Add(m.reader.CPUPause())
+			m.next = time.Now().Add(m.reader.SamplePause())
 		}
 		m.store()
 	}
 }
 
-// findGroups finds the groups whose CPU is read, and that have machines of the provider in service.
+// findGroups finds the groups of which a metric of the provider is read, and that have its machines in service.
 func (m *cloudMeter) findGroups(v fsm.View) {
-	known := map[autoscaling.UID]*cpuGroup{}
+	known := map[autoscaling.UID]*meteredGroup{}
 	for _, g := range m.groups {
 		known[g.uid] = g
 	}
 	m.groups = nil
+	m.wanted = nil
 	read := m.t.usageReaders.read(v)
 	for group := range v.LiveGroups() {
-		if !slices.Contains(read[group.UID].all, autoscaling.MetricCPU) {
+		wanted := slices.DeleteFunc(m.reader.Metrics(), func(metric string) bool { return !slices.Contains(read[group.UID].all, metric) })
+		if len(wanted) == 0 {
 			continue
 		}
-		g := cmp.Or(known[group.UID], &cpuGroup{uid: group.UID, readings: map[autoscaling.InstanceID]cpuReading{}})
+		g := cmp.Or(known[group.UID], &meteredGroup{uid: group.UID, readings: map[autoscaling.InstanceID]machineReading{}})
 		g.instances = m.instances(v, g.uid)
 		if len(g.instances) > 0 {
 			m.groups = append(m.groups, g)
+			m.wanted = append(m.wanted, wanted...)
 		}
 	}
 }
@@ -90,7 +95,7 @@ func (m *cloudMeter) read(ctx context.Context, machineID string) {
 	usages, err := m.ask(ctx, machineID)
 	if err != nil {
 		m.t.log.Debug("usage not measured", "provider", m.provider, "machine", machineID, "error", err)
-		usages = map[string]providers.CPUUsage{machineID: {}}
+		usages = map[string]providers.Readings{machineID: {}}
 	}
 	isOutage := err != nil && m.hasFailed
 	m.hasFailed = err != nil
@@ -103,27 +108,30 @@ func (m *cloudMeter) read(ctx context.Context, machineID string) {
 	}
 }
 
-func (m *cloudMeter) ask(ctx context.Context, machineID string) (map[string]providers.CPUUsage, error) {
+func (m *cloudMeter) ask(ctx context.Context, machineID string) (map[string]providers.Readings, error) {
 	if len(m.t.observed[m.provider].responding()) == 0 { // the credentials may be wrong, or of another project
 		return nil, errors.New("the provider is not listed")
 	}
 	ctx, cancel := context.WithTimeout(ctx, m.t.Limits.CallTimeout)
 	defer cancel()
-	return m.reader.ReadCPU(ctx, machineID)
+	return m.reader.Sample(ctx, machineID, m.wanted)
 }
 
 // store stores the samples of the groups that have enough readings. The first machine alone may be the only busy one.
 func (m *cloudMeter) store() {
 	allMeasured := !m.hasFailed || len(m.groups) == 0
 	for _, g := range m.groups {
-		turns := max(minCPUTurns, cpuTurns/len(m.groups))
+		turns := max(minTurns, sharedTurns/len(m.groups))
 		g.keepLast(turns)
 		hasEnough := g.turns >= turns || len(g.readings) >= len(g.instances)
 		if !hasEnough {
 			allMeasured = false
 			continue
 		}
-		samples := g.samples(m.t.State.View().Counts(g.uid).Serving, m.t.Now())
+		var samples []metrics.Sample
+		for _, metric := range m.reader.Metrics() {
+			samples = append(samples, g.samples(metric, m.t.State.View().Counts(g.uid).Serving, m.t.Now())...)
+		}
 		if len(samples) == 0 {
 			continue
 		}

@@ -14,23 +14,28 @@ import (
 	"github.com/asctl/as/internal/providers"
 )
 
-// cpuGroup is what a cloudMeter knows of a group.
-type cpuGroup struct {
+// meteredGroup is what a cloudMeter knows of a group.
+type meteredGroup struct {
 	uid       autoscaling.UID
 	instances []*autoscaling.Instance // those that take turns
 	cursor    uint32                  // of takeTurn
 	turns     int                     // the responses that had machines of the group
-	readings  map[autoscaling.InstanceID]cpuReading
+	readings  map[autoscaling.InstanceID]machineReading
 }
 
-type cpuReading struct {
-	percent float64 // negative: unknown
-	serving int32   // the group's capacity at the start of the average
-	turn    int
+// machineReading is what a response has said about a machine.
+type machineReading struct {
+	values map[string]metricReading // by metric; an unknown one is missing
+	turn   int
+}
+
+type metricReading struct {
+	value   float64
+	serving int32 // the group's capacity at the start of the average
 }
 
 // takeTurn returns the instance to read. The order is that of a hash, which mixes old and new instances.
-func (g *cpuGroup) takeTurn() *autoscaling.Instance {
+func (g *meteredGroup) takeTurn() *autoscaling.Instance {
 	distance := func(i *autoscaling.Instance) uint32 { return crc32.ChecksumIEEE([]byte(i.ID)) - g.cursor }
 	next := slices.MinFunc(g.instances, func(a, b *autoscaling.Instance) int {
 		return cmp.Compare(distance(a), distance(b))
@@ -40,25 +45,27 @@ func (g *cpuGroup) takeTurn() *autoscaling.Instance {
 }
 
 // record keeps what a response says about the group's machines.
-func (g *cpuGroup) record(v fsm.View, usages map[string]providers.CPUUsage, now autoscaling.Time) {
+func (g *meteredGroup) record(v fsm.View, usages map[string]providers.Readings, now autoscaling.Time) {
 	turn := g.turns + 1
 	serving := map[time.Time]int32{} // the averages of one response mostly start together
 	for _, i := range g.instances {
-		u, ok := usages[i.MachineID]
+		readings, ok := usages[i.MachineID]
 		if !ok {
 			continue
 		}
 		g.turns = turn
-		start := now.Add(-time.Since(u.Since))
-		includesBoot := start < i.StateTime
-		if u.Since.IsZero() || includesBoot {
-			g.readings[i.ID] = cpuReading{percent: -1, turn: turn}
-			continue
+		values := map[string]metricReading{}
+		for metric, r := range readings {
+			start := now.Add(-time.Since(r.Since))
+			if includesBoot := start < i.StateTime; includesBoot {
+				continue
+			}
+			if serving[r.Since] == 0 {
+				serving[r.Since] = servingAt(v.Instances(g.uid), start) + servingAt(v.FinalInstances(g.uid), start)
+			}
+			values[metric] = metricReading{value: r.Value, serving: serving[r.Since]}
 		}
-		if serving[u.Since] == 0 {
-			serving[u.Since] = servingAt(v.Instances(g.uid), start) + servingAt(v.FinalInstances(g.uid), start)
-		}
-		g.readings[i.ID] = cpuReading{percent: u.Percent, serving: serving[u.Since], turn: turn}
+		g.readings[i.ID] = machineReading{values: values, turn: turn}
 	}
 }
 
@@ -78,28 +85,28 @@ func servingAt(instances iter.Seq[*autoscaling.Instance], at autoscaling.Time) (
 	return capacity
 }
 
-func (g *cpuGroup) forget() {
+func (g *meteredGroup) forget() {
 	g.turns = 0
 	clear(g.readings)
 }
 
-func (g *cpuGroup) keepLast(turns int) {
-	maps.DeleteFunc(g.readings, func(_ autoscaling.InstanceID, r cpuReading) bool { return r.turn <= g.turns-turns })
+func (g *meteredGroup) keepLast(turns int) {
+	maps.DeleteFunc(g.readings, func(_ autoscaling.InstanceID, r machineReading) bool { return r.turn <= g.turns-turns })
 }
 
 // samples returns the readings of warm instances for alarms, and the mean for rules. A rule multiplies the mean by the
 // present capacity. So while a reading is from another capacity, the mean is a lower bound: only the smallest of them
 // is known to have had that load.
-func (g *cpuGroup) samples(serving int32, now autoscaling.Time) (samples []metrics.Sample) {
-	mean := metrics.Sample{Metric: metrics.GroupMean(autoscaling.MetricCPU), Time: now}
+func (g *meteredGroup) samples(metric string, serving int32, now autoscaling.Time) (samples []metrics.Sample) {
+	mean := metrics.Sample{Metric: metrics.GroupMean(metric), Time: now}
 	least := serving
 	var sum, weights float64
 	for _, i := range g.instances {
-		r, ok := g.readings[i.ID]
-		if !ok || r.percent < 0 {
+		r, ok := g.readings[i.ID].values[metric]
+		if !ok {
 			continue
 		}
-		sum += r.percent * float64(i.Capacity())
+		sum += r.value * float64(i.Capacity())
 		weights += float64(i.Capacity())
 		least = min(least, r.serving)
 		if now < i.WarmUntil {
@@ -109,7 +116,7 @@ func (g *cpuGroup) samples(serving int32, now autoscaling.Time) (samples []metri
 		if r.serving != serving {
 			mean.Doubt = metrics.Resized
 		}
-		sample := metrics.Sample{Metric: autoscaling.MetricCPU, Instance: i.ID, Value: rounded(r.percent), Time: now}
+		sample := metrics.Sample{Metric: metric, Instance: i.ID, Value: rounded(r.value), Time: now}
 		samples = append(samples, sample)
 	}
 	if weights == 0 || serving == 0 {

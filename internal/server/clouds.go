@@ -5,7 +5,6 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/lifecycle"
-	"github.com/asctl/as/internal/providers"
 )
 
 func (n *Node) recordedMachine(instance string) string {
@@ -44,14 +43,6 @@ func (n *Node) liveMachines(provider string) map[string]string {
 
 func (n *Node) isReleased(provider, machineID string) bool {
 	return n.cluster.View().Released(provider, machineID) != nil
-}
-
-func (n *Node) cloudsWithCPU() map[string]bool {
-	measures := map[string]bool{}
-	for name, compute := range n.outside.compute {
-		_, measures[name] = compute.(providers.CPUReader)
-	}
-	return measures
 }
 
 func (n *Node) recordedStore(provider string) string {

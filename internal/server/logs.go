@@ -32,12 +32,16 @@ func (o *outside) readLog(
 		}
 		return runner.ReadCommandLog(ctx, plan.CommandSpec(i), options.Tail)
 	}
-	reader, ok := o.compute[i.Provider].(providers.LogReader)
-	if !ok {
+	compute := o.compute[i.Provider]
+	switch {
+	case options.Follow && compute != nil && !providers.FollowsLogs(compute):
+		return providers.Log{}, autoscaling.Errorf(autoscaling.InvalidArgument,
+			"provider %q cannot follow the output of its machines: leave out --follow", i.Provider)
+	case !providers.KeepsLogs(compute):
 		return providers.Log{}, autoscaling.Errorf(autoscaling.NotFound,
 			"provider %q keeps no output of its machines", i.Provider)
 	}
-	return reader.ReadLog(ctx, i.Host, string(i.ID), options)
+	return compute.(providers.LogReader).ReadLog(ctx, i.Host, string(i.ID), options)
 }
 
 // exec runs a command at the instance's provider; see v1.Exec.

@@ -181,6 +181,7 @@ func (n *Node) build() error {
 	operations.WindsDown = n.windsDown.Load
 	operations.CheckRedisQuery = redis.CheckQuery
 	operations.CheckJQ = httpjson.CheckJQ
+	operations.ProviderMetrics = n.providerMetrics()
 	if err := cmp.Or(n.openACMEPools(), n.openTraces()); err != nil {
 		return err
 	}
@@ -239,7 +240,7 @@ func (n *Node) buildAPI(node rpc.Node, operations control.Operations) (err error
 		PollSource:   n.pollSource,
 		InspectImage: images.inspect, ContainerProviders: images.providerNames(), IsDev: n.config.Dev,
 		HasEnded: n.outside.hasEnded, Recheck: n.outside.recheck, UnpassedChecks: n.scheduler.UnpassedChecks,
-		CloudsWithCPU: n.cloudsWithCPU(), NodeID: n.config.NodeID, Requests: n.outside.requests, Layers: n.layers,
+		NodeID: n.config.NodeID, Requests: n.outside.requests, Layers: n.layers,
 	})
 	n.http, err = rest.New(n.api, rest.Config{
 		Hosts: n.config.httpHosts(), Ready: n.ready, Gatherer: n.registry, MetricsOpen: n.config.MetricsOpen, Logger: log,

@@ -58,11 +58,32 @@ func TestOpenStackKeepsTheContract(t *testing.T) {
 			PowerOn: func(instance string) {
 				p.call("POST", nova+"/servers/"+p.serversNamed(instance)[0]+"/action", `{"os-start": null}`)
 			},
+			Print:  func(string) string { return "LAST LINE" },                 // of the fake hypervisor
+			Spread: func() string { return p.addServerGroup("anti-affinity") }, // there is one host
 			Crash: func(instance string) {
 				p.call("POST", nova+"/servers/"+p.serversNamed(instance)[0]+"/action", `{"os-stop": null}`)
 			},
 		}
 	})
+}
+
+func (p *openStackProject) addServerGroup(policy string) (name string) {
+	p.call("POST", nova+"/os-server-groups", `{"server_group": {"name": "web", "policies": [%q]}}`, policy)
+	return "web"
+}
+
+func TestOpenStackServerGroupAtItsQuotaIsFull(t *testing.T) {
+	tier.Soak(t, "openstack")
+	p := newOpenStackProject(t)
+	p.admin.call("PUT", nova+"/os-quota-sets/"+p.id, `{"quota_set": {"server_group_members": 2}}`)
+	spec := novaSpec("")
+	spec.Config = fmt.Appendf(nil, `{"serverGroup": %q}`, p.addServerGroup("soft-anti-affinity"))
+	for _, spec.Instance = range []string{"i-1", "i-2"} {
+		_, err := p.open().Ensure(t.Context(), novaFence, spec)
+		check(t, err)
+	}
+	spec.Instance = "i-3"
+	p.wantRefusal(spec, providers.QuotaExceeded, "serverGroup web is full")
 }
 
 // addOwnServer creates the server "db", as its users would.

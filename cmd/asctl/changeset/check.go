@@ -119,6 +119,7 @@ func (a *Applier) checkStep(ctx context.Context, s *Step, earlier map[string]*St
 	if r.GetLatency() != nil { // it depends on the group's balancers and its other rules
 		freed = freed || changesAround(group, earlier)
 	}
+	freed = freed || readsProvider(spec) && mayChangeProvider(group, earlier)
 	needsJobGroup := isGroup && len(a.jobGroupSteps(s)) > 0
 	freed = freed || needsJobGroup
 	if !refusal || !freed && !slices.ContainsFunc(needed, waits) {

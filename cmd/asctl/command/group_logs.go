@@ -39,6 +39,8 @@ type groupLogs struct {
 	ended   time.Time                     // instances that ended before it are left out
 	absent  []string                      // the groups that did not exist at the last listing
 
+	endFollow context.CancelCauseFunc
+
 	output sync.Mutex // for Out and Err
 }
 
@@ -211,9 +213,9 @@ type followedLog struct {
 // follow prints the instances, and those that come later, until ctx ends. It leaves out the older ones. A log that ends
 // before its instance does is opened again: the machine may not have started yet, or a node may have stopped.
 func (g *groupLogs) follow(ctx context.Context, instances, older []*pb.Instance) error {
-	ctx, cancel := context.WithCancel(ctx)
+	ctx, g.endFollow = context.WithCancelCause(ctx)
 	var readers sync.WaitGroup
-	defer func() { cancel(); readers.Wait() }()
+	defer func() { g.endFollow(nil); readers.Wait() }()
 	logs := map[string]*followedLog{}
 	for _, i := range older {
 		logs[i.Name] = &followedLog{}
@@ -260,7 +262,7 @@ func (g *groupLogs) follow(ctx context.Context, instances, older []*pb.Instance)
 			instances, err = g.list(ctx, true)
 		}
 		if err != nil {
-			return err
+			return cmp.Or(context.Cause(ctx), err)
 		}
 	}
 }
@@ -276,6 +278,9 @@ func (g *groupLogs) read(ctx context.Context, i *pb.Instance, l *followedLog) {
 	r.Follow = isLive(i)
 	last, err := g.print(ctx, r)
 	switch {
+	case status.Code(err) == codes.InvalidArgument: // its provider cannot follow
+		g.endFollow(err)
+		return
 	case !isLive(i):
 		l.request = nil
 	case last != nil:

@@ -39,6 +39,9 @@ const (
 // AddressesUsedUp is why an instance gets no address.
 const AddressesUsedUp = "address pool %s is used up"
 
+// SpreadIsFull is why a machine cannot join the group that a key of provider_config names.
+const SpreadIsFull = "%s %s is full"
+
 // Why Proxmox VE cannot create, show or delete a machine.
 const (
 	TokenRefused   = "Proxmox refuses the API token"

@@ -31,6 +31,12 @@ type ComputeFixture struct {
 	Runs func(machineID string) bool
 	// Describe returns what the platform has of a machine, such as its labels. Only Cloud needs it.
 	Describe func(machineID string) string
+	// Print has a machine write to its console, and returns the last line. Cloud needs it if the provider has consoles.
+	Print func(machineID string) (line string)
+	// Work has a machine use some of all that is measured. Cloud needs it if the provider has metrics.
+	Work func(machineID string)
+	// Spread creates a group that spreads machines and has one free place. Cloud needs it if the provider has a key for that.
+	Spread func() (name string)
 	// Undated says that the platform does not know when the machines of Outside were made.
 	Undated bool
 	// AddressAtEnsure says that Ensure already returns the machine's address.

@@ -36,6 +36,8 @@ type Project struct {
 	PlacementGroups []schema.PlacementGroup
 	// CPU returns a point of a server's metric, in which 100 is one vCPU. nil: there are no points.
 	CPU func(s *Server, at time.Time) float64
+	// NetworkIn and NetworkOut are like CPU, in bytes per second.
+	NetworkIn, NetworkOut func(s *Server, at time.Time) float64
 }
 
 // API serves a project below /v1. It has no goroutine: actions end when someone looks.

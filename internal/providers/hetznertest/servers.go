@@ -157,6 +157,9 @@ func (a *API) create(r *http.Request) (int, object) {
 		return invalid("user_data", "Length must be between 0 and 32768.")
 	case slices.ContainsFunc(a.project.Servers, func(s *Server) bool { return s.Name == q.Name }):
 		return refuse(http.StatusConflict, "uniqueness_error", "server name is already used")
+	case a.isFull(q.PlacementGroup):
+		return refuse(http.StatusForbidden, "placement_group_member_limit_reached",
+			fmt.Sprintf("placement group with ID %d contains already %d servers", q.PlacementGroup, MaxPlaced))
 	case len(a.project.Servers) >= a.project.Quota:
 		return refuse(http.StatusForbidden, "resource_limit_exceeded", "server limit reached")
 	case slices.Contains(a.project.SoldOut, serverTypes[kind].Name+"@"+q.Location):

@@ -80,6 +80,8 @@ type VM struct {
 	IsDeaf  bool    // it ignores a shutdown
 	Halt    string  // why QEMU does not run its guest, such as "io-error"
 
+	NetworkIn, NetworkOut int // bytes per second, since its start
+
 	shutdown   time.Time // when the last request that it has ignored times out
 	heldUntil  time.Time // when a task frees its lock file
 	deleting   string    // the key of a disk whose deletion is pending

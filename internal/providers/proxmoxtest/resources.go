@@ -55,6 +55,8 @@ func (v *VM) status() object {
 		s["status"] = "running"
 		s["uptime"] = int(time.Since(v.Started).Seconds())
 		s["cpu"] = v.CPU
+		s["netin"] = v.NetworkIn * int(time.Since(v.Started).Seconds())
+		s["netout"] = v.NetworkOut * int(time.Since(v.Started).Seconds())
 	}
 	s["qmpstatus"] = s["status"]
 	if v.Runs() && v.Boots == 0 { // for a backup
@@ -82,6 +84,9 @@ func (c *Cluster) listVMs(r *http.Request) any {
 	}
 	return all
 }
+
+// ReportNow has the next overview renew the statistics.
+func (c *Cluster) ReportNow() { c.reported = time.Time{} }
 
 // report renews the statistics if they are due.
 func (c *Cluster) report() {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/control"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/reports"
 	"github.com/asctl/as/internal/rpc/rpctest"
@@ -15,6 +16,7 @@ import (
 func cloudGroup(t *testing.T) (*rpctest.Cluster, func(request, body string, texts ...string) string) {
 	c := rpctest.Start(t, 1, func(c *rpctest.Config) {
 		c.V1.Operations.Ownership.Clouds = map[string][]string{"sim": nil}
+		c.V1.Operations.ProviderMetrics = map[string]control.ProviderMetrics{"sim": {Tolerated: []string{autoscaling.MetricCPU}}}
 	})
 	expect := restChecker(t, c.Nodes[0])
 	expect("POST ~/configurations?configurationId=web", `{"provider": "sim"}`, "<200>")
@@ -67,18 +69,32 @@ func TestCloudGroupIsWarnedOfMetricsThatItLacks(t *testing.T) {
 	expect("PATCH ~/groups/other", `{"configuration": {"name": "web"}}`, warning)
 }
 
-func TestCloudThatMeasuresCPUIsWarnedOnlyOfOtherMetrics(t *testing.T) {
+func TestAMetricThatTheProviderLacksIsRefusedUnlessItIsStored(t *testing.T) {
 	c := rpctest.Start(t, 1, func(c *rpctest.Config) {
 		c.V1.Operations.Ownership.Clouds = map[string][]string{"sim": nil}
-		c.V1.CloudsWithCPU = map[string]bool{"sim": true}
+		c.V1.Operations.ProviderMetrics = map[string]control.ProviderMetrics{"sim": {Measured: []string{"cpu_utilization"}}}
 	})
-	const alarm = `{"comparison": "GREATER_THAN", "threshold": 80, "metric": {"source": "provider", "name": `
+	const cpu, memory = `"metric": {"source": "provider", "name": "cpu_utilization"}`, `"metric": {"source": "provider", "name": "memory_utilization"}`
+	const refusal = "of group web does not measure memory_utilization: use cpu_utilization, the balancer"
+	alarm := func(metric string) string { return `{"comparison": "GREATER_THAN", "threshold": 80, ` + metric + "}" }
+	rule := func(metric string) string { return `{"targetTracking": {"target": 50, ` + metric + "}}" }
 	expect := restChecker(t, c.Nodes[0])
 	expect("POST ~/configurations?configurationId=web", `{"provider": "sim"}`, "<200>")
-	expect("POST ~/groups?groupId=web", `{"maxSize": 4, "configuration": {"name": "web"}}`, "<200>")
-	expect("POST ~/groups/web/alarmTasks?alarmTaskId=a", alarm+`"cpu_utilization"}}`, "<200>", "!does not report")
-	expect("POST ~/groups/web/alarmTasks?alarmTaskId=b", alarm+`"memory_utilization"}}`, "does not report memory")
-	expect("PATCH ~/configurations/web", `{"image": "v2"}`, "does not report memory", "!does not report cpu")
+	expect("POST ~/groups?groupId=web", `{"maxSize": 4}`, "<200>")
+	expect("POST ~/groups/web/alarmTasks?alarmTaskId=stored", alarm(memory), "<200>")
+	expect("POST ~/groups/web/rules?ruleId=stored", rule(memory), "<200>")
+	expect("PATCH ~/groups/web", `{"configuration": {"name": "web"}}`, "<200>", "does not report memory")
+
+	expect("POST ~/groups/web/alarmTasks?alarmTaskId=a", alarm(cpu), "<200>", "!does not report")
+	expect("PATCH ~/groups/web/alarmTasks/a", alarm(memory), "<400>", refusal)
+	expect("POST ~/groups/web/alarmTasks?alarmTaskId=b", alarm(memory), "<400>", refusal)
+	expect("POST ~/groups/web/rules?ruleId=b", rule(memory), "<400>", refusal)
+	expect("POST ~/groups/web/alarmTasks?alarmTaskId=c",
+		alarm(`"metric": {"formula": "2 * m", "inputs": [{"id": "m", "source": "provider", "name": "memory_utilization"}]}`), "<400>", refusal)
+
+	expect("PATCH ~/groups/web/alarmTasks/stored", `{"threshold": 90}`, "<200>", "does not report memory")
+	expect("PATCH ~/groups/web/rules/stored", `{"targetTracking": {"target": 70}}`, "<200>", "does not report memory")
+	expect("PATCH ~/configurations/web", `{"image": "v2"}`, "<200>", "does not report memory", "!does not report cpu")
 }
 
 func TestANetworkWithoutACloudIsWarnedOf(t *testing.T) {

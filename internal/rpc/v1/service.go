@@ -54,8 +54,6 @@ type Config struct {
 	HostProviders []string
 	// GroupWarnings returns what the settings of a compute provider make doubtful about a group. It may be nil.
 	GroupWarnings func(provider string, g *autoscaling.GroupSpec) []string
-	// CloudsWithCPU has the cloud providers that measure cpu_utilization.
-	CloudsWithCPU map[string]bool
 	// Uncovered finds host names without a certificate on this node, and Awaited those with one to come. Nil: none.
 	Uncovered, Awaited explain.UncoveredHostnames
 	// Logs opens the output of an instance's machine. Nil: none is kept.
@@ -130,7 +128,6 @@ type api struct {
 	uncovered    explain.UncoveredHostnames
 	awaited      explain.UncoveredHostnames
 	doubts       func(provider string, g *autoscaling.GroupSpec) []string
-	measuresCPU  map[string]bool // by cloud provider
 	held         *heldLister
 	engines      Engines
 	tagHasMoved  TagLookup
@@ -146,7 +143,7 @@ func Register(server *rpc.Server, cfg Config) alerting.Source {
 		evaluations: cfg.Rules, diagnose: cfg.Diagnose, snapshots: make(chan struct{}, maxSnapshots),
 		keys: cfg.Keys, isShared: cfg.MajorityHasKey, held: &heldLister{list: cfg.ListHeld}, uncovered: cfg.Uncovered,
 		awaited: cfg.Awaited, engines: cfg.Engines, doubts: cfg.GroupWarnings, tagHasMoved: cfg.TagHasMoved,
-		measuresCPU: cfg.CloudsWithCPU, busy: cfg.Busy, hasEnded: cfg.HasEnded,
+		busy: cfg.Busy, hasEnded: cfg.HasEnded,
 	}
 	server.RedactWith(a.redactResponse)
 	events := newEventService(a, cfg.Registerer)

@@ -76,17 +76,12 @@ func (a *api) warnOfStoredUsage(ctx context.Context, g *autoscaling.Group, cloud
 		readings = append(readings, reading)
 	}
 	for _, reading := range readings {
-		if reading.Source == autoscaling.MetricSourceProvider && a.lacksMetric(cloud, reading.Name) {
+		if reading.Source == autoscaling.MetricSourceProvider && a.operations.LacksMetric(cloud, reading.Name) {
 			warnOfNoUsage(ctx, g, reading.Name)
 			return true
 		}
 	}
 	return false
-}
-
-func (a *api) lacksMetric(cloud, metric string) bool {
-	isMeasured := metric == autoscaling.MetricCPU && a.measuresCPU[cloud]
-	return cloud != "" && !isMeasured
 }
 
 func warnOfNoUsage(ctx context.Context, g *autoscaling.Group, metric string) {

@@ -47,7 +47,7 @@ func (a *api) warnOfInputs(ctx context.Context, kind string, reader childMessage
 		case input.Group != "" && rpc.CallOf(ctx).CheckSeesGroup(input.Group) != nil:
 		case g == nil:
 			warn(fmt.Sprintf("input %s has no data until group %s exists", input.ID, input.Group))
-		case input.Source == autoscaling.MetricSourceProvider && a.lacksMetric(a.cloudOf(g), input.Name):
+		case input.Source == autoscaling.MetricSourceProvider && a.operations.LacksMetric(a.cloudOf(g), input.Name):
 			warnOfNoUsage(ctx, g, input.Name)
 		case input.Source == autoscaling.MetricSourceBalancer && len(g.Balancers) == 0 && g == own:
 			warn(input.Name + " has no data until the group has a balancer")

@@ -80,14 +80,14 @@ func (p *Provider) withAbilities() providers.Compute {
 		return struct {
 			metered
 			signaller
-		}{metered{p, meter}, signaller{p}}
+		}{newMetered(p, meter), signaller{p}}
 	case isPatient:
 		return struct {
 			*Provider
 			signaller
 		}{p, signaller{p}}
 	case isMeter:
-		return metered{p, meter}
+		return newMetered(p, meter)
 	}
 	return p
 }
@@ -99,6 +99,7 @@ func (p *Provider) Catalog(ctx context.Context) (autoscaling.Catalog, error) {
 		return c, err
 	}
 	c.Currency, c.BillingPeriod = cmp.Or(p.settings.Currency, c.Currency), cmp.Or(p.settings.BillingPeriod, c.BillingPeriod)
+	c.HasConsoles = p.HasConsoles()
 	c.Types = slices.Clone(c.Types)
 	for _, name := range slices.Sorted(maps.Keys(p.settings.Prices)) {
 		if c.Type(name, "").Name == "" {

@@ -87,6 +87,18 @@ func TestContract(t *testing.T) {
 				api.With(func(p *hetznertest.Project) { p.Servers = append(p.Servers, &hetznertest.Server{Server: own}) })
 				return own.Name
 			},
+			Work: func(string) {
+				api.With(func(p *hetznertest.Project) {
+					p.Servers[0].Created = time.Now().Add(-time.Hour)
+					p.CPU = func(*hetznertest.Server, time.Time) float64 { return 50 }
+					p.NetworkIn, p.NetworkOut = p.CPU, p.CPU
+				})
+			},
+			Spread: func() string {
+				group := schema.PlacementGroup{ID: 7, Name: "web", Type: "spread", Servers: make([]int64, hetznertest.MaxPlaced-1)}
+				api.With(func(p *hetznertest.Project) { p.PlacementGroups = append(p.PlacementGroups, group) })
+				return group.Name
+			},
 			Runs: func(id string) bool { return serverOf(api, id).Status == "running" },
 			Describe: func(id string) string {
 				s := serverOf(api, id)

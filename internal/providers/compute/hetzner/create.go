@@ -28,7 +28,8 @@ func (*platform) ValidateSpec(spec providers.MachineSpec) error {
 			return providers.Errorf(providers.InvalidConfiguration, "labels: %w for Hetzner", err)
 		}
 	}
-	return spec.DecodeConfig(&struct{}{}, "hetzner", "an empty object")
+	_, err := extrasOf(spec)
+	return err
 }
 
 func (p *platform) Create(ctx context.Context, name string, spec providers.MachineSpec) (s cloud.Server, err error) {
@@ -48,14 +49,19 @@ func (p *platform) Create(ctx context.Context, name string, spec providers.Machi
 	}
 	keys, keysErr := resolve(ctx, p, "SSH key", p.api.SSHKey.Get, p.settings.SSHKeys...)
 	firewalls, firewallsErr := resolve(ctx, p, "firewall", p.api.Firewall.Get, p.settings.Firewalls...)
-	if err = cmp.Or(err, keysErr, firewallsErr); err != nil {
+	group, groupErr := p.placementGroup(ctx, spec)
+	if err = cmp.Or(err, keysErr, firewallsErr, groupErr); err != nil {
 		return s, err
 	}
 	o.SSHKeys = keys
+	o.PlacementGroup = group
 	for _, f := range firewalls {
 		o.Firewalls = append(o.Firewalls, &hcloud.ServerCreateFirewall{Firewall: *f})
 	}
 	created, _, err := p.api.Server.Create(ctx, o)
+	if err != nil && group != nil && groupIsFull.MatchString(err.Error()) {
+		return s, cloud.SpreadIsFull(spreadKey, group.Name, err)
+	}
 	if err == nil {
 		s, err = p.describe(ctx, created.Server)
 		p.launching.Store(s.ID, s)

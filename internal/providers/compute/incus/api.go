@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"io"
 	"net/http"
 	"regexp"
 	"slices"
@@ -48,13 +49,42 @@ func (p *platform) call(ctx context.Context, method, path string, body, result a
 
 // callIf is call for a resource that still has the ETag, unless that is empty. It returns the ETag of the response.
 func (p *platform) callIf(ctx context.Context, etag, method, path string, body, result any) (string, error) {
+	response, err := p.send(ctx, etag, method, path, body)
+	if err != nil {
+		return "", err
+	}
+	defer response.Body.Close()
+	return response.Header.Get("ETag"), decode(method+" "+path, response, result)
+}
+
+// maxText bounds a response that is not JSON. The metrics of a machine take about 10 KiB.
+const maxText = 64 << 20
+
+// text returns a response that is not JSON, unless it is an error.
+func (p *platform) text(ctx context.Context, path string) (string, error) {
+	response, err := p.send(ctx, "", http.MethodGet, path, nil)
+	if err != nil {
+		return "", err
+	}
+	defer response.Body.Close()
+	if response.StatusCode >= http.StatusBadRequest {
+		return "", decode("GET "+path, response, nil)
+	}
+	text, err := io.ReadAll(io.LimitReader(response.Body, maxText))
+	if err != nil {
+		return "", providers.Errorf(providers.UnknownOutcome, "GET %s: %w", path, err)
+	}
+	return string(text), nil
+}
+
+func (p *platform) send(ctx context.Context, etag, method, path string, body any) (*http.Response, error) {
 	var encoded []byte
 	if body != nil {
 		encoded, _ = json.Marshal(body) // plain data always encodes
 	}
 	r, err := http.NewRequestWithContext(ctx, method, p.base+"/1.0"+path, bytes.NewReader(encoded))
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	query := r.URL.Query()
 	query.Set("project", p.settings.Project)
@@ -64,14 +94,10 @@ func (p *platform) callIf(ctx context.Context, etag, method, path string, body, 
 		r.Header.Set("If-Match", etag)
 	}
 	response, err := p.client.Do(r)
-	if err != nil {
-		return "", errors.Unwrap(err) // without the URL
-	}
-	defer response.Body.Close()
-	return response.Header.Get("ETag"), decode(r, response, result)
+	return response, errors.Unwrap(err) // without the URL
 }
 
-func decode(r *http.Request, response *http.Response, result any) error {
+func decode(request string, response *http.Response, result any) error {
 	var answer struct {
 		Error    string
 		Code     int `json:"error_code"` // a wait sends its HTTP status before it knows the outcome
@@ -84,7 +110,7 @@ func decode(r *http.Request, response *http.Response, result any) error {
 	case response.StatusCode >= http.StatusBadRequest:
 		return cloud.StatusError(response.StatusCode, "")
 	case err != nil:
-		return providers.Errorf(providers.UnknownOutcome, "%s %s: %w", r.Method, r.URL.Path, err)
+		return providers.Errorf(providers.UnknownOutcome, "%s: %w", request, err)
 	}
 	return json.Unmarshal(answer.Metadata, result)
 }

@@ -20,6 +20,7 @@ const (
 type instance struct {
 	Name, Status string
 	Description  string
+	Location     string
 	Config       map[string]string
 	Devices      map[string]struct{ Type, Name, Hwaddr string } `json:"expanded_devices"`
 	Created      time.Time                                      `json:"created_at"`
@@ -29,6 +30,10 @@ type instance struct {
 		Network map[string]struct {
 			Hwaddr    string
 			Addresses []struct{ Address string }
+			Counters  struct {
+				Received int64 `json:"bytes_received"`
+				Sent     int64 `json:"bytes_sent"`
+			}
 		}
 	}
 }

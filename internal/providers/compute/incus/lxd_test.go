@@ -95,6 +95,11 @@ func TestContract(t *testing.T) {
 				}
 				return "db"
 			},
+			Print: func(name string) string {
+				l.lxc(t, "exec "+name+" -- sh -c", `printf 'first\n\033[1;31mlast\033[0m line\n' >/dev/console`)
+				return "last line"
+			},
+			Work: func(name string) { l.lxc(t, "exec "+name+" -- busybox ping -c 1 198.18.1.1") },
 			Runs: func(name string) bool { return l.lxc(t, "list --format=csv --columns=s", name) == "RUNNING" },
 			Describe: func(name string) string {
 				return l.lxc(t, "config show", name) + l.lxc(t, "list --format=csv --columns=p", name)

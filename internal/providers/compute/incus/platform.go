@@ -26,7 +26,9 @@ type platform struct {
 
 	mu     sync.Mutex
 	seen   map[string]sighting // by name
-	counts map[string]cpuCount // by name, of the last call of CPU
+	counts map[string]counters // by name, of the last call of Measure
+
+	consoles map[string]console // by instance; guarded by mu
 }
 
 func (*platform) Catalog(context.Context) (autoscaling.Catalog, error) {

@@ -68,7 +68,7 @@ func (s *Settings) Open(d providers.Dependencies) (providers.Compute, error) {
 		}
 	}
 	return cloud.Open(s.Common, d, transport, func(client *http.Client) (cloud.Platform, error) {
-		return &platform{settings: s, client: client, base: base, seen: map[string]sighting{}}, nil
+		return &platform{settings: s, client: client, base: base, seen: map[string]sighting{}, consoles: map[string]console{}}, nil
 	})
 }
 

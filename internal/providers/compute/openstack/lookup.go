@@ -17,10 +17,11 @@ import (
 
 var uuid = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 
-// resource is an image, a network or a flavor.
+// resource is an image, a network, a flavor or a server group.
 type resource struct {
-	ID, Name   string
-	VCPUs, RAM int32
+	ID, Name          string
+	VCPUs, RAM        int32
+	Policies, Members []string
 }
 
 func (p *platform) Catalog(ctx context.Context) (c autoscaling.Catalog, err error) {
@@ -56,6 +57,8 @@ func (p *platform) lookup(ctx context.Context, kind, name string) ([]resource, e
 		query = "?name=eq:" + url.QueryEscape(name) // Glance takes what precedes a colon for an operator
 	case "flavor":
 		service, query = "compute", "/detail?"
+	case "server group":
+		return p.lookups.get(ctx, kind, time.Minute, p.serverGroups)
 	}
 	return p.lookups.get(ctx, kind+query, time.Minute, func(ctx context.Context) ([]resource, error) {
 		return list(ctx, p, service, kind+"s", query, func(r resource) string { return r.ID })

@@ -39,7 +39,8 @@ func (p *platform) ValidateSpec(spec providers.MachineSpec) error {
 	if len(spec.UserData) > maxUserData {
 		return invalid("user_data: has %d bytes, and Nova accepts at most %d", len(spec.UserData), maxUserData)
 	}
-	return spec.DecodeConfig(&struct{}{}, "openstack", "an empty object")
+	_, err := extrasOf(spec)
+	return err
 }
 
 func (p *platform) Store(ctx context.Context) (string, error) {
@@ -58,7 +59,9 @@ func (p *platform) Named(ctx context.Context, name string) ([]cloud.Server, erro
 func (p *platform) servers(ctx context.Context, filter string) (all []cloud.Server, err error) {
 	found, err := list(ctx, p, "compute", "servers", "/detail?"+filter, func(s server) string { return s.ID })
 	for _, s := range slices.DeleteFunc(found, server.isDeleted) {
-		all = append(all, s.convert())
+		listed := s.convert()
+		listed.Err = nil // Get knows more about the cause
+		all = append(all, listed)
 	}
 	return all, err
 }
@@ -74,14 +77,20 @@ func (p *platform) Get(ctx context.Context, id string) (cloud.Server, error) {
 	if response.Server.isDeleted() {
 		err = providers.Errorf(providers.NotFound, "server %s is deleted", id)
 	}
-	return response.Server.convert(), err
+	s := response.Server.convert()
+	if providers.ClassOf(s.Err) == providers.OutOfCapacity {
+		s.Err = p.blameGroup(ctx, id, s.Err)
+	}
+	return s, err
 }
 
 func (p *platform) Create(ctx context.Context, name string, spec providers.MachineSpec) (cloud.Server, error) {
 	flavor, flavorErr := p.resolve(ctx, "flavor", spec.InstanceType)
 	image, imageErr := p.resolve(ctx, "image", spec.Image)
 	network, networkErr := p.resolve(ctx, "network", cmp.Or(spec.Network, p.settings.Network))
-	if err := cmp.Or(flavorErr, imageErr, networkErr); err != nil {
+	x, extrasErr := extrasOf(spec)
+	serverGroup, groupErr := p.resolve(ctx, "server group", x.ServerGroup)
+	if err := cmp.Or(flavorErr, imageErr, networkErr, extrasErr, groupErr); err != nil {
 		return cloud.Server{}, err
 	}
 	groups := []map[string]string{}
@@ -102,8 +111,15 @@ func (p *platform) Create(ctx context.Context, name string, spec providers.Machi
 	if network != "" {
 		body["networks"] = []map[string]string{{"uuid": network}}
 	}
+	request := map[string]any{"server": body}
+	if serverGroup != "" {
+		request["os:scheduler_hints"] = map[string]string{"group": serverGroup}
+	}
 	var response struct{ Server server }
-	err := p.request(ctx, "compute", http.MethodPost, "servers", map[string]any{"server": body}, &response)
+	err := p.request(ctx, "compute", http.MethodPost, "servers", request, &response)
+	if err != nil && groupIsFull.MatchString(err.Error()) {
+		err = cloud.SpreadIsFull(spreadKey, x.ServerGroup, err)
+	}
 	return cloud.Server{ID: response.Server.ID, State: cloud.Building}, err
 }
 

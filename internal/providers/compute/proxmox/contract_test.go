@@ -88,6 +88,19 @@ func TestContract(t *testing.T) {
 				{Image: "debian", Config: []byte(`{"storage": "fast"}`)},
 				{Image: "debian", Config: []byte(`{"diskGib": -1}`)},
 			},
+			Work: func(id string) {
+				fake, isFake := transport.(*proxmoxtest.API)
+				if !isFake {
+					return // a real guest boots
+				}
+				vmid, _ := splitID(id)
+				fake.With(func(c *proxmoxtest.Cluster) {
+					c.ReportNow()
+					v := c.VMs[vmid]
+					v.Started = v.Started.Add(-time.Minute)
+					v.CPU, v.NetworkIn, v.NetworkOut = 0.5, 100, 100
+				})
+			},
 			Runs: func(id string) bool {
 				var now resource
 				get(id, "/status/current", &now)

@@ -1,7 +1,6 @@
 package proxmox
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -11,7 +10,6 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/providers/compute/cloud"
 )
 
 // platform implements cloud.Platform. What it remembers saves requests; each change follows a fresh read of the machine.
@@ -41,6 +39,7 @@ type platform struct {
 	slowClones map[string]bool
 	shutdowns  map[int]shutdown       // by VMID
 	sightings  map[int]sighting       // by VMID
+	traffic    map[int]traffic        // by VMID
 	destroyed  map[string]destruction // by task
 	qemuHangs  map[string]time.Time   // by node: when its QEMUs have last failed to respond in time
 }
@@ -119,33 +118,4 @@ func (p *platform) IsUnreachable(machineID string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.isBlind || p.cutOff[vmid]
-}
-
-// statisticsAge bounds the start of the averages in an overview. Each covers ten seconds, and is kept for as long.
-const statisticsAge = 20 * time.Second
-
-// maxAverageAge is the age of its start from which an average no longer stands for the present.
-const maxAverageAge = time.Minute
-
-// CPU implements cloud.Meter. One request has all machines.
-func (p *platform) CPU(ctx context.Context, _ cloud.Server) (map[string]providers.CPUUsage, error) {
-	s, err := p.overview(ctx)
-	if err != nil {
-		return nil, err
-	}
-	usages := map[string]providers.CPUUsage{}
-	for vmid, v := range p.allKnown() {
-		r := s.vms[vmid]
-		hasAverage := r.runs() && r.Uptime >= statisticsAge.Seconds() && s.isOnline(r.Node) // the first one is always 0
-		since := p.lastSighting(vmid).time
-		var usage providers.CPUUsage
-		if hasAverage && s.time.Sub(since) < maxAverageAge {
-			allotted := cmp.Or(min(v.config["cpulimit"].number(), r.MaxCPU), r.MaxCPU, 1)
-			usage = providers.CPUUsage{Percent: 100 * r.CPU * r.MaxCPU / allotted, Since: since}
-		}
-		if v.server.ID != "" {
-			usages[v.server.ID] = usage
-		}
-	}
-	return usages, nil
 }

@@ -164,10 +164,18 @@ func TestMachineGetsItsSpecification(t *testing.T) {
 			}
 		}
 		v.CPU = 0.375
+		v.NetworkIn, v.NetworkOut = 300, 700
 		time.Sleep(time.Minute)
 		id := f.wantListed(providers.MachineRunning)[0].ID
-		if usage, err := f.Compute.(providers.CPUReader).ReadCPU(f.ctx(), id); usage[id].Percent != 50 {
+		if usage, err := f.Compute.(providers.Sampler).Sample(f.ctx(), id, nil); usage[id]["cpu_utilization"].Value != 50 {
 			f.Errorf("usage %v, error %v", usage, err)
+		}
+		for _, pause := range []time.Duration{17 * time.Second, time.Second} { // the second read gets the same statistics
+			time.Sleep(pause)
+			usage, err := f.Compute.(providers.Sampler).Sample(f.ctx(), id, nil)
+			if usage[id]["network_in"].Value != 300 || usage[id]["network_out"].Value != 700 {
+				f.Errorf("usage %v, error %v", usage, err)
+			}
 		}
 
 		spec = inZone(second, "pve2")

@@ -40,6 +40,7 @@ type resource struct {
 	CPU, MaxCPU   float64
 	Mem, MaxMem   float64
 	Disk, MaxDisk float64
+	NetIn, NetOut float64 // the bytes since its QEMU has started
 }
 
 func (r resource) path() string { return fmt.Sprintf("/nodes/%s/qemu/%d", r.Node, r.VMID) }

@@ -31,9 +31,9 @@ func TestCPUIsTheNewestNumberOverAllCores(t *testing.T) {
 			m, err := f.launch(p)
 			check(f.T, err)
 			time.Sleep(c.age)
-			usages, err := p.(providers.CPUReader).ReadCPU(f.Context(), m.ID)
+			usages, err := p.(providers.Sampler).Sample(f.Context(), m.ID, nil)
 			check(f.T, err)
-			if u := usages[m.ID]; u.Percent != c.want || u.Since.IsZero() != (c.want == 0) {
+			if u := usages[m.ID]["cpu_utilization"]; u.Value != c.want || u.Since.IsZero() != (c.want == 0) {
 				f.Errorf("got %+v, want %v", u, c.want)
 			}
 		})
@@ -45,7 +45,7 @@ func TestCPUReadsLeaveRequestsForALaunch(t *testing.T) {
 		p := f.open()
 		m, err := f.launch(p)
 		for err == nil {
-			_, err = p.(providers.CPUReader).ReadCPU(f.Context(), m.ID)
+			_, err = p.(providers.Sampler).Sample(f.Context(), m.ID, nil)
 		}
 		wantError(f.T, err, providers.Throttled, "requests-per-hour")
 		f.spec = newSpec("i-2")

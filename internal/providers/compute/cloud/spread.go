@@ -1,0 +1,19 @@
+package cloud
+
+import (
+	"github.com/asctl/as/internal/autoscaling/phrase"
+	"github.com/asctl/as/internal/providers"
+)
+
+// SpreadKey implements providers.Spreader.
+func (p *Provider) SpreadKey() string {
+	if spreader, ok := p.platform.(providers.Spreader); ok {
+		return spreader.SpreadKey()
+	}
+	return ""
+}
+
+// SpreadIsFull returns the error for a group that has as many servers as the platform allows. No other type or zone helps.
+func SpreadIsFull(key, group string, refusal error) error {
+	return providers.Errorf(providers.QuotaExceeded, phrase.SpreadIsFull+": %w", key, group, refusal)
+}

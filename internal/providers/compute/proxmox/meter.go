@@ -1,0 +1,78 @@
+package proxmox
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/providers/compute/cloud"
+)
+
+// statisticsAge bounds the start of the averages in an overview. Each covers ten seconds, and is kept for as long.
+const statisticsAge = 20 * time.Second
+
+// maxAverageAge is the age of its start from which an average no longer stands for the present.
+const maxAverageAge = time.Minute
+
+// maxTrafficInterval is the longest average of the network. The smallest budget allows a read every 90 s.
+const maxTrafficInterval = 4 * time.Minute
+
+// traffic has the last two different statistics of a machine that Measure has seen.
+type traffic struct{ earlier, later sighting }
+
+// Metrics implements cloud.Meter. The memory in an overview includes the guest's cached files, so it is left out.
+func (*platform) Metrics() []string {
+	return []string{autoscaling.MetricCPU, autoscaling.MetricNetworkIn, autoscaling.MetricNetworkOut}
+}
+
+// Measure implements cloud.Meter. One request has all machines.
+func (p *platform) Measure(ctx context.Context, _ cloud.Server, _ []string) (map[string]providers.Readings, error) {
+	s, err := p.overview(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all := map[string]providers.Readings{}
+	seen := map[int]sighting{}
+	for vmid, v := range p.allKnown() {
+		if v.server.ID == "" {
+			continue
+		}
+		all[v.server.ID] = providers.Readings{}
+		r := s.vms[vmid]
+		hasAverage := r.runs() && r.Uptime >= statisticsAge.Seconds() && s.isOnline(r.Node) // the first one is always 0
+		since := p.lastSighting(vmid).time
+		if hasAverage && s.time.Sub(since) < maxAverageAge {
+			allotted := cmp.Or(min(v.config["cpulimit"].number(), r.MaxCPU), r.MaxCPU, 1)
+			all[v.server.ID][autoscaling.MetricCPU] = providers.Reading{Value: 100 * r.CPU * r.MaxCPU / allotted, Since: since}
+			seen[vmid] = sighting{r, since}
+		}
+	}
+	p.addTraffic(seen, all)
+	return all, nil
+}
+
+// addTraffic adds the rates of the network. Statistics are renewed at times of their own, so their uptimes tell the interval.
+func (p *platform) addTraffic(seen map[int]sighting, all map[string]providers.Readings) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	counts := map[int]traffic{}
+	for vmid, now := range seen {
+		t := p.traffic[vmid]
+		if now.Uptime != t.later.Uptime {
+			t = traffic{earlier: t.later, later: now}
+		}
+		counts[vmid] = t
+		elapsed := time.Duration(t.later.Uptime-t.earlier.Uptime) * time.Second
+		readings := all[p.known[vmid].server.ID]
+		if readings != nil && t.earlier.Node == t.later.Node && t.later.time.Sub(t.earlier.time) <= maxTrafficInterval {
+			readings.AddNetwork(t.later.network(), t.earlier.network(), elapsed, t.earlier.time)
+		}
+	}
+	p.traffic = counts
+}
+
+func (r resource) network() *providers.NetworkBytes {
+	return &providers.NetworkBytes{In: uint64(r.NetIn), Out: uint64(r.NetOut)}
+}

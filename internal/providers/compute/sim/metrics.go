@@ -1,0 +1,8 @@
+package sim
+
+import "github.com/asctl/as/internal/autoscaling"
+
+// Metrics implements providers.MetricLister.
+func (*Cloud) Metrics() []string {
+	return []string{autoscaling.MetricCPU, autoscaling.MetricMemory}
+}
