@@ -1,7 +1,8 @@
 #!/bin/sh
 # Generates the Go code and the OpenAPI document beside the .proto files, and in docs/reference the page and the picture of the
 # lifecycle and the references of the configuration, of manifests, of Compose keys, of asctl, of the dialects, of
-# findings and removals. With --check nothing is written: it fails when what is there differs from what would be generated.
+# findings, removals and the providers' features.
+# With --check nothing is written: it fails when what is there differs from what would be generated.
 set -eu
 cd "$(dirname -- "$0")/.."
 . tools/go-env.sh
@@ -24,11 +25,12 @@ go run ./tools/dialectdoc "$fresh/docs/reference"
 go run ./tools/findingsdoc "$fresh/docs/reference"
 go run ./tools/composedoc "$fresh/docs/reference"
 go run ./tools/removalsdoc "$fresh/docs/reference"
+go run ./tools/providersdoc "$fresh/docs/reference"
 
 generated() {
 	(cd "$1" && find proto docs -name '*.pb.go' -o -name '*.pb.gw.go' -o -name openapi.json -o -name 'lifecycle.*' \
 		-o -name asserver.md -o -name asctl.md -o -name dialect-operations.md -o -name findings.md \
-		-o -name manifest-reference.md -o -name compose-keys.md -o -name removals.md) | LC_ALL=C sort
+		-o -name manifest-reference.md -o -name compose-keys.md -o -name removals.md -o -name provider-features.md) | LC_ALL=C sort
 }
 
 if [ "${1-}" = --check ]; then
