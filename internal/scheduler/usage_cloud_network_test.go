@@ -26,6 +26,6 @@ func TestHetznerGroupFollowsItsNetworkWithoutAnyCPU(t *testing.T) {
 		f.reaches(190, 3*time.Minute, 4, 4)
 		f.failOver()
 		f.stays(190, 5*time.Minute, 4, 4)
-		f.reaches(45, 30*time.Minute, 1, 1)
+		f.reaches(30, 30*time.Minute, 1, 1)
 	})
 }

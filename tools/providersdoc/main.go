@@ -150,7 +150,7 @@ func write(directory string) error {
 }
 
 func readSamples(scratch string) (settings server.Providers, _ error) {
-	commands, err := os.ReadFile("examples/commands/lxc.yaml")
+	commands, err := os.ReadFile("examples/commands/aws.yaml")
 	if err != nil {
 		return settings, err
 	}

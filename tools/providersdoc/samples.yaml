@@ -4,7 +4,7 @@ compute:
   libvirt: {type: libvirt}
   process: {type: process, directory: process}
   sim: {type: sim, directory: sim}
-  cli: {type: cli, commands: commands.yaml}
+  cli: {type: cli, commands: commands.yaml, env: {AWS_REGION: sample}}
   hetzner: {type: hetzner}
   incus: {type: incus}
   openstack: {type: openstack, cloud: sample, clouds-file: clouds.yaml}

@@ -31,7 +31,7 @@ func CloudTests() []CloudTest {
 		{"many machines run at once, and List has each once", manyAreListed},
 		{"a console is shown until its machine is deleted, or is refused", consoleIsShownOrRefused},
 		{"each metric that the provider lists is measured", listedMetricsAreMeasured},
-		{"a group that spreads machines is reported when it is full, or its key is refused", fullSpreadIsReported},
+		{"a group that spreads machines is reported when it is full, and an unknown key is refused", fullSpreadIsReported},
 		{"attach: no call ends a machine that was not entrusted, and a removal leaves it as it was", keptIsOnlyReleased},
 		{"attach: a released machine keeps its id and address, and ends only with its next instance", releasedIsAttachedAgain},
 		{"attach: a machine that is missing, taken or off is refused", unfitIsNotAttached},

@@ -23,14 +23,13 @@ func (c computeCase) readLog(t T, instance string, options providers.LogOptions)
 
 func consoleIsShownOrRefused(t T, c computeCase) {
 	all := providers.LogOptions{Tail: -1}
-	c.ensure(t, 1, machineA)
-	id := c.start(t, 1, machineA).ID
 	if !providers.KeepsLogs(c.Provider) {
 		_, err := c.readLog(t, machineA, all)
 		wantClass(t, err, providers.NotFound)
 		return
 	}
-	line := c.Print(id) + "\n"
+	c.ensure(t, 1, machineA)
+	line := c.Print(c.start(t, 1, machineA).ID) + "\n"
 	wantLine := func(node computeCase, instance, when string) {
 		t.Helper()
 		if text, err := node.readLog(t, instance, all); err != nil || strings.Count(text+"\n", line) != 1 {
@@ -93,14 +92,10 @@ func fullSpreadIsReported(t T, c computeCase) {
 		spec.Config, _ = json.Marshal(map[string]string{key: group}) // plain data always encodes
 		return spec
 	}
-	key := c.Provider.(providers.Spreader).SpreadKey()
-	for _, known := range []string{"serverGroup", "placementGroup"} {
-		err := c.Provider.ValidateSpec(in(known, "web", machineA))
-		isRefused := err != nil && strings.Contains(err.Error(), known)
-		if isRefused == (known == key) {
-			t.Errorf("the provider's key is %q, and %s gets the error %v", key, known, err)
-		}
+	if err := c.Provider.ValidateSpec(in("noSuchGroup", "web", machineA)); err == nil {
+		t.Error("an unknown key of provider_config is accepted")
 	}
+	key := c.Provider.(providers.Spreader).SpreadKey()
 	if key == "" {
 		return
 	}

@@ -90,7 +90,7 @@ func TestAMetricThatTheProviderLacksIsRefusedUnlessItIsStored(t *testing.T) {
 	expect("POST ~/groups/web/alarmTasks?alarmTaskId=b", alarm(memory), "<400>", refusal)
 	expect("POST ~/groups/web/rules?ruleId=b", rule(memory), "<400>", refusal)
 	expect("POST ~/groups/web/alarmTasks?alarmTaskId=c",
-		alarm(`"metric": {"formula": "2 * m", "inputs": [{"id": "m", "source": "provider", "name": "memory_utilization"}]}`), "<400>", refusal)
+		alarm(`"metric": {"formula": "2 * m", "inputs": {"m": {"source": "provider", "name": "memory_utilization"}}}`), "<400>", refusal)
 
 	expect("PATCH ~/groups/web/alarmTasks/stored", `{"threshold": 90}`, "<200>", "does not report memory")
 	expect("PATCH ~/groups/web/rules/stored", `{"targetTracking": {"target": 70}}`, "<200>", "does not report memory")
