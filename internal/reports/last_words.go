@@ -17,5 +17,4 @@ func RecordLastWords(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceI
 	words := note.ConsoleSaid(id, quoted)
 	c.ChangeTrouble(func(t *autoscaling.Trouble) { t.LastWords = words })
 	lifecycle.PutInstance(tx, &c)
-	lifecycle.NoteOnActivity(tx, i.Activity, words)
 }

@@ -51,7 +51,6 @@ func TestIncusFailedLaunchQuotesItsConsole(t *testing.T) {
 	r.refuses("cannot follow", "", "instance logs web --follow")
 	r.leader().Kill()
 	r.says(`said: "/var/lib/cloud/instance/scripts/part-001: 3: nosuchcommand: not found"`, "explain group web")
-	r.says("nosuchcommand", "activity describe web/1")
 }
 
 func TestIncusGroupFollowsItsMemoryAndNotItsCachedFiles(t *testing.T) {
@@ -60,7 +59,7 @@ func TestIncusGroupFollowsItsMemoryAndNotItsCachedFiles(t *testing.T) {
 	r := start(t, f)
 	r.apply("web", 1, f.Configuration+", memoryMib: 100")
 	machine := r.inService("web", 1)[0]
-	r.asctl("group", "update", "web", "--max=2", "--default-warmup=1s")
+	r.asctl("group", "update", "web", "--max=2", "--warmup=1s")
 	r.refuses(`provider "cloud" of group web does not measure cpu_pressure`, ruleOn("cpu_pressure", 40), "apply -f -")
 	lxc(t, s, "exec "+machine+" -- busybox dd if=/dev/zero of=/cached bs=1M count=70 conv=fsync")
 	_, err := r.try(ruleOn("memory_utilization", 40), "apply", "-f", "-")

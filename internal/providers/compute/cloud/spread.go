@@ -15,5 +15,5 @@ func (p *Provider) SpreadKey() string {
 
 // SpreadIsFull returns the error for a group that has as many servers as the platform allows. No other type or zone helps.
 func SpreadIsFull(key, group string, refusal error) error {
-	return providers.Errorf(providers.QuotaExceeded, phrase.SpreadIsFull+": %w", key, group, refusal)
+	return providers.Errorf(providers.QuotaExceeded, "the "+phrase.SpreadIsFull+": %w", key, group, refusal)
 }

@@ -41,7 +41,7 @@ func (p *platform) blameGroup(ctx context.Context, id string, noHost error) erro
 	for _, g := range groups {
 		excludesHosts := slices.Contains(g.Policies, "anti-affinity") && len(g.Members) > 1
 		if excludesHosts && slices.Contains(g.Members, id) {
-			return providers.Errorf(providers.OutOfCapacity, phrase.SpreadIsFull+
+			return providers.Errorf(providers.OutOfCapacity, "the "+phrase.SpreadIsFull+
 				": no host of the zone has both capacity and none of its servers: %w", spreadKey, g.Name, noHost)
 		}
 	}
