@@ -68,10 +68,10 @@ type InstanceServiceClient interface {
 	// caused it. Errors: `NOT_FOUND`, `WRONG_STATE` if an instance is not IN_SERVICE, `OUT_OF_RANGE` below `min_size`,
 	// `GROUP_PAUSED`, `GROUP_DELETING`.
 	EnterStandby(ctx context.Context, in *EnterStandbyRequest, opts ...grpc.CallOption) (*Activity, error)
-	// Returns instances from standby to service. Desired grows by their number. If the machine of an instance has ended
-	// meanwhile, the instance fails at once and another one is launched. The whole batch is accepted or refused. A
-	// refusal has a field violation for each instance that caused it. Errors: `NOT_FOUND`, `WRONG_STATE` if an instance
-	// is not STANDBY, `OUT_OF_RANGE` above `max_size`, `DEPENDENCY_MISSING`, `GROUP_PAUSED`, `GROUP_DELETING`,
+	// Returns instances from standby to service. Desired grows by their number. A cloud machine may have been stopped
+	// and started meanwhile. The whole batch is accepted or refused. A refusal has a field violation for each instance
+	// that caused it. Errors: `NOT_FOUND`, `WRONG_STATE` if an instance is not STANDBY or its machine is not known to
+	// run, `OUT_OF_RANGE` above `max_size`, `DEPENDENCY_MISSING`, `GROUP_PAUSED`, `GROUP_DELETING`,
 	// `PROCESS_SUSPENDED` (LAUNCH).
 	ExitStandby(ctx context.Context, in *ExitStandbyRequest, opts ...grpc.CallOption) (*Activity, error)
 	// Lists machines that left their group and keep running: those of detached instances, and attached ones that were not
@@ -288,10 +288,10 @@ type InstanceServiceServer interface {
 	// caused it. Errors: `NOT_FOUND`, `WRONG_STATE` if an instance is not IN_SERVICE, `OUT_OF_RANGE` below `min_size`,
 	// `GROUP_PAUSED`, `GROUP_DELETING`.
 	EnterStandby(context.Context, *EnterStandbyRequest) (*Activity, error)
-	// Returns instances from standby to service. Desired grows by their number. If the machine of an instance has ended
-	// meanwhile, the instance fails at once and another one is launched. The whole batch is accepted or refused. A
-	// refusal has a field violation for each instance that caused it. Errors: `NOT_FOUND`, `WRONG_STATE` if an instance
-	// is not STANDBY, `OUT_OF_RANGE` above `max_size`, `DEPENDENCY_MISSING`, `GROUP_PAUSED`, `GROUP_DELETING`,
+	// Returns instances from standby to service. Desired grows by their number. A cloud machine may have been stopped
+	// and started meanwhile. The whole batch is accepted or refused. A refusal has a field violation for each instance
+	// that caused it. Errors: `NOT_FOUND`, `WRONG_STATE` if an instance is not STANDBY or its machine is not known to
+	// run, `OUT_OF_RANGE` above `max_size`, `DEPENDENCY_MISSING`, `GROUP_PAUSED`, `GROUP_DELETING`,
 	// `PROCESS_SUSPENDED` (LAUNCH).
 	ExitStandby(context.Context, *ExitStandbyRequest) (*Activity, error)
 	// Lists machines that left their group and keep running: those of detached instances, and attached ones that were not
