@@ -24,7 +24,8 @@ type Group struct {
 	GroupStatus
 }
 
-// GroupSpec is the part of a group that callers set. Keys 10 to 59.
+// GroupSpec is the part of a group that callers set. In a Group, Min and Max are the bounds that hold now, which an
+// override replaces; Group.Settings has those that callers have set. Keys 10 to 59.
 type GroupSpec struct {
 	Min                    int32             `cbor:"10,keyasint"`
 	Max                    int32             `cbor:"11,keyasint"`
@@ -210,6 +211,10 @@ type GroupStatus struct {
 	StarvedStart *StarvedStart `cbor:"109,keyasint,omitempty"`
 	// DeclaredPaths is nil until a launch has left a rented host because of its image's volumes.
 	DeclaredPaths *DeclaredPaths `cbor:"103,keyasint,omitempty"`
+	// Override is set while other bounds hold than those of the settings. Write it with SetSettings.
+	Override *Override `cbor:"82,keyasint,omitempty"`
+	// TimedPause is set while the group is PAUSED until a time.
+	TimedPause *Order `cbor:"83,keyasint,omitempty"`
 }
 
 // Maintenance bounds the effect of the service's own replacements (health,

@@ -94,6 +94,9 @@ func processSuspended(g *autoscaling.Group, p autoscaling.Process) *refusal {
 
 // refuseOutOfBounds refuses a desired capacity outside min_size and max_size.
 func refuseOutOfBounds(g *autoscaling.Group, desired int32) *refusal {
+	if g.Override != nil && g.Clamp(desired) != desired {
+		return refuse(autoscaling.OutOfRange, note.OutsideOverride(desired, g.Min, g.Max, g.ID, g.Override.Order.EndTime))
+	}
 	if desired < g.Min {
 		return refuse(autoscaling.OutOfRange, note.BelowMin(desired, g.Min, g.ID))
 	}

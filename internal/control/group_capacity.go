@@ -5,6 +5,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/scaling"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/lifecycle"
 )
 
 // SetDesiredCapacityRequest asks for an absolute capacity.
@@ -40,7 +41,12 @@ func (o Operations) changeDesired(tx *fsm.Tx, g *autoscaling.Group, to int32, a 
 	if to < g.Desired {
 		a.kind = autoscaling.ScaleIn
 	}
+	c := *g
+	chooseDesired(&c, to)
 	if to == g.Desired && g.State != autoscaling.GroupDeleting {
+		if !equalSpecs(&c, g) {
+			lifecycle.PutGroup(tx, &c)
+		}
 		return &autoscaling.Activity{
 			Namespace: g.Namespace, GroupID: g.ID, Group: g.UID, Kind: a.kind, Status: autoscaling.ActivitySuccessful,
 			Trigger: a.trigger, Cause: a.describeMove(to, to), From: to, To: to, StartTime: tx.Now(), EndTime: tx.Now(),
@@ -56,7 +62,6 @@ func (o Operations) changeDesired(tx *fsm.Tx, g *autoscaling.Group, to int32, a 
 	if r != nil {
 		return recordRefusal(tx, g, a, r)
 	}
-	c := *g
 	return o.resize(tx, &c, to, a)
 }
 

@@ -116,7 +116,7 @@ func checkGroupNames(tx *fsm.Tx, g *autoscaling.Group) error {
 // the group from being changed otherwise.
 func (o Operations) checkSpec(tx *fsm.Tx, g, was *autoscaling.Group) error {
 	autoscaling.NormalizeGroup(&g.GroupSpec)
-	if err := autoscaling.ValidateGroup(&g.GroupSpec); err != nil {
+	if err := cmp.Or(autoscaling.ValidateGroup(g.Settings()), checkOverrideOfExclusive(g)); err != nil {
 		return err
 	}
 	if err := o.checkHostGroup(tx, g, was); err != nil {

@@ -15,19 +15,38 @@ type GroupRequest struct {
 	Name GroupName
 }
 
-// PauseGroup lets instances that are on their way finish and starts nothing new. It
-// does nothing if the group is paused.
+// PauseGroup lets instances that are on their way finish and starts nothing new, until the group is resumed.
+// It does nothing if the group is paused in that way.
 func (o Operations) PauseGroup(tx *fsm.Tx, req GroupRequest) (*autoscaling.Group, error) {
 	g, err := changeableGroup(tx, req.Name)
-	if err != nil || g.State == autoscaling.GroupPaused {
+	if err != nil || g.State == autoscaling.GroupPaused && g.TimedPause == nil {
 		return g, err
 	}
-	tx.Emit(lifecycle.GroupEvent(g, autoscaling.EventGroupPaused, "", note.PausedBy(req.name(), g.ID)))
+	return pause(tx, g, nil, note.PausedBy(req.name(), g.ID)), nil
+}
+
+// PauseGroupUntil pauses the group until the order ends. If it is paused, the order replaces the end of that pause.
+func (o Operations) PauseGroupUntil(tx *fsm.Tx, req OrderRequest) (*autoscaling.Group, error) {
+	g, err := changeableGroup(tx, req.Name)
+	if err != nil {
+		return nil, err
+	}
+	order, err := req.order(tx.Now())
+	if err != nil {
+		return nil, err
+	}
+	return pause(tx, g, &order, note.PausedUntil(req.name(), g.ID, order.EndTime, order.Reason)), nil
+}
+
+// pause pauses the group until the order ends; nil: until it is resumed.
+func pause(tx *fsm.Tx, g *autoscaling.Group, order *autoscaling.Order, why note.Note) *autoscaling.Group {
+	tx.Emit(lifecycle.GroupEvent(g, autoscaling.EventGroupPaused, "", why))
 	return tx.ChangeGroup(g.UID, func(g *autoscaling.Group) bool {
 		g.State = autoscaling.GroupPaused
+		g.TimedPause = order
 		touchMeta(tx, &g.Meta)
 		return true
-	}), nil
+	})
 }
 
 // ResumeGroup ends a pause. The cooldown is cleared, changes that were made meanwhile
@@ -39,9 +58,13 @@ func (o Operations) ResumeGroup(tx *fsm.Tx, req GroupRequest) (*autoscaling.Grou
 	if err != nil {
 		return nil, err
 	}
+	return o.resume(tx, was, note.ResumedBy(req.name(), was.ID)), nil
+}
+
+func (o Operations) resume(tx *fsm.Tx, was *autoscaling.Group, why note.Note) *autoscaling.Group {
 	isHeldBack := lifecycle.HasWaste(tx.Reader, was) || len(was.Mismatches) > 0 || lifecycle.TakesNoTasks(was)
 	if was.State != autoscaling.GroupPaused && was.CooldownUntil <= tx.Now() && !isHeldBack {
-		return was, nil
+		return was
 	}
 	g := tx.ChangeGroup(was.UID, func(g *autoscaling.Group) bool {
 		g.CooldownUntil, g.CooldownCause = 0, ""
@@ -50,6 +73,7 @@ func (o Operations) ResumeGroup(tx *fsm.Tx, req GroupRequest) (*autoscaling.Grou
 		}
 		if g.State != autoscaling.GroupActive {
 			g.State = autoscaling.GroupActive
+			g.TimedPause = nil
 			g.AllFailSince = 0 // no pass has followed the checks meanwhile
 			o.recordResume(tx, was, g)
 			touchMeta(tx, &g.Meta)
@@ -57,9 +81,9 @@ func (o Operations) ResumeGroup(tx *fsm.Tx, req GroupRequest) (*autoscaling.Grou
 		return true
 	})
 	lifecycle.ForgetStartedCooldowns(tx, g.UID)
-	tx.Emit(lifecycle.GroupEvent(g, autoscaling.EventGroupResumed, "", note.ResumedBy(req.name(), g.ID)))
+	tx.Emit(lifecycle.GroupEvent(g, autoscaling.EventGroupResumed, "", why))
 	requestRulesAgain(tx, was, g)
-	return g, nil
+	return g
 }
 
 // requestRulesAgain lets alarms in ALARM execute their rules with the next evaluation,

@@ -77,12 +77,17 @@ func (o Operations) MaySleep(r fsm.Reader, g *autoscaling.Group, now autoscaling
 
 // hasOpenWindow reports whether a window rule asks for capacity now.
 func hasOpenWindow(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool {
+	return openWindowCapacity(r, g, now) > 0
+}
+
+// openWindowCapacity returns the most that a window rule asks for now.
+func openWindowCapacity(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (capacity int32) {
 	for rule := range r.Rules(g.UID) {
-		if rule.Window != nil && rule.IsActive() && rule.Window.Capacity+rule.Spare > 0 && scaling.WindowIsOpen(rule.Window, now) {
-			return true
+		if rule.Window != nil && rule.IsActive() && scaling.WindowIsOpen(rule.Window, now) {
+			capacity = max(capacity, rule.Window.Capacity+rule.Spare)
 		}
 	}
-	return false
+	return capacity
 }
 
 // SleepHold returns why continuous rules must not wake the group, or "". An open window wakes it.

@@ -40,7 +40,11 @@ func (o Operations) UpdateGroup(tx *fsm.Tx, req UpdateGroupRequest) (*autoscalin
 		return nil, checkNoHostGroup(was, "desired_capacity", followsNeed)
 	}
 	g := *was
-	g.Labels, g.ExternalNames, g.DialectFields, g.GroupSpec = req.Labels, req.ExternalNames, req.DialectFields, req.Spec
+	g.Labels, g.ExternalNames, g.DialectFields = req.Labels, req.ExternalNames, req.DialectFields
+	g.SetSettings(req.Spec, was.Override)
+	if req.DesiredNamed && g.Desired != was.Desired { // a caller that sends back what it has read chooses nothing
+		g.Desired = chooseDesired(&g, g.Desired)
+	}
 	if err := autoscaling.ValidateMeta("group_id", &g.Meta); err != nil {
 		return nil, err
 	}
@@ -56,7 +60,7 @@ func (o Operations) UpdateGroup(tx *fsm.Tx, req UpdateGroupRequest) (*autoscalin
 	if err := checkGroupNames(tx, &g); err != nil {
 		return nil, err
 	}
-	if reflect.DeepEqual(g.GroupSpec, was.GroupSpec) && maps.Equal(g.Labels, was.Labels) &&
+	if equalSpecs(&g, was) && maps.Equal(g.Labels, was.Labels) &&
 		maps.Equal(g.ExternalNames, was.ExternalNames) && maps.Equal(g.DialectFields, was.DialectFields) {
 		return was, nil
 	}
@@ -80,6 +84,12 @@ func (o Operations) applySpec(tx *fsm.Tx, was *autoscaling.Group, g autoscaling.
 	if r := o.refuseNewDesired(tx, was, &g, to, desiredNamed, a); r != nil {
 		return nil, r
 	}
+	return o.writeSpec(tx, was, g, to, a), nil
+}
+
+// writeSpec gives a group its changed spec g and the desired capacity. It returns the activity if desired changed.
+func (o Operations) writeSpec(tx *fsm.Tx, was *autoscaling.Group, g autoscaling.Group, to int32,
+	a *capacityRequest) (activity *autoscaling.Activity) {
 	g.Desired = was.Desired
 	if to != was.Desired || a.trigger.Kind == autoscaling.TriggerScheduled {
 		a.announce(tx, was)
@@ -117,7 +127,7 @@ func (o Operations) applySpec(tx *fsm.Tx, was *autoscaling.Group, g autoscaling.
 	}
 	requestRulesAgain(tx, was, &g)
 	lifecycle.RemoveOldLaunches(tx, g.UID, lifecycle.Portion)
-	return activity, nil
+	return activity
 }
 
 // refuseNewDesired returns why an update may not change desired to the value; nil: it may. Unless
@@ -143,7 +153,7 @@ func (o Operations) refuseNewDesired(tx *fsm.Tx, was, g *autoscaling.Group, to i
 }
 
 func equalSpecs(a, b *autoscaling.Group) bool {
-	return reflect.DeepEqual(a.GroupSpec, b.GroupSpec)
+	return reflect.DeepEqual(a.GroupSpec, b.GroupSpec) && reflect.DeepEqual(a.Override, b.Override)
 }
 
 // attachmentsChanged reports whether the balancers and access lists of the group, or

@@ -8,7 +8,8 @@ import (
 // Operations are the requests on one cluster's state.
 type Operations struct {
 	Platform lifecycle.Platform
-	// Floor limits how far alarms and scheduled tasks scale in. The scheduler, which runs them, sets it. Nil: no limit.
+	// Floor limits how far alarms and scheduled tasks scale in. It also tells the end of an override what rules ask
+	// for. Nil: no limit.
 	Floor Floor
 	// CheckKey returns an error unless this node has the master key. It answers from memory. Nil: it has all.
 	CheckKey func(keyID string) error

@@ -155,7 +155,8 @@ func mayPass(r autoscaling.Reason) bool {
 // sizes were set that leave desired as it is.
 func (o Operations) executeTask(tx *fsm.Tx, g *autoscaling.Group, t *autoscaling.ScheduledTask) (*autoscaling.Activity, error) {
 	source := autoscaling.ScheduledTaskARI(tx.ClusterName(), g.Namespace, g.ID, t.ID)
-	if t.Rule != "" {
+	sizes := cmp.Or(t.Capacity, sizesOfOverriddenRule(g, tx.Rule(g.UID, t.Rule)))
+	if sizes == nil {
 		return o.ExecuteRule(tx, ExecuteRuleRequest{
 			Name: ChildName{g.Namespace, g.ID, t.Rule}, Trigger: autoscaling.TriggerScheduled, Source: source,
 		})
@@ -166,33 +167,37 @@ func (o Operations) executeTask(tx *fsm.Tx, g *autoscaling.Group, t *autoscaling
 		action:   note.SizesSet(t.ID),
 		cooldown: g.DefaultCooldown,
 	}
-	return o.setSizes(tx, g, t.Capacity, &a)
+	return o.setSizes(tx, g, sizes, &a)
 }
 
 // setSizes sets min, desired and max as far as c names them. A desired capacity that is
 // not named is clamped to the bounds.
 func (o Operations) setSizes(tx *fsm.Tx, was *autoscaling.Group, c *autoscaling.Capacity,
 	a *capacityRequest) (*autoscaling.Activity, error) {
-	g := *was
+	settings := *was.Settings()
 	set := func(size *int32, to *int32) {
 		if to != nil {
 			*size = *to
 		}
 	}
-	set(&g.Min, c.Min)
-	set(&g.Max, c.Max)
-	set(&g.Desired, c.Desired)
+	set(&settings.Min, c.Min)
+	set(&settings.Max, c.Max)
+	g := *was
+	g.SetSettings(settings, was.Override)
+	if c.Desired != nil {
+		g.Desired = chooseDesired(&g, *c.Desired)
+	}
 	if equalSpecs(&g, was) {
 		return nil, nil
 	}
-	if err := autoscaling.ValidateExclusive(&g.GroupSpec); err != nil {
+	if err := autoscaling.ValidateExclusive(&settings); err != nil {
 		return nil, err
 	}
 	if g.Desired < was.Desired {
 		a.kind = autoscaling.ScaleIn
 	}
-	if g.Min > g.Max {
-		return recordRefusal(tx, was, a, refuse(autoscaling.OutOfRange, note.MinAboveMax(g.Min, g.Max, g.ID))), nil
+	if settings.Min > settings.Max {
+		return recordRefusal(tx, was, a, refuse(autoscaling.OutOfRange, note.MinAboveMax(settings.Min, settings.Max, g.ID))), nil
 	}
 	var held *refusal // it concerns desired alone: the bounds are set in any case
 	if g.Min <= g.Desired && g.Desired < g.Max {

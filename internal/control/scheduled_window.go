@@ -11,14 +11,19 @@ import (
 )
 
 // HandoverOf returns what the group's alarms and scheduled tasks make of the capacity that a window leaves.
-func HandoverOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (h scaling.Handover) {
+func HandoverOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) scaling.Handover {
+	h := handoverToAlarms(r, g)
+	for t := range r.ScheduledTasks(g.UID) {
+		h.AddTask(t, r.Rule(g.UID, t.Rule), g.Desired, now)
+	}
+	return h
+}
+
+func handoverToAlarms(r fsm.Reader, g *autoscaling.Group) (h scaling.Handover) {
 	for a := range r.AlarmTasks(g.UID) {
 		for _, id := range a.Rules {
 			h.AddAlarm(a, r.Rule(g.UID, id), g.Desired)
 		}
-	}
-	for t := range r.ScheduledTasks(g.UID) {
-		h.AddTask(t, r.Rule(g.UID, t.Rule), g.Desired, now)
 	}
 	return h
 }

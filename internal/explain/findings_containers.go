@@ -75,7 +75,7 @@ func (f *finder) unnamedVolumes(g *autoscaling.Group, remarks map[autoscaling.In
 // isUndecided reports whether a single instance that keeps its image, like a Compose service, says nothing about the path.
 func (f *finder) isUndecided(g *autoscaling.Group, i *autoscaling.Instance, path string) bool {
 	v := f.ConfigurationVersion(i.Configuration, i.Version)
-	return g.Max == 1 && v != nil && autoscaling.KeepsImage(v.Template.ProviderConfig) && v.Inherits(path)
+	return g.Settings().Max == 1 && v != nil && autoscaling.KeepsImage(v.Template.ProviderConfig) && v.Inherits(path)
 }
 
 // omitsVolume reports whether the instance has a configuration that does not name the volume.

@@ -49,9 +49,13 @@ func (f *finder) conditions(g *autoscaling.Group) {
 func (f *finder) pausedOrSuspended(g *autoscaling.Group) {
 	name := autoscaling.GroupResource(g.Namespace, g.ID)
 	if g.State == autoscaling.GroupPaused {
+		cause := "a caller paused the group"
+		if g.TimedPause != nil {
+			cause = describeTimedPause(g.TimedPause)
+		}
 		f.add(Finding{
 			Kind: KindGroupPaused, Severity: Notice, Resource: name, Group: name, Problem: "the group is paused",
-			Cause: "a caller paused the group", Next: "running work finishes; nothing new starts until the group is resumed",
+			Cause: cause, Next: "running work finishes; nothing new starts until the group is resumed",
 			Command: asctl(g.Namespace, "group", "resume", g.ID),
 		})
 	}

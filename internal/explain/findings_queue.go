@@ -92,7 +92,7 @@ func (f *finder) queued(g *autoscaling.Group, q Queue, statuses []autoscaling.Ru
 		found.Next = "the queue does not grow the group, which has no active tracking or latency rule with from_queue"
 	case size > g.Max:
 		found.Next = fmt.Sprintf("the group cannot grow beyond max_size %d", g.Max)
-		found.Command = asctl(g.Namespace, "group", "update", g.ID, "--max", strconv.Itoa(int(size)))
+		found.Command = raiseMaxCommand(g, size)
 	}
 	if size > 0 {
 		found.Problem += fmt.Sprintf("; the queue asks for a size of %d", size)

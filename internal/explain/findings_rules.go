@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"iter"
-	"strconv"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -140,7 +139,7 @@ func (f *finder) heldAtMax(g *autoscaling.Group, statuses []autoscaling.RuleStat
 	}
 	if largest != nil {
 		size := max(g.Max+1, min(largest.Capacity, 2*g.Max)) // a rule whose metric does not fall asks for any size
-		found.Command = asctl(g.Namespace, "group", "update", g.ID, "--max", strconv.Itoa(int(size)))
+		found.Command = raiseMaxCommand(g, size)
 		f.blameReserve(&found, g, largest)
 	}
 	f.add(found)

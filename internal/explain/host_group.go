@@ -3,7 +3,6 @@ package explain
 import (
 	"cmp"
 	"fmt"
-	"strconv"
 	"strings"
 	"time"
 
@@ -97,7 +96,7 @@ func (f *finder) hostGroup(g *autoscaling.Group) {
 			Kind: KindHostsAtMax, Severity: Warning, Resource: name, Group: name,
 			Problem: "instances fit on no host, and group " + g.ID + " rents none", Cause: note.HostsAtMax(g.Max).String(),
 			Next:    "they wait until capacity is free",
-			Command: asctl(g.Namespace, "group update", g.ID, "--max", strconv.Itoa(int(g.Max)+1)),
+			Command: raiseMaxCommand(g, g.Max+1),
 		})
 	}
 }

@@ -150,7 +150,7 @@ func (f *finder) remedyForBound(g *autoscaling.Group) remedy {
 		return r
 	}
 	size := g.Max + max(1, g.Desired-lifecycle.StandingCapacity(f.Reader, g.UID))
-	return remedy{"a higher max_size makes room", asctl(g.Namespace, "group update", g.ID, "--max", formatSize(size))}
+	return remedy{"a higher max_size makes room", raiseMaxCommand(g, size)}
 }
 
 func remedyForHook(g *autoscaling.Group, i *autoscaling.Instance) remedy {

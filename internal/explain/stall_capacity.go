@@ -203,7 +203,7 @@ func (f *finder) strandedStandby(g *autoscaling.Group) {
 			Problem: fmt.Sprintf("instance %s cannot return from standby while the group is at max_size %d", i.ID, g.Max),
 			Cause:   "its return raises the desired capacity", Next: "it stays on standby",
 			Advice:  "raise max_size, run `" + asctl(g.Namespace, "instance exit-standby", name) + "`, and lower max_size again",
-			Command: asctl(g.Namespace, "group update", g.ID, "--max", formatSize(size)),
+			Command: raiseMaxCommand(g, size),
 		}
 		for a := range f.recent(g) {
 			if a.Kind == autoscaling.ExitStandby && a.Reason == autoscaling.OutOfRange && a.LastTime >= i.StateTime {

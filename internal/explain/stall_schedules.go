@@ -110,8 +110,9 @@ func (f *finder) catchUpCommand(g *autoscaling.Group, t *autoscaling.ScheduledTa
 		}
 		return sizeOr(sizeOf(t.Capacity), is)
 	}
-	least := wanted(g.Min, func(c *autoscaling.Capacity) *int32 { return c.Min })
-	most := wanted(g.Max, func(c *autoscaling.Capacity) *int32 { return c.Max })
+	settings := g.Settings()
+	least := wanted(settings.Min, func(c *autoscaling.Capacity) *int32 { return c.Min })
+	most := wanted(settings.Max, func(c *autoscaling.Capacity) *int32 { return c.Max })
 	desired := wanted(g.Desired, func(c *autoscaling.Capacity) *int32 { return c.Desired })
 	least, most = f.boundsToCatchUp(g, t.LastRun.Time, least, most)
 	var flags []string
@@ -120,8 +121,8 @@ func (f *finder) catchUpCommand(g *autoscaling.Group, t *autoscaling.ScheduledTa
 			flags = append(flags, flag, formatSize(size))
 		}
 	}
-	add("--min", g.Min, least)
-	add("--max", g.Max, most)
+	add("--min", settings.Min, least)
+	add("--max", settings.Max, most)
 	if !hasMoved && desired != g.Desired {
 		add("--desired", g.Desired, min(max(desired, least), most))
 	}
@@ -134,17 +135,18 @@ func (f *finder) catchUpCommand(g *autoscaling.Group, t *autoscaling.ScheduledTa
 // boundsToCatchUp returns the bounds of a lost run, as far as they agree with those that the user has set since. Only an
 // update that has moved the desired capacity to a bound leaves a record of that.
 func (f *finder) boundsToCatchUp(g *autoscaling.Group, since autoscaling.Time, least, most int32) (int32, int32) {
+	settings := g.Settings()
 	for a := range f.recent(g) {
 		isLaterUpdate := a.StartTime > since && control.MovedDesired(a) && mentions(a.Cause, note.GroupUpdated("", ""))
 		switch {
 		case !isLaterUpdate:
-		case a.From < g.Min && a.To >= g.Min:
-			least = g.Min
-		case a.From > g.Max && a.To <= g.Max:
-			most = g.Max
+		case a.From < settings.Min && a.To >= settings.Min:
+			least = settings.Min
+		case a.From > settings.Max && a.To <= settings.Max:
+			most = settings.Max
 		}
 	}
-	if least == g.Min {
+	if least == settings.Min {
 		return least, max(least, most)
 	}
 	return min(least, most), most

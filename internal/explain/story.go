@@ -55,7 +55,7 @@ func (t *explainer) size(statuses []autoscaling.RuleStatus) {
 }
 
 func (t *explainer) describeSize(statuses []autoscaling.RuleStatus) string {
-	why := cmp.Or(t.sizeByRule(statuses), t.sizeByActivity())
+	why := cmp.Or(sizeByOverride(t.group), t.sizeByRule(statuses), t.sizeByActivity())
 	if g := t.group; g.HostGroup != nil {
 		why = fmt.Sprintf("it follows the need for hosts of provider %s (min %d, max %d)", g.HostGroup.Provider, g.Min, g.Max)
 	}
@@ -104,6 +104,9 @@ func (t *explainer) sizeByActivity() string {
 }
 
 func sizeByTrigger(a *autoscaling.Activity) string {
+	if endsOverride(a) {
+		return "it returned to that when an override ended"
+	}
 	source, _ := linkOfARI(a.Trigger.Source)
 	switch a.Trigger.Kind {
 	case autoscaling.TriggerAlarm:

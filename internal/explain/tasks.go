@@ -46,15 +46,16 @@ type reach struct {
 }
 
 func reachOf(r fsm.Reader, g *autoscaling.Group) reach {
-	to := reach{lowestMin: g.Min, highestMax: g.Max, least: g.Desired, most: g.Desired}
+	settings := g.Settings()
+	to := reach{lowestMin: settings.Min, highestMax: settings.Max, least: g.Desired, most: g.Desired}
 	scales := g.ScaleToZero != nil || len(slices.Collect(r.Rules(g.UID))) > 0
 	for t := range r.ScheduledTasks(g.UID) {
 		if t.Capacity == nil || t.NextRun == 0 {
 			continue
 		}
 		scales = true
-		to.lowestMin = min(to.lowestMin, sizeOr(t.Capacity.Min, g.Min))
-		to.highestMax = max(to.highestMax, sizeOr(t.Capacity.Max, g.Max))
+		to.lowestMin = min(to.lowestMin, sizeOr(t.Capacity.Min, settings.Min))
+		to.highestMax = max(to.highestMax, sizeOr(t.Capacity.Max, settings.Max))
 	}
 	if scales {
 		to.least = to.lowestMin

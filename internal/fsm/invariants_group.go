@@ -57,6 +57,11 @@ func (c *check) groupSpec(g *autoscaling.Group) {
 	default:
 		c.must(false, "unknown state %q", g.State)
 	}
+	if g.Override != nil {
+		low, high := g.Override.Bounds()
+		c.must(g.Min == low && g.Max == high, "min %d and max %d are not %d and %d, as overridden", g.Min, g.Max, low, high)
+	}
+	c.must(g.TimedPause == nil || g.State != autoscaling.GroupActive, "it is active, and has a timed pause")
 	c.must(slices.IsSorted(g.Suspended), "suspended processes are out of order: %v", g.Suspended)
 }
 

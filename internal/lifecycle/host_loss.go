@@ -52,7 +52,7 @@ func WhyTwoMightHarm(r fsm.Reader, i *autoscaling.Instance) note.Note {
 		return describeData(r, g, i)
 	case g.KeepUnknown:
 		return note.GroupKeepsUnknown()
-	case g.Max == 1 && !g.Failover:
+	case g.Settings().Max == 1 && !g.Failover:
 		return note.GroupHasMaxOne()
 	}
 	return ""

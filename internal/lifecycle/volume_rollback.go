@@ -32,7 +32,7 @@ func droppedVolumes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configura
 		isAlone := func(user *autoscaling.Group) bool { return !user.Shares(name) }
 		dropped = append(dropped, volumes.Dropped{
 			Volume:         volume,
-			GainsWriters:   writes && home.Namespace == "" && g.Max > 1,
+			GainsWriters:   writes && home.Namespace == "" && max(g.Max, g.Settings().Max) > 1,
 			HasOtherWriter: writes && slices.ContainsFunc(usersOf(r, home), isAlone),
 		})
 	}

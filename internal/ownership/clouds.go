@@ -54,7 +54,7 @@ func (p Policy) checkClouds(tx *fsm.Tx, g, was *autoscaling.Group) error {
 		}
 	}
 	switch {
-	case g.Max > was.Max:
+	case g.Settings().Max > was.Settings().Max:
 		return p.CheckSpending(tx, was, "raise max_size")
 	case !slices.Equal(g.Zones, was.Zones):
 		return p.CheckSpending(tx, was, "change zones")
@@ -62,6 +62,18 @@ func (p Policy) checkClouds(tx *fsm.Tx, g, was *autoscaling.Group) error {
 		return p.CheckSpending(tx, was, "change maintenance")
 	}
 	return nil
+}
+
+// CheckOverride refuses an override above max_size unless the caller could raise max_size.
+func (p Policy) CheckOverride(tx *fsm.Tx, g *autoscaling.Group) error {
+	limit := g.Settings().Max
+	if g.Max <= limit {
+		return nil
+	}
+	if tx.Rights != nil && !tx.Rights.Edits(g) {
+		return denied(tx, "exceed max_size %d of group %s: that needs the role editor", limit, g.ID)
+	}
+	return p.CheckSpending(tx, g, "exceed max_size")
 }
 
 // checkCloudVersions judges the new latest and default versions of a configuration, once they are put.

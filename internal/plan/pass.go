@@ -315,6 +315,9 @@ func (l *look) decideGroup(outside Outside) {
 		}
 		return
 	}
+	if l.hasEndedOrder() {
+		return // the other decisions could launch for an override that is over; the next pass takes them
+	}
 	if l.fitting {
 		l.decideFits()
 	}

@@ -201,6 +201,7 @@ func (n *Node) build() error {
 	if err != nil {
 		return err
 	}
+	operations.Floor = n.scheduler.Floor
 	return n.buildAPI(node, operations)
 }
 

@@ -27,6 +27,11 @@ func (c adaptClock) limit(deadline *autoscaling.Time, longest time.Duration) boo
 	return false
 }
 
+// limitOrder lets an order last at most as long from now as it was given for. It reports whether that changed it.
+func (c adaptClock) limitOrder(order *autoscaling.Order, given autoscaling.Order) bool {
+	return c.limit(&order.EndTime, given.EndTime.Sub(given.StartTime))
+}
+
 func adaptGroup(c adaptClock, was *autoscaling.Group) *autoscaling.Group {
 	clamped := autoscaling.ClampSince(was, c.now)
 	g, changed := *clamped, clamped != was
@@ -41,6 +46,14 @@ func adaptGroup(c adaptClock, was *autoscaling.Group) *autoscaling.Group {
 	g.StandIns = slices.Clone(g.StandIns)
 	for n := range g.StandIns {
 		changed = c.limit(&g.StandIns[n].DrainUntil, longestDrain(was)) || changed
+	}
+	if was.Override != nil {
+		g.Override = new(*g.Override)
+		changed = c.limitOrder(&g.Override.Order, was.Override.Order) || changed
+	}
+	if was.TimedPause != nil {
+		g.TimedPause = new(*g.TimedPause)
+		changed = c.limitOrder(g.TimedPause, *was.TimedPause) || changed
 	}
 	if g.Latency != nil {
 		g.Latency = new(*g.Latency)

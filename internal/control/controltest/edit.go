@@ -11,7 +11,7 @@ import (
 func EditGroup(r fsm.Reader, name control.GroupName, edit func(*autoscaling.GroupSpec)) control.UpdateGroupRequest {
 	req := control.UpdateGroupRequest{Name: name}
 	if g, err := control.FindGroup(r, name); err == nil {
-		req.Labels, req.ExternalNames, req.DialectFields, req.Spec = g.Labels, g.ExternalNames, g.DialectFields, g.GroupSpec
+		req.Labels, req.ExternalNames, req.DialectFields, req.Spec = g.Labels, g.ExternalNames, g.DialectFields, *g.Settings()
 		edit(&req.Spec)
 	}
 	return req

@@ -114,7 +114,7 @@ func (s groupService) UpdateGroup(ctx context.Context, req *pb.UpdateGroupReques
 		if err != nil {
 			return nil, err
 		}
-		changed := groupSpecMessage(&was.Meta, &was.GroupSpec)
+		changed := groupSpecMessage(&was.Meta, was.Settings())
 		mask.Apply(changed, given)
 		if c := changed.Configuration; c != nil && path.Base(c.Name) != was.Configuration.ID && given.GetConfiguration().GetVersion() == nil {
 			c.Version = nil // a version belongs to one configuration
@@ -138,6 +138,9 @@ func (s groupService) UpdateGroup(ctx context.Context, req *pb.UpdateGroupReques
 	s.warn(ctx, g)
 	if err == nil && !req.GetValidateOnly() {
 		s.warnOfTasks(ctx, control.ChildName{Namespace: name.Namespace, Group: name.ID})
+	}
+	if mask.Names(given, "min_size") || mask.Names(given, "max_size") || mask.Names(given, "desired_capacity") {
+		warnOfOverride(ctx, g)
 	}
 	if mask.Names(given, "balancers") {
 		s.warnOfOverlaps(ctx, g)
@@ -178,12 +181,6 @@ func (s groupService) AdjustGroup(ctx context.Context, req *pb.AdjustGroupReques
 		Adjustment:             req.GetAdjustment(),
 		MinAdjustmentMagnitude: req.GetMinAdjustmentMagnitude(),
 		HonorCooldown:          req.GetHonorCooldown(),
-	})
-}
-
-func (s groupService) PauseGroup(ctx context.Context, req *pb.PauseGroupRequest) (*pb.Group, error) {
-	return changeGroup(ctx, s.api, req, s.operations.PauseGroup, control.GroupRequest{
-		Caller: caller(ctx, req), Name: groupName(req.GetName()),
 	})
 }
 

@@ -49,7 +49,7 @@ func showGroup(r fsm.Reader, now autoscaling.Time, g *autoscaling.Group) shownGr
 
 func (s shownGroup) message() *pb.Group {
 	g := s.record
-	m := groupSpecMessage(&g.Meta, &g.GroupSpec)
+	m := groupSpecMessage(&g.Meta, g.Settings())
 	m.Name = autoscaling.GroupResource(g.Namespace, g.ID)
 	m.Ari = autoscaling.GroupARI(s.cluster, g.Namespace, g.ID)
 	m.Uid = string(g.UID)
@@ -64,6 +64,8 @@ func (s shownGroup) message() *pb.Group {
 	m.LaunchConfiguration, m.Refresh = versionReference(s.launch), refreshMessage(g)
 	m.ImageDigest = g.PinOf(s.launch.Digest).ImageDigest
 	m.PreDeployStatus, m.VolumeHosts = s.preDeploy, valueOr(s.volumes, nil)
+	m.Override = overrideMessage(g)
+	m.TimedPause = orderMessage(g.TimedPause)
 	m.UsedBy = strings.Fields(s.users)
 	if s.need != nil {
 		m.MemoryNeed = &pb.Group_MemoryNeed{MemoryMib: s.need.MiB, UpdateTime: timestamp(s.need.Time)}

@@ -41,8 +41,8 @@ func groupFields(r fsm.Reader) rpc.Fields[*autoscaling.Group, *pb.Group] {
 			m.State = enum[pb.Group_State](pb.Group_State_value, string(g.State))
 		},
 		"host_group":       func(g *autoscaling.Group, m *pb.Group) { m.HostGroup = hostGroupMessage(g.HostGroup) },
-		"min_size":         func(g *autoscaling.Group, m *pb.Group) { m.MinSize = new(g.Min) },
-		"max_size":         func(g *autoscaling.Group, m *pb.Group) { m.MaxSize = new(g.Max) },
+		"min_size":         func(g *autoscaling.Group, m *pb.Group) { m.MinSize = new(g.Settings().Min) },
+		"max_size":         func(g *autoscaling.Group, m *pb.Group) { m.MaxSize = new(g.Settings().Max) },
 		"desired_capacity": func(g *autoscaling.Group, m *pb.Group) { m.DesiredCapacity = new(g.Desired) },
 		"configuration":    func(g *autoscaling.Group, m *pb.Group) { m.Configuration = configurationReference(g.Configuration) },
 		"counts": func(g *autoscaling.Group, m *pb.Group) {

@@ -28,7 +28,7 @@ func (c *LaunchCheck) mayGainVolume(m plan.Machine) bool {
 	}
 	keepsImage := autoscaling.KeepsImage(c.version.Template.ProviderConfig)
 	if g.Refresh.All {
-		return keepsImage || g.Max == 1
+		return keepsImage || g.Settings().Max == 1
 	}
 	source := c.Reader.ConfigurationVersion(g.Refresh.Source.Configuration, g.Refresh.Source.Version)
 	return keepsImage && source.Template.Image != c.version.Template.Image

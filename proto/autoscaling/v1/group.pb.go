@@ -870,7 +870,11 @@ type Group struct {
 	// Compose's `depends_on` and from the group's volumes.
 	UsedBy []string `protobuf:"bytes,61,rep,name=used_by,json=usedBy,proto3" json:"used_by,omitempty"`
 	// Unset until an instance has been measured, and if the configuration has `memory_mib`.
-	MemoryNeed    *Group_MemoryNeed `protobuf:"bytes,62,opt,name=memory_need,json=memoryNeed,proto3" json:"memory_need,omitempty"`
+	MemoryNeed *Group_MemoryNeed `protobuf:"bytes,62,opt,name=memory_need,json=memoryNeed,proto3" json:"memory_need,omitempty"`
+	// While it is set, `desired_capacity` lies within its bounds, and may lie outside `min_size` and `max_size`.
+	Override *Group_Override `protobuf:"bytes,63,opt,name=override,proto3" json:"override,omitempty"`
+	// Set during a pause that ends by itself.
+	TimedPause    *Group_Order `protobuf:"bytes,64,opt,name=timed_pause,json=timedPause,proto3" json:"timed_pause,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1391,6 +1395,20 @@ func (x *Group) GetUsedBy() []string {
 func (x *Group) GetMemoryNeed() *Group_MemoryNeed {
 	if x != nil {
 		return x.MemoryNeed
+	}
+	return nil
+}
+
+func (x *Group) GetOverride() *Group_Override {
+	if x != nil {
+		return x.Override
+	}
+	return nil
+}
+
+func (x *Group) GetTimedPause() *Group_Order {
+	if x != nil {
+		return x.TimedPause
 	}
 	return nil
 }
@@ -2615,7 +2633,116 @@ func (x *AdjustGroupRequest) GetValidateOnly() bool {
 	return false
 }
 
-type PauseGroupRequest struct {
+type OverrideGroupRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// `namespaces/{namespace}/groups/{group}`.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Makes a retry safe: for 24 hours, a repeated request with the same id and content returns the first response and
+	// changes nothing. The same id with other content is refused (`ALREADY_EXISTS`, `IDEMPOTENCY_MISMATCH`).
+	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// Dry run: all checks are made and the response is returned, but nothing is changed.
+	ValidateOnly bool `protobuf:"varint,3,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	// How long it lasts; 1 second to 31 days. This or `end_time` is required.
+	Duration *durationpb.Duration `protobuf:"bytes,4,opt,name=duration,proto3" json:"duration,omitempty"`
+	// When it ends, in place of `duration`.
+	EndTime *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
+	// Why it is given; at most 256 characters.
+	Reason string `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The lowest desired capacity. Default: that of the group, but at most `max_size`. At least one bound is required.
+	MinSize *int32 `protobuf:"varint,7,opt,name=min_size,json=minSize,proto3,oneof" json:"min_size,omitempty"`
+	// The highest desired capacity. Default: that of the group, but at least `min_size`.
+	MaxSize       *int32 `protobuf:"varint,8,opt,name=max_size,json=maxSize,proto3,oneof" json:"max_size,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OverrideGroupRequest) Reset() {
+	*x = OverrideGroupRequest{}
+	mi := &file_autoscaling_v1_group_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OverrideGroupRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OverrideGroupRequest) ProtoMessage() {}
+
+func (x *OverrideGroupRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_group_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OverrideGroupRequest.ProtoReflect.Descriptor instead.
+func (*OverrideGroupRequest) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *OverrideGroupRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *OverrideGroupRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *OverrideGroupRequest) GetValidateOnly() bool {
+	if x != nil {
+		return x.ValidateOnly
+	}
+	return false
+}
+
+func (x *OverrideGroupRequest) GetDuration() *durationpb.Duration {
+	if x != nil {
+		return x.Duration
+	}
+	return nil
+}
+
+func (x *OverrideGroupRequest) GetEndTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.EndTime
+	}
+	return nil
+}
+
+func (x *OverrideGroupRequest) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *OverrideGroupRequest) GetMinSize() int32 {
+	if x != nil && x.MinSize != nil {
+		return *x.MinSize
+	}
+	return 0
+}
+
+func (x *OverrideGroupRequest) GetMaxSize() int32 {
+	if x != nil && x.MaxSize != nil {
+		return *x.MaxSize
+	}
+	return 0
+}
+
+type ClearGroupOverrideRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// `namespaces/{namespace}/groups/{group}`.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -2628,9 +2755,79 @@ type PauseGroupRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
+func (x *ClearGroupOverrideRequest) Reset() {
+	*x = ClearGroupOverrideRequest{}
+	mi := &file_autoscaling_v1_group_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClearGroupOverrideRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClearGroupOverrideRequest) ProtoMessage() {}
+
+func (x *ClearGroupOverrideRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_group_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClearGroupOverrideRequest.ProtoReflect.Descriptor instead.
+func (*ClearGroupOverrideRequest) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *ClearGroupOverrideRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ClearGroupOverrideRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *ClearGroupOverrideRequest) GetValidateOnly() bool {
+	if x != nil {
+		return x.ValidateOnly
+	}
+	return false
+}
+
+type PauseGroupRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// `namespaces/{namespace}/groups/{group}`.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Makes a retry safe: for 24 hours, a repeated request with the same id and content returns the first response and
+	// changes nothing. The same id with other content is refused (`ALREADY_EXISTS`, `IDEMPOTENCY_MISMATCH`).
+	RequestId string `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// Dry run: all checks are made and the response is returned, but nothing is changed.
+	ValidateOnly bool `protobuf:"varint,3,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	// How long the pause lasts; 1 second to 31 days. Default: until ResumeGroup.
+	Duration *durationpb.Duration `protobuf:"bytes,4,opt,name=duration,proto3" json:"duration,omitempty"`
+	// When it ends, in place of `duration`.
+	EndTime *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
+	// Why it is given; at most 256 characters.
+	Reason        string `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
 func (x *PauseGroupRequest) Reset() {
 	*x = PauseGroupRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[17]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2642,7 +2839,7 @@ func (x *PauseGroupRequest) String() string {
 func (*PauseGroupRequest) ProtoMessage() {}
 
 func (x *PauseGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[17]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2655,7 +2852,7 @@ func (x *PauseGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseGroupRequest.ProtoReflect.Descriptor instead.
 func (*PauseGroupRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{17}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *PauseGroupRequest) GetName() string {
@@ -2679,6 +2876,27 @@ func (x *PauseGroupRequest) GetValidateOnly() bool {
 	return false
 }
 
+func (x *PauseGroupRequest) GetDuration() *durationpb.Duration {
+	if x != nil {
+		return x.Duration
+	}
+	return nil
+}
+
+func (x *PauseGroupRequest) GetEndTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.EndTime
+	}
+	return nil
+}
+
+func (x *PauseGroupRequest) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
 type ResumeGroupRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// `namespaces/{namespace}/groups/{group}`.
@@ -2694,7 +2912,7 @@ type ResumeGroupRequest struct {
 
 func (x *ResumeGroupRequest) Reset() {
 	*x = ResumeGroupRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[18]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2706,7 +2924,7 @@ func (x *ResumeGroupRequest) String() string {
 func (*ResumeGroupRequest) ProtoMessage() {}
 
 func (x *ResumeGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[18]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2719,7 +2937,7 @@ func (x *ResumeGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeGroupRequest.ProtoReflect.Descriptor instead.
 func (*ResumeGroupRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{18}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ResumeGroupRequest) GetName() string {
@@ -2760,7 +2978,7 @@ type SuspendProcessesRequest struct {
 
 func (x *SuspendProcessesRequest) Reset() {
 	*x = SuspendProcessesRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[19]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2772,7 +2990,7 @@ func (x *SuspendProcessesRequest) String() string {
 func (*SuspendProcessesRequest) ProtoMessage() {}
 
 func (x *SuspendProcessesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[19]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2785,7 +3003,7 @@ func (x *SuspendProcessesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendProcessesRequest.ProtoReflect.Descriptor instead.
 func (*SuspendProcessesRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{19}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SuspendProcessesRequest) GetName() string {
@@ -2833,7 +3051,7 @@ type ResumeProcessesRequest struct {
 
 func (x *ResumeProcessesRequest) Reset() {
 	*x = ResumeProcessesRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[20]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2845,7 +3063,7 @@ func (x *ResumeProcessesRequest) String() string {
 func (*ResumeProcessesRequest) ProtoMessage() {}
 
 func (x *ResumeProcessesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[20]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2858,7 +3076,7 @@ func (x *ResumeProcessesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeProcessesRequest.ProtoReflect.Descriptor instead.
 func (*ResumeProcessesRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{20}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ResumeProcessesRequest) GetName() string {
@@ -2911,7 +3129,7 @@ type RefreshGroupRequest struct {
 
 func (x *RefreshGroupRequest) Reset() {
 	*x = RefreshGroupRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[21]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2923,7 +3141,7 @@ func (x *RefreshGroupRequest) String() string {
 func (*RefreshGroupRequest) ProtoMessage() {}
 
 func (x *RefreshGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[21]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2936,7 +3154,7 @@ func (x *RefreshGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefreshGroupRequest.ProtoReflect.Descriptor instead.
 func (*RefreshGroupRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{21}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RefreshGroupRequest) GetName() string {
@@ -2996,7 +3214,7 @@ type ContinueRefreshRequest struct {
 
 func (x *ContinueRefreshRequest) Reset() {
 	*x = ContinueRefreshRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[22]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3008,7 +3226,7 @@ func (x *ContinueRefreshRequest) String() string {
 func (*ContinueRefreshRequest) ProtoMessage() {}
 
 func (x *ContinueRefreshRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[22]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3021,7 +3239,7 @@ func (x *ContinueRefreshRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContinueRefreshRequest.ProtoReflect.Descriptor instead.
 func (*ContinueRefreshRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{22}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ContinueRefreshRequest) GetName() string {
@@ -3060,7 +3278,7 @@ type CancelRefreshRequest struct {
 
 func (x *CancelRefreshRequest) Reset() {
 	*x = CancelRefreshRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[23]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3072,7 +3290,7 @@ func (x *CancelRefreshRequest) String() string {
 func (*CancelRefreshRequest) ProtoMessage() {}
 
 func (x *CancelRefreshRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[23]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3085,7 +3303,7 @@ func (x *CancelRefreshRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelRefreshRequest.ProtoReflect.Descriptor instead.
 func (*CancelRefreshRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{23}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *CancelRefreshRequest) GetName() string {
@@ -3124,7 +3342,7 @@ type RollbackGroupRequest struct {
 
 func (x *RollbackGroupRequest) Reset() {
 	*x = RollbackGroupRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[24]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3136,7 +3354,7 @@ func (x *RollbackGroupRequest) String() string {
 func (*RollbackGroupRequest) ProtoMessage() {}
 
 func (x *RollbackGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[24]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3149,7 +3367,7 @@ func (x *RollbackGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RollbackGroupRequest.ProtoReflect.Descriptor instead.
 func (*RollbackGroupRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{24}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RollbackGroupRequest) GetName() string {
@@ -3185,7 +3403,7 @@ type ReleaseVolumeRequest struct {
 
 func (x *ReleaseVolumeRequest) Reset() {
 	*x = ReleaseVolumeRequest{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[25]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3197,7 +3415,7 @@ func (x *ReleaseVolumeRequest) String() string {
 func (*ReleaseVolumeRequest) ProtoMessage() {}
 
 func (x *ReleaseVolumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[25]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3210,7 +3428,7 @@ func (x *ReleaseVolumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseVolumeRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseVolumeRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{25}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ReleaseVolumeRequest) GetName() string {
@@ -3243,7 +3461,7 @@ type Group_AntiAffinity struct {
 
 func (x *Group_AntiAffinity) Reset() {
 	*x = Group_AntiAffinity{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[26]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3255,7 +3473,7 @@ func (x *Group_AntiAffinity) String() string {
 func (*Group_AntiAffinity) ProtoMessage() {}
 
 func (x *Group_AntiAffinity) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[26]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3280,7 +3498,7 @@ type Group_DeletionProtection struct {
 
 func (x *Group_DeletionProtection) Reset() {
 	*x = Group_DeletionProtection{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[27]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3292,7 +3510,7 @@ func (x *Group_DeletionProtection) String() string {
 func (*Group_DeletionProtection) ProtoMessage() {}
 
 func (x *Group_DeletionProtection) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[27]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3321,7 +3539,7 @@ type Group_Zone struct {
 
 func (x *Group_Zone) Reset() {
 	*x = Group_Zone{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[28]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3333,7 +3551,7 @@ func (x *Group_Zone) String() string {
 func (*Group_Zone) ProtoMessage() {}
 
 func (x *Group_Zone) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[28]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3376,7 +3594,7 @@ type Group_ConfigurationReference struct {
 
 func (x *Group_ConfigurationReference) Reset() {
 	*x = Group_ConfigurationReference{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[29]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3388,7 +3606,7 @@ func (x *Group_ConfigurationReference) String() string {
 func (*Group_ConfigurationReference) ProtoMessage() {}
 
 func (x *Group_ConfigurationReference) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[29]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3466,7 +3684,7 @@ type Group_Balancer struct {
 
 func (x *Group_Balancer) Reset() {
 	*x = Group_Balancer{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[30]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3478,7 +3696,7 @@ func (x *Group_Balancer) String() string {
 func (*Group_Balancer) ProtoMessage() {}
 
 func (x *Group_Balancer) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[30]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3605,7 +3823,7 @@ type Group_AccessList struct {
 
 func (x *Group_AccessList) Reset() {
 	*x = Group_AccessList{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[31]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3617,7 +3835,7 @@ func (x *Group_AccessList) String() string {
 func (*Group_AccessList) ProtoMessage() {}
 
 func (x *Group_AccessList) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[31]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3664,7 +3882,7 @@ type Group_Maintenance struct {
 
 func (x *Group_Maintenance) Reset() {
 	*x = Group_Maintenance{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[32]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3676,7 +3894,7 @@ func (x *Group_Maintenance) String() string {
 func (*Group_Maintenance) ProtoMessage() {}
 
 func (x *Group_Maintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[32]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3724,7 +3942,7 @@ type Group_PreDeployStatus struct {
 
 func (x *Group_PreDeployStatus) Reset() {
 	*x = Group_PreDeployStatus{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[33]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3736,7 +3954,7 @@ func (x *Group_PreDeployStatus) String() string {
 func (*Group_PreDeployStatus) ProtoMessage() {}
 
 func (x *Group_PreDeployStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[33]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3800,7 +4018,7 @@ type Group_MemoryNeed struct {
 
 func (x *Group_MemoryNeed) Reset() {
 	*x = Group_MemoryNeed{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[34]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3812,7 +4030,7 @@ func (x *Group_MemoryNeed) String() string {
 func (*Group_MemoryNeed) ProtoMessage() {}
 
 func (x *Group_MemoryNeed) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[34]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3838,6 +4056,146 @@ func (x *Group_MemoryNeed) GetMemoryMib() int32 {
 func (x *Group_MemoryNeed) GetUpdateTime() *timestamppb.Timestamp {
 	if x != nil {
 		return x.UpdateTime
+	}
+	return nil
+}
+
+// Who has given an override or a pause, and when it ends by itself.
+type Group_Order struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Empty without access control.
+	Principal     string                 `protobuf:"bytes,1,opt,name=principal,proto3" json:"principal,omitempty"`
+	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	StartTime     *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
+	EndTime       *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Group_Order) Reset() {
+	*x = Group_Order{}
+	mi := &file_autoscaling_v1_group_proto_msgTypes[37]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Group_Order) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Group_Order) ProtoMessage() {}
+
+func (x *Group_Order) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_group_proto_msgTypes[37]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Group_Order.ProtoReflect.Descriptor instead.
+func (*Group_Order) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{0, 9}
+}
+
+func (x *Group_Order) GetPrincipal() string {
+	if x != nil {
+		return x.Principal
+	}
+	return ""
+}
+
+func (x *Group_Order) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *Group_Order) GetStartTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.StartTime
+	}
+	return nil
+}
+
+func (x *Group_Order) GetEndTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.EndTime
+	}
+	return nil
+}
+
+// The bounds that hold in place of the group's `min_size` and `max_size`.
+type Group_Override struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	MinSize *int32                 `protobuf:"varint,1,opt,name=min_size,json=minSize,proto3,oneof" json:"min_size,omitempty"`
+	MaxSize *int32                 `protobuf:"varint,2,opt,name=max_size,json=maxSize,proto3,oneof" json:"max_size,omitempty"`
+	// The size that the group returns to, unless its rules ask for another.
+	ReturnCapacity *int32       `protobuf:"varint,3,opt,name=return_capacity,json=returnCapacity,proto3,oneof" json:"return_capacity,omitempty"`
+	Order          *Group_Order `protobuf:"bytes,4,opt,name=order,proto3" json:"order,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *Group_Override) Reset() {
+	*x = Group_Override{}
+	mi := &file_autoscaling_v1_group_proto_msgTypes[38]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Group_Override) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Group_Override) ProtoMessage() {}
+
+func (x *Group_Override) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_group_proto_msgTypes[38]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Group_Override.ProtoReflect.Descriptor instead.
+func (*Group_Override) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{0, 10}
+}
+
+func (x *Group_Override) GetMinSize() int32 {
+	if x != nil && x.MinSize != nil {
+		return *x.MinSize
+	}
+	return 0
+}
+
+func (x *Group_Override) GetMaxSize() int32 {
+	if x != nil && x.MaxSize != nil {
+		return *x.MaxSize
+	}
+	return 0
+}
+
+func (x *Group_Override) GetReturnCapacity() int32 {
+	if x != nil && x.ReturnCapacity != nil {
+		return *x.ReturnCapacity
+	}
+	return 0
+}
+
+func (x *Group_Override) GetOrder() *Group_Order {
+	if x != nil {
+		return x.Order
 	}
 	return nil
 }
@@ -3875,7 +4233,7 @@ type Group_Counts struct {
 
 func (x *Group_Counts) Reset() {
 	*x = Group_Counts{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[35]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3887,7 +4245,7 @@ func (x *Group_Counts) String() string {
 func (*Group_Counts) ProtoMessage() {}
 
 func (x *Group_Counts) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[35]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3900,7 +4258,7 @@ func (x *Group_Counts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group_Counts.ProtoReflect.Descriptor instead.
 func (*Group_Counts) Descriptor() ([]byte, []int) {
-	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{0, 9}
+	return file_autoscaling_v1_group_proto_rawDescGZIP(), []int{0, 11}
 }
 
 func (x *Group_Counts) GetInitial() int32 {
@@ -4013,7 +4371,7 @@ type HealthCheck_Probe struct {
 
 func (x *HealthCheck_Probe) Reset() {
 	*x = HealthCheck_Probe{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[40]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4025,7 +4383,7 @@ func (x *HealthCheck_Probe) String() string {
 func (*HealthCheck_Probe) ProtoMessage() {}
 
 func (x *HealthCheck_Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[40]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4132,7 +4490,7 @@ type BatchSetDesiredCapacityResponse_Result struct {
 
 func (x *BatchSetDesiredCapacityResponse_Result) Reset() {
 	*x = BatchSetDesiredCapacityResponse_Result{}
-	mi := &file_autoscaling_v1_group_proto_msgTypes[41]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4144,7 +4502,7 @@ func (x *BatchSetDesiredCapacityResponse_Result) String() string {
 func (*BatchSetDesiredCapacityResponse_Result) ProtoMessage() {}
 
 func (x *BatchSetDesiredCapacityResponse_Result) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaling_v1_group_proto_msgTypes[41]
+	mi := &file_autoscaling_v1_group_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4210,7 +4568,7 @@ var File_autoscaling_v1_group_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\n" +
-	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\"autoscaling/v1/backup_policy.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/host.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\xfc?\n" +
+	"\x1aautoscaling/v1/group.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/activity.proto\x1a\"autoscaling/v1/backup_policy.proto\x1a\x1eautoscaling/v1/condition.proto\x1a autoscaling/v1/consistency.proto\x1a\x19autoscaling/v1/host.proto\x1a\x19autoscaling/v1/idle.proto\x1a#autoscaling/v1/lifecycle_hook.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x19autoscaling/v1/rule.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\"\x90D\n" +
 	"\x05Group\x12\x18\n" +
 	"\x04name\x18\x01 \x01(\tB\x04\xe2A\x01\bR\x04name\x12\x16\n" +
 	"\x03ari\x18\x02 \x01(\tB\x04\xe2A\x01\x03R\x03ari\x12\x16\n" +
@@ -4298,7 +4656,10 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\fimage_digest\x18< \x01(\tB\x04\xe2A\x01\x03R\vimageDigest\x12\x1d\n" +
 	"\aused_by\x18= \x03(\tB\x04\xe2A\x01\x03R\x06usedBy\x12G\n" +
 	"\vmemory_need\x18> \x01(\v2 .autoscaling.v1.Group.MemoryNeedB\x04\xe2A\x01\x03R\n" +
-	"memoryNeed\x1aB\n" +
+	"memoryNeed\x12@\n" +
+	"\boverride\x18? \x01(\v2\x1e.autoscaling.v1.Group.OverrideB\x04\xe2A\x01\x03R\boverride\x12B\n" +
+	"\vtimed_pause\x18@ \x01(\v2\x1b.autoscaling.v1.Group.OrderB\x04\xe2A\x01\x03R\n" +
+	"timedPause\x1aB\n" +
 	"\fAntiAffinity\"2\n" +
 	"\x05Scope\x12\x15\n" +
 	"\x11SCOPE_UNSPECIFIED\x10\x00\x12\b\n" +
@@ -4366,7 +4727,21 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\n" +
 	"memory_mib\x18\x01 \x01(\x05R\tmemoryMib\x12;\n" +
 	"\vupdate_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"updateTime\x1a\xa0\x04\n" +
+	"updateTime\x1a\xaf\x01\n" +
+	"\x05Order\x12\x1c\n" +
+	"\tprincipal\x18\x01 \x01(\tR\tprincipal\x12\x16\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\x129\n" +
+	"\n" +
+	"start_time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x125\n" +
+	"\bend_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x1a\xd9\x01\n" +
+	"\bOverride\x12\x1e\n" +
+	"\bmin_size\x18\x01 \x01(\x05H\x00R\aminSize\x88\x01\x01\x12\x1e\n" +
+	"\bmax_size\x18\x02 \x01(\x05H\x01R\amaxSize\x88\x01\x01\x12,\n" +
+	"\x0freturn_capacity\x18\x03 \x01(\x05H\x02R\x0ereturnCapacity\x88\x01\x01\x121\n" +
+	"\x05order\x18\x04 \x01(\v2\x1b.autoscaling.v1.Group.OrderR\x05orderB\v\n" +
+	"\t_min_sizeB\v\n" +
+	"\t_max_sizeB\x12\n" +
+	"\x10_return_capacity\x1a\xa0\x04\n" +
 	"\x06Counts\x12\x1d\n" +
 	"\ainitial\x18\x01 \x01(\x05H\x00R\ainitial\x88\x01\x01\x12\x1d\n" +
 	"\apending\x18\x02 \x01(\x05H\x01R\apending\x88\x01\x01\x12\x1d\n" +
@@ -4599,12 +4974,32 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x06 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
 	"\rvalidate_only\x18\a \x01(\bR\fvalidateOnlyB\r\n" +
-	"\v_adjustment\"\xb8\x01\n" +
+	"\v_adjustment\"\xbf\x03\n" +
+	"\x14OverrideGroupRequest\x12U\n" +
+	"\x04name\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
+	"\n" +
+	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\x125\n" +
+	"\bduration\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\bduration\x125\n" +
+	"\bend_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x12 \n" +
+	"\x06reason\x18\x06 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x02R\x06reason\x12+\n" +
+	"\bmin_size\x18\a \x01(\x05B\v\xbaH\b\x1a\x06\x18\xc0\x84=(\x00H\x00R\aminSize\x88\x01\x01\x12+\n" +
+	"\bmax_size\x18\b \x01(\x05B\v\xbaH\b\x1a\x06\x18\xc0\x84=(\x00H\x01R\amaxSize\x88\x01\x01B\v\n" +
+	"\t_min_sizeB\v\n" +
+	"\t_max_size\"\xc0\x01\n" +
+	"\x19ClearGroupOverrideRequest\x12U\n" +
+	"\x04name\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
+	"\n" +
+	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xc8\x02\n" +
 	"\x11PauseGroupRequest\x12U\n" +
 	"\x04name\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xb9\x01\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\x125\n" +
+	"\bduration\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\bduration\x125\n" +
+	"\bend_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x12 \n" +
+	"\x06reason\x18\x06 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x02R\x06reason\"\xb9\x01\n" +
 	"\x12ResumeGroupRequest\x12U\n" +
 	"\x04name\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
@@ -4649,7 +5044,7 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tB:\xbaH7r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly2\xf7\x14\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly2\x98\x17\n" +
 	"\fGroupService\x12}\n" +
 	"\vCreateGroup\x12\".autoscaling.v1.CreateGroupRequest\x1a\x15.autoscaling.v1.Group\"3\x80\xce\x18\b\x82\xd3\xe4\x93\x02):\x05group\" /v1/{parent=namespaces/*}/groups\x12p\n" +
 	"\bGetGroup\x12\x1f.autoscaling.v1.GetGroupRequest\x1a\x15.autoscaling.v1.Group\",\x80\xce\x18\x03\x82\xd3\xe4\x93\x02\"\x12 /v1/{name=namespaces/*/groups/*}\x12\x81\x01\n" +
@@ -4659,7 +5054,9 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\vDeleteGroup\x12\".autoscaling.v1.DeleteGroupRequest\x1a\x18.autoscaling.v1.Activity\",\x80\xce\x18\b\x82\xd3\xe4\x93\x02\"* /v1/{name=namespaces/*/groups/*}\x12\x9d\x01\n" +
 	"\x12SetDesiredCapacity\x12).autoscaling.v1.SetDesiredCapacityRequest\x1a\x18.autoscaling.v1.Activity\"B\x80\xce\x18\a\x82\xd3\xe4\x93\x028:\x01*\"3/v1/{name=namespaces/*/groups/*}:setDesiredCapacity\x12\xc3\x01\n" +
 	"\x17BatchSetDesiredCapacity\x12..autoscaling.v1.BatchSetDesiredCapacityRequest\x1a/.autoscaling.v1.BatchSetDesiredCapacityResponse\"G\x80\xce\x18\a\x82\xd3\xe4\x93\x02=:\x01*\"8/v1/{parent=namespaces/*}/groups:batchSetDesiredCapacity\x12\x83\x01\n" +
-	"\vAdjustGroup\x12\".autoscaling.v1.AdjustGroupRequest\x1a\x18.autoscaling.v1.Activity\"6\x80\xce\x18\a\x82\xd3\xe4\x93\x02,:\x01*\"'/v1/{name=namespaces/*/groups/*}:adjust\x12}\n" +
+	"\vAdjustGroup\x12\".autoscaling.v1.AdjustGroupRequest\x1a\x18.autoscaling.v1.Activity\"6\x80\xce\x18\a\x82\xd3\xe4\x93\x02,:\x01*\"'/v1/{name=namespaces/*/groups/*}:adjust\x12\x86\x01\n" +
+	"\rOverrideGroup\x12$.autoscaling.v1.OverrideGroupRequest\x1a\x15.autoscaling.v1.Group\"8\x80\xce\x18\a\x82\xd3\xe4\x93\x02.:\x01*\")/v1/{name=namespaces/*/groups/*}:override\x12\x95\x01\n" +
+	"\x12ClearGroupOverride\x12).autoscaling.v1.ClearGroupOverrideRequest\x1a\x15.autoscaling.v1.Group\"=\x80\xce\x18\a\x82\xd3\xe4\x93\x023:\x01*\"./v1/{name=namespaces/*/groups/*}:clearOverride\x12}\n" +
 	"\n" +
 	"PauseGroup\x12!.autoscaling.v1.PauseGroupRequest\x1a\x15.autoscaling.v1.Group\"5\x80\xce\x18\a\x82\xd3\xe4\x93\x02+:\x01*\"&/v1/{name=namespaces/*/groups/*}:pause\x12\x80\x01\n" +
 	"\vResumeGroup\x12\".autoscaling.v1.ResumeGroupRequest\x1a\x15.autoscaling.v1.Group\"6\x80\xce\x18\a\x82\xd3\xe4\x93\x02,:\x01*\"'/v1/{name=namespaces/*/groups/*}:resume\x12\x94\x01\n" +
@@ -4686,7 +5083,7 @@ func file_autoscaling_v1_group_proto_rawDescGZIP() []byte {
 }
 
 var file_autoscaling_v1_group_proto_enumTypes = make([]protoimpl.EnumInfo, 12)
-var file_autoscaling_v1_group_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
+var file_autoscaling_v1_group_proto_msgTypes = make([]protoimpl.MessageInfo, 46)
 var file_autoscaling_v1_group_proto_goTypes = []any{
 	(Group_State)(0),                               // 0: autoscaling.v1.Group.State
 	(Group_DesiredMode)(0),                         // 1: autoscaling.v1.Group.DesiredMode
@@ -4717,166 +5114,183 @@ var file_autoscaling_v1_group_proto_goTypes = []any{
 	(*BatchSetDesiredCapacityRequest)(nil),         // 26: autoscaling.v1.BatchSetDesiredCapacityRequest
 	(*BatchSetDesiredCapacityResponse)(nil),        // 27: autoscaling.v1.BatchSetDesiredCapacityResponse
 	(*AdjustGroupRequest)(nil),                     // 28: autoscaling.v1.AdjustGroupRequest
-	(*PauseGroupRequest)(nil),                      // 29: autoscaling.v1.PauseGroupRequest
-	(*ResumeGroupRequest)(nil),                     // 30: autoscaling.v1.ResumeGroupRequest
-	(*SuspendProcessesRequest)(nil),                // 31: autoscaling.v1.SuspendProcessesRequest
-	(*ResumeProcessesRequest)(nil),                 // 32: autoscaling.v1.ResumeProcessesRequest
-	(*RefreshGroupRequest)(nil),                    // 33: autoscaling.v1.RefreshGroupRequest
-	(*ContinueRefreshRequest)(nil),                 // 34: autoscaling.v1.ContinueRefreshRequest
-	(*CancelRefreshRequest)(nil),                   // 35: autoscaling.v1.CancelRefreshRequest
-	(*RollbackGroupRequest)(nil),                   // 36: autoscaling.v1.RollbackGroupRequest
-	(*ReleaseVolumeRequest)(nil),                   // 37: autoscaling.v1.ReleaseVolumeRequest
-	(*Group_AntiAffinity)(nil),                     // 38: autoscaling.v1.Group.AntiAffinity
-	(*Group_DeletionProtection)(nil),               // 39: autoscaling.v1.Group.DeletionProtection
-	(*Group_Zone)(nil),                             // 40: autoscaling.v1.Group.Zone
-	(*Group_ConfigurationReference)(nil),           // 41: autoscaling.v1.Group.ConfigurationReference
-	(*Group_Balancer)(nil),                         // 42: autoscaling.v1.Group.Balancer
-	(*Group_AccessList)(nil),                       // 43: autoscaling.v1.Group.AccessList
-	(*Group_Maintenance)(nil),                      // 44: autoscaling.v1.Group.Maintenance
-	(*Group_PreDeployStatus)(nil),                  // 45: autoscaling.v1.Group.PreDeployStatus
-	(*Group_MemoryNeed)(nil),                       // 46: autoscaling.v1.Group.MemoryNeed
-	(*Group_Counts)(nil),                           // 47: autoscaling.v1.Group.Counts
-	nil,                                            // 48: autoscaling.v1.Group.ExternalNamesEntry
-	nil,                                            // 49: autoscaling.v1.Group.LabelsEntry
-	nil,                                            // 50: autoscaling.v1.Group.DialectFieldsEntry
-	nil,                                            // 51: autoscaling.v1.Group.VolumeHostsEntry
-	(*HealthCheck_Probe)(nil),                      // 52: autoscaling.v1.HealthCheck.Probe
-	(*BatchSetDesiredCapacityResponse_Result)(nil), // 53: autoscaling.v1.BatchSetDesiredCapacityResponse.Result
-	(*timestamppb.Timestamp)(nil),                  // 54: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),                    // 55: google.protobuf.Duration
-	(*LifecycleHook)(nil),                          // 56: autoscaling.v1.LifecycleHook
-	(*Rollout)(nil),                                // 57: autoscaling.v1.Rollout
-	(*WarmPool)(nil),                               // 58: autoscaling.v1.WarmPool
-	(*ScaleToZero)(nil),                            // 59: autoscaling.v1.ScaleToZero
-	(*HostGroup)(nil),                              // 60: autoscaling.v1.HostGroup
-	(*BackupPolicy)(nil),                           // 61: autoscaling.v1.BackupPolicy
-	(*Condition)(nil),                              // 62: autoscaling.v1.Condition
-	(*VersionReference)(nil),                       // 63: autoscaling.v1.VersionReference
-	(*Refresh)(nil),                                // 64: autoscaling.v1.Refresh
-	(Consistency)(0),                               // 65: autoscaling.v1.Consistency
-	(*fieldmaskpb.FieldMask)(nil),                  // 66: google.protobuf.FieldMask
-	(Rule_AdjustmentType)(0),                       // 67: autoscaling.v1.Rule.AdjustmentType
-	(*structpb.Value)(nil),                         // 68: google.protobuf.Value
-	(*Activity)(nil),                               // 69: autoscaling.v1.Activity
-	(*status.Status)(nil),                          // 70: google.rpc.Status
+	(*OverrideGroupRequest)(nil),                   // 29: autoscaling.v1.OverrideGroupRequest
+	(*ClearGroupOverrideRequest)(nil),              // 30: autoscaling.v1.ClearGroupOverrideRequest
+	(*PauseGroupRequest)(nil),                      // 31: autoscaling.v1.PauseGroupRequest
+	(*ResumeGroupRequest)(nil),                     // 32: autoscaling.v1.ResumeGroupRequest
+	(*SuspendProcessesRequest)(nil),                // 33: autoscaling.v1.SuspendProcessesRequest
+	(*ResumeProcessesRequest)(nil),                 // 34: autoscaling.v1.ResumeProcessesRequest
+	(*RefreshGroupRequest)(nil),                    // 35: autoscaling.v1.RefreshGroupRequest
+	(*ContinueRefreshRequest)(nil),                 // 36: autoscaling.v1.ContinueRefreshRequest
+	(*CancelRefreshRequest)(nil),                   // 37: autoscaling.v1.CancelRefreshRequest
+	(*RollbackGroupRequest)(nil),                   // 38: autoscaling.v1.RollbackGroupRequest
+	(*ReleaseVolumeRequest)(nil),                   // 39: autoscaling.v1.ReleaseVolumeRequest
+	(*Group_AntiAffinity)(nil),                     // 40: autoscaling.v1.Group.AntiAffinity
+	(*Group_DeletionProtection)(nil),               // 41: autoscaling.v1.Group.DeletionProtection
+	(*Group_Zone)(nil),                             // 42: autoscaling.v1.Group.Zone
+	(*Group_ConfigurationReference)(nil),           // 43: autoscaling.v1.Group.ConfigurationReference
+	(*Group_Balancer)(nil),                         // 44: autoscaling.v1.Group.Balancer
+	(*Group_AccessList)(nil),                       // 45: autoscaling.v1.Group.AccessList
+	(*Group_Maintenance)(nil),                      // 46: autoscaling.v1.Group.Maintenance
+	(*Group_PreDeployStatus)(nil),                  // 47: autoscaling.v1.Group.PreDeployStatus
+	(*Group_MemoryNeed)(nil),                       // 48: autoscaling.v1.Group.MemoryNeed
+	(*Group_Order)(nil),                            // 49: autoscaling.v1.Group.Order
+	(*Group_Override)(nil),                         // 50: autoscaling.v1.Group.Override
+	(*Group_Counts)(nil),                           // 51: autoscaling.v1.Group.Counts
+	nil,                                            // 52: autoscaling.v1.Group.ExternalNamesEntry
+	nil,                                            // 53: autoscaling.v1.Group.LabelsEntry
+	nil,                                            // 54: autoscaling.v1.Group.DialectFieldsEntry
+	nil,                                            // 55: autoscaling.v1.Group.VolumeHostsEntry
+	(*HealthCheck_Probe)(nil),                      // 56: autoscaling.v1.HealthCheck.Probe
+	(*BatchSetDesiredCapacityResponse_Result)(nil), // 57: autoscaling.v1.BatchSetDesiredCapacityResponse.Result
+	(*timestamppb.Timestamp)(nil),                  // 58: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),                    // 59: google.protobuf.Duration
+	(*LifecycleHook)(nil),                          // 60: autoscaling.v1.LifecycleHook
+	(*Rollout)(nil),                                // 61: autoscaling.v1.Rollout
+	(*WarmPool)(nil),                               // 62: autoscaling.v1.WarmPool
+	(*ScaleToZero)(nil),                            // 63: autoscaling.v1.ScaleToZero
+	(*HostGroup)(nil),                              // 64: autoscaling.v1.HostGroup
+	(*BackupPolicy)(nil),                           // 65: autoscaling.v1.BackupPolicy
+	(*Condition)(nil),                              // 66: autoscaling.v1.Condition
+	(*VersionReference)(nil),                       // 67: autoscaling.v1.VersionReference
+	(*Refresh)(nil),                                // 68: autoscaling.v1.Refresh
+	(Consistency)(0),                               // 69: autoscaling.v1.Consistency
+	(*fieldmaskpb.FieldMask)(nil),                  // 70: google.protobuf.FieldMask
+	(Rule_AdjustmentType)(0),                       // 71: autoscaling.v1.Rule.AdjustmentType
+	(*structpb.Value)(nil),                         // 72: google.protobuf.Value
+	(*Activity)(nil),                               // 73: autoscaling.v1.Activity
+	(*status.Status)(nil),                          // 74: google.rpc.Status
 }
 var file_autoscaling_v1_group_proto_depIdxs = []int32{
-	48, // 0: autoscaling.v1.Group.external_names:type_name -> autoscaling.v1.Group.ExternalNamesEntry
-	49, // 1: autoscaling.v1.Group.labels:type_name -> autoscaling.v1.Group.LabelsEntry
-	54, // 2: autoscaling.v1.Group.create_time:type_name -> google.protobuf.Timestamp
-	54, // 3: autoscaling.v1.Group.update_time:type_name -> google.protobuf.Timestamp
-	50, // 4: autoscaling.v1.Group.dialect_fields:type_name -> autoscaling.v1.Group.DialectFieldsEntry
-	1,  // 5: autoscaling.v1.Group.desired_mode:type_name -> autoscaling.v1.Group.DesiredMode
-	41, // 6: autoscaling.v1.Group.configuration:type_name -> autoscaling.v1.Group.ConfigurationReference
-	40, // 7: autoscaling.v1.Group.zones:type_name -> autoscaling.v1.Group.Zone
-	2,  // 8: autoscaling.v1.Group.zone_policy:type_name -> autoscaling.v1.Group.ZonePolicy
-	3,  // 9: autoscaling.v1.Group.zone_rebalance:type_name -> autoscaling.v1.Group.ZoneRebalance
-	55, // 10: autoscaling.v1.Group.default_cooldown:type_name -> google.protobuf.Duration
-	5,  // 11: autoscaling.v1.Group.cooldown_scope:type_name -> autoscaling.v1.Group.CooldownScope
-	55, // 12: autoscaling.v1.Group.default_warmup:type_name -> google.protobuf.Duration
-	16, // 13: autoscaling.v1.Group.health_check:type_name -> autoscaling.v1.HealthCheck
-	6,  // 14: autoscaling.v1.Group.termination_policies:type_name -> autoscaling.v1.Group.TerminationPolicy
-	42, // 15: autoscaling.v1.Group.balancers:type_name -> autoscaling.v1.Group.Balancer
-	43, // 16: autoscaling.v1.Group.access_lists:type_name -> autoscaling.v1.Group.AccessList
-	55, // 17: autoscaling.v1.Group.launch_timeout:type_name -> google.protobuf.Duration
-	7,  // 18: autoscaling.v1.Group.suspended_processes:type_name -> autoscaling.v1.Group.Process
-	9,  // 19: autoscaling.v1.Group.deletion_protection:type_name -> autoscaling.v1.Group.DeletionProtection.Level
-	56, // 20: autoscaling.v1.Group.hooks:type_name -> autoscaling.v1.LifecycleHook
-	44, // 21: autoscaling.v1.Group.maintenance:type_name -> autoscaling.v1.Group.Maintenance
-	55, // 22: autoscaling.v1.Group.max_instance_lifetime:type_name -> google.protobuf.Duration
-	55, // 23: autoscaling.v1.Group.min_uptime:type_name -> google.protobuf.Duration
-	4,  // 24: autoscaling.v1.Group.placement:type_name -> autoscaling.v1.Group.Placement
-	8,  // 25: autoscaling.v1.Group.anti_affinity:type_name -> autoscaling.v1.Group.AntiAffinity.Scope
-	55, // 26: autoscaling.v1.Group.rebalance_delay:type_name -> google.protobuf.Duration
-	57, // 27: autoscaling.v1.Group.rollout:type_name -> autoscaling.v1.Rollout
-	58, // 28: autoscaling.v1.Group.warm_pool:type_name -> autoscaling.v1.WarmPool
-	59, // 29: autoscaling.v1.Group.scale_to_zero:type_name -> autoscaling.v1.ScaleToZero
-	14, // 30: autoscaling.v1.Group.busy_check:type_name -> autoscaling.v1.BusyCheck
-	15, // 31: autoscaling.v1.Group.maintenance_window:type_name -> autoscaling.v1.MaintenanceWindow
-	60, // 32: autoscaling.v1.Group.host_group:type_name -> autoscaling.v1.HostGroup
-	61, // 33: autoscaling.v1.Group.backup:type_name -> autoscaling.v1.BackupPolicy
-	0,  // 34: autoscaling.v1.Group.state:type_name -> autoscaling.v1.Group.State
-	62, // 35: autoscaling.v1.Group.conditions:type_name -> autoscaling.v1.Condition
-	47, // 36: autoscaling.v1.Group.counts:type_name -> autoscaling.v1.Group.Counts
-	54, // 37: autoscaling.v1.Group.cooldown_until:type_name -> google.protobuf.Timestamp
-	63, // 38: autoscaling.v1.Group.launch_configuration:type_name -> autoscaling.v1.VersionReference
-	64, // 39: autoscaling.v1.Group.refresh:type_name -> autoscaling.v1.Refresh
-	45, // 40: autoscaling.v1.Group.pre_deploy_status:type_name -> autoscaling.v1.Group.PreDeployStatus
-	51, // 41: autoscaling.v1.Group.volume_hosts:type_name -> autoscaling.v1.Group.VolumeHostsEntry
-	13, // 42: autoscaling.v1.Group.cost:type_name -> autoscaling.v1.Cost
-	46, // 43: autoscaling.v1.Group.memory_need:type_name -> autoscaling.v1.Group.MemoryNeed
-	55, // 44: autoscaling.v1.BusyCheck.max_busy_time:type_name -> google.protobuf.Duration
-	55, // 45: autoscaling.v1.MaintenanceWindow.duration:type_name -> google.protobuf.Duration
-	11, // 46: autoscaling.v1.HealthCheck.types:type_name -> autoscaling.v1.HealthCheck.Type
-	52, // 47: autoscaling.v1.HealthCheck.probe:type_name -> autoscaling.v1.HealthCheck.Probe
-	55, // 48: autoscaling.v1.HealthCheck.grace_period:type_name -> google.protobuf.Duration
-	12, // 49: autoscaling.v1.CreateGroupRequest.group:type_name -> autoscaling.v1.Group
-	65, // 50: autoscaling.v1.GetGroupRequest.consistency:type_name -> autoscaling.v1.Consistency
-	65, // 51: autoscaling.v1.ListGroupsRequest.consistency:type_name -> autoscaling.v1.Consistency
-	12, // 52: autoscaling.v1.ListGroupsResponse.groups:type_name -> autoscaling.v1.Group
-	12, // 53: autoscaling.v1.UpdateGroupRequest.group:type_name -> autoscaling.v1.Group
-	66, // 54: autoscaling.v1.UpdateGroupRequest.update_mask:type_name -> google.protobuf.FieldMask
-	25, // 55: autoscaling.v1.BatchSetDesiredCapacityRequest.requests:type_name -> autoscaling.v1.SetDesiredCapacityRequest
-	53, // 56: autoscaling.v1.BatchSetDesiredCapacityResponse.results:type_name -> autoscaling.v1.BatchSetDesiredCapacityResponse.Result
-	67, // 57: autoscaling.v1.AdjustGroupRequest.adjustment_type:type_name -> autoscaling.v1.Rule.AdjustmentType
-	7,  // 58: autoscaling.v1.SuspendProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
-	7,  // 59: autoscaling.v1.ResumeProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
-	55, // 60: autoscaling.v1.RefreshGroupRequest.warmup:type_name -> google.protobuf.Duration
-	68, // 61: autoscaling.v1.Group.ConfigurationReference.version:type_name -> google.protobuf.Value
-	55, // 62: autoscaling.v1.Group.Balancer.drain_timeout:type_name -> google.protobuf.Duration
-	55, // 63: autoscaling.v1.Group.Balancer.slow_start:type_name -> google.protobuf.Duration
-	68, // 64: autoscaling.v1.Group.Balancer.concurrency:type_name -> google.protobuf.Value
-	55, // 65: autoscaling.v1.Group.Balancer.queue_timeout:type_name -> google.protobuf.Duration
-	10, // 66: autoscaling.v1.Group.Balancer.affinity:type_name -> autoscaling.v1.Group.Balancer.Affinity
-	55, // 67: autoscaling.v1.Group.Balancer.health_timeout:type_name -> google.protobuf.Duration
-	54, // 68: autoscaling.v1.Group.MemoryNeed.update_time:type_name -> google.protobuf.Timestamp
-	55, // 69: autoscaling.v1.HealthCheck.Probe.interval:type_name -> google.protobuf.Duration
-	55, // 70: autoscaling.v1.HealthCheck.Probe.timeout:type_name -> google.protobuf.Duration
-	69, // 71: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.activity:type_name -> autoscaling.v1.Activity
-	70, // 72: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.error:type_name -> google.rpc.Status
-	17, // 73: autoscaling.v1.GroupService.CreateGroup:input_type -> autoscaling.v1.CreateGroupRequest
-	18, // 74: autoscaling.v1.GroupService.GetGroup:input_type -> autoscaling.v1.GetGroupRequest
-	19, // 75: autoscaling.v1.GroupService.ListGroups:input_type -> autoscaling.v1.ListGroupsRequest
-	21, // 76: autoscaling.v1.GroupService.UpdateGroup:input_type -> autoscaling.v1.UpdateGroupRequest
-	22, // 77: autoscaling.v1.GroupService.DeleteGroup:input_type -> autoscaling.v1.DeleteGroupRequest
-	25, // 78: autoscaling.v1.GroupService.SetDesiredCapacity:input_type -> autoscaling.v1.SetDesiredCapacityRequest
-	26, // 79: autoscaling.v1.GroupService.BatchSetDesiredCapacity:input_type -> autoscaling.v1.BatchSetDesiredCapacityRequest
-	28, // 80: autoscaling.v1.GroupService.AdjustGroup:input_type -> autoscaling.v1.AdjustGroupRequest
-	29, // 81: autoscaling.v1.GroupService.PauseGroup:input_type -> autoscaling.v1.PauseGroupRequest
-	30, // 82: autoscaling.v1.GroupService.ResumeGroup:input_type -> autoscaling.v1.ResumeGroupRequest
-	31, // 83: autoscaling.v1.GroupService.SuspendProcesses:input_type -> autoscaling.v1.SuspendProcessesRequest
-	32, // 84: autoscaling.v1.GroupService.ResumeProcesses:input_type -> autoscaling.v1.ResumeProcessesRequest
-	24, // 85: autoscaling.v1.GroupService.RebalanceGroup:input_type -> autoscaling.v1.RebalanceGroupRequest
-	23, // 86: autoscaling.v1.GroupService.ReconcileGroup:input_type -> autoscaling.v1.ReconcileGroupRequest
-	33, // 87: autoscaling.v1.GroupService.RefreshGroup:input_type -> autoscaling.v1.RefreshGroupRequest
-	34, // 88: autoscaling.v1.GroupService.ContinueRefresh:input_type -> autoscaling.v1.ContinueRefreshRequest
-	35, // 89: autoscaling.v1.GroupService.CancelRefresh:input_type -> autoscaling.v1.CancelRefreshRequest
-	37, // 90: autoscaling.v1.GroupService.ReleaseVolume:input_type -> autoscaling.v1.ReleaseVolumeRequest
-	36, // 91: autoscaling.v1.GroupService.RollbackGroup:input_type -> autoscaling.v1.RollbackGroupRequest
-	12, // 92: autoscaling.v1.GroupService.CreateGroup:output_type -> autoscaling.v1.Group
-	12, // 93: autoscaling.v1.GroupService.GetGroup:output_type -> autoscaling.v1.Group
-	20, // 94: autoscaling.v1.GroupService.ListGroups:output_type -> autoscaling.v1.ListGroupsResponse
-	12, // 95: autoscaling.v1.GroupService.UpdateGroup:output_type -> autoscaling.v1.Group
-	69, // 96: autoscaling.v1.GroupService.DeleteGroup:output_type -> autoscaling.v1.Activity
-	69, // 97: autoscaling.v1.GroupService.SetDesiredCapacity:output_type -> autoscaling.v1.Activity
-	27, // 98: autoscaling.v1.GroupService.BatchSetDesiredCapacity:output_type -> autoscaling.v1.BatchSetDesiredCapacityResponse
-	69, // 99: autoscaling.v1.GroupService.AdjustGroup:output_type -> autoscaling.v1.Activity
-	12, // 100: autoscaling.v1.GroupService.PauseGroup:output_type -> autoscaling.v1.Group
-	12, // 101: autoscaling.v1.GroupService.ResumeGroup:output_type -> autoscaling.v1.Group
-	12, // 102: autoscaling.v1.GroupService.SuspendProcesses:output_type -> autoscaling.v1.Group
-	12, // 103: autoscaling.v1.GroupService.ResumeProcesses:output_type -> autoscaling.v1.Group
-	69, // 104: autoscaling.v1.GroupService.RebalanceGroup:output_type -> autoscaling.v1.Activity
-	12, // 105: autoscaling.v1.GroupService.ReconcileGroup:output_type -> autoscaling.v1.Group
-	12, // 106: autoscaling.v1.GroupService.RefreshGroup:output_type -> autoscaling.v1.Group
-	12, // 107: autoscaling.v1.GroupService.ContinueRefresh:output_type -> autoscaling.v1.Group
-	12, // 108: autoscaling.v1.GroupService.CancelRefresh:output_type -> autoscaling.v1.Group
-	12, // 109: autoscaling.v1.GroupService.ReleaseVolume:output_type -> autoscaling.v1.Group
-	12, // 110: autoscaling.v1.GroupService.RollbackGroup:output_type -> autoscaling.v1.Group
-	92, // [92:111] is the sub-list for method output_type
-	73, // [73:92] is the sub-list for method input_type
-	73, // [73:73] is the sub-list for extension type_name
-	73, // [73:73] is the sub-list for extension extendee
-	0,  // [0:73] is the sub-list for field type_name
+	52,  // 0: autoscaling.v1.Group.external_names:type_name -> autoscaling.v1.Group.ExternalNamesEntry
+	53,  // 1: autoscaling.v1.Group.labels:type_name -> autoscaling.v1.Group.LabelsEntry
+	58,  // 2: autoscaling.v1.Group.create_time:type_name -> google.protobuf.Timestamp
+	58,  // 3: autoscaling.v1.Group.update_time:type_name -> google.protobuf.Timestamp
+	54,  // 4: autoscaling.v1.Group.dialect_fields:type_name -> autoscaling.v1.Group.DialectFieldsEntry
+	1,   // 5: autoscaling.v1.Group.desired_mode:type_name -> autoscaling.v1.Group.DesiredMode
+	43,  // 6: autoscaling.v1.Group.configuration:type_name -> autoscaling.v1.Group.ConfigurationReference
+	42,  // 7: autoscaling.v1.Group.zones:type_name -> autoscaling.v1.Group.Zone
+	2,   // 8: autoscaling.v1.Group.zone_policy:type_name -> autoscaling.v1.Group.ZonePolicy
+	3,   // 9: autoscaling.v1.Group.zone_rebalance:type_name -> autoscaling.v1.Group.ZoneRebalance
+	59,  // 10: autoscaling.v1.Group.default_cooldown:type_name -> google.protobuf.Duration
+	5,   // 11: autoscaling.v1.Group.cooldown_scope:type_name -> autoscaling.v1.Group.CooldownScope
+	59,  // 12: autoscaling.v1.Group.default_warmup:type_name -> google.protobuf.Duration
+	16,  // 13: autoscaling.v1.Group.health_check:type_name -> autoscaling.v1.HealthCheck
+	6,   // 14: autoscaling.v1.Group.termination_policies:type_name -> autoscaling.v1.Group.TerminationPolicy
+	44,  // 15: autoscaling.v1.Group.balancers:type_name -> autoscaling.v1.Group.Balancer
+	45,  // 16: autoscaling.v1.Group.access_lists:type_name -> autoscaling.v1.Group.AccessList
+	59,  // 17: autoscaling.v1.Group.launch_timeout:type_name -> google.protobuf.Duration
+	7,   // 18: autoscaling.v1.Group.suspended_processes:type_name -> autoscaling.v1.Group.Process
+	9,   // 19: autoscaling.v1.Group.deletion_protection:type_name -> autoscaling.v1.Group.DeletionProtection.Level
+	60,  // 20: autoscaling.v1.Group.hooks:type_name -> autoscaling.v1.LifecycleHook
+	46,  // 21: autoscaling.v1.Group.maintenance:type_name -> autoscaling.v1.Group.Maintenance
+	59,  // 22: autoscaling.v1.Group.max_instance_lifetime:type_name -> google.protobuf.Duration
+	59,  // 23: autoscaling.v1.Group.min_uptime:type_name -> google.protobuf.Duration
+	4,   // 24: autoscaling.v1.Group.placement:type_name -> autoscaling.v1.Group.Placement
+	8,   // 25: autoscaling.v1.Group.anti_affinity:type_name -> autoscaling.v1.Group.AntiAffinity.Scope
+	59,  // 26: autoscaling.v1.Group.rebalance_delay:type_name -> google.protobuf.Duration
+	61,  // 27: autoscaling.v1.Group.rollout:type_name -> autoscaling.v1.Rollout
+	62,  // 28: autoscaling.v1.Group.warm_pool:type_name -> autoscaling.v1.WarmPool
+	63,  // 29: autoscaling.v1.Group.scale_to_zero:type_name -> autoscaling.v1.ScaleToZero
+	14,  // 30: autoscaling.v1.Group.busy_check:type_name -> autoscaling.v1.BusyCheck
+	15,  // 31: autoscaling.v1.Group.maintenance_window:type_name -> autoscaling.v1.MaintenanceWindow
+	64,  // 32: autoscaling.v1.Group.host_group:type_name -> autoscaling.v1.HostGroup
+	65,  // 33: autoscaling.v1.Group.backup:type_name -> autoscaling.v1.BackupPolicy
+	0,   // 34: autoscaling.v1.Group.state:type_name -> autoscaling.v1.Group.State
+	66,  // 35: autoscaling.v1.Group.conditions:type_name -> autoscaling.v1.Condition
+	51,  // 36: autoscaling.v1.Group.counts:type_name -> autoscaling.v1.Group.Counts
+	58,  // 37: autoscaling.v1.Group.cooldown_until:type_name -> google.protobuf.Timestamp
+	67,  // 38: autoscaling.v1.Group.launch_configuration:type_name -> autoscaling.v1.VersionReference
+	68,  // 39: autoscaling.v1.Group.refresh:type_name -> autoscaling.v1.Refresh
+	47,  // 40: autoscaling.v1.Group.pre_deploy_status:type_name -> autoscaling.v1.Group.PreDeployStatus
+	55,  // 41: autoscaling.v1.Group.volume_hosts:type_name -> autoscaling.v1.Group.VolumeHostsEntry
+	13,  // 42: autoscaling.v1.Group.cost:type_name -> autoscaling.v1.Cost
+	48,  // 43: autoscaling.v1.Group.memory_need:type_name -> autoscaling.v1.Group.MemoryNeed
+	50,  // 44: autoscaling.v1.Group.override:type_name -> autoscaling.v1.Group.Override
+	49,  // 45: autoscaling.v1.Group.timed_pause:type_name -> autoscaling.v1.Group.Order
+	59,  // 46: autoscaling.v1.BusyCheck.max_busy_time:type_name -> google.protobuf.Duration
+	59,  // 47: autoscaling.v1.MaintenanceWindow.duration:type_name -> google.protobuf.Duration
+	11,  // 48: autoscaling.v1.HealthCheck.types:type_name -> autoscaling.v1.HealthCheck.Type
+	56,  // 49: autoscaling.v1.HealthCheck.probe:type_name -> autoscaling.v1.HealthCheck.Probe
+	59,  // 50: autoscaling.v1.HealthCheck.grace_period:type_name -> google.protobuf.Duration
+	12,  // 51: autoscaling.v1.CreateGroupRequest.group:type_name -> autoscaling.v1.Group
+	69,  // 52: autoscaling.v1.GetGroupRequest.consistency:type_name -> autoscaling.v1.Consistency
+	69,  // 53: autoscaling.v1.ListGroupsRequest.consistency:type_name -> autoscaling.v1.Consistency
+	12,  // 54: autoscaling.v1.ListGroupsResponse.groups:type_name -> autoscaling.v1.Group
+	12,  // 55: autoscaling.v1.UpdateGroupRequest.group:type_name -> autoscaling.v1.Group
+	70,  // 56: autoscaling.v1.UpdateGroupRequest.update_mask:type_name -> google.protobuf.FieldMask
+	25,  // 57: autoscaling.v1.BatchSetDesiredCapacityRequest.requests:type_name -> autoscaling.v1.SetDesiredCapacityRequest
+	57,  // 58: autoscaling.v1.BatchSetDesiredCapacityResponse.results:type_name -> autoscaling.v1.BatchSetDesiredCapacityResponse.Result
+	71,  // 59: autoscaling.v1.AdjustGroupRequest.adjustment_type:type_name -> autoscaling.v1.Rule.AdjustmentType
+	59,  // 60: autoscaling.v1.OverrideGroupRequest.duration:type_name -> google.protobuf.Duration
+	58,  // 61: autoscaling.v1.OverrideGroupRequest.end_time:type_name -> google.protobuf.Timestamp
+	59,  // 62: autoscaling.v1.PauseGroupRequest.duration:type_name -> google.protobuf.Duration
+	58,  // 63: autoscaling.v1.PauseGroupRequest.end_time:type_name -> google.protobuf.Timestamp
+	7,   // 64: autoscaling.v1.SuspendProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
+	7,   // 65: autoscaling.v1.ResumeProcessesRequest.processes:type_name -> autoscaling.v1.Group.Process
+	59,  // 66: autoscaling.v1.RefreshGroupRequest.warmup:type_name -> google.protobuf.Duration
+	72,  // 67: autoscaling.v1.Group.ConfigurationReference.version:type_name -> google.protobuf.Value
+	59,  // 68: autoscaling.v1.Group.Balancer.drain_timeout:type_name -> google.protobuf.Duration
+	59,  // 69: autoscaling.v1.Group.Balancer.slow_start:type_name -> google.protobuf.Duration
+	72,  // 70: autoscaling.v1.Group.Balancer.concurrency:type_name -> google.protobuf.Value
+	59,  // 71: autoscaling.v1.Group.Balancer.queue_timeout:type_name -> google.protobuf.Duration
+	10,  // 72: autoscaling.v1.Group.Balancer.affinity:type_name -> autoscaling.v1.Group.Balancer.Affinity
+	59,  // 73: autoscaling.v1.Group.Balancer.health_timeout:type_name -> google.protobuf.Duration
+	58,  // 74: autoscaling.v1.Group.MemoryNeed.update_time:type_name -> google.protobuf.Timestamp
+	58,  // 75: autoscaling.v1.Group.Order.start_time:type_name -> google.protobuf.Timestamp
+	58,  // 76: autoscaling.v1.Group.Order.end_time:type_name -> google.protobuf.Timestamp
+	49,  // 77: autoscaling.v1.Group.Override.order:type_name -> autoscaling.v1.Group.Order
+	59,  // 78: autoscaling.v1.HealthCheck.Probe.interval:type_name -> google.protobuf.Duration
+	59,  // 79: autoscaling.v1.HealthCheck.Probe.timeout:type_name -> google.protobuf.Duration
+	73,  // 80: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.activity:type_name -> autoscaling.v1.Activity
+	74,  // 81: autoscaling.v1.BatchSetDesiredCapacityResponse.Result.error:type_name -> google.rpc.Status
+	17,  // 82: autoscaling.v1.GroupService.CreateGroup:input_type -> autoscaling.v1.CreateGroupRequest
+	18,  // 83: autoscaling.v1.GroupService.GetGroup:input_type -> autoscaling.v1.GetGroupRequest
+	19,  // 84: autoscaling.v1.GroupService.ListGroups:input_type -> autoscaling.v1.ListGroupsRequest
+	21,  // 85: autoscaling.v1.GroupService.UpdateGroup:input_type -> autoscaling.v1.UpdateGroupRequest
+	22,  // 86: autoscaling.v1.GroupService.DeleteGroup:input_type -> autoscaling.v1.DeleteGroupRequest
+	25,  // 87: autoscaling.v1.GroupService.SetDesiredCapacity:input_type -> autoscaling.v1.SetDesiredCapacityRequest
+	26,  // 88: autoscaling.v1.GroupService.BatchSetDesiredCapacity:input_type -> autoscaling.v1.BatchSetDesiredCapacityRequest
+	28,  // 89: autoscaling.v1.GroupService.AdjustGroup:input_type -> autoscaling.v1.AdjustGroupRequest
+	29,  // 90: autoscaling.v1.GroupService.OverrideGroup:input_type -> autoscaling.v1.OverrideGroupRequest
+	30,  // 91: autoscaling.v1.GroupService.ClearGroupOverride:input_type -> autoscaling.v1.ClearGroupOverrideRequest
+	31,  // 92: autoscaling.v1.GroupService.PauseGroup:input_type -> autoscaling.v1.PauseGroupRequest
+	32,  // 93: autoscaling.v1.GroupService.ResumeGroup:input_type -> autoscaling.v1.ResumeGroupRequest
+	33,  // 94: autoscaling.v1.GroupService.SuspendProcesses:input_type -> autoscaling.v1.SuspendProcessesRequest
+	34,  // 95: autoscaling.v1.GroupService.ResumeProcesses:input_type -> autoscaling.v1.ResumeProcessesRequest
+	24,  // 96: autoscaling.v1.GroupService.RebalanceGroup:input_type -> autoscaling.v1.RebalanceGroupRequest
+	23,  // 97: autoscaling.v1.GroupService.ReconcileGroup:input_type -> autoscaling.v1.ReconcileGroupRequest
+	35,  // 98: autoscaling.v1.GroupService.RefreshGroup:input_type -> autoscaling.v1.RefreshGroupRequest
+	36,  // 99: autoscaling.v1.GroupService.ContinueRefresh:input_type -> autoscaling.v1.ContinueRefreshRequest
+	37,  // 100: autoscaling.v1.GroupService.CancelRefresh:input_type -> autoscaling.v1.CancelRefreshRequest
+	39,  // 101: autoscaling.v1.GroupService.ReleaseVolume:input_type -> autoscaling.v1.ReleaseVolumeRequest
+	38,  // 102: autoscaling.v1.GroupService.RollbackGroup:input_type -> autoscaling.v1.RollbackGroupRequest
+	12,  // 103: autoscaling.v1.GroupService.CreateGroup:output_type -> autoscaling.v1.Group
+	12,  // 104: autoscaling.v1.GroupService.GetGroup:output_type -> autoscaling.v1.Group
+	20,  // 105: autoscaling.v1.GroupService.ListGroups:output_type -> autoscaling.v1.ListGroupsResponse
+	12,  // 106: autoscaling.v1.GroupService.UpdateGroup:output_type -> autoscaling.v1.Group
+	73,  // 107: autoscaling.v1.GroupService.DeleteGroup:output_type -> autoscaling.v1.Activity
+	73,  // 108: autoscaling.v1.GroupService.SetDesiredCapacity:output_type -> autoscaling.v1.Activity
+	27,  // 109: autoscaling.v1.GroupService.BatchSetDesiredCapacity:output_type -> autoscaling.v1.BatchSetDesiredCapacityResponse
+	73,  // 110: autoscaling.v1.GroupService.AdjustGroup:output_type -> autoscaling.v1.Activity
+	12,  // 111: autoscaling.v1.GroupService.OverrideGroup:output_type -> autoscaling.v1.Group
+	12,  // 112: autoscaling.v1.GroupService.ClearGroupOverride:output_type -> autoscaling.v1.Group
+	12,  // 113: autoscaling.v1.GroupService.PauseGroup:output_type -> autoscaling.v1.Group
+	12,  // 114: autoscaling.v1.GroupService.ResumeGroup:output_type -> autoscaling.v1.Group
+	12,  // 115: autoscaling.v1.GroupService.SuspendProcesses:output_type -> autoscaling.v1.Group
+	12,  // 116: autoscaling.v1.GroupService.ResumeProcesses:output_type -> autoscaling.v1.Group
+	73,  // 117: autoscaling.v1.GroupService.RebalanceGroup:output_type -> autoscaling.v1.Activity
+	12,  // 118: autoscaling.v1.GroupService.ReconcileGroup:output_type -> autoscaling.v1.Group
+	12,  // 119: autoscaling.v1.GroupService.RefreshGroup:output_type -> autoscaling.v1.Group
+	12,  // 120: autoscaling.v1.GroupService.ContinueRefresh:output_type -> autoscaling.v1.Group
+	12,  // 121: autoscaling.v1.GroupService.CancelRefresh:output_type -> autoscaling.v1.Group
+	12,  // 122: autoscaling.v1.GroupService.ReleaseVolume:output_type -> autoscaling.v1.Group
+	12,  // 123: autoscaling.v1.GroupService.RollbackGroup:output_type -> autoscaling.v1.Group
+	103, // [103:124] is the sub-list for method output_type
+	82,  // [82:103] is the sub-list for method input_type
+	82,  // [82:82] is the sub-list for extension type_name
+	82,  // [82:82] is the sub-list for extension extendee
+	0,   // [0:82] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_group_proto_init() }
@@ -4899,14 +5313,16 @@ func file_autoscaling_v1_group_proto_init() {
 	file_autoscaling_v1_group_proto_msgTypes[8].OneofWrappers = []any{}
 	file_autoscaling_v1_group_proto_msgTypes[13].OneofWrappers = []any{}
 	file_autoscaling_v1_group_proto_msgTypes[16].OneofWrappers = []any{}
-	file_autoscaling_v1_group_proto_msgTypes[30].OneofWrappers = []any{}
+	file_autoscaling_v1_group_proto_msgTypes[17].OneofWrappers = []any{}
 	file_autoscaling_v1_group_proto_msgTypes[32].OneofWrappers = []any{}
-	file_autoscaling_v1_group_proto_msgTypes[35].OneofWrappers = []any{}
-	file_autoscaling_v1_group_proto_msgTypes[40].OneofWrappers = []any{
+	file_autoscaling_v1_group_proto_msgTypes[34].OneofWrappers = []any{}
+	file_autoscaling_v1_group_proto_msgTypes[38].OneofWrappers = []any{}
+	file_autoscaling_v1_group_proto_msgTypes[39].OneofWrappers = []any{}
+	file_autoscaling_v1_group_proto_msgTypes[44].OneofWrappers = []any{
 		(*HealthCheck_Probe_Http)(nil),
 		(*HealthCheck_Probe_Tcp)(nil),
 	}
-	file_autoscaling_v1_group_proto_msgTypes[41].OneofWrappers = []any{
+	file_autoscaling_v1_group_proto_msgTypes[45].OneofWrappers = []any{
 		(*BatchSetDesiredCapacityResponse_Result_Activity)(nil),
 		(*BatchSetDesiredCapacityResponse_Result_Error)(nil),
 	}
@@ -4916,7 +5332,7 @@ func file_autoscaling_v1_group_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_group_proto_rawDesc), len(file_autoscaling_v1_group_proto_rawDesc)),
 			NumEnums:      12,
-			NumMessages:   42,
+			NumMessages:   46,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

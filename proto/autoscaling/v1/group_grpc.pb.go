@@ -27,6 +27,8 @@ const (
 	GroupService_SetDesiredCapacity_FullMethodName      = "/autoscaling.v1.GroupService/SetDesiredCapacity"
 	GroupService_BatchSetDesiredCapacity_FullMethodName = "/autoscaling.v1.GroupService/BatchSetDesiredCapacity"
 	GroupService_AdjustGroup_FullMethodName             = "/autoscaling.v1.GroupService/AdjustGroup"
+	GroupService_OverrideGroup_FullMethodName           = "/autoscaling.v1.GroupService/OverrideGroup"
+	GroupService_ClearGroupOverride_FullMethodName      = "/autoscaling.v1.GroupService/ClearGroupOverride"
 	GroupService_PauseGroup_FullMethodName              = "/autoscaling.v1.GroupService/PauseGroup"
 	GroupService_ResumeGroup_FullMethodName             = "/autoscaling.v1.GroupService/ResumeGroup"
 	GroupService_SuspendProcesses_FullMethodName        = "/autoscaling.v1.GroupService/SuspendProcesses"
@@ -68,7 +70,13 @@ type GroupServiceClient interface {
 	BatchSetDesiredCapacity(ctx context.Context, in *BatchSetDesiredCapacityRequest, opts ...grpc.CallOption) (*BatchSetDesiredCapacityResponse, error)
 	// Changes the desired capacity as a simple rule does. Errors: those of ExecuteRule.
 	AdjustGroup(ctx context.Context, in *AdjustGroupRequest, opts ...grpc.CallOption) (*Activity, error)
-	// Running activities finish, and nothing new starts. Does nothing if the group is paused.
+	// Replaces the group's bounds until a time, in place of an earlier override. `min_size` and `max_size` of the group
+	// stay as they are. Bounds above its `max_size` need the right to change that. Errors: `COOLDOWN` with the scope ALL,
+	// `GROUP_DELETING`.
+	OverrideGroup(ctx context.Context, in *OverrideGroupRequest, opts ...grpc.CallOption) (*Group, error)
+	// Ends the override now. Does nothing if the group has none.
+	ClearGroupOverride(ctx context.Context, in *ClearGroupOverrideRequest, opts ...grpc.CallOption) (*Group, error)
+	// Running activities finish, and nothing new starts. If the group is paused, only the end of the pause changes.
 	PauseGroup(ctx context.Context, in *PauseGroupRequest, opts ...grpc.CallOption) (*Group, error)
 	// Ends the pause and the cooldown. Sizes that were changed meanwhile take effect, and alarms in state ALARM execute
 	// their rules.
@@ -186,6 +194,26 @@ func (c *groupServiceClient) AdjustGroup(ctx context.Context, in *AdjustGroupReq
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(Activity)
 	err := c.cc.Invoke(ctx, GroupService_AdjustGroup_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *groupServiceClient) OverrideGroup(ctx context.Context, in *OverrideGroupRequest, opts ...grpc.CallOption) (*Group, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(Group)
+	err := c.cc.Invoke(ctx, GroupService_OverrideGroup_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *groupServiceClient) ClearGroupOverride(ctx context.Context, in *ClearGroupOverrideRequest, opts ...grpc.CallOption) (*Group, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(Group)
+	err := c.cc.Invoke(ctx, GroupService_ClearGroupOverride_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -330,7 +358,13 @@ type GroupServiceServer interface {
 	BatchSetDesiredCapacity(context.Context, *BatchSetDesiredCapacityRequest) (*BatchSetDesiredCapacityResponse, error)
 	// Changes the desired capacity as a simple rule does. Errors: those of ExecuteRule.
 	AdjustGroup(context.Context, *AdjustGroupRequest) (*Activity, error)
-	// Running activities finish, and nothing new starts. Does nothing if the group is paused.
+	// Replaces the group's bounds until a time, in place of an earlier override. `min_size` and `max_size` of the group
+	// stay as they are. Bounds above its `max_size` need the right to change that. Errors: `COOLDOWN` with the scope ALL,
+	// `GROUP_DELETING`.
+	OverrideGroup(context.Context, *OverrideGroupRequest) (*Group, error)
+	// Ends the override now. Does nothing if the group has none.
+	ClearGroupOverride(context.Context, *ClearGroupOverrideRequest) (*Group, error)
+	// Running activities finish, and nothing new starts. If the group is paused, only the end of the pause changes.
 	PauseGroup(context.Context, *PauseGroupRequest) (*Group, error)
 	// Ends the pause and the cooldown. Sizes that were changed meanwhile take effect, and alarms in state ALARM execute
 	// their rules.
@@ -397,6 +431,12 @@ func (UnimplementedGroupServiceServer) BatchSetDesiredCapacity(context.Context, 
 }
 func (UnimplementedGroupServiceServer) AdjustGroup(context.Context, *AdjustGroupRequest) (*Activity, error) {
 	return nil, status.Error(codes.Unimplemented, "method AdjustGroup not implemented")
+}
+func (UnimplementedGroupServiceServer) OverrideGroup(context.Context, *OverrideGroupRequest) (*Group, error) {
+	return nil, status.Error(codes.Unimplemented, "method OverrideGroup not implemented")
+}
+func (UnimplementedGroupServiceServer) ClearGroupOverride(context.Context, *ClearGroupOverrideRequest) (*Group, error) {
+	return nil, status.Error(codes.Unimplemented, "method ClearGroupOverride not implemented")
 }
 func (UnimplementedGroupServiceServer) PauseGroup(context.Context, *PauseGroupRequest) (*Group, error) {
 	return nil, status.Error(codes.Unimplemented, "method PauseGroup not implemented")
@@ -592,6 +632,42 @@ func _GroupService_AdjustGroup_Handler(srv interface{}, ctx context.Context, dec
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(GroupServiceServer).AdjustGroup(ctx, req.(*AdjustGroupRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _GroupService_OverrideGroup_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(OverrideGroupRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(GroupServiceServer).OverrideGroup(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: GroupService_OverrideGroup_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(GroupServiceServer).OverrideGroup(ctx, req.(*OverrideGroupRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _GroupService_ClearGroupOverride_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ClearGroupOverrideRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(GroupServiceServer).ClearGroupOverride(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: GroupService_ClearGroupOverride_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(GroupServiceServer).ClearGroupOverride(ctx, req.(*ClearGroupOverrideRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -832,6 +908,14 @@ var GroupService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "AdjustGroup",
 			Handler:    _GroupService_AdjustGroup_Handler,
+		},
+		{
+			MethodName: "OverrideGroup",
+			Handler:    _GroupService_OverrideGroup_Handler,
+		},
+		{
+			MethodName: "ClearGroupOverride",
+			Handler:    _GroupService_ClearGroupOverride_Handler,
 		},
 		{
 			MethodName: "PauseGroup",

@@ -1,0 +1,64 @@
+package autoscaling
+
+// Override replaces the bounds of a group until its order ends.
+//
+// Group.Min and Group.Max are always the bounds that hold now, so no decision has to know of overrides. SetSettings is
+// their only writer, and Settings returns what callers have set.
+type Override struct {
+	Order Order `cbor:"1,keyasint,omitempty"`
+	// Min and Max are as ordered. At least one is set.
+	Min *int32 `cbor:"2,keyasint,omitempty"`
+	Max *int32 `cbor:"3,keyasint,omitempty"`
+	// MinSetting and MaxSetting are the group's min_size and max_size.
+	MinSetting int32 `cbor:"4,keyasint,omitempty"`
+	MaxSetting int32 `cbor:"5,keyasint,omitempty"`
+	// Wanted is the desired capacity without the override, and Held is what the override has made of it.
+	Wanted int32 `cbor:"6,keyasint,omitempty"`
+	Held   int32 `cbor:"7,keyasint,omitempty"`
+}
+
+// Bounds returns the bounds that hold. One that was not ordered is the setting, as far as the other one allows.
+func (o *Override) Bounds() (low, high int32) {
+	switch {
+	case o.Max == nil:
+		return *o.Min, max(*o.Min, o.MaxSetting)
+	case o.Min == nil:
+		return min(o.MinSetting, *o.Max), *o.Max
+	}
+	return *o.Min, *o.Max
+}
+
+// Settings returns the spec with the bounds that callers have set, whatever an override makes of them.
+func (g *Group) Settings() *GroupSpec {
+	if g.Override == nil {
+		return &g.GroupSpec
+	}
+	settings := g.GroupSpec
+	settings.Min = g.Override.MinSetting
+	settings.Max = g.Override.MaxSetting
+	return &settings
+}
+
+// SetSettings gives the caller's own copy of a group its settings and its override, which may be nil.
+func (g *Group) SetSettings(settings GroupSpec, override *Override) {
+	g.GroupSpec = settings
+	g.Override = nil
+	if override == nil {
+		return
+	}
+	g.Override = new(*override)
+	g.Override.MinSetting = settings.Min
+	g.Override.MaxSetting = settings.Max
+	g.Min, g.Max = g.Override.Bounds()
+}
+
+// DesiredWithoutOverride returns the size that the group had before its override, unless desired has moved since.
+func (g *Group) DesiredWithoutOverride() int32 {
+	if g.Override != nil && g.Desired == g.Override.Held {
+		return g.Override.Wanted
+	}
+	return g.Desired
+}
+
+// Clamp returns the size within the bounds that is closest to the given one.
+func (g *GroupSpec) Clamp(size int32) int32 { return min(max(size, g.Min), g.Max) }

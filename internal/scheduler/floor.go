@@ -1,0 +1,15 @@
+package scheduler
+
+import (
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// Floor is the control.Floor of requests. Any goroutine may call it.
+func (s *Scheduler) Floor(state fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (capacity int32, objection note.Note) {
+	if t := s.current.Load(); t != nil {
+		return t.rules.floor(state, g, now)
+	}
+	return 0, note.RulesNotEvaluated()
+}
