@@ -55,18 +55,14 @@ func capacityVerbs(group argument) []verb {
 			},
 			check: checkAdjustment, show: showResized,
 		},
+		overrideVerb(group),
 	}
 }
 
 func stateVerbs(group argument) []verb {
 	processes := valuesIn("PROCESS", resource.Field{Path: "processes"})
 	return []verb{
-		{
-			name: "pause", short: "Pause a group, so that it starts no new activities",
-			long:     "Activities that are in progress finish.",
-			examples: []string{"group pause web"},
-			method:   "PauseGroup", args: []argument{group}, done: "paused",
-		},
+		pauseVerb(group),
 		{
 			name: "resume", short: "End the pause of a group and its cooldown",
 			examples: []string{"group resume web"},
@@ -174,6 +170,6 @@ func showResized(ctx context.Context, c *call, m proto.Message) error {
 	if err := c.ShowStarted(ctx, activity); err != nil {
 		return err
 	}
-	c.NoteSizeIsTemporary(ctx, activity.Group)
+	c.OfferOverride(ctx, activity)
 	return nil
 }

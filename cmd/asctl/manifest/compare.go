@@ -16,7 +16,7 @@ import (
 // Changes returns the paths of the fields whose values differ between the document and the server's resource. The
 // document's namespace must be set.
 func (d *Document) Changes(current proto.Message) []string {
-	want, have := d.canonical(d.Spec).ProtoReflect(), d.canonical(current).ProtoReflect()
+	want, have := d.canonical(d.Spec).ProtoReflect(), d.canonical(withoutOverride(current)).ProtoReflect()
 	var changed []string
 	for _, path := range d.applied() {
 		wantHolder, field := locate(want, path)
@@ -29,6 +29,18 @@ func (d *Document) Changes(current proto.Message) []string {
 		changed = append(changed, "step.adjustment_type") // a rule that changes its kind has no type to keep
 	}
 	return changed
+}
+
+// withoutOverride returns a group with the desired capacity that it would have without its override. Any other resource is
+// returned as it is.
+func withoutOverride(m proto.Message) proto.Message {
+	g, _ := m.(*pb.Group)
+	if g.GetOverride() == nil {
+		return m
+	}
+	g = proto.CloneOf(g)
+	g.DesiredCapacity = g.Override.ReturnCapacity
+	return g
 }
 
 // hasDefaultsAt reports whether the document has an empty list or message at the path, and a group has what the server
@@ -82,7 +94,7 @@ func (d *Document) Diff(current proto.Message) (string, error) {
 			return "", nil
 		}
 		var err error
-		if have, err = render(d.canonical(current), paths); err != nil {
+		if have, err = render(d.canonical(withoutOverride(current)), paths); err != nil {
 			return "", err
 		}
 	}

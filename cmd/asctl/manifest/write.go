@@ -14,7 +14,7 @@ import (
 
 // Write returns the document that describes a resource. Applied again, it changes nothing.
 func Write(kind Kind, m proto.Message) ([]byte, error) {
-	spec := proto.Clone(m)
+	spec := proto.Clone(withoutOverride(m))
 	r := spec.ProtoReflect()
 	segments := strings.Split(r.Get(r.Descriptor().Fields().ByName("name")).String(), "/")
 	labels := r.Get(r.Descriptor().Fields().ByName("labels")).Map()

@@ -29,8 +29,8 @@ var Groups = &Kind{
 		output.Col("NAME", func(g *pb.Group) string { return ShortName(g.Name) }),
 		output.Col("STATUS", groupStatus),
 		output.Col("DESIRED", func(g *pb.Group) string { return count(g.DesiredCapacity) }),
-		output.Col("MIN", func(g *pb.Group) string { return count(g.MinSize) }),
-		output.Col("MAX", func(g *pb.Group) string { return count(g.MaxSize) }),
+		output.Col("MIN", minCell),
+		output.Col("MAX", maxCell),
 		output.Col("IN-SERVICE", func(g *pb.Group) string { return count(g.GetCounts().GetInService()) }),
 		output.Col("OUTDATED", func(g *pb.Group) string { return count(g.GetCounts().GetOutdated()) }),
 		output.Col("CONFIG", configurationOfGroup),
@@ -50,7 +50,11 @@ var Groups = &Kind{
 		output.ColIfSet("REFRESH", refreshCell),
 		output.ColIfSet("WARMED", warmedCell),
 		output.ColIfSet("WORK", workCell),
-	), []output.Column{output.ColIfSet("NEED-MIB", needCell)}),
+	), []output.Column{
+		output.ColIfSet("NEED-MIB", needCell),
+		output.ColIfSet("OVERRIDE-UNTIL", func(g *pb.Group) string { return orderCell(g.Override.GetOrder()) }),
+		output.ColIfSet("PAUSED-UNTIL", func(g *pb.Group) string { return orderCell(g.TimedPause) }),
+	}),
 	describeWithImages: describeGroup,
 }
 
@@ -143,6 +147,8 @@ func describeGroup(d *output.Description, m proto.Message, images Images) {
 	d.Fact("UID", g.Uid)
 	d.Fact("Status", groupStatus(g))
 	d.Fact("Capacity", fmt.Sprintf("desired %s, min %s, max %s", count(g.DesiredCapacity), count(g.MinSize), count(g.MaxSize)))
+	d.Fact("Override", DescribeOverride(g.Override))
+	d.Fact("Paused", DescribeOrder(g.TimedPause))
 	d.Fact("Instances", fmt.Sprintf("%d counted, %d in service, %d initial, %d pending, %d waiting, %d standby, "+
 		"%d leaving, %d unhealthy, %d outdated, %d in all",
 		c.GetCounted(), c.GetInService(), c.GetInitial(), c.GetPending(), c.GetWaiting(), c.GetStandby(), c.GetTerminating(),

@@ -12,7 +12,8 @@ import (
 func ScalesToZero(g *pb.Group) bool { return g.GetScaleToZero().GetIdleTime().AsDuration() > 0 }
 
 func isAsleep(g *pb.Group) bool {
-	return ScalesToZero(g) && g.GetDesiredCapacity() == 0 && g.GetMaxSize() > 0
+	_, high := Bounds(g)
+	return ScalesToZero(g) && g.GetDesiredCapacity() == 0 && high > 0
 }
 
 // warmedCell returns the parked instances and the size of the warm pool: 1/2.

@@ -45,7 +45,8 @@ func (s style) strip(g *pb.Group, size int) string {
 	for _, p := range parts {
 		total += int(p.n)
 	}
-	slots, unit := max(total, desired, int(g.GetMaxSize()), 1), 1.0
+	_, high := resource.Bounds(g)
+	slots, unit := max(total, desired, int(high), 1), 1.0
 	if max(total, desired) > size {
 		unit = float64(size) / float64(slots)
 	}
@@ -77,7 +78,8 @@ func (s style) sparkline(g *pb.Group, t trend) string {
 	for _, v := range t.serving {
 		peak = max(peak, v)
 	}
-	top := max(peak, min(2*peak, float64(g.GetMaxSize())))
+	_, high := resource.Bounds(g)
+	top := max(peak, min(2*peak, float64(high)))
 	line := []rune(strings.Repeat(" ", trendMinutes))
 	for i := range line {
 		if v, ok := t.serving[i]; ok {

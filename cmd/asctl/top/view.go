@@ -72,9 +72,10 @@ func (m *model) head() []string {
 	lines := append(m.wrap(strong, sentence), m.wrap(failing, m.trouble())...)
 	if m.group != "" && len(m.groups) > 0 {
 		g := m.groups[0]
+		low, high := resource.Bounds(g)
 		lines = append(lines, m.table([][]string{{
 			ratio(g), m.strip(g, m.stripSize()), m.from(60, m.sparkline(g, m.trends[g.Name])),
-			m.paint(resting, fmt.Sprintf("min %d, max %d", g.GetMinSize(), g.GetMaxSize())), m.groupStates(g),
+			m.paint(resting, fmt.Sprintf("min %d, max %d", low, high)), m.groupStates(g),
 		}}, m.width)...)
 		if m.height >= shortScreen {
 			lines = append(lines, m.overviewLine(g)...)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/cmd/asctl/compose/apply"
+	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -41,7 +42,8 @@ func (q *sequence) askForWorker(ctx context.Context, t *turn) error {
 	groups := pb.NewGroupServiceClient(q.conn)
 	g, err := groups.GetGroup(ctx, &pb.GetGroupRequest{Name: q.groupName(t.ID)})
 	isStopped := g.GetState() != pb.Group_ACTIVE || slices.Contains(g.GetSuspendedProcesses(), pb.Group_ALARM)
-	if err != nil || isStopped || g.GetDesiredCapacity() > 0 {
+	_, most := resource.Bounds(g)
+	if err != nil || isStopped || most == 0 || g.GetDesiredCapacity() > 0 {
 		return err
 	}
 	_, err = groups.SetDesiredCapacity(ctx, &pb.SetDesiredCapacityRequest{Name: g.Name, DesiredCapacity: new(int32(1))})

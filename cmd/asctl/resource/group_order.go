@@ -1,0 +1,56 @@
+package resource
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/asctl/as/cmd/asctl/output"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// Bounds returns the bounds that hold for the group now.
+func Bounds(g *pb.Group) (low, high int32) {
+	if o := g.GetOverride(); o != nil {
+		return o.GetMinSize(), o.GetMaxSize()
+	}
+	return g.GetMinSize(), g.GetMaxSize()
+}
+
+func minCell(g *pb.Group) string {
+	return count(cmp.Or(g.Override, &pb.Group_Override{MinSize: g.MinSize}).MinSize)
+}
+
+func maxCell(g *pb.Group) string {
+	return count(cmp.Or(g.Override, &pb.Group_Override{MaxSize: g.MaxSize}).MaxSize)
+}
+
+// orderCell says who gave an order, which may be nil, and when it ends.
+func orderCell(o *pb.Group_Order) string {
+	if o.GetPrincipal() == "" {
+		return output.Time(o.GetEndTime())
+	}
+	return output.Time(o.EndTime) + "," + o.Principal
+}
+
+// DescribeOrder says when an order ends, who gave it and why; "" for nil.
+func DescribeOrder(o *pb.Group_Order) string {
+	if o == nil {
+		return ""
+	}
+	s := "until " + output.Time(o.EndTime)
+	if o.Principal != "" {
+		s += ", by " + o.Principal
+	}
+	if o.Reason != "" {
+		s += " (" + output.Line(o.Reason) + ")"
+	}
+	return s
+}
+
+// DescribeOverride returns the bounds of an override with its order; "" for nil.
+func DescribeOverride(o *pb.Group_Override) string {
+	if o == nil {
+		return ""
+	}
+	return fmt.Sprintf("min %d, max %d %s", o.GetMinSize(), o.GetMaxSize(), DescribeOrder(o.Order))
+}
