@@ -1,5 +1,5 @@
 import type { Activity, Explanation, Group, Instance, Refresh } from "./api/types";
-import { words } from "./format";
+import { exactTime, list, words } from "./format";
 
 /** Tone is a colour. Each means a state, and stands beside a word. */
 export type Tone = "serving" | "joining" | "waiting" | "failing" | "resting";
@@ -70,10 +70,22 @@ export function cellsOf({ counts: c = {} }: Group): (Shown & { n: number })[] {
   return cells.filter((cell) => cell.n > 0);
 }
 
+/** boundsOf returns the bounds that hold now. */
+export function boundsOf(g: Group): { min: number; max: number } {
+  const { minSize = 0, maxSize = 0 } = g.override ?? g;
+  return { min: minSize, max: maxSize };
+}
+
+function describeOrder({ principal, endTime, reason }: NonNullable<Group["timedPause"]>): string {
+  return list([principal && `by ${principal}`, `until ${exactTime(endTime)}`, reason && `(${reason})`], " ");
+}
+
 /** groupStates returns what there is to say of a group besides the instances that serve. */
 export function groupStates(g: Group): Shown[] {
   const all: Shown[] = [];
-  if (g.state !== "ACTIVE") all.push({ tone: "waiting", text: words(g.state) });
+  const pause = g.timedPause && describeOrder(g.timedPause);
+  if (g.state !== "ACTIVE") all.push({ tone: "waiting", text: list([words(g.state), pause], " ") });
+  if (g.override?.order) all.push({ tone: "waiting", text: `overridden ${describeOrder(g.override.order)}` });
   if (sleeps(g)) all.push({ tone: "resting", text: "sleeping" });
   for (const { tone, text, n } of cellsOf(g)) {
     if (tone !== "serving") all.push({ tone, text: `${n} ${text}` });

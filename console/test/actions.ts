@@ -62,6 +62,28 @@ describe("each action works, and asctl accepts its command", () => {
     await serving("sized", 3);
   });
 
+  test("set desired offers an override where a rule would undo the size", async () => {
+    await newGroup("sale", 2);
+    await cluster.apply(
+      manifest("Rule", "sale/always", { window: { cron: "* * * * *", duration: "1h", capacity: 2 } }),
+    );
+    const page = await operate("default/groups/sale");
+    const main = page.getByRole("main");
+    const dialog = page.getByRole("dialog");
+    await button(main, "Set desired").click();
+    await dialog.getByRole("spinbutton").fill("1");
+    await button(dialog, "Keep it for a time").click();
+    await dialog.getByRole("textbox").fill("repair");
+    await shows(dialog, "asctl group override sale --max 1 --for 120m --reason 'repair'");
+    await shows(dialog, "Desired capacity will be 1");
+    await button(dialog, "Override").click();
+    await shows(main, /overridden by \S+ until .* \(repair\)/);
+    await serving("sale", 1);
+    await perform(main, "End override", "group override sale --clear", "Desired capacity will be 2");
+    await perform(main, "Pause", "group pause sale --for 30m", "Nothing new starts", 30);
+    await shows(main, /paused by \S+ until/);
+  });
+
   test("in another namespace; a refusal or a closed dialog changes nothing", async () => {
     const page = await operate("team/groups/api/instances");
     const dialog = page.getByRole("dialog");

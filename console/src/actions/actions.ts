@@ -4,13 +4,17 @@ import { last, list, version } from "../format";
 import { scopeOf } from "../routes";
 import { backupWork, type Get, restoreWork, rollbackWork, type Work } from "./work";
 
-/** Input is what the dialog asks for: a number, or a flag. */
+/** Input is what the dialog asks for: a number, a text, or a flag. */
 export interface Input {
   field: string;
   label: string;
-  initial: number | boolean;
+  initial: Value;
   /** The flag of asctl. Without one, the value is an argument. */
   flag?: string;
+  /** A number that may stay as it is, or be empty. */
+  optional?: boolean;
+  /** The number is a duration in minutes. */
+  inMinutes?: boolean;
 }
 
 /** Action is a change, with all that its dialog needs. */
@@ -28,6 +32,12 @@ export interface Action {
   command: string;
   /** What happens, for a change whose response does not tell. */
   effect?: string;
+  /** describe tells what happens, from the group that the dry run returns. */
+  describe?(changed: Group): string;
+  /** isComplete tells whether enough of the optional inputs are filled in. */
+  isComplete?(values: Values): boolean;
+  /** offer returns an action that may suit the person better, and why. */
+  offer?(values: Values): { text: string; action: Action } | undefined;
   /** check throws if the request would no longer act on what the person has chosen. */
   check?(get: Get): Promise<void>;
   /** Set if the dialog follows the change to its end. */
@@ -36,17 +46,37 @@ export interface Action {
   timeout?: number;
 }
 
-export type Values = Record<string, number | boolean>;
+export type Value = number | boolean | string;
+export type Values = Record<string, Value>;
+
+const isEmpty = (value?: Value) => value === undefined || value === "" || Number.isNaN(value);
+
+/** bodyOf returns the request, without the inputs that are empty. */
+export function bodyOf({ body, inputs = [] }: Action, values: Values): object {
+  const given = inputs.filter(({ field }) => !isEmpty(values[field]));
+  const fields = given.map(({ field, inMinutes }) => [
+    field,
+    inMinutes ? `${Number(values[field]) * 60}s` : values[field],
+  ]);
+  return { ...body, ...Object.fromEntries(fields) };
+}
+
+function argumentOf({ flag, inMinutes }: Input, value?: Value): string | false {
+  if (value === false || isEmpty(value)) return false;
+  if (!flag || value === true) return flag ?? String(value);
+  if (typeof value === "string") return `${flag} '${value.replaceAll("'", "'\\''")}'`;
+  return `${flag} ${value}${inMinutes ? "m" : ""}`;
+}
 
 export function commandOf({ command, inputs = [], resource }: Action, values: Values): string {
   const { namespace } = scopeOf(resource);
-  const more = inputs.map(({ field, flag }) => (flag ? values[field] === true && flag : String(values[field])));
+  const more = inputs.map((input) => argumentOf(input, values[input.field]));
   return list(["asctl", command, ...more, namespace && namespace !== "default" && `-n ${namespace}`], " ");
 }
 
 type Rest = Partial<Action>;
 
-function ofGroup({ name = "" }: Group, label: string, verb: string, command: string, rest: Rest): Action {
+export function ofGroup({ name = "" }: Group, label: string, verb: string, command: string, rest: Rest): Action {
   const title = `${label} ${last(name)}`;
   return {
     label,
@@ -57,31 +87,6 @@ function ofGroup({ name = "" }: Group, label: string, verb: string, command: str
     command: `group ${command} ${last(name)}`,
     ...rest,
   };
-}
-
-export function groupActions(g: Group): Action[] {
-  const id = last(g.name);
-  const desired: Input = {
-    field: "desiredCapacity",
-    label: `Desired capacity (${g.minSize ?? 0} to ${g.maxSize ?? 0})`,
-    initial: g.desiredCapacity ?? 0,
-  };
-  const refresh: Input[] = [
-    { field: "all", label: "Replace all instances, also those that are up to date", initial: false, flag: "--all" },
-    { field: "fast", label: "Skip canaries and waits", initial: false, flag: "--fast" },
-  ];
-  return [
-    ofGroup(g, "Set desired", "setDesiredCapacity", "set-desired", {
-      title: `Set the desired capacity of ${id}`,
-      inputs: [desired],
-    }),
-    g.state === "PAUSED"
-      ? ofGroup(g, "Resume", "resume", "resume", { effect: "Changes that were held back take effect." })
-      : ofGroup(g, "Pause", "pause", "pause", {
-          effect: "Running activities finish. Nothing new starts, not even a replacement.",
-        }),
-    ofGroup(g, "Start refresh", "refresh", "refresh", { title: `Start a refresh of ${id}`, inputs: refresh }),
-  ].filter((action) => !g.hostGroup || !action.inputs?.includes(desired));
 }
 
 /** ofRefresh is an action on the group's present refresh. The API applies it to whichever is the newest. */

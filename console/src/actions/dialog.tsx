@@ -9,7 +9,7 @@ import type { Activity, Group } from "../api/types";
 import { capital, count, last, version, words } from "../format";
 import { Command } from "../parts/basics";
 import { Text } from "../parts/text";
-import { type Action, commandOf, type Values } from "./actions";
+import { type Action, bodyOf, commandOf, type Value, type Values } from "./actions";
 import { missingRole } from "./permission";
 import { Following, Reported } from "./progress";
 
@@ -54,7 +54,7 @@ export function ActionDialog() {
   const [page] = useLocation();
   // The dialog closes with its page, and with the session.
   useEffect(() => () => opened.set({ action: undefined }), [page]);
-  return action ? <Dialog action={action} /> : null;
+  return action ? <Dialog key={action.path} action={action} /> : null;
 }
 
 /** Pages without TLS have no crypto.randomUUID. */
@@ -62,7 +62,7 @@ function randomId(): string {
   return Array.from(crypto.getRandomValues(new Uint32Array(4)), (n) => n.toString(16)).join("-");
 }
 
-type Outcome = Activity & Pick<Group, "refresh">;
+type Outcome = Activity & Pick<Group, "refresh" | "desiredCapacity">;
 
 function Dialog({ action }: { action: Action }) {
   const dialog = useRef<HTMLDialogElement>(null);
@@ -72,11 +72,13 @@ function Dialog({ action }: { action: Action }) {
   );
   // The id stays while the request does, so a second click after a lost response changes nothing twice.
   const [requestId, setRequestId] = useState(randomId);
-  const body = { ...action.body, ...values };
+  const body = bodyOf(action, values);
   // A number must be typed, and be another one than now.
-  const complete = (action.inputs ?? []).every(
-    ({ field, initial }) => typeof initial !== "number" || !(Number.isNaN(values[field]) || values[field] === initial),
-  );
+  const required = (action.inputs ?? []).filter(({ initial, optional }) => typeof initial === "number" && !optional);
+  const complete =
+    required.every(({ field, initial }) => !Number.isNaN(values[field]) && values[field] !== initial) &&
+    (action.isComplete?.(values) ?? true);
+  const offer = complete && action.offer?.(values);
   // A browser joins the values of a header, so this may be several warnings.
   const [warning, setWarning] = useState<string | null>(null);
   const { work, timeout } = action;
@@ -105,7 +107,7 @@ function Dialog({ action }: { action: Action }) {
     gcTime: 0,
   });
   useEffect(() => dialog.current?.showModal(), []);
-  const set = (field: string, value: number | boolean) => {
+  const set = (field: string, value: Value) => {
     setValues({ ...values, [field]: value });
     setRequestId(randomId());
     setWarning(null);
@@ -128,16 +130,21 @@ function Dialog({ action }: { action: Action }) {
       <form onSubmit={submit}>
         <h2 id="action">{action.title}</h2>
         {!started &&
-          action.inputs?.map(({ field, label, initial }) =>
-            typeof initial === "number" ? (
+          action.inputs?.map(({ field, label, initial, optional }) =>
+            typeof initial === "string" ? (
+              <label key={field} className="field">
+                {label}
+                <input maxLength={256} readOnly={busy} onChange={(e) => set(field, e.target.value)} />
+              </label>
+            ) : typeof initial === "number" ? (
               <label key={field} className="field">
                 {label}
                 <input
                   type="number"
                   min={0}
-                  required
+                  required={!optional}
                   readOnly={busy}
-                  defaultValue={initial}
+                  defaultValue={Number.isNaN(initial) ? "" : initial}
                   onChange={(e) => set(field, e.target.valueAsNumber)}
                 />
               </label>
@@ -158,6 +165,14 @@ function Dialog({ action }: { action: Action }) {
           ) : (
             complete &&
             (preview.data ? <Preview action={action} of={preview.data} /> : <p className="muted">Making a dry run</p>)
+          )}
+          {offer && (
+            <p>
+              {offer.text}{" "}
+              <button type="button" disabled={busy} onClick={() => opened.set({ action: offer.action })}>
+                Keep it for a time
+              </button>
+            </p>
           )}
           {warning && <Reported of={{ lines: [], warnings: [warning] }} />}
         </div>
@@ -187,6 +202,7 @@ const shownVictims = 8;
 function Preview({ action, of }: { action: Action; of: Outcome }) {
   if (action.work) return <Reported of={action.work.describe(of)} />;
   if (action.effect) return <p>{action.effect}</p>;
+  if (action.describe) return <p>{action.describe(of)}</p>;
   const { refresh, victims = [], notes = [], fromCapacity: from = 0, toCapacity: to = 0 } = of;
   if (refresh) {
     return (

@@ -7,7 +7,7 @@ import { Why } from "../parts/explanation";
 import { Strip } from "../parts/strip";
 import { Text } from "../parts/text";
 import { pageOf } from "../routes";
-import { groupStates } from "../states";
+import { boundsOf, groupStates } from "../states";
 import { ActivityTable } from "./activities";
 import { Chart } from "./chart";
 import { useImage } from "./image";
@@ -19,9 +19,10 @@ const recent = 3_600_000;
 export function Overview({ group }: { group: Group }) {
   const explanation = useResource<Explanation>(`${group.name}:explain`, 5_000);
   const activities = useList<Activity>(`${group.name}/activities`, { pageSize: 10 });
-  const { refresh, minSize = 0, maxSize = 0, cost } = group;
+  const { refresh, cost } = group;
+  const { min, max } = boundsOf(group);
   const price = cost && list([cost.unpricedMachines && "at least", hourly(cost.hourly, cost.currency)], " ");
-  const facts = list([`min ${minSize}`, `max ${maxSize}`, version(group.launchConfiguration), price]);
+  const facts = list([`min ${min}`, `max ${max}`, version(group.launchConfiguration), price]);
   const image = useImage(group.name, group.launchConfiguration);
   const refreshIsNews =
     refresh &&

@@ -1,8 +1,8 @@
 import { Link } from "wouter";
-import { groupActions } from "../actions/actions";
 import { Buttons } from "../actions/dialog";
-import { useResource } from "../api/queries";
-import type { Group } from "../api/types";
+import { groupActions } from "../actions/group";
+import { useList, useResource } from "../api/queries";
+import type { Group, Rule } from "../api/types";
 import { last } from "../format";
 import { Data, Headline } from "../parts/basics";
 import { projectOf, projectPageOf } from "../project/services";
@@ -27,6 +27,7 @@ const tabs = [
 
 export function GroupPage({ name, tab = "" }: { name: string; tab?: string }) {
   const group = useResource<Group>(name);
+  const rules = useList<Rule>(`${name}/rules`);
   const { Content = Overview } = tabs.find((t) => t.path === tab) ?? {};
   const hasBacklog = useBacklogRules(name).length > 0;
   const showsWork = hasBacklog || group.data?.busyCheck || group.data?.singleUse || tab === "work";
@@ -46,7 +47,7 @@ export function GroupPage({ name, tab = "" }: { name: string; tab?: string }) {
           ))}
           {group.data && projectOf(group.data) && <Link href={projectPageOf(group.data)}>Project</Link>}
         </nav>
-        {group.data && <Buttons of={groupActions(group.data)} />}
+        {group.data && <Buttons of={groupActions(group.data, rules.data?.rows)} />}
       </div>
       {!group.data && group.error && <Headline title={last(name)}>The group cannot be shown</Headline>}
       <Data of={group}>{(g) => <Content group={g} />}</Data>

@@ -58,9 +58,9 @@ function sentence(all = 0, troubled?: Page<Host>): string {
   return all === 0 ? "No provider has hosts" : all === 1 ? "The host is ready" : `All ${all} hosts are ready`;
 }
 
-function purchases({ name, counts = {}, maxSize, cost }: Group): string {
+function purchases({ name, counts = {}, maxSize, override, cost }: Group): string {
   const coming = (counts.initial ?? 0) + (counts.pending ?? 0);
-  const has = `Group ${last(name)} has ${counts.inService ?? 0} of at most ${count(maxSize ?? 0, "host")}`;
+  const has = `Group ${last(name)} has ${counts.inService ?? 0} of at most ${count(override?.maxSize ?? maxSize ?? 0, "host")}`;
   return `${list([has, coming && `${coming} on the way`, hourly(cost?.hourly, cost?.currency)])}.`;
 }
 

@@ -1,6 +1,6 @@
 import type { Group } from "../api/types";
 import { list } from "../format";
-import { cellsOf } from "../states";
+import { boundsOf, cellsOf } from "../states";
 
 const maxCells = 40;
 const pitch = 10; // a cell of 8 and a gap
@@ -8,7 +8,8 @@ const barWidth = 240;
 
 /** Strip shows a cell for each instance, outlines up to max and a tick at desired; or one bar for a large group. */
 export function Strip({ of: group, large }: { of: Group; large?: boolean }) {
-  const { desiredCapacity: desired = 0, maxSize: max = 0 } = group;
+  const desired = group.desiredCapacity ?? 0;
+  const { max } = boundsOf(group);
   const parts = cellsOf(group);
   const total = parts.reduce((sum, part) => sum + part.n, 0);
   const slots = Math.max(total, desired, max, 1);
