@@ -87,10 +87,11 @@ type days struct {
 	isDraining bool
 	isAtQuota  bool
 
-	delays  map[string]*delay // by goal
-	deploy  *deploy
-	run     *scheduledRun
-	setSize int // the last that a person or a task has chosen
+	delays   map[string]*delay // by goal
+	deploy   *deploy
+	run      *scheduledRun
+	override *override
+	setSize  int // the last that a person or a task has chosen
 }
 
 // runSeed runs the beginning of a seed's days, or all of them.
@@ -124,6 +125,7 @@ func (d *days) live(length time.Duration) {
 	d.planSteps(newDice(d.seed, 4))
 	d.planBusySteps(newDice(d.seed, 6))
 	d.planJobSteps(newDice(d.seed, 21))
+	d.planOverrides(newDice(d.seed, 40))
 	d.planEpisodes(newDice(d.seed, 30), 10*time.Minute)
 	for at := tick; at < length; at += tick {
 		d.unlocked(func() { time.Sleep(time.Until(start.Add(at))) })
@@ -141,6 +143,7 @@ func (d *days) passTick() {
 	d.noteDueRun()
 	if d.leader != nil {
 		d.observe()
+		d.checkOverride()
 		d.checkSchedule()
 		d.checkGrowth()
 		d.checkReturn()

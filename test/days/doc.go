@@ -22,6 +22,8 @@
 //	G9  Hook jobs   A job runs at most once for its instance and hook, only for the hook's causes, and beside at most nine
 //	                of its group. No instance serves before its launch job has succeeded, or goes without its cleanup job.
 //	                Every wait ends, and one failed instance is kept at a time.
+//	G11 Overrides   The desired capacity stays within an override, which ends on time, also across applies and new leaders.
+//	                The other promises hold for its bounds.
 //
 // AS gets three minutes to notice a change, and the times that the files prescribe. G7 is judged by the words of the
 // cause and of the remedy. The test does not run doctor's command.
@@ -73,6 +75,7 @@
 //   - From seed 500000 on, an alarm rolls a deploy back, and the user repeats the refresh while the alarm stands.
 //
 // From seed 500100 on, half of the files have formulas in their rules and alarms, which yield the same numbers.
+// From seed 600000 on, the user overrides the bounds every few hours, for minutes or hours.
 //
 // Between episodes, one update drops the busy check and lowers the size below the number of tasks. It has to be refused.
 //

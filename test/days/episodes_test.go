@@ -52,7 +52,7 @@ func (d *days) isCalm() bool {
 	isNear := func(a appointment) bool { return time.Until(a.time) < episodeTime }
 	isDeployed := d.deploy == nil && !d.isRefreshing() && int(d.group.GetLaunchConfiguration().GetVersion()) == d.files.version
 	hasAccident := d.trouble.isRecent() || isAhead(d.blindUntil) || isAhead(d.busyFailsUntil) || hungLaunch.applies(d)
-	return isDeployed && !hasAccident && !d.isDraining && !slices.ContainsFunc(d.agenda, isNear)
+	return isDeployed && !hasAccident && !d.isDraining && d.override == nil && !slices.ContainsFunc(d.agenda, isNear)
 }
 
 func (d *days) mustAsctl(args ...string) {

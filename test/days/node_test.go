@@ -66,6 +66,7 @@ func (s *simulation) addNode(config *rpctest.Config, equip equipment) {
 	s.must(err)
 	config.Auth = rpc.Auth{Enabled: true, Secret: func() string { return bootstrapSecret }}
 	config.V1.Operations = settings.Operations
+	config.V1.Operations.Floor = n.scheduler.Floor
 	config.V1.Samples = n.shipper
 	config.V1.ContainerProviders = []string{"cloud"}
 	config.V1.HostProviders = []string{"cloud"}

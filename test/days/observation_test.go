@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -52,9 +53,10 @@ func (d *days) observe() {
 	group := d.getGroup()
 	listed := call(d, pb.NewInstanceServiceClient(d).ListInstances, &pb.ListInstancesRequest{Parent: groupName, PageSize: 1000})
 	before := d.observation
+	minSize, maxSize := resource.Bounds(group)
 	d.observation = observation{
 		index: index, group: group,
-		desired: int(group.GetDesiredCapacity()), minSize: int(group.GetMinSize()), maxSize: int(group.GetMaxSize()),
+		desired: int(group.GetDesiredCapacity()), minSize: int(minSize), maxSize: int(maxSize),
 	}
 	for _, instance := range listed.GetInstances() {
 		if w := d.workers[path.Base(instance.GetName())]; w != nil {

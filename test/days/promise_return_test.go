@@ -81,10 +81,16 @@ func (d *days) checkReturnByClock() {
 			exceptions: []*exception{nothingScalesIn},
 		})
 	}
-	if d.run == nil && window == 0 {
+	if d.run == nil && window == 0 && d.override == nil {
 		d.setSize = min(d.setSize, d.desired)
 	}
 }
 
-// acceptSize takes the desired capacity that a command has left as the user's choice.
-func (d *days) acceptSize() { d.setSize = int(d.getGroup().GetDesiredCapacity()) }
+// acceptSize takes the desired capacity that a command has left as the user's choice. That of an override is none.
+func (d *days) acceptSize() {
+	group := d.getGroup()
+	d.setSize = int(group.GetDesiredCapacity())
+	if o := group.GetOverride(); o != nil {
+		d.setSize = int(o.GetReturnCapacity())
+	}
+}

@@ -60,7 +60,7 @@ func (d *days) checkSchedule() {
 	default:
 		hadSize := strings.HasSuffix(last.GetReason(), fmt.Sprint("stays ", run.size)) // a rule may have lowered it within the tick
 		isLoweredSince := last.GetActivity() == "" && d.resizeTime.After(run.time) && d.resizedFrom >= run.size
-		if d.desired < run.size && !hadSize && !isLoweredSince && !d.isUndoneByFinish(last, run.size) {
+		if d.desired < min(run.size, d.maxSize) && !hadSize && !isLoweredSince && !d.isUndoneByFinish(last, run.size) {
 			d.breakf(growth, "the task %s has not raised the desired capacity", run.task)
 		}
 		if !d.files.has(minSchedule) {
@@ -82,11 +82,11 @@ func (d *days) isUndoneByFinish(run *pb.ScheduledTask_Run, size int) bool {
 func (d *days) lacksChange(run *scheduledRun) bool {
 	switch {
 	case d.files.has(minSchedule):
-		return d.minSize != run.size
+		return int(d.group.GetMinSize()) != run.size
 	case d.files.hasMetrics(), d.files.windowSize() > 0:
-		return d.desired < run.size
+		return d.desired < min(run.size, d.maxSize)
 	default:
-		return d.desired != run.size
+		return d.desired != d.bounded(run.size)
 	}
 }
 

@@ -40,7 +40,7 @@ func (d *days) checkLaunch(isWarm bool) {
 	usable := count(d.existing, func(w *worker) bool {
 		return w.machine.State != providers.MachineStopped && !w.isWarm && w.flaw != hangs && w.state <= pb.Instance_IN_SERVICE
 	})
-	if hasFinish && usable >= max(f.minSize, d.sampled) {
+	if hasFinish && usable >= max(f.minSize, d.minSize, d.sampled) {
 		d.breakf(singleUse, "a launch beside %d instances, for %d tasks", usable, d.sampled)
 	}
 }

@@ -22,6 +22,7 @@ const (
 	health    promise = "G6 Health"
 	noSilence promise = "G7 No silence"
 	singleUse promise = "G8 Single use"
+	orders    promise = "G11 Overrides"
 )
 
 // excerptLength is how many entries of the transcript the first breach of a promise prints.
