@@ -68,8 +68,12 @@ func (c call) read(ctx context.Context, name string, v variables) (any, error) {
 		return nil, err
 	}
 	value, err := decode(output)
-	if result := c.file.commands[name].result; err == nil && result != nil {
-		value, err = result.one(ctx, value, v)
+	command := c.file.commands[name]
+	if err == nil && value == nil && command.nullIsEmpty {
+		return []any{}, nil
+	}
+	if err == nil && command.result != nil {
+		value, err = command.result.one(ctx, value, v)
 	}
 	if err != nil {
 		return nil, c.malformed(name, err)

@@ -33,6 +33,8 @@ type command struct {
 	result   *expression
 	notFound string // a pattern with idPlaceholder
 	ignore   *regexp.Regexp
+	// nullIsEmpty is for a program that prints null for an empty list, as many that are written in Go do.
+	nullIsEmpty bool
 }
 
 // idPlaceholder stands for the server's id in the pattern notFound.
@@ -46,11 +48,13 @@ type commandForm struct {
 	isList     bool // its result is an array
 }
 
+var listKeys = []string{"result", "nullIsEmpty"}
+
 var commandForms = map[string]commandForm{
 	"store":   {keys: []string{"result"}},
-	"types":   {keys: []string{"result"}, isOptional: true, isList: true},
-	"list":    {variables: []string{"$cluster"}, keys: []string{"result"}, isList: true},
-	"named":   {variables: []string{"$name"}, keys: []string{"result"}, isList: true},
+	"types":   {keys: listKeys, isOptional: true, isList: true},
+	"list":    {variables: []string{"$cluster"}, keys: listKeys, isList: true},
+	"named":   {variables: []string{"$name"}, keys: listKeys, isList: true},
 	"get":     {variables: []string{"$id"}, keys: []string{"result", "notFound"}},
 	"create":  {variables: createVariables, keys: []string{"result"}},
 	"start":   {variables: []string{"$id"}, keys: []string{"ignore"}},
@@ -139,9 +143,12 @@ func (r *fileReader) command(node *yaml.Node, name string, form commandForm) *co
 				idPlaceholder)
 		}
 	}
+	if node := values["nullIsEmpty"]; node != nil && node.Decode(&c.nullIsEmpty) != nil {
+		r.Errorf(node, name+".nullIsEmpty", "must be true or false")
+	}
 	if form.isList && c.result != nil && takesAnythingForAList(c.result) {
 		r.Errorf(values["result"], name+".result", "yields a list even for the output {} or null, so a fault would look like "+
-			"an empty list: select the array itself, as in .servers, and use neither ? nor //")
+			"an empty list: write .servers or arrays | map(...), without ? and //; if the program prints null for none, set nullIsEmpty")
 	}
 	return c
 }

@@ -45,6 +45,18 @@ func TestOutputOfAnotherShapeIsNeitherAnEmptyListNorALoss(t *testing.T) {
 	}
 }
 
+func TestOnlyAWholeNullIsAnEmptyListIfTheFileSaysSo(t *testing.T) {
+	t.Parallel()
+	c := newCloud(t, "list: &all\n", "list: &all\n  nullIsEmpty: true\n")
+	for output, isEmpty := range map[string]bool{"null\n": true, "[]": true, "": false, "nul": false, "{}": false} {
+		c.write("output", output)
+		c.inject("list", "exec cat ../output")
+		if servers, err := c.platform().List(t.Context(), "c1"); len(servers) > 0 || (err == nil) != isEmpty {
+			t.Errorf("output %q: %v, error %v", output, servers, err)
+		}
+	}
+}
+
 func TestFailuresHaveTheClassOfTheTableAndNoCredential(t *testing.T) {
 	t.Parallel()
 	c := newCloud(t)
