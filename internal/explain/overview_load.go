@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/lifecycle"
 )
 
@@ -46,8 +47,16 @@ func (t *explainer) describeLoad(statuses []autoscaling.RuleStatus) (text string
 			continue
 		}
 		if text == "" || s.Wins {
-			text = t.describeMetric(rule, m, s)
+			text = withFormula(t.describeMetric(rule, m, s), s)
 		}
+	}
+	return text
+}
+
+// withFormula adds the rule's formula with its numbers, if it has one.
+func withFormula(text string, s *autoscaling.RuleStatus) string {
+	if parts, found := s.Reason.Find(note.FormulaLeadsTo("", "")); found && text != "" {
+		return text + " (" + parts[0].String() + ")"
 	}
 	return text
 }

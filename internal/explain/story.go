@@ -140,7 +140,8 @@ func (t *explainer) cooldownApplies() bool {
 func splitChain(text string) string {
 	fact, reason, _ := strings.Cut(text, ": ")
 	inParentheses := strings.Count(fact, "(") > strings.Count(fact, ")")
-	if inParentheses || strings.Count(reason, ": ") < 2 {
+	inFormula := strings.HasSuffix(fact, " ") // as in "a > 1 ? b : c"
+	if inParentheses || inFormula || strings.Count(reason, ": ") < 2 {
 		return text
 	}
 	return fact + ". " + capitalize(reason)
