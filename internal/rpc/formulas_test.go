@@ -3,8 +3,10 @@ package rpc_test
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
@@ -70,10 +72,16 @@ func (w sourceTenants) createAlarm(grants, text string) error {
 	return errorOf(w.api.CreateAlarmTask(as(strings.Fields(grants)...), &pb.CreateAlarmTaskRequest{Parent: formulaWeb, AlarmTaskId: "a", AlarmTask: alarm}))
 }
 
-func (w sourceTenants) query(grants, text string) (values []float64, _ error) {
+// query asks twice if it gets no point. The log of sizes begins at any time, and has none until the clock moves on.
+func (w sourceTenants) query(grants, text string) (values []float64, err error) {
 	m := w.metric(text)
-	response, err := pb.NewMetricServiceClient(w.cluster.Nodes[0].Server.Channel()).QueryMetrics(as(strings.Fields(grants)...),
-		&pb.QueryMetricsRequest{Parent: formulaWeb, Formula: m.Formula, Inputs: m.Inputs, Source: m.Source, Statistic: m.Statistic})
+	api := pb.NewMetricServiceClient(w.cluster.Nodes[0].Server.Channel())
+	request := &pb.QueryMetricsRequest{Parent: formulaWeb, Formula: m.Formula, Inputs: m.Inputs, Source: m.Source, Statistic: m.Statistic}
+	var response *pb.QueryMetricsResponse
+	for try := 0; try < 2 && err == nil && len(response.GetPoints()) == 0; try++ {
+		w.cluster.Now.Add(time.Second.Microseconds())
+		response, err = api.QueryMetrics(as(strings.Fields(grants)...), request)
+	}
 	for _, p := range response.GetPoints() {
 		values = append(values, p.GetValue())
 	}
@@ -117,7 +125,7 @@ func TestAFormulaNamesOnlyGroupsThatItsAuthorMayView(t *testing.T) {
 	w.want(w.createAlarm(webEditor, readsDB), denied)
 	w.want(w.queryError(webEditor, readsDB), denied)
 	w.want(w.createAlarm(both, readsDB), accepted)
-	if values, err := w.query(both, readsDB); fmt.Sprint(values) != "[8]" {
+	if values, err := w.query(both, readsDB); fmt.Sprint(slices.Compact(values)) != "[8]" {
 		t.Errorf("got %v, %v", values, err)
 	}
 
@@ -142,6 +150,17 @@ func TestAQueryPollsForAFormulaOnlyIfItsCallerMayTestTheSource(t *testing.T) {
 		if values, err := w.query(grant, text); err != nil || fmt.Sprint(values) != want {
 			t.Errorf("%s got %v, %v; want %s", grant, values, err, want)
 		}
+	}
+}
+
+func TestAQueryJoinsTheRunningMinuteOfSamplesWithASize(t *testing.T) {
+	w := withFormulas(t)
+	w.cluster.Now.Add((40 * time.Second).Microseconds())
+	rpctest.OK[any](t)(pb.NewMetricServiceClient(w.cluster.Nodes[0].Server.Channel()).PutMetrics(as(root),
+		&pb.PutMetricsRequest{Parent: formulaWeb, Samples: []*pb.Sample{{Metric: "jobs", Value: 6}}}))
+	const text = `formula: "a / b" inputs {key: "a" value {name: "jobs"}} inputs {key: "b" value {source: "group" name: "max"}}`
+	if values, err := w.query(root, text); fmt.Sprint(values) != "[2]" {
+		t.Errorf("got %v, %v", values, err)
 	}
 }
 

@@ -58,6 +58,9 @@ func (s metricService) formulaPoints(ctx context.Context, v fsm.View, g *autosca
 	if err != nil {
 		return nil, err
 	}
+	if q.Period >= time.Minute { // the running minute of samples is a point of its own, and those of sizes have to meet it
+		q.From = autoscaling.TimeOf(q.From.Std().Truncate(time.Minute))
+	}
 	values := map[autoscaling.Time][]float64{}
 	fewest := map[autoscaling.Time]int32{}
 	var ofInput []metrics.Point
