@@ -160,3 +160,19 @@ func TestBucketSizeIsThatOfTheStruct(t *testing.T) {
 		t.Errorf("a bucket takes %d bytes, and is counted as %d", size, bucketSize)
 	}
 }
+
+func TestFullStoreKeepsTheInputsOfAFormula(t *testing.T) {
+	s, c := newTestStore()
+	s.maxBytes = 1
+	formula := autoscaling.Metric{Formula: "a", Inputs: []autoscaling.MetricInput{{ID: "a", Source: cpu.Source, Name: cpu.Name}}}
+	s.alarms = func(autoscaling.UID) iter.Seq[*autoscaling.AlarmTask] {
+		return slices.Values([]*autoscaling.AlarmTask{{Metric: formula, Period: time.Minute, EvaluationPeriods: 30}})
+	}
+	for second := 0; second <= 3600; second += 10 {
+		c.now = at(second)
+		measure(t, s, "g")
+	}
+	if points := s.Datapoints("g", windowOf(time.Minute, 30, c.now)); !isWhole(points) {
+		t.Errorf("got %+v", points)
+	}
+}

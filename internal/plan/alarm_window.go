@@ -72,7 +72,9 @@ func (w alarmWindow) withFormula(m *autoscaling.Metric, reason note.Note) note.N
 }
 
 // whyBlind returns why the alarm has no data. The note stays the same as long as the cause does.
-func (w alarmWindow) whyBlind(r fsm.Reader, g *autoscaling.Group, a *autoscaling.AlarmTask, now autoscaling.Time, in AlarmInputs) note.Note {
+func (w alarmWindow) whyBlind(
+	r fsm.Reader, g *autoscaling.Group, a *autoscaling.AlarmTask, now autoscaling.Time, in AlarmInputs,
+) note.Note {
 	if failure := in.queryFailure(g, &a.Metric); failure != "" {
 		return failure
 	}
