@@ -194,7 +194,7 @@ bench-deploys: build ## Measure the first response of a sleeping group, warm poo
 .PHONY: bench-work
 bench-work: build $(if $(BEFORE),,$(RELEASED_SERVER)) ## Measure busy checks beside a long stopTimeout and a model of KEDA, and a launch beside the previous release. Takes a quarter of an hour (BEFORE: another asserver).
 	$(BUILD) -o bin/as-bench ./bench
-	bin/as-bench --only WORK-SCALE-IN,WORK-DAY,WORK-WAITING,LARGE-SOURCES,LAUNCH --launch 100000 --before $(or $(BEFORE),$(RELEASED_SERVER))
+	bin/as-bench --only WORK-SCALE-IN,WORK-DAY,WORK-WAITING,LARGE-SOURCES,FORMULAS,LAUNCH --launch 100000 --before $(or $(BEFORE),$(RELEASED_SERVER))
 
 KUBERNETES ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/as-kubernetes-1.34
 

@@ -155,6 +155,7 @@ func measuringSteps() []measuringStep {
 		{[]string{hpaGoal}, measureHPA},
 		{[]string{workWaitingGoal}, measureWorkWaiting},
 		{[]string{largeSourcesGoal}, measureLargeSources},
+		{[]string{formulasGoal}, measureFormulas},
 	}
 }
 
