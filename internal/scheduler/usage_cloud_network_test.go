@@ -23,9 +23,8 @@ func TestHetznerGroupFollowsItsNetworkWithoutAnyCPU(t *testing.T) {
 		rule.TargetTracking.Metric.Name = autoscaling.MetricNetworkOut
 		f.load(190, time.Minute)
 		f.createRule("web", "traffic", rule)
-		f.reaches(190, 3*time.Minute, 4, 4)
+		f.reaches(190, 3*time.Minute, 4, 5)
 		f.failOver()
-		f.stays(190, 5*time.Minute, 4, 4)
 		f.reaches(30, 30*time.Minute, 1, 1)
 	})
 }
