@@ -99,13 +99,20 @@ func describe(t server.ProviderType) (providerType, error) {
 	return d, err
 }
 
+// exampleFiles has the files that examples name and that validation reads.
+const exampleFiles = "examples/commands"
+
 func validate(kind, example string) error {
 	var node yaml.Node
 	if err := yaml.Unmarshal([]byte(kind+": {"+example+"}"), &node); err != nil {
 		return err
 	}
+	directory, err := filepath.Abs(exampleFiles)
+	if err != nil {
+		return err
+	}
 	var p server.Providers
-	if err := p.Read(node.Content[0], "/"); err != nil {
+	if err := p.Read(node.Content[0], directory); err != nil {
 		return err
 	}
 	return errors.Join(p.Validate(1)...)
