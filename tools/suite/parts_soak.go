@@ -206,7 +206,7 @@ func outsideParts() []part {
 				packages: words("internal/providers/compute/... internal/..."), except: words(dockerProvider),
 			}},
 		},
-		marked("clouds", lxd, "gitea python3 aws-clients moto").inHalves().atATime(3).watching(cloudCode,
+		marked("clouds", lxd, "gitea python3 aws-clients moto postgres").inHalves().atATime(3).watching(cloudCode, "docs/guide/machines.md",
 			"internal/providers/compute/hetzner internal/providers/compute/incus", "internal/providers/compute/proxmox", commandsCode),
 		partOf("openstack", openstack, "curl ip python3 openstack").inHalves().
 			watching(cloudCode, commandsCode, "internal/providers/compute/openstack"),
