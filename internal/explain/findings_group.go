@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -49,10 +50,7 @@ func (f *finder) conditions(g *autoscaling.Group) {
 func (f *finder) pausedOrSuspended(g *autoscaling.Group) {
 	name := autoscaling.GroupResource(g.Namespace, g.ID)
 	if g.State == autoscaling.GroupPaused {
-		cause := "a caller paused the group"
-		if g.TimedPause != nil {
-			cause = describeTimedPause(g.TimedPause)
-		}
+		cause := cmp.Or(describeTimedPause(g.TimedPause), "a caller paused the group")
 		f.add(Finding{
 			Kind: KindGroupPaused, Severity: Notice, Resource: name, Group: name, Problem: "the group is paused",
 			Cause: cause, Next: "running work finishes; nothing new starts until the group is resumed",

@@ -15,20 +15,29 @@ func (t *explainer) orders() {
 		return
 	}
 	if o := g.Override; o != nil {
-		given := fmt.Sprintf("%s has overridden its bounds with min %d and max %d", giverOf(&o.Order), g.Min, g.Max)
-		t.add(Present, withReason(given, o.Order.Reason), o.Order.StartTime)
-		t.add(Next, fmt.Sprintf("the override ends at %s; then min_size %d and max_size %d hold again",
-			formatTime(o.Order.EndTime), o.MinSetting, o.MaxSetting), o.Order.EndTime)
+		t.add(Present, describeOverride(g), o.Order.StartTime)
+		t.add(Next, fmt.Sprintf("after the override, min_size %d and max_size %d hold again", o.MinSetting, o.MaxSetting), o.Order.EndTime)
 	}
 	if p := g.TimedPause; p != nil {
 		t.add(Next, describeTimedPause(p), p.EndTime)
 	}
 }
 
-func giverOf(o *autoscaling.Order) string { return cmp.Or(o.Principal, "a caller") }
+func describeOverride(g *autoscaling.Group) string {
+	if g.Override == nil {
+		return ""
+	}
+	return describeOrder(fmt.Sprintf("the bounds are overridden with min %d and max %d", g.Min, g.Max), &g.Override.Order)
+}
 
-func describeTimedPause(p *autoscaling.Order) string {
-	return withReason(fmt.Sprintf("%s has paused it until %s", giverOf(p), formatTime(p.EndTime)), p.Reason)
+func describeTimedPause(p *autoscaling.Order) string { return describeOrder("the group is paused", p) }
+
+// describeOrder returns "" if the order is nil.
+func describeOrder(what string, o *autoscaling.Order) string {
+	if o == nil {
+		return ""
+	}
+	return withReason(fmt.Sprintf("%s until %s, by %s", what, formatTime(o.EndTime), cmp.Or(o.Principal, "a caller")), o.Reason)
 }
 
 // sizeByOverride returns "" unless the group is at a bound that its override has ordered.
@@ -38,7 +47,7 @@ func sizeByOverride(g *autoscaling.Group) string {
 	if o == nil || !isAt(o.Min) && !isAt(o.Max) {
 		return ""
 	}
-	return fmt.Sprintf("an override by %s keeps it between %d and %d until %s", giverOf(&o.Order), g.Min, g.Max, formatTime(o.Order.EndTime))
+	return "that is a bound of its override"
 }
 
 // endsOverride reports whether the end of an override has started the activity.
