@@ -164,6 +164,19 @@ func TestCommands(t *testing.T) {
 		}, []string{
 			"group set-desired web 5", "group pause web", "group resume web", "group update web --max 1", "group adjust web =99", "rule execute web/add-two -n team-a",
 		}},
+		{"group_orders", func() *fake {
+			order := &pb.Group_Order{Principal: "cert:alice", Reason: "sale", EndTime: at(2 * time.Hour)}
+			ordered := proto.Clone(group).(*pb.Group)
+			ordered.TimedPause = order
+			ordered.Override = &pb.Group_Override{MinSize: new(int32(20)), MaxSize: new(int32(20)), Order: order}
+			return known().answer("OverrideGroup", ordered, nil).answer("ClearGroupOverride", group, nil).answer("PauseGroup", ordered, nil).
+				answer("ListGroups", &pb.ListGroupsResponse{Groups: []*pb.Group{ordered, group.(*pb.Group)}}, nil)
+		}, []string{
+			"group override web --min 20 --for 2h --reason sale", "group override web --max 0 --until 2030-01-01T08:00:00+01:00",
+			"group override web --clear --dry-run", "group pause web --for 30m", "group list",
+			"group override web", "group override web --min 3", "group override web --min 3 --for 1h --until 2030-01-01T08:00:00Z",
+			"group override web --clear --min 3", "group override web --min 3 --for soon", "group pause web --reason why",
+		}},
 		{"group_processes", func() *fake {
 			return known().answer("PauseGroup", group, nil).answer("ResumeGroup", group, nil).answer("SuspendProcesses", group, nil).answer("ResumeProcesses", group, nil)
 		}, []string{

@@ -3,6 +3,7 @@ package resource
 import (
 	"cmp"
 	"fmt"
+	"strings"
 
 	"github.com/asctl/as/cmd/asctl/output"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -29,7 +30,8 @@ func orderCell(o *pb.Group_Order) string {
 	if o.GetPrincipal() == "" {
 		return output.Time(o.GetEndTime())
 	}
-	return output.Time(o.EndTime) + "," + o.Principal
+	giver, _, _ := strings.Cut(o.Principal, " ") // a token's id follows its name
+	return output.Time(o.EndTime) + "," + giver
 }
 
 // DescribeOrder says when an order ends, who gave it and why; "" for nil.
