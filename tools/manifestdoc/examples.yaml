@@ -233,6 +233,15 @@ spec:
     target: 6
 ---
 kind: Rule
+metadata: {name: busiest, group: web}
+spec:
+  targetTracking:
+    target: 70
+    metric:
+      formula: "max(cpu, lag * 10)"
+      inputs: {cpu: {source: provider, name: cpu_utilization}, lag: {name: lag}}
+---
+kind: Rule
 metadata: {name: unless-busy, group: web}
 spec:
   load:
