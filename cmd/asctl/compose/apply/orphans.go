@@ -6,6 +6,7 @@ import (
 	"github.com/asctl/as/cmd/asctl/compose/data"
 	"github.com/asctl/as/cmd/asctl/compose/translate"
 	"github.com/asctl/as/cmd/asctl/resource"
+	"github.com/asctl/as/internal/rpc/convert"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -104,6 +105,7 @@ func (p *planner) planOrphans() {
 func (p *planner) checkDeletion(g *pb.Group) {
 	last := readRecord(g.Labels)
 	lost := p.lostRoutes(g)
+	reader := p.ruleThatReads(idOf(g))
 	lacksFlag := len(p.Flags.Hostnames) == 0 && slices.ContainsFunc(lost, func(r route) bool { return r.isIn(last.hostnames) })
 	mayHaveNamesake := p.project.WrittenName != "" && p.project.WrittenName != p.project.Name
 	refuse := func(doubt string) {
@@ -117,11 +119,27 @@ func (p *planner) checkDeletion(g *pb.Group) {
 		refuse("it may come from the files of another project")
 	case lacksFlag:
 		refuse("give " + hostnamesOf(lost) + " to another service with --hostname")
+	case reader != "":
+		refuse("the formula in " + reader + " names it, and would have no data, so change that")
 	case HidesTasks(g):
 		refuse("that cuts the tasks of its single-use instances, which have no busyCheck, so omit the flag until they have ended")
 	case len(lost) > 0:
 		p.warn("the host name %s goes with service %s", hostnamesOf(lost), idOf(g))
 	}
+}
+
+// ruleThatReads names a rule of the files whose formula has an input of the group, or returns "".
+func (p *planner) ruleThatReads(id string) string {
+	for _, t := range p.Turns {
+		for _, rule := range t.Rules {
+			for _, input := range convert.InputsOf(rule.Spec) {
+				if input.Group == id {
+					return "rule " + rule.ID + " of service " + t.Name
+				}
+			}
+		}
+	}
+	return ""
 }
 
 // planVolumeHandover looks for a service that cannot start while the orphan writes its volume.

@@ -52,3 +52,16 @@ func TestTheWarningOfAnOrphanNamesTheRoutesThatItKeeps(t *testing.T) {
 		w.want(w.plan(serving("web", hostnames)).Warnings, want)
 	}
 }
+
+func TestAnOrphanThatAFormulaOfTheFilesNamesIsNotDeleted(t *testing.T) {
+	reader := func(service string) string {
+		return `app: {image: a, x-as: {group: {maxSize: 3}, rules: [{name: follow, load: {perInstance: 1,
+  metric: {formula: size, inputs: {size: {group: ` + service + `, source: group, name: desired}}}}}]}}`
+	}
+	w := newWorld(t)
+	w.run("old_api: {image: a}, " + reader("old_api"))
+	w.want(w.plan("api: {image: a}, "+reader("old_api")).Refusals, "")
+	w.request.RemoveOrphans = true
+	w.want(w.plan("api: {image: a}, "+reader("old_api")).Refusals, "rule follow of service app")
+	w.want(w.plan("api: {image: a}, "+reader("api")).Refusals, "")
+}

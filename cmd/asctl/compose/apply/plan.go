@@ -122,6 +122,7 @@ func Make(project *translate.Project, r Request, c *Cluster) (*Plan, error) {
 		p.checkLocalhost(t)
 		p.checkBuild(t)
 		p.checkWorker(t)
+		p.checkOverride(t)
 		p.checkHostnames(t)
 		p.checkRedirects(t)
 		p.checkForeignVolumes(t)
