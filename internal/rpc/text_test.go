@@ -23,6 +23,13 @@ func eachStringField(m protoreflect.MessageType, s string, depth int, visit func
 		f := fields.Get(i)
 		name := string(f.Name())
 		switch {
+		case f.IsMap() && f.MapValue().Message() != nil:
+			inner := m.New().Mutable(f).Map().NewValue().Message().Type()
+			eachStringField(inner, s, depth-1, func(path string, at protoreflect.FieldDescriptor, m2 protoreflect.Message) {
+				whole := m.New()
+				whole.Mutable(f).Map().Set(protoreflect.ValueOfString("k").MapKey(), protoreflect.ValueOfMessage(m2))
+				visit(name+"[k]."+path, at, whole)
+			})
 		case f.IsMap():
 			if f.MapKey().Kind() == protoreflect.StringKind && f.MapValue().Kind() == protoreflect.StringKind {
 				whole := m.New()
