@@ -58,8 +58,8 @@ const (
 	UnseenStart
 	// Request is `asctl instance remove`.
 	Request
-	// deadline is `asctl instance remove --within`. A job holds until the instance has to be drained. What may finish is
-	// killed at the deadline, and without a busy check no earlier.
+	// deadline is `asctl instance remove --within`, of the instance or of its rented host. A job holds until the instance has
+	// to be drained. What may finish is killed at the deadline or when its host's drain is forced, and without a busy check no earlier.
 	deadline
 	// Deletion is the deletion of the group.
 	Deletion
@@ -86,7 +86,7 @@ func (d Decider) narrow(i *autoscaling.Instance, cause Cause) Cause {
 		return keptHealth
 	case (cause == Request || cause == Deletion) && IsForced(d.r, d.g, i, d.now):
 		return force
-	case cause == Request && i.RemovalDeadline() != nil:
+	case cause == Request && DeadlineOf(d.r, i) != nil:
 		return deadline
 	case cause == Drain:
 		return drainOf(d.r, d.r.Host(i.Provider, i.Host), d.now)
@@ -102,11 +102,15 @@ func IsGone(h *autoscaling.Host) bool {
 // drainOf returns the kind of the host's drain. h may be nil.
 func drainOf(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) Cause {
 	isForced := h != nil && h.Drain != nil && h.Drain.Forces(now)
+	hasDeadline := hostDeadline(r, h) != nil
 	if !isForced && !IsGone(h) {
+		if hasDeadline {
+			return deadline
+		}
 		return Drain
 	}
 	hosts := r.Group(h.Bought.Group)
-	isByHostGroup := h.Bought.Leaving && hosts != nil && !hosts.SkipHooks && !hasDeadline(r, h)
+	isByHostGroup := h.Bought.Leaving && hosts != nil && !hosts.SkipHooks && !hasDeadline
 	switch {
 	case isForced && !isByHostGroup:
 		return force
@@ -116,8 +120,21 @@ func drainOf(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) Cause {
 	return hostRemoval
 }
 
-// hasDeadline reports whether a caller has removed the rented host with a deadline.
-func hasDeadline(r fsm.Reader, h *autoscaling.Host) bool {
-	i := r.Instance(h.Bought.Group, autoscaling.InstanceID(h.ID))
-	return i != nil && i.RemovalDeadline() != nil
+// DeadlineOf returns the removal deadline of the instance, or else that of the rented host on which it runs, or nil.
+func DeadlineOf(r fsm.Reader, i *autoscaling.Instance) *autoscaling.RemovalDeadline {
+	if d := i.RemovalDeadline(); d != nil {
+		return d
+	}
+	return hostDeadline(r, r.Host(i.Provider, i.Host))
+}
+
+// hostDeadline returns nil unless a caller has removed the rented host with a deadline. h may be nil.
+func hostDeadline(r fsm.Reader, h *autoscaling.Host) *autoscaling.RemovalDeadline {
+	if h == nil || !h.Bought.Leaving {
+		return nil
+	}
+	if i := r.Instance(h.Bought.Group, autoscaling.InstanceID(h.ID)); i != nil {
+		return i.RemovalDeadline()
+	}
+	return nil
 }

@@ -36,8 +36,8 @@ func (v Verdict) Instance() *autoscaling.Instance { return v.instance }
 // By reports whether the instance has one of the holds, and the cause minds it.
 func (v Verdict) By(holds Hold) bool { return v.holds&holds != 0 }
 
-// ByProtection is By for all kinds of protection.
-func (v Verdict) ByProtection() bool { return v.By(protections) }
+// ByProtection reports whether the instance has to stay, and has a protection of any kind that the cause minds.
+func (v Verdict) ByProtection() bool { return !v.mayGo && v.By(protections) }
 
 // Decide returns the verdict about an instance that has been chosen, or whose answer does not matter: if it has a busy
 // check, it may finish.
@@ -135,7 +135,7 @@ func (d Decider) bound(v Verdict) Verdict {
 	}
 	switch {
 	case v.cause == deadline:
-		v.End = i.RemovalDeadline().DrainTime
+		v.End = DeadlineOf(d.r, i).DrainTime
 	case v.strictest == Busy:
 		v.End = start.Add(MaxBusyTime(d.g, i))
 	case v.strictest == SingleUse:

@@ -76,7 +76,7 @@ func KillDue(r fsm.Reader, i *autoscaling.Instance, stopTimeout time.Duration, n
 	case now >= f.KillTime():
 		return note.KilledBusy(f.Limit), 0
 	}
-	if i.RemovalDeadline() != nil && g.BusyCheckOf(i) == nil {
+	if DeadlineOf(r, i) != nil && g.BusyCheckOf(i) == nil {
 		return "", f.KillTime()
 	}
 	switch answer := answers.of(i); {

@@ -11,8 +11,8 @@ func MayHaveTask(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bo
 	if g == nil || !hidesTasks(g, i) {
 		return false
 	}
-	mayFinish := i.RemovalDeadline() != nil && i.RunsProgram()
-	if !i.State.Staying() && !mayFinish {
+	mayWork := i.State.Staying() || i.RunsProgram() && DeadlineOf(r, i) != nil // a deadline lets it finish
+	if !mayWork {
 		return false
 	}
 	if g.Uses().IsIdle && !MayReadFormerQueue(r, g, i) {

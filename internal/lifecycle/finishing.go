@@ -145,7 +145,8 @@ func RecordSignal(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID, 
 		return
 	}
 	c := *i
-	f := autoscaling.Finish{SignalTime: tx.Now(), Limit: i.RemovalDeadline().Limit(tx.Now(), i.Finish().Limit)}
+	limit := disruption.DeadlineOf(tx.Reader, i).Limit(tx.Now(), i.Finish().Limit)
+	f := autoscaling.Finish{SignalTime: tx.Now(), Limit: limit}
 	c.ChangeTrouble(func(t *autoscaling.Trouble) { t.Finish = &f })
 	if c.IsFinishing() { // or it has ended at the signal, and a listing was quicker
 		c.StatusReason = note.Signalled(f.KillTime())

@@ -367,6 +367,25 @@ func TestARentedHostIsDeletedAtItsDeadlineAlthoughItIsNotEmpty(t *testing.T) {
 	}
 }
 
+func TestAProtectedInstanceIsReplacedBeforeItsRentedHostEnds(t *testing.T) {
+	for name, protect := range map[string]func(*world){"by a user": protectForAnHour, "for a task": protectTask} {
+		t.Run(name, func(t *testing.T) {
+			w := &world{World: controltest.New()}
+			if err := w.setUp(onRentedHost(cause{}), hold{}); err != nil {
+				t.Fatal(err)
+			}
+			protect(w)
+			removeHostWithin(10 * time.Minute)(w)
+			for w.stays() {
+				w.wait(time.Minute)
+			}
+			if n := w.View().Counts(w.held.Group).Serving; n != 1 {
+				t.Errorf("%d instances serve when the protected one leaves", n)
+			}
+		})
+	}
+}
+
 func TestExplanationsNameTheDeadlineAndWhatIsAwaited(t *testing.T) {
 	w := serving(t, cause{})
 	w.request(t, within(10*time.Minute, w.held))
