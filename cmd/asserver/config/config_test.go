@@ -193,7 +193,7 @@ func TestMistakesAreNamedWithTheirPlace(t *testing.T) {
 	}{
 		"unknown key":              {file: node + "data-dri: x\n", want: `line 5: data-dri: unknown key`},
 		"unknown key of provider":  {file: node + "providers:\n  compute:\n    sim: {type: sim, directory: d, launch: 1s}\n", want: `line 7: providers.compute.sim: unknown key "launch"; the keys are launch-delay, `},
-		"unknown type":             {file: node + "providers:\n  compute:\n    c: {type: cloud}\n", want: `line 7: providers.compute.c.type: "cloud" must be one of docker, hetzner, incus, libvirt, openstack, plugin, process, proxmox, sim`},
+		"unknown type":             {file: node + "providers:\n  compute:\n    c: {type: cloud}\n", want: `line 7: providers.compute.c.type: "cloud" must be one of cli, docker, hetzner, incus, libvirt, openstack, plugin, process, proxmox, sim`},
 		"broken yaml":              {file: "node-id: [\n", want: "line 2: did not find expected node content"},
 		"key given twice":          {file: node + "node-id: n2\n", want: "already defined"},
 		"bad duration":             {file: node + "providers: {compute: {sim: {type: sim, launch-delay: soon}}}\n", want: `providers.compute.sim.launch-delay: "soon" must be a duration, such as 1m30s`},
