@@ -44,7 +44,8 @@ func TestMistakesInAFileAreNamedWithTheirLine(t *testing.T) {
 
 func TestAFileTakesOnlyTheFieldsThatItUses(t *testing.T) {
 	t.Parallel()
-	p := newCloud(t, `$zone // "", $network // "", $config.key // ""`, "$memoryMib // 1", "input: $userData", "").open()
+	const others = `$zone // "", $network // "", $config.key // "", ($config | del(.key) | keys[] | error("unknown key"))`
+	p := newCloud(t, others, "$memoryMib // 1", "input: $userData", "").open()
 	if got := p.UsedFields(); !slices.Equal(got, []string{"image", "ports", "instance_types", "memory_mib"}) {
 		t.Errorf("it uses %q", got)
 	}

@@ -164,7 +164,7 @@ func (p *Platform) Start(ctx context.Context, s cloud.Server) error {
 // Stop implements cloud.Platform.
 func (p *Platform) Stop(ctx context.Context, s cloud.Server, force bool) error {
 	v := variables{"$id": s.ID, "$type": nil, "$force": force}
-	if plainValue.MatchString(s.Type) { // the cloud has named it, and a refusal would keep the server for good
+	if plainValue.MatchString(s.Type) { // the cloud has named it, and a refusal would keep the server permanently
 		v["$type"] = s.Type
 	}
 	return p.changeServer(ctx, "stop", v)

@@ -14,7 +14,7 @@ get:
 create:
   args: |
     ["create", ({name: $name, state: "running", labels: $labels, type: $type, addresses: ["127.0.0.1", null]} | tojson[1:-1]),
-     $image, $zone // "", $network // "", $config.key // ""]
+     $image, $zone // "", $network // "", $config.key // "", ($config | del(.key) | keys[] | error("unknown key"))]
   input: $userData
   result: .
 stop:
