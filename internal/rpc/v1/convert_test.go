@@ -95,7 +95,7 @@ func TestGroupSpecsComeBackAsTheyWere(t *testing.T) {
 	wantFull(t, groupSpecMessage(&autoscaling.Meta{Labels: labels, ExternalNames: labels, DialectFields: labels}, &full),
 		"name", "ari", "uid", "create_time", "update_time", "etag", "paused", "hooks", "state", "conditions", "counts", "cooldown_until", "generation",
 		"launch_configuration", "refresh", "pre_deploy_status", "volume_hosts", "cost", "image_digest", "used_by", "memory_need",
-		"health_check.probe.tcp")
+		"override", "timed_pause", "health_check.probe.tcp")
 	tcp := autoscaling.DefaultGroupSpec()
 	tcp.HealthCheck.Probe = &autoscaling.Probe{Interval: time.Second, Timeout: time.Second, UnhealthyThreshold: 1, HealthyThreshold: 1}
 	tcp.Configuration = autoscaling.ConfigurationRef{ID: "web", UseDefault: true}
