@@ -64,9 +64,10 @@ var (
 
 // apply changes what was sent, and nothing else.
 func (s groupSettings) apply(ctx context.Context, c *call, g *pb.Group) error {
+	isOverridden := dialects.OnlyOverrideAllows(g, s.DesiredCapacity)
 	g.MinSize, g.MaxSize = cmp.Or(s.MinSize, g.MinSize), cmp.Or(s.MaxSize, g.MaxSize)
 	if n := s.DesiredCapacity; n != nil {
-		if *n < g.GetMinSize() || *n > g.GetMaxSize() { // an update would clamp a value that has not changed
+		if !isOverridden && (*n < g.GetMinSize() || *n > g.GetMaxSize()) { // an update would clamp a value that has not changed
 			return dialects.Errorf(autoscaling.OutOfRange, "DesiredCapacity %d must be between MinSize %d and MaxSize %d",
 				*n, g.GetMinSize(), g.GetMaxSize())
 		}

@@ -63,7 +63,8 @@ func (w warmPoolConfiguration) write(c *call, g *pb.Group) error {
 	w.PoolState = cmp.Or(w.PoolState, cmp.Or(warmPoolOf(c, g), &w).PoolState, "Stopped")
 	mode, err := warmStates.Parse("PoolState", w.PoolState)
 	g.WarmPool = &pb.WarmPool{
-		Size: max(w.MinSize, prepared-g.GetDesiredCapacity()), Mode: mode, Reuse: cmp.Or(w.InstanceReusePolicy, &warmReuse{}).ReuseOnScaleIn,
+		Size: max(w.MinSize, prepared-dialects.LastingDesired(g)), Mode: mode,
+		Reuse: cmp.Or(w.InstanceReusePolicy, &warmReuse{}).ReuseOnScaleIn,
 	}
 	note, _ := json.Marshal(warmSent{w, g.WarmPool.Size}) // it has only numbers and texts
 	c.SetNote(g, warmNote, string(note))

@@ -57,14 +57,15 @@ type groupMembers struct {
 }
 
 func (in groupMembers) apply(c *call, g *pb.Group) (err error) {
+	isOverridden := dialects.OnlyOverrideAllows(g, in.DesiredCapacity)
 	g.MinSize, g.MaxSize = cmp.Or(in.MinSize, g.MinSize), cmp.Or(in.MaxSize, g.MaxSize)
 	g.DefaultCooldown = cmp.Or(dialects.Duration(in.DefaultCooldown), g.DefaultCooldown)
 	g.MaxInstanceLifetime = cmp.Or(dialects.Duration(in.MaxInstanceLifetime), g.MaxInstanceLifetime)
 	if desired := in.DesiredCapacity; desired != nil {
 		// An update that leaves desired as it is would move it with the bounds.
-		if *desired < g.GetMinSize() {
+		if !isOverridden && *desired < g.GetMinSize() {
 			return dialects.Refuse("DesiredCapacity", "is below MinSize %d", g.GetMinSize()).WithCode("IncorrectCapacity.MinSize")
-		} else if *desired > g.GetMaxSize() {
+		} else if !isOverridden && *desired > g.GetMaxSize() {
 			return dialects.Refuse("DesiredCapacity", "is above MaxSize %d", g.GetMaxSize()).WithCode("IncorrectCapacity.MaxSize")
 		}
 		if g.DesiredCapacity = desired; g.DesiredMode == pb.Group_FOLLOWS {

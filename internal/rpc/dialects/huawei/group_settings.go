@@ -62,10 +62,11 @@ func (s groupSettings) apply(c *call, g *pb.Group) error {
 	if err := cmp.Or(errMethod, errZones, errPolicy, s.applyBalancers(c, g)); err != nil {
 		return err
 	}
+	isOverridden := dialects.OnlyOverrideAllows(g, s.DesireInstanceNumber)
 	g.MinSize, g.MaxSize = cmp.Or(s.MinInstanceNumber, g.MinSize), cmp.Or(s.MaxInstanceNumber, g.MaxSize)
 	if n := s.DesireInstanceNumber; n != nil {
 		// An update would leave out a desired capacity that is unchanged, and then move it within the new bounds.
-		if g.DesiredCapacity = n; *n < g.GetMinSize() || *n > g.GetMaxSize() {
+		if g.DesiredCapacity = n; !isOverridden && (*n < g.GetMinSize() || *n > g.GetMaxSize()) {
 			return dialects.Errorf(autoscaling.OutOfRange,
 				"desire_instance_number %d is not between min_instance_number %d and max_instance_number %d", *n, g.GetMinSize(), g.GetMaxSize())
 		}
