@@ -95,14 +95,16 @@ func (m *cloudMeter) read(ctx context.Context, machineID string) {
 	usages, err := m.ask(ctx, machineID)
 	if err != nil {
 		m.t.log.Debug("usage not measured", "provider", m.provider, "machine", machineID, "error", err)
-		usages = map[string]providers.Readings{machineID: {}}
 	}
 	isOutage := err != nil && m.hasFailed
 	m.hasFailed = err != nil
 	for _, g := range m.groups {
-		if isOutage {
+		switch {
+		case isOutage:
 			g.forget()
-		} else {
+		case err != nil:
+			g.recordFailure(machineID)
+		default:
 			g.record(m.t.State.View(), usages, m.t.Now())
 		}
 	}

@@ -25,8 +25,9 @@ type meteredGroup struct {
 
 // machineReading is what a response has said about a machine.
 type machineReading struct {
-	values map[string]metricReading // by metric; an unknown one is missing
-	turn   int
+	values    map[string]metricReading // by metric; an unknown one is missing
+	turn      int
+	hasFailed bool // its last read; the values are from the one before
 }
 
 type metricReading struct {
@@ -67,6 +68,22 @@ func (g *meteredGroup) record(v fsm.View, usages map[string]providers.Readings, 
 		}
 		g.readings[i.ID] = machineReading{values: values, turn: turn}
 	}
+}
+
+// recordFailure ends the turn of a machine that could not be read. Its values outlast one failure: that may be the start
+// of an outage, and the other machines alone would give a wrong mean.
+func (g *meteredGroup) recordFailure(machineID string) {
+	n := slices.IndexFunc(g.instances, func(i *autoscaling.Instance) bool { return i.MachineID == machineID })
+	if n < 0 {
+		return
+	}
+	id := g.instances[n].ID
+	g.turns++
+	next := machineReading{turn: g.turns, hasFailed: true}
+	if last := g.readings[id]; !last.hasFailed {
+		next.values = last.values
+	}
+	g.readings[id] = next
 }
 
 // servingAt returns the capacity that was in service at a time, which may be before this term.

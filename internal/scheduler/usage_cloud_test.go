@@ -241,3 +241,23 @@ func TestHetznerCPUThatGrowthDoesNotLowerStopsTheGrowth(t *testing.T) {
 		f.stays(0, 20*time.Minute, 4, 6)
 	})
 }
+
+func TestHetznerOutageDoesNotLeaveOneServerToStandForTwo(t *testing.T) {
+	tier.Long(t)
+	for turn := range time.Duration(2) { // the first read that fails is of either server
+		onHetzner(t, 2, func(_ *testing.T, f hetznerFixture) {
+			var busy *hetznertest.Server
+			f.setCPU(func(s *hetznertest.Server, _ time.Time) float64 {
+				if busy == nil || busy == s {
+					busy = s
+					return 180
+				}
+				return 2
+			})
+			f.trackCPU("web", false)
+			f.stays(0, 2*time.Minute+turn*10*time.Second, 2, 2)
+			f.api.With(func(p *hetznertest.Project) { p.Limit = rate.NewLimiter(0, 0) })
+			f.stays(0, 2*time.Minute, 2, 2)
+		})
+	}
+}
