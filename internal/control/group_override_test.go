@@ -95,6 +95,14 @@ func TestAfterAnOverrideTheGroupReturns(t *testing.T) {
 		{"up from below min_size", unset, 0, script("drive"), "0/0/0", "2/4/8"},
 		{"to a size that somebody has set", 6, unset, script("set-desired web 7"), "6/7/8", "2/7/8"},
 		{"to the size that it has, if somebody has set that", 6, unset, script("set-desired web 6"), "6/6/8", "2/6/8"},
+		{"to its size and what was attached", 6, unset,
+			script("machine own address=10.9.0.1; attach web machines=own; drive"), "6/7/8", "2/5/8"},
+		{"to its size less what was removed", 0, 2, script("remove web instances=i4 decrement; drive"), "0/1/2", "2/3/8"},
+		{"to its size after a standby", 0, 2,
+			script("enter-standby web instances=i4 decrement; drive; exit-standby web instances=i4; drive"), "0/2/2", "2/4/8"},
+		{"to its size after an attachment that fails", 6, unset,
+			script("hook web/h LAUNCHING; machine own address=10.9.0.1; attach web machines=own run-hooks; drive; " +
+				"complete web ABANDON instance=i7 hook=h; drive"), "6/6/8", "2/4/8"},
 		{"into its bounds", unset, 20, script("set-desired web 15"), "2/15/20", "2/8/8"},
 		{"into new bounds", 7, unset, script("update web min=5 max=6"), "7/7/7", "5/5/6"},
 		{"to the size of an update", 7, unset, script("update web desired=3"), "7/7/8", "2/3/8"},
@@ -251,6 +259,8 @@ func TestWhatAnOverrideRefuses(t *testing.T) {
 	wantRefusal(t, s.tryOverride(ending(autoscaling.MaxOrderDuration), 5, 6), "")
 	wantResult(t, s.Story, "set-desired web 4", "until its override ends")
 	wantResult(t, s.Story, "update web desired=9", "until its override ends")
+	s.run("drive; enter-standby web instances=i1; drive; set-desired web 6; drive")
+	wantResult(t, s.Story, "exit-standby web instances=i1", "give an override with the maximum 7")
 	wantResult(t, s.Story, "update web min=9", "9 is above max_size 8")
 	exclusive := func(g *autoscaling.GroupSpec) { g.Min, g.Max, g.Exclusive = 0, 1, true }
 	wantRefusal(t, sleepy{s.Story}.edit(exclusive), "cannot both be exclusive")

@@ -34,7 +34,7 @@ func openMove(tx *fsm.Tx, g autoscaling.Group, to int32, a *capacityRequest) *au
 		Kind: a.kind, Trigger: a.trigger, Cause: a.describeMove(g.Desired, to), From: g.Desired, To: to, CooldownMicros: a.cooldown.Microseconds(),
 	})
 	if to != g.Desired {
-		lifecycle.MoveDesired(tx, &g, to, a.action, activity.ID)
+		lifecycle.ShiftDesired(tx, &g, to, a.action, activity.ID)
 	}
 	return activity
 }

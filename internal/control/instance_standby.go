@@ -148,6 +148,9 @@ func refuseReturn(g *autoscaling.Group, to int32) *refusal {
 	r := refuseOutOfBounds(g, to)
 	if to > g.Max {
 		remedy := fmt.Sprintf("a return from standby raises it: set max_size to %d first, and lower it again afterwards", to)
+		if g.Override != nil && g.Override.Max != nil {
+			remedy = fmt.Sprintf("a return from standby raises it: give an override with the maximum %d first", to)
+		}
 		r.message = note.Because(r.message, note.Text(remedy))
 	}
 	return r

@@ -54,6 +54,6 @@ func lowerAfterFailedAttach(tx *fsm.Tx, i *autoscaling.Instance, activity autosc
 	g := *tx.Group(i.Group)
 	to := max(g.Desired-i.Capacity(), g.Min, StandingCapacity(tx.Reader, g.UID))
 	if to < g.Desired {
-		MoveDesired(tx, &g, to, note.AttachFailed(i.MachineID), activity)
+		ShiftDesired(tx, &g, to, note.AttachFailed(i.MachineID), activity)
 	}
 }

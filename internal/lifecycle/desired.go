@@ -20,6 +20,18 @@ func MoveDesired(tx *fsm.Tx, g *autoscaling.Group, to int32, why note.Note, by a
 	tx.Emit(e)
 }
 
+// ShiftDesired is MoveDesired for instances that join or leave. Nobody has chosen the resulting size, so the size to which
+// the group returns after an override changes only by the difference.
+func ShiftDesired(tx *fsm.Tx, g *autoscaling.Group, to int32, why note.Note, by autoscaling.ActivityID) {
+	if g.Override != nil {
+		shifted := *g.Override
+		shifted.Wanted = max(0, g.DesiredWithoutOverride()+to-g.Desired)
+		shifted.Held = to
+		g.Override = &shifted
+	}
+	MoveDesired(tx, g, to, why, by)
+}
+
 // nextGeneration begins a generation for a new desired capacity. It leaves nothing to
 // fit: instances that were fit for the last generation are fit for this one.
 func nextGeneration(g *autoscaling.Group) {

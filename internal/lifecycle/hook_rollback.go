@@ -76,7 +76,7 @@ func rollBack(tx *fsm.Tx, g *autoscaling.Group, c *autoscaling.Instance, why not
 	c.Leaving, c.LoweredDesired = 0, false
 	if lowered {
 		changed := *g
-		MoveDesired(tx, &changed, g.Desired+c.Capacity(), note.InstanceStays(c.ID, why), leaving)
+		ShiftDesired(tx, &changed, g.Desired+c.Capacity(), note.InstanceStays(c.ID, why), leaving)
 	}
 	EnterState(tx, c, autoscaling.PendingProceed, why)
 	changeRunningActivity(tx, leaving, func(a *autoscaling.Activity) {
