@@ -66,6 +66,9 @@ func AdoptionOutcome(hold *autoscaling.Hold, c *upkeep.Comparison) string {
 	if len(c.Gone) > 0 && (!hold.TakeOver || len(c.Gone) > len(c.Unknown)) {
 		parts = append(parts, "what is missing is launched")
 	}
+	if len(c.Off) > 0 {
+		parts = append(parts, "stopped machines are deleted unless you start them first ("+strings.Join(FirstMachines(c.Off), ", ")+")")
+	}
 	if c.Group != nil && slices.ContainsFunc(c.Unknown, func(m lifecycle.ListedMachine) bool { return m.Parked }) {
 		outcome := "parked ones are left alone"
 		if hold.TakeOver {

@@ -16,6 +16,7 @@ type ListedMachine struct {
 	Provider, Type string
 	Group          string // full name; "" if the provider does not tell, or the machine was attached
 	Ended, Parked  bool
+	Restartable    bool // it outlasts its end, and people may start it again
 	Published      *autoscaling.Published
 	Check          autoscaling.MachineCheck
 	ImageDigest    string

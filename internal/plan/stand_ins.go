@@ -77,7 +77,7 @@ func ListedMachine(provider string, m providers.Machine) lifecycle.ListedMachine
 	m = m.Clean()
 	return lifecycle.ListedMachine{
 		MachineStatus: Inspected(provider, m.ID, m, nil), Provider: provider, Group: m.Group,
-		Ended: m.State == providers.MachineStopped, Parked: m.State == providers.MachineParked,
+		Ended: m.State == providers.MachineStopped, Parked: m.State == providers.MachineParked, Restartable: m.Restartable,
 		Published: publishedOf(&m), Check: machineChecks[m.Check], Type: m.Type, ImageDigest: m.ImageDigest,
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
@@ -33,6 +34,8 @@ type Comparison struct {
 	Unknown, Ahead []lifecycle.ListedMachine
 	// Resumed are the machines that run although the state has them in the warm pool.
 	Resumed []lifecycle.ListedMachine
+	// Off are the machines of Gone that still exist, and that adoption leads to delete. People may have stopped them on standby.
+	Off []lifecycle.ListedMachine
 }
 
 // Compare returns a comparison for each group that has instances or machines.
@@ -85,6 +88,9 @@ func (l *Listed) compareInstance(c *Comparison, i *autoscaling.Instance) {
 	case !i.HasMachine() || i.Stopped || i.Released || i.Step == autoscaling.StepRelease: // it expects no machine
 	case listed || l.Complete[ListedHost{i.Provider, i.Host}] || l.Complete[ListedHost{Provider: i.Provider}]:
 		c.Gone = append(c.Gone, i.ID)
+		if m.Ended && m.Restartable && !i.OnlyReleased() {
+			c.Off = append(c.Off, m)
+		}
 	default:
 		c.Unchecked++
 	}
@@ -132,6 +138,10 @@ func newestFirst(a, b lifecycle.ListedMachine) int {
 func (c *Comparison) adopt(tx *fsm.Tx, hold *autoscaling.Hold) {
 	group := c.Group.UID
 	for _, id := range c.Gone {
+		if slices.ContainsFunc(c.Off, func(m lifecycle.ListedMachine) bool { return m.Instance == id }) {
+			lifecycle.EndRestartableMachine(tx, group, id, note.MachineEnded(""))
+			continue
+		}
 		lifecycle.EndMachine(tx, group, id, true, "")
 	}
 	if len(c.Unknown)+len(c.Ahead)+len(c.Resumed) > 0 {
