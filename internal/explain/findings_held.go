@@ -66,6 +66,9 @@ func AdoptionOutcome(hold *autoscaling.Hold, c *upkeep.Comparison) string {
 	if len(c.Gone) > 0 && (!hold.TakeOver || len(c.Gone) > len(c.Unknown)) {
 		parts = append(parts, "what is missing is launched")
 	}
+	if len(c.Resting) > 0 {
+		parts = append(parts, "stopped machines go on standby ("+strings.Join(FirstMachines(c.Resting), ", ")+")")
+	}
 	if len(c.Off) > 0 {
 		parts = append(parts, "stopped machines are deleted unless you start them first ("+strings.Join(FirstMachines(c.Off), ", ")+")")
 	}

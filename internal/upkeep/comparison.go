@@ -34,8 +34,9 @@ type Comparison struct {
 	Unknown, Ahead []lifecycle.ListedMachine
 	// Resumed are the machines that run although the state has them in the warm pool.
 	Resumed []lifecycle.ListedMachine
-	// Off are the machines of Gone that still exist, and that adoption leads to delete. People may have stopped them on standby.
-	Off []lifecycle.ListedMachine
+	// Resting and Off are the machines of Gone that still exist. People may have stopped the former on standby, so adoption
+	// puts them there. It leads to delete the latter.
+	Resting, Off []lifecycle.ListedMachine
 }
 
 // Compare returns a comparison for each group that has instances or machines.
@@ -88,12 +89,24 @@ func (l *Listed) compareInstance(c *Comparison, i *autoscaling.Instance) {
 	case !i.HasMachine() || i.Stopped || i.Released || i.Step == autoscaling.StepRelease: // it expects no machine
 	case listed || l.Complete[ListedHost{i.Provider, i.Host}] || l.Complete[ListedHost{Provider: i.Provider}]:
 		c.Gone = append(c.Gone, i.ID)
-		if m.Ended && m.Restartable && !i.OnlyReleased() {
-			c.Off = append(c.Off, m)
-		}
+		c.addIfStopped(i, m)
 	default:
 		c.Unchecked++
 	}
+}
+
+func (c *Comparison) addIfStopped(i *autoscaling.Instance, m lifecycle.ListedMachine) {
+	switch {
+	case !m.Ended || !m.Restartable || i.OnlyReleased():
+	case lifecycle.MayHaveEnteredStandby(c.Group, i):
+		c.Resting = append(c.Resting, m)
+	default:
+		c.Off = append(c.Off, m)
+	}
+}
+
+func hasMachineOf(machines []lifecycle.ListedMachine, id autoscaling.InstanceID) bool {
+	return slices.ContainsFunc(machines, func(m lifecycle.ListedMachine) bool { return m.Instance == id })
 }
 
 // unknown returns the running and parked machines without an instance that can be adopted, by group.
@@ -137,15 +150,17 @@ func newestFirst(a, b lifecycle.ListedMachine) int {
 // adopt makes the group's records those of the machines that run, before anything acts on them.
 func (c *Comparison) adopt(tx *fsm.Tx, hold *autoscaling.Hold) {
 	group := c.Group.UID
-	for _, id := range c.Gone {
-		if slices.ContainsFunc(c.Off, func(m lifecycle.ListedMachine) bool { return m.Instance == id }) {
+	lifecycle.RecordOnStandby(tx, group, c.Resting)
+	gone := slices.DeleteFunc(slices.Clone(c.Gone), func(id autoscaling.InstanceID) bool { return hasMachineOf(c.Resting, id) })
+	for _, id := range gone {
+		if hasMachineOf(c.Off, id) {
 			lifecycle.EndRestartableMachine(tx, group, id, note.MachineEnded(""))
 			continue
 		}
 		lifecycle.EndMachine(tx, group, id, true, "")
 	}
 	if len(c.Unknown)+len(c.Ahead)+len(c.Resumed) > 0 {
-		lifecycle.RemoveGone(tx, group, c.Gone) // they must not count as serving, nor be replaced a second time
+		lifecycle.RemoveGone(tx, group, gone) // they must not count as serving, nor be replaced a second time
 	}
 	lifecycle.RecordResumed(tx, group, c.Resumed, hold.TakeOver)
 	unknown := slices.DeleteFunc(slices.Clone(c.Unknown), func(m lifecycle.ListedMachine) bool { return m.Parked })

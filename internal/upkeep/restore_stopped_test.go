@@ -13,7 +13,7 @@ import (
 	"github.com/asctl/as/internal/upkeep"
 )
 
-// The state is from before the machine was stopped. Only one that can be started again is named, and remains for hooks.
+// The state is from before the machine was stopped. Only one that can be started again is named, and kept on standby.
 func TestAdoptionTellsAStoppedMachineFromALostOne(t *testing.T) {
 	for _, isRestartable := range []bool{true, false} {
 		s := &story.Story{World: controltest.New()}
@@ -36,7 +36,7 @@ func TestAdoptionTellsAStoppedMachineFromALostOne(t *testing.T) {
 		}
 		held := d.View()
 		outcome := explain.AdoptionOutcome(held.Hold(), &listed.Compare(held.Reader)[0])
-		if strings.Contains(outcome, "deleted unless you start them first ("+m.ID+")") != isRestartable {
+		if strings.Contains(outcome, "go on standby ("+m.ID+")") != isRestartable {
 			t.Errorf("restartable=%v: %s", isRestartable, outcome)
 		}
 
@@ -46,6 +46,9 @@ func TestAdoptionTellsAStoppedMachineFromALostOne(t *testing.T) {
 		}
 		if i := next.Instance(group, m.Instance); !i.Stopped || i.MachineRemains() != isRestartable {
 			t.Errorf("restartable=%v: stopped=%v, remains=%v", isRestartable, i.Stopped, i.MachineRemains())
+		}
+		if i := next.Instance(group, m.Instance); (i.State == autoscaling.Standby) != isRestartable {
+			t.Errorf("restartable=%v: the instance is %s", isRestartable, i.State)
 		}
 		if broken := next.CheckInvariants(); len(broken) > 0 {
 			t.Error(broken)
