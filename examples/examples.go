@@ -1,4 +1,5 @@
-// Package examples has the manifests and the files of commands that are built into asctl. The first line of each is a comment with its summary.
+// Package examples has the manifests and the files of commands that are built into asctl. The first line of each is a comment
+// with its summary.
 package examples
 
 import "embed"

@@ -153,7 +153,8 @@ func (c call) createAndFind(ctx context.Context, name string, v variables) (clou
 			return s, nil
 		}
 	}
-	return cloud.Server{}, providers.Errorf(providers.UnknownOutcome, "create has succeeded, but named shows no server %s with its labels", name)
+	return cloud.Server{}, providers.Errorf(providers.UnknownOutcome,
+		"create has succeeded, but named shows no server %s with its labels", name)
 }
 
 // Start implements cloud.Platform.
