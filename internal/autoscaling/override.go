@@ -52,9 +52,14 @@ func (g *Group) SetSettings(settings GroupSpec, override *Override) {
 	g.Min, g.Max = g.Override.Bounds()
 }
 
-// DesiredWithoutOverride returns the size that the group had before its override, unless desired has moved since.
+// DesiredWithoutOverride returns the size that the group had before its override, unless desired has moved since. A
+// scale-in that the override's minimum has stopped, as at the end of a window, is no such move.
 func (g *Group) DesiredWithoutOverride() int32 {
-	if g.Override != nil && g.Desired == g.Override.Held {
+	if g.Override == nil {
+		return g.Desired
+	}
+	isHeldUp := g.Desired == g.Min && g.Override.Wanted < g.Desired
+	if isHeldUp || g.Desired == g.Override.Held {
 		return g.Override.Wanted
 	}
 	return g.Desired

@@ -95,6 +95,15 @@ func TestAfterAnOverrideTheGroupReturns(t *testing.T) {
 		{"up from below min_size", unset, 0, script("drive"), "0/0/0", "2/4/8"},
 		{"to a size that somebody has set", 6, unset, script("set-desired web 7"), "6/7/8", "2/7/8"},
 		{"to the size that it has, if somebody has set that", 6, unset, script("set-desired web 6"), "6/6/8", "2/6/8"},
+		{"to its size, if a scale-in has ended at the override's minimum", 6, unset, func(s ordered) {
+			s.Write(func(tx *fsm.Tx) { // as the start and the end of a window leave it
+				tx.ChangeGroup(s.Group("web").UID, func(g *autoscaling.Group) bool {
+					g.Override = new(*g.Override)
+					g.Override.Held = 8
+					return true
+				})
+			})
+		}, "6/6/8", "2/4/8"},
 		{"to its size and what was attached", 6, unset,
 			script("machine own address=10.9.0.1; attach web machines=own; drive"), "6/7/8", "2/5/8"},
 		{"to its size less what was removed", 0, 2, script("remove web instances=i4 decrement; drive"), "0/1/2", "2/3/8"},
