@@ -63,7 +63,7 @@ func (d *days) checkVictim(w *worker) {
 // checkKill judges G3 when a worker that runs is killed.
 func (d *days) checkKill(w *worker) {
 	f := &d.files
-	hasFailed := w.wasUnhealthy || w.flaw != works || d.trouble.isRecent()
+	hasFailed := w.wasUnhealthy || w.flaw != works || d.trouble.isRecent() || d.trouble.coversStartOf(w)
 	isExempt := hasFailed && !w.hasSignalMark
 	hasNoWork := !w.isBusy() && !w.hasSignalMark
 	switch waited := time.Since(w.signalTime); {

@@ -21,6 +21,11 @@ type trouble struct {
 
 func (t *trouble) isRecent() bool { return isAhead(t.end.Add(time.Minute)) }
 
+// coversStartOf reports whether the worker may have failed its launch. A hook can put its end long after the trouble's.
+func (t *trouble) coversStartOf(w *worker) bool {
+	return w.started.After(t.end.Add(-t.length)) && w.started.Before(t.end)
+}
+
 // checkHealth judges G6, until an instance leaves for another reason or the group grows, or shrinks to one.
 func (d *days) checkHealth() {
 	t := &d.trouble

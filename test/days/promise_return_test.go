@@ -72,7 +72,7 @@ func (d *days) checkReturnByClock() {
 	window := f.windowSize()
 	if window > 0 && f.has(sizeSchedule, ruleSchedule) { // the next task takes over
 		d.setSize = max(d.setSize, window)
-	} else if window > 0 && d.setSize <= window { // a window is a minimum, and a person may ask for more
+	} else if window > 0 && d.setSize <= window && d.bounded(window) >= d.setSize { // a person may ask for more than a window
 		d.setSize = 0
 	}
 	if d.desired > d.bounded(max(window, d.setSize)) {
