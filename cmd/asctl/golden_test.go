@@ -170,7 +170,7 @@ func TestCommands(t *testing.T) {
 			ordered.TimedPause = order
 			ordered.Override = &pb.Group_Override{MinSize: new(int32(20)), MaxSize: new(int32(20)), Order: order}
 			return known().answer("OverrideGroup", ordered, nil).answer("ClearGroupOverride", group, nil).answer("PauseGroup", ordered, nil).
-				answer("ListGroups", &pb.ListGroupsResponse{Groups: []*pb.Group{ordered, group.(*pb.Group)}}, nil)
+				answer("ListGroups", &pb.ListGroupsResponse{Groups: []*pb.Group{ordered}}, nil)
 		}, []string{
 			"group override web --min 20 --for 2h --reason sale", "group override web --max 0 --until 2030-01-01T08:00:00+01:00",
 			"group override web --clear --dry-run", "group pause web --for 30m", "group list",

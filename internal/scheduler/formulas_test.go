@@ -39,7 +39,6 @@ type formulaWorld struct {
 }
 
 func withFormulas(t *testing.T, desired int32, test func(*testing.T, formulaWorld)) {
-	tier.Long(t)
 	bubble.Test(t, func(t *testing.T) {
 		cpu, queue := &fixedCPU{Cloud: newCloud(t)}, &fakeQueue{}
 		queue.has(0)
@@ -103,6 +102,7 @@ func (w formulaWorld) followFormula(text string, inputs ...autoscaling.MetricInp
 func refuseConnection(context.Context) (float64, error) { return 0, errors.New("connection refused") }
 
 func TestAFormulaHoldsWorkersBackWhileTheDatabaseIsBusy(t *testing.T) {
+	tier.Long(t)
 	withFormulas(t, 2, func(t *testing.T, w formulaWorld) {
 		w.cpu.percent.Store(93)
 		w.queue.has(120)
@@ -122,6 +122,7 @@ func TestAFormulaHoldsWorkersBackWhileTheDatabaseIsBusy(t *testing.T) {
 }
 
 func TestARuleHoldsItsGroupWhileItsFormulaIsNoLoad(t *testing.T) {
+	tier.Long(t)
 	withFormulas(t, 4, func(t *testing.T, w formulaWorld) {
 		w.followFormula("100 / jobs - 10", jobsInput)
 		w.wantAfter(15*time.Minute, 4, w.ruleReason, "100 / jobs - 10 is +Inf for jobs = 0, which is not a finite number")
@@ -131,6 +132,7 @@ func TestARuleHoldsItsGroupWhileItsFormulaIsNoLoad(t *testing.T) {
 }
 
 func TestATrackingRuleFollowsAFormula(t *testing.T) {
+	tier.Long(t)
 	withFormulas(t, 1, func(t *testing.T, w formulaWorld) {
 		w.queue.has(50)
 		rule := tracks(10, false)
@@ -143,6 +145,7 @@ func TestATrackingRuleFollowsAFormula(t *testing.T) {
 }
 
 func TestAlarmsCompareAFormula(t *testing.T) {
+	tier.Long(t)
 	withFormulas(t, 2, func(t *testing.T, w formulaWorld) {
 		long := func() string { return w.View().AlarmTask(w.web, "long").StateReason.String() }
 		w.cpu.percent.Store(93)
