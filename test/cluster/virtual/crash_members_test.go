@@ -112,8 +112,8 @@ var memberJourneys = []journey{
 			afterStep(autoscaling.StepHooks),
 			afterState(autoscaling.InService),
 		}},
-	{name: "attachment abandoned", machines: 2, guests: 1, live: 2, end: autoscaling.ActivityFailed, program: saying(autoscaling.ResultAbandon), after: liveOn(2, serves, serves),
-		before: func(w *World) { // another is launched in its place
+	{name: "attachment abandoned", machines: 1, guests: 1, live: 1, end: autoscaling.ActivityFailed, program: saying(autoscaling.ResultAbandon), after: liveOn(2, serves),
+		before: func(w *World) { // the desired capacity falls again, so none is launched in its place
 			withGuests(w)
 			w.Settle(patience)
 			w.Hook("web", "second", autoscaling.TransitionLaunching, nil)
