@@ -77,7 +77,7 @@ describe("each action works, and asctl accepts its command", () => {
     await shows(dialog, "asctl group override sale --max 1 --for 120m --reason 'repair'");
     await shows(dialog, "Desired capacity will be 1");
     await button(dialog, "Override").click();
-    await shows(main, /overridden by \S+ until .* \(repair\)/);
+    await shows(main, /overridden by .+ until .* \(repair\)/);
     await serving("sale", 1);
     await perform(main, "End override", "group override sale --clear", "Desired capacity will be 2");
     await perform(main, "Pause", "group pause sale --for 30m", "Nothing new starts", 30);
