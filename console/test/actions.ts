@@ -81,7 +81,7 @@ describe("each action works, and asctl accepts its command", () => {
     await serving("sale", 1);
     await perform(main, "End override", "group override sale --clear", "Desired capacity will be 2");
     await perform(main, "Pause", "group pause sale --for 30m", "Nothing new starts", 30);
-    await shows(main, /paused by \S+ until/);
+    await shows(main, /paused by .+ until/);
   });
 
   test("in another namespace; a refusal or a closed dialog changes nothing", async () => {
