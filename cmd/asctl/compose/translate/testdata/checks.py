@@ -11,7 +11,7 @@ import subprocess
 import sys
 import tempfile
 import time
-from datetime import datetime, timedelta
+from datetime import timedelta
 from pathlib import Path
 
 from redis import Redis
@@ -117,6 +117,7 @@ def let_time_pass():
 def life():
     worker = start()
     report("idle", 1)
+    await_pop()  # before its first one, RQ exits if Redis fails
     pid = youngest(worker)
     os.kill(pid, signal.SIGSTOP)
     time.sleep(0.5)
@@ -249,8 +250,10 @@ def schedulers():
     queue = Queue("mail", connection=redis)
     with redis.pipeline() as batch:
         for _ in range(5000):
-            queue.enqueue_at(datetime.now(), "checks.work", pipeline=batch)
+            queue.enqueue_in(timedelta(days=1), "checks.work", pipeline=batch)
         batch.execute()
+    # They become due only now: RQ schedules an id outside the batch, and drops one whose job is not stored yet.
+    redis.zunionstore("rq:scheduled:mail", {"rq:scheduled:mail": 0})
     while redis.zcard("rq:scheduled:mail"):
         time.sleep(0.1)
     time.sleep(5)
