@@ -124,10 +124,16 @@ func (n *Node) dialectHandler() rest.Claimant {
 		return nil
 	}
 	config := n.config.DialectConfig()
+	unused := func(provider string) (field string, ignored bool) {
+		return n.platform.UnusedField(&autoscaling.Template{Provider: provider, InstanceTypes: []autoscaling.InstanceType{{Type: "any"}}})
+	}
 	config.RejectsTypes = func(provider string) bool {
-		typed := autoscaling.Template{Provider: provider, InstanceTypes: []autoscaling.InstanceType{{Type: "any"}}}
-		field, ignored := n.platform.UnusedField(&typed)
+		field, ignored := unused(provider)
 		return field != "" && !ignored
+	}
+	config.IgnoresTypes = func(provider string) bool {
+		field, ignored := unused(provider)
+		return field != "" && ignored
 	}
 	return dialects.NewHandler(n.api, config, all.Dialects()...)
 }

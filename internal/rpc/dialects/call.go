@@ -45,6 +45,8 @@ type Call struct {
 	Hooks     pb.LifecycleHookServiceClient
 	Metrics   pb.MetricServiceClient
 
+	Configurations pb.ConfigurationServiceClient
+
 	dialect     string
 	server      *rpc.Server
 	received    []byte // the body as it arrived
@@ -59,6 +61,7 @@ func newCall(h *Handler, dialect string, r *http.Request) *Call {
 	conn := channel{c}
 	c.Groups, c.Instances, c.Rules = pb.NewGroupServiceClient(conn), pb.NewInstanceServiceClient(conn), pb.NewRuleServiceClient(conn)
 	c.Alarms, c.Hooks, c.Metrics = pb.NewAlarmTaskServiceClient(conn), pb.NewLifecycleHookServiceClient(conn), pb.NewMetricServiceClient(conn)
+	c.Configurations = pb.NewConfigurationServiceClient(conn)
 	return c
 }
 

@@ -21,6 +21,8 @@ type Config struct {
 	AcceptEncrypted bool
 	// RejectsTypes reports whether a compute provider takes only sizes. It may be nil.
 	RejectsTypes func(provider string) bool
+	// IgnoresTypes reports whether a compute provider accepts types, but acts only on sizes. It may be nil.
+	IgnoresTypes func(provider string) bool
 
 	fallbacks map[string]InstanceType // those of fallbackTypes that the operator has not defined
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/base64"
 	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -75,6 +76,31 @@ func (c *Call) SetInstanceType(to *pb.Configuration, name string) {
 		to.InstanceTypes = []*pb.InstanceType{{Type: name}}
 	}
 	c.SetNote(to, noteType, name)
+}
+
+// SetInstanceTypes gives a configuration that has its provider the types to try in order. A provider that rejects types
+// gets the size of the first that counts as one instance, and the member is listed as without effect.
+func (c *Call) SetInstanceTypes(to *pb.Configuration, member string, types []*pb.InstanceType) error {
+	if c.RejectsTypes == nil || !c.RejectsTypes(to.GetProvider()) {
+		c.SetInstanceType(to, "")
+		if c.IgnoresTypes != nil && c.IgnoresTypes(to.GetProvider()) {
+			c.SetInstanceType(to, types[0].GetType())
+		}
+		to.InstanceTypes = types
+		return nil
+	}
+	i := slices.IndexFunc(types, func(t *pb.InstanceType) bool {
+		_, known := c.Size(t.GetType())
+		return known && t.GetWeight() <= 1
+	})
+	if i < 0 {
+		return Refuse(member, "needs a type of dialects.instance-types or of the built-in table with the weight 1: "+
+			"the provider %s has sizes, but no instance types", to.GetProvider())
+	}
+	c.SetInstanceType(to, types[i].GetType())
+	c.FitInstanceType(to)
+	c.Keep(to, member, strings.Join(Map(slices.Concat(types[:i], types[i+1:]), (*pb.InstanceType).GetType), ","))
+	return nil
 }
 
 // FitInstanceType replaces a fallback type with its size if the configuration's provider rejects types.

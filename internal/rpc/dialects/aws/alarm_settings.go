@@ -19,18 +19,20 @@ var alarmComparisons = dialects.Enum[pb.AlarmTask_Comparison]{
 
 type alarmSettings struct {
 	metricSelector
-	ExtendedStatistic         string   `as:"spelling"`
-	Period, EvaluationPeriods int32    `as:"required"`
-	DatapointsToAlarm         *int32   `as:"spelling"`
-	Threshold                 float64  `as:"required,spelling"`
-	ComparisonOperator        string   `as:"required"`
-	AlarmActions              []string `as:"spelling"`
-	ActionsEnabled            *bool
+	ExtendedStatistic  string      `as:"spelling"`
+	Metrics            mathQueries `as:"spelling,omitempty"`
+	Period             int32       `as:"omitempty"`
+	EvaluationPeriods  int32       `as:"required"`
+	DatapointsToAlarm  *int32      `as:"spelling"`
+	Threshold          float64     `as:"required,spelling"`
+	ComparisonOperator string      `as:"required"`
+	AlarmActions       []string    `as:"spelling"`
+	ActionsEnabled     *bool
 
 	AlarmDescription, Unit, TreatMissingData, EvaluateLowSampleCountPercentile string `as:"kept"`
 }
 
-// target returns the group of the actions, else that of the dimension, and the rules of the actions.
+// target returns the group of the actions, else that of the dimensions, and the rules of the actions.
 func (s alarmSettings) target(ctx context.Context, c *call) (*pb.Group, []*pb.Rule, error) {
 	var group string
 	var rules []*pb.Rule
@@ -45,8 +47,10 @@ func (s alarmSettings) target(ctx context.Context, c *call) (*pb.Group, []*pb.Ru
 		}
 		rules = append(rules, r)
 	}
-	named, _ := metricSplit(s.Dimensions)
-	group = cmp.Or(group, named)
+	group, err := metricGroup(ctx, c, group, s.selectors())
+	if err != nil {
+		return nil, nil, err
+	}
 	if _, _, err := s.metric(group); err != nil {
 		return nil, nil, err
 	}
@@ -54,11 +58,31 @@ func (s alarmSettings) target(ctx context.Context, c *call) (*pb.Group, []*pb.Ru
 	return g, rules, err
 }
 
+// selectors returns all metrics that the alarm names.
+func (s alarmSettings) selectors() []metricSelector {
+	s.Statistic = cmp.Or(s.Statistic, s.ExtendedStatistic)
+	return append(s.Metrics.selectors(), s.metricSelector)
+}
+
+func (s alarmSettings) period() int32 {
+	if len(s.Metrics) > 0 {
+		return s.Metrics.period()
+	}
+	return s.Period
+}
+
 func (s alarmSettings) metric(group string) (_ *pb.Metric, divisor float64, _ error) {
-	if len(s.AlarmActions) == 0 && s.isUnmeasured() { // it stays without data, and nothing depends on it
+	s.Statistic = cmp.Or(s.Statistic, s.ExtendedStatistic)
+	switch {
+	case len(s.Metrics) > 0 && (s.isSent() || s.Period != 0):
+		return nil, 0, dialects.Refuse("Metrics", "cannot be sent with Namespace, MetricName, Dimensions, Period or a statistic")
+	case len(s.Metrics) > 0:
+		m, err := s.Metrics.native("Metrics", group)
+		return m, 1, err
+	case len(s.AlarmActions) == 0 && s.isUnmeasured(): // it stays without data, and nothing depends on it
 		s.Namespace = metricUnmeasured + s.Namespace
 	}
-	return s.native("", cmp.Or(s.Statistic, s.ExtendedStatistic), group, s.Period)
+	return s.native("", s.Statistic, group, s.Period)
 }
 
 func (s alarmSettings) check() error {
@@ -67,12 +91,12 @@ func (s alarmSettings) check() error {
 		return dialects.Refuse("ExtendedStatistic", "cannot be sent with Statistic")
 	case !slices.Contains([]string{"", "missing", "ignore", "notbreaching"}, strings.ToLower(s.TreatMissingData)):
 		return dialects.Refuse("TreatMissingData", "must be missing, ignore or notBreaching: missing data never breaches a threshold")
-	case s.Period < 1:
+	case s.period() < 1:
 		return dialects.Refuse("Period", "must be at least 1")
 	}
 	// The native API only warns of an alarm that looks back further than samples are kept.
 	return autoscaling.ValidateCondition(&autoscaling.AlarmTask{
-		Period: time.Duration(s.Period) * time.Second, EvaluationPeriods: s.EvaluationPeriods,
+		Period: time.Duration(s.period()) * time.Second, EvaluationPeriods: s.EvaluationPeriods,
 	})
 }
 
@@ -88,14 +112,12 @@ func (s alarmSettings) write(c *call, a *pb.AlarmTask, group string, rules []*pb
 	if err != nil {
 		return err
 	}
-	a.Metric, a.Period, a.Comparison, a.Threshold = m, dialects.Duration(&s.Period), comparison, new(s.Threshold/divisor)
+	a.Metric, a.Period, a.Comparison, a.Threshold = m, dialects.Duration(new(s.period())), comparison, new(s.Threshold/divisor)
 	a.EvaluationPeriods, a.DatapointsToAlarm = &s.EvaluationPeriods, cmp.Or(s.DatapointsToAlarm, &s.EvaluationPeriods)
 	a.Enabled = cmp.Or(s.ActionsEnabled, new(true))
-	c.Forget(a)
+	c.ForgetMembers(a)
 	c.Remember(a, s)
-	if _, others := metricSplit(s.Dimensions); metricKnown(m).isCount { // all pools of the group are measured
-		c.Keep(a, "Dimensions.*", strings.TrimPrefix(others, ","))
-	}
+	metricKeepPools(c, a, s.selectors())
 	return nil
 }
 
@@ -105,9 +127,16 @@ func alarmSettingsOf(ctx context.Context, c *call, a *pb.AlarmTask, views groupV
 		return s, err
 	}
 	c.Recall(a, &s)
-	s.Period, s.EvaluationPeriods = int32(a.GetPeriod().GetSeconds()), a.GetEvaluationPeriods()
+	period := int32(a.GetPeriod().GetSeconds())
+	s.Metrics.setPeriod(period)
+	if len(s.Metrics) == 0 {
+		s.Period = period
+	}
+	s.EvaluationPeriods = a.GetEvaluationPeriods()
 	s.ComparisonOperator, s.ActionsEnabled = alarmComparisons.Word(a.GetComparison()), new(a.GetEnabled())
-	if m, _, err := s.metric(g.name); err != nil || !metricsEqual(m, a.GetMetric()) {
+	if m, _, err := s.metric(g.name); err != nil || !dialects.MetricsEqual(m, a.GetMetric()) {
+		s.Metrics = nil
+		s.Period = period
 		s.metricSelector, s.ExtendedStatistic = metricSelectorOf(a.GetMetric(), g.name), ""
 		if strings.HasPrefix(s.Statistic, "p") {
 			s.Statistic, s.ExtendedStatistic = "", s.Statistic

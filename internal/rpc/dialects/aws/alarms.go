@@ -47,12 +47,14 @@ func putAlarm(ctx context.Context, c *call, in struct {
 	if err != nil {
 		return none{}, err
 	}
+	was := alarms[in.AlarmName]
 	write := func(a *pb.AlarmTask) error {
 		c.SetName(a, in.AlarmName)
-		alarmAddTags(a, in.Tags)
+		if was.GetExternalNames()["aws"] == "" { // AWS ignores the tags of an alarm that exists
+			alarmAddTags(a, in.Tags)
+		}
 		return in.write(c, a, c.NameOf(group), rules)
 	}
-	was := alarms[in.AlarmName]
 	// A task that only has the same id is not this alarm: ids are unique only in their group.
 	if was.GetExternalNames()["aws"] == "" || dialects.GroupOf(was.GetName()) == group.GetName() {
 		_, err = dialects.Put(ctx, c, group.GetName(), in.AlarmName, write)

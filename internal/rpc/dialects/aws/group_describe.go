@@ -77,7 +77,7 @@ func (g *groupView) describe(c *call, all configurations, instances []*pb.Instan
 			groupSpelling:                    g.spelling,
 		},
 	}
-	d.LaunchConfigurationName, d.LaunchTemplate = all.ofGroup(g.Group)
+	d.launchSource = all.ofGroup(g.Group)
 	d.WarmPoolConfiguration, d.WarmPoolSize = warmPoolOf(c, g.Group), warmSize(g.Group)
 	d.VPCZoneIdentifier = cmp.Or(d.VPCZoneIdentifier, new(""))
 	d.TrafficSources = d.sources()

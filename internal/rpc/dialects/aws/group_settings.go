@@ -13,8 +13,7 @@ import (
 
 // groupSettings are the members that CreateAutoScalingGroup and UpdateAutoScalingGroup share.
 type groupSettings struct {
-	LaunchConfigurationName           string
-	LaunchTemplate                    *launchTemplateSpecification
+	launchSource
 	MinSize, MaxSize, DesiredCapacity *int32
 	DefaultCooldown                   *int32
 	DefaultInstanceWarmup             *int32
@@ -89,7 +88,10 @@ func (s groupSettings) apply(ctx context.Context, c *call, g *pb.Group) error {
 		return err
 	}
 	c.Remember(g, s.groupSpelling)
-	return setConfiguration(ctx, c, g, s.LaunchConfigurationName, s.LaunchTemplate)
+	if s.isSent() {
+		endTrial(c, g)
+	}
+	return s.launchSource.apply(ctx, c, g)
 }
 
 // applyZones sets the zones of the subnets, or else those that were sent. Zones that are sent back as they were described

@@ -1,6 +1,7 @@
 package aws
 
 import (
+	"cmp"
 	"context"
 
 	"google.golang.org/protobuf/proto"
@@ -97,13 +98,22 @@ type createGroupRequest struct {
 }
 
 func createGroup(ctx context.Context, c *call, in createGroupRequest) (none, error) {
+	_, err := in.create(ctx, c)
+	if err != nil && in.MixedInstancesPolicy != nil {
+		err = mixedSweep(ctx, c, in.AutoScalingGroupName, err)
+	}
+	return none{}, err
+}
+
+func (in createGroupRequest) create(ctx context.Context, c *call) (none, error) {
 	switch {
 	case in.MinSize == nil || in.MaxSize == nil:
 		return none{}, dialects.Refuse("MinSize and MaxSize", "are required")
-	case in.LaunchConfigurationName == "" && in.LaunchTemplate == nil:
-		return none{}, dialects.Refuse("LaunchTemplate or LaunchConfigurationName", "is required")
+	case !in.isSent():
+		return none{}, dialects.Refuse("MixedInstancesPolicy, LaunchTemplate or LaunchConfigurationName", "is required")
 	}
 	g := &pb.Group{ZoneRebalance: pb.Group_ON, HealthCheck: &pb.HealthCheck{KeepFailing: true}}
+	g.Name = c.Group(dialects.ID(in.AutoScalingGroupName))
 	if err := in.apply(ctx, c, g); err != nil {
 		return none{}, err
 	}
@@ -130,25 +140,38 @@ func updateGroup(ctx context.Context, c *call, in struct {
 	groupRequest
 	groupSettings
 }) (none, error) {
-	return groupEdit(ctx, c, in.groupRequest, func(g *pb.Group) error {
+	if in.isSent() {
+		if err := releaseTrial(ctx, c, in.groupRequest); err != nil {
+			return none{}, err
+		}
+	}
+	_, err := groupEdit(ctx, c, in.groupRequest, func(g *pb.Group) error {
 		before := proto.CloneOf(g)
 		err := in.apply(ctx, c, g)
 		// A change of desired alone must stay one: the role operator may make no other.
 		if before.DesiredCapacity = g.DesiredCapacity; c.Note(g, maintenanceBorrowed) != "" && !refreshRuns(g) && !proto.Equal(before, g) {
 			maintenanceOf(c, g).write(c, g)
 		}
+		if before.GetMaxSize() != g.GetMaxSize() {
+			err = cmp.Or(err, warmFollowMaxSize(c, g))
+		}
 		return err
 	})
+	if in.isSent() {
+		err = mixedSweep(ctx, c, in.AutoScalingGroupName, err)
+	}
+	return none{}, err
 }
 
 func deleteGroup(ctx context.Context, c *call, in struct {
 	groupRequest
 	ForceDelete bool
 }) (none, error) {
-	return groupCall(ctx, c, in.groupRequest, func(name string) (*pb.Activity, error) {
+	_, err := groupCall(ctx, c, in.groupRequest, func(name string) (*pb.Activity, error) {
 		a, err := c.Groups.DeleteGroup(ctx, &pb.DeleteGroupRequest{Name: name, Force: in.ForceDelete, SkipHooks: in.ForceDelete})
 		return a, dialects.Unless(err, autoscaling.GroupIsDeleting)
 	})
+	return none{}, mixedSweep(ctx, c, in.AutoScalingGroupName, err)
 }
 
 func setDesiredCapacity(ctx context.Context, c *call, in struct {

@@ -231,7 +231,7 @@ func TestGroupRefusalsChangeNothing(t *testing.T) {
 
 		create + "InstanceId=i-1":    "InstanceId is not supported",
 		create + "DesiredCapacity=2": "DesiredCapacity 2 must be between",
-		create + "MixedInstancesPolicy.InstancesDistribution.SpotMaxPrice=1":                                 "MixedInstancesPolicy is not supported",
+		create + "MixedInstancesPolicy.InstancesDistribution.SpotMaxPrice=1":                                 "MixedInstancesPolicy cannot be sent with",
 		create + "TargetGroupARNs.member.1=web":                                                              "TargetGroupARNs must have the form",
 		create + "LoadBalancerNames.member.1=nope":                                                           "nope",
 		create + tag + "web":                                                                                 "Tags.ResourceId",

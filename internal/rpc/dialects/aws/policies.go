@@ -93,6 +93,9 @@ func putPolicy(ctx context.Context, c *call, in struct {
 	policySettings
 }) (policyResult, error) {
 	g, err := findGroup(ctx, c, in.AutoScalingGroupName)
+	if err == nil {
+		_, err = metricGroup(ctx, c, c.NameOf(g), in.TargetTrackingConfiguration.custom().Metrics.selectors())
+	}
 	if err != nil {
 		return policyResult{}, err
 	}

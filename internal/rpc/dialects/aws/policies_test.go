@@ -165,7 +165,7 @@ func TestPolicyRefusals(t *testing.T) {
 		tracking + "P~PredefinedMetricType=Disk": "PredefinedMetricType must be one of",
 		tracking + "C~Namespace=Shop C~MetricName=Jobs C~Statistic=Average":              "must have AutoScalingGroupName",
 		tracking + "C~Namespace=AWS/SQS C~MetricName=Jobs C~Statistic=Average":           "is not measured",
-		tracking + "C~Metrics.member.1.Id=m1":                                            "Metrics is not supported",
+		tracking + "C~Metrics.member.1.Id=m1":                                            "Metrics.1.Expression or MetricStat",
 		predictive + "ASGNetworkIn":                                                      "MetricSpecifications must have",
 		predictive + "ASGCPUUtilization F~MaxCapacityBreachBehavior=IncreaseMaxCapacity": "must be HonorMaxCapacity",
 	} {

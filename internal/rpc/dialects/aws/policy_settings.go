@@ -97,8 +97,14 @@ func (s policySettings) write(c *call, r *pb.Rule, group string) error {
 	if r.GetLatency() != nil { // DescribePolicies does not list it, so the caller takes the name for unused
 		return dialects.Refuse("PolicyName", "is the name of a latency rule: choose another, or delete that rule")
 	}
+	var was policySettings
+	c.Recall(r, &was)
+	if t := r.GetTargetTracking(); t != nil && was.TargetTrackingConfiguration.custom().period() != nil {
+		t.Period = nil
+	}
 	c.Forget(r)
 	c.Remember(r, s)
+	metricKeepPools(c, r, s.TargetTrackingConfiguration.custom().Metrics.selectors())
 	r.Enabled = cmp.Or(s.Enabled, new(true))
 	if kind != policyKindOf(r) {
 		r.Mode = pb.Rule_ACTIVE

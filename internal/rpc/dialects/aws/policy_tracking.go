@@ -22,8 +22,29 @@ type policyPredefinedMetric struct {
 
 type policyCustomizedMetric struct {
 	metricSelector
-	Unit   string `as:"kept"`
-	Period *int32
+	Unit    string `as:"kept"`
+	Period  *int32
+	Metrics mathQueries `as:"omitempty"`
+}
+
+// custom returns the zero value if there is no such specification. p may be nil.
+func (p *policyTrackingConfiguration) custom() policyCustomizedMetric {
+	if p == nil || p.CustomizedMetricSpecification == nil {
+		return policyCustomizedMetric{}
+	}
+	return *p.CustomizedMetricSpecification
+}
+
+// period returns nil if none was sent.
+func (m policyCustomizedMetric) period() *int32 {
+	return cmp.Or(m.Period, cmp.Or(m.Metrics.periods()...))
+}
+
+func (m policyCustomizedMetric) math(member, group string) (*pb.Metric, error) {
+	if m.isSent() {
+		return nil, dialects.Refuse(member, "cannot be sent with Namespace, MetricName, Dimensions or Statistic")
+	}
+	return m.Metrics.native(member, group)
 }
 
 // metric returns the native metric, and by what the target is divided for it.
@@ -32,6 +53,10 @@ func (p *policyTrackingConfiguration) metric(group string) (_ *pb.Metric, diviso
 	predefined, custom := p.PredefinedMetricSpecification, p.CustomizedMetricSpecification
 	if (predefined == nil) == (custom == nil) {
 		return nil, 0, dialects.Refuse(member+"PredefinedMetricSpecification", "or CustomizedMetricSpecification is required, but not both")
+	}
+	if len(p.custom().Metrics) > 0 {
+		m, err := custom.math(member+"CustomizedMetricSpecification.Metrics", group)
+		return m, 1, err
 	}
 	if custom != nil {
 		return custom.native(member+"CustomizedMetricSpecification.", custom.Statistic, group, metricMinute)
@@ -46,15 +71,14 @@ func (p *policyTrackingConfiguration) write(t *pb.TargetTrackingRule, group stri
 		return err
 	}
 	t.Metric, t.Target, t.Predictive, t.DisableScaleIn = m, new(p.TargetValue/divisor), new(false), p.DisableScaleIn
-	if custom := p.CustomizedMetricSpecification; custom != nil && custom.Period != nil {
-		t.Period = dialects.Duration(custom.Period)
-	}
+	t.Period = cmp.Or(dialects.Duration(p.custom().period()), t.Period)
 	return nil
 }
 
 func policyTrackingOf(t *pb.TargetTrackingRule, sent *policyTrackingConfiguration, group string) *policyTrackingConfiguration {
 	p := cmp.Or(sent, &policyTrackingConfiguration{})
-	if m, _, err := p.metric(group); err != nil || !metricsEqual(m, t.GetMetric()) {
+	p.custom().Metrics.setPeriod(int32(t.GetPeriod().GetSeconds()))
+	if m, _, err := p.metric(group); err != nil || !dialects.MetricsEqual(m, t.GetMetric()) {
 		p = &policyTrackingConfiguration{}
 		if word := metricsPredefined.Word(metricKnown(t.GetMetric())); word != "" {
 			p.PredefinedMetricSpecification = &policyPredefinedMetric{PredefinedMetricType: word}

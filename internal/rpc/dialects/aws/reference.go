@@ -30,6 +30,10 @@ type launchTemplateSpecification struct{ LaunchTemplateId, LaunchTemplateName, V
 
 func isLaunchConfiguration(c *call, m *pb.Configuration) bool { return c.Note(m, launchKindNote) != "" }
 
+func isTemplate(c *call, m *pb.Configuration) bool {
+	return !isLaunchConfiguration(c, m) && c.Note(m, mixedOwner) == ""
+}
+
 func templateID(m *pb.Configuration) string { return "lt-" + strings.ReplaceAll(m.GetUid(), "-", "") }
 
 // templateNumber returns the number under which clients know a version. A change of tags is a native version with the
@@ -66,7 +70,7 @@ func findTemplate(ctx context.Context, c *call, id, name string) (m *pb.Configur
 	switch {
 	case dialects.Unless(err, autoscaling.NotFound) != nil:
 		return nil, err
-	case err != nil || m == nil || isLaunchConfiguration(c, m):
+	case err != nil || m == nil || !isTemplate(c, m):
 		return nil, dialects.Errorf(autoscaling.NotFound, "launch template %.255q was not found", sent).WithCode(code)
 	case id != "" && name != "" && name != c.NameOf(m):
 		return nil, dialects.Refuse("LaunchTemplateName", "is not the name of %s; send only one of them", id)
@@ -108,6 +112,26 @@ func launchVersion(ctx context.Context, c *call, newest *pb.Configuration, numbe
 	return page.Rows[0], nil
 }
 
+// launchSource are the members of which one says what a group launches.
+type launchSource struct {
+	LaunchConfigurationName string
+	LaunchTemplate          *launchTemplateSpecification
+	MixedInstancesPolicy    *mixedPolicy
+}
+
+// apply makes a group launch what was sent, if anything.
+func (s launchSource) apply(ctx context.Context, c *call, g *pb.Group) error {
+	if s.MixedInstancesPolicy == nil {
+		return setConfiguration(ctx, c, g, s.LaunchConfigurationName, s.LaunchTemplate)
+	}
+	if s.LaunchConfigurationName != "" || s.LaunchTemplate != nil && *s.LaunchTemplate != (launchTemplateSpecification{}) {
+		return dialects.Refuse("MixedInstancesPolicy", "cannot be sent with LaunchTemplate or LaunchConfigurationName")
+	}
+	return s.MixedInstancesPolicy.apply(ctx, c, g)
+}
+
+func (s launchSource) isSent() bool { return s != launchSource{} }
+
 // setConfiguration makes a group launch from a launch configuration or a template. It does nothing if neither was sent.
 func setConfiguration(
 	ctx context.Context, c *call, g *pb.Group, launchConfigurationName string, template *launchTemplateSpecification,
@@ -132,11 +156,16 @@ func setConfiguration(
 	default:
 		return nil
 	}
-	if err != nil && dialects.Unless(err, autoscaling.NotFound, autoscaling.InvalidArgument) == nil {
-		return dialects.Errorf(autoscaling.InvalidArgument, "%v", err) // Auto Scaling lacks the codes of EC2
-	}
 	if err == nil {
 		g.Configuration = &pb.Group_ConfigurationReference{Name: dialects.LastID(m.GetName()), Version: version}
+	}
+	return withoutCodeOfEC2(err)
+}
+
+// withoutCodeOfEC2 words an error about a template for Auto Scaling.
+func withoutCodeOfEC2(err error) error {
+	if err != nil && dialects.Unless(err, autoscaling.NotFound, autoscaling.InvalidArgument) == nil {
+		return dialects.Errorf(autoscaling.InvalidArgument, "%v", err)
 	}
 	return err
 }
@@ -183,13 +212,18 @@ func (all configurations) names(key launchKey) launchNames {
 		return names
 	}
 	c, number := all.c, key.version
+	copied := c.Note(m, mixedVersion)
 	if number > 0 {
 		if version, err := all.read(m, number); err == nil {
 			number, names.instanceType = templateNumber(c, version), c.InstanceType(version)
 			names.image, names.tags = cmp.Or(c.Image(version), key.id), instanceTagsOf(c, version)
+			copied = c.Note(version, mixedVersion)
 		}
 	}
-	if isLaunchConfiguration(c, m) {
+	if p := mixedPolicyOf(c, m); p != nil {
+		names.template = p.LaunchTemplate.LaunchTemplateSpecification
+		names.template.Version = copied
+	} else if isLaunchConfiguration(c, m) {
 		names.launchConfiguration = c.NameOf(m)
 	} else {
 		names.template = &launchTemplateSpecification{templateID(m), c.NameOf(m), strconv.Itoa(int(number))}
@@ -198,13 +232,18 @@ func (all configurations) names(key launchKey) launchNames {
 	return names
 }
 
-func (all configurations) ofGroup(g *pb.Group) (launchConfigurationName string, template *launchTemplateSpecification) {
-	names := all.names(launchKey{id: dialects.LastID(g.GetConfiguration().GetName())})
-	if names.template == nil {
-		return names.launchConfiguration, nil
+func (all configurations) ofGroup(g *pb.Group) launchSource {
+	own := ownConfiguration(all.c, g)
+	id := dialects.LastID(own.GetName())
+	if p := mixedPolicyOf(all.c, all.newest[id]); p != nil {
+		return launchSource{MixedInstancesPolicy: p.describe(all.newest[id])}
 	}
-	template = new(*names.template)
-	switch version := g.GetConfiguration().GetVersion(); {
+	names := all.names(launchKey{id: id})
+	if names.template == nil {
+		return launchSource{LaunchConfigurationName: names.launchConfiguration}
+	}
+	template := new(*names.template)
+	switch version := own.GetVersion(); {
 	case version.GetNumberValue() > 0:
 		template.Version = strconv.Itoa(int(version.GetNumberValue()))
 	case version.GetStringValue() == "DEFAULT":
@@ -212,7 +251,7 @@ func (all configurations) ofGroup(g *pb.Group) (launchConfigurationName string, 
 	default:
 		template.Version = templateLatest
 	}
-	return "", template
+	return launchSource{LaunchTemplate: template}
 }
 
 // ofInstance returns a template that the instances of one version share.

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
-	"strings"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -45,11 +43,13 @@ type refreshPreferences struct {
 	SkipMatching, AutoRollback                  bool
 	ScaleInProtectedInstances, StandbyInstances string
 	InstanceWarmup                              *int32
+	AlarmSpecification                          *refreshAlarms
 }
 
 type refreshSettings struct {
-	Strategy    string
-	Preferences *refreshPreferences `as:"spelling"`
+	Strategy             string
+	Preferences          *refreshPreferences   `as:"spelling"`
+	DesiredConfiguration *desiredConfiguration `as:"spelling"`
 }
 
 func (s refreshSettings) check() error {
@@ -72,6 +72,9 @@ func (p *refreshPreferences) write(c *call, g *pb.Group) {
 	r := g.Rollout
 	r.Checkpoints, r.AutoRollback = p.CheckpointPercentages[:max(len(p.CheckpointPercentages)-1, 0)], &p.AutoRollback
 	r.CheckpointDelay, r.BakeTime = dialects.Duration(cmp.Or(p.CheckpointDelay, new(int32))), dialects.Duration(cmp.Or(p.BakeTime, new(int32)))
+	if p.CheckpointDelay == nil && len(r.Checkpoints) > 0 {
+		r.CheckpointDelay = durationpb.New(time.Hour) // the default of AWS
+	}
 }
 
 // warmup returns the warm-up that was sent for the refresh, or else for the group; nil: there is none to wait for.
@@ -88,7 +91,6 @@ type refreshResult struct{ InstanceRefreshId string }
 type refreshRequest struct {
 	groupRequest
 	refreshSettings
-	DesiredConfiguration struct{ LaunchTemplate *launchTemplateSpecification }
 }
 
 // prepare writes the request to the group. It reports whether an earlier attempt has started the refresh.
@@ -103,16 +105,24 @@ func (in refreshRequest) prepare(ctx context.Context, c *call, g *pb.Group) (sta
 	case g.GetState() != pb.Group_ACTIVE:
 		return false, dialects.Errorf(autoscaling.WrongState, "a refresh cannot start while the group is %s", g.GetState())
 	}
+	if err := in.Preferences.checkAlarms(ctx, c, g); err != nil {
+		return false, err
+	}
+	archiveRefresh(c, g)
+	if err := in.DesiredConfiguration.begin(ctx, c, g); err != nil {
+		return false, err
+	}
 	c.Remember(g, in.refreshSettings)
 	in.Preferences.write(c, g)
 	c.SetNote(g, refreshCall, c.NewID("call"))
 	c.SetNote(g, refreshAfter, newest)
 	c.SetNote(g, refreshUnused, "")
-	return false, setConfiguration(ctx, c, g, "", in.DesiredConfiguration.LaunchTemplate)
+	return false, nil
 }
 
 func startRefresh(ctx context.Context, c *call, in refreshRequest) (refreshResult, error) {
 	in.Preferences = cmp.Or(in.Preferences, &refreshPreferences{})
+	in.DesiredConfiguration = cmp.Or(in.DesiredConfiguration, &desiredConfiguration{})
 	g, err := findGroup(ctx, c, in.AutoScalingGroupName)
 	if err := cmp.Or(in.check(), err); err != nil {
 		return refreshResult{}, err
@@ -125,11 +135,17 @@ func startRefresh(ctx context.Context, c *call, in refreshRequest) (refreshResul
 	if err == nil && !started {
 		g, err = in.start(ctx, c, g)
 	}
+	if *in.DesiredConfiguration != (desiredConfiguration{}) {
+		err = mixedSweep(ctx, c, in.AutoScalingGroupName, err)
+	}
 	return refreshResult{refreshOf(c, g).InstanceRefreshId}, err
 }
 
 // start starts the native refresh of a prepared group.
 func (in refreshRequest) start(ctx context.Context, c *call, g *pb.Group) (*pb.Group, error) {
+	if err := in.Preferences.borrowAlarms(ctx, c, g); err != nil {
+		return g, err
+	}
 	request := &pb.RefreshGroupRequest{Name: g.GetName(), All: !in.Preferences.SkipMatching, Warmup: in.Preferences.warmup(g)}
 	_, err := c.Groups.RefreshGroup(ctx, request)
 	if err := dialects.Unless(err, autoscaling.NoChange); err != nil {
@@ -168,55 +184,4 @@ func rollBackRefresh(ctx context.Context, c *call, in groupRequest) (refreshResu
 	return refreshEnd(ctx, c, in, func(name string) (*pb.Group, error) {
 		return c.Groups.RollbackGroup(ctx, &pb.RollbackGroupRequest{Name: name})
 	})
-}
-
-type refreshDescription struct {
-	InstanceRefreshId, AutoScalingGroupName, Status, StatusReason string
-	StartTime, EndTime                                            time.Time
-	PercentageComplete, InstancesToUpdate                         int32
-	refreshSettings
-}
-
-// refreshOf describes the newest refresh. Its id is empty if there is none.
-func refreshOf(c *call, g *pb.Group) refreshDescription {
-	f, after := g.GetRefresh(), c.Note(g, refreshAfter)
-	d := refreshDescription{AutoScalingGroupName: c.NameOf(g), refreshSettings: refreshSettings{Strategy: "Rolling"}, PercentageComplete: 100}
-	unused, err := time.Parse(time.RFC3339Nano, c.Note(g, refreshUnused))
-	switch {
-	case err == nil && after == refreshID(g, f.GetId()):
-		c.Recall(g, &d.refreshSettings)
-		d.InstanceRefreshId, d.Status, d.StatusReason = refreshID(g, unused.UnixNano()), "Successful", "no instance needs to be replaced"
-		d.StartTime, d.EndTime = unused, unused
-	case f != nil:
-		reasons := []string{f.GetMessage()}
-		if err != nil && after == refreshID(g, f.GetId()-1) { // else asctl has started it
-			c.Recall(g, &d.refreshSettings)
-		}
-		if n := f.GetSkipped(); n > 0 {
-			reasons = append(reasons, fmt.Sprintf("%d of the instances were skipped: they are protected, on standby or attached", n))
-		}
-		d.InstanceRefreshId, d.Status = refreshID(g, f.GetId()), refreshStatuses[f.GetState()]
-		d.StatusReason = strings.Join(slices.DeleteFunc(reasons, func(reason string) bool { return reason == "" }), "; ")
-		d.StartTime, d.EndTime, d.InstancesToUpdate = dialects.Time(f.GetStartTime()), dialects.Time(f.GetEndTime()), f.GetRemaining()
-		if f.GetState() != pb.Refresh_SUCCESSFUL {
-			d.PercentageComplete = 100 * f.GetReplaced() / max(f.GetReplaced()+f.GetRemaining(), 1)
-		}
-	}
-	return d
-}
-
-func describeRefreshes(ctx context.Context, c *call, in struct {
-	groupRequest
-	InstanceRefreshIds []string
-	groupPaging
-}) (out struct{ InstanceRefreshes []refreshDescription }, _ error) {
-	g, err := findGroup(ctx, c, in.AutoScalingGroupName)
-	if err != nil {
-		return out, err
-	}
-	rows := slices.DeleteFunc([]refreshDescription{refreshOf(c, g)}, func(d refreshDescription) bool {
-		return d.InstanceRefreshId == "" || !selects(in.InstanceRefreshIds, d.InstanceRefreshId)
-	})
-	out.InstanceRefreshes, _, err = groupPage(rows, in.groupPaging, 1)
-	return out, err
 }

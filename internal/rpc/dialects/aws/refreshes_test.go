@@ -34,7 +34,7 @@ func TestRefreshesStartAndEnd(t *testing.T) {
 	f.wantEchoed(describe(first), preferences+" Status=InProgress InstancesToUpdate=2 PercentageComplete=0")
 	f.wantNative(f.native(), "min_healthy_percent:0 max_healthy_percent:100 checkpoints:50checkpoint_delay:{seconds:7} bake_time:{} "+
 		"auto_rollback:false number_value:1")
-	f.wantTexts(describe(unused), "Status")
+	f.wantTexts(describe(unused), "Status", "Successful")
 	f.webRefuses("InstanceRefreshInProgress", first, "StartInstanceRefresh", "")
 	f.wantTexts(f.web("CancelInstanceRefresh", ""), "InstanceRefreshId", first)
 	f.wantTexts(describe(first), "Status", "Cancelled")

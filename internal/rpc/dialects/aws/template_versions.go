@@ -46,6 +46,9 @@ func createTemplateVersion(ctx context.Context, c *call, in templateVersionCreat
 	if err == nil {
 		m, err = dialects.Update(ctx, c, m.GetName(), func(m *pb.Configuration) error { return in.change(ctx, c, m) })
 	}
+	if err == nil {
+		err = mixedFollow(ctx, c, m)
+	}
 	return templateVersionResult{templateVersionOf(c, m, templateNumber(c, m))}, err
 }
 
@@ -84,11 +87,17 @@ func templateRevert(ctx context.Context, c *call, m *pb.Configuration, version s
 	if err != nil || source == m {
 		return err
 	}
+	replaceContent(m, source)
+	return nil
+}
+
+// replaceContent gives a configuration all of source but its identity. It changes source.
+func replaceContent(m, source *pb.Configuration) {
+	source.Name, source.Ari, source.Uid, source.CreateTime = m.Name, m.Ari, m.Uid, m.CreateTime
 	source.Version, source.Digest, source.UpdateTime, source.Etag = m.Version, m.Digest, m.UpdateTime, m.Etag
 	source.DefaultVersion, source.ExternalNames = m.DefaultVersion, m.ExternalNames
 	proto.Reset(m)
 	proto.Merge(m, source)
-	return nil
 }
 
 func findTemplateVersion(ctx context.Context, c *call, newest *pb.Configuration, version string) (*pb.Configuration, error) {
@@ -119,7 +128,7 @@ func describeTemplateVersions(ctx context.Context, c *call, in templateVersionQu
 	}
 	templates, err := dialects.List(ctx, c, dialects.Query[*pb.Configuration]{
 		Parent: c.Namespace(), Size: cmp.Or(in.MaxResults, templatePageSize), Token: in.NextToken,
-		Keep: func(m *pb.Configuration) bool { return !isLaunchConfiguration(c, m) },
+		Keep: func(m *pb.Configuration) bool { return isTemplate(c, m) },
 	})
 	in.MaxResults, in.NextToken, out.NextToken = 0, "", templates.Next
 	for _, m := range templates.Rows {

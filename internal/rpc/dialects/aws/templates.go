@@ -90,7 +90,7 @@ func describeTemplates(ctx context.Context, c *call, in templateQuery) (template
 		dialects.Map(in.LaunchTemplateNames, func(name string) templateReference { return templateReference{LaunchTemplateName: name} })...)
 	page, err := listOrFind(ctx, c, dialects.Query[*pb.Configuration]{
 		Parent: c.Namespace(), Size: cmp.Or(in.MaxResults, templatePageSize), Token: in.NextToken,
-		Keep: func(m *pb.Configuration) bool { return !isLaunchConfiguration(c, m) && matches(m) },
+		Keep: func(m *pb.Configuration) bool { return isTemplate(c, m) && matches(m) },
 	}, names, func(r templateReference) (*pb.Configuration, error) { return r.find(ctx, c) })
 	return templatePage{dialects.Map(page.Rows, func(m *pb.Configuration) templateSummary { return templateSummaryOf(c, m) }), page.Next}, err
 }
@@ -108,6 +108,9 @@ func modifyTemplate(ctx context.Context, c *call, in templateModification) (temp
 			m.DefaultVersion, err = templateVersionNumber(c, m, cmp.Or(in.DefaultVersion, templateDefault))
 			return err
 		})
+	}
+	if err == nil {
+		err = mixedFollow(ctx, c, m)
 	}
 	return templateResult{templateSummaryOf(c, m)}, err
 }

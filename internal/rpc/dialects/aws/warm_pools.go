@@ -71,6 +71,14 @@ func (w warmPoolConfiguration) write(c *call, g *pb.Group) error {
 	return err
 }
 
+// warmFollowMaxSize resizes a pool whose size follows from the group's MaxSize.
+func warmFollowMaxSize(c *call, g *pb.Group) error {
+	if w := warmPoolOf(c, g); w != nil && w.MaxGroupPreparedCapacity == nil {
+		return w.write(c, g)
+	}
+	return nil
+}
+
 func putWarmPool(ctx context.Context, c *call, in struct {
 	groupRequest
 	warmPoolConfiguration

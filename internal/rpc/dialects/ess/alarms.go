@@ -47,32 +47,34 @@ type expression struct {
 
 type alarmMembers struct {
 	expression
-	Name, MetricType, Effective           string
-	EvaluationCount                       *int32
-	AlarmActions                          []string     `in:"AlarmAction" item:"AlarmAction"`
-	Dimensions                            []dimension  `in:"Dimension" item:"Dimension"`
-	Expressions                           []expression `in:"Expression" item:"Expression"`
-	Description, ExpressionsLogicOperator *string      `as:"kept"`
-	GroupId                               *int32       `as:"kept"`
+	Name, MetricType, Effective string
+	EvaluationCount             *int32
+	AlarmActions                []string     `in:"AlarmAction" item:"AlarmAction"`
+	Dimensions                  []dimension  `in:"Dimension" item:"Dimension"`
+	Expressions                 []expression `in:"Expression" item:"Expression"`
+	ExpressionsLogicOperator    *string
+	Description                 *string `as:"kept"`
+	GroupId                     *int32  `as:"kept"`
 }
 
 // apply sets the members of an alarm in the group with a full name.
 func (in alarmMembers) apply(ctx context.Context, c *call, group string, a *pb.AlarmTask) error {
-	if len(in.Expressions) > 1 {
-		return dialects.Refuse("Expressions", "must have one item: an alarm watches one metric")
-	}
-	e := cmp.Or(in.Expressions...)
+	several := conditionsOf(c, a)
+	period := cmp.Or(cmp.Or(dialects.Map(in.Expressions, func(e expression) *int32 { return e.Period })...), in.Period)
 	c.Remember(a, in)
-	a.Period = cmp.Or(dialects.Duration(e.Period), dialects.Duration(in.Period), a.Period)
+	a.Period = cmp.Or(dialects.Duration(period), a.Period)
 	if in.EvaluationCount != nil {
 		a.EvaluationPeriods, a.DatapointsToAlarm = in.EvaluationCount, in.EvaluationCount
 	}
-	m := metric{in.MetricType, cmp.Or(e.MetricName, in.MetricName), in.Dimensions}
-	scale, err := m.set(c, a, idOf(group), a.Metric, &a.Threshold, cmp.Or(e.Threshold, in.Threshold))
-	err = cmp.Or(err, only("Effective", strings.TrimSpace(in.Effective), always),
-		setWord(&a.Comparison, comparisons, "ComparisonOperator", cmp.Or(e.ComparisonOperator, in.ComparisonOperator)),
-		setWord(&a.Metric.Statistic, statistics, "Statistics", cmp.Or(e.Statistics, in.Statistics)))
-	if cmp.Or(e.Period, in.Period, in.EvaluationCount) != nil { // the native API only warns
+	var err error
+	scale := 0.0 // a formula has none
+	if len(in.Expressions) > 1 || len(several.Expressions) > 0 && len(in.Expressions) == 0 && in.MetricName == "" {
+		err = in.setConditions(c, idOf(group), a, several)
+	} else {
+		scale, err = in.setCondition(c, idOf(group), a, several)
+	}
+	err = cmp.Or(err, only("Effective", strings.TrimSpace(in.Effective), always))
+	if cmp.Or(period, in.EvaluationCount) != nil { // the native API only warns
 		window := autoscaling.AlarmTask{Period: a.Period.AsDuration(), EvaluationPeriods: a.GetEvaluationPeriods()}
 		err = cmp.Or(err, autoscaling.ValidateCondition(&window))
 	}
@@ -89,6 +91,25 @@ func (in alarmMembers) apply(ctx context.Context, c *call, group string, a *pb.A
 	return refuseSteps(ctx, c, group, a.Rules)
 }
 
+// setCondition gives an alarm one expression, and returns the scale of its metric. If it had several, the first
+// has what was not sent.
+func (in alarmMembers) setCondition(c *call, group string, a *pb.AlarmTask, several conditions) (float64, error) {
+	e, first := cmp.Or(in.Expressions...), cmp.Or(several.Expressions...)
+	if first.MetricName != "" {
+		a.Metric = &pb.Metric{}
+		in.MetricType = cmp.Or(in.MetricType, several.MetricType)
+		if in.Dimensions == nil {
+			in.Dimensions = several.Dimensions
+		}
+	}
+	c.Remember(a, conditions{Expressions: []expression{}, ExpressionsLogicOperator: *cmp.Or(in.ExpressionsLogicOperator, new(""))})
+	m := metric{in.MetricType, cmp.Or(e.MetricName, in.MetricName, first.MetricName), in.Dimensions}
+	scale, err := m.set(c, a, group, a.Metric, &a.Threshold, cmp.Or(e.Threshold, in.Threshold, first.Threshold))
+	comparison := cmp.Or(e.ComparisonOperator, in.ComparisonOperator, first.ComparisonOperator)
+	return scale, cmp.Or(err, setWord(&a.Comparison, comparisons, "ComparisonOperator", comparison),
+		setWord(&a.Metric.Statistic, statistics, "Statistics", cmp.Or(e.Statistics, in.Statistics, first.Statistics)))
+}
+
 // ruleInGroup returns the native id of the rule in an ARI, which must be of the group with a full name.
 func ruleInGroup(c *call, member, ari, group string) (string, error) {
 	name, err := ruleOfARI(c, member, ari)
@@ -103,7 +124,7 @@ func refuseSteps(ctx context.Context, c *call, group string, actions []string) e
 	page, err := dialects.List(ctx, c, dialects.Query[*pb.Rule]{Parent: group, Keep: func(r *pb.Rule) bool { return r.GetStep() != nil }})
 	for _, r := range page.Rows {
 		if slices.Contains(dialects.Map(actions, dialects.LastID), dialects.LastID(r.Name)) {
-			return dialects.Refuse("AlarmActions", "must not have a step rule if the metric is network traffic")
+			return dialects.Refuse("AlarmActions", "must not have a step rule if the metric is network traffic, or with several expressions")
 		}
 	}
 	return err
@@ -190,6 +211,12 @@ func alarmOf(c *call, a *pb.AlarmTask) alarm {
 	}
 	out.Name, out.MetricType, out.Dimensions, out.Effective = c.NameOf(a), m.MetricType, m.Dimensions, always
 	out.EvaluationCount, out.Expressions = a.EvaluationPeriods, []expression{out.expression}
+	if s := conditionsOf(c, a); len(s.Expressions) > 0 {
+		out.expression = s.Expressions[0]
+		out.Expressions = s.Expressions
+		out.MetricType = s.MetricType
+		out.Dimensions = s.Dimensions
+	}
 	out.AlarmActions = dialects.Map(a.Rules, func(rule string) string { return ari(c, ruleBeside(a.Name, rule)) })
 	return out
 }

@@ -100,7 +100,6 @@ func (in configurationMembers) apply(ctx context.Context, c *call, conf *pb.Conf
 	c.Remember(conf, in)
 	if len(in.InstanceTypes) > 0 {
 		c.SetInstanceType(conf, in.InstanceTypes[0])
-		c.Keep(conf, "InstanceTypes.2", strings.Join(in.InstanceTypes[1:], ",")) // the fallbacks when the cloud is out of stock
 	}
 	if in.UserData != nil {
 		if conf.UserData, err = dialects.DecodeUserData("UserData", *in.UserData); err != nil {
@@ -118,9 +117,13 @@ func (in configurationMembers) apply(ctx context.Context, c *call, conf *pb.Conf
 	}
 	dialects.Set(&conf.BandwidthMbps, in.InternetMaxBandwidthOut)
 	if image := cmp.Or(in.ImageId, in.ImageName); image != "" {
-		return c.SetImage(ctx, conf, image)
+		err = c.SetImage(ctx, conf, image)
 	}
-	return nil
+	if err != nil || len(in.InstanceTypes) < 2 {
+		return err
+	}
+	return c.SetInstanceTypes(conf, "InstanceTypes.*",
+		dialects.Map(in.InstanceTypes, func(name string) *pb.InstanceType { return &pb.InstanceType{Type: name} }))
 }
 
 func createConfiguration(ctx context.Context, c *call, in struct {
@@ -258,7 +261,9 @@ func configurationOf(c *call, conf *pb.Configuration, user string) configuration
 	if user == "" && owner != "" {
 		out.ScalingGroupId = groups.prefix + owner
 	}
-	if cmp.Or(out.InstanceTypes...) != out.InstanceType {
+	if len(conf.InstanceTypes) > 1 {
+		out.InstanceTypes = dialects.Map(conf.InstanceTypes, (*pb.InstanceType).GetType)
+	} else if !slices.Contains(out.InstanceTypes, out.InstanceType) {
 		out.InstanceTypes = strings.Fields(out.InstanceType)
 	}
 	out.DataDisks = dialects.Spelled(out.DataDisks, dialects.Map(conf.Disks, (*pb.Disk).GetSizeGib),

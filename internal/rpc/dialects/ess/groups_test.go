@@ -156,14 +156,14 @@ func TestAConfigurationReadsBackAsItWasSentUntilItDrifts(t *testing.T) {
 	f.want(describe(), first, append(same, id, web, "SystemDiskSize=40", "Tags.0.Value=<b>", "LifecycleState=Inactive", "RamRoleName")...)
 	name := rpctest.Namespace + "/configurations/" + strings.TrimPrefix(id, "ScalingConfigurationId=asc-")
 	conf := rpctest.OK[*pb.Configuration](t)(f.api.GetConfiguration(t.Context(), &pb.GetConfigurationRequest{Name: name}))
-	if conf.CpuMillis != 2000 || conf.MemoryMib != 8192 || conf.UserData != "hi" || conf.Ports[0] != 8080 || conf.Disks[0].SizeGib != 20 ||
-		!strings.Contains(conf.DialectFields["ess"], `"InstanceTypes.2":"ecs.c6.large"`) {
+	if conf.CpuMillis != 0 || conf.UserData != "hi" || conf.Ports[0] != 8080 || conf.Disks[0].SizeGib != 20 ||
+		len(conf.InstanceTypes) != 2 || conf.InstanceTypes[1].Type != "ecs.c6.large" {
 		t.Error(conf)
 	}
 
 	f.ok("ModifyScalingConfiguration", id, "KeyPairName=", "ImageId=v2")
 	rpctest.OK[*pb.Configuration](t)(f.api.UpdateConfiguration(t.Context(), &pb.UpdateConfigurationRequest{
-		Configuration: &pb.Configuration{Name: name, MemoryMib: 512}, UpdateMask: mask("memory_mib"),
+		Configuration: &pb.Configuration{Name: name, CpuMillis: 2000, MemoryMib: 512}, UpdateMask: mask("cpu_millis", "memory_mib", "instance_types"),
 	}))
 	f.want(describe(), first, "KeyPairName", "ImageId=v2", "SecurityGroupId=sg-1", "InstanceType=custom.2000-512", "InstanceTypes.#=1")
 	f.refused("InvalidScalingConfigurationName.Duplicate", "", "ModifyScalingConfiguration", id, "ScalingConfigurationName=v1")

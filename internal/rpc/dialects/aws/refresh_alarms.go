@@ -1,0 +1,63 @@
+package aws
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/rpc/dialects"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// alarmBorrowed is the note of an alarm whose fails_refresh a refresh has set. The next one that does not name it clears that.
+const alarmBorrowed = "fails_refresh"
+
+type refreshAlarms struct{ Alarms []string }
+
+func (p *refreshPreferences) alarms() []string {
+	if p.AlarmSpecification == nil {
+		return nil
+	}
+	return p.AlarmSpecification.Alarms
+}
+
+// checkAlarms refuses the alarms that could not fail the refresh.
+func (p *refreshPreferences) checkAlarms(ctx context.Context, c *call, g *pb.Group) error {
+	const member = "Preferences.AlarmSpecification.Alarms"
+	for _, name := range groupUnique(p.alarms()) {
+		switch a, err := dialects.Find[*pb.AlarmTask](ctx, c, g.GetName(), name); {
+		case dialects.Is(err, autoscaling.NotFound):
+			return dialects.Refuse(member, "has %.255q, which is no alarm of this group", name)
+		case err != nil:
+			return err
+		case a.GetState() == pb.AlarmTask_ALARM:
+			return dialects.Refuse(member, "has %q, which is in the state ALARM already", name)
+		case !a.GetEnabled():
+			return dialects.Refuse(member, "has %q, which is not evaluated, since ActionsEnabled is false", name)
+		case strings.HasPrefix(a.GetMetric().GetName(), metricUnmeasured):
+			return dialects.Refuse(member, "has %q, whose metric is not measured", name)
+		}
+	}
+	return nil
+}
+
+// borrowAlarms lets the alarms of the refresh fail it. Those that asctl has given fails_refresh keep it.
+func (p *refreshPreferences) borrowAlarms(ctx context.Context, c *call, g *pb.Group) error {
+	ids := dialects.Map(p.alarms(), dialects.ID)
+	isNamed := func(a *pb.AlarmTask) bool { return slices.Contains(ids, dialects.LastID(a.GetName())) }
+	page, err := dialects.List(ctx, c, dialects.Query[*pb.AlarmTask]{Parent: g.GetName(), Keep: func(a *pb.AlarmTask) bool {
+		return isNamed(a) && !a.GetFailsRefresh() || !isNamed(a) && c.Note(a, alarmBorrowed) != ""
+	}})
+	for i := 0; err == nil && i < len(page.Rows); i++ {
+		_, err = dialects.Update(ctx, c, page.Rows[i].GetName(), func(a *pb.AlarmTask) error {
+			a.FailsRefresh = isNamed(a)
+			c.SetNote(a, alarmBorrowed, "")
+			if a.FailsRefresh {
+				c.SetNote(a, alarmBorrowed, "true")
+			}
+			return nil
+		})
+	}
+	return err
+}

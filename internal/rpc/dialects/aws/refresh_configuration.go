@@ -1,0 +1,93 @@
+package aws
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"google.golang.org/protobuf/types/known/structpb"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/rpc/dialects"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// In AWS a group takes on the DesiredConfiguration of a refresh only when that succeeds. Natively a refresh leads to what the
+// group names, so the group names it on trial, and its own configuration is noted until then.
+
+// The notes of a group about the trial. Each is a referenceText.
+const (
+	trialOwn     = "trial_own"
+	trialDesired = "trial_desired"
+)
+
+type desiredConfiguration struct {
+	LaunchTemplate       *launchTemplateSpecification
+	MixedInstancesPolicy *mixedPolicy
+}
+
+// referenceText returns ID@VERSION.
+func referenceText(r *pb.Group_ConfigurationReference) string {
+	version := cmp.Or(r.GetVersion(), structpb.NewStringValue("LATEST"))
+	return fmt.Sprintf("%s@%v", dialects.LastID(r.GetName()), version.AsInterface())
+}
+
+// isOnTrial reports whether the group names a DesiredConfiguration whose refresh has not succeeded. Another configuration
+// or a later refresh from asctl ends the trial.
+func isOnTrial(c *call, g *pb.Group) bool {
+	f, after := g.GetRefresh(), c.Note(g, refreshAfter)
+	if c.Note(g, trialDesired) != referenceText(g.GetConfiguration()) || c.Note(g, refreshUnused) != "" {
+		return false
+	}
+	return after == refreshID(g, f.GetId()) || after == refreshID(g, f.GetId()-1) && f.GetState() != pb.Refresh_SUCCESSFUL
+}
+
+// ownConfiguration returns the configuration that the group has in AWS.
+func ownConfiguration(c *call, g *pb.Group) *pb.Group_ConfigurationReference {
+	if !isOnTrial(c, g) {
+		return g.GetConfiguration()
+	}
+	id, version, _ := strings.Cut(c.Note(g, trialOwn), "@")
+	if n, err := strconv.ParseFloat(version, 64); err == nil {
+		return &pb.Group_ConfigurationReference{Name: id, Version: structpb.NewNumberValue(n)}
+	}
+	return &pb.Group_ConfigurationReference{Name: id, Version: structpb.NewStringValue(version)}
+}
+
+// endTrial makes the group name its own configuration.
+func endTrial(c *call, g *pb.Group) {
+	g.Configuration = ownConfiguration(c, g)
+	c.SetNote(g, trialOwn, "")
+	c.SetNote(g, trialDesired, "")
+}
+
+// releaseTrial ends a failed trial in a write of its own. Natively a group holds back a rejected version until it names
+// another, so without this, an update to that very version would have no effect.
+func releaseTrial(ctx context.Context, c *call, group groupRequest) error {
+	_, err := groupEdit(ctx, c, group, func(g *pb.Group) error {
+		if isOnTrial(c, g) && !refreshRuns(g) {
+			endTrial(c, g)
+		}
+		return nil
+	})
+	return dialects.Unless(err, autoscaling.DependencyMissing) // the own one may have been deleted
+}
+
+// begin makes the group name what a refresh leads to: the desired configuration, or else its own.
+func (d desiredConfiguration) begin(ctx context.Context, c *call, g *pb.Group) (err error) {
+	endTrial(c, g)
+	own := referenceText(g.GetConfiguration())
+	if d == (desiredConfiguration{}) { // asctl may have changed the template of a copy
+		if d.MixedInstancesPolicy, err = mixedPolicyOfGroup(ctx, c, g); err != nil {
+			return err
+		}
+	}
+	err = launchSource{LaunchTemplate: d.LaunchTemplate, MixedInstancesPolicy: d.MixedInstancesPolicy}.apply(ctx, c, g)
+	if desired := referenceText(g.GetConfiguration()); desired != own {
+		c.SetNote(g, trialOwn, own)
+		c.SetNote(g, trialDesired, desired)
+	}
+	return err
+}

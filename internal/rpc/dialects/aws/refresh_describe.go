@@ -1,0 +1,104 @@
+package aws
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/asctl/as/internal/rpc/dialects"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// Natively a group has only its newest refresh, so StartInstanceRefresh notes how the earlier ones have ended.
+const (
+	refreshHistory    = "refresh_history"
+	refreshMaxHistory = 10
+)
+
+type refreshOutcome struct {
+	InstanceRefreshId, Status, StatusReason string
+	StartTime, EndTime                      time.Time
+	PercentageComplete, InstancesToUpdate   int32
+}
+
+type refreshDescription struct {
+	AutoScalingGroupName string
+	refreshOutcome
+	refreshSettings
+}
+
+// earlierRefreshes returns the refreshes before the one with an id, the newest first.
+func earlierRefreshes(c *call, g *pb.Group, newest string) (earlier []refreshOutcome) {
+	_ = json.Unmarshal([]byte(c.Note(g, refreshHistory)), &earlier) // without the note there are none
+	return slices.DeleteFunc(earlier, func(o refreshOutcome) bool { return o.InstanceRefreshId == newest })
+}
+
+// archiveRefresh adds the newest refresh, which has ended, to the history.
+func archiveRefresh(c *call, g *pb.Group) {
+	newest := refreshOf(c, g).refreshOutcome
+	if newest.InstanceRefreshId == "" {
+		return
+	}
+	newest.StatusReason = fmt.Sprintf("%.160s", newest.StatusReason) // all notes of a group share 16 KiB
+	all := append([]refreshOutcome{newest}, earlierRefreshes(c, g, newest.InstanceRefreshId)...)
+	note, _ := json.Marshal(all[:min(len(all), refreshMaxHistory)]) // it has only numbers, texts and times
+	c.SetNote(g, refreshHistory, string(note))
+}
+
+// refreshOf describes the newest refresh. Its id is empty if there is none.
+func refreshOf(c *call, g *pb.Group) refreshDescription {
+	f, after := g.GetRefresh(), c.Note(g, refreshAfter)
+	d := refreshDescription{AutoScalingGroupName: c.NameOf(g), refreshSettings: refreshSettings{Strategy: "Rolling"}}
+	d.PercentageComplete = 100
+	unused, err := time.Parse(time.RFC3339Nano, c.Note(g, refreshUnused))
+	switch {
+	case err == nil && after == refreshID(g, f.GetId()):
+		c.Recall(g, &d.refreshSettings)
+		d.InstanceRefreshId, d.Status, d.StatusReason = refreshID(g, unused.UnixNano()), "Successful", "no instance needs to be replaced"
+		d.StartTime, d.EndTime = unused, unused
+	case f != nil:
+		reasons := []string{f.GetMessage()}
+		if err != nil && after == refreshID(g, f.GetId()-1) { // else asctl has started it
+			c.Recall(g, &d.refreshSettings)
+		}
+		if n := f.GetSkipped(); n > 0 {
+			reasons = append(reasons, fmt.Sprintf("%d of the instances were skipped: they are protected, on standby or attached", n))
+		}
+		d.InstanceRefreshId, d.Status = refreshID(g, f.GetId()), refreshStatuses[f.GetState()]
+		d.StatusReason = strings.Join(slices.DeleteFunc(reasons, func(reason string) bool { return reason == "" }), "; ")
+		d.StartTime, d.EndTime, d.InstancesToUpdate = dialects.Time(f.GetStartTime()), dialects.Time(f.GetEndTime()), f.GetRemaining()
+		if f.GetState() != pb.Refresh_SUCCESSFUL {
+			d.PercentageComplete = 100 * f.GetReplaced() / max(f.GetReplaced()+f.GetRemaining(), 1)
+		}
+	}
+	if d.DesiredConfiguration != nil && *d.DesiredConfiguration == (desiredConfiguration{}) {
+		d.DesiredConfiguration = nil
+	}
+	return d
+}
+
+func describeRefreshes(ctx context.Context, c *call, in struct {
+	groupRequest
+	InstanceRefreshIds []string
+	groupPaging
+}) (out struct {
+	InstanceRefreshes []refreshDescription
+	NextToken         string
+}, _ error) {
+	g, err := findGroup(ctx, c, in.AutoScalingGroupName)
+	if err != nil {
+		return out, err
+	}
+	rows := []refreshDescription{refreshOf(c, g)}
+	for _, o := range earlierRefreshes(c, g, rows[0].InstanceRefreshId) {
+		rows = append(rows, refreshDescription{c.NameOf(g), o, refreshSettings{Strategy: "Rolling"}})
+	}
+	rows = slices.DeleteFunc(rows, func(d refreshDescription) bool {
+		return d.InstanceRefreshId == "" || !selects(in.InstanceRefreshIds, d.InstanceRefreshId)
+	})
+	out.InstanceRefreshes, out.NextToken, err = groupPage(rows, in.groupPaging, defaultRecords)
+	return out, err
+}
