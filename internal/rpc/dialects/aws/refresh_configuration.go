@@ -80,7 +80,8 @@ func (d desiredConfiguration) begin(ctx context.Context, c *call, g *pb.Group) (
 	endTrial(c, g)
 	own := referenceText(g.GetConfiguration())
 	if d == (desiredConfiguration{}) { // asctl may have changed the template of a copy
-		if d.MixedInstancesPolicy, err = mixedPolicyOfGroup(ctx, c, g); err != nil {
+		d.MixedInstancesPolicy, err = mixedPolicyOfGroup(ctx, c, g)
+		if err != nil {
 			return err
 		}
 	}

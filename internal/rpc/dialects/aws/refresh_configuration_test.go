@@ -3,6 +3,8 @@ package aws
 import (
 	"strings"
 	"testing"
+
+	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
 const refreshToTwo = "DesiredConfiguration.LaunchTemplate.LaunchTemplateName=web DesiredConfiguration.LaunchTemplate.Version=2"
@@ -97,4 +99,15 @@ func TestCheckpointsWaitAnHourAndWarmPoolsFollowMaxSize(t *testing.T) {
 	f.web("PutWarmPool", "")
 	f.web("UpdateAutoScalingGroup", "MaxSize=9")
 	f.wantNative(f.native(), "warm_pool:{size:7")
+}
+
+func TestARejectedConfigurationDoesNotComeBackInAGroupThatRefreshesOnChange(t *testing.T) {
+	f := newTrialFixture(t)
+	f.edit(&pb.Group{Rollout: &pb.Rollout{OnChange: pb.Rollout_REFRESH}}, "rollout")
+	f.web("StartInstanceRefresh", refreshToTwo)
+	f.web("RollbackInstanceRefresh", "")
+	f.settledRefresh()
+	f.web("StartInstanceRefresh", "")
+	f.settledRefresh()
+	f.wantTexts(f.describe("web"), "Version", "1", "1", "1")
 }

@@ -154,6 +154,8 @@ func (in refreshRequest) start(ctx context.Context, c *call, g *pb.Group) (*pb.G
 	return dialects.Update(ctx, c, request.Name, func(g *pb.Group) error {
 		if c.Note(g, refreshAfter) == refreshID(g, g.GetRefresh().GetId()) {
 			c.SetNote(g, refreshUnused, time.Now().UTC().Format(time.RFC3339Nano))
+		} else { // with on_change, the new configuration has started one, which this one has superseded
+			c.SetNote(g, refreshAfter, refreshID(g, g.GetRefresh().GetId()-1))
 		}
 		return nil
 	})

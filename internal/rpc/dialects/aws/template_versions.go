@@ -93,7 +93,10 @@ func templateRevert(ctx context.Context, c *call, m *pb.Configuration, version s
 
 // replaceContent gives a configuration all of source but its identity. It changes source.
 func replaceContent(m, source *pb.Configuration) {
-	source.Name, source.Ari, source.Uid, source.CreateTime = m.Name, m.Ari, m.Uid, m.CreateTime
+	source.Name = m.Name
+	source.Ari = m.Ari
+	source.Uid = m.Uid
+	source.CreateTime = m.CreateTime
 	source.Version, source.Digest, source.UpdateTime, source.Etag = m.Version, m.Digest, m.UpdateTime, m.Etag
 	source.DefaultVersion, source.ExternalNames = m.DefaultVersion, m.ExternalNames
 	proto.Reset(m)

@@ -56,6 +56,7 @@ func conditionsOf(c *call, a *pb.AlarmTask) (s conditions) {
 // setConditions gives an alarm several expressions: those that were sent, or else those that it has.
 func (in alarmMembers) setConditions(c *call, group string, a *pb.AlarmTask, s conditions) (err error) {
 	if len(in.Expressions) > 0 {
+		c.Recall(a, &s) // an alarm that had one expression keeps its type and dimensions
 		s.Expressions = nil
 	} else if in.Threshold != nil || in.ComparisonOperator != "" || in.Statistics != "" {
 		return dialects.Refuse("Expressions", "is required to change the conditions of an alarm that has several")

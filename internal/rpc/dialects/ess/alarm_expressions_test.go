@@ -40,4 +40,10 @@ func TestSeveralExpressionsAreOneFormula(t *testing.T) {
 
 	f.ok("ModifyAlarm", id, "MetricName=MemoryUtilization")
 	f.want(f.ok("DescribeAlarms", id), first, "Expressions.#=1", "MetricName=MemoryUtilization", "Threshold=80", "ComparisonOperator=>=")
+
+	f.ok("ModifyAlarm", id, "MetricType=custom", "MetricName=jobs")
+	f.ok("ModifyAlarm", append(members, id)...)
+	if in := native().Metric.Inputs["m1"]; in.GetSource() != "push" {
+		t.Errorf("a custom alarm reads %v", in)
+	}
 }
