@@ -13,6 +13,7 @@ type override struct {
 	minSize, maxSize int
 	end              time.Time
 	lateTicks        int // with a leader, since its end
+	setSize          int // that a command has left during it
 }
 
 // planOverrides draws overrides, which last through whatever the other steps do. A later one may replace an earlier one.

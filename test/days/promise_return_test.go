@@ -75,7 +75,11 @@ func (d *days) checkReturnByClock() {
 	} else if window > 0 && d.setSize <= window && d.bounded(window) >= d.setSize { // a person may ask for more than a window
 		d.setSize = 0
 	}
-	if d.desired > d.bounded(max(window, d.setSize)) {
+	asked := max(window, d.setSize)
+	if d.override != nil {
+		asked = max(asked, d.override.setSize)
+	}
+	if d.desired > d.bounded(asked) {
 		d.expect(goal{
 			promise: comeback, what: "the group stays larger than its windows and schedules ask", progress: d.desired,
 			exceptions: []*exception{nothingScalesIn},
@@ -86,11 +90,14 @@ func (d *days) checkReturnByClock() {
 	}
 }
 
-// acceptSize takes the desired capacity that a command has left as the user's choice. That of an override is none.
+// acceptSize takes the desired capacity that a command has left as the user's choice. In an override, it ends with that.
 func (d *days) acceptSize() {
 	group := d.getGroup()
 	d.setSize = int(group.GetDesiredCapacity())
 	if o := group.GetOverride(); o != nil {
+		if d.override != nil {
+			d.override.setSize = d.setSize
+		}
 		d.setSize = int(o.GetReturnCapacity())
 	}
 }

@@ -60,7 +60,11 @@ func (d *days) checkSchedule() {
 	default:
 		hadSize := strings.HasSuffix(last.GetReason(), fmt.Sprint("stays ", run.size)) // a rule may have lowered it within the tick
 		isLoweredSince := last.GetActivity() == "" && d.resizeTime.After(run.time) && d.resizedFrom >= run.size
-		if d.desired < min(run.size, d.maxSize) && !hadSize && !isLoweredSince && !d.isUndoneByFinish(last, run.size) {
+		size := min(run.size, d.maxSize)
+		if d.files.has(minSchedule) && d.override != nil && d.override.minSize >= 0 {
+			size = min(size, d.override.minSize) // the task's minimum waits for the end of the override
+		}
+		if d.desired < size && !hadSize && !isLoweredSince && !d.isUndoneByFinish(last, run.size) {
 			d.breakf(growth, "the task %s has not raised the desired capacity", run.task)
 		}
 		if !d.files.has(minSchedule) {
