@@ -1,6 +1,7 @@
 package client
 
 import (
+	"fmt"
 	"strconv"
 	"uuid"
 
@@ -50,7 +51,7 @@ func (c *Cluster) requestID() string {
 	}
 	if c.options.Converges {
 		// The next run leaves out what this one has done, so that numbers would go to other changes.
-		return c.options.RequestID + "." + uuid.New().String()[:8]
+		return fmt.Sprintf("%.91s.%s", c.options.RequestID, uuid.New()) // an id has at most 128 characters
 	}
 	if c.changes++; c.changes == 1 {
 		return c.options.RequestID
