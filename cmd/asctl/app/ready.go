@@ -32,6 +32,9 @@ const (
 	maxExplainPause    = 5 * time.Second
 )
 
+// lastReadTimeout is how long the read of a verdict may outlast --timeout.
+const lastReadTimeout = 5 * time.Second
+
 // future stands for the server's present time, which asctl does not know.
 var future = &timestamppb.Timestamp{Seconds: math.MaxUint32}
 
@@ -109,9 +112,14 @@ func (c *readyCheck) await(ctx context.Context, follow func(verdict) error) (ver
 // poll returns the group with its verdict. It outlasts elections and restarts that take longer than a call may.
 func (c *readyCheck) poll(ctx context.Context) (verdict, error) {
 	isNewWait := c.last.ready
-	v, err := c.readGroup(ctx)
+	reading, cancel := c.limitRead(ctx)
+	defer cancel()
+	v, err := c.readGroup(reading)
 	now := c.app.Now()
 	if ExitCode(err) == ExitUnavailable {
+		if limit := c.app.Flags.Timeout; limit > 0 && now.Sub(c.start) >= limit {
+			return v, fmt.Errorf("cannot tell after %s whether group %s is ready: %w", limit, resource.ShortName(c.group), err)
+		}
 		c.outage = cmp.Or(c.outage, now)
 		if now.Sub(c.outage) < outageTimeout {
 			return verdict{reason: "waiting for the cluster to respond"}, nil
@@ -127,6 +135,15 @@ func (c *readyCheck) poll(ctx context.Context) (verdict, error) {
 	}
 	v.isLate = now.Sub(since) > c.timeout()
 	return v, err
+}
+
+// limitRead returns a context that ends with --timeout, but leaves the last read the time to say what is missing.
+func (c *readyCheck) limitRead(ctx context.Context) (context.Context, context.CancelFunc) {
+	if c.app.Flags.Timeout == 0 {
+		return context.WithCancel(ctx)
+	}
+	left := c.app.Flags.Timeout - c.app.Now().Sub(c.start)
+	return context.WithTimeout(ctx, max(left, lastReadTimeout))
 }
 
 func (c *readyCheck) readGroup(ctx context.Context) (verdict, error) {

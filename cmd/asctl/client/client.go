@@ -41,7 +41,8 @@ type Options struct {
 	// TLS is nil for plain connections.
 	TLS   *tls.Config
 	Token string
-	// Timeout bounds each call with all its attempts. 0: 15 s, or 2 s if no address accepts connections.
+	// Timeout bounds each call with all its attempts, and all calls of an outage together. 0: 15 s for each call, or 2 s if no
+	// address accepts connections.
 	Timeout time.Duration
 	// RequestID is the id of the first change; for further changes a number is appended. Empty: random ids.
 	RequestID string
@@ -67,6 +68,8 @@ type Cluster struct {
 	changes int // number of requests that were given an id
 	noticed bool
 	warned  []string
+	// outage is the start of the first call that has failed since a node last completed one. It is zero if none has.
+	outage time.Time
 
 	admission admission
 }

@@ -1,7 +1,6 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -49,7 +48,7 @@ func (c *Cluster) invoke(ctx context.Context, method string, args, reply any, op
 	}
 	ctx = c.authorize(ctx)
 	start := time.Now()
-	patience := cmp.Or(c.options.Timeout, longCalls[method], callPatience)
+	patience := c.timeLimit(method)
 	whole, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	// The rest of the time is for finding out why no node completed the call.
@@ -60,6 +59,7 @@ func (c *Cluster) invoke(ctx context.Context, method string, args, reply any, op
 	for tries := 1; ; tries++ {
 		a := c.try(trying, method, args, reply, opts, s.repeatable)
 		if a.err == nil || decides(a.err) {
+			c.endOutage()
 			return a.err
 		}
 		f.add(a)
@@ -69,6 +69,7 @@ func (c *Cluster) invoke(ctx context.Context, method string, args, reply any, op
 			}
 			return a.err
 		}
+		c.startOutage(start)
 		if trying.Err() != nil || !mayRetry(a, s.repeatable) || f.hopeless(len(c.nodes)) {
 			return c.explain(whole, f, s)
 		}
