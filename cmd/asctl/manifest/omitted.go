@@ -108,6 +108,9 @@ func (d *Document) meaning(m proto.Message) any {
 		autoscaling.NormalizeGroup(&g)
 		return g
 	case *pb.Rule:
+		if step := m.GetStep(); step != nil { // as Parse has it
+			step.AdjustmentType = cmp.Or(step.AdjustmentType, pb.Rule_CHANGE_IN_CAPACITY)
+		}
 		var r autoscaling.Rule
 		_ = convert.Rule(m, &r)
 		if r.Load != nil { // an update that omits the fixed defaults keeps them
