@@ -2,6 +2,7 @@ package resource
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/asctl/as/cmd/asctl/output"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -59,6 +60,9 @@ func RefreshTraffic(f *pb.Refresh) string {
 		}
 		if noneEnded := c.Errors == 0 && c.LatencyP90.AsDuration() == 0; noneEnded {
 			return fmt.Sprintf("%d requests, none answered", c.Requests)
+		}
+		if c.LatencyP90.AsDuration() < time.Millisecond {
+			return fmt.Sprintf("%d of %d requests failed, p90 below 1ms", c.Errors, c.Requests)
 		}
 		return fmt.Sprintf("%d of %d requests failed, p90 %s", c.Errors, c.Requests, output.Took(c.LatencyP90.AsDuration()))
 	}
