@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -16,27 +17,23 @@ import (
 
 const badVersion = "v3"
 
-// versionManifest changes the environment of the web tier, and how long its canary is watched.
-const versionManifest = `kind: Configuration
-metadata: {name: web}
-spec: {provider: local, command: [as-webapp], env: {WORK: 5ms, %s}}
----
-kind: Group
-metadata: {name: web}
-spec: {maxSize: 8, configuration: {name: web}, rollout: {onChange: REFRESH, checkpointDelay: %s}}
-`
+// The lines of the manifest in whose place a version has its environment, and how long its canary is watched.
+const (
+	envLine   = "  env:\n"
+	delayLine = "    checkpointDelay: 5s\n"
+)
 
 // deployVersions deploys a good version and a bad one. It draws no picture, so that the output of asctl stays visible.
 func (t *teller) deployVersions(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 4*time.Minute)
 	defer cancel()
 	fmt.Printf("\n== a good version, under %d requests/s: a canary first, then the rest\n", quietLoad)
-	if err := t.deploy(ctx, "good.yaml", "VERSION: v2", 5*time.Second); err != nil {
+	if err := t.deploy(ctx, "good.yaml", 5*time.Second, "VERSION: v2"); err != nil {
 		return err
 	}
 	// The long wait does not end before the errors are counted, even on a busy machine.
 	fmt.Println("\n== a bad version, which passes its health check and answers 500: only its canary gets requests")
-	err := t.deploy(ctx, "bad.yaml", "VERSION: "+badVersion+", FAULT: errors", time.Minute)
+	err := t.deploy(ctx, "bad.yaml", time.Minute, "VERSION: "+badVersion, "FAULT: errors")
 	if _, ok := errors.AsType[*exec.ExitError](err); !ok {
 		return errors.Join(errors.New("asctl did not report the bad version"), err)
 	}
@@ -58,9 +55,20 @@ func (t *teller) deployVersions(ctx context.Context) error {
 	}
 }
 
-func (t *teller) deploy(ctx context.Context, name, env string, watch time.Duration) error {
+// deploy applies a changed copy of the whole manifest, as a user would.
+func (t *teller) deploy(ctx context.Context, name string, watch time.Duration, env ...string) error {
+	original, err := os.ReadFile(t.manifest)
+	if err != nil {
+		return err
+	}
+	text := string(original)
+	if !strings.Contains(text, envLine) || !strings.Contains(text, delayLine) {
+		return fmt.Errorf("%s needs the lines %q and %q to get a new version", t.manifest, envLine, delayLine)
+	}
+	text = strings.Replace(text, envLine, envLine+"    "+strings.Join(env, "\n    ")+"\n", 1)
+	text = strings.Replace(text, delayLine, fmt.Sprintf("    checkpointDelay: %s\n", watch), 1)
 	file := filepath.Join(t.cluster.Dir, name)
-	if err := os.WriteFile(file, fmt.Appendf(nil, versionManifest, env, watch), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		return err
 	}
 	return asctl(ctx, t.cluster, "apply", "-f", file, "--wait")

@@ -28,6 +28,7 @@ const (
 // teller has the state that the chapters share.
 type teller struct {
 	cluster  *nodes.Cluster
+	manifest string
 	observer *observer
 	screen   *screen
 	load     *load
@@ -56,7 +57,7 @@ func story(ctx context.Context, cluster *nodes.Cluster, manifest string, tell fu
 	if err != nil {
 		return err
 	}
-	return tell(ctx, &teller{cluster: cluster, observer: observer, screen: newScreen(), killed: leader})
+	return tell(ctx, &teller{cluster: cluster, manifest: manifest, observer: observer, screen: newScreen(), killed: leader})
 }
 
 // asctl shows a command and runs it.
