@@ -3,19 +3,22 @@ package main
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/asctl/as/internal/bubble"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// deleting makes a deletion go on until it was read a number of times.
-func deleting(f *fake, looks int) *fake {
+// deleting makes a deletion go on for a time.
+func deleting(f *fake, takes time.Duration) *fake {
 	running := activity(webGroup, 46, pb.Activity_DELETE_GROUP, pb.Activity_IN_PROGRESS)
 	ended := activity(webGroup, 46, pb.Activity_DELETE_GROUP, pb.Activity_SUCCESSFUL)
 	f.answer("DeleteGroup", running, nil)
+	start := time.Now()
 	f.answers["GetActivity"] = func(proto.Message) (proto.Message, error) {
-		if looks--; looks < 0 {
+		if time.Since(start) > takes {
 			return ended, nil
 		}
 		return running, nil
@@ -24,8 +27,11 @@ func deleting(f *fake, looks int) *fake {
 }
 
 func TestADeletionThatIsWaitedForTellsWhatHoldsItUpOnce(t *testing.T) {
-	f := deleting(newFake(heldTier()...), 13) // more than two looks at what holds it up
-	r := run(t, f, "", "group", "delete", "web", "--force", "--yes", "--wait")
+	var r *ran
+	bubble.Test(t, func(t *testing.T) {
+		f := deleting(newFake(heldTier()...), 3*time.Second) // more than two looks at what holds it up
+		r = run(t, f, "", "group", "delete", "web", "--force", "--yes", "--wait")
+	})
 	held := "  web/" + heldID + "  PENDING_WAIT  held by warm-up  40s left\n"
 	if r.code != 0 || strings.Count(r.err.String(), held) != 1 || !strings.Contains(r.out.String(), "SUCCESSFUL") {
 		t.Errorf("exit code %d, output %q, stderr:\n%s", r.code, r.out.String(), r.err.String())
@@ -36,11 +42,14 @@ func TestADeletionThatIsWaitedForTellsWhatHoldsItUpOnce(t *testing.T) {
 }
 
 func TestADeletionOfManyTellsOfAFewAndHowManyMore(t *testing.T) {
-	f := deleting(newFake(webTier()...), 8)
+	f := newFake(webTier()...)
 	for _, id := range "abcdefgh" {
 		f.resources = append(f.resources, &pb.Instance{Name: webGroup + "/instances/i-" + string(id), State: pb.Instance_TERMINATING, Step: "DRAIN"})
 	}
-	r := run(t, f, "", "group", "delete", "web", "--force", "--skip-hooks", "--yes", "--wait")
+	var r *ran
+	bubble.Test(t, func(t *testing.T) {
+		r = run(t, deleting(f, 2*time.Second), "", "group", "delete", "web", "--force", "--skip-hooks", "--yes", "--wait")
+	})
 	if r.code != 0 || !strings.Contains(r.err.String(), "  web/i-c  TERMINATING  DRAIN\n  and 5 more\n") {
 		t.Errorf("exit code %d, stderr:\n%s", r.code, r.err.String())
 	}

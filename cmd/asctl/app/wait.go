@@ -27,6 +27,11 @@ const (
 	PollInterval = 200 * time.Millisecond
 )
 
+// GrowingPause returns the time until the next read of something that has been waited for so long, and that often ends soon.
+func GrowingPause(waited time.Duration) time.Duration {
+	return min(waited/2+time.Millisecond, PollInterval)
+}
+
 // WaitForActivity shows the activity's progress until it ends, and returns the ended activity. The error says why it
 // did not succeed. If the waiting ends first, the activity is nil; it goes on, since waiting only reads.
 func (a *App) WaitForActivity(ctx context.Context, activity *pb.Activity) (*pb.Activity, error) {
@@ -57,6 +62,7 @@ func (a *App) followActivity(ctx context.Context, activity *pb.Activity, goal ac
 	defer bar.Done()
 	blockers, members := a.blockersOf(activity), moving{activity: activity.Name}
 	hold := a.watchBackupHold(activity.Group)
+	start := time.Now()
 	for {
 		members.read(waiting, conn, activity, a.Now())
 		if goal == untilFinishing && members.onlyFinish {
@@ -79,7 +85,11 @@ func (a *App) followActivity(ctx context.Context, activity *pb.Activity, goal ac
 		if err := hold.check(waiting, members.isHeld); err != nil {
 			return nil, err
 		}
-		if err := client.Sleep(waiting, PollInterval); err != nil {
+		pause := PollInterval
+		if activity.Kind == pb.Activity_DELETE_GROUP { // it may have ended while the command waited for another
+			pause = GrowingPause(time.Since(start))
+		}
+		if err := client.Sleep(waiting, pause); err != nil {
 			return nil, stoppedWaiting(ctx, activity, patience)
 		}
 		next, err := readActivity(waiting, conn, activity.Name)

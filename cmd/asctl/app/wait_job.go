@@ -83,7 +83,7 @@ func (a *App) pollJob(ctx context.Context, name string) (*pb.Job, error) {
 		if !outage && !runs {
 			return j, err
 		}
-		if err := client.Sleep(ctx, min(waited/2+time.Millisecond, PollInterval)); err != nil {
+		if err := client.Sleep(ctx, GrowingPause(waited)); err != nil {
 			return nil, err
 		}
 	}

@@ -71,7 +71,8 @@ func (a *Applier) mayGoAhead(s *Step) bool {
 		return true
 	}
 	group, _ := resource.SplitName(s.Name)
-	isInNewGroup := slices.ContainsFunc(a.Steps, func(other *Step) bool { return other.Name == group && other.Current == nil })
+	parent := a.stepOf(group)
+	isInNewGroup := parent != nil && parent.Current == nil
 	task, isTask := s.Document.Spec.(*pb.ScheduledTask)
 	mayRunAtOnce := isTask && task.GetCron() == "" // the group's document would then undo it
 	return s.Changes() && !isInNewGroup && !mayRunAtOnce

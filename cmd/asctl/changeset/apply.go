@@ -71,7 +71,7 @@ func Apply(ctx context.Context, c *app.App, documents []*manifest.Document, prun
 			return err
 		}
 	}
-	refreshes.steps = a.Steps
+	refreshes.steps = a.byName
 	refreshes.CheckImages(ctx, a.Steps)
 	if err := refreshes.Finish(ctx); err != nil || !c.Flags.Wait || c.Flags.DryRun {
 		return err
@@ -91,7 +91,11 @@ type Applier struct {
 	// WithGroup has the names of the hooks that were created together with their group.
 	WithGroup map[string]bool
 	Prune     bool
-	Steps     []*Step
+	// Steps are set by Plan and DropSteps.
+	Steps  []*Step
+	byName map[string]*Step
+	// hookDocuments has the documents of hooks, by the full name of their group.
+	hookDocuments map[string][]*manifest.Document
 	// Changed has the groups that were created or updated, by name.
 	Changed map[string]*pb.Group
 	// results are shown together, as one JSON document.
@@ -258,8 +262,10 @@ func (a *Applier) Delete(ctx context.Context, s *Step) error {
 func (a *Applier) PrepareDeploys(ctx context.Context) error {
 	for _, s := range a.Steps {
 		paths := deployPaths(s)
-		deploys := func(other *Step) bool { return other.Changes() && other.Name == references(s.Document, s.Current)[0] }
-		if len(paths) > 0 && !a.Flags.DryRun && slices.ContainsFunc(a.Steps, deploys) {
+		if len(paths) == 0 || a.Flags.DryRun {
+			continue
+		}
+		if configuration := a.stepOf(references(s.Document, s.Current)[0]); configuration != nil && configuration.Changes() {
 			if _, err := send(ctx, a.Conn, s, a.request(s), paths); err != nil {
 				return AtDocument(s.Document, err)
 			}

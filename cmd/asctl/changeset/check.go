@@ -38,7 +38,7 @@ func (c DryRun) Invoke(ctx context.Context, method string, args, reply any, opti
 // earlier step may cure does not count.
 func (a *Applier) Check(ctx context.Context) []error {
 	var failures []error
-	earlier := map[string]*Step{} // that change something, by name
+	earlier := newEarlierChanges()
 	for _, s := range a.Steps {
 		if s.Document != nil {
 			err := cmp.Or(a.checkKept(s), a.checkHookJobs(ctx, s))
@@ -53,10 +53,7 @@ func (a *Applier) Check(ctx context.Context) []error {
 			}
 		}
 		if s.Changes() {
-			earlier[s.Name] = s
-		}
-		if group, _ := resource.SplitName(s.Name); s.Document == nil {
-			earlier[group+"/pruned"] = s
+			earlier.add(s)
 		}
 	}
 	return failures
@@ -81,17 +78,17 @@ func (a *Applier) checkKept(s *Step) error {
 		return nil
 	}
 	for _, name := range references(s.Document, s.Document.Spec) {
-		if slices.ContainsFunc(a.Steps, func(other *Step) bool { return other.Document == nil && other.Name == name }) {
+		if other := a.stepOf(name); other != nil && other.Document == nil {
 			return fmt.Errorf("no document describes %s, so --prune would delete it", resource.NounAndName(name))
 		}
 	}
 	return nil
 }
 
-func (a *Applier) checkStep(ctx context.Context, s *Step, earlier map[string]*Step) error {
+func (a *Applier) checkStep(ctx context.Context, s *Step, earlier *earlierChanges) error {
 	d, spec := s.Document, a.request(s)
 	group, _ := resource.SplitName(s.Name)
-	if parent := earlier[group]; d.Kind.InGroup && parent != nil && parent.Current == nil {
+	if parent := earlier.steps[group]; d.Kind.InGroup && parent != nil && parent.Current == nil {
 		return checkLocally(d)
 	}
 	if a.BeforeCheck != nil {
@@ -106,7 +103,7 @@ func (a *Applier) checkStep(ctx context.Context, s *Step, earlier map[string]*St
 	if awaitsSecret || a.IsCuredByOthers(s, err) || a.getsReadiness(s, err) {
 		return a.checkTarget(ctx, s)
 	}
-	waits := func(name string) bool { return earlier[name] != nil }
+	waits := func(name string) bool { return earlier.steps[name] != nil }
 	refusal := slices.Contains([]codes.Code{codes.InvalidArgument, codes.NotFound, codes.FailedPrecondition}, status.Code(err))
 	needed := references(d, spec)
 	g, isGroup := spec.(*pb.Group)
@@ -115,11 +112,11 @@ func (a *Applier) checkStep(ctx context.Context, s *Step, earlier map[string]*St
 	}
 	// A task limits the kinds of the rule that it names, and a configuration limits targets above 100.
 	r, isRule := spec.(*pb.Rule)
-	freed := isRule && (s.Current != nil && waits(group+"/pruned") || r.GetTargetTracking().GetTarget() > 100 && len(earlier) > 0)
+	freed := isRule && (s.Current != nil && earlier.prunesIn[group] || r.GetTargetTracking().GetTarget() > 100 && len(earlier.steps) > 0)
 	if r.GetLatency() != nil { // it depends on the group's balancers and its other rules
-		freed = freed || changesAround(group, earlier)
+		freed = freed || waits(group) || earlier.changesIn[group]
 	}
-	freed = freed || readsProvider(spec) && mayChangeProvider(group, earlier)
+	freed = freed || readsProvider(spec) && (waits(group) || earlier.changesProvider)
 	needsJobGroup := isGroup && len(a.jobGroupSteps(s)) > 0
 	freed = freed || needsJobGroup
 	if !refusal || !freed && !slices.ContainsFunc(needed, waits) {
@@ -146,16 +143,6 @@ func (a *Applier) checkRest(ctx context.Context, s *Step, spec proto.Message) (e
 	}), "configuration")
 	_, err = send(ctx, DryRun{a.Conn}, s, g, paths)
 	return err
-}
-
-// changesAround reports whether a step changes the group or something in it.
-func changesAround(group string, steps map[string]*Step) bool {
-	for name := range steps {
-		if parent, _ := resource.SplitName(name); name == group || parent == group {
-			return true
-		}
-	}
-	return false
 }
 
 // checkLocally makes those checks of a rule or a task that need no other resource.

@@ -5,12 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/client"
-	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/manifest"
 	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -41,35 +37,61 @@ func deleteDocuments(ctx context.Context, c *app.App, documents []*manifest.Docu
 	if err != nil {
 		return err
 	}
-	uses := func(a, b *manifest.Document) bool {
-		return len(hooks) > 0 && apply.RunsJobsIn(hooks, DocumentName(a), DocumentName(b))
-	}
-	needs := func(_, b *manifest.Document) bool { return b.Kind.Name != resource.Groups.Manifest }
+	order, usesRunner, isRunner := jobGroupsLast(documents, hooks)
+	hasGroups := describeGroups(documents)
+	batch := deletions{App: c}
 	var gone []string
-	for _, d := range apply.JobGroupsLast(documents, uses, needs) {
+	for _, d := range order {
 		name := DocumentName(d)
 		gone = append(gone, name)
-		keepsAnother := slices.ContainsFunc(documents, func(other *manifest.Document) bool { return uses(d, other) })
-		waits := wait || keepsAnother
-		err := DeleteDocument(ctx, c, d, how, waits && !c.Flags.DryRun)
-		isGoing := err == nil || IsGoneOrGoing(err)
-		if isGoing && keepsAnother && !c.Flags.DryRun {
+		if mayBeNeeded(d) || isRunner[d] {
+			if err := batch.await(ctx); err != nil {
+				return err
+			}
+		}
+		waits := (wait || usesRunner[d]) && !c.Flags.DryRun
+		err := batch.start(ctx, d, how, waits)
+		if err != nil && batch.isRunning() { // the refusal may end with them
+			if err := batch.await(ctx); err != nil {
+				return err
+			}
+			err = batch.start(ctx, d, how, waits)
+		}
+		switch {
+		case c.Flags.DryRun:
+			err = showRefusedDryRun(c, d, err, IsFreedBy(gone, hooks, name, err), hasGroups)
+		case usesRunner[d] && client.Reason(err) == "GROUP_DELETING":
 			err = (&Applier{App: c, Conn: conn}).AwaitDeletion(ctx, name)
-		}
-		if c.Flags.DryRun && IsFreedBy(gone, hooks, name, err) {
-			c.Done(resource.Groups.Noun, name, "deleted")
-			continue
-		}
-		if c.Flags.DryRun && client.Reason(err) == "IN_USE" && d.Kind.Name != resource.Groups.Manifest && describeGroups(documents) {
-			// The groups that a dry run did not delete use it, and perhaps others.
-			c.Done(resource.OfManifest(d.Kind.Name).Noun, DocumentName(d), "deleted, unless other groups use it")
-			continue
 		}
 		if err != nil {
 			return AtDocument(d, err)
 		}
 	}
+	return batch.await(ctx)
+}
+
+// showRefusedDryRun prints a deletion that the server refuses only for what a dry run has left, and returns any other error.
+func showRefusedDryRun(c *app.App, d *manifest.Document, err error, isFreed, hasGroups bool) error {
+	switch k := resource.OfManifest(d.Kind.Name); {
+	case isFreed:
+		c.Done(k.Noun, DocumentName(d), "deleted")
+	case client.Reason(err) == "IN_USE" && k != resource.Groups && hasGroups:
+		c.Done(k.Noun, DocumentName(d), "deleted, unless other groups use it")
+	default:
+		return err
+	}
 	return nil
+}
+
+// mayBeNeeded reports whether the instances of other groups may need the resource until they are gone. Of groups, that goes
+// for those with names, data or hosts.
+func mayBeNeeded(d *manifest.Document) bool {
+	g, isGroup := d.Spec.(*pb.Group)
+	if !isGroup {
+		return true
+	}
+	hasData := g.Exclusive || len(g.SharedVolumes) > 0
+	return hasData || len(g.ServiceNames) > 0 || g.HostGroup != nil
 }
 
 func describeGroups(documents []*manifest.Document) bool {
@@ -94,33 +116,4 @@ func deletionOrder(documents []*manifest.Document) []*manifest.Document {
 		}
 	}
 	return order
-}
-
-// DeleteDocument deletes one resource, which need not exist, and prints the result.
-func DeleteDocument(ctx context.Context, c *app.App, d *manifest.Document, how resource.Deletion, wait bool) error {
-	conn, err := c.Connect()
-	if err != nil {
-		return err
-	}
-	k, name := resource.OfManifest(d.Kind.Name), DocumentName(d)
-	response, err := k.Delete(ctx, conn, name, how)
-	if status.Code(err) == codes.NotFound {
-		c.Done(k.Noun, name, "does not exist")
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	word := "deleted"
-	if resource.GoesOn(response) {
-		if wait {
-			if _, err := c.WaitForActivity(ctx, response.(*pb.Activity)); err != nil {
-				return err
-			}
-		} else {
-			word = "deleting"
-		}
-	}
-	c.Done(k.Noun, name, word)
-	return nil
 }

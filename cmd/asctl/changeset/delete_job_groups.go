@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/asctl/as/cmd/asctl/client"
+	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/manifest"
 	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/cmd/asctl/resource"
@@ -48,6 +49,33 @@ func hooksBetween(ctx context.Context, conn grpc.ClientConnInterface, documents 
 		}
 	}
 	return slices.DeleteFunc(all, func(h *pb.LifecycleHook) bool { return h.JobGroup == "" }), nil
+}
+
+// jobGroupsLast orders the documents so that each jobGroup follows the groups that use it, and returns both kinds of groups.
+func jobGroupsLast(documents []*manifest.Document, hooks []*pb.LifecycleHook,
+) (order []*manifest.Document, isUser, isRunner map[*manifest.Document]bool) {
+	byName := map[string]*manifest.Document{}
+	for _, d := range documents {
+		byName[DocumentName(d)] = d
+	}
+	pairs := map[[2]*manifest.Document]bool{}
+	isUser = map[*manifest.Document]bool{}
+	isRunner = map[*manifest.Document]bool{}
+	for _, h := range hooks {
+		group, _ := resource.SplitName(h.Name)
+		user, runner := byName[group], byName[resource.JobGroupOf(group, h)]
+		if user != nil && runner != nil && user != runner {
+			pairs[[2]*manifest.Document{user, runner}] = true
+			isUser[user] = true
+			isRunner[runner] = true
+		}
+	}
+	if len(pairs) == 0 {
+		return documents, nil, nil
+	}
+	uses := func(a, b *manifest.Document) bool { return pairs[[2]*manifest.Document{a, b}] }
+	needs := func(_, b *manifest.Document) bool { return b.Kind.Name != resource.Groups.Manifest }
+	return apply.JobGroupsLast(documents, uses, needs), isUser, isRunner
 }
 
 // IsFreedBy reports whether a dry run has refused to delete a group only for hooks that go first. gone has the names of

@@ -3,7 +3,6 @@ package changeset
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -19,17 +18,17 @@ import (
 // AwaitDeletions makes sure that no group which the documents describe or belong to is being deleted: what apply does to
 // such a group would soon be gone. With --wait it waits until the group is deleted, else it refuses before any change.
 func (a *Applier) AwaitDeletions(ctx context.Context) error {
-	var checked []string
+	checked := map[string]bool{}
 	for _, d := range a.Documents {
 		id := d.Group
 		if d.Kind.Name == resource.Groups.Manifest {
 			id = d.Name
 		}
 		name := resource.NamespaceName(d.Namespace) + "/groups/" + id
-		if id == "" || slices.Contains(checked, name) {
+		if id == "" || checked[name] {
 			continue
 		}
-		checked = append(checked, name)
+		checked[name] = true
 		deleting, err := a.isDeleting(ctx, name)
 		switch {
 		case err != nil:

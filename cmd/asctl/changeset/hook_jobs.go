@@ -101,9 +101,12 @@ func (a *Applier) changesRunner(name string) bool {
 	return changesProvider || slices.ContainsFunc(s.Paths, decides)
 }
 
-// isMisfit reports whether the server has found that the job of the hook and its runner do not suit each other.
-func isMisfit(err error, hook string) bool {
-	return client.Reason(err) == "WRONG_STATE" && refusingHook(err) == output.Last(hook)
+// misfitHook returns the id of a hook if the server has found that its job and its runner do not suit each other, or else "".
+func misfitHook(err error) string {
+	if client.Reason(err) != "WRONG_STATE" {
+		return ""
+	}
+	return refusingHook(err)
 }
 
 // refusingHook returns the id of the hook for whose job a request was refused, or "".
@@ -113,8 +116,9 @@ func refusingHook(err error) string { return client.Info(err).GetMetadata()["hoo
 func (a *Applier) IsCuredByOthers(s *Step, err error) bool {
 	isOfRunner := s.Kind == resource.Groups || s.Kind == resource.Configurations
 	if isOfRunner && s.Current != nil {
-		return slices.ContainsFunc(a.Steps, func(hook *Step) bool {
-			return hook.Kind == resource.Hooks && hook.Changes() && isMisfit(err, hook.Name)
+		id := misfitHook(err)
+		return id != "" && slices.ContainsFunc(a.Steps, func(hook *Step) bool {
+			return hook.Kind == resource.Hooks && hook.Changes() && output.Last(hook.Name) == id
 		})
 	}
 	group, hooks := a.hooksIn(s)
@@ -126,7 +130,7 @@ func (a *Applier) IsCuredByOthers(s *Step, err error) bool {
 		return false
 	}
 	isMissing := client.Reason(err) == "DEPENDENCY_MISSING" && a.stepOf(runner).Current == nil && !a.stepOf(runner).IsTaken
-	return isMissing || isMisfit(err, s.Name)
+	return isMissing || misfitHook(err) == output.Last(s.Name)
 }
 
 // checkTarget is for a hook whose dry run has not got beyond its job. It does nothing for another kind.

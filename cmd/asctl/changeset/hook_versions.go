@@ -21,7 +21,7 @@ import (
 // planNextVersions sets next_version in the steps of launch jobs. It clears one that an interrupted apply has left.
 func (a *Applier) planNextVersions(ctx context.Context) error {
 	for _, s := range a.Steps {
-		if h, _ := s.outcome().(*pb.LifecycleHook); !resource.HasLaunchJob(h) {
+		if !resource.HasLaunchJob(s.hookOutcome()) {
 			continue
 		}
 		had, _ := s.Current.(*pb.LifecycleHook)
@@ -108,7 +108,7 @@ func versionNamedBy(g *pb.Group, c *pb.Configuration) int32 {
 // SettleNextVersions follows the steps. A job still waits if an equal apply has brought the version first.
 func (a *Applier) SettleNextVersions(ctx context.Context, steps []*Step) error {
 	for _, s := range steps {
-		if h, _ := s.outcome().(*pb.LifecycleHook); !h.GetNextVersion() || a.Flags.DryRun {
+		if !s.hookOutcome().GetNextVersion() || a.Flags.DryRun {
 			continue
 		}
 		m, err := s.Kind.Get(ctx, a.Conn, s.Name, pb.Consistency_CONSISTENCY_UNSPECIFIED)

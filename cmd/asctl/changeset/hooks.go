@@ -20,12 +20,8 @@ func (a *Applier) withHooks(d *manifest.Document) proto.Message {
 		return d.Spec
 	}
 	group := proto.Clone(d.Spec).(*pb.Group)
-	for _, other := range a.Documents {
-		h, ok := other.Spec.(*pb.LifecycleHook)
-		if !ok || other.Namespace != d.Namespace || other.Group != d.Name {
-			continue
-		}
-		h = proto.Clone(h).(*pb.LifecycleHook)
+	for _, other := range a.hookDocuments[DocumentName(d)] {
+		h := proto.Clone(other.Spec).(*pb.LifecycleHook)
 		h.Name = other.Name
 		group.Hooks = slices.DeleteFunc(group.Hooks, func(inSpec *pb.LifecycleHook) bool { return output.Last(inSpec.Name) == h.Name })
 		group.Hooks = append(group.Hooks, h)

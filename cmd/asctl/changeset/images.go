@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/asctl/as/cmd/asctl/manifest"
 	"github.com/asctl/as/cmd/asctl/resource"
 	"github.com/asctl/as/internal/autoscaling"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -37,43 +36,45 @@ func (r *Rollout) CheckImages(ctx context.Context, steps []*Step) {
 // One with a recorded digest counts unless it gets a version that resolves the tag again. Any other may get a version that
 // its instances already have.
 func (r *Rollout) keepingImages(ctx context.Context, steps []*Step) (groups []*pb.Group) {
-	keepsImage := func(s *Step) bool {
-		c, _ := s.outcome().(*pb.Configuration)
-		resolvesTag := s.Changes() && !hasKeepImage(s)
-		return c.GetImage() != "" && !resolvesTag
+	byName := stepsByName(steps)
+	// configurations are as the steps leave them, by name.
+	configurations := map[string]*pb.Configuration{}
+	keepsImage := false
+	for _, s := range steps {
+		if s.Kind != resource.Configurations {
+			continue
+		}
+		c := s.outcome().(*pb.Configuration)
+		configurations[s.Name] = c
+		resolvesTag := s.Changes() && !hasKeepImage(c)
+		keepsImage = keepsImage || c.Image != "" && !resolvesTag
 	}
-	if slices.ContainsFunc(steps, keepsImage) {
+	if keepsImage {
 		groups, _ = r.Groups(ctx, "")
 	}
+	isListed := map[string]bool{}
+	for _, g := range groups {
+		isListed[g.Name] = true
+	}
 	for _, s := range steps {
-		g, _ := s.Current.(*pb.Group)
-		isListed := slices.ContainsFunc(groups, func(other *pb.Group) bool { return other.Name == s.Name })
-		if g != nil && s.Document != nil && !isListed {
+		if g, _ := s.Current.(*pb.Group); g != nil && s.Document != nil && !isListed[s.Name] {
 			groups = append(groups, g)
 		}
 	}
 	return slices.DeleteFunc(groups, func(g *pb.Group) bool {
-		namespace, _ := resource.SplitName(g.Name)
-		configuration := manifest.FullName(g.GetConfiguration().GetName(), namespace+"/configurations/")
-		deploys := func(s *Step) bool {
-			namesOther := s.Name == g.Name && slices.Contains(s.Paths, "configuration.name")
-			concerns := s.Name == configuration || namesOther
-			return s.Changes() && concerns
-		}
-		namesTag := func(s *Step) bool {
-			c, _ := s.outcome().(*pb.Configuration)
-			return s.Name == configuration && c.GetImage() != "" && !autoscaling.IsPushedImage(c.Image)
-		}
+		name := configurationOf(g.Name, g)
+		c := configurations[name]
 		if g.ImageDigest == "" {
-			return !slices.ContainsFunc(steps, namesTag)
+			return c.GetImage() == "" || autoscaling.IsPushedImage(c.Image)
 		}
-		keeps := func(s *Step) bool { return s.Name == configuration && hasKeepImage(s) }
-		return slices.ContainsFunc(steps, deploys) && !slices.ContainsFunc(steps, keeps)
+		own := byName[g.Name]
+		namesOther := own != nil && slices.Contains(own.Paths, "configuration.name")
+		getsVersion := c != nil && byName[name].Changes()
+		return (namesOther || getsVersion) && !hasKeepImage(c)
 	})
 }
 
-// hasKeepImage reports whether the step leaves a configuration whose new versions get the group's present image.
-func hasKeepImage(s *Step) bool {
-	c, _ := s.outcome().(*pb.Configuration)
+// hasKeepImage reports whether the configuration's new versions get the group's present image. c may be nil.
+func hasKeepImage(c *pb.Configuration) bool {
 	return c.GetProviderConfig().GetFields()["keepImage"].GetBoolValue()
 }

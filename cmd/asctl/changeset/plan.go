@@ -55,12 +55,30 @@ func (s *Step) outcome() proto.Message {
 	return s.Document.Merged(s.Current)
 }
 
-// stepOf returns the step of the resource with the full name, or nil.
-func (a *Applier) stepOf(name string) *Step {
-	if n := slices.IndexFunc(a.Steps, func(s *Step) bool { return s.Name == name }); n >= 0 {
-		return a.Steps[n]
+// hookOutcome is outcome for a hook, and nil for another kind.
+func (s *Step) hookOutcome() *pb.LifecycleHook {
+	if s.Kind != resource.Hooks {
+		return nil
 	}
-	return nil
+	h, _ := s.outcome().(*pb.LifecycleHook)
+	return h
+}
+
+// stepOf returns the step of the resource with the full name, or nil.
+func (a *Applier) stepOf(name string) *Step { return a.byName[name] }
+
+// DropSteps takes steps out of the plan.
+func (a *Applier) DropSteps(drops func(*Step) bool) {
+	a.Steps = slices.DeleteFunc(a.Steps, drops)
+	a.byName = stepsByName(a.Steps)
+}
+
+func stepsByName(steps []*Step) map[string]*Step {
+	byName := map[string]*Step{}
+	for _, s := range steps {
+		byName[s.Name] = s
+	}
+	return byName
 }
 
 // PrunedKinds are the kinds that --prune deletes.
@@ -70,8 +88,13 @@ var PrunedKinds = []*resource.Kind{resource.ScheduledTasks, resource.AlarmTasks,
 // the documents leave as it is, and of what they undo.
 func (a *Applier) Plan(ctx context.Context) error {
 	described := map[string]bool{}
+	a.hookDocuments = map[string][]*manifest.Document{}
 	for _, d := range a.Documents {
 		described[DocumentName(d)] = true
+		if d.Kind.Name == resource.Hooks.Manifest {
+			group, _ := resource.SplitName(DocumentName(d))
+			a.hookDocuments[group] = append(a.hookDocuments[group], d)
+		}
 	}
 	var last []*Step
 	for _, d := range a.Documents {
@@ -99,6 +122,7 @@ func (a *Applier) Plan(ctx context.Context) error {
 		}
 	}
 	a.Steps = append(a.Steps, last...)
+	a.byName = stepsByName(a.Steps)
 	return a.planNextVersions(ctx)
 }
 

@@ -26,8 +26,8 @@ type Rollout struct {
 	namespaces []string
 	// before has the id of each group's newest refresh, by the group's uid.
 	before map[string]int32
-	// steps are those of an apply, or nil.
-	steps []*Step
+	// steps are those of an apply by name, or nil.
+	steps map[string]*Step
 }
 
 // NewRollout is called before the resources are changed. Those that are neither groups nor configurations are ignored.
@@ -103,6 +103,9 @@ func (r *Rollout) Finish(ctx context.Context) error {
 		case r.steps != nil && g.State == pb.Group_PAUSED && resource.RefreshRuns(g.Refresh):
 			_, err := r.WaitUntilServing(ctx, g, app.Goal{Demand: pb.Readiness_VERSION, Applied: true})
 			failures = append(failures, err)
+			if app.ExitCode(err) == app.ExitUnavailable {
+				return errors.Join(failures...)
+			}
 		case r.Started(g) || resource.RefreshRuns(g.Refresh):
 			ended, err := r.WaitForRefresh(ctx, g, pb.Refresh_SUCCESSFUL)
 			if err == nil {

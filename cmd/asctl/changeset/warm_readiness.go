@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/cmd/asctl/client"
+	"github.com/asctl/as/cmd/asctl/manifest"
 	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -19,9 +20,7 @@ func (a *Applier) getsReadiness(s *Step, err error) bool {
 		group := a.stepOf(name)
 		return group != nil && group.Changes()
 	}
-	return slices.ContainsFunc(a.Steps, func(other *Step) bool {
-		h, _ := other.outcome().(*pb.LifecycleHook)
-		group, _ := resource.SplitName(other.Name)
-		return group == s.Name && h.GetTransition() == pb.LifecycleHook_LAUNCHING
+	return slices.ContainsFunc(a.hookDocuments[s.Name], func(d *manifest.Document) bool {
+		return a.stepOf(DocumentName(d)).hookOutcome().GetTransition() == pb.LifecycleHook_LAUNCHING
 	})
 }

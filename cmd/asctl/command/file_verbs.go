@@ -157,7 +157,9 @@ func deleteManifestsVerb() verb {
 		name: "delete", short: "Delete the resources that manifests or Compose files describe",
 		long: `Resources are deleted in the opposite order of apply. A group is deleted with its rules, tasks, hooks and notifications.
 Configurations, metric sources and notification targets are deleted after their groups, so delete waits for these groups.
-So is the jobGroup of a hook. A resource that does not exist is not an error.
+So is the jobGroup of a hook. Groups are deleted concurrently. But when delete waits, a group that is exclusive, or has service
+names, shared volumes or hosts, stays until those that follow it in the manifests are gone. A resource that does not exist is
+not an error.
 
 The services of a Compose file are deleted in the opposite order of depends_on, with their secrets. Their volumes and the
 namespace stay. The file's variables and bound files are not needed.`,

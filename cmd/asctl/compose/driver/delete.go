@@ -182,7 +182,7 @@ func (p *project) deleteService(ctx context.Context, s *translate.Service, how r
 		case p.Flags.DryRun && client.Reason(err) == "IN_USE": // as a jobGroup, which checkDeletions has judged
 			p.Done(resource.Groups.Noun, changeset.DocumentName(group), "deleted")
 		case err != nil && !changeset.IsGoneOrGoing(err):
-			return changeset.AtDocument(group, err)
+			return err
 		}
 	}
 	if !p.Flags.DryRun {
@@ -199,10 +199,7 @@ func (p *project) deleteService(ctx context.Context, s *translate.Service, how r
 		p.Done(resource.Configurations.Noun, changeset.DocumentName(configuration), "deleted")
 		return nil
 	}
-	if err := changeset.DeleteDocument(ctx, p.App, configuration, how, false); err != nil {
-		return changeset.AtDocument(configuration, err)
-	}
-	return nil
+	return changeset.DeleteDocument(ctx, p.App, configuration, how, false)
 }
 
 func (p *project) noteWhatStays(volumes []string) {

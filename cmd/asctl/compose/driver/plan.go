@@ -77,7 +77,7 @@ func (p *project) compare(ctx context.Context, c *app.App, turns ...*apply.Turn)
 	if err := a.Plan(ctx); err != nil {
 		return nil, err
 	}
-	a.Steps = slices.DeleteFunc(a.Steps, func(s *changeset.Step) bool {
+	a.DropSteps(func(s *changeset.Step) bool {
 		rule, _ := s.Current.(*pb.Rule)
 		task, _ := s.Current.(*pb.ScheduledTask)
 		hook, _ := s.Current.(*pb.LifecycleHook)
