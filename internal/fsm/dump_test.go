@@ -45,6 +45,9 @@ func dump(r Reader) string {
 	for e := range r.Events(0) {
 		line("event %+v", *e)
 	}
+	for _, e := range r.groupEventsAt("") {
+		line("group event %+v", *e)
+	}
 	for request := range r.Requests() {
 		line("request %+v found %v", *request, r.Request(request.Namespace, request.ID) == request)
 	}

@@ -18,6 +18,7 @@ func (tx *Tx) Emit(e autoscaling.Event) {
 	e.Index, e.Time = tx.LastEvent()+1, tx.b.now
 	e.Principal = tx.Principal
 	tx.put(kindEvent, &e)
+	tx.keepWithGroup(&e)
 	if e.Group != "" && tx.Hold() == nil {
 		tx.notify(&e)
 	}

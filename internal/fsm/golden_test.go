@@ -42,6 +42,7 @@ const (
 	goldenImages     = "entry-v1-images.cbor"     // as goldenBackups, with pushed images
 	goldenSources    = "entry-v1-sources.cbor"    // as goldenImages, with metric sources
 	goldenMemory     = "entry-v1-memory.cbor"     // as goldenSources, with the use of hosts' memory
+	goldenEvents     = "entry-v1-events.cbor"     // as goldenMemory, with the events that groups keep
 
 	// goldenRepaired is that state with its strings repaired: the files of version 1
 	// hold what was not refused then. Every version must repair in the same way.
@@ -65,7 +66,7 @@ func TestGoldenEntriesAreReadAndWrittenInTheSameBytes(t *testing.T) {
 		writeGolden(t)
 	}
 	seen := map[recordKey]bool{}
-	for _, file := range []string{goldenPuts, goldenDeletes, goldenHosts, goldenPlaces, goldenNamespaces, goldenTokens, goldenRestore, goldenKeys, goldenLevel, goldenSlots, goldenSecrets, goldenACME, goldenVolumes, goldenOwners, goldenAlerts, goldenBackups, goldenImages, goldenSources, goldenMemory} {
+	for _, file := range []string{goldenPuts, goldenDeletes, goldenHosts, goldenPlaces, goldenNamespaces, goldenTokens, goldenRestore, goldenKeys, goldenLevel, goldenSlots, goldenSecrets, goldenACME, goldenVolumes, goldenOwners, goldenAlerts, goldenBackups, goldenImages, goldenSources, goldenMemory, goldenEvents} {
 		entry := golden(t, file)
 		head, changes := decodeEntry(t, entry)
 		again, err := encodeEntry(head.before, head.at, head.stamp, changes)
@@ -181,6 +182,7 @@ func writeGolden(t *testing.T) {
 	writeGoldenFile(t, goldenBackups, puts)
 	writeGoldenFile(t, goldenSources, puts)
 	writeGoldenFile(t, goldenMemory, puts)
+	writeGoldenFile(t, goldenEvents, puts)
 	writeGoldenFile(t, goldenSnapshot, snapshotOf(t, m))
 	writeGoldenFile(t, goldenDeletes, batch(func(tx *Tx) {
 		tx.DeleteInstance(g, "i-0a1b2c3d4e5f60718")
@@ -259,6 +261,9 @@ func putEachKind(tx *Tx, r *rand.Rand) {
 		case *autoscaling.Event:
 			tx.Principal = record.Principal
 			tx.Emit(*record)
+		case *groupEvent:
+			record.Group = g
+			tx.put(kindGroupEvent, record)
 		case *autoscaling.LifecycleHook:
 			record.Group, record.ID = g, "warm-up"
 			tx.PutLifecycleHook(record)

@@ -192,6 +192,7 @@ func (tx *Tx) DeleteGroup(uid autoscaling.UID) {
 	if s := tx.st.shard(uid); s != nil {
 		st := tx.st
 		tx.DeleteHistory(uid)
+		tx.deleteGroupEvents(s.record)
 		for _, r := range s.rules {
 			tx.deleteSlots(uid, r.ID)
 		}

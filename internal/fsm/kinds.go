@@ -52,6 +52,7 @@ const (
 	kindImage
 	kindMetricSource
 	kindHostMemory
+	kindGroupEvent
 	kindCount
 )
 
@@ -99,6 +100,7 @@ var kinds = []*recordKind{
 	newKind(kindDelivery, "delivery", fromSnapshot, topicTarget, deliveries),
 	newKind(kindAlertLedger, "alert ledger", fromRunning, topicNone, alertLedgers),
 	newKind(kindEvent, "event", fromRunning, topicEvents, events),
+	newKind(kindGroupEvent, "group event", fromRunning, topicNone, groupEvents),
 	newKind(kindStaged, "staged part", fromNeither, topicNone, stagedParts),
 }
 

@@ -26,7 +26,7 @@ var (
 // details. It returns records without such fields as they are.
 func unpacked(record any) any {
 	switch record.(type) {
-	case *autoscaling.Instance, *autoscaling.Event, *autoscaling.Delivery:
+	case *autoscaling.Instance, *autoscaling.Event, *groupEvent, *autoscaling.Delivery:
 	default:
 		return record
 	}

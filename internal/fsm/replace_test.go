@@ -44,7 +44,7 @@ func TestARestoreReplacesTheStateOnEachNodeAlike(t *testing.T) {
 		tx.PutInstanceKey(&autoscaling.InstanceKey{Number: 1})
 		tx.PutRequest(&autoscaling.Request{Namespace: "default", ID: "r"})
 		for range 300 {
-			tx.Emit(autoscaling.Event{Type: autoscaling.EventGroupUpdated})
+			tx.Emit(autoscaling.Event{Type: autoscaling.EventGroupUpdated, GroupID: "gone", Group: gone})
 		}
 	})
 	running.stage(saved.m.View())

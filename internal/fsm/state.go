@@ -54,7 +54,8 @@ type state struct {
 	requestsOf   table[string, *autoscaling.Request] // by principal, time, namespace, id
 	answerBytes  int                                 // of all requests
 
-	events eventLog
+	events      eventLog
+	groupEvents table[string, *groupEvent] // by group's id, namespace, index
 }
 
 // fork returns a mutable copy of a frozen state, in constant time.
