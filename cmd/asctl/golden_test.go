@@ -218,6 +218,17 @@ func TestCommands(t *testing.T) {
 			"event watch --limit 5 --after 0", "event watch --group web --limit 4 --after 0 -o wide", "event watch web --after 2 --limit 1 -o json", "event watch --after 4 --limit 1 -o yaml",
 			"event watch --type instance-state,INSTANCE_STEP --limit 2 --after 0", "event watch -o name", "event watch --type nothing", "event watch web --group api",
 		}},
+		{"event_list", func() *fake {
+			events := someEvents()
+			slices.Reverse(events)
+			return known().answer("QueryEvents", &pb.QueryEventsResponse{Events: events[:2], NextBeforeIndex: 4}, nil)
+		}, []string{
+			"event list --limit 2", "event list web -n staging --type instance-step --before 6 --stale -o json",
+			"event list -o name", "event list --type nothing", "event list --before yesterday",
+		}},
+		{"event_list_end", func() *fake {
+			return known().answer("QueryEvents", &pb.QueryEventsResponse{CompleteSince: at(0)}, nil)
+		}, []string{"event list web"}},
 		{"metric", func() *fake {
 			return known().answer("PutMetrics", &pb.PutMetricsResponse{Accepted: proto.Int32(2)}, nil).answer("QueryMetrics", points, nil)
 		}, []string{

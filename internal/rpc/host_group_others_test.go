@@ -41,6 +41,7 @@ func (w *tenants) toldOfHosts(grant string) map[string]string {
 		name = autoscaling.ActivityResource("default", "hosts", i.Activity)
 		read("GetActivity")(activities.GetActivity(ctx, &pb.GetActivityRequest{Name: name}))
 	}
+	read("QueryEvents")(pb.NewEventServiceClient(channel).QueryEvents(ctx, &pb.QueryEventsRequest{Group: "hosts"}))
 	events, err := pb.NewEventServiceClient(channel).WatchEvents(ctx, &pb.WatchEventsRequest{Group: "hosts"})
 	if err != nil {
 		w.Fatal(err)
@@ -87,7 +88,7 @@ func TestAHostGroupNamesOnlyGroupsThatItsReaderSees(t *testing.T) {
 			t.Errorf("%s: %s", method, text)
 		}
 	}
-	for _, method := range []string{"ExplainGroup", "ExplainInstance", "ListActivities", "GetActivity", "WatchEvents"} {
+	for _, method := range []string{"ExplainGroup", "ExplainInstance", "ListActivities", "GetActivity", "WatchEvents", "QueryEvents"} {
 		if !strings.Contains(all[method], "staging/payroll") || !strings.Contains(limited[method], "default/shop") {
 			t.Errorf("%s hides too much:\n%s\n%s", method, all[method], limited[method])
 		}

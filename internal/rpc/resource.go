@@ -48,6 +48,12 @@ func withinResource(request protoreflect.MessageDescriptor, path string) string 
 	return path
 }
 
+// eventsRequest is the request to watch or to query events.
+type eventsRequest interface {
+	GetNamespace() string
+	GetGroup() string
+}
+
 // resourceOf returns the name of the resource that a request is about.
 func (r *route) resourceOf(m proto.Message) string {
 	if findings, ok := m.(*pb.ListFindingsRequest); ok && findings.GetGroup() != "" {
@@ -63,9 +69,9 @@ func (r *route) resourceOf(m proto.Message) string {
 		return "namespaces/-"
 	case *pb.ExecuteRuleRequest:
 		return ruleOfARI(m.GetAri())
-	case *pb.WatchEventsRequest:
+	case eventsRequest:
 		namespace := cmp.Or(m.GetNamespace(), autoscaling.DefaultNamespace)
-		if m.GetGroup() == "" {
+		if m.GetGroup() == "" || namespace == "-" {
 			return "namespaces/" + namespace
 		}
 		return autoscaling.GroupResource(namespace, m.GetGroup())

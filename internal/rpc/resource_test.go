@@ -20,6 +20,7 @@ func TestEveryMethodNamesItsResource(t *testing.T) {
 		got := strings.Join(path, ".")
 		switch {
 		case m.Parent().Name() == "ClusterService", name == "WatchEvents", name == "CreateNamespace", name == "ListNamespaces",
+			name == "QueryEvents",
 			name == "ListCertificates", name == "EnsureHostSshKey", name == "TestBackupRepository", name == "ReadStateBackup",
 			name == "TailAuditLog", name == "BootstrapToken", name == "RotateInstanceKey", name == "WhoAmI":
 			want = ""
@@ -52,6 +53,7 @@ func TestTheResourceOfACall(t *testing.T) {
 		{&pb.WatchEventsRequest{}, ns, "default"},
 		{&pb.WatchEventsRequest{Namespace: "-"}, "namespaces/-", "-"},
 		{&pb.WatchEventsRequest{Group: "web"}, web, "default"},
+		{&pb.QueryEventsRequest{Namespace: "prod", Group: "web"}, "namespaces/prod/groups/web", "prod"},
 		{&pb.GetHostRequest{Name: "hosts/sim/h1"}, "hosts/sim/h1", ""},
 		{&pb.GetClusterStatusRequest{}, "", ""},
 	} {

@@ -19,7 +19,7 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// eventFilter selects the events that "event watch" shows.
+// eventFilter selects the events that "event watch" and "event list" show.
 type eventFilter struct {
 	group string // as typed
 	types []string
@@ -35,44 +35,61 @@ func watchEventsVerb() verb {
 		long:     "If the node that sends the events dies, another node continues without a gap.",
 		examples: []string{"event watch web", "event watch --after 0 --type ACTIVITY_ENDED"},
 		request:  &pb.WatchEventsRequest{AfterIndex: -1}, watches: true,
-		args: []argument{{
-			label: "GROUP", optional: true, complete: completeNames(resource.Groups),
-			read: func(_ *call, words []string) error {
-				if f.group != "" && f.group != words[0] {
-					return fmt.Errorf("GROUP %s and --group %s differ", words[0], f.group)
-				}
-				f.group = words[0]
-				return nil
-			},
-		}},
+		args: []argument{f.groupArgument()},
 		flags: []resource.Field{{
 			Flag: "after", Path: "after_index",
 			Usage: "`index` after which to begin; 0: the oldest event that is kept, -1: the next event (default -1)",
 		}},
 		setup: func(c *call) {
-			flags := c.command.Flags()
-			flags.StringVar(&f.group, "group", "", "show only events of a `group`")
-			flags.StringSliceVar(&f.types, "type", nil,
-				"show only events of a `type`, such as ACTIVITY_ENDED; may be repeated")
-			flags.IntVar(&f.limit, "limit", 0, "number of events after which to end; 0: no limit")
-			c.completeFlag("group", completeNames(resource.Groups))
-			types := resource.EnumValues(pb.Event_Type(0).Descriptor())
-			_ = c.command.RegisterFlagCompletionFunc("type", cobra.FixedCompletions(types, cobra.ShellCompDirectiveNoFileComp))
+			f.addFlags(c)
+			c.command.Flags().IntVar(&f.limit, "limit", 0, "number of events after which to end; 0: no limit")
 		},
-		check: f.check,
+		check: f.checkWatch,
 		run:   f.watch,
 	}
 }
 
-func (f *eventFilter) check(c *call) error {
+func (f *eventFilter) groupArgument() argument {
+	return argument{
+		label: "GROUP", optional: true, complete: completeNames(resource.Groups),
+		read: func(_ *call, words []string) error {
+			if f.group != "" && f.group != words[0] {
+				return fmt.Errorf("GROUP %s and --group %s differ", words[0], f.group)
+			}
+			f.group = words[0]
+			return nil
+		},
+	}
+}
+
+func (f *eventFilter) addFlags(c *call) {
+	flags := c.command.Flags()
+	flags.StringVar(&f.group, "group", "", "show only events of a `group`")
+	flags.StringSliceVar(&f.types, "type", nil,
+		"show only events of a `type`, such as ACTIVITY_ENDED; may be repeated")
+	c.completeFlag("group", completeNames(resource.Groups))
+	types := resource.EnumValues(pb.Event_Type(0).Descriptor())
+	_ = c.command.RegisterFlagCompletionFunc("type", cobra.FixedCompletions(types, cobra.ShellCompDirectiveNoFileComp))
+}
+
+func (f *eventFilter) checkWatch(c *call) error {
 	r := c.request.(*pb.WatchEventsRequest)
-	r.Namespace = c.Flags.Namespace
+	if r.AfterIndex < -1 {
+		return fmt.Errorf("--after must be -1 or more, got %d", r.AfterIndex)
+	}
+	return f.check(c, &r.Namespace, &r.Group)
+}
+
+// check reads the flags, and sets the namespace and the group of a request.
+func (f *eventFilter) check(c *call, namespace, group *string) error {
+	*namespace = c.Flags.Namespace
 	if f.group != "" {
 		name, err := c.FullName(resource.Groups, f.group)
 		if err != nil {
 			return err
 		}
-		r.Namespace, r.Group = resource.NamespaceIn(name), output.Last(name)
+		*namespace = resource.NamespaceIn(name)
+		*group = output.Last(name)
 	}
 	for _, name := range f.types {
 		eventType, err := resource.ParseEnum[pb.Event_Type](name)
@@ -82,8 +99,6 @@ func (f *eventFilter) check(c *call) error {
 		f.wanted = append(f.wanted, eventType)
 	}
 	switch {
-	case r.AfterIndex < -1:
-		return fmt.Errorf("--after must be -1 or more, got %d", r.AfterIndex)
 	case f.limit < 0:
 		return fmt.Errorf("--limit must not be negative, got %d", f.limit)
 	case c.Flags.Format == output.Name:

@@ -45,7 +45,9 @@ func nouns() []noun {
 		all = append(all, nounOf(k, own[k]))
 	}
 	return append(all, []noun{
-		{name: "event", aliases: []string{"events"}, short: "Everything that happened, in order", verbs: []verb{watchEventsVerb()}},
+		{name: "event", aliases: []string{"events"}, short: "Everything that happened, in order", verbs: []verb{
+			listEventsVerb(), watchEventsVerb(),
+		}},
 		{name: "metric", aliases: []string{"metrics"}, short: "The samples that alarm tasks evaluate", verbs: metricVerbs()},
 		{name: "cluster", short: "The cluster of servers", verbs: clusterVerbs(), nouns: []noun{
 			{name: "autopilot", short: "What the leader decides about nodes by itself", verbs: autopilotVerbs()},

@@ -118,6 +118,7 @@ func (h *handler) newGateway() (http.Handler, error) {
 		pb.RegisterImageServiceHandlerClient(ctx, gateway, pb.NewImageServiceClient(channel)),
 		pb.RegisterTokenServiceHandlerClient(ctx, gateway, pb.NewTokenServiceClient(channel)),
 		pb.RegisterClusterServiceHandlerClient(ctx, gateway, pb.NewClusterServiceClient(channel)),
+		pb.RegisterEventServiceHandlerClient(ctx, gateway, pb.NewEventServiceClient(channel)),
 		gateway.HandlePath(http.MethodGet, "/v1/events:watch", h.watchHandler(gateway, pb.NewEventServiceClient(channel))),
 		gateway.HandlePath(http.MethodGet, "/v1/{name=namespaces/*/groups/*/instances/*}:logs",
 			followHandler(h, gateway, pb.InstanceService_StreamInstanceLogs_FullMethodName,

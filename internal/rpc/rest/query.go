@@ -85,6 +85,9 @@ func (h *handler) knownQuery(known map[string][]string) runtime.Middleware {
 	}
 }
 
+// repeatedParameters may be given several times.
+var repeatedParameters = []string{"updateMask", "update_mask", "types"}
+
 func checkQuery(query string, known []string) *autoscaling.Error {
 	values, err := url.ParseQuery(query)
 	if err != nil {
@@ -94,7 +97,7 @@ func checkQuery(query string, known []string) *autoscaling.Error {
 		if !slices.Contains(known, key) {
 			return autoscaling.FieldErrorf(key, "is not a query parameter of this method")
 		}
-		if len(v) > 1 && key != "updateMask" && key != "update_mask" {
+		if len(v) > 1 && !slices.Contains(repeatedParameters, key) {
 			return autoscaling.FieldErrorf(key, "must be given once, not %d times", len(v))
 		}
 	}

@@ -24,6 +24,7 @@ func instanceFields(
 		"state":         func(i *autoscaling.Instance, m *pb.Instance) { m.State = pb.Instance_State(i.State) },
 		"health":        func(i *autoscaling.Instance, m *pb.Instance) { m.Health = shownHealth(i, now) },
 		"zone":          func(i *autoscaling.Instance, m *pb.Instance) { m.Zone = i.Zone },
+		"host":          func(i *autoscaling.Instance, m *pb.Instance) { m.Host = i.Host },
 		"provider":      func(i *autoscaling.Instance, m *pb.Instance) { m.Provider = i.Provider },
 		"instance_type": func(i *autoscaling.Instance, m *pb.Instance) { m.InstanceType = i.InstanceType },
 		"machine_id":    func(i *autoscaling.Instance, m *pb.Instance) { m.MachineId = i.MachineID },

@@ -536,11 +536,163 @@ func (x *WatchEventsRequest) GetAfterIndex() int64 {
 	return 0
 }
 
+type QueryEventsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Id of the namespace, default `default`. `-` stands for all that the caller may view.
+	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
+	// Id of the group. If it is empty, the events of the whole namespace and of the cluster are searched.
+	Group string `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
+	// Returns only events of these types. Empty: all.
+	Types []Event_Type `protobuf:"varint,3,rep,packed,name=types,proto3,enum=autoscaling.v1.Event_Type" json:"types,omitempty"`
+	// Returns only events before this index. 0: from the newest event.
+	BeforeIndex int64 `protobuf:"varint,4,opt,name=before_index,json=beforeIndex,proto3" json:"before_index,omitempty"`
+	// Maximum number of events, at most 500; default 100.
+	Limit int32 `protobuf:"varint,5,opt,name=limit,proto3" json:"limit,omitempty"`
+	// How fresh the answer must be; default `LINEARIZABLE`.
+	Consistency   Consistency `protobuf:"varint,6,opt,name=consistency,proto3,enum=autoscaling.v1.Consistency" json:"consistency,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *QueryEventsRequest) Reset() {
+	*x = QueryEventsRequest{}
+	mi := &file_autoscaling_v1_event_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *QueryEventsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*QueryEventsRequest) ProtoMessage() {}
+
+func (x *QueryEventsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_event_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use QueryEventsRequest.ProtoReflect.Descriptor instead.
+func (*QueryEventsRequest) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_event_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *QueryEventsRequest) GetNamespace() string {
+	if x != nil {
+		return x.Namespace
+	}
+	return ""
+}
+
+func (x *QueryEventsRequest) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *QueryEventsRequest) GetTypes() []Event_Type {
+	if x != nil {
+		return x.Types
+	}
+	return nil
+}
+
+func (x *QueryEventsRequest) GetBeforeIndex() int64 {
+	if x != nil {
+		return x.BeforeIndex
+	}
+	return 0
+}
+
+func (x *QueryEventsRequest) GetLimit() int32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+func (x *QueryEventsRequest) GetConsistency() Consistency {
+	if x != nil {
+		return x.Consistency
+	}
+	return Consistency_CONSISTENCY_UNSPECIFIED
+}
+
+type QueryEventsResponse struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Events []*Event               `protobuf:"bytes,1,rep,name=events,proto3" json:"events,omitempty"`
+	// The `before_index` that returns the next older events; 0 if there are none.
+	NextBeforeIndex int64 `protobuf:"varint,2,opt,name=next_before_index,json=nextBeforeIndex,proto3" json:"next_before_index,omitempty"`
+	// The time of the oldest event in the cluster's log, if older ones have been deleted.
+	CompleteSince *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=complete_since,json=completeSince,proto3" json:"complete_since,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *QueryEventsResponse) Reset() {
+	*x = QueryEventsResponse{}
+	mi := &file_autoscaling_v1_event_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *QueryEventsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*QueryEventsResponse) ProtoMessage() {}
+
+func (x *QueryEventsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaling_v1_event_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use QueryEventsResponse.ProtoReflect.Descriptor instead.
+func (*QueryEventsResponse) Descriptor() ([]byte, []int) {
+	return file_autoscaling_v1_event_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *QueryEventsResponse) GetEvents() []*Event {
+	if x != nil {
+		return x.Events
+	}
+	return nil
+}
+
+func (x *QueryEventsResponse) GetNextBeforeIndex() int64 {
+	if x != nil {
+		return x.NextBeforeIndex
+	}
+	return 0
+}
+
+func (x *QueryEventsResponse) GetCompleteSince() *timestamppb.Timestamp {
+	if x != nil {
+		return x.CompleteSince
+	}
+	return nil
+}
+
 var File_autoscaling_v1_event_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_event_proto_rawDesc = "" +
 	"\n" +
-	"\x1aautoscaling/v1/event.proto\x12\x0eautoscaling.v1\x1a\x1dautoscaling/v1/instance.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x92\x11\n" +
+	"\x1aautoscaling/v1/event.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1dautoscaling/v1/instance.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x92\x11\n" +
 	"\x05Event\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x03R\x05index\x12.\n" +
 	"\x04time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x1c\n" +
@@ -640,9 +792,22 @@ const file_autoscaling_v1_event_proto_rawDesc = "" +
 	"\tnamespace\x18\x01 \x01(\tB\x1b\xbaH\x18\xd8\x01\x01r\x132\x11^[a-z0-9-]{1,63}$R\tnamespace\x121\n" +
 	"\x05group\x18\x02 \x01(\tB\x1b\xbaH\x18\xd8\x01\x01r\x132\x11^[a-z0-9-]{1,63}$R\x05group\x121\n" +
 	"\vafter_index\x18\x03 \x01(\x03B\x10\xbaH\r\"\v(\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01R\n" +
-	"afterIndex2x\n" +
+	"afterIndex\"\xdc\x02\n" +
+	"\x12QueryEventsRequest\x129\n" +
+	"\tnamespace\x18\x01 \x01(\tB\x1b\xbaH\x18\xd8\x01\x01r\x132\x11^[a-z0-9-]{1,63}$R\tnamespace\x121\n" +
+	"\x05group\x18\x02 \x01(\tB\x1b\xbaH\x18\xd8\x01\x01r\x132\x11^[a-z0-9-]{1,63}$R\x05group\x12A\n" +
+	"\x05types\x18\x03 \x03(\x0e2\x1a.autoscaling.v1.Event.TypeB\x0f\xbaH\f\x92\x01\t\x10d\"\x05\x82\x01\x02\x10\x01R\x05types\x12*\n" +
+	"\fbefore_index\x18\x04 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\vbeforeIndex\x12 \n" +
+	"\x05limit\x18\x05 \x01(\x05B\n" +
+	"\xbaH\a\x1a\x05\x18\xf4\x03(\x00R\x05limit\x12G\n" +
+	"\vconsistency\x18\x06 \x01(\x0e2\x1b.autoscaling.v1.ConsistencyB\b\xbaH\x05\x82\x01\x02\x10\x01R\vconsistency\"\xb3\x01\n" +
+	"\x13QueryEventsResponse\x12-\n" +
+	"\x06events\x18\x01 \x03(\v2\x15.autoscaling.v1.EventR\x06events\x12*\n" +
+	"\x11next_before_index\x18\x02 \x01(\x03R\x0fnextBeforeIndex\x12A\n" +
+	"\x0ecomplete_since\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\rcompleteSince2\xee\x01\n" +
 	"\fEventService\x12h\n" +
-	"\vWatchEvents\x12\".autoscaling.v1.WatchEventsRequest\x1a\x15.autoscaling.v1.Event\"\x1c\x80\xce\x18\x02\x82\xd3\xe4\x93\x02\x12\x12\x10/v1/events:watch0\x01B8Z6github.com/asctl/as/proto/autoscaling/v1;autoscalingv1b\x06proto3"
+	"\vWatchEvents\x12\".autoscaling.v1.WatchEventsRequest\x1a\x15.autoscaling.v1.Event\"\x1c\x80\xce\x18\x02\x82\xd3\xe4\x93\x02\x12\x12\x10/v1/events:watch0\x01\x12t\n" +
+	"\vQueryEvents\x12\".autoscaling.v1.QueryEventsRequest\x1a#.autoscaling.v1.QueryEventsResponse\"\x1c\x80\xce\x18\x02\x82\xd3\xe4\x93\x02\x12\x12\x10/v1/events:queryB8Z6github.com/asctl/as/proto/autoscaling/v1;autoscalingv1b\x06proto3"
 
 var (
 	file_autoscaling_v1_event_proto_rawDescOnce sync.Once
@@ -657,27 +822,36 @@ func file_autoscaling_v1_event_proto_rawDescGZIP() []byte {
 }
 
 var file_autoscaling_v1_event_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_autoscaling_v1_event_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
+var file_autoscaling_v1_event_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
 var file_autoscaling_v1_event_proto_goTypes = []any{
 	(Event_Type)(0),               // 0: autoscaling.v1.Event.Type
 	(*Event)(nil),                 // 1: autoscaling.v1.Event
 	(*WatchEventsRequest)(nil),    // 2: autoscaling.v1.WatchEventsRequest
-	nil,                           // 3: autoscaling.v1.Event.AttributesEntry
-	(*timestamppb.Timestamp)(nil), // 4: google.protobuf.Timestamp
-	(Instance_State)(0),           // 5: autoscaling.v1.Instance.State
+	(*QueryEventsRequest)(nil),    // 3: autoscaling.v1.QueryEventsRequest
+	(*QueryEventsResponse)(nil),   // 4: autoscaling.v1.QueryEventsResponse
+	nil,                           // 5: autoscaling.v1.Event.AttributesEntry
+	(*timestamppb.Timestamp)(nil), // 6: google.protobuf.Timestamp
+	(Instance_State)(0),           // 7: autoscaling.v1.Instance.State
+	(Consistency)(0),              // 8: autoscaling.v1.Consistency
 }
 var file_autoscaling_v1_event_proto_depIdxs = []int32{
-	4, // 0: autoscaling.v1.Event.time:type_name -> google.protobuf.Timestamp
-	0, // 1: autoscaling.v1.Event.type:type_name -> autoscaling.v1.Event.Type
-	3, // 2: autoscaling.v1.Event.attributes:type_name -> autoscaling.v1.Event.AttributesEntry
-	5, // 3: autoscaling.v1.Event.state:type_name -> autoscaling.v1.Instance.State
-	2, // 4: autoscaling.v1.EventService.WatchEvents:input_type -> autoscaling.v1.WatchEventsRequest
-	1, // 5: autoscaling.v1.EventService.WatchEvents:output_type -> autoscaling.v1.Event
-	5, // [5:6] is the sub-list for method output_type
-	4, // [4:5] is the sub-list for method input_type
-	4, // [4:4] is the sub-list for extension type_name
-	4, // [4:4] is the sub-list for extension extendee
-	0, // [0:4] is the sub-list for field type_name
+	6,  // 0: autoscaling.v1.Event.time:type_name -> google.protobuf.Timestamp
+	0,  // 1: autoscaling.v1.Event.type:type_name -> autoscaling.v1.Event.Type
+	5,  // 2: autoscaling.v1.Event.attributes:type_name -> autoscaling.v1.Event.AttributesEntry
+	7,  // 3: autoscaling.v1.Event.state:type_name -> autoscaling.v1.Instance.State
+	0,  // 4: autoscaling.v1.QueryEventsRequest.types:type_name -> autoscaling.v1.Event.Type
+	8,  // 5: autoscaling.v1.QueryEventsRequest.consistency:type_name -> autoscaling.v1.Consistency
+	1,  // 6: autoscaling.v1.QueryEventsResponse.events:type_name -> autoscaling.v1.Event
+	6,  // 7: autoscaling.v1.QueryEventsResponse.complete_since:type_name -> google.protobuf.Timestamp
+	2,  // 8: autoscaling.v1.EventService.WatchEvents:input_type -> autoscaling.v1.WatchEventsRequest
+	3,  // 9: autoscaling.v1.EventService.QueryEvents:input_type -> autoscaling.v1.QueryEventsRequest
+	1,  // 10: autoscaling.v1.EventService.WatchEvents:output_type -> autoscaling.v1.Event
+	4,  // 11: autoscaling.v1.EventService.QueryEvents:output_type -> autoscaling.v1.QueryEventsResponse
+	10, // [10:12] is the sub-list for method output_type
+	8,  // [8:10] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_autoscaling_v1_event_proto_init() }
@@ -685,6 +859,7 @@ func file_autoscaling_v1_event_proto_init() {
 	if File_autoscaling_v1_event_proto != nil {
 		return
 	}
+	file_autoscaling_v1_consistency_proto_init()
 	file_autoscaling_v1_instance_proto_init()
 	file_autoscaling_v1_permission_proto_init()
 	type x struct{}
@@ -693,7 +868,7 @@ func file_autoscaling_v1_event_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaling_v1_event_proto_rawDesc), len(file_autoscaling_v1_event_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   3,
+			NumMessages:   5,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
