@@ -60,6 +60,7 @@ other_source() {
 debian_packages() {
 	case $1 in
 	busybox) echo busybox-static ;;
+	certutil) echo libnss3-tools ;;
 	dnsmasq) echo dnsmasq-base ;;
 	dockerd) echo docker.io ;;
 	gcc) echo gcc libc6-dev ;;

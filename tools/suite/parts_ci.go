@@ -63,7 +63,7 @@ func realParts() []part {
 		{name: "stories", programs: programs(engines, "postgres redis-server"), steps: []step{
 			{tiers: real, packages: words("test/containers test/month"), flags: words("-p 2 -parallel 2")},
 		}},
-		partOf("console", makeStep("test-console"), "chromium node console-modules"),
+		partOf("console", makeStep("test-console"), "chromium certutil openssl node console-modules"),
 		// Most faults are waiting, so the clusters run side by side.
 		{name: "faults", programs: programs(disks), steps: []step{
 			{tiers: real, packages: words("test/nemesis"), flags: words("-parallel 10")},

@@ -4,7 +4,7 @@
 //
 // With AS_PICTURES, a directory, they save each page at both widths.
 import { execFile } from "node:child_process";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { promisify } from "node:util";
 import type { Browser, Locator, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from "vitest";
@@ -12,10 +12,11 @@ import type { Backup, Group, Host, Instance } from "../../src/api/types";
 import { last } from "../../src/format";
 import { violations } from "../harness/axe";
 import { launch, profile } from "../harness/browser";
-import { keyHash, until } from "../harness/cluster";
+import { until } from "../harness/cluster";
 import { button, cells, eventually, faults, headline, shows, table, watch } from "../harness/page";
+import { fits } from "../harness/pictures";
 
-const { AS_BIN = "", AS_CACERT = "", AS_CONSOLE = "", AS_PICTURES } = process.env;
+const { AS_BIN = "", AS_CACERT = "", AS_CONSOLE = "" } = process.env;
 const markup = "<img src=x id=injected>";
 const tokens = { editor: "", viewer: "" };
 let browser: Browser;
@@ -46,8 +47,7 @@ function deploy(release: string): Promise<string> {
 }
 
 beforeAll(async () => {
-  const keys = [keyHash(join(dirname(AS_CACERT), "n1.pem"))];
-  [browser] = await Promise.all([launch({ keys }), deploy("1")]);
+  [browser] = await Promise.all([launch({ authority: AS_CACERT }), deploy("1")]);
   for (const role of ["editor", "viewer"] as const) {
     const output = await asctl(`token create --grant ${role}@shop --grant viewer@* --description`, markup);
     tokens[role] = /as_\S{20,}/.exec(output)?.[0] ?? "";
@@ -68,11 +68,7 @@ async function open(path: string, role: keyof typeof tokens = "editor"): Promise
 
 /** inspect checks that a page fits a phone and a laptop, and that markup has stayed text. */
 async function inspect(page: Page, name: string): Promise<void> {
-  for (const width of [400, 1280]) {
-    await page.setViewportSize({ width, height: 900 });
-    await expect.poll(() => page.evaluate(() => document.documentElement.scrollWidth)).toBeLessThanOrEqual(width);
-    if (AS_PICTURES) await page.screenshot({ path: join(AS_PICTURES, `${name}-${width}.png`) });
-  }
+  await fits(page, name);
   expect(await page.locator("#injected").count()).toBe(0);
 }
 

@@ -1,4 +1,6 @@
-import { existsSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { type Browser, type BrowserContext, chromium } from "playwright-core";
 
@@ -12,9 +14,22 @@ function findChromium(): string {
   return found;
 }
 
-/** launch starts a headless Chromium that trusts the cluster's certificates. */
-export function launch(cluster: { keys: string[] }): Promise<Browser> {
-  return chromium.launch({
+const storeIn = (home: string) => join(home, ".pki/nssdb");
+
+/** homeTrusting returns a new home directory whose store of certificates has the authority, as a user would import it. */
+function homeTrusting(authority: string): string {
+  const home = mkdtempSync(join(tmpdir(), "as-browser-"));
+  mkdirSync(storeIn(home), { recursive: true });
+  execFileSync("certutil", ["-d", storeIn(home), "-N", "--empty-password"]);
+  execFileSync("certutil", ["-d", storeIn(home), "-A", "-n", "AS", "-t", "C,,", "-i", authority]);
+  return home;
+}
+
+const remove = (home: string) => rmSync(home, { recursive: true, force: true, maxRetries: 5 });
+
+function optionsFor(home: string) {
+  return {
+    env: { ...process.env, HOME: home },
     executablePath: findChromium(),
     // Chromium does not start as root with its sandbox. Playwright's default is to turn it off for everyone.
     chromiumSandbox: process.getuid?.() !== 0,
@@ -26,9 +41,31 @@ export function launch(cluster: { keys: string[] }): Promise<Browser> {
       "--disable-background-networking",
       "--disable-component-update",
       "--disable-sync",
-      `--ignore-certificate-errors-spki-list=${cluster.keys.join()}`,
     ],
-  });
+  };
+}
+
+/** launch starts a headless Chromium that trusts the authority in a file. */
+export async function launch({ authority }: { authority: string }): Promise<Browser> {
+  const home = homeTrusting(authority);
+  return (await chromium.launch(optionsFor(home))).on("disconnected", () => remove(home));
+}
+
+/** launchAs also imports the client certificate NAME.pem with NAME-key.pem, and presents it to the origin unasked. */
+export async function launchAs(name: string, authority: string, origin: string): Promise<BrowserContext> {
+  const home = homeTrusting(authority);
+  const bundle = join(home, "client.p12");
+  const files = ["-in", `${name}.pem`, "-inkey", `${name}-key.pem`, "-out", bundle];
+  execFileSync("openssl", ["pkcs12", "-export", "-passout", "pass:", ...files]);
+  execFileSync("pk12util", ["-d", storeIn(home), "-i", bundle, "-W", ""]);
+  const exceptions = { auto_select_certificate: { [`${origin},*`]: { setting: { filters: [{}] } } } };
+  mkdirSync(join(home, "profile/Default"), { recursive: true });
+  writeFileSync(
+    join(home, "profile/Default/Preferences"),
+    JSON.stringify({ profile: { content_settings: { exceptions } } }),
+  );
+  const context = await chromium.launchPersistentContext(join(home, "profile"), optionsFor(home));
+  return context.on("close", () => remove(home));
 }
 
 /** profile returns a browser profile with an empty cache that remembers the token, if there is one, for every node. */

@@ -1,5 +1,5 @@
 import { type ChildProcess, execFile, spawn } from "node:child_process";
-import { createHash, randomInt, X509Certificate } from "node:crypto";
+import { randomInt } from "node:crypto";
 import { once } from "node:events";
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
@@ -27,12 +27,6 @@ export async function until<T>(what: string, check: () => Promise<T>, timeout = 
     }
   }
   throw new Error(`gave up waiting until ${what}`, { cause });
-}
-
-/** keyHash returns the hash of the public key in a certificate's file. */
-export function keyHash(file: string): string {
-  const key = new X509Certificate(readFileSync(file)).publicKey.export({ type: "spki", format: "der" });
-  return createHash("sha256").update(key).digest("base64");
 }
 
 /** Node is one asserver, on a loopback address of its own. */
@@ -69,6 +63,12 @@ export class Node {
   }
 }
 
+/** Further keys of the nodes' configuration. */
+interface Settings {
+  tls?: object;
+  auth?: object;
+}
+
 /**
  * Cluster is three nodes with TLS and access control. `providers` is that key of their configuration, in which
  * NODE stands for the address of each node.
@@ -87,10 +87,10 @@ export class Cluster {
     process.once("exit", () => void this.stop());
   }
 
-  static async start(providers: object): Promise<Cluster> {
+  static async start(providers: object, settings: Settings = {}): Promise<Cluster> {
     const cluster = new Cluster();
     try {
-      await cluster.found(providers);
+      await cluster.found(providers, settings);
     } catch (error) {
       await cluster.stop();
       throw error;
@@ -98,7 +98,7 @@ export class Cluster {
     return cluster;
   }
 
-  private async found(providers: object): Promise<void> {
+  private async found(providers: object, settings: Settings): Promise<void> {
     await this.run(["tls", "init", "--dir", "pki", "--cluster", "main"]);
     for (const node of this.nodes) {
       const { id, host } = node;
@@ -111,7 +111,13 @@ export class Cluster {
         "raft-addr": `${host}:17490`,
         "initial-cluster": this.nodes.map((n) => `${n.id}=${n.host}:17490`).join(),
         "disk-timeout": "60s",
-        tls: { "cert-file": `pki/${id}.pem`, "key-file": `pki/${id}-key.pem`, "ca-file": "pki/ca.pem" },
+        tls: {
+          "cert-file": `pki/${id}.pem`,
+          "key-file": `pki/${id}-key.pem`,
+          "ca-file": "pki/ca.pem",
+          ...settings.tls,
+        },
+        auth: settings.auth,
         providers,
       };
       writeFileSync(join(this.directory, `${id}.yaml`), JSON.stringify(configuration).replaceAll("NODE", host));
@@ -143,9 +149,9 @@ export class Cluster {
     return readFileSync(join(this.directory, file), "utf8");
   }
 
-  /** The hashes of the nodes' public keys, by which a browser trusts them and nothing else. */
-  get keys(): string[] {
-    return this.nodes.map(({ id }) => keyHash(join(this.directory, `pki/${id}.pem`)));
+  /** The file of the cluster's authority. */
+  get authority(): string {
+    return join(this.directory, "pki/ca.pem");
   }
 
   private get any(): Node {
