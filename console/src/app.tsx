@@ -35,7 +35,7 @@ function Identified() {
 
 function Pages() {
   const [path] = useLocation();
-  useStream(path === "/events");
+  useStream();
   return (
     <>
       <Bar />

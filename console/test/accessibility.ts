@@ -5,17 +5,9 @@ import { button, cluster, idOf, instancesOf, newGroup, newProfile, open, panel, 
 
 describe("axe finds nothing serious, light and dark", () => {
   const group = "default/groups/web";
-  test.for(["", group, `${group}/definition`, "cluster"])("/ui/%s", async (path) => {
+  test.for(["", group, `${group}/definition`, "cluster", "events?group=web"])("/ui/%s", async (path) => {
     const page = await open(path);
     await page.getByRole("table").first().waitFor();
-    expect(await violations(page)).toEqual([]);
-  });
-
-  // The page has only the cluster's last events, and other tests displace those of an older group.
-  test("/ui/events", async () => {
-    await newGroup("recent", 1);
-    const page = await open("events?group=recent");
-    await page.getByRole("table").waitFor();
     expect(await violations(page)).toEqual([]);
   });
 

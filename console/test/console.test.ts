@@ -2,6 +2,7 @@
 //
 //   make build && tools/console.sh run vitest run -t 'a viewer'
 import "./pages";
+import "./search";
 import "./running";
 import "./accessibility";
 import "./access";

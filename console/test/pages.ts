@@ -41,9 +41,9 @@ describe("each page equals the API", () => {
     await page.getByRole("link", { name: "Serving of desired" }).click();
     await page.mouse.move(0, 0);
     await eventually(async () => expect(await shown()).toEqual(await listed("orderBy=desired_capacity")));
-    await page.getByLabel("Namespace").selectOption("team");
+    await page.getByLabel("Namespace", { exact: true }).selectOption("team");
     await eventually(async () => expect(await shown()).toEqual(await listed("", "team")));
-    await page.getByLabel("Namespace").selectOption("");
+    await page.getByLabel("Namespace", { exact: true }).selectOption("");
     await page.getByLabel("Find a group").fill("we");
     await page.reload();
     await expect.poll(shown).toEqual([["web", "3 of 3", "web@1"]]);

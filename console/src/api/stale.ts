@@ -8,8 +8,9 @@ export function concerns(event: Event, path: string): boolean {
     return false;
   if (/^namespaces\/[^/]+\/(volumes|backups|backupStatus|metricSources)$/.test(path)) return false;
   if (!event.group) return true;
-  const group = /^namespaces\/([^/]+)\/groups\/([^/:]+)/.exec(path);
-  return group ? group[1] === event.namespace && group[2] === event.group : path !== "cluster" && path !== "namespaces";
+  const [, namespace, group] = /^namespaces\/([^/]+)\/groups\/([^/:]+)/.exec(path) ?? [];
+  if (!group) return path !== "cluster" && path !== "namespaces";
+  return ["-", event.namespace].includes(namespace) && ["-", event.group].includes(group);
 }
 
 const pause = 500;

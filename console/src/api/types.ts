@@ -14,7 +14,7 @@ export type {
   FindingJson as Finding,
   StatementJson as Statement,
 } from "../gen/autoscaling/v1/decision_pb";
-export type { EventJson as Event } from "../gen/autoscaling/v1/event_pb";
+export type { EventJson as Event, QueryEventsResponseJson as Events } from "../gen/autoscaling/v1/event_pb";
 export type { GroupJson as Group } from "../gen/autoscaling/v1/group_pb";
 export type { HostJson as Host } from "../gen/autoscaling/v1/host_pb";
 export type { InstanceJson as Instance } from "../gen/autoscaling/v1/instance_pb";

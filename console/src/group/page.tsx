@@ -45,6 +45,7 @@ export function GroupPage({ name, tab = "" }: { name: string; tab?: string }) {
               {title}
             </Link>
           ))}
+          <Link href={`/events?group=${scopeOf(name).namespace}/${last(name)}`}>Events</Link>
           {group.data && projectOf(group.data) && <Link href={projectPageOf(group.data)}>Project</Link>}
         </nav>
         {group.data && <Buttons of={groupActions(group.data, rules.data?.rows)} />}

@@ -5,11 +5,12 @@ import { GroupImage } from "../group/image";
 import { Figure } from "../group/traffic";
 import { Command, Data, Headline, Section, State, States, Time } from "../parts/basics";
 import { NoMatch, Search } from "../parts/filters";
-import { Findings } from "../parts/findings";
+import { Findings, useFindings } from "../parts/findings";
 import { Strip } from "../parts/strip";
 import { type Column, Pager, Table } from "../parts/table";
 import { groupTitle, pageOf, useParams } from "../routes";
 import { groupStates, refreshState, type Shown } from "../states";
+import { FoundInstance, FoundNamespaces, isInstanceId } from "./found";
 
 const columns: Column<Group>[] = [
   { title: "Group", main: true, width: 200, order: "name", cell: (g) => groupTitle(g.name), below: firstHostname },
@@ -89,41 +90,48 @@ export function verdict(groups: number, findings: Page<Finding>): string {
   return urgent.length > 0 ? `${all}, but the cluster needs you` : all;
 }
 
-/** filterOf matches the groups with a word that starts with the text, which may be NAMESPACE/GROUP. */
+/** filterOf matches the groups with a word that starts with the text, and those of a namespace with that name. */
 function filterOf(text: string): string {
   const [group, namespace] = text
-    .trim()
-    .toLowerCase()
     .replace(/[^a-z0-9/-]/g, "?")
     .split("/")
     .reverse();
   if (namespace) return `name = "namespaces/${namespace}/groups/${group}*"`;
-  return group ? `name = "*/groups/${group}*" OR name = "*-${group}*"` : "";
+  return group ? `name = "*/groups/${group}*" OR name = "*-${group}*" OR name = "namespaces/${group}/*"` : "";
 }
 
 export function GroupsPage() {
   const params = useParams();
   const parent = `namespaces/${encodeURIComponent(params.get("namespace") || "-")}`;
-  const filter = filterOf(params.get("q"));
+  const text = params.get("q").trim().toLowerCase();
+  const filter = filterOf(text);
   const groups = useList<Group>(`${parent}/groups`, {
     filter,
     orderBy: params.get("order"),
     pageToken: params.get("page"),
   });
   const total = useList<Group>(`${parent}/groups`, { pageSize: 1 }).data?.total;
-  const findings = useList<Finding>(`${parent}/findings`, {}, 5_000);
+  const findings = useFindings(params.get("namespace"));
   return (
     <>
       <Headline title="Groups">{findings.data && total !== undefined && verdict(total, findings.data)}</Headline>
-      <Data of={findings}>{(page) => <Findings all={page.rows} />}</Data>
+      <Findings namespace={params.get("namespace")} />
       {total === 0 ? (
         <Command>asctl example web | asctl apply -f -</Command>
       ) : (
-        <Section title={total ? count(total, "group") : "Groups"} aside={<Search label="Find a group" name="q" />}>
+        <Section
+          title={total ? count(total, "group") : "Groups"}
+          aside={<Search label="Find a group, namespace or instance" name="q" />}
+        >
+          {/^[a-z0-9-]+$/.test(text) && <FoundNamespaces text={text} />}
           <Data of={groups}>
             {(page) =>
               page.rows.length === 0 ? (
-                <NoMatch what="group" filters={["q"]} />
+                isInstanceId(text) ? (
+                  <FoundInstance parent={parent} id={text} />
+                ) : (
+                  <NoMatch what="group" filters={["q"]} />
+                )
               ) : (
                 <>
                   <Table

@@ -1,9 +1,10 @@
 import { hostActions } from "../actions/actions";
 import { Buttons } from "../actions/dialog";
 import { type Page, useList, useResource } from "../api/queries";
-import type { Group, Host } from "../api/types";
+import type { Group, Host, Instance } from "../api/types";
 import { bytes, capital, count, hourly, last, list, pairs, words } from "../format";
 import { Conditions, Data, Facts, Headline, Section, States, Time } from "../parts/basics";
+import { InstanceTable } from "../parts/instance-table";
 import { Meter } from "../parts/meter";
 import { Panel } from "../parts/panel";
 import { type Column, Pager, Table } from "../parts/table";
@@ -92,7 +93,7 @@ export function HostsPage() {
                 columns={columns.filter((c) => c.cell !== kind || buyers.length > 0)}
                 rows={page.rows}
                 name={idOf}
-                href={(h) => params.to({ host: idOf(h) })}
+                href={(h) => params.to({ host: idOf(h), instancesPage: undefined })}
                 selected={opened}
                 wraps
               />
@@ -164,9 +165,29 @@ function HostPanel({ id }: { id: string }) {
                 <Drain of={h} />
               </Section>
             )}
+            <HostInstances of={h} />
           </>
         )}
       </Data>
     </Panel>
+  );
+}
+
+function HostInstances({ of: { name, provider } }: { of: Host }) {
+  const instances = useList<Instance>("namespaces/-/groups/-/instances", {
+    filter: `provider = "${provider}" AND host = "${last(name)}"`,
+    pageToken: useParams().get("instancesPage"),
+  });
+  return (
+    <Section title="Instances">
+      <Data of={instances}>
+        {(page) => (
+          <>
+            {page.rows.length > 0 ? <InstanceTable rows={page.rows} /> : <p className="empty">It has no instances.</p>}
+            <Pager of={page} parameter="instancesPage" label="Pages of instances" />
+          </>
+        )}
+      </Data>
+    </Section>
   );
 }

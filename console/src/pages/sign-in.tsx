@@ -3,7 +3,6 @@ import { queries } from "../api/queries";
 import { link } from "../api/request";
 import { session, signIn } from "../api/session";
 import { useStore } from "../api/store";
-import { feed } from "../api/stream";
 import { capital } from "../format";
 import { Age } from "../frame";
 import { Command, Headline } from "../parts/basics";
@@ -17,7 +16,6 @@ export function SignIn() {
     if (!/^[!-~]+$/.test(token)) return setMistake("A token has only letters, digits and punctuation, and no spaces.");
     // Nothing that the previous caller saw is shown to this one.
     queries.clear();
-    feed.set({ events: undefined });
     link.set({ currentAt: 0 });
     signIn(token, form.has("remember"));
   };

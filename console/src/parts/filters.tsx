@@ -36,6 +36,7 @@ export function Search({ label, name }: { label: string; name: string }) {
       type="search"
       aria-label={label}
       placeholder={label}
+      size={Math.max(20, label.length - 5)}
       value={params.get(name)}
       onChange={(event) => params.set({ [name]: event.target.value, page: undefined }, true)}
     />

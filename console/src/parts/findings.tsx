@@ -1,26 +1,42 @@
 import { Link } from "wouter";
+import { type Page, useList } from "../api/queries";
 import type { Finding } from "../api/types";
 import { capital, last, words } from "../format";
 import { groupTitle, pageOf, useParams } from "../routes";
-import { Command, State, Time } from "./basics";
+import { Command, Data, State, Time } from "./basics";
+import { Pager } from "./table";
 import { Text } from "./text";
 
 const firstFindings = 3;
 
-export function Findings({ all }: { all: Finding[] }) {
+/** useFindings gets a page of the findings of a namespace, or of all. The most severe come first. */
+export function useFindings(namespace: string, filter = "", pageToken = "") {
+  return useList<Finding>(`namespaces/${encodeURIComponent(namespace || "-")}/findings`, { filter, pageToken }, 5_000);
+}
+
+/** Findings shows the first few findings that pass a filter of the API, and on request all their pages. */
+export function Findings({ namespace, filter }: { namespace: string; filter?: string }) {
+  const findings = useFindings(namespace, filter, useParams().get("findingsPage"));
+  return <Data of={findings}>{(page) => <FindingList of={page} />}</Data>;
+}
+
+export function FindingList({ of: page }: { of: Page<Finding> }) {
   const params = useParams();
   const expanded = params.get("findings") === "all";
-  if (all.length === 0) return null;
+  const more = (page.total ?? page.rows.length) - firstFindings;
   return (
     <>
-      <ul className="findings" aria-label="Findings">
-        {(expanded ? all : all.slice(0, firstFindings)).map((f) => (
-          <FindingItem key={`${f.kind} ${f.resource} ${f.problem}`} of={f} />
-        ))}
-      </ul>
-      {all.length > firstFindings && (
-        <Link href={params.to({ findings: expanded ? undefined : "all" })}>
-          {expanded ? "Show fewer findings" : `Show ${all.length - firstFindings} more`}
+      {page.rows.length > 0 && (
+        <ul className="findings" aria-label="Findings">
+          {(expanded ? page.rows : page.rows.slice(0, firstFindings)).map((f) => (
+            <FindingItem key={`${f.kind} ${f.resource} ${f.problem}`} of={f} />
+          ))}
+        </ul>
+      )}
+      {expanded && <Pager of={page} parameter="findingsPage" label="Pages of findings" />}
+      {more > 0 && (
+        <Link href={params.to({ findings: expanded ? undefined : "all", findingsPage: undefined })}>
+          {expanded ? "Show fewer findings" : `Show ${more.toLocaleString("en")} more`}
         </Link>
       )}
     </>

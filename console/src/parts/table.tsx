@@ -121,18 +121,25 @@ function Title(column: Heading) {
   );
 }
 
-/** Pager leads through the pages of a list. The browser's history leads back. */
-export function Pager({ of }: { of: Page<unknown> }) {
+interface PagerProps {
+  of: Page<unknown>;
+  parameter?: string;
+  /** Two pagers on one page need different labels. */
+  label?: string;
+}
+
+/** Pager leads through the pages of a list, by a parameter of the URL. The browser's history leads back. */
+export function Pager({ of, parameter = "page", label = "Pages" }: PagerProps) {
   const params = useParams();
-  const later = params.get("page") !== "";
+  const later = params.get(parameter) !== "";
   if (!later && !of.next) return null;
   return (
-    <nav className="pager" aria-label="Pages">
+    <nav className="pager" aria-label={label}>
       <span className="muted">
         {of.rows.length} rows{of.total !== undefined && ` of ${of.total.toLocaleString("en")}`}
       </span>
-      {later && <Link href={params.to({ page: undefined })}>First page</Link>}
-      {of.next && <Link href={params.to({ page: of.next })}>Next page</Link>}
+      {later && <Link href={params.to({ [parameter]: undefined })}>First page</Link>}
+      {of.next && <Link href={params.to({ [parameter]: of.next })}>Next page</Link>}
     </nav>
   );
 }

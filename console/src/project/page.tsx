@@ -4,7 +4,7 @@ import type { Finding, Group } from "../api/types";
 import { count, last, version } from "../format";
 import { GroupImage } from "../group/image";
 import { Data, Headline, Section } from "../parts/basics";
-import { Findings } from "../parts/findings";
+import { FindingList } from "../parts/findings";
 import { Strip } from "../parts/strip";
 import { type Column, Table } from "../parts/table";
 import { useParams } from "../routes";
@@ -42,7 +42,7 @@ export function ProjectPage({ namespace, project }: { namespace: string; project
   return (
     <>
       <Headline title={`Project ${project}`}>{groups.data && sentence(project, services.length, own)}</Headline>
-      <Data of={findings}>{() => <Findings all={own} />}</Data>
+      <Data of={findings}>{() => <FindingList of={{ rows: own, next: "" }} />}</Data>
       <Data of={groups}>
         {({ rows }) =>
           rows.length > 0 && (

@@ -1,5 +1,4 @@
-import { useList } from "../api/queries";
-import type { BackupStatus, Finding } from "../api/types";
+import type { BackupStatus } from "../api/types";
 import { backupMethod, bytes, count, list } from "../format";
 import { Data, Headline, State } from "../parts/basics";
 import { Findings } from "../parts/findings";
@@ -85,7 +84,6 @@ export function VolumesPage() {
   const volumes = useVolumes(namespace, skip, "without sizes");
   const measured = useVolumes(namespace, skip, "with sizes").data?.volumes;
   const statuses = useStatuses(namespace);
-  const findings = useList<Finding>(`namespaces/${encodeURIComponent(namespace || "-")}/findings`, { pageSize });
   const sizes = new Map(measured?.map((v) => [keyOf(v), v.sizeBytes]));
   const present = volumes.data?.volumes?.map((v) => ({ ...v, sizeBytes: sizes.get(keyOf(v)) })) ?? [];
   const rows = rowsOf(present, statuses.data ?? {});
@@ -100,9 +98,7 @@ export function VolumesPage() {
           </p>
         )}
       </Data>
-      <Data of={findings}>
-        {(page) => <Findings all={page.rows.filter((f) => /^(BACKUP|VOLUME)/.test(f.kind ?? ""))} />}
-      </Data>
+      <Findings namespace={namespace} filter={'kind = "BACKUP*" OR kind = "VOLUME*"'} />
       <Data of={volumes}>
         {({ unreachableHosts = [], nextPageToken, totalSize }) => (
           <section>
