@@ -214,7 +214,7 @@ func (d *refreshDecision) replace() *RefreshStep {
 	case awaitsSuccessor && d.firstEntry == 0: // the old workers have finished, and no successor serves yet
 		return d.blocked()
 	case d.f.State == autoscaling.RefreshRollingBack:
-		warning := cmp.Or(d.describeProtected(), describeKeptRenewals(d.f), lifecycle.DescribeUnpinnedSource(d.r, d.g))
+		warning := cmp.Or(DescribeProtected(d.r, d.g, d.now), describeKeptRenewals(d.f), lifecycle.DescribeUnpinnedSource(d.r, d.g))
 		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshRolledBack, message: warning}
 	case d.f.Fast:
 		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshSuccessful}

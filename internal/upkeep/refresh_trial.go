@@ -7,6 +7,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/disruption"
+	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
 )
 
@@ -115,18 +116,18 @@ func (d *refreshDecision) describeWeakTrial() note.Note {
 	return ""
 }
 
-// describeProtected returns the warning of a rollback that has skipped protected instances of the bad version, or "".
-func (d *refreshDecision) describeProtected() note.Note {
-	left := slices.DeleteFunc(lifecycle.LeftByRollback(d.r, d.g), func(i *autoscaling.Instance) bool {
-		return !d.decide(i, disruption.Deploy).ByProtection()
+// DescribeProtected returns the warning of a rollback that skips protected instances of the bad version, or "".
+func DescribeProtected(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) note.Note {
+	left := slices.DeleteFunc(lifecycle.LeftByRollback(r, g), func(i *autoscaling.Instance) bool {
+		return !disruption.Decide(r, g, i, disruption.Deploy, now).ByProtection()
 	})
 	switch len(left) {
 	case 0:
 		return ""
 	case 1:
-		return note.Text(fmt.Sprintf("instance %s is protected, and still runs %s", left[0].ID, d.f.Target))
+		return note.Text(fmt.Sprintf("instance %s is protected, and still runs %s", left[0].ID, g.Refresh.Target))
 	}
-	return note.Text(fmt.Sprintf("%d protected instances still run %s, such as %s", len(left), d.f.Target, left[0].ID))
+	return note.Text(fmt.Sprintf("%d protected instances still run %s, such as %s", len(left), g.Refresh.Target, left[0].ID))
 }
 
 // describeKeptRenewals returns the warning of a rollback that has no other version or image to return to, or "".

@@ -41,7 +41,7 @@ func refreshVerbs(group argument) []verb {
 			long: "With --wait, the exit code is 1 unless the refresh ends ROLLED_BACK. To go back further, name the version:\n" +
 				"asctl group update web --configuration web@3.",
 			examples: []string{"group rollback web --wait"},
-			method:   "RollbackGroup", args: []argument{group}, show: showRollback,
+			method:   "RollbackGroup", args: []argument{group}, show: showRefresh("is rolling back", pb.Refresh_ROLLED_BACK),
 		},
 	}
 }
@@ -50,10 +50,6 @@ func refreshVerbs(group argument) []verb {
 func showRefresh(done string, goal pb.Refresh_State) func(context.Context, *call, proto.Message) error {
 	return func(ctx context.Context, c *call, m proto.Message) error {
 		g, what := m.(*pb.Group), done
-		skipsJob := g.Rollout.GetPreDeploy() != nil && g.PreDeployStatus.GetWaitReason() == ""
-		if r, _ := c.request.(*pb.RefreshGroupRequest); r.GetAll() && skipsJob {
-			c.Note("warning: preDeploy does not run again for a version that has served, even if its tag has a new image")
-		}
 		if c.Flags.Wait && !c.Flags.DryRun {
 			var err error
 			if g, err = c.WaitForRefresh(ctx, g, goal); err != nil {

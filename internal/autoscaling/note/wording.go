@@ -112,7 +112,7 @@ var (
 	LaunchesWait       = define("LAUNCHES_WAIT", "launches wait until machines that leave are confirmed gone")
 	LaunchesHeld       = define("LAUNCHES_HELD", "launches are held after failures: {last}")
 	InstancesKept      = define("INSTANCES_KEPT", "{capacity} of capacity was to leave for an earlier activity, and stays")
-	RemovedFewer       = define("REMOVED_FEWER", "removed {removed} of {surplus} surplus: the remaining instances are protected or heavier than the surplus")
+	RemovedFewer       = define("REMOVED_FEWER", "{removed} of {surplus} surplus can leave: the remaining instances are protected or heavier than the surplus")
 	PlacementFull      = define("PLACEMENT_FULL", "{placement}: {error}")
 	ReplacedStays      = define("REPLACED_STAYS", "instance {instance} stays although it was replaced: process TERMINATE is suspended")
 	ReplacedProtected  = define("REPLACED_PROTECTED", "instance {instance} stays although it was replaced: it was protected meanwhile")

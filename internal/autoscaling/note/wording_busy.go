@@ -4,7 +4,7 @@ package note
 var (
 	SurplusIsBusy = define("SURPLUS_IS_BUSY",
 		"{number} above desired: the remaining instances are busy; they leave when they are idle, and get their stop signal at {until}")
-	TooFewIdle   = define("TOO_FEW_IDLE", "{removed} of {wanted} could be removed now; the others leave when they are idle")
+	TooFewIdle   = define("TOO_FEW_IDLE", "{removed} of {wanted} can leave now; the others leave when they are idle")
 	IsIdle       = define("IS_IDLE", "it is idle")
 	BusyTooLong  = define("BUSY_TOO_LONG", "it was not idle within the maxBusyTime of {limit}")
 	BusyFails    = define("BUSY_FAILS", "its busy check has failed for {duration}")

@@ -5,14 +5,20 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/rpc"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
 func (s groupService) RefreshGroup(ctx context.Context, req *pb.RefreshGroupRequest) (*pb.Group, error) {
-	return changeVersion(ctx, s.api, req, s.operations.RefreshGroup, control.RefreshGroupRequest{
+	m, err := changeVersion(ctx, s.api, req, s.operations.RefreshGroup, control.RefreshGroupRequest{
 		Caller: caller(ctx, req), Name: groupName(req.GetName()), All: req.GetAll(), Fast: req.GetFast(),
 		Warmup: req.GetWarmup().AsDuration(),
 	})
+	skipsJob := m.GetRollout().GetPreDeploy() != nil && m.GetPreDeployStatus().GetWaitReason() == ""
+	if req.GetAll() && skipsJob {
+		rpc.Warn(ctx, "preDeploy does not run again for a version that has served, even if its tag has a new image")
+	}
+	return m, err
 }
 
 func (s groupService) ContinueRefresh(ctx context.Context, req *pb.ContinueRefreshRequest) (*pb.Group, error) {

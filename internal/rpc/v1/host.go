@@ -99,7 +99,7 @@ func (s hostService) DrainHost(ctx context.Context, req *pb.DrainHostRequest) (*
 	var warnings []string // of the state with the drain, also in a dry run: force changes which groups stay
 	drain := func(tx *fsm.Tx, asked control.DrainHostRequest) (*autoscaling.Host, error) {
 		h, err := s.operations.DrainHost(tx, asked)
-		warnings = drainWarnings(tx.Reader, asked.Name)
+		warnings = drainWarnings(tx.Reader, asked.Name, tx.Now())
 		return h, err
 	}
 	h, err := changeHost(ctx, s.api, req, drain, control.DrainHostRequest{

@@ -78,7 +78,7 @@ func sshKeyText(key ssh.PublicKey) string {
 }
 
 func (s hostService) DeleteHost(ctx context.Context, req *pb.DeleteHostRequest) (*pb.Host, error) {
-	warnAll(ctx, drainWarnings(s.node.View().Reader, hostName(req.GetName())))
+	warnAll(ctx, drainWarnings(s.node.View().Reader, hostName(req.GetName()), s.node.Now()))
 	return changeHost(ctx, s.api, req, s.operations.DeleteHost, hostRequest(ctx, req))
 }
 

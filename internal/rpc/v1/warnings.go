@@ -9,6 +9,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/disruption"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/lifecycle"
@@ -82,10 +83,16 @@ func (a *api) warnOfSleep(ctx context.Context, name control.GroupName) {
 	}
 }
 
-// drainWarnings names the groups that a drain cannot move, or moves without their data.
-func drainWarnings(r fsm.Reader, h control.HostName) (warnings []string) {
+// drainWarnings names the groups that a drain cannot move, or moves without their data, or has no room for.
+func drainWarnings(r fsm.Reader, h control.HostName, now autoscaling.Time) (warnings []string) {
 	for g := range r.Groups("") {
 		warnings = append(warnings, explain.DrainWarnings(r, g, h.Provider, h.ID)...)
+		if _, own := r.HostUse(g.UID, h.Provider, h.ID); own.Instances == 0 {
+			continue
+		}
+		if o := lifecycle.ReplacementStart(r, g, now, disruption.Drain).Obstacle(); o.Is(lifecycle.ByFullHosts) {
+			warnings = append(warnings, fmt.Sprintf("group %s may shrink, because no other host has room for it: %s", g.ID, o.Why))
+		}
 	}
 	return warnings[:min(len(warnings), 20)] // clients limit the size of headers
 }

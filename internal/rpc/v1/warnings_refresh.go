@@ -30,6 +30,7 @@ func changeVersion[Q any](
 	}
 	if err == nil && changed != nil && changed.Refresh.Is(autoscaling.RefreshRollingBack) {
 		a.warnOfUnpinnedSource(ctx, changed)
+		warnAll(ctx, rollbackWarnings(a.node.View().Reader, changed, a.node.Now()))
 	}
 	return m, err
 }

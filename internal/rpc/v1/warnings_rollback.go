@@ -1,0 +1,43 @@
+package v1
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/upkeep"
+)
+
+// applyLead is how long before the start of a deploy its apply may have written a rule or a source.
+const applyLead = time.Minute
+
+// rollbackWarnings returns what the group's rollback does not take back.
+func rollbackWarnings(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (warnings []string) {
+	if protected := upkeep.DescribeProtected(r, g, now); protected != "" {
+		warnings = append(warnings, "a rollback skips protected instances: "+protected.String())
+	}
+	if g.BusyCheck == nil && !g.SingleUse {
+		return warnings
+	}
+	for rule := range r.Rules(g.UID) {
+		if rule.Load != nil && cameWithDeploy(r, g, rule) {
+			warnings = append(warnings, fmt.Sprintf("a rollback keeps the recent change of rule %s/%s or its source: "+
+				"if the old version reads another queue, its tasks start no worker until you apply the old files", g.ID, rule.ID))
+		}
+	}
+	return warnings
+}
+
+// cameWithDeploy reports whether a load rule may count the tasks of the version that is rolled back.
+func cameWithDeploy(r fsm.Reader, g *autoscaling.Group, rule *autoscaling.Rule) bool {
+	start := g.Refresh.StartTime
+	isEdited := func(m *autoscaling.Meta) bool { return m.UpdateTime > max(m.CreateTime, start.Add(-applyLead)) }
+	readsEdited := rule.Load.Metric.ReadsAny(func(input autoscaling.MetricInput) bool {
+		source := r.MetricSource(g.Namespace, input.Source)
+		return source != nil && isEdited(&source.Meta)
+	})
+	// An apply sends its rules ahead, so in a young group a rule belongs to what is nearer: the group's creation or the deploy.
+	isNew := rule.CreateTime > start.Add(-min(applyLead, start.Sub(g.CreateTime)/2))
+	return isNew || isEdited(&rule.Meta) || readsEdited
+}
