@@ -15,7 +15,6 @@ test.for<[Explanation["readiness"], string, string]>([
     "failing",
     "no image",
   ],
-  [{ state: "READY", doubts: [{ code: "QUEUE_STALLED", state: "READY", reason: "it hangs" }] }, "failing", "it hangs"],
   [{ doubts: [] }, "resting", "earlier release"],
 ])("the verdict %j is shown as %s", ([readiness, tone, reason]) => {
   expect(verdictOf({ readiness })).toMatchObject({ tone, reason: expect.stringContaining(reason) });

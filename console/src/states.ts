@@ -1,4 +1,4 @@
-import type { Activity, Explanation, Group, Instance, Refresh } from "./api/types";
+import type { Activity, Explanation, Finding, Group, Instance, Refresh } from "./api/types";
 import { exactTime, list, words } from "./format";
 
 /** Tone is a colour. Each means a state, and stands beside a word. */
@@ -93,6 +93,11 @@ export function groupStates(g: Group): Shown[] {
   return all;
 }
 
+/** needsPerson is false for notices, except for a queue that stands: AS cannot tell whether its tasks are only delayed. */
+export function needsPerson({ severity, kind }: Finding): boolean {
+  return severity !== "NOTICE" || kind === "QUEUE_STALLED";
+}
+
 /** hasCapacity reports whether the group has its desired capacity in service, and healthy. */
 export function hasCapacity({ counts: c = {}, desiredCapacity = 0 }: Group): boolean {
   const { inService = 0, unhealthy = 0, total = 0, counted = 0 } = c;
@@ -129,8 +134,6 @@ export function verdictOf({ readiness: { state, doubts = [] } = {} }: Explanatio
     if (trouble) return { tone: "waiting", text: "not ready", reason: trouble.reason || reason };
     return { tone: "joining", text: doubtWords[code] ?? "starting", reason };
   }
-  const stall = causes.find((d) => d.code === "QUEUE_STALLED");
-  if (stall) return { tone: "failing", text: "queue stands", reason: stall.reason };
   if (state === "READY") return { tone: "serving", text: "healthy", reason };
   return { tone: "resting", text: "unknown", reason: "the leader runs an earlier release, which gives no verdict" };
 }

@@ -19,7 +19,10 @@ describe("access", () => {
   test("a token is kept for the tab, or remembered, and never in a cookie", async () => {
     const context = await newProfile("");
     const page = await open("hosts", context);
-    const kept = () => page.evaluate(() => [sessionStorage.length, localStorage.length]);
+    const kept = () =>
+      page.evaluate(() =>
+        [sessionStorage, localStorage].map((s) => Object.values(s).filter((v) => /^as_/.test(v)).length),
+      );
     await signIn(page, cluster.admin);
     await table(page, "Hosts").waitFor();
     expect(await kept()).toEqual([1, 0]);
@@ -30,6 +33,25 @@ describe("access", () => {
     await table(await open("hosts", context), "Hosts").waitFor();
     expect(await kept()).toEqual([0, 1]);
     expect(await context.cookies()).toEqual([]);
+  });
+
+  test("signing out ends all tabs, also one that is away meanwhile", async () => {
+    const context = await newProfile("");
+    const [first, second, away] = [
+      await open("hosts", context),
+      await open("hosts", context),
+      await open("hosts", context),
+    ];
+    for (const page of [first, second, away]) {
+      await signIn(page, cluster.admin);
+      await table(page, "Hosts").waitFor();
+    }
+    await away.goto("about:blank");
+    await button(first, "Sign out").click();
+    await second.getByLabel("Token").waitFor();
+    expect(await second.evaluate(() => sessionStorage.length)).toBe(0);
+    await away.goBack();
+    await away.getByLabel("Token").waitFor();
   });
 
   test("a wrong token is sent once: a 401 stops all requests", async () => {

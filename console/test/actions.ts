@@ -1,10 +1,11 @@
-import type { Locator, Page } from "playwright-core";
+import type { Locator, Page, Route } from "playwright-core";
 import { describe, expect, test } from "vitest";
 import type { Group, Host, Instance } from "../src/api/types";
 import { manifest, until } from "./harness/cluster";
 import {
   button,
   cluster,
+  headline,
   idOf,
   instancesOf,
   newGroup,
@@ -36,15 +37,24 @@ async function perform(
   if (typeof input === "number") await dialog.getByRole("spinbutton").fill(String(input));
   if (typeof input === "string") await dialog.getByRole("checkbox", { name: input }).check();
   await shows(dialog, preview);
-  const shown = await dialog.getByText(/^asctl /).innerText();
+  const shown = await dialog.locator(".command code").innerText();
   expect(shown).toBe(`asctl ${command}`);
   await cluster.asctl(...shown.split(" ").slice(1), "--dry-run", "--yes");
+  const sent = within.page().waitForRequest((request) => request.postData()?.includes("requestId") ?? false);
   await button(dialog, label).click();
   if (command.includes("--wait")) {
     await shows(dialog, "Succeeded");
     await button(dialog, "Close").click();
   }
   await dialog.waitFor({ state: "hidden" });
+  // The node refuses the id unless asctl's request is the same.
+  await cluster.asctl(
+    ...shown.split(" ").slice(1),
+    "--request-id",
+    (await sent).postDataJSON().requestId,
+    "--dry-run",
+    "--yes",
+  );
 }
 
 describe("each action works, and asctl accepts its command", () => {
@@ -60,6 +70,29 @@ describe("each action works, and asctl accepts its command", () => {
     expect((await cluster.group("sized")).state).toBe("ACTIVE");
     await perform(main, "Execute", "rule execute sized/grow", "from 1 to 3. Launches 2 instances");
     await serving("sized", 3);
+
+    // The response is lost, while the person tries to leave.
+    const page = main.page();
+    const dialog = page.getByRole("dialog");
+    await page.getByRole("link", { name: "Instances", exact: true }).click();
+    await page.getByRole("link", { name: "Definition" }).click();
+    await button(main, "Execute").click();
+    await shows(dialog, "from 3 to 5");
+    let held: Route | undefined;
+    await page.route(/:execute/, (route) => {
+      if (route.request().postDataJSON().validateOnly) return route.continue();
+      held = route;
+    });
+    await button(dialog, "Execute").click();
+    await shows(dialog, "The request is under way");
+    for (let n = 0; n < 2; n++) await page.keyboard.press("Escape");
+    await page.goBack();
+    const route = await until("the request is sent", async () => held);
+    await cluster.api("namespaces/default/groups/sized/rules/grow:execute", route.request().postDataJSON());
+    await route.abort();
+    await shows(dialog, "The change may have been made");
+    await cluster.asctl(...(await dialog.locator(".command code").innerText()).split(" ").slice(1));
+    expect((await cluster.group("sized")).desiredCapacity).toBe(5);
   });
 
   test("set desired offers an override where a rule would undo the size", async () => {
@@ -89,8 +122,10 @@ describe("each action works, and asctl accepts its command", () => {
     const dialog = page.getByRole("dialog");
     const desired = async () => (await cluster.api<Group>("namespaces/team/groups/api")).desiredCapacity;
     await button(page, "Set desired").click();
+    await dialog.getByRole("spinbutton").fill("2.5");
+    await shows(dialog, "2.5 is not a whole number");
     await dialog.getByRole("spinbutton").fill("40");
-    await shows(dialog, "40 is above max_size 4");
+    await shows(dialog, "40 is above the maximum 4");
     expect(await button(dialog, "Set desired").isDisabled()).toBe(true);
     await dialog.getByRole("spinbutton").fill("4");
     await shows(dialog, "from 2 to 4");
@@ -158,7 +193,12 @@ describe("each action works, and asctl accepts its command", () => {
     const host = () => cluster.api<Host>(`hosts/${name}`);
     await perform(side, "Cordon", `host cordon ${name}`, "takes no new instances");
     expect((await host()).schedulable).toBeFalsy();
-    await perform(side, "Drain", `host drain ${name}`, "replaced on other hosts");
+    const other = name === "rack/h1" ? "rack/h2" : "rack/h1";
+    await cluster.asctl("host", "cordon", other);
+    const warnings = /Warning: Instance web\/i-\w+ stays: .*protected.*Warning: group web may shrink/;
+    await perform(side, "Drain", `host drain ${name}`, warnings);
+    await cluster.asctl("host", "uncordon", other);
+    await shows(headline(side.page()), /^1 of \d+ hosts takes no new instances/);
     await shows(side, /protected/);
     await perform(side, "Cancel drain", `host cancel-drain ${name}`, "stays cordoned");
     expect((await host()).drain).toBeUndefined();
@@ -178,6 +218,19 @@ describe("each action works, and asctl accepts its command", () => {
     await shows(main, /Refresh 1, from shop@1 to shop@2.*Canary,? now/);
     await perform(main, "Continue", "group continue-refresh shop", "wait ends");
     await shows(main, /Bake,? now.*2 of 2 instances replaced/);
+    const [kept = ""] = (await instancesOf("shop"))
+      .filter((i) => i.state === "IN_SERVICE" && i.configuration?.version === 2)
+      .map(idOf);
+    await cluster.asctl("instance", "protect", `shop/${kept}`);
+    await main.page().setViewportSize({ width: 375, height: 300 });
+    await button(main, "Roll back").click();
+    const dialog = main.page().getByRole("dialog");
+    await shows(dialog, `Warning: a rollback skips protected instances: instance ${kept}`);
+    const { y = Number.NaN, height = 0 } = (await button(dialog, "Close").boundingBox()) ?? {};
+    expect(y + height).toBeLessThan(300);
+    await button(dialog, "Close").click();
+    await main.page().setViewportSize({ width: 1440, height: 900 });
+    await cluster.asctl("instance", "unprotect", `shop/${kept}`);
     await perform(main, "Roll back", "group rollback shop --wait", "by shop@1");
     expect(await state()).toBe("ROLLED_BACK");
     await perform(main, "Start refresh", "group refresh shop --all", "by shop@2", "Replace all");

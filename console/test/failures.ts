@@ -1,7 +1,7 @@
 import type { Page } from "playwright-core";
 import { afterEach, describe, expect, test } from "vitest";
 import { until } from "./harness/cluster";
-import { button, cells, cluster, headline, isLive, newGroup, open, shows, table } from "./world";
+import { button, cells, cluster, headline, isLive, newGroup, open, panel, shows, table } from "./world";
 
 const banner = (page: Page) => page.getByRole("complementary", { name: "Connection" });
 const instances = "default/groups/web/instances";
@@ -22,13 +22,18 @@ async function recovers(page: Page): Promise<void> {
 describe("failures", () => {
   afterEach(() => cluster.heal());
 
-  test("an error of the API shows its message, above the old data with its age", async () => {
+  test("an error of the API shows its message, above the old data with its age unless the group is gone", async () => {
     await newGroup("doomed", 0);
     const page = await open("default/groups/doomed/instances");
     await shows(headline(page), "doomed has no instances");
-    await cluster.asctl("group", "delete", "doomed", "--yes");
-    await shows(page.getByRole("alert"), /doomed.* \(last read (just now|[\d.]+ s ago)\)/);
+    await page.route(/groups\/doomed$/, (route) => route.fulfill({ status: 500, json: { message: "it broke" } }));
+    await cluster.asctl("group", "pause", "doomed");
+    await shows(page.getByRole("alert"), /It broke \(last read (just now|[\d.]+ s ago)\)/);
     await shows(headline(page), "doomed has no instances");
+    await page.unrouteAll();
+    await cluster.asctl("group", "delete", "doomed", "--yes");
+    await shows(headline(page), "The group was deleted");
+    expect(await page.getByRole("main").getByRole("button").count()).toBe(0);
     await page.reload();
     await shows(headline(page), "The group cannot be shown");
     await shows(page.getByRole("alert"), /doomed/);
@@ -73,6 +78,10 @@ describe("failures", () => {
     await page.reload();
     await shows(banner(page), "The cluster has no leader");
     await hasOldDataAndNoActions(page);
+    await page.setViewportSize({ width: 400, height: 667 });
+    await page.getByRole("cell").getByRole("link").first().click();
+    await button(panel(page), "Close").click();
+    await page.setViewportSize({ width: 1440, height: 900 });
     await recovers(page);
   });
 });

@@ -75,15 +75,15 @@ describe("each page equals the API", () => {
     const sampled = () => cluster.api<{ points?: unknown[] }>(`${web}/metrics:query?metric=queue`);
     await expect.poll(async () => (await sampled()).points?.length).toBeGreaterThan(0);
     await page.getByRole("link", { name: "1 h", exact: true }).click();
-    await page.getByRole("img", { name: "Last values: queue 7" }).waitFor();
+    await page.getByRole("img", { name: "Present values: queue 7" }).waitFor();
     expect(await page.getByText("No samples of queue in this hour").count()).toBe(0);
   });
 
   test("on a phone, the plots take most of the width, and their labels stand above them", async () => {
     const page = await open("default/groups/web");
-    await page.getByRole("img", { name: "Last values: desired 3, serving 3" }).waitFor();
+    await page.getByRole("img", { name: "Present values: desired 3, in service 3" }).waitFor();
     await page.setViewportSize({ width: 400, height: 800 });
-    await shows(page.locator(".legend:visible"), /3 desired ?3 serving .*busy 90/);
+    await shows(page.locator(".legend:visible"), /3 desired ?3 in service .*busy 90/);
     const widths = () => page.locator(".u-over, .ticks").evaluateAll((all) => all.map((e) => e.clientWidth));
     await expect.poll(async () => new Set(await widths()).size).toBe(1);
     expect((await widths())[0]).toBeGreaterThan(280);
@@ -136,9 +136,17 @@ describe("each page equals the API", () => {
         ]),
       ),
     );
+    expect(await cells(table(page, "Activities"), "Capacity")).toContainEqual(["2 to 1"]);
     const victim = (await listed()).find((a) => a.kind === "SCALE_IN")?.victims?.[0];
     await table(page, "Activities").getByRole("link", { name: "scale in" }).click();
     await shows(panel(page), `${idOf({ name: victim?.instance })} ${victim?.why}`);
+
+    // The running period's maximum is 2, and the browser's clock is wrong.
+    await page.clock.setSystemTime(Date.now() + 120_000);
+    await page.goto(page.url().replace(/\/activities.*/, "?range=6h"));
+    await page.getByRole("img", { name: "Present values: desired 1, in service 1" }).waitFor();
+    await shows(page.getByRole("main"), "Lines show the maximum of each 5 min");
+    await shows(table(page, "Activities"), /2 to 1 (just now|[\d.]+ s ago)/);
   });
 
   test("a group's definition", async () => {

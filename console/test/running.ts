@@ -53,13 +53,17 @@ describe("what runs", () => {
       for (const path of ["/", "/", "/", "/fail"]) await visit(path);
       const [[group, requests, errors, latency] = []] = await cells(
         table(page, "Groups"),
-        ...["Group", "Requests/s", "Errors/s", "p99 latency"],
+        ...["Group", "Requests/s", "Failed/s", "p99 latency"],
       );
       expect(group).toBe("site\nsite.test +1");
       expect(Number(errors)).toBeGreaterThan(0);
       expect(Number(requests)).toBeGreaterThan(2 * Number(errors));
       expect(latency).toMatch(/\d m?s$/);
     });
+    // Clients give up only after seconds, so this takes the place of their samples.
+    await page.route(/metric=unanswered/, (route) => route.fulfill({ json: { points: [{ value: 1e6, samples: 1 }] } }));
+    await page.getByRole("link", { name: "site", exact: true }).click();
+    await shows(page.locator(".traffic"), /\d,\d{3} failed\/s/);
     const definition = await open("default/groups/site/definition", page.context());
     await shows(definition.getByRole("main"), "edge/web, site.test, www.site.test, affinity instance");
   });

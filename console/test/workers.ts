@@ -1,4 +1,5 @@
 import { describe, expect, onTestFinished, test } from "vitest";
+import type { Finding } from "../src/api/types";
 import { manifest } from "./harness/cluster";
 import { button, cluster, newGroup, newProfile, newToken, open, shows, table } from "./world";
 
@@ -39,12 +40,46 @@ describe("workers", () => {
     await expect.poll(() => page.locator(".log").textContent()).toBe("100%\ndone\n");
   });
 
-  test("a rule that only observes says so beside its backlog", async () => {
+  test("a rule that only observes says so beside its backlog, and its formula has a chart of each input", async () => {
     await newGroup("observed", 0);
-    const load = { metric: { name: "jobs" }, perInstance: 1 };
+    const inputs = { jobs: { name: "jobs" }, size: { group: "web", source: "group", name: "desired" } };
+    const load = { metric: { formula: "jobs / size", inputs }, perInstance: 1 };
     await cluster.apply(manifest("Rule", "observed/queue", { mode: "OBSERVE", load }));
     const page = await open("default/groups/observed/work");
     await shows(page.getByRole("main"), "Rule queue only observes, and changes no size:");
+    await page.getByRole("link", { name: "Overview" }).click();
+    await shows(page.getByRole("main"), "Formula: jobs / size");
+    await page.getByLabel("Metric").selectOption("input size of rule queue");
+    await page.getByRole("img", { name: "Present values: size 3" }).waitFor();
+  });
+
+  test("a queue that stands and a blind rule show wherever the group's health does", async () => {
+    const metadata = { name: "stuck", labels: { "compose-project": "mail" } };
+    await cluster.apply({ kind: "Group", metadata, spec: { minSize: 1, maxSize: 1, configuration: "app" } });
+    onTestFinished(async () => void (await cluster.asctl("group", "delete", "stuck", "--force", "--yes")));
+    // A queue has to stand for five minutes, so these take the place of the response, once the node has taken the filter.
+    const group = "namespaces/default/groups/stuck";
+    const findings: Finding[] = [
+      { group, kind: "QUEUE_STALLED", severity: "NOTICE", problem: "The load has not fallen." },
+      { group, kind: "RULE_WITHOUT_DATA", severity: "WARNING", problem: "Rule jobs is blind." },
+    ];
+    const context = await newProfile();
+    await context.route(/\/findings\?/, async (route) => {
+      await cluster.api(route.request().url().split("/v1/")[1] ?? "");
+      await route.fulfill({ json: { findings } });
+    });
+    for (const [path, text] of Object.entries({
+      "?q=stuck": /1 group needs you.*queue stands, blind rule/,
+      projects: "queue stands: stuck, blind rule: stuck",
+      "default/projects/mail": "queue stands The load has not fallen",
+      "default/groups/stuck": "queue stands, blind rule",
+      "default/groups/stuck/work": /The load has not fallen.*Rule jobs is blind/,
+    })) {
+      const page = await open(path, context);
+      await shows(page.getByRole("main"), text);
+      await page.close();
+    }
+    await context.unrouteAll({ behavior: "ignoreErrors" });
   });
 
   test("a scale-out is not red, and one that a pause holds back is", async () => {

@@ -2,7 +2,7 @@ import { repositoryTimeout } from "../api/request";
 import type { Group, Host, Instance, Permission, Rule } from "../api/types";
 import { last, list, version } from "../format";
 import { scopeOf } from "../routes";
-import { backupWork, type Get, restoreWork, rollbackWork, type Work } from "./work";
+import { backupWork, type Get, type Pinned, restoreWork, rollbackWork, type Work } from "./work";
 
 /** Input is what the dialog asks for: a number, a text, or a flag. */
 export interface Input {
@@ -49,6 +49,8 @@ export interface Action {
 export type Value = number | boolean | string;
 export type Values = Record<string, Value>;
 
+const highestNumber = 1_000_000;
+
 const isEmpty = (value?: Value) => value === undefined || value === "" || Number.isNaN(value);
 
 /** bodyOf returns the request, without the inputs that are empty. */
@@ -72,6 +74,31 @@ export function commandOf({ command, inputs = [], resource }: Action, values: Va
   const { namespace } = scopeOf(resource);
   const more = inputs.map((input) => argumentOf(input, values[input.field]));
   return list(["asctl", command, ...more, namespace && namespace !== "default" && `-n ${namespace}`], " ");
+}
+
+/** repeatFlags make the command the same request as one that was sent, so that the change is made at most once. */
+export function repeatFlags(requestId: string, { time }: Pinned = {}): string {
+  // To ask its question, asctl would use the id for a dry run.
+  return list([time && `--at ${time}`, `--request-id ${requestId} --yes`], " ");
+}
+
+/** mistakeIn names the first number that the API would not read. */
+export function mistakeIn({ inputs = [] }: Action, values: Values): string | undefined {
+  const isWrong = (value?: Value) =>
+    typeof value === "number" && !isEmpty(value) && !(Number.isInteger(value) && value >= 0 && value <= highestNumber);
+  const wrong = inputs.find(({ field }) => isWrong(values[field]));
+  return wrong && `${values[wrong.field]} is not a whole number from 0 to ${highestNumber.toLocaleString("en")}.`;
+}
+
+const fieldWords: Record<string, string> = {
+  desired_capacity: "desired capacity",
+  min_size: "the minimum",
+  max_size: "the maximum",
+};
+
+/** inWords replaces the API's names of fields by those that the dialog has for them. */
+export function inWords(message: string): string {
+  return message.replace(/\b[a-z]+_[a-z]+\b/g, (name) => fieldWords[name] ?? name);
 }
 
 type Rest = Partial<Action>;

@@ -1,17 +1,18 @@
 import { useMutation, useQuery } from "@tanstack/react-query";
 import { type SyntheticEvent, useEffect, useRef, useState } from "react";
 import { useLocation } from "wouter";
-import { useCaller } from "../api/queries";
+import { queries, useCaller } from "../api/queries";
 import { ApiError, link, send } from "../api/request";
 import { markStale } from "../api/stale";
 import { Store, useStore } from "../api/store";
-import type { Activity, Group } from "../api/types";
-import { capital, count, last, version, words } from "../format";
+import type { Activity, Group, Host } from "../api/types";
+import { capital, count, last, list, version, words } from "../format";
 import { Command } from "../parts/basics";
 import { Text } from "../parts/text";
-import { type Action, bodyOf, commandOf, type Value, type Values } from "./actions";
+import { type Action, bodyOf, commandOf, inWords, mistakeIn, repeatFlags, type Value, type Values } from "./actions";
 import { missingRole } from "./permission";
 import { Following, Reported } from "./progress";
+import type { Pinned } from "./work";
 
 // The dialog lives beside the page, so that it outlasts the button that opened it.
 const opened = new Store<{ action?: Action }>({});
@@ -44,16 +45,24 @@ export function Buttons({ of, quiet }: { of: Action[]; quiet?: boolean }) {
   );
 }
 
+const mutationKey = ["action"];
+
+/** dismiss closes the dialog, unless a request is under way: its failure would never show. */
+function dismiss(): void {
+  if (!queries.isMutating({ mutationKey })) opened.set({ action: undefined });
+}
+
 /** withdraw closes the dialog of an action that would no longer do what it has shown. */
 export function withdraw(path: string): void {
-  if (opened.value.action?.path === path) opened.set({ action: undefined });
+  if (opened.value.action?.path === path) dismiss();
 }
 
 export function ActionDialog() {
   const action = useStore(opened, (o) => o.action);
   const [page] = useLocation();
   // The dialog closes with its page, and with the session.
-  useEffect(() => () => opened.set({ action: undefined }), [page]);
+  useEffect(() => dismiss, [page]);
+  useEffect(() => () => opened.set({ action: undefined }), []);
   return action ? <Dialog key={action.path} action={action} /> : null;
 }
 
@@ -62,7 +71,7 @@ function randomId(): string {
   return Array.from(crypto.getRandomValues(new Uint32Array(4)), (n) => n.toString(16)).join("-");
 }
 
-type Outcome = Activity & Pick<Group, "refresh" | "desiredCapacity">;
+type Outcome = Activity & Pick<Group, "refresh" | "desiredCapacity"> & Pick<Host, "drain">;
 
 function Dialog({ action }: { action: Action }) {
   const dialog = useRef<HTMLDialogElement>(null);
@@ -75,7 +84,9 @@ function Dialog({ action }: { action: Action }) {
   const body = bodyOf(action, values);
   // A number must be typed, and be another one than now.
   const required = (action.inputs ?? []).filter(({ initial, optional }) => typeof initial === "number" && !optional);
+  const mistake = mistakeIn(action, values);
   const complete =
+    !mistake &&
     required.every(({ field, initial }) => !Number.isNaN(values[field]) && values[field] !== initial) &&
     (action.isComplete?.(values) ?? true);
   const offer = complete && action.offer?.(values);
@@ -89,7 +100,8 @@ function Dialog({ action }: { action: Action }) {
     return response.json();
   };
   const change = useMutation({
-    mutationFn: (pinned?: object): Promise<object> => request({ ...pinned, requestId }),
+    mutationKey,
+    mutationFn: (pinned?: Pinned): Promise<object> => request({ ...pinned, requestId }),
     onSuccess: () => {
       if (work) return;
       dialog.current?.close();
@@ -118,13 +130,15 @@ function Dialog({ action }: { action: Action }) {
     change.mutate(preview.data && work?.pin?.(preview.data));
   };
   const error = change.error ?? preview.error;
+  const problem = mistake ?? (error && inWords(error.message));
   const unknown = change.error instanceof ApiError && ["UNREACHABLE", "OUTCOME_UNKNOWN"].includes(change.error.reason);
   const busy = change.isPending;
+  const command = list([commandOf(action, values), !change.isIdle && repeatFlags(requestId, change.variables)], " ");
   return (
     <dialog
       ref={dialog}
       aria-labelledby="action"
-      onCancel={(event) => busy && event.preventDefault()}
+      closedby={busy ? "none" : "closerequest"}
       onClose={() => opened.set({ action: undefined })}
     >
       <form onSubmit={submit}>
@@ -157,11 +171,17 @@ function Dialog({ action }: { action: Action }) {
         <div className="outcome" aria-live="polite">
           {started ? (
             <Following work={work} started={started} requestId={requestId} />
-          ) : error ? (
-            <p className="failing">
-              {capital(error.message)}
-              {unknown && " The change may have been made. Trying again here makes it only once."}
-            </p>
+          ) : busy ? (
+            <p className="joining">The request is under way.</p>
+          ) : problem ? (
+            <div className="failing">
+              <p>
+                <Text>{capital(problem)}</Text>
+              </p>
+              {unknown && (
+                <p>The change may have been made. Trying again, here or with this command, makes it only once.</p>
+              )}
+            </div>
           ) : (
             complete &&
             (preview.data ? <Preview action={action} of={preview.data} /> : <p className="muted">Making a dry run</p>)
@@ -176,7 +196,7 @@ function Dialog({ action }: { action: Action }) {
           )}
           {warning && <Reported of={{ lines: [], warnings: [warning] }} />}
         </div>
-        {complete && !started && <Command>{commandOf(action, values)}</Command>}
+        {complete && !started && <Command>{command}</Command>}
         <div className="buttons">
           {!started && (
             <button
@@ -198,10 +218,10 @@ function Dialog({ action }: { action: Action }) {
 
 const shownVictims = 8;
 
-/** Preview tells what the dry run has returned: an activity, or a group with its refresh. */
+/** Preview tells what the dry run has returned: an activity, a group with its refresh, or a host with its drain. */
 function Preview({ action, of }: { action: Action; of: Outcome }) {
   if (action.work) return <Reported of={action.work.describe(of)} />;
-  if (action.effect) return <p>{action.effect}</p>;
+  if (action.effect) return <Reported of={{ lines: [action.effect], warnings: of.drain?.blockers }} />;
   if (action.describe) return <p>{action.describe(of)}</p>;
   const { refresh, victims = [], notes = [], fromCapacity: from = 0, toCapacity: to = 0 } = of;
   if (refresh) {

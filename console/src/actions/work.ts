@@ -18,11 +18,16 @@ export interface Progress extends Report {
 /** Get reads the present state of a resource. */
 export type Get = <T>(path: string) => Promise<T>;
 
+/** Pinned limits a restore to the backups of its dry run. */
+export interface Pinned {
+  time?: string;
+}
+
 /** Work interprets the responses of an action, whose type is R. */
 export interface Work<R = object> {
   describe(dryRun: R): Report;
   /** pin returns the fields that limit the request to what the dry run has found. That is then made only once. */
-  pin?(dryRun: R): object;
+  pin?(dryRun: R): Pinned;
   follow(started: R, get: Get): Promise<Progress>;
 }
 
@@ -102,16 +107,12 @@ export const restoreWork: Work<Restores> = {
   },
 };
 
-const keptRules =
-  "The rules stay as they are. If the deploy has changed the workers' queue, apply the earlier files instead.";
-
 export const rollbackWork: Work<Group> = {
-  describe: ({ refresh = {}, busyCheck, singleUse }) => ({
+  describe: ({ refresh = {} }) => ({
     lines: [
       `Takes refresh ${refresh.id} back: the instances of ${version(refresh.target)} are replaced by ${version(refresh.source)}.`,
       "A rollback undoes no migration. Undo the change in your files too, or a later apply may deploy it again.",
     ],
-    warnings: busyCheck || singleUse ? [keptRules] : [],
   }),
   async follow({ name = "", uid, refresh: started }, get) {
     const group = await get<Group>(name);

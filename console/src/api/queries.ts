@@ -8,6 +8,11 @@ export function isDenied({ state }: { state: { error: Error | null } }): boolean
   return state.error instanceof ApiError && state.error.reason === "PERMISSION_DENIED";
 }
 
+/** isGone reports whether the resource does not exist, so that older data of it is no longer true. */
+export function isGone({ error }: { error: Error | null }): boolean {
+  return error instanceof ApiError && error.reason === "NOT_FOUND";
+}
+
 /** polling returns an interval that ends when the caller is denied. */
 export const polling =
   (every = 15_000) =>

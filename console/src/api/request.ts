@@ -1,4 +1,4 @@
-import { session, signOut } from "./session";
+import { endSession, session } from "./session";
 import { Store } from "./store";
 
 export type Params = Record<string, string | number | boolean | undefined>;
@@ -16,6 +16,23 @@ export class ApiError extends Error {
 /** What is known of the connection. `currentAt` is when the newest data was current, in milliseconds; 0: there is none. */
 export const link = new Store({ reachable: true, leaderless: false, streaming: false, currentAt: 0 });
 
+/** By how many milliseconds the node's clock is ahead of the browser's. */
+let skew = 0;
+
+/** onNode converts a time of the browser's clock, by default now, to the node's. Both are in milliseconds. */
+export const onNode = (time = Date.now()) => time + skew;
+
+function noteClock({ headers }: Response): void {
+  const seen = Date.parse(headers.get("date") ?? "") - Date.now();
+  if (Math.abs(seen - skew) > 3_000) skew = seen; // the header has whole seconds, and takes time to arrive
+}
+
+/** The node's own words for these reasons are for programs. */
+const plainMessages: Record<string, string> = {
+  NO_LEADER: "the cluster has no leader at the moment",
+  OUTCOME_UNKNOWN: "the cluster could not confirm the request",
+};
+
 export interface Status {
   message?: string;
   details?: { reason?: string }[];
@@ -23,12 +40,13 @@ export interface Status {
 
 /** refused ends the session. A first visit without credentials is no failure to tell of. */
 function refused(message?: string): void {
-  signOut(session.value.token || link.value.currentAt > 0 ? message : "");
+  endSession(session.value.token || link.value.currentAt > 0 ? message : "");
 }
 
 /** errorOf converts a status, and ends the session if the token is not valid. */
 export function errorOf(status: Status, fallback: string): ApiError {
-  const error = new ApiError(status.details?.find((d) => d.reason)?.reason ?? "UNKNOWN", status.message ?? fallback);
+  const reason = status.details?.find((d) => d.reason)?.reason ?? "UNKNOWN";
+  const error = new ApiError(reason, plainMessages[reason] ?? status.message ?? fallback);
   if (error.reason === "UNAUTHENTICATED") refused(error.message);
   return error;
 }
@@ -79,6 +97,7 @@ export async function send(path: string, { params = {}, body, signal, timeout = 
     }
     throw errorOf(status, `The node responds with status ${response.status}.`);
   }
+  noteClock(response);
   const age = response.headers.get("as-age-ms");
   if (age !== null) link.set({ currentAt: Math.max(link.value.currentAt, Date.now() - Number(age)) });
   return response;

@@ -9,7 +9,8 @@ import { Text } from "../parts/text";
 import { useParams } from "../routes";
 import { activityState } from "../states";
 
-function desired({ fromCapacity: from = 0, toCapacity: to = 0 }: Activity): string {
+/** A request moves the desired capacity. The service's own activities count what the group has, with its canaries. */
+function capacity({ fromCapacity: from = 0, toCapacity: to = 0 }: Activity): string {
   return from === to ? String(to) : `${from} to ${to}`;
 }
 
@@ -37,11 +38,11 @@ const columns: Column<Activity>[] = [
     cell: (a) => <State {...activityState(a)} />,
     summary: (a) => (
       <>
-        desired {desired(a)}, <Time at={a.startTime} />
+        capacity {capacity(a)}, <Time at={a.startTime} />
       </>
     ),
   },
-  { title: "Desired", numeric: true, width: 84, cell: desired },
+  { title: "Capacity", numeric: true, width: 84, cell: capacity },
   { title: "Started", numeric: true, width: 100, cell: (a) => <Time at={a.startTime} /> },
   { title: "Took", numeric: true, width: 84, cell: took },
   {
@@ -125,7 +126,7 @@ function ActivityPanel({ name }: { name: string }) {
                 Status: <State {...activityState(a)} />,
                 Progress: a.status === "IN_PROGRESS" && `${a.progressPercent ?? 0} %`,
                 Kind: kindOf(a),
-                Desired: desired(a),
+                Capacity: capacity(a),
                 Trigger: list([words(a.trigger?.kind), a.trigger?.principal]),
                 Version: a.configuration && <code>{version(a.configuration)}</code>,
                 Started: <Time at={a.startTime} />,

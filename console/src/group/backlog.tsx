@@ -3,7 +3,7 @@ import type { Group, Rule } from "../api/types";
 import { last, list, seconds } from "../format";
 import { Data, Section } from "../parts/basics";
 import { Plot } from "./plot";
-import { RangeChoices, sample, spanOf, useRange } from "./samples";
+import { describePoints, presentValues, RangeChoices, sample, spanOf, useRange } from "./samples";
 import { capacityLines, type Line, unitOfLoad } from "./series";
 
 /** Backlog shows the totals that the load rules follow, in one plot with the size of the group. */
@@ -15,7 +15,6 @@ export function Backlog({ group, rules }: { group: Group; rules: Rule[] }) {
       label: ids.length > 1 ? id : "backlog",
       source: "rule",
       metric: `${id}/load`,
-      statistic: "MAXIMUM",
       color: "--waiting",
       onRight: true,
     }),
@@ -33,8 +32,23 @@ export function Backlog({ group, rules }: { group: Group; rules: Rule[] }) {
   });
   return (
     <Section title="Backlog and size" aside={<RangeChoices chosen={rangeKey} />}>
-      <Data of={samples}>{(got) => got && <Plot key={ids.join()} lines={lines} samples={got} steps />}</Data>
-      <p className="below">Left axis: instances. Right axis: the backlog, in {list([...units], " and ")}.</p>
+      <Data of={samples}>
+        {(got) =>
+          got && (
+            <Plot
+              key={ids.join()}
+              lines={lines}
+              samples={got}
+              present={presentValues(lines, got, group, rules)}
+              steps
+            />
+          )
+        }
+      </Data>
+      <p className="below">
+        Left axis: instances. Right axis: the backlog, in {list([...units], " and ")}.{" "}
+        {range && describePoints(range.period, lines)}
+      </p>
     </Section>
   );
 }

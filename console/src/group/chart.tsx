@@ -8,16 +8,17 @@ import { Data, Section } from "../parts/basics";
 import { pageOf, useParams } from "../routes";
 import { activityState } from "../states";
 import { Plot, type Samples } from "./plot";
-import { RangeChoices, sample, spanOf, useRange } from "./samples";
+import { describePoints, presentValues, RangeChoices, sample, spanOf, stepOf, useRange } from "./samples";
 import { capacityLines, viewsOf } from "./series";
 
 /** Chart shows capacity above one metric, with a tick for each activity between them. */
 export function Chart({ group, newest }: { group: Group; newest: Activity[] }) {
   const params = useParams();
   const name = group.name ?? "";
-  const rules = useList<Rule>(`${name}/rules`);
+  const rules = useList<Rule>(`${name}/rules`, {}, 5_000);
   const alarms = useList<AlarmTask>(`${name}/alarmTasks`);
-  const views = viewsOf(group, rules.data?.rows ?? [], alarms.data?.rows ?? []);
+  const ruleRows = rules.data?.rows ?? [];
+  const views = viewsOf(group, ruleRows, alarms.data?.rows ?? []);
   const { rangeKey, range, every } = useRange(group);
   const viewKey = views.has(params.get("metric")) ? params.get("metric") : ([...views.keys()][0] ?? "");
   const view = views.get(viewKey);
@@ -32,7 +33,8 @@ export function Chart({ group, newest }: { group: Group; newest: Activity[] }) {
         // Capacity is shown without a metric that cannot be read.
         sample(group, view.lines, span, period, signal).catch((error: Error) => error.message),
       ]);
-      const thresholds = view.thresholds.map((t) => ({ ...t, value: (t.value * period) / (t.sumOver ?? period) }));
+      const step = stepOf(period);
+      const thresholds = view.thresholds.map((t) => ({ ...t, value: (t.value * step) / (t.sumOver ?? step) }));
       return { capacity, metric, thresholds };
     },
     enabled: rules.isFetched && alarms.isFetched,
@@ -66,13 +68,25 @@ export function Chart({ group, newest }: { group: Group; newest: Activity[] }) {
           {(got) =>
             got && (
               <>
-                <Plot lines={capacityLines} samples={got.capacity} steps upper />
+                <Plot
+                  lines={capacityLines}
+                  samples={got.capacity}
+                  present={presentValues(capacityLines, got.capacity, group, ruleRows)}
+                  steps
+                  upper
+                />
                 <Ticks of={[...activities.values()]} over={got.capacity} />
                 {typeof got.metric === "string" ? (
                   <p className="error">{capital(got.metric)}</p>
                 ) : (
                   <>
-                    <Plot key={viewKey} lines={view.lines} samples={got.metric} thresholds={got.thresholds} />
+                    <Plot
+                      key={viewKey}
+                      lines={view.lines}
+                      samples={got.metric}
+                      present={presentValues(view.lines, got.metric, group, ruleRows)}
+                      thresholds={got.thresholds}
+                    />
                     {got.metric.values.flat().every((value) => value === null) && (
                       <p className="no-samples">
                         No samples of {view.title} {range.words}
@@ -87,8 +101,13 @@ export function Chart({ group, newest }: { group: Group; newest: Activity[] }) {
       </div>
       <p className="below">
         Above: instances. Below: {view.title}
-        {view.unit && `, in ${view.unit}`}.
+        {view.unit && `, in ${view.unit}`}. {describePoints(range.period, view.lines)}
       </p>
+      {view.formula && (
+        <p className="below">
+          Formula: <code>{view.formula}</code>
+        </p>
+      )}
     </Section>
   );
 }

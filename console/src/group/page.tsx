@@ -1,7 +1,7 @@
 import { Link } from "wouter";
 import { Buttons } from "../actions/dialog";
 import { groupActions } from "../actions/group";
-import { useList, useResource } from "../api/queries";
+import { isGone, useList, useResource } from "../api/queries";
 import type { Group, Rule } from "../api/types";
 import { last } from "../format";
 import { Data, Headline } from "../parts/basics";
@@ -48,9 +48,10 @@ export function GroupPage({ name, tab = "" }: { name: string; tab?: string }) {
           <Link href={`/events?group=${scopeOf(name).namespace}/${last(name)}`}>Events</Link>
           {group.data && projectOf(group.data) && <Link href={projectPageOf(group.data)}>Project</Link>}
         </nav>
-        {group.data && <Buttons of={groupActions(group.data, rules.data?.rows)} />}
+        {group.data && !isGone(group) && <Buttons of={groupActions(group.data, rules.data?.rows)} />}
       </div>
       {!group.data && group.error && <Headline title={last(name)}>The group cannot be shown</Headline>}
+      {group.data && isGone(group) && <Headline title={last(name)}>The group was deleted</Headline>}
       <Data of={group}>{(g) => <Content group={g} />}</Data>
     </>
   );

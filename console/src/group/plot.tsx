@@ -14,6 +14,8 @@ export interface Samples {
 interface Props {
   lines: Line[];
   samples: Samples;
+  /** The value of each line now, for its label; null: unknown. By default that of the last period. */
+  present?: (number | null)[];
   /** The plot shows whole numbers as steps. */
   steps?: boolean;
   /** It leaves the time axis to the plot below. */
@@ -40,12 +42,16 @@ function tickOf(seconds: number): string {
   return clock === "00:00" ? (parts[0] ?? "") : clock;
 }
 
-/** labelsOf returns the thresholds and the last value of each line, each with its name. */
-function labelsOf({ lines, samples, thresholds = [] }: Props) {
+const presentIn = ({ present, samples }: Props) => present ?? samples.values.map((values) => values.at(-1) ?? null);
+
+/** labelsOf returns the thresholds and the present value of each line, each with its name. */
+function labelsOf(props: Props) {
+  const { lines, samples, thresholds = [] } = props;
   const ends = lines.flatMap((line, n) => {
-    const value = samples.values[n]?.findLast((v) => v !== null);
-    if (value == null) return [];
-    return { text: `${compact.format(value)} ${line.label}`, value, scale: scaleOf(line), color: line.color };
+    const value = presentIn(props)[n] ?? null;
+    if (value === null && samples.values[n]?.every((v) => v === null)) return [];
+    const text = `${value === null ? "–" : compact.format(value)} ${line.label}`;
+    return { text, value: value ?? 0, scale: scaleOf(line), color: line.color };
   });
   const limits = thresholds.map(({ label, value }) => {
     return { text: `${label} ${compact.format(value)}`, value, scale: "y", color: "--muted" };
@@ -96,7 +102,13 @@ function optionsOf(now: () => Props, onCursor: (index?: number) => void): Omit<u
   const { lines, steps, upper } = now();
   const onRight = lines.find((line) => line.onRight);
   const axis = { font, stroke: color("--muted"), ticks: { show: false } };
-  const top = (max: number | null) => Math.max(max ?? 0, ...(now().thresholds ?? []).map((t) => t.value)) * 1.1 || 1;
+  const top = (max: number | null, scale: string) =>
+    Math.max(
+      max ?? 0,
+      ...labelsOf(now())
+        .filter((l) => l.scale === scale)
+        .map((l) => l.value),
+    ) * 1.1 || 1;
   const rightMargin = () => (!isNarrow() ? right : onRight ? 0 : narrowRight);
   return {
     height: upper ? 156 : 200,
@@ -105,9 +117,9 @@ function optionsOf(now: () => Props, onCursor: (index?: number) => void): Omit<u
     cursor: { y: false, drag: { x: false }, points: { show: false }, sync: { key: "chart" } },
     scales: {
       x: { range: () => [now().samples.from, now().samples.to] },
-      y: { range: (_, min, max) => [Math.min(0, min ?? 0), top(max)] },
+      y: { range: (_, min, max) => [Math.min(0, min ?? 0), top(max, "y")] },
       // More room above it keeps a load apart from a size that is proportional to it.
-      right: { range: (_, min, max) => [Math.min(0, min ?? 0), 1.25 * top(max)] },
+      right: { range: (_, min, max) => [Math.min(0, min ?? 0), 1.25 * top(max, "right")] },
     },
     axes: [
       {
@@ -162,6 +174,12 @@ function optionsOf(now: () => Props, onCursor: (index?: number) => void): Omit<u
   };
 }
 
+/** dataOf draws the last step to the end of the range. */
+function dataOf({ samples: { times, values, to }, steps }: Props): uPlot.AlignedData {
+  if (!steps) return [times, ...values];
+  return [[...times, to], ...values.map((column) => [...column, column.at(-1)])];
+}
+
 export function Plot(props: Props) {
   const { samples, lines } = props;
   const element = useRef<HTMLDivElement>(null);
@@ -191,9 +209,10 @@ export function Plot(props: Props) {
       made.destroy();
     };
   }, []);
-  useEffect(() => plot.current?.setData([samples.times, ...samples.values]), [samples]);
-  const valuesAt = (pick: (values: (number | null)[]) => number | null | undefined) =>
-    list(lines.map((line, n) => `${line.label} ${number(pick(samples.values[n] ?? []))}`));
+  const present = presentIn(props);
+  useEffect(() => plot.current?.setData(dataOf(props)), [samples, present.join()]);
+  const named = (values: (number | null | undefined)[]) =>
+    list(lines.map((line, n) => `${line.label} ${number(values[n])}`));
   const time = cursor === undefined ? undefined : samples.times[cursor];
   return (
     <div className="plot">
@@ -204,14 +223,10 @@ export function Plot(props: Props) {
           </span>
         ))}
       </p>
-      <div
-        ref={element}
-        role="img"
-        aria-label={`Chart. Last values: ${valuesAt((values) => values.findLast((v) => v !== null))}`}
-      />
+      <div ref={element} role="img" aria-label={`Chart. Present values: ${named(present)}`} />
       {cursor !== undefined && time !== undefined && (
         <p className="readout">
-          {exactTime(time * 1000)} · {valuesAt((values) => values[cursor])}
+          {exactTime(time * 1000)} · {named(samples.values.map((values) => values[cursor]))}
         </p>
       )}
     </div>

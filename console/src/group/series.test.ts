@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { column, viewsOf } from "./series";
+import { column, newest, presentOf, viewsOf } from "./series";
 
 const point = (seconds: number, value?: number | "NaN") => ({ time: new Date(seconds * 1000).toISOString(), value });
 
@@ -9,9 +9,16 @@ test("column keeps gaps, reads an absent value as 0, and drops what is outside o
   expect(column({}, 60, 10, 2)).toEqual([null, null]);
 });
 
-test("column has nothing from before the group", () => {
-  expect(column({ points: [point(60, 2), point(70, 2), point(80, 2)] }, 60, 10, 3, 75)).toEqual([null, null, 2]);
-  expect(column({ points: [point(70, 2)] }, 60, 10, 2, 75)).toEqual([null, 2]);
+test("column keeps the peak of a period that comes twice", () => {
+  expect(column({ points: [point(300, 30), point(420, 2)] }, 300, 300, 1)).toEqual([30]);
+});
+
+test("an old sample and the load of a blind rule are no present values", () => {
+  const points = [point(60, 9), point(120, 2)];
+  expect([100, 130].map((since) => newest({ points }, since))).toEqual([2, null]);
+  const line = { label: "", source: "rule", metric: "r/load", color: "" };
+  expect(presentOf(line, {}, [{ name: "r", status: { state: "TRACKING", load: 4 } }])).toBe(4);
+  expect(presentOf(line, {}, [{ name: "r", status: { state: "BLIND", load: 4 } }])).toBeNull();
 });
 
 test.for([

@@ -20,6 +20,7 @@ export interface Line {
 export interface View {
   title: string;
   unit?: string;
+  formula?: string;
   lines: Line[];
   period: number;
   /** `sumOver` is the period, in seconds, of a threshold for a sum. */
@@ -27,9 +28,21 @@ export interface View {
 }
 
 export const capacityLines: Line[] = [
-  { label: "desired", source: "group", metric: "desired", statistic: "MAXIMUM", color: "--ink", dashed: true },
-  { label: "serving", source: "group", metric: "in_service", statistic: "MAXIMUM", color: "--serving" },
+  { label: "desired", source: "group", metric: "desired", color: "--ink", dashed: true },
+  { label: "in service", source: "group", metric: "in_service", color: "--serving" },
 ];
+
+/** isRecorded reports whether the line is of the group or a rule. These have weeks of history, and other metrics a day. */
+export const isRecorded = ({ source }: Line) => source === "group" || source === "rule";
+
+/** presentOf returns the value that the rest of the page shows for a recorded line, or null if it is unknown. */
+export function presentOf({ source, metric }: Line, group: Group, rules: Rule[]): number | null {
+  if (source === "group") return (metric === "desired" ? group.desiredCapacity : group.counts?.inService) ?? 0;
+  const [id, field] = metric.split("/");
+  const status = rules.find((rule) => last(rule.name) === id)?.status;
+  const value = field === "load" ? status?.load : status?.forecast;
+  return value === undefined || status?.state === "BLIND" ? null : Number(value);
+}
 
 /** The time ranges, each with its length and the period of its points, in seconds. */
 export const ranges: Record<string, { title: string; words: string; length: number; period: number }> = {
@@ -68,15 +81,28 @@ export function unitOfLoad(metric: Metric = {}): string {
   return unitOf(metric) ?? `units of ${metric.name ? `metric ${metric.name}` : `source ${metric.source}`}`;
 }
 
+function formulaLine(label: string, formula: Line["formula"]): Line {
+  return { label, source: "", metric: "", formula, color: "--ink" };
+}
+
 /** viewsOf returns the metrics that a group has reason to show, by their key in the URL. Those that scale it come first. */
 export function viewsOf(group: Group, rules: Rule[], alarms: AlarmTask[]): Map<string, View> {
   const views = new Map<string, View>();
+  // As a formula of its own, an input is read as the rule reads it, also from another group.
+  const addInputs = ({ inputs = {} }: Metric, period: number, reader: string) => {
+    for (const [id, input] of Object.entries(inputs)) {
+      const lines = [formulaLine(id, { formula: id, inputs: { [id]: input } })];
+      const view = { title: `input ${id} of ${reader}`, unit: unitOf(input), lines, period, thresholds: [] };
+      views.set(`input/${reader.replace(" ", "/")}/${id}`, view);
+    }
+  };
   const add = (of: Metric, period: number, reader = ""): View => {
     const { source = "push", name, query, statistic, formula, inputs } = of;
     if (formula) {
-      const line: Line = { label: "formula", source: "", metric: "", formula: { formula, inputs }, color: "--ink" };
-      const view: View = { title: `formula of ${reader}`, lines: [line], period, thresholds: [] };
+      const lines = [formulaLine("formula", { formula, inputs })];
+      const view: View = { title: `formula of ${reader}`, formula, lines, period, thresholds: [] };
       views.set(`formula/${reader.replace(" ", "/")}`, view);
+      addInputs(of, period, reader);
       return view;
     }
     const metric = name || query || "value";
@@ -105,10 +131,12 @@ export function viewsOf(group: Group, rules: Rule[], alarms: AlarmTask[]): Map<s
     views.set(`rule/${id}`, {
       title: `load of rule ${id}`,
       unit: unitOfLoad(metric),
+      formula: kind?.metric?.formula,
       lines,
       period: seconds(kind?.period ?? "15s"),
       thresholds: [],
     });
+    if (rule.load) addInputs(metric, 15, `rule ${id}`);
   }
   for (const { name, metric = {}, period, threshold } of alarms) {
     const sumOver = metric.statistic === "SUM" ? seconds(period) : undefined;
@@ -128,22 +156,18 @@ export function viewsOf(group: Group, rules: Rule[], alarms: AlarmTask[]): Map<s
   return views;
 }
 
-/**
- * column puts points on a grid of periods from `start`. A period without a point is null, so gaps stay gaps. So is one
- * that began before the group was `created`, unless it still runs: its value would be drawn too early.
- */
-export function column(
-  { points = [] }: Points,
-  start: number,
-  period: number,
-  length: number,
-  created = 0,
-): (number | null)[] {
+/** column puts the highest point of each period on a grid from `start`. A period without one is null, so gaps stay gaps. */
+export function column({ points = [] }: Points, start: number, period: number, length: number): (number | null)[] {
   const values = Array<number | null>(length).fill(null);
   for (const { time = "", value = 0 } of points) {
     const n = Math.floor((Date.parse(time) / 1000 - start) / period);
-    const isTooEarly = start + n * period < created && n < length - 1;
-    if (!isTooEarly && n >= 0 && n < length && Number.isFinite(value)) values[n] = Number(value);
+    if (n >= 0 && n < length && Number.isFinite(value)) values[n] = Math.max(values[n] ?? -Infinity, Number(value));
   }
   return values;
+}
+
+/** newest returns the value of the last point, or null if that began before `since`. */
+export function newest({ points = [] }: Points, since: number): number | null {
+  const { time = "", value = 0 } = points.at(-1) ?? {};
+  return Date.parse(time) / 1000 >= since && Number.isFinite(value) ? Number(value) : null;
 }

@@ -1,6 +1,6 @@
 import { useQuery } from "@tanstack/react-query";
 import { polling } from "../api/queries";
-import { link, send } from "../api/request";
+import { link, onNode, send } from "../api/request";
 import { useStore } from "../api/store";
 import { inTurn } from "../api/turns";
 import type { Group, Points } from "../api/types";
@@ -9,7 +9,7 @@ import { useOnScreen } from "../parts/on-screen";
 
 const figures = [
   { metric: "requests", label: "requests/s", format: number },
-  { metric: "errors", label: "errors/s", format: number },
+  { metric: "errors", label: "failed/s", format: number },
   { metric: "latency_p50", label: "median latency", format: span },
   { metric: "latency_p99", label: "p99 latency", format: span },
   // Only the built-in balancer has a queue.
@@ -17,14 +17,22 @@ const figures = [
   { metric: "queue_time_p99", label: "p99 in the queue", format: span, optional: true },
 ];
 
-/** mean returns the mean of a metric of the balancer over the last minute, as findings judge it. */
-async function mean(group: string, metric: string, signal: AbortSignal): Promise<number | undefined> {
-  const params = { source: "balancer", metric, period: "5s", startTime: new Date(Date.now() - 60_000).toISOString() };
+/** total adds up the samples of a metric of the balancer in the last minute. */
+async function total(group: string, metric: string, signal: AbortSignal): Promise<{ sum: number; samples: number }> {
+  const params = { source: "balancer", metric, period: "5s", startTime: new Date(onNode() - 60_000).toISOString() };
   const { points = [] }: Points = await (await send(`${group}/metrics:query`, { params, signal })).json();
-  const samples = points.reduce((sum, p) => sum + (p.samples ?? 0), 0);
-  return samples > 0
-    ? points.reduce((sum, p) => sum + Number(p.value ?? 0) * (p.samples ?? 0), 0) / samples
-    : undefined;
+  return {
+    sum: points.reduce((sum, p) => sum + Number(p.value ?? 0) * (p.samples ?? 0), 0),
+    samples: points.reduce((sum, p) => sum + (p.samples ?? 0), 0),
+  };
+}
+
+/** mean returns the mean of the last minute, as findings judge it: a request has also failed if its client gave up. */
+async function mean(group: string, metric: string, signal: AbortSignal): Promise<number | undefined> {
+  const { sum, samples } = await total(group, metric, signal);
+  if (samples === 0) return undefined;
+  const givenUp = metric === "errors" ? (await total(group, "unanswered", signal)).sum : 0;
+  return (sum + givenUp) / samples;
 }
 
 interface FigureProps {

@@ -2,6 +2,7 @@ import { useList } from "../api/queries";
 import type { Group, Instance, Rule } from "../api/types";
 import { count, last, list, number, version } from "../format";
 import { Data, Headline, Name, Section, State } from "../parts/basics";
+import { FindingList } from "../parts/findings";
 import { type Column, Pager, Table } from "../parts/table";
 import { Text } from "../parts/text";
 import { useParams } from "../routes";
@@ -10,6 +11,7 @@ import { Backlog } from "./backlog";
 import { CheckBusy, Work } from "./busy";
 import { HookJobs } from "./jobs";
 import { inputsOf } from "./series";
+import { useTroubles } from "./troubles";
 
 /** useBacklogRules returns the rules by which a group follows a queue. One that follows its pool is a web tier's. */
 export function useBacklogRules(group: string, every?: number): Rule[] {
@@ -61,9 +63,11 @@ function WhoIsBusy({ group }: { group: string }) {
 export function Workers({ group }: { group: Group }) {
   const name = group.name ?? "";
   const rules = useBacklogRules(name, 5_000);
+  const troubles = useTroubles(group);
   return (
     <>
       <Headline title={`Work of ${last(name)}`}>{sentence(group, rules)}</Headline>
+      <Data of={troubles}>{(rows) => <FindingList of={{ rows, next: "" }} />}</Data>
       {rules.map((rule) => (
         <p key={rule.name} className="prose">
           Rule <Name of={rule.name} />

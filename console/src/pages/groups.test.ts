@@ -13,6 +13,7 @@ test.for<[string, number, Finding[], string]>([
   ["All 1,000 groups are as wanted", 1000, [], ""],
   ["All 3 groups are as wanted, but the cluster needs you", 3, [error()], ""],
   ["1 group needs you", 3, [error("a"), error("a")], ""],
+  ["1 group needs you", 3, [{ ...notice, kind: "QUEUE_STALLED" }], ""],
   ["At least 2 groups need you", 3, [error("a"), error("b")], "more"],
   ["2 groups need you", 3, [error("a"), error("b"), notice], "only notices follow"],
 ])("verdict: %s", ([sentence, groups, rows, next]) => {

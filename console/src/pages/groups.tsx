@@ -3,13 +3,14 @@ import type { Finding, Group } from "../api/types";
 import { count, hostnames, version, words } from "../format";
 import { GroupImage } from "../group/image";
 import { Figure } from "../group/traffic";
-import { Command, Data, Headline, Section, State, States, Time } from "../parts/basics";
+import { RowStates } from "../group/troubles";
+import { Command, Data, Headline, Section, State, Time } from "../parts/basics";
 import { NoMatch, Search } from "../parts/filters";
 import { Findings, useFindings } from "../parts/findings";
 import { Strip } from "../parts/strip";
 import { type Column, Pager, Table } from "../parts/table";
 import { groupTitle, pageOf, useParams } from "../routes";
-import { groupStates, refreshState, type Shown } from "../states";
+import { needsPerson, refreshState, type Shown } from "../states";
 import { FoundInstance, FoundNamespaces, isInstanceId } from "./found";
 
 const columns: Column<Group>[] = [
@@ -29,12 +30,12 @@ const columns: Column<Group>[] = [
     below: (g) => <GroupImage of={g} />,
   },
   { title: "Refresh", width: 140, cell: refreshCell },
-  { title: "State and conditions", cell: (g) => <States all={[...groupStates(g), ...conditionsOf(g)]} /> },
+  { title: "State and conditions", cell: (g) => <RowStates of={g} more={conditionsOf(g)} /> },
 ];
 
 const trafficColumns: Column<Group>[] = [
   { title: "Requests/s", numeric: true, width: 80, cell: (g) => <Figure of={g} metric="requests" /> },
-  { title: "Errors/s", numeric: true, width: 68, cell: (g) => <Figure of={g} metric="errors" /> },
+  { title: "Failed/s", numeric: true, width: 68, cell: (g) => <Figure of={g} metric="errors" /> },
   { title: "p99 latency", numeric: true, width: 72, cell: (g) => <Figure of={g} metric="latency_p99" /> },
 ];
 
@@ -51,13 +52,13 @@ function Summary({ of: g }: { of: Group }) {
       <GroupImage of={g} />
       {g.balancers?.length ? (
         <p>
-          <Figure of={g} metric="requests" /> requests/s, <Figure of={g} metric="errors" /> errors/s
+          <Figure of={g} metric="requests" /> requests/s, <Figure of={g} metric="errors" /> failed/s
           <br />
           <Figure of={g} metric="latency_p99" /> p99 latency
         </p>
       ) : null}
       <p>{refreshCell(g)}</p>
-      <States all={[...groupStates(g), ...conditionsOf(g)]} />
+      <RowStates of={g} more={conditionsOf(g)} />
     </>
   );
 }
@@ -79,9 +80,9 @@ function conditionsOf(g: Group): Shown[] {
   return (g.conditions ?? []).map((c) => ({ tone: "waiting", text: words(c.type) }));
 }
 
-/** verdict is the sentence about all groups. Notices need nobody. */
+/** verdict is the sentence about all groups. */
 export function verdict(groups: number, findings: Page<Finding>): string {
-  const urgent = findings.rows.filter((f) => f.severity !== "NOTICE");
+  const urgent = findings.rows.filter(needsPerson);
   const needy = new Set(urgent.map((f) => f.group).filter(Boolean)).size;
   const more = findings.next !== "" && findings.rows.length === urgent.length;
   if (needy > 0) return `${more ? "At least " : ""}${count(needy, "group needs", "groups need")} you`;

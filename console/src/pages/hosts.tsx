@@ -52,10 +52,11 @@ const columns: Column<Host>[] = [
   { title: "Memory needed", numeric: true, width: 230, cell: memory },
 ];
 
-function sentence(all = 0, troubled?: Page<Host>): string {
-  if (!troubled) return "";
+function sentence(all = 0, troubled?: Page<Host>, closed?: number): string {
+  if (!troubled || closed === undefined) return "";
   const down = troubled.total ?? troubled.rows.length;
   if (down > 0) return `${down} of ${count(all, "host")} ${down === 1 ? "does" : "do"} not respond`;
+  if (closed > 0) return `${closed} of ${count(all, "host")} ${closed === 1 ? "takes" : "take"} no new instances`;
   return all === 0 ? "No provider has hosts" : all === 1 ? "The host is ready" : `All ${all} hosts are ready`;
 }
 
@@ -69,12 +70,13 @@ export function HostsPage() {
   const params = useParams();
   const hosts = useList<Host>("hosts", { orderBy: params.get("order"), pageToken: params.get("page") }, 5_000);
   const down = useList<Host>("hosts", { filter: "state != READY", pageSize: 10 }, 5_000).data;
+  const closed = useList<Host>("hosts", { filter: "NOT schedulable = true", pageSize: 1 }, 5_000).data?.total;
   const buyers = useList<Group>("namespaces/-/groups", { filter: "host_group:*" }, 5_000).data?.rows ?? [];
   const drains = hosts.data?.rows.filter((h) => h.drain && h.allocated?.instances) ?? [];
   const opened = params.get("host");
   return (
     <>
-      <Headline title="Hosts">{hosts.data && sentence(hosts.data.total, down)}</Headline>
+      <Headline title="Hosts">{hosts.data && sentence(hosts.data.total, down, closed)}</Headline>
       {buyers.length > 0 && <p className="prose">{buyers.map(purchases).join(" ")}</p>}
       {down?.rows.map((h) => (
         <p key={h.name} className="prose">

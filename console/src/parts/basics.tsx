@@ -1,7 +1,8 @@
 import type { UseQueryResult } from "@tanstack/react-query";
 import { Fragment, type ReactNode, useEffect, useState } from "react";
 import { Link } from "wouter";
-import { link } from "../api/request";
+import { isGone } from "../api/queries";
+import { link, onNode } from "../api/request";
 import { Store, useStore } from "../api/store";
 import type { Condition } from "../api/types";
 import { capital, exactTime, last, relative, words } from "../format";
@@ -12,10 +13,10 @@ import { Text } from "./text";
 export const clock = new Store({ now: Date.now() });
 setInterval(() => document.hidden || clock.set({ now: Date.now() }), 1_000);
 
-/** Time shows a time relative to now, and exactly on hover. */
+/** Time shows a time of the node relative to now, and exactly on hover. */
 export function Time({ at }: { at?: string | number }) {
   const date = new Date(at ?? Number.NaN);
-  const text = useStore(clock, ({ now }) => relative(date.getTime(), now));
+  const text = useStore(clock, ({ now }) => relative(date.getTime(), onNode(now)));
   if (!at) return null;
   return (
     <time dateTime={date.toISOString()} title={exactTime(at)}>
@@ -112,7 +113,8 @@ export function Conditions({ of = [] }: { of?: Condition[] }) {
 export function Data<T>({ of, children }: { of: UseQueryResult<T>; children: (data: T) => ReactNode }) {
   // If the node is down, the banner tells, unless this data is clearly older than it says.
   const covered = useStore(link, (l) => !l.reachable && of.dataUpdatedAt > l.currentAt - 20_000);
-  const hasData = of.data !== undefined;
+  const data = isGone(of) ? undefined : of.data;
+  const hasData = data !== undefined;
   return (
     <>
       {of.error && !(covered && hasData) && (
@@ -121,12 +123,12 @@ export function Data<T>({ of, children }: { of: UseQueryResult<T>; children: (da
           {hasData && (
             <span className="muted">
               {" "}
-              (last read <Time at={of.dataUpdatedAt} />)
+              (last read <Time at={onNode(of.dataUpdatedAt)} />)
             </span>
           )}
         </p>
       )}
-      {of.data !== undefined ? children(of.data) : !of.error && <p className="muted">Loading</p>}
+      {hasData ? children(data) : !of.error && <p className="muted">Loading</p>}
     </>
   );
 }

@@ -1,7 +1,8 @@
 import { useList } from "../api/queries";
 import type { Group } from "../api/types";
 import { count, last, list } from "../format";
-import { Command, Data, Headline, State } from "../parts/basics";
+import { troublesOf, useTroubles } from "../group/troubles";
+import { Command, Data, Headline, States } from "../parts/basics";
 import { type Column, Pager, Table } from "../parts/table";
 import { scopeOf, useParams } from "../routes";
 import { hasCapacity } from "../states";
@@ -23,9 +24,13 @@ function projectsOf(groups: Group[]): Project[] {
 const namesOf = (groups: Group[]) => list(groups.map((g) => last(g.name)));
 const namespaceOf = ([first]: Project) => scopeOf(first.name).namespace;
 
-function shortageOf(project: Project) {
+function Problems({ of: project }: { of: Project }) {
+  const findings = useTroubles().data;
   const short = namesOf(project.filter((g) => !hasCapacity(g)));
-  return short && <State tone="waiting" text={`below desired: ${short}`} />;
+  const troubles = project.flatMap((g) =>
+    troublesOf(g, findings).map((t) => ({ ...t, text: `${t.text}: ${last(g.name)}` })),
+  );
+  return <States all={short ? [{ tone: "waiting", text: `below desired: ${short}` }, ...troubles] : troubles} />;
 }
 
 const columns: Column<Project>[] = [
@@ -37,7 +42,7 @@ const columns: Column<Project>[] = [
     summary: (p) => `in ${namespaceOf(p)}`,
   },
   { title: "Namespace", width: 200, cell: namespaceOf },
-  { title: "Services", main: true, cell: namesOf, below: shortageOf, summary: (p) => <Sites of={p} /> },
+  { title: "Services", main: true, cell: namesOf, below: (p) => <Problems of={p} />, summary: (p) => <Sites of={p} /> },
   { title: "URLs", cell: (p) => <Sites of={p} /> },
 ];
 

@@ -8,6 +8,7 @@ import { FindingList } from "../parts/findings";
 import { Strip } from "../parts/strip";
 import { type Column, Table } from "../parts/table";
 import { useParams } from "../routes";
+import { needsPerson } from "../states";
 import { Health } from "./health";
 import { LastDeploy, ServicePanel } from "./panel";
 import { servicesOf } from "./services";
@@ -26,7 +27,7 @@ const columns: Column<Group>[] = [
 
 function sentence(project: string, services: number, findings: Finding[]): string {
   if (services === 0) return `This namespace has no project ${project}`;
-  const needy = new Set(findings.filter((f) => f.severity !== "NOTICE").map((f) => f.group)).size;
+  const needy = new Set(findings.filter(needsPerson).map((f) => f.group)).size;
   const has = `${project} has ${count(services, "service")}`;
   return needy > 0 ? `${has}, and ${count(needy, "needs", "need")} you` : has;
 }
