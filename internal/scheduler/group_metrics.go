@@ -15,6 +15,7 @@ type groupMetrics struct {
 	gauges    []groupGauge
 	alarm     *prometheus.Desc
 	rules     ruleGauges
+	traffic   trafficGauges
 }
 
 // groupGauge is one number of a group.
@@ -45,7 +46,8 @@ func newGroupMetrics(s *Scheduler) *groupMetrics {
 		},
 		alarm: prometheus.NewDesc("autoscaling_alarm_state", "1 for the state that the alarm task is in, 0 for the others.",
 			[]string{"namespace", "group", "alarm_task", "state"}, nil),
-		rules: newRuleGauges(),
+		rules:   newRuleGauges(),
+		traffic: newTrafficGauges(),
 	}
 }
 
@@ -55,7 +57,12 @@ func (m *groupMetrics) Describe(c chan<- *prometheus.Desc) {
 	}
 	c <- m.alarm
 	c <- m.rules.recommendation
+	c <- m.rules.value
+	c <- m.rules.load
 	c <- m.rules.state
+	for _, desc := range m.traffic {
+		c <- desc
+	}
 }
 
 func (m *groupMetrics) Collect(c chan<- prometheus.Metric) {
@@ -68,7 +75,8 @@ func (m *groupMetrics) Collect(c chan<- prometheus.Metric) {
 		for _, gauge := range m.gauges {
 			c <- prometheus.MustNewConstMetric(gauge.desc, prometheus.GaugeValue, float64(gauge.value(g, counts)), g.Namespace, g.ID)
 		}
-		m.rules.collect(c, g, m.scheduler.RuleStatuses(g.UID))
+		m.rules.collect(c, view.Reader, g, m.scheduler.RuleStatuses(g.UID))
+		m.traffic.collect(c, m.scheduler.Samples, g, m.scheduler.Now())
 		for a := range view.AlarmTasks(g.UID) {
 			for _, state := range []autoscaling.AlarmState{autoscaling.AlarmOK, autoscaling.AlarmAlarm, autoscaling.AlarmInsufficientData} {
 				value := 0.0

@@ -58,12 +58,18 @@ func (s *Scheduler) AlarmObjection(r fsm.Reader, g *autoscaling.Group) note.Note
 }
 
 // ruleGauges show the latest evaluation of continuous rules to Prometheus.
-type ruleGauges struct{ recommendation, state *prometheus.Desc }
+type ruleGauges struct{ recommendation, value, load, state *prometheus.Desc }
 
 func newRuleGauges() ruleGauges {
 	return ruleGauges{
 		recommendation: prometheus.NewDesc("autoscaling_rule_recommendation",
 			"Capacity that the continuous rule recommends, before the group's bounds apply.",
+			[]string{"namespace", "group", "rule"}, nil),
+		value: prometheus.NewDesc("autoscaling_rule_value",
+			"Value of the metric that the continuous rule reads; absent while the rule is blind.",
+			[]string{"namespace", "group", "rule"}, nil),
+		load: prometheus.NewDesc("autoscaling_rule_load",
+			"Load of the whole group in the unit of the rule's metric; absent while the rule is blind.",
 			[]string{"namespace", "group", "rule"}, nil),
 		state: prometheus.NewDesc("autoscaling_rule_state", "1 for the state that the continuous rule is in, 0 for the others.",
 			[]string{"namespace", "group", "rule", "state"}, nil),
@@ -74,9 +80,13 @@ var ruleStates = []autoscaling.RuleState{
 	autoscaling.RuleTracking, autoscaling.RuleBlind, autoscaling.RuleHeld, autoscaling.RuleObserving,
 }
 
-func (m ruleGauges) collect(c chan<- prometheus.Metric, g *autoscaling.Group, statuses []autoscaling.RuleStatus) {
+func (m ruleGauges) collect(c chan<- prometheus.Metric, r fsm.Reader, g *autoscaling.Group, statuses []autoscaling.RuleStatus) {
 	for _, s := range statuses {
 		c <- prometheus.MustNewConstMetric(m.recommendation, prometheus.GaugeValue, float64(s.Capacity), g.Namespace, g.ID, s.Rule)
+		if rule := r.Rule(g.UID, s.Rule); rule != nil && s.HasLoad(rule) {
+			c <- prometheus.MustNewConstMetric(m.value, prometheus.GaugeValue, s.Value, g.Namespace, g.ID, s.Rule)
+			c <- prometheus.MustNewConstMetric(m.load, prometheus.GaugeValue, s.Load, g.Namespace, g.ID, s.Rule)
+		}
 		for _, state := range ruleStates {
 			value := 0.0
 			if s.State == state {

@@ -48,6 +48,11 @@ func TestARuleAtMaxSizeShowsInGaugesSamplesAndFindingsAcrossLeaders(t *testing.T
 		if got, ok := f.gauge("autoscaling_rule_recommendation"); !ok || got != 7 {
 			t.Errorf("the gauge is %v (%t), want 7", got, ok)
 		}
+		for _, name := range []string{"autoscaling_rule_value", "autoscaling_rule_load"} {
+			if got, ok := f.gauge(name); !ok || got != 130 {
+				t.Errorf("%s is %v (%t), want 130", name, got, ok)
+			}
+		}
 		if got, want := f.ruleStateGauges(), map[string]float64{"TRACKING": 0, "BLIND": 0, "HELD": 1, "OBSERVING": 0}; !maps.Equal(got, want) {
 			t.Errorf("states %v, want %v", got, want)
 		}
@@ -67,6 +72,10 @@ func TestARuleAtMaxSizeShowsInGaugesSamplesAndFindingsAcrossLeaders(t *testing.T
 		push(4 * time.Minute)
 		if found := findings(); len(found) != 1 || found[0].Kind != explain.KindHeldAtMax {
 			t.Errorf("after 11 minutes and a change of leader: %+v", found)
+		}
+		time.Sleep(10 * time.Minute)
+		if got, ok := f.gauge("autoscaling_rule_value"); ok || f.ruleStateGauges()["BLIND"] != 1 {
+			t.Errorf("without samples, the value is %v and the states are %v", got, f.ruleStateGauges())
 		}
 		f.resign()
 		if got := f.ruleStateGauges(); len(got) > 0 {
