@@ -68,6 +68,8 @@ func listAs(verbName string, k *resource.Kind, short, example string) verb {
 			flags.StringVar(&configuration, "configuration", "", "`configuration` of the instances; required")
 		case resource.Activities:
 			flags.StringVar(&status, "status", "", "list only activities with this `status`, such as IN_PROGRESS")
+			flags.String("since", "", "leave out activities that started before this `time`, such as 7d (ago) or 2026-01-31T18:00:00Z")
+			flags.String("until", "", "leave out activities that started after this `time`")
 		}
 	}
 	v.check = func(c *call) error {
@@ -89,6 +91,9 @@ func listAs(verbName string, k *resource.Kind, short, example string) verb {
 		}
 		if status != "" {
 			query.Filter = andFilter(query.Filter, "status = "+status)
+		}
+		if err := c.selectStartTimes(&query); err != nil {
+			return err
 		}
 		if host != "" {
 			query.Filter = andFilter(query.Filter, fmt.Sprintf("host = %q", host))

@@ -79,11 +79,12 @@ func queryMetricsVerb() verb {
 	metric.optional = true
 	return verb{
 		name: "query", short: "Show the points of a metric, the oldest first",
-		long: "A terminal shows a plot, or the points with -o table.",
+		long: "A terminal shows a plot, or the points with -o table. -o csv writes a file for simulate --trace.",
 		examples: []string{
 			"metric query web cpu_utilization --source provider --since 10m",
 			"metric query web in_service --source group --since 168h --period 5m",
 			"metric query web cpu/recommendation --source rule",
+			"metric query web requests --source balancer --since 1d -o csv",
 			"metric query web --formula 'errors / requests' --input errors=balancer:errors --input requests=balancer:requests",
 		},
 		method: "QueryMetrics",
@@ -101,6 +102,7 @@ func queryMetricsVerb() verb {
 		setup: func(c *call) {
 			c.command.Flags().DurationVar(&since, "since", 0, "age of the first point, instead of --start")
 			units.AcceptDays(c.command.Flags().Lookup("since"))
+			c.command.Annotations = map[string]string{ownFormats: traceFormat}
 		},
 		check: func(c *call) error {
 			if r := c.request.(*pb.QueryMetricsRequest); r.Metric == "" && r.Formula == "" {
@@ -117,6 +119,9 @@ func queryMetricsVerb() verb {
 				c.Note("no samples in this time: instances count once they are in service and warm")
 			} else if len(points) == 0 {
 				c.Note("no samples in this time")
+			}
+			if c.Flags.Format == traceFormat {
+				return writeTrace(c, m.(*pb.QueryMetricsResponse).Points)
 			}
 			if len(points) > 1 && showsPlots(c) {
 				return plotPoints(c, m.(*pb.QueryMetricsResponse).Points)
