@@ -32,6 +32,8 @@ const (
 	EventConfigurationCreated EventType = "CONFIGURATION_CREATED"
 	EventConfigurationUpdated EventType = "CONFIGURATION_UPDATED"
 	EventConfigurationDeleted EventType = "CONFIGURATION_DELETED"
+	EventMetricSourceUpdated  EventType = "METRIC_SOURCE_UPDATED"
+	EventSecretUpdated        EventType = "SECRET_UPDATED"
 	EventGroupCreated         EventType = "GROUP_CREATED"
 	EventGroupUpdated         EventType = "GROUP_UPDATED"
 	EventGroupPaused          EventType = "GROUP_PAUSED"

@@ -32,6 +32,8 @@ type Webhook struct {
 	Format  WebhookFormat   `cbor:"4,keyasint,omitempty"`
 	// URLSecret is the id of a secret in the target's namespace that holds the URL, in place of URL.
 	URLSecret string `cbor:"5,keyasint,omitempty"`
+	// SigningSecret is the id of such a secret that signs in place of Secrets.
+	SigningSecret string `cbor:"6,keyasint,omitempty"`
 }
 
 // WebhookSecret is a signing secret. The service returns it only once, in the

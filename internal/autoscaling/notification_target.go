@@ -2,6 +2,7 @@ package autoscaling
 
 import (
 	"net/url"
+	"slices"
 	"time"
 )
 
@@ -58,14 +59,22 @@ func (m *Mail) Address() (host, port string, implicitTLS bool) {
 	return u.Hostname(), "587", false
 }
 
-// NamedSecret returns the id of the secret that has the target's URL or password, and the field that names it. The id
-// is empty if there is none.
-func (t *NotificationTarget) NamedSecret() (id, field string) {
+// NamedSecret is the id of a secret, and the field of a target that names it.
+type NamedSecret struct{ ID, Field string }
+
+// NamedSecrets returns the secrets that have the target's URL, password or signing secret.
+func (t *NotificationTarget) NamedSecrets() []NamedSecret {
+	var named []NamedSecret
 	switch {
 	case t.Mail != nil:
-		return t.Mail.PasswordSecret, "mail.password_secret"
+		named = []NamedSecret{{t.Mail.PasswordSecret, "mail.password_secret"}}
 	case t.Webhook != nil:
-		return t.Webhook.URLSecret, "webhook.url_secret"
+		named = []NamedSecret{{t.Webhook.URLSecret, "webhook.url_secret"}, {t.Webhook.SigningSecret, "webhook.signing_secret"}}
 	}
-	return "", ""
+	return slices.DeleteFunc(named, func(s NamedSecret) bool { return s.ID == "" })
+}
+
+// NamesSecret reports whether the secret is one of NamedSecrets.
+func (t *NotificationTarget) NamesSecret(id string) bool {
+	return slices.ContainsFunc(t.NamedSecrets(), func(s NamedSecret) bool { return s.ID == id })
 }

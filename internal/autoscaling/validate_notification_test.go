@@ -82,6 +82,7 @@ func TestEveryTypeOfEventIsNotifiableOrOfNoGroup(t *testing.T) {
 	ofNoGroup := []EventType{
 		EventNamespaceCreated, EventNamespaceUpdated, EventNamespaceDeleted, EventConfigurationCreated, EventConfigurationUpdated, EventConfigurationDeleted, EventOrphanFound, EventOrphanRemoved,
 		EventTargetCreated, EventTargetUpdated, EventTargetDeleted, EventNotificationTest, EventLeaderElected, EventNodeChanged, EventMachinesForgotten, EventHostChanged, EventTimeSet, EventStateRestored, EventRestoreConfirmed,
+		EventMetricSourceUpdated, EventSecretUpdated,
 	}
 	file, err := parser.ParseFile(token.NewFileSet(), "event.go", nil, parser.SkipObjectResolution)
 	if err != nil {

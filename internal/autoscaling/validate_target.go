@@ -19,6 +19,11 @@ func validateWebhook(w *Webhook) error {
 	default:
 		return FieldErrorf("webhook.format", "must be CLOUDEVENTS, SLACK or TEXT")
 	}
+	if w.SigningSecret != "" {
+		if err := checkSecretID("webhook.signing_secret", w.SigningSecret); err != nil {
+			return err
+		}
+	}
 	return first(validateWebhookAddress(w), checkRange("webhook.timeout", w.Timeout, MinWebhookTimeout, MaxWebhookTimeout))
 }
 

@@ -34,7 +34,7 @@ func (o Operations) CreateAlarmTask(
 func (o Operations) UpdateAlarmTask(
 	tx *fsm.Tx, req UpdateChildRequest[autoscaling.AlarmTask],
 ) (*autoscaling.AlarmTask, error) {
-	return alarmTasks.update(tx, req, o.checkAlarm)
+	return alarmTasks.update(o, tx, req, o.checkAlarm)
 }
 
 // EnableAlarmTask starts an alarm's evaluation. It does nothing if it is enabled.
@@ -54,7 +54,7 @@ func (o Operations) setAlarmDisabled(tx *fsm.Tx, req ChildRequest, disabled bool
 	}
 	next := *was
 	next.Disabled = disabled
-	return alarmTasks.update(tx, UpdateChildRequest[autoscaling.AlarmTask]{
+	return alarmTasks.update(o, tx, UpdateChildRequest[autoscaling.AlarmTask]{
 		Name: req.Name, Etag: req.Etag, Record: next,
 	}, o.checkAlarm)
 }

@@ -120,12 +120,13 @@ func (k *childKind[T]) createIn(tx *fsm.Tx, g *autoscaling.Group, m NewMeta, nex
 		return nil, err
 	}
 	meta.UID = tx.NewUID()
-	k.putWithEvent(tx, g, k.created, &next)
+	k.put(tx, &next)
+	tx.Emit(k.event(g, k.created, &next))
 	return &next, nil
 }
 
 // update changes a resource. A change of nothing writes nothing.
-func (k *childKind[T]) update(tx *fsm.Tx, req UpdateChildRequest[T], check checkChild[T]) (*T, error) {
+func (k *childKind[T]) update(o Operations, tx *fsm.Tx, req UpdateChildRequest[T], check checkChild[T]) (*T, error) {
 	g, was, err := k.findChangeable(tx, req.Name, req.Etag)
 	if err != nil {
 		return nil, err
@@ -143,7 +144,8 @@ func (k *childKind[T]) update(tx *fsm.Tx, req UpdateChildRequest[T], check check
 		return was, nil
 	}
 	touchMeta(tx, meta)
-	k.putWithEvent(tx, g, k.updated, &next)
+	k.put(tx, &next)
+	tx.Emit(o.withFields(byCaller(tx, k.event(g, k.updated, &next)), was, &next))
 	return &next, nil
 }
 
@@ -188,11 +190,10 @@ func (k *childKind[T]) check(tx *fsm.Tx, g *autoscaling.Group, next, was *T, che
 	return checkExternalNames(k.meta(next), inGroups(tx.Groups(g.Namespace), k.meta, children))
 }
 
-func (k *childKind[T]) putWithEvent(tx *fsm.Tx, g *autoscaling.Group, event autoscaling.EventType, c *T) {
-	k.put(tx, c)
+func (k *childKind[T]) event(g *autoscaling.Group, event autoscaling.EventType, c *T) autoscaling.Event {
 	message := note.Note("")
 	if k.message != nil {
 		message = k.message(c)
 	}
-	tx.Emit(lifecycle.GroupEvent(g, event, k.meta(c).ID, message))
+	return lifecycle.GroupEvent(g, event, k.meta(c).ID, message)
 }

@@ -114,6 +114,7 @@ func (o Operations) UpdateConfiguration(tx *fsm.Tx, req UpdateConfigurationReque
 		return nil, nil, err
 	}
 	v := tx.ConfigurationVersion(was.UID, was.Latest)
+	before := ConfigurationAt{was, v}
 	c, template := *was, req.Template
 	c.Labels, c.ExternalNames, c.DialectFields = req.Labels, req.ExternalNames, req.DialectFields
 	if err := autoscaling.ValidateMeta("configuration_id", &c.Meta); err != nil {
@@ -154,7 +155,8 @@ func (o Operations) UpdateConfiguration(tx *fsm.Tx, req UpdateConfigurationReque
 	}
 	touchMeta(tx, &c.Meta)
 	check := o.Ownership.GuardConfiguration(tx, &c, was, v)
-	putVersions(tx, &c, was, v, configurationEvent(&c, autoscaling.EventConfigurationUpdated, message))
+	updated := byCaller(tx, configurationEvent(&c, autoscaling.EventConfigurationUpdated, message))
+	putVersions(tx, &c, was, v, o.withFields(updated, before, ConfigurationAt{&c, v}))
 	if err := cmp.Or(checkLaunchLimits(tx.Reader, &c), o.checkHookJobsOfUsers(tx.Reader, &c, was)); err != nil {
 		return nil, nil, err
 	}

@@ -60,8 +60,7 @@ func (o Operations) UpdateGroup(tx *fsm.Tx, req UpdateGroupRequest) (*autoscalin
 	if err := checkGroupNames(tx, &g); err != nil {
 		return nil, err
 	}
-	if equalSpecs(&g, was) && maps.Equal(g.Labels, was.Labels) &&
-		maps.Equal(g.ExternalNames, was.ExternalNames) && maps.Equal(g.DialectFields, was.DialectFields) {
+	if equalSpecs(&g, was) && equalLabelsAndNames(&g, was) {
 		return was, nil
 	}
 	a := newManualRequest(req.Caller, note.GroupUpdated(req.name(), g.ID))
@@ -96,7 +95,9 @@ func (o Operations) writeSpec(tx *fsm.Tx, was *autoscaling.Group, g autoscaling.
 	}
 	if !equalSpecs(&g, was) {
 		g.Generation++
-		tx.Emit(lifecycle.GroupEvent(&g, autoscaling.EventGroupUpdated, "", a.action))
+	}
+	if !equalSpecs(&g, was) || !equalLabelsAndNames(&g, was) {
+		tx.Emit(o.withFields(lifecycle.GroupEvent(&g, autoscaling.EventGroupUpdated, "", a.action), was, &g))
 	}
 	if g.Configuration.ID != "" {
 		lifecycle.ClearCondition(tx, &g, autoscaling.ConditionNoConfiguration)
@@ -154,6 +155,10 @@ func (o Operations) refuseNewDesired(tx *fsm.Tx, was, g *autoscaling.Group, to i
 
 func equalSpecs(a, b *autoscaling.Group) bool {
 	return reflect.DeepEqual(a.GroupSpec, b.GroupSpec) && reflect.DeepEqual(a.Override, b.Override)
+}
+
+func equalLabelsAndNames(a, b *autoscaling.Group) bool {
+	return maps.Equal(a.Labels, b.Labels) && maps.Equal(a.ExternalNames, b.ExternalNames) && maps.Equal(a.DialectFields, b.DialectFields)
 }
 
 // attachmentsChanged reports whether the balancers and access lists of the group, or

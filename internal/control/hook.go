@@ -43,7 +43,7 @@ func (o Operations) CreateLifecycleHook(
 func (o Operations) UpdateLifecycleHook(
 	tx *fsm.Tx, req UpdateChildRequest[autoscaling.LifecycleHook],
 ) (*autoscaling.LifecycleHook, error) {
-	return lifecycleHooks.update(tx, req, o.checkHook)
+	return lifecycleHooks.update(o, tx, req, o.checkHook)
 }
 
 // DeleteLifecycleHook deletes a hook, or the jobs that a pruned one has left. Instances that wait in it go on waiting.

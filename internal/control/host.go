@@ -38,7 +38,7 @@ func (o Operations) UpdateHost(tx *fsm.Tx, req UpdateHostRequest) (*autoscaling.
 	if err := autoscaling.ValidateHostSettings(&req.Settings); err != nil {
 		return nil, err
 	}
-	return changeHost(tx, req.HostRequest, note.HostUpdated(req.name(), req.Name.ID), func(h *autoscaling.Host) error {
+	return o.changeHost(tx, req.HostRequest, note.HostUpdated(req.name(), req.Name.ID), func(h *autoscaling.Host) error {
 		if req.Etag != "" && req.Etag != h.Etag() {
 			return hostRefusal(autoscaling.EtagMismatch, h, "host %s has changed: its etag is %q, not %q", h.ID, h.Etag(), req.Etag)
 		}
@@ -55,7 +55,7 @@ func (o Operations) UpdateHost(tx *fsm.Tx, req UpdateHostRequest) (*autoscaling.
 
 // CordonHost keeps new instances away from a host.
 func (o Operations) CordonHost(tx *fsm.Tx, req HostRequest) (*autoscaling.Host, error) {
-	return changeHost(tx, req, note.HostCordoned(req.name(), req.Name.ID), func(h *autoscaling.Host) error {
+	return o.changeHost(tx, req, note.HostCordoned(req.name(), req.Name.ID), func(h *autoscaling.Host) error {
 		h.Cordon()
 		return nil
 	})
@@ -63,7 +63,7 @@ func (o Operations) CordonHost(tx *fsm.Tx, req HostRequest) (*autoscaling.Host, 
 
 // UncordonHost lets new instances be placed on a host again, and ends its drain.
 func (o Operations) UncordonHost(tx *fsm.Tx, req HostRequest) (*autoscaling.Host, error) {
-	return changeHost(tx, req, note.HostUncordoned(req.name(), req.Name.ID), func(h *autoscaling.Host) error {
+	return o.changeHost(tx, req, note.HostUncordoned(req.name(), req.Name.ID), func(h *autoscaling.Host) error {
 		h.Uncordon(tx.Now())
 		return nil
 	})
@@ -82,7 +82,7 @@ type DrainHostRequest struct {
 
 // DrainHost cordons a host. The passes over the groups then replace its instances.
 func (o Operations) DrainHost(tx *fsm.Tx, req DrainHostRequest) (*autoscaling.Host, error) {
-	return changeHost(tx, req.HostRequest, note.HostDrained(req.name(), req.Name.ID, req.Reason), func(h *autoscaling.Host) error {
+	return o.changeHost(tx, req.HostRequest, note.HostDrained(req.name(), req.Name.ID, req.Reason), func(h *autoscaling.Host) error {
 		if err := checkRebootDrain(h, req); err != nil {
 			return err
 		}
@@ -122,7 +122,7 @@ func checkRebootDrain(h *autoscaling.Host, req DrainHostRequest) error {
 
 // CancelHostDrain stops replacing the instances of a host, which stays cordoned.
 func (o Operations) CancelHostDrain(tx *fsm.Tx, req HostRequest) (*autoscaling.Host, error) {
-	return changeHost(tx, req, note.HostDrainCancelled(req.name(), req.Name.ID), func(h *autoscaling.Host) error {
+	return o.changeHost(tx, req, note.HostDrainCancelled(req.name(), req.Name.ID), func(h *autoscaling.Host) error {
 		if h.Drain == nil {
 			return hostRefusal(autoscaling.WrongState, h, "host %s is not being drained", h.ID)
 		}
@@ -159,7 +159,9 @@ func hostRefusal(reason autoscaling.Reason, h *autoscaling.Host, format string, 
 
 // changeHost changes a copy of the host's record, with the message as event. A change that
 // changes nothing is not recorded.
-func changeHost(tx *fsm.Tx, req HostRequest, message note.Note, change func(*autoscaling.Host) error) (*autoscaling.Host, error) {
+func (o Operations) changeHost(
+	tx *fsm.Tx, req HostRequest, message note.Note, change func(*autoscaling.Host) error,
+) (*autoscaling.Host, error) {
 	was, err := FindHost(tx.Reader, req.Name)
 	if err != nil {
 		return nil, err
@@ -176,7 +178,7 @@ func changeHost(tx *fsm.Tx, req HostRequest, message note.Note, change func(*aut
 	}
 	h.UpdateTime = tx.Now()
 	tx.PutHost(&h)
-	lifecycle.EmitHost(tx, &h, message)
+	tx.Emit(o.withFields(lifecycle.HostEvent(&h, message), was, &h))
 	return &h, nil
 }
 
@@ -193,7 +195,7 @@ func (o Operations) LoseHost(tx *fsm.Tx, req LoseHostRequest) (*autoscaling.Host
 	if req.Fenced {
 		message = note.HostSaidFenced(req.name(), req.Name.ID)
 	}
-	return changeHost(tx, req.HostRequest, message, func(h *autoscaling.Host) error {
+	return o.changeHost(tx, req.HostRequest, message, func(h *autoscaling.Host) error {
 		if !h.Missing && !h.IsSilent() {
 			return hostRefusal(autoscaling.WrongState, h, "host %s responds; drain it to move its instances", h.ID)
 		}

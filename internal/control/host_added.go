@@ -122,7 +122,7 @@ func replacedHost(was, given *autoscaling.Host, now autoscaling.Time) autoscalin
 
 // DeleteHost drains an added host. Its record is deleted once it is empty.
 func (o Operations) DeleteHost(tx *fsm.Tx, req HostRequest) (*autoscaling.Host, error) {
-	h, err := changeHost(tx, req, note.HostRemoving(req.name(), req.Name.ID), func(h *autoscaling.Host) error {
+	h, err := o.changeHost(tx, req, note.HostRemoving(req.name(), req.Name.ID), func(h *autoscaling.Host) error {
 		switch taken, _ := tx.HostUse("", h.Provider, h.ID); {
 		case h.IsBought():
 			return boughtHostRefusal(tx.Reader, h)

@@ -91,6 +91,8 @@ func (o Operations) UpdateMetricSource(tx *fsm.Tx, req UpdateMetricSourceRequest
 	}
 	touchMeta(tx, &s.Meta)
 	tx.PutMetricSource(&s)
+	updated := autoscaling.Event{Type: autoscaling.EventMetricSourceUpdated, Namespace: s.Namespace, Subject: s.ID}
+	tx.Emit(o.withFields(byCaller(tx, updated), was, &s))
 	return &s, nil
 }
 

@@ -109,7 +109,7 @@ func (o Operations) UpdateNamespace(tx *fsm.Tx, req UpdateNamespaceRequest) (*au
 	}
 	touchMeta(tx, &n.Meta)
 	tx.PutNamespace(&n)
-	tx.Emit(namespaceEvent(n.ID, autoscaling.EventNamespaceUpdated))
+	tx.Emit(o.withFields(byCaller(tx, namespaceEvent(n.ID, autoscaling.EventNamespaceUpdated)), was, &n))
 	return &n, nil
 }
 

@@ -35,7 +35,7 @@ func (o Operations) CreateNotification(
 func (o Operations) UpdateNotification(
 	tx *fsm.Tx, req UpdateChildRequest[autoscaling.Notification],
 ) (*autoscaling.Notification, error) {
-	return notifications.update(tx, req, checkNotification)
+	return notifications.update(o, tx, req, checkNotification)
 }
 
 // DeleteNotification ends a subscription. Events that are on their way are still

@@ -37,11 +37,11 @@ func controlledTarget(tx *fsm.Tx, action string, name NotificationTargetName) (*
 	return t, checkControlsTarget(tx, action, t)
 }
 
-// TargetsOfSecret returns the targets whose URL or password a secret holds.
+// TargetsOfSecret returns the targets whose URL, password or signing secret a secret holds.
 func TargetsOfSecret(r fsm.Reader, namespace, secret string) []*autoscaling.NotificationTarget {
 	var found []*autoscaling.NotificationTarget
 	for t := range r.NotificationTargets(namespace) {
-		if id, _ := t.NamedSecret(); id == secret {
+		if t.NamesSecret(secret) {
 			found = append(found, t)
 		}
 	}
@@ -58,12 +58,8 @@ func checkControlsSecret(tx *fsm.Tx, action, namespace, secret string) error {
 	return nil
 }
 
-// checkTargetSecret checks the secret that a target names. Whoever chooses the receiver can read it.
-func checkTargetSecret(tx *fsm.Tx, t *autoscaling.NotificationTarget) error {
-	id, field := t.NamedSecret()
-	if id == "" {
-		return nil
-	}
+// checkTargetSecret checks a secret that a target names. Whoever chooses the receiver can read it, or sign with it.
+func checkTargetSecret(tx *fsm.Tx, t *autoscaling.NotificationTarget, id, field string) error {
 	if err := checkMaySendSecret(tx, field, t.Namespace, id); err != nil {
 		return err
 	}
@@ -123,9 +119,9 @@ func CheckSecretsOfTargets(r fsm.Reader, namespace string, template *autoscaling
 		return nil
 	}
 	for t := range r.NotificationTargets(namespace) {
-		if id, _ := t.NamedSecret(); t.AllNamespaces && slices.Contains(named, id) {
+		if at := slices.IndexFunc(named, t.NamesSecret); t.AllNamespaces && at >= 0 {
 			return autoscaling.Errorf(autoscaling.InUse, "secret %s belongs to notification target %s, which has all_namespaces: "+
-				"give the configuration a secret of its own", id, t.ID)
+				"give the configuration a secret of its own", named[at], t.ID)
 		}
 	}
 	return nil

@@ -28,6 +28,9 @@ func (o Operations) RotateNotificationTargetSecret(tx *fsm.Tx, req RotateNotific
 	if was.Webhook == nil {
 		return nil, autoscaling.Errorf(autoscaling.WrongState, "notification target %s sends mail, and has no signing secret", was.ID)
 	}
+	if id := was.Webhook.SigningSecret; id != "" {
+		return nil, autoscaling.Errorf(autoscaling.WrongState, "notification target %s signs with secret %s: give that a new value", was.ID, id)
+	}
 	if err := autoscaling.ValidateWebhookSecret("secret", req.Secret); err != nil {
 		return nil, err
 	}
@@ -41,7 +44,6 @@ func (o Operations) RotateNotificationTargetSecret(tx *fsm.Tx, req RotateNotific
 	t.Webhook = &w
 	touchMeta(tx, &t.Meta)
 	tx.PutNotificationTarget(&t)
-	tx.Emit(targetEvent(&t, autoscaling.EventTargetUpdated,
-		note.SecretChanged(before.ExpireTime)))
+	tx.Emit(byCaller(tx, targetEvent(&t, autoscaling.EventTargetUpdated, note.SecretChanged(before.ExpireTime))))
 	return &t, nil
 }

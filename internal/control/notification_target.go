@@ -110,14 +110,14 @@ func (o Operations) UpdateNotificationTarget(tx *fsm.Tx,
 	if was.AllNamespaces && !t.AllNamespaces {
 		forgetAlerts(tx, t.UID)
 	}
-	putChangedTarget(tx, &t)
+	o.putChangedTarget(tx, was, &t)
 	return &t, nil
 }
 
-func putChangedTarget(tx *fsm.Tx, t *autoscaling.NotificationTarget) {
+func (o Operations) putChangedTarget(tx *fsm.Tx, was, t *autoscaling.NotificationTarget) {
 	touchMeta(tx, &t.Meta)
 	tx.PutNotificationTarget(t)
-	tx.Emit(targetEvent(t, autoscaling.EventTargetUpdated, ""))
+	tx.Emit(o.withFields(byCaller(tx, targetEvent(t, autoscaling.EventTargetUpdated, "")), was, t))
 }
 
 // checkTargetChange checks what an update may not do, although it would leave a valid target.
@@ -183,8 +183,10 @@ func checkTarget(tx *fsm.Tx, t *autoscaling.NotificationTarget) error {
 	if err := autoscaling.ValidateNotificationTarget(t); err != nil {
 		return err
 	}
-	if err := checkTargetSecret(tx, t); err != nil {
-		return err
+	for _, secret := range t.NamedSecrets() {
+		if err := checkTargetSecret(tx, t, secret.ID, secret.Field); err != nil {
+			return err
+		}
 	}
 	meta := func(t *autoscaling.NotificationTarget) *autoscaling.Meta { return &t.Meta }
 	return checkExternalNames(&t.Meta, metas(meta, tx.NotificationTargets(t.Namespace)))

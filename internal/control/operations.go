@@ -29,6 +29,8 @@ type Operations struct {
 	ProviderMetrics map[string]ProviderMetrics
 	// CheckRedisQuery and CheckJQ check the syntax of what a namespace's metric sources evaluate. Nil: the poll does.
 	CheckRedisQuery, CheckJQ func(string) error
+	// Compare returns the fields in which two records of a kind differ, as the API names them. Nil: events name none.
+	Compare func(was, is any) []FieldChange
 }
 
 // Caller identifies the caller of a request. Both fields may be empty.

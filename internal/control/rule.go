@@ -37,7 +37,7 @@ func (o Operations) CreateRule(tx *fsm.Tx, req CreateChildRequest[autoscaling.Ru
 // UpdateRule changes a rule.
 func (o Operations) UpdateRule(tx *fsm.Tx, req UpdateChildRequest[autoscaling.Rule]) (*autoscaling.Rule, error) {
 	var before *autoscaling.Rule
-	r, err := rules.update(tx, req, func(tx *fsm.Tx, g *autoscaling.Group, r, was *autoscaling.Rule) error {
+	r, err := rules.update(o, tx, req, func(tx *fsm.Tx, g *autoscaling.Group, r, was *autoscaling.Rule) error {
 		before = was
 		settleLoadPace(r, was.Load)
 		return o.checkRule(tx, g, r, was)

@@ -33,7 +33,7 @@ func (o Operations) CreateScheduledTask(
 func (o Operations) UpdateScheduledTask(
 	tx *fsm.Tx, req UpdateChildRequest[autoscaling.ScheduledTask],
 ) (*autoscaling.ScheduledTask, error) {
-	return scheduledTasks.update(tx, req, o.checkScheduledTask)
+	return scheduledTasks.update(o, tx, req, o.checkScheduledTask)
 }
 
 // DeleteScheduledTask deletes a scheduled task.

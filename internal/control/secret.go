@@ -70,8 +70,11 @@ func (o Operations) SetSecret(tx *fsm.Tx, req SetSecretRequest) (*autoscaling.Se
 	}
 	s.Version, s.KeyID, s.Sealed, s.UpdateTime = s.Version+1, req.KeyID, req.Sealed, tx.Now()
 	tx.PutSecret(&s)
+	if s.Version > 1 {
+		tx.Emit(byCaller(tx, autoscaling.Event{Type: autoscaling.EventSecretUpdated, Namespace: s.Namespace, Subject: s.ID}))
+	}
 	for _, t := range TargetsOfSecret(tx.Reader, s.Namespace, s.ID) {
-		putChangedTarget(tx, new(*t)) // what waits for the target is tried again
+		o.putChangedTarget(tx, t, new(*t)) // what waits for the target is tried again
 	}
 	retryLaunches(tx, s.Namespace, SecretUsers(tx.Reader, s.Namespace)[s.ID])
 	return &s, nil

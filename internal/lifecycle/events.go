@@ -18,5 +18,10 @@ func decimal(n int32) string { return strconv.Itoa(int(n)) }
 
 // EmitHost emits the event of a change of a host.
 func EmitHost(tx *fsm.Tx, h *autoscaling.Host, message note.Note) {
-	tx.Emit(autoscaling.Event{Type: autoscaling.EventHostChanged, Subject: h.Provider + "/" + h.ID, Message: message})
+	tx.Emit(HostEvent(h, message))
+}
+
+// HostEvent returns the event of a change of a host.
+func HostEvent(h *autoscaling.Host, message note.Note) autoscaling.Event {
+	return autoscaling.Event{Type: autoscaling.EventHostChanged, Subject: h.Provider + "/" + h.ID, Message: message}
 }

@@ -20,6 +20,8 @@ const (
 	// HeaderEventIndex is in the header of a watch the index after which it begins, and in its trailer the index up to which
 	// the caller has all events. The caller continues from there at another node.
 	HeaderEventIndex = "as-event-index"
+	// HeaderNode is the id of the node whose audit log follows.
+	HeaderNode = "as-node"
 )
 
 // View returns the state for a read of the given consistency, and sends its position as

@@ -181,6 +181,7 @@ func (n *Node) build() error {
 	operations.WindsDown = n.windsDown.Load
 	operations.CheckRedisQuery = redis.CheckQuery
 	operations.CheckJQ = httpjson.CheckJQ
+	operations.Compare = v1.Compare
 	operations.ProviderMetrics = n.providerMetrics()
 	if err := cmp.Or(n.openACMEPools(), n.openTraces()); err != nil {
 		return err

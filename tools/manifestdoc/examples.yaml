@@ -413,6 +413,7 @@ metadata: {name: team}
 spec:
   webhook:
     urlSecret: team-url
+    signingSecret: team-signing
     format: SLACK
   findings: ERROR
   allNamespaces: true

@@ -175,6 +175,7 @@ func (a *Applier) Show(ctx context.Context, s *Step, result proto.Message, what 
 	if what != "unchanged" && (k == resource.ScheduledTasks || d.ApplyDesired) {
 		a.NoteGivenSize(ctx, name, d.Spec)
 	}
+	result = a.withholdSecret(result, d.Spec)
 	switch {
 	case a.Flags.Format == output.JSON:
 		a.results = append(a.results, result)

@@ -37,7 +37,15 @@ func auditVerbs() []verb {
 
 func tailAuditLog(ctx context.Context, c *call) error {
 	return app.Stream(ctx, c.App, func(ctx context.Context, conn grpc.ClientConnInterface) (grpc.ServerStreamingClient[pb.AuditEntry], error) {
-		return pb.NewAuditServiceClient(conn).TailAuditLog(ctx, c.request.(*pb.TailAuditLogRequest))
+		stream, err := pb.NewAuditServiceClient(conn).TailAuditLog(ctx, c.request.(*pb.TailAuditLogRequest))
+		if err != nil {
+			return nil, err
+		}
+		header, _ := stream.Header() // Recv returns the error
+		for _, node := range header.Get("as-node") {
+			c.Note("this is the audit log of node %s; a change is in that of the node that led at the time", node)
+		}
+		return stream, nil
 	}, func(e *pb.AuditEntry) error { return showAuditEntry(c, e) })
 }
 
@@ -48,7 +56,7 @@ func showAuditEntry(c *call, e *pb.AuditEntry) error {
 		return p.One(e, nil)
 	}
 	line := fmt.Sprintf("%s  %-7s  %s  %s", output.Millis(e.Time), e.Decision, output.Last(e.Method), e.Resource)
-	for _, part := range []struct{ name, value string }{{"by", e.Principal}, {"from", e.Source}, {"reason", e.Reason}} {
+	for _, part := range []struct{ name, value string }{{"by", e.Principal}, {"from", e.Source}, {"reason", e.Reason}, {"node", e.Node}} {
 		if part.value != "" {
 			line += fmt.Sprintf("  %s=%q", part.name, part.value)
 		}

@@ -61,8 +61,7 @@ func (t *targetChange) create(ctx context.Context) (proto.Message, error) {
 	if err != nil {
 		return nil, err
 	}
-	checksNoSignature := w.GetFormat() > pb.Webhook_CLOUDEVENTS || t.target.Heartbeat != nil
-	if checksNoSignature && !t.Flags.FormatGiven {
+	if !resource.ChecksSignature(t.target) && !t.Flags.FormatGiven {
 		m.(*pb.NotificationTarget).GetWebhook().Secret = ""
 	}
 	if sender := t.target.GetMail().GetFrom(); sender != "" && !t.command.Flags().Changed("from") {

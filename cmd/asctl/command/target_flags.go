@@ -35,7 +35,7 @@ func readTargetURL(c *call, paths []string) ([]string, error) {
 	}
 	if below("mail") && below("webhook") {
 		return nil, errors.New("a target is a webhook or sends mail: --to, --from, --user, --password-secret and --ca need " +
-			"an smtp:// URL, which excludes --format, --url-secret, --secret and --webhook-timeout")
+			"an smtp:// URL, which excludes --format, --url-secret, --secret, --signing-secret and --webhook-timeout")
 	}
 	if !isMail {
 		return paths, nil

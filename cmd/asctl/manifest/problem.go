@@ -114,12 +114,13 @@ func (f *file) sortedProblems() Problems {
 			_, rest, _ = strings.Cut(rest, "\n")
 		}
 		line, _, _ := strings.Cut(rest, "\n")
+		p.Message = hideSecrets(p.Message)
 		if strings.ContainsRune(line, '\u00a0') {
 			p.Message += " (the line has a no-break space, which is not a space in YAML)"
 		}
 		if p.Column > 0 {
 			number := strconv.Itoa(p.Line)
-			source, mark := excerpt(line, p.Column-1)
+			source, mark := excerpt(hideSecrets(line), p.Column-1)
 			p.Source = fmt.Sprintf("  %s | %s\n  %s | %s^", number, source, strings.Repeat(" ", len(number)), strings.Repeat(" ", mark))
 		}
 	}

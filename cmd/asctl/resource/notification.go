@@ -66,6 +66,8 @@ var NotificationTargets = &Kind{
 		{Flag: "ca", Path: "mail.ca_cert", FromFile: true, Usage: "`@FILE` with the certificate of the mail server's private authority"},
 		{Flag: "secret", Path: "webhook.secret", FromFile: true, Trimmed: true, CreateOnly: true,
 			Usage: "signing `secret`, whsec_ and base64 of 24 to 64 bytes; @FILE reads it from a file (default: a new one, shown once)"},
+		{Flag: "signing-secret", Path: "webhook.signing_secret", Of: Secrets,
+			Usage: "stored `secret` that holds the signing secret, in place of --secret"},
 		{Flag: "webhook-timeout", Path: "webhook.timeout", Usage: "time that an attempt may take (default 10s)"},
 		{Flag: "enabled", Path: "enabled", Usage: "whether events are sent; if not, they wait (default true)"},
 		labelsField,

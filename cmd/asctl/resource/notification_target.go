@@ -33,6 +33,11 @@ func targetFormat(t *pb.NotificationTarget) string {
 	return strings.ToLower(t.GetWebhook().Format.String())
 }
 
+// ChecksSignature reports whether a target's receiver can be expected to check signatures. Chats and heartbeats do not.
+func ChecksSignature(t *pb.NotificationTarget) bool {
+	return t.GetWebhook().GetFormat() <= pb.Webhook_CLOUDEVENTS && t.Heartbeat == nil
+}
+
 // targetFindings returns which findings a target is told, or "" if none.
 func targetFindings(t *pb.NotificationTarget) string {
 	if t.Findings == pb.NotificationTarget_FINDINGS_UNSPECIFIED {
@@ -53,6 +58,7 @@ func describeSending(d *output.Description, t *pb.NotificationTarget) {
 	if t.Heartbeat != nil {
 		d.Fact("Heartbeat", "every "+output.Span(t.Heartbeat))
 	}
+	d.Fact("Signing secret", t.GetWebhook().GetSigningSecret())
 	m := t.GetMail()
 	d.Fact("Password secret", m.GetPasswordSecret())
 	d.Fact("From", m.GetFrom())

@@ -76,6 +76,7 @@ func (n *Node) start(configure []func(*Config), dial func(context.Context, strin
 		REST: rest.Config{Gatherer: registry},
 	}
 	cfg.V1.NodeID = n.ID
+	cfg.V1.Operations.Compare = v1.Compare
 	cfg.V1.Requests = n.Requests
 	for _, f := range configure {
 		f(&cfg)

@@ -12,6 +12,7 @@ import (
 type auditService struct {
 	pb.UnimplementedAuditServiceServer
 	*api
+	self string // the node's id
 }
 
 // defaultTail is how many lines of the audit log are sent first.
@@ -20,7 +21,7 @@ const defaultTail = 10
 func (s auditService) TailAuditLog(req *pb.TailAuditLogRequest, stream grpc.ServerStreamingServer[pb.AuditEntry]) error {
 	log := s.server.Audit()
 	if log == nil {
-		return autoscaling.Errorf(autoscaling.NotFound, "this node keeps no audit log: audit is not in its configuration")
+		return autoscaling.Errorf(autoscaling.NotFound, "node %s keeps no audit log: audit is not in its configuration", s.self)
 	}
 	release, err := s.logs.take()
 	if err != nil {
@@ -29,7 +30,9 @@ func (s auditService) TailAuditLog(req *pb.TailAuditLogRequest, stream grpc.Serv
 	defer release()
 	ctx, cancel := s.untilStopping(stream.Context())
 	defer cancel()
-	if err := stream.SendHeader(rpc.PositionHeader(s.node.Applied())); err != nil {
+	header := rpc.PositionHeader(s.node.Applied())
+	header.Set(rpc.HeaderNode, s.self)
+	if err := stream.SendHeader(header); err != nil {
 		return err
 	}
 	lines := int32(defaultTail)

@@ -379,6 +379,7 @@ func TestEnumsOfRecordsAndMessagesAreTheSame(t *testing.T) {
 		autoscaling.EventMachineReleased, autoscaling.EventRebalanceStarted, autoscaling.EventMachinesForgotten, autoscaling.EventTimeSet,
 		autoscaling.EventRefreshChanged, autoscaling.EventStateRestored, autoscaling.EventRestoreConfirmed,
 		autoscaling.EventJobStarted, autoscaling.EventJobEnded, autoscaling.EventAlert,
+		autoscaling.EventMetricSourceUpdated, autoscaling.EventSecretUpdated,
 		autoscaling.EventHostChanged, autoscaling.EventDriftRepaired, autoscaling.EventReconcileRequested)
 	checkNames(t, pb.LifecycleHook_Transition(0).Descriptor(), autoscaling.TransitionLaunching, autoscaling.TransitionTerminating)
 	checkNames(t, pb.LifecycleHook_Result(0).Descriptor(), autoscaling.ResultContinue, autoscaling.ResultAbandon, autoscaling.ResultRollback)

@@ -27,6 +27,7 @@ func TestNotificationTargetsComeBackAsTheyWere(t *testing.T) {
 	}
 	want.Webhook.Format = autoscaling.FormatSlack
 	want.Webhook.URLSecret = "url"
+	want.Webhook.SigningSecret = "signing"
 	got := autoscaling.NotificationTarget{Webhook: &autoscaling.Webhook{Secrets: secrets}}
 	m := notificationTargetSpec(&want)
 	if err := readNotificationTarget(m, &got); err != nil {
@@ -44,7 +45,7 @@ func TestNotificationTargetsComeBackAsTheyWere(t *testing.T) {
 	}
 	full := want
 	full.Meta = autoscaling.Meta{UID: "u", ID: "ops", Namespace: "default", Labels: labels, ExternalNames: labels, CreateTime: 1, UpdateTime: 2, Revision: 3}
-	wantFull(t, notificationTargetMessage(emptyReader, &full), "webhook.secret", "mail", "status.last_error", "status.oldest_time")
+	wantFull(t, notificationTargetMessage(emptyReader, &full), "webhook.secret", "webhook.secrets", "mail", "status.last_error", "status.oldest_time")
 
 	want.Webhook = nil
 	want.Mail = &autoscaling.Mail{Server: "smtp://mail.example", User: "u", PasswordSecret: "p", From: "a@mail.example", To: []string{"b@mail.example"}}

@@ -46,7 +46,7 @@ func makeSecret[Q any](ctx context.Context, a *api, req rpc.Mutation,
 		return show(tx, t)
 	}
 	m, err := change(ctx, a, req, op, request, as)
-	if err != nil || req.GetValidateOnly() || m.GetWebhook() == nil {
+	if err != nil || req.GetValidateOnly() || m.GetWebhook() == nil || m.GetWebhook().SigningSecret != "" {
 		return m, err
 	}
 	if made == "" { // the request is a repeated one

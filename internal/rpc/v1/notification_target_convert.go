@@ -24,6 +24,9 @@ func notificationTargetMessage(r fsm.Reader, t *autoscaling.NotificationTarget) 
 	m.Uid = string(t.UID)
 	m.CreateTime, m.UpdateTime = timestamp(t.CreateTime), timestamp(t.UpdateTime)
 	m.Etag = t.Etag()
+	if w := m.GetWebhook(); w.GetSigningSecret() != "" {
+		w.Secrets = nil // they do not sign
+	}
 	counts := r.OutboxCounts(t.UID)
 	pending, dead := int32(min(counts.Pending, math.MaxInt32)), int32(min(counts.Dead, math.MaxInt32))
 	m.Status = &pb.NotificationTarget_Status{Pending: &pending, DeadLetters: &dead}
@@ -56,7 +59,7 @@ func notificationTargetSpec(t *autoscaling.NotificationTarget) *pb.NotificationT
 	}
 	if w := t.Webhook; w != nil {
 		m.Kind = &pb.NotificationTarget_Webhook{Webhook: &pb.Webhook{
-			Url: w.URL, UrlSecret: w.URLSecret, Timeout: duration(w.Timeout),
+			Url: w.URL, UrlSecret: w.URLSecret, SigningSecret: w.SigningSecret, Timeout: duration(w.Timeout),
 			Format: enum[pb.Webhook_Format](pb.Webhook_Format_value, string(w.Format)),
 			Secrets: convertAll(w.Secrets, func(s autoscaling.WebhookSecret) *pb.Webhook_SecretVersion {
 				return &pb.Webhook_SecretVersion{CreateTime: timestamp(s.CreateTime), ExpireTime: timestamp(s.ExpireTime)}
@@ -86,9 +89,13 @@ func readNotificationTarget(m *pb.NotificationTarget, t *autoscaling.Notificatio
 		t.Mail, err = readMail(m.GetMail())
 		return err
 	}
+	if w.GetSecret() != "" && w.GetSigningSecret() != "" {
+		return autoscaling.FieldErrorf("webhook.secret", "cannot be set together with webhook.signing_secret: clear one of them")
+	}
 	t.Mail = nil
 	webhook := &autoscaling.Webhook{
 		URL: w.GetUrl(), URLSecret: w.GetUrlSecret(), Timeout: durationOr(w.GetTimeout(), autoscaling.DefaultWebhookTimeout),
+		SigningSecret: w.GetSigningSecret(),
 	}
 	if w.GetFormat() > pb.Webhook_CLOUDEVENTS {
 		webhook.Format = autoscaling.WebhookFormat(w.GetFormat().String())

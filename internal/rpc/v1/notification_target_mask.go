@@ -33,5 +33,8 @@ func applyToTarget(mask rpc.Mask, was, given *pb.NotificationTarget) *pb.Notific
 	if w != nil && !mask.Lists("webhook.url_secret") {
 		w.UrlSecret = cmp.Or(w.UrlSecret, was.GetWebhook().GetUrlSecret())
 	}
+	if w != nil && !mask.Lists("webhook.signing_secret") {
+		w.SigningSecret = cmp.Or(w.SigningSecret, was.GetWebhook().GetSigningSecret())
+	}
 	return m
 }

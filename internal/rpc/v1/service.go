@@ -179,7 +179,7 @@ func Register(server *rpc.Server, cfg Config) alerting.Source {
 		{pb.MetricSourceService_ServiceDesc, sourceService{api: a, poll: cfg.PollSource}},
 		{pb.RequestService_ServiceDesc, requestService{api: a, log: cfg.Requests, self: cfg.NodeID}},
 		{pb.EventService_ServiceDesc, events},
-		{pb.AuditService_ServiceDesc, auditService{api: a}},
+		{pb.AuditService_ServiceDesc, auditService{api: a, self: cfg.NodeID}},
 		{pb.HostService_ServiceDesc, hostService{api: a, probe: cfg.ProbeHost, takers: cfg.HostProviders}},
 		{pb.VolumeService_ServiceDesc, volumeService{api: a}},
 		{pb.BackupService_ServiceDesc, newBackupService(a, cfg.Repository)},

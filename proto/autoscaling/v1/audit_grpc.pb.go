@@ -28,7 +28,8 @@ const (
 //
 // Each node keeps a record of the calls that it decides, if its configuration has `audit`. The leader decides changes.
 type AuditServiceClient interface {
-	// Streams the record of the node that is called, the newest file only. Errors: `NOT_FOUND` if the node keeps none.
+	// Streams the record of the node that is called, the newest file only. The header `as-node` has the node's id.
+	// Errors: `NOT_FOUND` if the node keeps none.
 	TailAuditLog(ctx context.Context, in *TailAuditLogRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[AuditEntry], error)
 }
 
@@ -65,7 +66,8 @@ type AuditService_TailAuditLogClient = grpc.ServerStreamingClient[AuditEntry]
 //
 // Each node keeps a record of the calls that it decides, if its configuration has `audit`. The leader decides changes.
 type AuditServiceServer interface {
-	// Streams the record of the node that is called, the newest file only. Errors: `NOT_FOUND` if the node keeps none.
+	// Streams the record of the node that is called, the newest file only. The header `as-node` has the node's id.
+	// Errors: `NOT_FOUND` if the node keeps none.
 	TailAuditLog(*TailAuditLogRequest, grpc.ServerStreamingServer[AuditEntry]) error
 	mustEmbedUnimplementedAuditServiceServer()
 }

@@ -412,7 +412,10 @@ type Webhook struct {
 	// The format of a request's body; default `CLOUDEVENTS`, which reads show as unset.
 	Format Webhook_Format `protobuf:"varint,5,opt,name=format,proto3,enum=autoscaling.v1.Webhook_Format" json:"format,omitempty"`
 	// Id of a secret in the target's namespace that holds the URL, in place of `url`.
-	UrlSecret     string `protobuf:"bytes,6,opt,name=url_secret,json=urlSecret,proto3" json:"url_secret,omitempty"`
+	UrlSecret string `protobuf:"bytes,6,opt,name=url_secret,json=urlSecret,proto3" json:"url_secret,omitempty"`
+	// Id of a secret in the target's namespace that holds the signing secret, in place of `secret`. While receivers change
+	// over, it may hold two, separated by a space; both sign.
+	SigningSecret string `protobuf:"bytes,7,opt,name=signing_secret,json=signingSecret,proto3" json:"signing_secret,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -485,6 +488,13 @@ func (x *Webhook) GetFormat() Webhook_Format {
 func (x *Webhook) GetUrlSecret() string {
 	if x != nil {
 		return x.UrlSecret
+	}
+	return ""
+}
+
+func (x *Webhook) GetSigningSecret() string {
+	if x != nil {
+		return x.SigningSecret
 	}
 	return ""
 }
@@ -2452,7 +2462,7 @@ const file_autoscaling_v1_notification_proto_rawDesc = "" +
 	"\aWARNING\x10\x02B\x06\n" +
 	"\x04kindB\n" +
 	"\n" +
-	"\b_enabled\"\x8b\x04\n" +
+	"\b_enabled\"\xb2\x04\n" +
 	"\aWebhook\x12\x1a\n" +
 	"\x03url\x18\x01 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x10R\x03url\x12#\n" +
 	"\x06secret\x18\x02 \x01(\tB\v\xbaH\x05r\x03\x18\x80\x01\x80\x01\x01R\x06secret\x12C\n" +
@@ -2460,7 +2470,8 @@ const file_autoscaling_v1_notification_proto_rawDesc = "" +
 	"\asecrets\x18\x04 \x03(\v2%.autoscaling.v1.Webhook.SecretVersionB\x04\xe2A\x01\x03R\asecrets\x12@\n" +
 	"\x06format\x18\x05 \x01(\x0e2\x1e.autoscaling.v1.Webhook.FormatB\b\xbaH\x05\x82\x01\x02\x10\x01R\x06format\x12\x1d\n" +
 	"\n" +
-	"url_secret\x18\x06 \x01(\tR\turlSecret\x1a\x89\x01\n" +
+	"url_secret\x18\x06 \x01(\tR\turlSecret\x12%\n" +
+	"\x0esigning_secret\x18\a \x01(\tR\rsigningSecret\x1a\x89\x01\n" +
 	"\rSecretVersion\x12;\n" +
 	"\vcreate_time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"createTime\x12;\n" +

@@ -50,14 +50,15 @@ type NotificationServiceClient interface {
 	CreateNotificationTarget(ctx context.Context, in *CreateNotificationTargetRequest, opts ...grpc.CallOption) (*NotificationTarget, error)
 	GetNotificationTarget(ctx context.Context, in *GetNotificationTargetRequest, opts ...grpc.CallOption) (*NotificationTarget, error)
 	ListNotificationTargets(ctx context.Context, in *ListNotificationTargetsRequest, opts ...grpc.CallOption) (*ListNotificationTargetsResponse, error)
-	// A webhook cannot become a mail target, nor the reverse. `findings`, `all_namespaces`, `heartbeat`, `webhook.format` and
-	// `webhook.url_secret` are cleared only by a mask that names them, so clients that do not know them leave them alone.
+	// A webhook cannot become a mail target, nor the reverse. `findings`, `all_namespaces`, `heartbeat`, `webhook.format`,
+	// `webhook.url_secret` and `webhook.signing_secret` are cleared only by a mask that names them, so clients that do not
+	// know them leave them alone.
 	// Errors: `ETAG_MISMATCH`; `INVALID_ARGUMENT` for a new `webhook.secret`: use RotateNotificationTargetSecret.
 	UpdateNotificationTarget(ctx context.Context, in *UpdateNotificationTargetRequest, opts ...grpc.CallOption) (*NotificationTarget, error)
 	// Deletes the target and its undelivered events. Errors: `IN_USE` while a hook or a notification names the target.
 	DeleteNotificationTarget(ctx context.Context, in *DeleteNotificationTargetRequest, opts ...grpc.CallOption) (*emptypb.Empty, error)
 	// Creates a new signing secret and returns it; it is never shown again. The previous secret signs as well for 24
-	// hours, so that the receiver can be changed meanwhile.
+	// hours, so that the receiver can be changed meanwhile. Errors: `WRONG_STATE` for a target with `webhook.signing_secret`.
 	RotateNotificationTargetSecret(ctx context.Context, in *RotateNotificationTargetSecretRequest, opts ...grpc.CallOption) (*NotificationTarget, error)
 	// Sends an event `NOTIFICATION_TEST` to the target in the same way as other events. Returns the delivery. Until the
 	// target has accepted it, ListDeliveries shows it with the last error.
@@ -251,14 +252,15 @@ type NotificationServiceServer interface {
 	CreateNotificationTarget(context.Context, *CreateNotificationTargetRequest) (*NotificationTarget, error)
 	GetNotificationTarget(context.Context, *GetNotificationTargetRequest) (*NotificationTarget, error)
 	ListNotificationTargets(context.Context, *ListNotificationTargetsRequest) (*ListNotificationTargetsResponse, error)
-	// A webhook cannot become a mail target, nor the reverse. `findings`, `all_namespaces`, `heartbeat`, `webhook.format` and
-	// `webhook.url_secret` are cleared only by a mask that names them, so clients that do not know them leave them alone.
+	// A webhook cannot become a mail target, nor the reverse. `findings`, `all_namespaces`, `heartbeat`, `webhook.format`,
+	// `webhook.url_secret` and `webhook.signing_secret` are cleared only by a mask that names them, so clients that do not
+	// know them leave them alone.
 	// Errors: `ETAG_MISMATCH`; `INVALID_ARGUMENT` for a new `webhook.secret`: use RotateNotificationTargetSecret.
 	UpdateNotificationTarget(context.Context, *UpdateNotificationTargetRequest) (*NotificationTarget, error)
 	// Deletes the target and its undelivered events. Errors: `IN_USE` while a hook or a notification names the target.
 	DeleteNotificationTarget(context.Context, *DeleteNotificationTargetRequest) (*emptypb.Empty, error)
 	// Creates a new signing secret and returns it; it is never shown again. The previous secret signs as well for 24
-	// hours, so that the receiver can be changed meanwhile.
+	// hours, so that the receiver can be changed meanwhile. Errors: `WRONG_STATE` for a target with `webhook.signing_secret`.
 	RotateNotificationTargetSecret(context.Context, *RotateNotificationTargetSecretRequest) (*NotificationTarget, error)
 	// Sends an event `NOTIFICATION_TEST` to the target in the same way as other events. Returns the delivery. Until the
 	// target has accepted it, ListDeliveries shows it with the last error.
