@@ -1,5 +1,5 @@
 #!/bin/sh
-# Generates the Go code and the OpenAPI document beside the .proto files, and in docs/reference the page and the picture of the
+# Generates the Go code and the OpenAPI documents beside the .proto files, and in docs/reference the page and the picture of the
 # lifecycle and the references of the configuration, of manifests, of Compose keys, of asctl, of the dialects, of
 # findings, removals and the providers' features.
 # With --check nothing is written: it fails when what is there differs from what would be generated.
@@ -16,6 +16,7 @@ tools/buf.sh generate --output "$fresh"
 		-e 's#/{host}/{{host}}#/{provider}/{host}#' -e '/"name": "host"/{N;s/"host"\(.*"in": "path"\)/"provider"\1/;}' \
 		-e 's#"/v1/hosts/{host}"#"/v1/hosts/{provider}"#' -e 's/"name": "{host}"/"name": "host"/' openapi.swagger.json >openapi.json &&
 	rm openapi.swagger.json)
+go run ./tools/openapi3 <"$fresh/proto/autoscaling/v1/openapi.json" >"$fresh/proto/autoscaling/v1/openapi.v3.json"
 mkdir -p "$fresh/docs/reference"
 go run ./tools/lifecycledoc "$fresh/docs/reference"
 go run ./tools/configdoc "$fresh/docs/reference"
@@ -28,7 +29,7 @@ go run ./tools/removalsdoc "$fresh/docs/reference"
 go run ./tools/providersdoc "$fresh/docs/reference"
 
 generated() {
-	(cd "$1" && find proto docs -name '*.pb.go' -o -name '*.pb.gw.go' -o -name openapi.json -o -name 'lifecycle.*' \
+	(cd "$1" && find proto docs -name '*.pb.go' -o -name '*.pb.gw.go' -o -name 'openapi*.json' -o -name 'lifecycle.*' \
 		-o -name asserver.md -o -name asctl.md -o -name dialect-operations.md -o -name findings.md \
 		-o -name manifest-reference.md -o -name compose-keys.md -o -name removals.md -o -name provider-features.md) | LC_ALL=C sort
 }

@@ -79,7 +79,7 @@ func TestOperationalPagesNeedATokenUnlessTheyAreOpen(t *testing.T) {
 			protected = 200
 		}
 		for path, want := range map[string]int{
-			"/livez": 200, "/readyz": 200, "/metrics": protected, "/openapi.json": protected, "/v1/cluster": 401,
+			"/livez": 200, "/readyz": 200, "/metrics": protected, "/openapi.json": protected, "/openapi/v3.json": protected, "/v1/cluster": 401,
 		} {
 			if code := n.REST("GET", path, nil).Code; code != want {
 				t.Errorf("%s without token, metrics-open %t: %d, want %d", path, open, code, want)

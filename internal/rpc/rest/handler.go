@@ -26,7 +26,7 @@ type Config struct {
 	Ready func() []rpc.Check
 
 	Gatherer prometheus.Gatherer // what /metrics shows; nil: there is no such page
-	// MetricsOpen shows /metrics and /openapi.json to callers without credentials.
+	// MetricsOpen shows /metrics and the OpenAPI documents to callers without credentials.
 	MetricsOpen bool
 	Logger      hclog.Logger // nil: none
 
@@ -45,7 +45,7 @@ type handler struct {
 	logger hclog.Logger
 }
 
-// New returns the handler of everything under /v1, and of /openapi.json, /livez,
+// New returns the handler of everything under /v1, and of the OpenAPI documents, /livez,
 // /readyz, /metrics and the console.
 func New(server *rpc.Server, cfg Config) (http.Handler, error) {
 	h := &handler{server: server, logger: cfg.Logger}

@@ -15,12 +15,17 @@ import (
 func (h *handler) registerOperational(mux *http.ServeMux, cfg Config) {
 	mux.HandleFunc("GET /livez", checksPage(cfg.Live))
 	mux.HandleFunc("GET /readyz", checksPage(cfg.Ready))
-	h.protect(mux, cfg, "GET /openapi.json", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Content-Type", "application/json")
-		_, _ = w.Write(pb.OpenAPI) // fails only when the caller went away
-	}))
+	h.protect(mux, cfg, "GET /openapi.json", jsonPage(pb.OpenAPI))
+	h.protect(mux, cfg, "GET /openapi/v3.json", jsonPage(pb.OpenAPI3))
 	if cfg.Gatherer != nil {
 		h.protect(mux, cfg, "GET /metrics", promhttp.HandlerFor(cfg.Gatherer, promhttp.HandlerOpts{}))
+	}
+}
+
+func jsonPage(document []byte) http.HandlerFunc {
+	return func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		_, _ = w.Write(document) // fails only when the caller went away
 	}
 }
 

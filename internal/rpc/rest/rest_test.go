@@ -202,7 +202,7 @@ func TestOperationalPages(t *testing.T) {
 	if got := get("/readyz?verbose", 503); got != "[-] leader: none is known\n[+] applied ok\nnot ok\n" {
 		t.Errorf("%q", got)
 	}
-	if !bytes.Equal([]byte(get("/openapi.json", 200)), pb.OpenAPI) {
+	if !bytes.Equal([]byte(get("/openapi.json", 200)), pb.OpenAPI) || get("/openapi/v3.json", 200) != string(pb.OpenAPI3) {
 		t.Error("another document")
 	}
 	if got := get("/metrics", 200); !strings.Contains(got, `autoscaling_rpc_requests_total{code="OK",method="CreateGroup"} 1`) {

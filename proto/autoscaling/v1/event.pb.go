@@ -129,7 +129,10 @@ const (
 	Event_JOB_STARTED Event_Type = 71
 	Event_JOB_ENDED   Event_Type = 72
 	// Tells a notification target of findings. Only deliveries have it.
-	Event_ALERT Event_Type = 73
+	Event_ALERT                 Event_Type = 73
+	Event_METRIC_SOURCE_UPDATED Event_Type = 74
+	// A secret got another value.
+	Event_SECRET_UPDATED Event_Type = 75
 )
 
 // Enum value maps for Event_Type.
@@ -207,6 +210,8 @@ var (
 		71: "JOB_STARTED",
 		72: "JOB_ENDED",
 		73: "ALERT",
+		74: "METRIC_SOURCE_UPDATED",
+		75: "SECRET_UPDATED",
 	}
 	Event_Type_value = map[string]int32{
 		"TYPE_UNSPECIFIED":            0,
@@ -281,6 +286,8 @@ var (
 		"JOB_STARTED":                 71,
 		"JOB_ENDED":                   72,
 		"ALERT":                       73,
+		"METRIC_SOURCE_UPDATED":       74,
+		"SECRET_UPDATED":              75,
 	}
 )
 
@@ -330,7 +337,8 @@ type Event struct {
 	Rule string `protobuf:"bytes,8,opt,name=rule,proto3" json:"rule,omitempty"`
 	// One sentence for people.
 	Message string `protobuf:"bytes,9,opt,name=message,proto3" json:"message,omitempty"`
-	// More details. New ones may be added.
+	// More details. New ones may be added. An update has `fields`, the paths of the changed fields with commas between them.
+	// It has `from.PATH` and `to.PATH` for those that are numbers, times, durations, booleans, enums or ids.
 	Attributes map[string]string `protobuf:"bytes,10,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Id of the configuration, task, hook, notification, target or node concerned, if any.
 	Subject string `protobuf:"bytes,11,opt,name=subject,proto3" json:"subject,omitempty"`
@@ -692,7 +700,7 @@ var File_autoscaling_v1_event_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_event_proto_rawDesc = "" +
 	"\n" +
-	"\x1aautoscaling/v1/event.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1dautoscaling/v1/instance.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x92\x11\n" +
+	"\x1aautoscaling/v1/event.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1dautoscaling/v1/instance.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xc1\x11\n" +
 	"\x05Event\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x03R\x05index\x12.\n" +
 	"\x04time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x1c\n" +
@@ -713,7 +721,7 @@ const file_autoscaling_v1_event_proto_rawDesc = "" +
 	"\tprincipal\x18\x0e \x01(\tR\tprincipal\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf0\f\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9f\r\n" +
 	"\x04Type\x12\x14\n" +
 	"\x10TYPE_UNSPECIFIED\x10\x00\x12\x19\n" +
 	"\x15CONFIGURATION_CREATED\x10\x01\x12\x19\n" +
@@ -787,7 +795,9 @@ const file_autoscaling_v1_event_proto_rawDesc = "" +
 	"\x0fREFRESH_CHANGED\x10F\x12\x0f\n" +
 	"\vJOB_STARTED\x10G\x12\r\n" +
 	"\tJOB_ENDED\x10H\x12\t\n" +
-	"\x05ALERT\x10I\"\xb5\x01\n" +
+	"\x05ALERT\x10I\x12\x19\n" +
+	"\x15METRIC_SOURCE_UPDATED\x10J\x12\x12\n" +
+	"\x0eSECRET_UPDATED\x10K\"\xb5\x01\n" +
 	"\x12WatchEventsRequest\x129\n" +
 	"\tnamespace\x18\x01 \x01(\tB\x1b\xbaH\x18\xd8\x01\x01r\x132\x11^[a-z0-9-]{1,63}$R\tnamespace\x121\n" +
 	"\x05group\x18\x02 \x01(\tB\x1b\xbaH\x18\xd8\x01\x01r\x132\x11^[a-z0-9-]{1,63}$R\x05group\x121\n" +

@@ -6,3 +6,8 @@ import _ "embed"
 //
 //go:embed openapi.json
 var OpenAPI []byte
+
+// OpenAPI3 is the same description as an OpenAPI 3.0 document, with the API's authentication.
+//
+//go:embed openapi.v3.json
+var OpenAPI3 []byte
