@@ -113,6 +113,7 @@ type ScheduledTask struct {
 	Rule         string        `cbor:"17,keyasint,omitempty"` // id in the group, or
 	Capacity     *Capacity     `cbor:"18,keyasint,omitempty"`
 	Job          *JobSpec      `cbor:"19,keyasint,omitempty"` // in place of both
+	RunAtStart   bool          `cbor:"20,keyasint,omitempty"` // StartTime is a run even if Cron does not match it
 
 	// NextRun is the replicated cursor: the next run that is due. It is computed
 	// from the previous run and never from the current time. Never: there is no

@@ -9,6 +9,9 @@ func ValidateSchedule(t *ScheduledTask) error {
 	if t.StartTime < 0 || t.EndTime < 0 {
 		return FieldErrorf("start_time", "must not be before 1970")
 	}
+	if t.RunAtStart && t.StartTime == Never {
+		return FieldErrorf("start_time", "is required with run_at_start")
+	}
 	if _, err := ParseZone(t.TimeZone); err != nil {
 		return FieldErrorf("time_zone", "%v", err)
 	}

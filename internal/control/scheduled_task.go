@@ -93,7 +93,7 @@ func schedulesNewMax(t, was *autoscaling.ScheduledTask) bool {
 
 func timesChanged(a, b *autoscaling.ScheduledTask) bool {
 	return a.StartTime != b.StartTime || a.Cron != b.Cron || a.TimeZone != b.TimeZone || a.EndTime != b.EndTime ||
-		a.Disabled != b.Disabled
+		a.RunAtStart != b.RunAtStart || a.Disabled != b.Disabled
 }
 
 // planNextRun sets the next run of a task whose times are new. Runs of the past are

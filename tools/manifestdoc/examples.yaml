@@ -294,6 +294,8 @@ metadata: {name: season, group: web}
 spec:
   cron: 0 7 * * 1-5
   timeZone: Europe/Berlin
+  startTime: 2044-11-01T12:00:00Z
+  runAtStart: true
   endTime: 2045-01-01T00:00:00Z
   launchWindow: 30m
   capacity: {minSize: 4, desiredCapacity: 6, maxSize: 30}

@@ -27,7 +27,7 @@ var modelled = map[protoreflect.Name]string{
 	"LoadRule":           "metric perInstance period scaleInWindow idleAfter failed ended",
 	"WindowRule":         "cron timeZone duration capacity",
 	"AlarmTask":          "enabled metric period comparison threshold evaluationPeriods datapointsToAlarm rules",
-	"ScheduledTask":      "enabled startTime cron timeZone endTime launchWindow rule capacity",
+	"ScheduledTask":      "enabled startTime runAtStart cron timeZone endTime launchWindow rule capacity",
 }
 
 // modelledForTasks are the fields of a group that only a simulation of tasks follows.

@@ -25,6 +25,7 @@ var ScheduledTasks = &Kind{
 		{Flag: "time-zone", Path: "time_zone", Usage: "IANA `name` of the time zone of --cron (default UTC)"},
 		{Flag: "start-time", Path: "start_time",
 			Usage: "time of the only run or, with --cron, time before which no run starts"},
+		{Flag: "run-at-start", Path: "run_at_start", Usage: "with --cron, also run at --start-time"},
 		{Flag: "end-time", Path: "end_time", Usage: "time after which no run starts; only with --cron"},
 		{Flag: "launch-window", Path: "launch_window", Usage: "how late a run may start (default 10m)"},
 		{Flag: "rule", Path: "rule", Usage: "`rule` of the group to execute"},

@@ -16,6 +16,9 @@ func NextRun(t *autoscaling.ScheduledTask, after autoscaling.Time) (autoscaling.
 	if err != nil {
 		return autoscaling.Never, err
 	}
+	if t.RunAtStart && t.StartTime > after {
+		return t.StartTime, nil
+	}
 	// A run at StartTime itself counts.
 	run := c.Next(max(after, t.StartTime-1))
 	if t.EndTime != autoscaling.Never && run > t.EndTime {

@@ -71,6 +71,24 @@ func TestNextRunHonoursStartAndEnd(t *testing.T) {
 	}
 }
 
+func TestRunAtStartComesOnceBeforeTheRecurrence(t *testing.T) {
+	for start, runs := range map[string][]string{
+		"2027-01-15T06:30:00Z": {"2027-01-15T06:30:00Z", "2027-01-15T08:00:00Z", "2027-01-16T08:00:00Z"},
+		"2027-01-15T08:00:00Z": {"2027-01-15T08:00:00Z", "2027-01-16T08:00:00Z"},
+		"2026-01-01T06:30:00Z": {"2027-01-14T08:00:00Z"}, // a start in the past is not made up for
+	} {
+		task := autoscaling.ScheduledTask{Cron: "0 8 * * *", StartTime: instantIn(t, start), RunAtStart: true}
+		at := instantIn(t, "2027-01-14T00:00:00Z")
+		for _, want := range runs {
+			next, err := NextRun(&task, at)
+			if err != nil || next != instantIn(t, want) {
+				t.Fatalf("start %s: next run %s (%v), want %s", start, next, err, want)
+			}
+			at = next
+		}
+	}
+}
+
 // However the service sleeps and wakes, each run either runs once or is passed
 // over, and the cursor never goes back.
 func TestDueNeverRunsTwice(t *testing.T) {

@@ -91,6 +91,7 @@ func ScheduledTask(m *pb.ScheduledTask, namespace, group string, t *autoscaling.
 	t.Labels, t.ExternalNames, t.DialectFields = m.GetLabels(), m.GetExternalNames(), m.GetDialectFields()
 	t.Disabled = !ValueOr(m.Enabled, true)
 	t.StartTime, t.EndTime = Instant(m.GetStartTime()), Instant(m.GetEndTime())
+	t.RunAtStart = m.GetRunAtStart()
 	t.Cron = Cron(m.GetCron())
 	t.TimeZone = cmp.Or(m.GetTimeZone(), d.TimeZone)
 	t.LaunchWindow = DurationOr(m.GetLaunchWindow(), d.LaunchWindow)

@@ -16,7 +16,7 @@ func (c *Call) refusePastTask(resource any) error {
 	}
 	times := &pb.ScheduledTask{
 		StartTime: m.GetStartTime(), EndTime: m.GetEndTime(), Recurrence: m.GetRecurrence(), TimeZone: m.GetTimeZone(),
-		LaunchWindow: m.GetLaunchWindow(), Enabled: m.Enabled, Action: &pb.ScheduledTask_Rule{Rule: "any"},
+		LaunchWindow: m.GetLaunchWindow(), RunAtStart: m.GetRunAtStart(), Enabled: m.Enabled, Action: &pb.ScheduledTask_Rule{Rule: "any"},
 	}
 	t := autoscaling.DefaultScheduledTask()
 	isValid := convert.ScheduledTask(times, "", "", &t) == nil && autoscaling.ValidateSchedule(&t) == nil

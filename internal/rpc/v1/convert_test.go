@@ -259,7 +259,7 @@ func TestScheduledTasksComeBackAsTheyWere(t *testing.T) {
 	for _, want := range []autoscaling.ScheduledTask{
 		{
 			Meta: autoscaling.Meta{Labels: labels, ExternalNames: labels}, Disabled: true, StartTime: 5_000_000, EndTime: 9_123_456,
-			Cron: "* * * * *", TimeZone: "Europe/Berlin", LaunchWindow: time.Second, Rule: "r",
+			Cron: "* * * * *", TimeZone: "Europe/Berlin", LaunchWindow: time.Second, Rule: "r", RunAtStart: true,
 		},
 		{StartTime: 5, TimeZone: "UTC", Capacity: &autoscaling.Capacity{Min: new(int32(0)), Max: new(int32(9))}},
 		{StartTime: 5, TimeZone: "UTC", Capacity: &autoscaling.Capacity{Desired: new(int32(4))}},

@@ -110,6 +110,7 @@ func scheduledTaskSpec(t *autoscaling.ScheduledTask) *pb.ScheduledTask {
 		ExternalNames: t.ExternalNames,
 		DialectFields: t.DialectFields,
 		StartTime:     timestamp(t.StartTime),
+		RunAtStart:    t.RunAtStart,
 		TimeZone:      t.TimeZone,
 		EndTime:       timestamp(t.EndTime),
 		LaunchWindow:  duration(t.LaunchWindow),

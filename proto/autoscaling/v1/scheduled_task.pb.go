@@ -109,6 +109,8 @@ type ScheduledTask struct {
 	DialectFields map[string]string `protobuf:"bytes,9,rep,name=dialect_fields,json=dialectFields,proto3" json:"dialect_fields,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Without a recurrence it is required: the time of the run. With a recurrence, the task does not run earlier.
 	StartTime *timestamppb.Timestamp `protobuf:"bytes,10,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
+	// With a recurrence, the task also runs at `start_time`, which is then required. Default false.
+	RunAtStart bool `protobuf:"varint,19,opt,name=run_at_start,json=runAtStart,proto3" json:"run_at_start,omitempty"`
 	// If it is unset, the task runs once. More kinds may be added.
 	//
 	// Types that are valid to be assigned to Recurrence:
@@ -241,6 +243,13 @@ func (x *ScheduledTask) GetStartTime() *timestamppb.Timestamp {
 		return x.StartTime
 	}
 	return nil
+}
+
+func (x *ScheduledTask) GetRunAtStart() bool {
+	if x != nil {
+		return x.RunAtStart
+	}
+	return false
 }
 
 func (x *ScheduledTask) GetRecurrence() isScheduledTask_Recurrence {
@@ -960,7 +969,7 @@ var File_autoscaling_v1_scheduled_task_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_scheduled_task_proto_rawDesc = "" +
 	"\n" +
-	"#autoscaling/v1/scheduled_task.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x8b\x0f\n" +
+	"#autoscaling/v1/scheduled_task.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1cautoscaling/v1/rollout.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xad\x0f\n" +
 	"\rScheduledTask\x12\x18\n" +
 	"\x04name\x18\x01 \x01(\tB\x04\xe2A\x01\bR\x04name\x12\x16\n" +
 	"\x03ari\x18\x02 \x01(\tB\x04\xe2A\x01\x03R\x03ari\x12\x16\n" +
@@ -976,6 +985,8 @@ const file_autoscaling_v1_scheduled_task_proto_rawDesc = "" +
 	"\n" +
 	"start_time\x18\n" +
 	" \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12 \n" +
+	"\frun_at_start\x18\x13 \x01(\bR\n" +
+	"runAtStart\x12 \n" +
 	"\x04cron\x18\v \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01\x18\xff\x01H\x00R\x04cron\x12$\n" +
 	"\ttime_zone\x18\f \x01(\tB\a\xbaH\x04r\x02\x18?R\btimeZone\x125\n" +

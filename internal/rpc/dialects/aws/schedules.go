@@ -34,6 +34,7 @@ func putSchedule(ctx context.Context, c *call, in struct {
 			t.Action = &pb.ScheduledTask_Capacity_{
 				Capacity: &pb.ScheduledTask_Capacity{MinSize: in.MinSize, MaxSize: in.MaxSize, DesiredCapacity: in.DesiredCapacity},
 			}
+			t.RunAtStart = in.Recurrence != "" && !in.StartTime.IsZero()
 			switch {
 			case in.Recurrence != "":
 				t.Recurrence, t.EndTime = &pb.ScheduledTask_Cron{Cron: in.Recurrence}, dialects.Timestamp(in.EndTime)
