@@ -85,6 +85,18 @@ type alarmDescription struct {
 	AlarmConfigurationUpdatedTimestamp, StateUpdatedTimestamp, StateTransitionedTimestamp time.Time
 }
 
+// alarmStateOf counts missing datapoints as good ones if the alarm asks for that. They never breach natively either, so both
+// states act alike. An alarm that AS does not evaluate, or whose metric it cannot measure, is never shown as OK.
+func alarmStateOf(c *call, a *pb.AlarmTask) pb.AlarmTask_State {
+	var sent struct{ TreatMissingData string }
+	c.Recall(a, &sent)
+	isWatched := a.GetEnabled() && !strings.HasPrefix(a.GetMetric().GetName(), metricUnmeasured)
+	if isWatched && a.GetState() == pb.AlarmTask_INSUFFICIENT_DATA && strings.EqualFold(sent.TreatMissingData, "notBreaching") {
+		return pb.AlarmTask_OK
+	}
+	return a.GetState()
+}
+
 type alarmQuery struct {
 	AlarmNames, AlarmTypes                    []string
 	AlarmNamePrefix, StateValue, ActionPrefix string
@@ -105,7 +117,11 @@ func (q alarmQuery) selected(ctx context.Context, c *call) (rows []alarmDescript
 	views := groupViews{}
 	for _, name := range slices.Sorted(maps.Keys(alarms)) {
 		a := alarms[name]
-		if !selects(q.AlarmNames, name) || !strings.HasPrefix(name, q.AlarmNamePrefix) || cmp.Or(state, a.GetState()) != a.GetState() {
+		if !selects(q.AlarmNames, name) || !strings.HasPrefix(name, q.AlarmNamePrefix) {
+			continue
+		}
+		shown := alarmStateOf(c, a)
+		if cmp.Or(state, shown) != shown {
 			continue
 		}
 		settings, err := alarmSettingsOf(ctx, c, a, views)
@@ -115,7 +131,7 @@ func (q alarmQuery) selected(ctx context.Context, c *call) (rows []alarmDescript
 		hasPrefix := func(action string) bool { return strings.HasPrefix(action, q.ActionPrefix) }
 		if q.ActionPrefix == "" || slices.ContainsFunc(settings.AlarmActions, hasPrefix) {
 			rows = append(rows, alarmDescription{
-				AlarmName: name, AlarmArn: alarmARN(c, a), StateValue: alarmStates.Word(a.GetState()), StateReason: a.GetStateReason(),
+				AlarmName: name, AlarmArn: alarmARN(c, a), StateValue: alarmStates.Word(shown), StateReason: a.GetStateReason(),
 				alarmSettings: settings, AlarmConfigurationUpdatedTimestamp: dialects.Time(a.GetUpdateTime()),
 				StateUpdatedTimestamp: dialects.Time(a.GetStateTime()), StateTransitionedTimestamp: dialects.Time(a.GetStateTime()),
 			})

@@ -129,9 +129,42 @@ type hookReference struct {
 	LifecycleHookName string `as:"required"`
 }
 
+// deleteHook also ends the waits for the hook, as AWS does. The hook goes first, so a refused deletion abandons nothing and
+// no new wait begins. If it is gone already, an earlier attempt may have left waits.
 func deleteHook(ctx context.Context, c *call, in hookReference) (emptyResult, error) {
-	_, err := deleteChild[*pb.LifecycleHook](ctx, c, in.groupRequest, in.LifecycleHookName)
+	_, err := groupCall(ctx, c, in.groupRequest, func(group string) (none, error) {
+		_, err := deleteChild[*pb.LifecycleHook](ctx, c, in.groupRequest, in.LifecycleHookName)
+		if dialects.Unless(err, autoscaling.NotFound) != nil {
+			return none{}, err
+		}
+		return none{}, cmp.Or(endWaits(ctx, c, group, dialects.ID(in.LifecycleHookName)), err)
+	})
 	return emptyResult{}, err
+}
+
+// endWaits abandons the launches that wait for a hook, and continues the terminations.
+func endWaits(ctx context.Context, c *call, group, hook string) error {
+	actions, err := dialects.All[*pb.LifecycleAction](ctx, c, group, "")
+	if err != nil {
+		return err
+	}
+	for _, a := range actions {
+		if dialects.LastID(a.GetHook()) != hook || a.GetEndTime() != nil {
+			continue
+		}
+		result := pb.LifecycleHook_CONTINUE
+		if a.GetTransition() == pb.LifecycleHook_LAUNCHING {
+			result = pb.LifecycleHook_ABANDON
+		}
+		_, err := c.Hooks.CompleteLifecycleAction(ctx, &pb.CompleteLifecycleActionRequest{
+			Parent: group, Token: a.GetToken(), Result: result,
+			RequestId: "deleted-hook-" + a.GetToken(), // a second attempt finds other waits at the same positions
+		})
+		if err := dialects.Unless(err, autoscaling.NotFound, autoscaling.WrongState); err != nil { // it has ended meanwhile
+			return err
+		}
+	}
+	return nil
 }
 
 // hookAction selects a lifecycle action. A token needs no other name, so it wins.
