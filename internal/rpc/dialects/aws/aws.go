@@ -1,5 +1,5 @@
-// Package aws is the dialect of EC2 Auto Scaling, with those parts of EC2, Elastic Load Balancing, CloudWatch and STS that
-// its clients need.
+// Package aws is the dialect of EC2 Auto Scaling, with those parts of EC2, Elastic Load Balancing, CloudWatch, IAM and
+// STS that its clients need.
 package aws
 
 import (
@@ -37,6 +37,7 @@ func Dialect() *dialects.Dialect {
 		"autoscaling":          {groupOperations(), launchConfigurationOperations(), policyOperations()},
 		"ec2":                  {ec2Operations()},
 		"elasticloadbalancing": {balancerOperations()},
+		"iam":                  {{"GetInstanceProfile": dialects.Op(getInstanceProfile)}},
 		"monitoring":           {monitoringOperations()},
 		"sts":                  {{"GetCallerIdentity": dialects.Op(getCallerIdentity)}},
 	} {

@@ -20,6 +20,7 @@ func ec2Operations() table {
 		"DeleteTags":                     dialects.Op(deleteTemplateTags),
 		"DescribeTags":                   dialects.Op(describeTemplateTags),
 		"DescribeAvailabilityZones":      dialects.Op(ec2DescribeZones),
+		"DescribeSubnets":                dialects.Op(ec2DescribeSubnets),
 		"DescribeImages":                 dialects.Op(ec2DescribeImages),
 		"DescribeInstanceTypes":          dialects.Op(ec2DescribeInstanceTypes),
 		"DescribeInstances":              dialects.Op(ec2DescribeInstances),

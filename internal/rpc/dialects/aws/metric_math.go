@@ -140,7 +140,7 @@ func (t *mathTranslation) query(i int) (string, error) {
 func (t *mathTranslation) input(prefix, id string, s metricSelector) (string, error) {
 	named, _ := metricSplit(s.Dimensions)
 	m, divisor, err := s.native(prefix, s.Statistic, cmp.Or(named, t.group), t.queries.period())
-	if size := mathSizes[s.MetricName]; s.Namespace == "AWS/AutoScaling" && size != "" {
+	if size := mathSizes[s.MetricName]; s.Namespace == sizesNamespace && size != "" {
 		m.Source = autoscaling.MetricSourceGroup
 		m.Name = size
 		err = s.checkSize(prefix)

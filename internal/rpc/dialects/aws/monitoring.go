@@ -20,6 +20,8 @@ func monitoringOperations() table {
 		"ListTagsForResource": dialects.Op(listAlarmTags),
 		"TagResource":         dialects.Op(tagAlarm),
 		"UntagResource":       dialects.Op(untagAlarm),
+		"ListMetrics":         dialects.Op(listMetrics),
+		"GetMetricStatistics": dialects.Op(getMetricStatistics),
 		"PutMetricData":       dialects.Op(putMetricData),
 	}
 }
