@@ -16,7 +16,7 @@ import (
 // KindNotInEffect is the finding for a member that a dialect keeps without effect, although its sender may rely on it.
 const KindNotInEffect = "SETTING_NOT_IN_EFFECT"
 
-// harms has those members of groups and configurations. A pattern matches NAME=VALUE, with the value as fmt prints it.
+// harms has those members of groups, configurations and rules. A pattern matches NAME=VALUE, with the value as fmt prints it.
 var harms = []struct {
 	pattern     *regexp.Regexp
 	severity    Severity
@@ -29,6 +29,7 @@ var harms = []struct {
 	{regexp.MustCompile(`^(IamInstanceProfile|RamRoleName|IamAgencyName)=`), Notice, "instances get no credentials of a cloud"},
 	{regexp.MustCompile(`^(KeyName|KeyPairName)=`), Notice, "no SSH key is put on the instances"},
 	{regexp.MustCompile(`^LoadBalancerWeight=`), Notice, "instances have the weight of the group's balancer"},
+	{regexp.MustCompile(`\.MaxCapacityBreachBehavior=IncreaseMaxCapacity$`), Warning, "a forecast never takes the group beyond its max size"},
 }
 
 // ignoredSettings adds the members without effect that can do harm.
@@ -53,6 +54,7 @@ func (f *finder) ignoredSettings(g *autoscaling.Group) {
 		check("the group's configuration", keptMembers(v.DialectFields))
 	}
 	for rule := range f.Rules(g.UID) {
+		check("rule "+rule.ID, keptMembers(rule.DialectFields))
 		const member = "EstimatedInstanceWarmup"
 		seconds, _ := strconv.Atoi(keptMembers(rule.DialectFields)[member]) // 0: not sent
 		if sent := time.Duration(seconds) * time.Second; sent > lifecycle.Warmup(g) {

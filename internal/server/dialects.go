@@ -31,13 +31,17 @@ func (c *Config) ReadDialects(node *yaml.Node) error {
 			CPUMillis int64 `yaml:"cpu-millis"`
 			MemoryMiB int64 `yaml:"memory-mib"`
 		} `yaml:"instance-types"`
-		AcceptEncrypted bool `yaml:"accept-encrypted"`
+		KeepWithoutEffect []string `yaml:"keep-without-effect"`
+		AcceptEncrypted   bool     `yaml:"accept-encrypted"`
 	}
 	r := &configfile.Reader{}
 	r.Struct(r.Mapping(node, "dialects"), "dialects", &file)
 	c.Dialects = dialects.Config{
 		Enabled: file.Enabled, Compute: file.Compute, Balancer: file.Balancer, AccessList: file.AccessList,
-		Aliases: file.Aliases, InstanceTypes: map[string]dialects.InstanceType{}, AcceptEncrypted: file.AcceptEncrypted,
+		Aliases: file.Aliases, InstanceTypes: map[string]dialects.InstanceType{}, KeepWithoutEffect: file.KeepWithoutEffect,
+	}
+	if file.AcceptEncrypted {
+		c.Dialects.KeepWithoutEffect = append(c.Dialects.KeepWithoutEffect, "Encrypted")
 	}
 	for name, size := range file.InstanceTypes {
 		c.Dialects.InstanceTypes[name] = dialects.InstanceType{CPUMillis: size.CPUMillis, MemoryMiB: size.MemoryMiB}
@@ -79,6 +83,11 @@ func (c *Config) checkDialects(wrong func(format string, args ...any)) {
 	for _, name := range d.Enabled {
 		if !slices.Contains(dialectNames(), name) {
 			wrong("dialects.enabled: %q must be one of %s", name, strings.Join(dialectNames(), ", "))
+		}
+	}
+	for _, name := range d.KeepWithoutEffect {
+		if keepable := dialects.Keepable(all.Dialects()...); !slices.Contains(keepable, name) {
+			wrong("dialects.keep-without-effect: %q must be one of %s", name, strings.Join(keepable, ", "))
 		}
 	}
 	if len(d.Enabled) > 0 && c.AuthEnabled && !c.Dev && c.MasterKey == (secret.Source{}) {

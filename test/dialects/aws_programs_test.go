@@ -34,6 +34,9 @@ func TestOtherPeoplesProgramsWork(t *testing.T) {
 		"launch_template": {"launch_template_name": "`+webImage+`"}, "target_group_arns": ["`+webTargetGroup+`"],
 		"wait_for_instances": false}`)
 	w.asctl("group", "get", "other", "--wait")
+	w.ansible("ansible", "localhost", "-m", "amazon.aws.ec2_launch_template", "-a",
+		`{"name": "named", "image_id": "`+webImage+`", "iam_instance_profile": "web"}`)
+	tofu.shows(w.asctl("configuration", "get", "named", "-o", "json"), `instance-profile/web`)
 	if found := w.ansibleFinds(); !slices.Equal(found, tagged) {
 		t.Errorf("Ansible's inventory has %v, want %v", found, tagged)
 	}

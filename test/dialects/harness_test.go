@@ -65,6 +65,8 @@ dialects:
   balancer: edge
   access-list: files
   accept-encrypted: true
+  keep-without-effect: [CapacityRebalance, CapacityReservationTarget, ConnectionTrackingSpecification, CpuOptions,
+    InstanceMarketOptions, InstancesDistribution]
   aliases:
     us-east-1a: a
     us-east-1b: b

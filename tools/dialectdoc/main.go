@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/asctl/as/internal/rpc/dialects"
 	"github.com/asctl/as/internal/rpc/dialects/all"
 )
 
@@ -37,6 +38,8 @@ func main() {
 func page() string {
 	var b strings.Builder
 	b.WriteString(introduction)
+	fmt.Fprintf(&b, "\nSome members are kept only if the nodes' `dialects.keep-without-effect` names them. It can have %s.\n",
+		strings.Join(dialects.Keepable(all.Dialects()...), ", "))
 	for _, d := range all.Dialects() {
 		fmt.Fprintf(&b, "\n## %s\n\n| Operation | Members | Kept without effect |\n|---|---|---|\n", d.Name)
 		for _, name := range slices.Sorted(maps.Keys(d.Operations)) {

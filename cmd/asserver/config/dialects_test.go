@@ -42,6 +42,16 @@ dialects:
 	}
 }
 
+func TestAcceptEncryptedAddsToWhatIsKept(t *testing.T) {
+	s, err := load(t, single+"dialects: {keep-without-effect: [CpuOptions], accept-encrypted: true}")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := s.Server.DialectConfig().KeepWithoutEffect; !reflect.DeepEqual(got, []string{"CpuOptions", "Encrypted"}) {
+		t.Errorf("kept: %v", got)
+	}
+}
+
 func TestDevEnablesAllDialects(t *testing.T) {
 	for file, want := range map[string]string{
 		"":                           "aws ess huawei sim edge files",
@@ -59,10 +69,12 @@ func TestDevEnablesAllDialects(t *testing.T) {
 
 func TestMistakesInDialectsNameTheirKey(t *testing.T) {
 	for text, want := range map[string]string{
-		"[aws]":                                           "dialects: must be a mapping",
-		"{enable: [aws]}":                                 `dialects: unknown key "enable"`,
-		"{enabled: aws}":                                  `dialects.enabled: "aws" must be a list`,
-		"{enabled: [gcp]}":                                `dialects.enabled: "gcp" must be one of aws, ess, huawei`,
+		"[aws]":            "dialects: must be a mapping",
+		"{enable: [aws]}":  `dialects: unknown key "enable"`,
+		"{enabled: aws}":   `dialects.enabled: "aws" must be a list`,
+		"{enabled: [gcp]}": `dialects.enabled: "gcp" must be one of aws, ess, huawei`,
+		"{keep-without-effect: [DesiredCapacityType]}":    `keep-without-effect: "DesiredCapacityType" must be one of CapacityRebalance,`,
+		"{keep-without-effect: CpuOptions}":               `dialects.keep-without-effect: "CpuOptions" must be a list`,
 		"{compute: a}":                                    `dialects.compute: "a" is not in providers.compute, which has [one]`,
 		"{balancer: one}":                                 `dialects.balancer: "one" is not in providers.balancer, which has []`,
 		"{access-list: c}":                                `dialects.access-list: "c" is not in providers.access-list, which has [a, b]`,

@@ -14,15 +14,23 @@ import (
 	"unicode/utf8"
 )
 
-// Bind sets the fields of the struct that to points to. It refuses by name each member that is unknown or has a wrong form.
-func (s Style) Bind(members Members, to any) error {
-	return (&binder{Style: s}).bind("", members, reflect.ValueOf(to).Elem())
+// Bind sets the fields of the struct that to points to. It refuses by name the first member that has a wrong form, or else
+// all that are not supported. keep has the names of Config.KeepWithoutEffect.
+func (s Style) Bind(members Members, to any, keep ...string) error {
+	b := &binder{Style: s, keep: keep}
+	if err := b.bind("", members, reflect.ValueOf(to).Elem()); err != nil {
+		return err
+	}
+	return b.unsupported.err()
 }
 
 type binder struct {
 	Style
 	lenient  bool // skip unknown members, and require none
 	embedded int  // values so far in texts that hold JSON
+
+	keep        []string
+	unsupported unsupportedMembers
 }
 
 func (b *binder) bind(path string, from any, to reflect.Value) error {
@@ -81,17 +89,23 @@ func (b *binder) bindStruct(path string, members Members, to reflect.Value) erro
 		case i < 0 && (b.lenient || isEmpty(value)):
 			continue
 		case i < 0:
-			return Refuse(path+name, "is not supported")
+			b.unsupported.add(path+name, field{})
+			continue
 		case sent[i]:
 			return Refuse(path+name, "was also sent under another name")
+		case !b.lenient && !fields[i].supports(value, b.keep):
+			b.unsupported.add(path+name, fields[i])
 		}
 		sent[i] = value != nil && value != ""
 		if err := b.bind(path+name, value, to.FieldByIndex(fields[i].index)); err != nil {
 			return err
 		}
 	}
+	if b.lenient || len(b.unsupported.paths) > 0 { // an unsupported member may stand in for a required one
+		return nil
+	}
 	for i, f := range fields {
-		if f.required && !sent[i] && !b.lenient {
+		if f.required && !sent[i] {
 			return Refuse(path+b.requestName(f), "is required")
 		}
 	}

@@ -78,6 +78,17 @@ func TestAllProtocolsGiveTheSameRequest(t *testing.T) {
 	}
 }
 
+func TestARefusalOfManyMembersIsBounded(t *testing.T) {
+	members := Members{}
+	for n := range maxNamed + 7 {
+		members[strings.Repeat("x", 1000+n)] = "1"
+	}
+	err := Style{}.Bind(members, &None{})
+	if err == nil || !strings.HasSuffix(err.Error(), " and 7 more are not supported") || len(err.Error()) > 11_000 {
+		t.Errorf("%.100v", err)
+	}
+}
+
 func TestWrongMembersAreRefusedByName(t *testing.T) {
 	for form, want := range map[string]string{
 		"":                                      "Name is required",
@@ -85,6 +96,7 @@ func TestWrongMembersAreRefusedByName(t *testing.T) {
 		"Name=a&SpotPrice=0.1":                  "SpotPrice is not supported",
 		"Name=a&Disks.1.Encrypted=true":         "Disks.1.Encrypted is not supported",
 		"Name=a&Mixed.A.1=0&Mixed.B=x":          "Mixed is not supported",
+		"A=1&Disks.1.B=1&Disks.2.B=0&C=1":       "A, C and Disks.1.B are not supported",
 		"Name=a&Name=b":                         "Name must be sent once",
 		"Name=a&Name.B=b":                       "Name.B is part of a member",
 		"Name=a&Id.1=x&Ids.1=y":                 "Ids was also sent under another name",

@@ -17,8 +17,8 @@ type Config struct {
 	Aliases map[string]string
 	// InstanceTypes adds to the built-in types, and replaces those of the same name.
 	InstanceTypes map[string]InstanceType
-	// AcceptEncrypted keeps requests of AWS for encrypted disks, without effect.
-	AcceptEncrypted bool
+	// KeepWithoutEffect has those names of Keepable that are stored and returned instead of being refused.
+	KeepWithoutEffect []string
 	// RejectsTypes reports whether a compute provider takes only sizes. It may be nil.
 	RejectsTypes func(provider string) bool
 	// IgnoresTypes reports whether a compute provider accepts types, but acts only on sizes. It may be nil.

@@ -29,7 +29,7 @@ func Op[In, Out any](f func(context.Context, *Call, In) (Out, error)) Operation 
 // Run carries out the operation for the members of a request, and returns its Out.
 func (o Operation) Run(ctx context.Context, c *Call, style Style, members Members) (any, error) {
 	in := reflect.New(o.in)
-	if err := style.Bind(members, in.Interface()); err != nil {
+	if err := style.Bind(members, in.Interface(), c.KeepWithoutEffect...); err != nil {
 		return nil, err
 	}
 	if token := in.Elem().FieldByName("ClientToken"); token.Kind() == reflect.String {

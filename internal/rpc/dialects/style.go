@@ -21,6 +21,8 @@ import (
 //	as:"spelling"   the member is translated, and Remember stores how it was written
 //	as:"always"     responses have the member even if it is an empty string
 //	as:"omitempty"  responses lack the member if it is false, 0 or an empty list
+//	only:"a,b"      other values of the member are not supported
+//	keep:"Name"     the member, or its values beyond only, are supported only if Config.KeepWithoutEffect has the name
 //
 // Responses lack nil pointers, empty strings and zero times. A member of a request that has no field is refused, unless it
 // is false, 0 or empty.
@@ -68,7 +70,8 @@ func (s Style) time(t time.Time) any {
 type field struct {
 	index                                       []int
 	typ                                         reflect.Type
-	name, in, out, item                         string
+	name, in, out, item, keep                   string
+	only                                        []string
 	required, kept, spelling, always, omitEmpty bool
 }
 
@@ -105,6 +108,7 @@ func fieldsOf(t reflect.Type) []field {
 			fields = append(fields, field{
 				index: f.Index, typ: f.Type, name: f.Name, in: f.Tag.Get("in"), out: f.Tag.Get("out"), item: f.Tag.Get("item"),
 				required: has("required"), kept: has("kept"), spelling: has("spelling"), always: has("always"), omitEmpty: has("omitempty"),
+				keep: f.Tag.Get("keep"), only: strings.FieldsFunc(f.Tag.Get("only"), func(r rune) bool { return r == ',' }),
 			})
 		}
 	}

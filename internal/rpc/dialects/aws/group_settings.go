@@ -31,18 +31,28 @@ type groupSpelling struct {
 	HealthCheckType     string   `as:"spelling"`
 	TerminationPolicies []string `as:"spelling"`
 	DeletionProtection  string   `as:"spelling"`
-	DesiredCapacityType *string  `as:"spelling"`
+	DesiredCapacityType *string  `as:"spelling" only:"units"`
 
 	ServiceLinkedRoleARN             *string                                     `as:"kept"`
 	AvailabilityZoneDistribution     *zoneDistribution                           `as:"kept"`
 	CapacityReservationSpecification *capacityReservation                        `as:"kept"`
 	InstanceLifecyclePolicy          *struct{ RetentionTriggers groupRetention } `as:"kept"`
+
+	CapacityRebalance *bool   `as:"kept" keep:"CapacityRebalance"`
+	PlacementGroup    *string `as:"kept" keep:"PlacementGroup"`
 }
 
+// These accept only the values that ask for what each group does anyway.
 type (
-	groupRetention      struct{ TerminateHookAbandon string }
-	zoneDistribution    struct{ CapacityDistributionStrategy string }
-	capacityReservation struct{ CapacityReservationPreference string }
+	groupRetention struct {
+		TerminateHookAbandon string `only:"terminate"`
+	}
+	zoneDistribution struct {
+		CapacityDistributionStrategy string `only:"balanced-best-effort"`
+	}
+	capacityReservation struct {
+		CapacityReservationPreference string `only:"default,none"`
+	}
 )
 
 // groupCleared is the number that removes a setting.
@@ -84,7 +94,7 @@ func (s groupSettings) apply(ctx context.Context, c *call, g *pb.Group) error {
 		m.apply(c, g)
 	}
 	s.applyZones(c, g)
-	if err := cmp.Or(s.checkKept(), s.applyWords(g)); err != nil {
+	if err := s.applyWords(g); err != nil {
 		return err
 	}
 	c.Remember(g, s.groupSpelling)
@@ -123,28 +133,6 @@ func (s groupSpelling) applyWords(g *pb.Group) error {
 		h.Types = groupUnique(slices.Concat([]pb.HealthCheck_Type{pb.HealthCheck_PROVIDER}, checks, probes))
 	}
 	return cmp.Or(errPolicies, errProtection, errChecks)
-}
-
-// checkKept accepts only those values that ask for what each group does anyway.
-func (s groupSpelling) checkKept() (err error) {
-	only := func(member, sent string, words ...string) {
-		if sent != "" && !slices.Contains(words, sent) {
-			err = dialects.Refuse(member, "must be %s, not %.100q", strings.Join(words, " or "), sent)
-		}
-	}
-	if t := s.DesiredCapacityType; t != nil {
-		only("DesiredCapacityType", *t, "units")
-	}
-	if d := s.AvailabilityZoneDistribution; d != nil {
-		only("AvailabilityZoneDistribution.CapacityDistributionStrategy", d.CapacityDistributionStrategy, "balanced-best-effort")
-	}
-	if r := s.CapacityReservationSpecification; r != nil {
-		only("CapacityReservationSpecification.CapacityReservationPreference", r.CapacityReservationPreference, "default", "none")
-	}
-	if p := s.InstanceLifecyclePolicy; p != nil {
-		only("InstanceLifecyclePolicy.RetentionTriggers.TerminateHookAbandon", p.RetentionTriggers.TerminateHookAbandon, "terminate")
-	}
-	return err
 }
 
 // groupSpellingOf returns the settings as they were sent where that still is true, and otherwise the native ones.

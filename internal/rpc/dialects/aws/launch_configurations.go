@@ -25,19 +25,18 @@ type launchConfigurationName struct {
 type launchConfigurationData struct {
 	launchConfigurationName
 	launchMachine
-	KeyName, IamInstanceProfile, PlacementTenancy string                 `as:"kept"`
-	SecurityGroups                                []string               `as:"kept"`
-	EbsOptimized, AssociatePublicIpAddress        *bool                  `as:"kept"`
-	InstanceMonitoring                            *launchSwitch          `as:"kept"`
-	MetadataOptions                               *launchMetadataOptions `as:"kept"`
+	PlacementTenancy                       string                 `as:"kept" only:"default" keep:"Tenancy"`
+	SpotPrice                              string                 `as:"kept" keep:"InstanceMarketOptions"`
+	KeyName, IamInstanceProfile            string                 `as:"kept"`
+	SecurityGroups                         []string               `as:"kept"`
+	EbsOptimized, AssociatePublicIpAddress *bool                  `as:"kept"`
+	InstanceMonitoring                     *launchSwitch          `as:"kept"`
+	MetadataOptions                        *launchMetadataOptions `as:"kept"`
 }
 
 func createLaunchConfiguration(ctx context.Context, c *call, in launchConfigurationData) (none, error) {
 	if in.ImageId == "" {
 		return none{}, dialects.Refuse("ImageId", "is required")
-	}
-	if err := launchCheckTenancy("PlacementTenancy", in.PlacementTenancy); err != nil {
-		return none{}, err
 	}
 	m := &pb.Configuration{}
 	c.Remember(m, in)

@@ -79,17 +79,17 @@ func TestLaunchConfigurationsRefuseWhatWouldMislead(t *testing.T) {
 	const ebs = "BlockDeviceMappings.member.1.Ebs."
 	f := newFixture(t)
 	for want, members := range map[string][]string{
-		"ImageId is required":              nil,
-		"InstanceId is not supported":      {"InstanceId=i-1"},
-		"SpotPrice is not supported":       {"ImageId=a", "SpotPrice=0.1"},
-		"PlacementTenancy must be default": {"ImageId=a", "PlacementTenancy=dedicated"},
-		"UserData must be in Base64":       {"ImageId=a", "UserData=#!"},
-		"UserData must be text":            {"ImageId=a", "UserData=H4sIAAAA"},
-		"Encrypted is not supported":       {"ImageId=a", ebs + "VolumeSize=1", ebs + "Encrypted=true"},
-		"SnapshotId is not supported":      {"ImageId=a", ebs + "SnapshotId=snap-1"},
-		"VolumeSize is required":           {"ImageId=a", ebs + "VolumeType=gp3"},
-		"DeleteOnTermination must be true": {"ImageId=a", ebs + "VolumeSize=1", ebs + "DeleteOnTermination=false"},
-		"Systems Manager":                  {"ImageId=resolve:ssm:/image"},
+		"ImageId is required":                 nil,
+		"InstanceId is not supported":         {"InstanceId=i-1"},
+		"SpotPrice is not supported":          {"ImageId=a", "SpotPrice=0.1"},
+		"PlacementTenancy other than default": {"ImageId=a", "PlacementTenancy=dedicated"},
+		"UserData must be in Base64":          {"ImageId=a", "UserData=#!"},
+		"UserData must be text":               {"ImageId=a", "UserData=H4sIAAAA"},
+		"Encrypted is not supported":          {"ImageId=a", ebs + "VolumeSize=1", ebs + "Encrypted=true"},
+		"SnapshotId is not supported":         {"ImageId=a", ebs + "SnapshotId=snap-1"},
+		"VolumeSize is required":              {"ImageId=a", ebs + "VolumeType=gp3"},
+		"DeleteOnTermination must be true":    {"ImageId=a", ebs + "VolumeSize=1", ebs + "DeleteOnTermination=false"},
+		"Systems Manager":                     {"ImageId=resolve:ssm:/image"},
 	} {
 		f.refused("ValidationError", want, "autoscaling", "CreateLaunchConfiguration", append(members, "LaunchConfigurationName=web")...)
 	}

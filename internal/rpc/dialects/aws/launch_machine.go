@@ -30,10 +30,12 @@ type launchDevice struct {
 }
 
 type launchVolume struct {
-	VolumeSize                     *int32
-	DeleteOnTermination, Encrypted *bool
-	VolumeType                     string `as:"kept"`
-	Iops, Throughput               *int32 `as:"kept"`
+	VolumeSize          *int32
+	DeleteOnTermination *bool
+	Encrypted           *bool  `keep:"Encrypted"`
+	KmsKeyId            string `as:"kept" keep:"KmsKeyId"`
+	VolumeType          string `as:"kept"`
+	Iops, Throughput    *int32 `as:"kept"`
 }
 
 type launchMetadataOptions struct {
@@ -80,9 +82,6 @@ func (m launchMachine) disks(c *call, to *pb.Configuration) (disks []*pb.Disk, e
 	for i, d := range m.BlockDeviceMappings {
 		member := fmt.Sprintf("BlockDeviceMappings.%d.Ebs.", i+1)
 		if d.Ebs != nil && d.Ebs.Encrypted != nil && *d.Ebs.Encrypted {
-			if !c.AcceptEncrypted {
-				return nil, dialects.Refuse(member+"Encrypted", "is not supported; if the hosts encrypt their disks, set dialects.accept-encrypted")
-			}
 			c.Keep(to, member+"Encrypted", "true")
 		}
 		switch {
@@ -190,11 +189,4 @@ func launchMachineOf(c *call, of *pb.Configuration) (m launchMachine) {
 		})
 	}
 	return m
-}
-
-func launchCheckTenancy(member, tenancy string) error {
-	if tenancy != "" && tenancy != "default" {
-		return dialects.Refuse(member, "must be default")
-	}
-	return nil
 }

@@ -29,7 +29,7 @@ const mixedMaxWeight = 999
 
 type mixedPolicy struct {
 	LaunchTemplate        mixedTemplate
-	InstancesDistribution *mixedDistribution `as:"kept"` // no provider has spot machines
+	InstancesDistribution *mixedDistribution `as:"kept" keep:"InstancesDistribution"` // no provider has spot machines
 }
 
 type mixedTemplate struct {

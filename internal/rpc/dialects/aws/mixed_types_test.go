@@ -37,6 +37,7 @@ func (f policyFixture) wantConfigurations(n int) {
 
 func TestMixedTypesAreThoseOfACopyOfTheTemplate(t *testing.T) {
 	f := policyFixture{newGroupFixture(t)}
+	f.keep("InstancesDistribution")
 	const spot = "MixedInstancesPolicy.InstancesDistribution.OnDemandPercentageAboveBaseCapacity="
 	const members = mixedSizes + mixedWeb + mixedTypes + spot + "0"
 	template := f.ok("ec2", "DescribeLaunchTemplateVersions", "LaunchTemplateName=web")

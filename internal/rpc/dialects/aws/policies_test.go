@@ -167,7 +167,7 @@ func TestPolicyRefusals(t *testing.T) {
 		tracking + "C~Namespace=AWS/SQS C~MetricName=Jobs C~Statistic=Average":           "is not measured",
 		tracking + "C~Metrics.member.1.Id=m1":                                            "Metrics.1.Expression or MetricStat",
 		predictive + "ASGNetworkIn":                                                      "MetricSpecifications must have",
-		predictive + "ASGCPUUtilization F~MaxCapacityBreachBehavior=IncreaseMaxCapacity": "must be HonorMaxCapacity",
+		predictive + "ASGCPUUtilization F~MaxCapacityBreachBehavior=IncreaseMaxCapacity": "other than HonorMaxCapacity",
 	} {
 		f.webRefuses("ValidationError", text, "PutScalingPolicy", "PolicyName=p "+members)
 	}

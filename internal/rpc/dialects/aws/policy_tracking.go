@@ -95,9 +95,13 @@ func policyTrackingOf(t *pb.TargetTrackingRule, sent *policyTrackingConfiguratio
 }
 
 type policyPredictiveConfiguration struct {
-	MetricSpecifications            []policyPredictiveMetric `as:"required"`
-	Mode, MaxCapacityBreachBehavior string
-	SchedulingBufferTime            *int32 `as:"kept"` // the rule plans one measured launch time ahead
+	MetricSpecifications []policyPredictiveMetric `as:"required"`
+	Mode                 string
+	SchedulingBufferTime *int32 `as:"kept"` // the rule plans one measured launch time ahead
+
+	// No forecast takes a group beyond its MaxSize.
+	MaxCapacityBreachBehavior string `as:"kept" only:"HonorMaxCapacity" keep:"MaxCapacityBreachBehavior"`
+	MaxCapacityBuffer         *int32 `as:"kept" keep:"MaxCapacityBreachBehavior"`
 }
 
 type policyPredictiveMetric struct {
@@ -121,12 +125,9 @@ func (m policyPredictiveMetric) isCPU() bool {
 
 func (p *policyPredictiveConfiguration) write(r *pb.Rule) (err error) {
 	const member = "PredictiveScalingConfiguration."
-	switch {
-	case len(p.MetricSpecifications) != 1 || !p.MetricSpecifications[0].isCPU():
+	if len(p.MetricSpecifications) != 1 || !p.MetricSpecifications[0].isCPU() {
 		return dialects.Refuse(member+"MetricSpecifications",
 			"must have one item: the pair ASGCPUUtilization, or ASGAverageCPUUtilization with the load ASGTotalCPUUtilization")
-	case p.MaxCapacityBreachBehavior != "" && p.MaxCapacityBreachBehavior != "HonorMaxCapacity":
-		return dialects.Refuse(member+"MaxCapacityBreachBehavior", "must be HonorMaxCapacity")
 	}
 	t := r.GetTargetTracking()
 	t.Metric, t.Target = &pb.Metric{Source: metricCPU.source, Name: metricCPU.native}, &p.MetricSpecifications[0].TargetValue
@@ -141,6 +142,7 @@ func policyPredictiveOf(r *pb.Rule, p *policyPredictiveConfiguration) *policyPre
 		p = &policyPredictiveConfiguration{MetricSpecifications: []policyPredictiveMetric{{PredefinedMetricPairSpecification: pair}}}
 	}
 	p.MetricSpecifications[0].TargetValue = r.GetTargetTracking().GetTarget()
-	p.Mode, p.MaxCapacityBreachBehavior = policyModes.Word(cmp.Or(r.GetMode(), pb.Rule_ACTIVE)), "HonorMaxCapacity"
+	p.Mode = policyModes.Word(cmp.Or(r.GetMode(), pb.Rule_ACTIVE))
+	p.MaxCapacityBreachBehavior = cmp.Or(p.MaxCapacityBreachBehavior, "HonorMaxCapacity")
 	return p
 }

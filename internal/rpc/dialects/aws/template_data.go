@@ -2,8 +2,8 @@ package aws
 
 import (
 	"context"
+	"time"
 
-	"github.com/asctl/as/internal/rpc/dialects"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -31,13 +31,49 @@ type templateData struct {
 	CreditSpecification   *struct{ CpuCredits string }   `as:"kept"`
 	MaintenanceOptions    *struct{ AutoRecovery string } `as:"kept"`
 	HibernationOptions    *struct{ Configured *bool }    `as:"kept"`
-	Placement             *ec2Placement                  `as:"kept"`
+	Placement             *templatePlacement             `as:"kept"`
 	Monitoring            *launchSwitch                  `as:"kept"`
-	EnclaveOptions        *launchSwitch                  `as:"kept"` // only if it is off
+	EnclaveOptions        *launchSwitch                  `as:"kept" keep:"EnclaveOptions"`
 	MetadataOptions       *launchMetadataOptions         `as:"kept"`
 	PrivateDnsNameOptions *templateHostnames             `as:"kept"`
 
-	CapacityReservationSpecification *capacityReservation `as:"kept"`
+	CapacityReservationSpecification *templateReservation `as:"kept"`
+
+	CpuOptions                *templateCPU                         `as:"kept" keep:"CpuOptions"`
+	InstanceMarketOptions     *templateMarket                      `as:"kept" keep:"InstanceMarketOptions"`
+	NetworkPerformanceOptions *struct{ BandwidthWeighting string } `as:"kept" keep:"NetworkPerformanceOptions"`
+
+	LicenseSpecifications []templateLicense `in:"LicenseSpecification" out:"licenseSet" as:"kept,omitempty" keep:"LicenseSpecifications"`
+}
+
+type templateLicense struct{ LicenseConfigurationArn string }
+
+type templateCPU struct {
+	CoreCount, ThreadsPerCore       *int32
+	AmdSevSnp, NestedVirtualization string
+}
+
+type templateMarket struct {
+	MarketType  string
+	SpotOptions *struct {
+		MaxPrice, SpotInstanceType, InstanceInterruptionBehavior string
+		BlockDurationMinutes                                     *int32
+		ValidUntil                                               time.Time
+	}
+}
+
+type templateReservation struct {
+	CapacityReservationPreference string `only:"open,none"`
+	CapacityReservationTarget     *struct {
+		CapacityReservationId, CapacityReservationResourceGroupArn string
+	} `keep:"CapacityReservationTarget"`
+}
+
+type templatePlacement struct {
+	AvailabilityZone   string
+	Tenancy            string `only:"default" keep:"Tenancy"`
+	GroupName, GroupId string `keep:"PlacementGroup"`
+	PartitionNumber    int32  `as:"omitempty" keep:"PlacementGroup"`
 }
 
 type ec2Placement struct{ AvailabilityZone, Tenancy string }
@@ -53,22 +89,15 @@ type templateInterface struct {
 	Description, InterfaceType, SubnetId                                                  string
 
 	Groups []string `in:"SecurityGroupId" out:"groupSet" item:"groupId" as:"omitempty"`
+
+	ConnectionTrackingSpecification *struct {
+		TcpEstablishedTimeout, UdpStreamTimeout, UdpTimeout *int32
+	} `keep:"ConnectionTrackingSpecification"`
 }
 
 // write adds the kept members to those that the configuration has, and replaces the others. See launchMachine.write.
 func (t templateContent) write(ctx context.Context, c *call, to *pb.Configuration, copyImage bool) error {
 	d := t.LaunchTemplateData
-	if d.EnclaveOptions != nil && d.EnclaveOptions.Enabled != nil && *d.EnclaveOptions.Enabled {
-		return dialects.Refuse("LaunchTemplateData.EnclaveOptions", "is not supported")
-	}
-	if r := d.CapacityReservationSpecification; r != nil && !selects([]string{"", "open", "none"}, r.CapacityReservationPreference) {
-		return dialects.Refuse("LaunchTemplateData.CapacityReservationSpecification", "must have the preference open or none")
-	}
-	if d.Placement != nil {
-		if err := launchCheckTenancy("LaunchTemplateData.Placement.Tenancy", d.Placement.Tenancy); err != nil {
-			return err
-		}
-	}
 	c.Remember(to, templateContent{VersionDescription: new("")}) // a version does not inherit it
 	c.Remember(to, templateContent{VersionDescription: t.VersionDescription})
 	c.Remember(to, d)

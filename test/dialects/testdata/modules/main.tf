@@ -4,6 +4,10 @@ data "aws_ec2_instance_type" "small" {
   instance_type = "t2.micro"
 }
 
+data "aws_subnet" "private" {
+  id = "subnet-0a1b"
+}
+
 resource "aws_launch_template" "shop" {
   name_prefix            = "shop-"
   image_id               = "ami-web"
@@ -18,7 +22,25 @@ resource "aws_launch_template" "shop" {
     }
   }
   capacity_reservation_specification {
-    capacity_reservation_preference = "open"
+    capacity_reservation_target {
+      capacity_reservation_id = "cr-0a1b"
+    }
+  }
+  cpu_options {
+    core_count       = 1
+    threads_per_core = 1
+  }
+  instance_market_options {
+    market_type = "spot"
+    spot_options {
+      max_price = "0.02"
+    }
+  }
+  network_interfaces {
+    device_index = 0
+    connection_tracking_specification {
+      udp_timeout = 60
+    }
   }
   tag_specifications {
     resource_type = "instance"
@@ -30,7 +52,8 @@ resource "aws_autoscaling_group" "shop" {
   name               = "shop"
   min_size           = 2
   max_size           = 2
-  availability_zones = ["us-east-1a"]
+  availability_zones = [data.aws_subnet.private.availability_zone]
+  capacity_rebalance = true
 
   launch_template {
     id      = aws_launch_template.shop.id
