@@ -140,7 +140,7 @@ func engineParts() []part {
 		}},
 		partOf("containerd-clusters", clustersWithStore, forProvider, "docker-buildx").watching(dockerProvider, buildCode),
 		marked("containers", engines, "postgres redis-server").inHalves().atATime(3).watching(dockerProvider, "internal/plan"),
-		marked("projects", engines, queues, "sidekiq", "python3", "ruby", "chromium node console-modules").inHalves().atATime(3).
+		marked("projects", lxd, queues, "sidekiq", "python3", "ruby", "chromium certutil node console-modules").inHalves().atATime(3).
 			watching(composeCode, "internal/volumes", "console"),
 		marked("builds", engines, "docker-buildx").inHalves().with("-p=2").watching(buildCode),
 		marked("backups", rig, databases, "postgres-17 pgvector redis-8 valkey-server").inHalves().atATime(3).
