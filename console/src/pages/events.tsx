@@ -5,7 +5,7 @@ import type { Event, Events } from "../api/types";
 import { capital, exactTime, list, words } from "../format";
 import { Data, Headline, Name, Section, Time } from "../parts/basics";
 import { NoMatch, Search } from "../parts/filters";
-import { type Column, Table } from "../parts/table";
+import { type Column, PageLink, Table } from "../parts/table";
 import { Text } from "../parts/text";
 import { groupTitle, useParams } from "../routes";
 
@@ -133,8 +133,8 @@ export function EventsPage() {
               )}
               {(isOlder || nextBeforeIndex) && (
                 <nav className="pager" aria-label="Pages">
-                  {isOlder && <Link href={params.to({ page: undefined })}>Newest events</Link>}
-                  {nextBeforeIndex && <Link href={params.to({ page: nextBeforeIndex })}>Older events</Link>}
+                  {isOlder && <PageLink to={{ page: undefined }}>Newest events</PageLink>}
+                  {nextBeforeIndex && <PageLink to={{ page: nextBeforeIndex }}>Older events</PageLink>}
                 </nav>
               )}
             </>

@@ -32,7 +32,10 @@ const columns: Column<Host>[] = [
 /** HostUsage shows what all programs use on those hosts of a page that can be measured. */
 export function HostUsage({ of }: { of: Host[] }) {
   // The list cannot share the token of a page, so it asks for the range of names that the page has.
-  const names = of.map((h) => h.name).sort();
+  const names = of
+    .filter((h) => h.state === "READY")
+    .map((h) => h.name)
+    .sort();
   const page = { filter: `name >= "${names[0]}" AND name <= "${names.at(-1)}"`, pageSize: 1000 };
   const measured = useQuery({
     queryKey: ["hosts:usage", names],
@@ -43,6 +46,7 @@ export function HostUsage({ of }: { of: Host[] }) {
         if (attempt === attempts || ready.every((h) => h.usage)) return ready.filter((h) => h.usage);
       }
     },
+    enabled: names.length > 0,
     refetchInterval: polling(interval),
   });
   if (!measured.data?.length && !measured.error) return null;

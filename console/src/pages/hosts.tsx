@@ -81,7 +81,7 @@ export function HostsPage() {
       {down?.rows.map((h) => (
         <p key={h.name} className="prose">
           {idOf(h)} is {words(h.state)}
-          {h.problem && `: ${h.problem}`}
+          <Text>{h.problem && `: ${h.problem}`}</Text>
         </p>
       ))}
       <Data of={hosts}>
@@ -144,7 +144,11 @@ function HostPanel({ id }: { id: string }) {
       <Data of={host}>
         {(h) => (
           <>
-            {h.problem && <p>{capital(h.problem)}</p>}
+            {h.problem && (
+              <p>
+                <Text>{capital(h.problem)}</Text>
+              </p>
+            )}
             <Conditions of={h.conditions} />
             <Facts
               of={{

@@ -138,8 +138,17 @@ export function Pager({ of, parameter = "page", label = "Pages" }: PagerProps) {
       <span className="muted">
         {of.rows.length} rows{of.total !== undefined && ` of ${of.total.toLocaleString("en")}`}
       </span>
-      {later && <Link href={params.to({ [parameter]: undefined })}>First page</Link>}
-      {of.next && <Link href={params.to({ [parameter]: of.next })}>Next page</Link>}
+      {later && <PageLink to={{ [parameter]: undefined }}>First page</PageLink>}
+      {of.next && <PageLink to={{ [parameter]: of.next }}>Next page</PageLink>}
     </nav>
+  );
+}
+
+/** PageLink leads to another page of a list, and to its top: the link is below the last row. */
+export function PageLink({ to, children }: { to: Record<string, string | undefined>; children: string }) {
+  return (
+    <Link href={useParams().to(to)} onClick={() => scrollTo(0, 0)}>
+      {children}
+    </Link>
   );
 }
