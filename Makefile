@@ -247,7 +247,7 @@ bench-surge: $(if $(BIN),,build) ## Overload gunicorn on three nodes, beside HAP
 		BENCH_SURGE_SERIES=$(abspath $(SERIES)) $(NAMED_TEST) -timeout 15m -run TestSurge ./bench
 
 .PHONY: bench-console
-bench-console: ## Measure the web console's size, speed and growth of memory. Takes over an hour (MINUTES; ONLY=speed or memory).
+bench-console: ## Measure the web console's size, speed and growth of memory. Takes over an hour (MINUTES; ONLY=speed, search or memory).
 	$(BUILD) -o bin/ ./cmd/asserver ./cmd/asctl
 	tools/console.sh run node bench/main.ts $(if $(ONLY),--only $(ONLY)) $(if $(MINUTES),--minutes $(MINUTES))
 

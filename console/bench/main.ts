@@ -4,17 +4,19 @@ import type { Browser } from "playwright-core";
 import { launch } from "../test/harness/browser.ts";
 import { Cluster } from "../test/harness/cluster.ts";
 import { memory } from "./memory.ts";
+import { search } from "./search.ts";
 import { speed } from "./speed.ts";
 
 const { values } = parseArgs({ options: { only: { type: "string" }, minutes: { type: "string", default: "60" } } });
 const minutes = Number(values.minutes);
 const parts: Record<string, (cluster: Cluster, browser: Browser) => Promise<void>> = {
   speed,
+  search,
   memory: (cluster, browser) => memory(cluster, browser, minutes),
 };
 const chosen = Object.entries(parts).filter(([name]) => !values.only || name === values.only);
 if (chosen.length === 0 || !(minutes > 0)) {
-  console.error("usage: [--only speed|memory] [--minutes N], where N is how long the pages of memory stay open");
+  console.error("usage: [--only speed|search|memory] [--minutes N], where N is how long the pages of memory stay open");
   process.exit(2);
 }
 
