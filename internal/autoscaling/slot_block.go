@@ -21,6 +21,7 @@ const BlockLength = 36 * Slot
 type HistorySlot struct {
 	Start          Time
 	Load           float32 // the mean; NaN: unknown
+	PeakLoad       float32 // the maximum, or the mean if the slot was stored without one
 	Recommendation int32   // the largest one, before min and max size apply
 	Desired        int32
 	InService      int32
@@ -50,6 +51,8 @@ type SlotBlock struct {
 	Data []byte `cbor:"4,keyasint,omitempty"`
 	// AtMax is for how long max_size had held the group at the end of the newest slot of history.
 	AtMax time.Duration `cbor:"5,keyasint,omitempty"`
+	// Peaks has the place and the PeakLoad (float32) of each slot of history whose peak is above its mean.
+	Peaks []byte `cbor:"6,keyasint,omitempty"`
 }
 
 // BlockOf returns the number of the block that covers the time.
@@ -75,13 +78,15 @@ func AppendLearnedSlot(data []byte, start Time, s LearnedSlot) []byte {
 	return appendFloat32(appendSlot(data, start, s.Load), s.Shortfall)
 }
 
-// AppendHistorySlot appends a slot, at most 14 bytes, to the Data of a group's block.
-func AppendHistorySlot(data []byte, s HistorySlot) []byte {
-	data = appendSlot(data, s.Start, s.Load)
+// AppendHistorySlot appends a slot, at most 19 bytes, to a group's block.
+func (b *SlotBlock) AppendHistorySlot(s HistorySlot) {
+	b.Data = appendSlot(b.Data, s.Start, s.Load)
 	for _, n := range [...]int32{s.Recommendation, s.Desired, s.InService} {
-		data = binary.AppendUvarint(data, uint64(min(max(n, 0), 2*MaxSize)))
+		b.Data = binary.AppendUvarint(b.Data, uint64(min(max(n, 0), 2*MaxSize)))
 	}
-	return data
+	if s.PeakLoad > s.Load {
+		b.Peaks = appendSlot(b.Peaks, s.Start, s.PeakLoad)
+	}
 }
 
 // LearnedSlots returns the slots of a rule's block with their starts, oldest first.
@@ -100,8 +105,13 @@ func (b *SlotBlock) LearnedSlots() iter.Seq2[Time, LearnedSlot] {
 func (b *SlotBlock) HistorySlots() iter.Seq[HistorySlot] {
 	const head = 5
 	return func(yield func(HistorySlot) bool) {
+		peaks := b.Peaks
 		for data := b.Data; len(data) > head; {
-			s := HistorySlot{Start: b.start(data[0]), Load: float32At(data[1:])}
+			s := HistorySlot{Start: b.start(data[0]), Load: float32At(data[1:]), PeakLoad: float32At(data[1:])}
+			if len(peaks) >= head && peaks[0] == data[0] {
+				s.PeakLoad = float32At(peaks[1:])
+				peaks = peaks[head:]
+			}
 			data = data[head:]
 			for _, field := range [...]*int32{&s.Recommendation, &s.Desired, &s.InService} {
 				n, size := binary.Uvarint(data)

@@ -54,6 +54,9 @@ func (t Time) Sub(u Time) time.Duration {
 	}
 }
 
+// Truncate rounds the instant down to a multiple of d since the Unix epoch.
+func (t Time) Truncate(d time.Duration) Time { return t - t%Time(d.Microseconds()) }
+
 func (t Time) String() string {
 	if t == Never {
 		return "never"

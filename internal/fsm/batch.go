@@ -18,6 +18,7 @@ type Batch struct {
 	m          *Machine
 	generation uint64
 	st         *state
+	base       *state   // what st was forked from
 	before     position // of the batch before
 	at         position
 	now        autoscaling.Time
@@ -88,6 +89,7 @@ func (m *Machine) Begin(term uint64, now autoscaling.Time, ids IDs) *Batch {
 		scratch:      m.scratch,
 		generation:   m.generation,
 		st:           base.fork(),
+		base:         base,
 		before:       base.at,
 		at:           position{term: term, sequence: m.sequence + 1},
 		now:          max(now, base.stamp),
@@ -212,6 +214,7 @@ func (b *Batch) Seal() ([]byte, error) {
 	if b.st.mutable == nil || b.running {
 		panic("fsm: Seal on a batch that is sealed or running")
 	}
+	b.updateAccounts()
 	if b.m.watch != nil {
 		b.m.watch.checkSome(len(b.changes))
 	}

@@ -34,6 +34,12 @@ type Counts struct {
 	Jobs int32
 }
 
+// Launching returns the number of instances on their way into service.
+func (c Counts) Launching() int32 {
+	by := c.ByState
+	return by[autoscaling.Initial] + by[autoscaling.Pending] + by[autoscaling.PendingWait] + by[autoscaling.PendingProceed]
+}
+
 // addActivity adds what the activity has still to do (by = 1) or subtracts it (by = -1).
 func (c *Counts) addActivity(a *autoscaling.Activity, by int32) {
 	c.ToLaunch += by * a.ToLaunch

@@ -43,6 +43,7 @@ const (
 	goldenSources    = "entry-v1-sources.cbor"    // as goldenImages, with metric sources
 	goldenMemory     = "entry-v1-memory.cbor"     // as goldenSources, with the use of hosts' memory
 	goldenEvents     = "entry-v1-events.cbor"     // as goldenMemory, with the events that groups keep
+	goldenAccounts   = "entry-v1-accounts.cbor"   // as goldenEvents, with sizes and costs
 
 	// goldenRepaired is that state with its strings repaired: the files of version 1
 	// hold what was not refused then. Every version must repair in the same way.
@@ -66,7 +67,7 @@ func TestGoldenEntriesAreReadAndWrittenInTheSameBytes(t *testing.T) {
 		writeGolden(t)
 	}
 	seen := map[recordKey]bool{}
-	for _, file := range []string{goldenPuts, goldenDeletes, goldenHosts, goldenPlaces, goldenNamespaces, goldenTokens, goldenRestore, goldenKeys, goldenLevel, goldenSlots, goldenSecrets, goldenACME, goldenVolumes, goldenOwners, goldenAlerts, goldenBackups, goldenImages, goldenSources, goldenMemory, goldenEvents} {
+	for _, file := range []string{goldenPuts, goldenDeletes, goldenHosts, goldenPlaces, goldenNamespaces, goldenTokens, goldenRestore, goldenKeys, goldenLevel, goldenSlots, goldenSecrets, goldenACME, goldenVolumes, goldenOwners, goldenAlerts, goldenBackups, goldenImages, goldenSources, goldenMemory, goldenEvents, goldenAccounts} {
 		entry := golden(t, file)
 		head, changes := decodeEntry(t, entry)
 		again, err := encodeEntry(head.before, head.at, head.stamp, changes)
@@ -183,6 +184,7 @@ func writeGolden(t *testing.T) {
 	writeGoldenFile(t, goldenSources, puts)
 	writeGoldenFile(t, goldenMemory, puts)
 	writeGoldenFile(t, goldenEvents, puts)
+	writeGoldenFile(t, goldenAccounts, puts)
 	writeGoldenFile(t, goldenSnapshot, snapshotOf(t, m))
 	writeGoldenFile(t, goldenDeletes, batch(func(tx *Tx) {
 		tx.DeleteInstance(g, "i-0a1b2c3d4e5f60718")
@@ -299,6 +301,10 @@ func putEachKind(tx *Tx, r *rand.Rand) {
 		case *autoscaling.SlotBlock:
 			record.Group, record.Rule = g, "add-two"
 			tx.put(kindSlots, record)
+		case *autoscaling.SizeBlock:
+			tx.put(kindSizes, record)
+		case *autoscaling.CostDay:
+			tx.put(kindCost, record)
 		case *autoscaling.StagedPart:
 			record.Number = 1
 			tx.put(kindStaged, record)

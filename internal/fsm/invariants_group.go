@@ -129,6 +129,7 @@ func (c *check) groupCounts(s *shard) {
 		"its history has %d and %d bytes, expected %d and %d", s.endedBytes, s.finalBytes, ended, final)
 	c.must(recount.counts == s.counts, "the counts are %+v, expected %+v", s.counts, recount.counts)
 	c.must(slices.Equal(recount.versions, s.versions), "the versions' counts are %+v, expected %+v", s.versions, recount.versions)
+	c.must(slices.Equal(recount.machines, s.machines), "the machines' counts are %+v, expected %+v", s.machines, recount.machines)
 	c.must(slices.Equal(recount.hosts, s.hosts), "its shares of hosts are %+v, expected %+v", s.hosts, recount.hosts)
 	c.must(slices.Equal(recount.zones, s.zones), "the zones' capacities are %+v, expected %+v", s.zones, recount.zones)
 }

@@ -53,6 +53,8 @@ const (
 	kindMetricSource
 	kindHostMemory
 	kindGroupEvent
+	kindSizes
+	kindCost
 	kindCount
 )
 
@@ -86,7 +88,9 @@ var kinds = []*recordKind{
 	newKind(kindGroup, "group", fromSnapshot, topicGroup, groups),
 	newKind(kindRule, "rule", fromSnapshot, topicGroup, rules.records()),
 	newKind(kindModel, "rule model", fromSnapshot, topicNone, ruleModels),
-	newKind(kindSlots, "slot block", fromSnapshot, topicNone, slotBlocks),
+	newKind(kindSlots, "slot block", fromSnapshot, topicNone, slotBlocks.records()),
+	newKind(kindSizes, "size block", fromSnapshot, topicNone, sizeBlocks.records()), // but see KeepAccounts
+	newKind(kindCost, "cost day", fromSnapshot, topicNone, costDays.records()),
 	newKind(kindAlarm, "alarm task", fromSnapshot, topicGroup, alarmTasks.records()),
 	newKind(kindTask, "scheduled task", fromSnapshot, topicGroup, scheduledTasks.records()),
 	newKind(kindHook, "lifecycle hook", fromSnapshot, topicGroup, lifecycleHooks.records()),

@@ -18,6 +18,7 @@ type shard struct {
 	zones    []zoneCapacity
 	hosts    []hostShare
 	versions []versionCount
+	machines []machineCount
 
 	childLists
 	live       table[autoscaling.InstanceID, *autoscaling.Instance]
@@ -76,6 +77,7 @@ func (st *state) own(s *shard) *shard {
 		own := *s
 		own.owner = st.mutable
 		own.zones, own.hosts, own.versions = slices.Clone(s.zones), slices.Clone(s.hosts), slices.Clone(s.versions)
+		own.machines = slices.Clone(s.machines)
 		s = &own
 		edit(&st.groups, st.mutable).set(s.record.UID, s)
 	}

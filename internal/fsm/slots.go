@@ -14,14 +14,8 @@ import (
 
 // slotTables has the part of the state with these records.
 type slotTables struct {
-	models table[string, *autoscaling.RuleModel] // by group, rule
-	series table[string, blockSeries]            // by group, rule; the rule of a group's history is empty
-}
-
-// blockSeries has the blocks of a rule or of a group's history, by number.
-type blockSeries struct {
-	owner  *epoch // of the state that may write the slice in place
-	blocks []*autoscaling.SlotBlock
+	models table[string, *autoscaling.RuleModel]        // by group, rule
+	series table[string, series[autoscaling.SlotBlock]] // by group, rule; the rule of a group's history is empty
 }
 
 var ruleModels = flat(
@@ -29,53 +23,17 @@ var ruleModels = flat(
 	func(m *autoscaling.RuleModel) key { return groupChild(m.Group, m.Rule) },
 )
 
-var slotBlocks = records[autoscaling.SlotBlock]{
-	key: blockKey,
-	share: func(st *state, b *autoscaling.SlotBlock) {
-		if others := st.blocks(b.Group, b.Rule); len(others) > 0 {
-			b.Group, b.Rule = others[0].Group, others[0].Rule
-		}
-	},
-	put: func(st *state, b *autoscaling.SlotBlock) (*autoscaling.SlotBlock, error) {
-		return st.setBlock(blockKey(b), b), nil
-	},
-	remove: func(st *state, id key) *autoscaling.SlotBlock { return st.setBlock(id, nil) },
-	all: func(st *state) iter.Seq[*autoscaling.SlotBlock] {
-		return under(st.series.all(st.mutable), func(s blockSeries) iter.Seq[*autoscaling.SlotBlock] { return each(s.blocks) })
-	},
+var slotBlocks = seriesKind[autoscaling.SlotBlock]{
+	in:    func(st *state) *table[string, series[autoscaling.SlotBlock]] { return &st.series },
+	key:   blockKey,
+	share: func(b, other *autoscaling.SlotBlock) { b.Group, b.Rule = other.Group, other.Rule },
 }
 
 func blockKey(b *autoscaling.SlotBlock) key { return key{a: string(b.Group), b: b.Rule, n: b.Number} }
 
-func blockNumber(b *autoscaling.SlotBlock) uint64 { return b.Number }
-
 // blocks returns the blocks of a series. The slice is valid until the next write to it.
 func (st *state) blocks(group autoscaling.UID, rule string) []*autoscaling.SlotBlock {
-	s, _ := st.series.get(name(string(group), rule))
-	return s.blocks
-}
-
-// setBlock puts a block, or removes it if next is nil. It returns the block that was there.
-func (st *state) setBlock(id key, next *autoscaling.SlotBlock) (was *autoscaling.SlotBlock) {
-	series := name(id.a, id.b)
-	s, _ := st.series.get(series)
-	if s.owner != st.mutable {
-		s = blockSeries{st.mutable, slices.Clone(s.blocks)}
-	}
-	at, found := search(s.blocks, id.n, blockNumber)
-	if found {
-		was = s.blocks[at]
-		s.blocks = slices.Delete(s.blocks, at, at+1)
-	}
-	if next != nil {
-		s.blocks = slices.Insert(s.blocks, at, next)
-	}
-	if len(s.blocks) == 0 {
-		st.series.delete(st.mutable, series)
-	} else {
-		edit(&st.series, st.mutable).set(series, s)
-	}
-	return was
+	return slotBlocks.get(st, string(group), rule)
 }
 
 // Learned returns what a rule had learned at the end of its last slot, or nil.
@@ -142,16 +100,22 @@ func (tx *Tx) PutLearnedSlot(group autoscaling.UID, rule string, start autoscali
 }
 
 // PutHistorySlot makes the slot the newest one of a group. atMax is for how long max_size has held the group at its end.
+// A slot that is put again keeps its highest load.
 func (tx *Tx) PutHistorySlot(group autoscaling.UID, s autoscaling.HistorySlot, atMax time.Duration) {
 	was := tx.trimSeries(group, "", s.Start, autoscaling.HistoryRetention)
-	var data []byte
+	next := &autoscaling.SlotBlock{Group: group, Number: was.Number, AtMax: atMax}
 	for earlier := range was.HistorySlots() {
 		if earlier.Start < s.Start {
-			data = autoscaling.AppendHistorySlot(data, earlier)
+			next.AppendHistorySlot(earlier)
+		}
+		if earlier.Start == s.Start && earlier.PeakLoad > s.PeakLoad {
+			s.PeakLoad = earlier.PeakLoad
 		}
 	}
-	data = bytes.Clone(autoscaling.AppendHistorySlot(data, s))
-	tx.put(kindSlots, &autoscaling.SlotBlock{Group: group, Number: was.Number, Data: data, AtMax: atMax})
+	next.AppendHistorySlot(s)
+	next.Data = bytes.Clone(next.Data)
+	next.Peaks = bytes.Clone(next.Peaks)
+	tx.put(kindSlots, next)
 }
 
 // trimSeries deletes the blocks that are too old for a series whose newest slot has the start, and later ones, which
@@ -188,7 +152,7 @@ func (c *check) slots() {
 		c.must(c.Rule(m.Group, m.Rule) != nil, "rule %s of group %s has a model, but does not exist", m.Rule, m.Group)
 	}
 	for _, s := range c.st.series.all(c.st.mutable) {
-		oldest, newest := s.blocks[0], s.blocks[len(s.blocks)-1]
+		oldest, newest := s.records[0], s.records[len(s.records)-1]
 		g := c.Group(newest.Group)
 		c.must(g != nil && g.State != autoscaling.GroupDeleted && (newest.Rule == "" || c.Rule(g.UID, newest.Rule) != nil),
 			"series %q of group %s belongs to nothing", newest.Rule, newest.Group)

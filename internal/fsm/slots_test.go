@@ -77,7 +77,7 @@ func TestSlotsAreKeptForTheirRetentionAndSurviveASnapshot(t *testing.T) {
 	v, last := restored(t, snapshot).View(), 15*day+block-1
 	history := slices.Collect(v.History(g))
 	want := autoscaling.HistorySlot{
-		Start: slotStart(last), Load: float32(last), Recommendation: 2_000_000, Desired: 1_000_000, InService: 999_999,
+		Start: slotStart(last), Load: float32(last), PeakLoad: float32(last), Recommendation: 2_000_000, Desired: 1_000_000, InService: 999_999,
 	}
 	if n := len(history); n < 14*day || n > 14*day+block || history[n-1] != want {
 		t.Errorf("the history has %d slots and ends with %+v", n, history[n-1])

@@ -25,6 +25,7 @@ type state struct {
 	cluster *autoscaling.Cluster
 	flatTables
 	slotTables
+	accountTables
 
 	configurations     table[autoscaling.UID, *configurationLine]
 	configurationNames table[string, autoscaling.UID] // by namespace, id

@@ -16,6 +16,7 @@ type zoneCapacity struct {
 
 // count adds an instance to the shard's counts (by = 1) or subtracts it (by = -1).
 func (s *shard) count(i *autoscaling.Instance, by int32) {
+	s.countMachine(i, by)
 	if i.ID.IsJob() {
 		s.counts.addJob(i, by)
 		return

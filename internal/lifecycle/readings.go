@@ -75,12 +75,3 @@ func ReadersOf(r fsm.Reader, g *autoscaling.Group) iter.Seq2[*autoscaling.Group,
 		}
 	}
 }
-
-// Sizes has the values of autoscaling.SizeMetrics, in their order.
-type Sizes [5]int32
-
-// SizesOf returns the present sizes of a group.
-func SizesOf(r fsm.Reader, g *autoscaling.Group) Sizes {
-	c := r.Counts(g.UID)
-	return Sizes{g.Desired, c.Serving, LaunchingCount(c), g.Min, g.Max}
-}

@@ -33,10 +33,7 @@ func HasRunningActivity(r fsm.Reader, group autoscaling.UID) bool {
 }
 
 // LaunchingCount returns how many instances are on their way into service.
-func LaunchingCount(c fsm.Counts) int32 {
-	by := c.ByState
-	return by[autoscaling.Initial] + by[autoscaling.Pending] + by[autoscaling.PendingWait] + by[autoscaling.PendingProceed]
-}
+func LaunchingCount(c fsm.Counts) int32 { return c.Launching() }
 
 // BeingReplaced returns the counted instances whose replacement is starting, and those with a removal deadline.
 func BeingReplaced(r fsm.Reader, group autoscaling.UID) map[autoscaling.InstanceID]bool {

@@ -53,7 +53,7 @@ func observeInput(
 	case owner == nil:
 		return scaling.Observation{Why: note.InputGroupMissing(input.Group)}
 	case input.IsSize():
-		size := lifecycle.SizesOf(r, owner)[slices.Index(autoscaling.SizeMetrics, input.Name)]
+		size := r.Sizes(owner)[slices.Index(autoscaling.SizeMetrics, input.Name)]
 		return scaling.Observation{Known: true, Value: float64(size)}
 	}
 	metric := input.Metric()

@@ -86,6 +86,7 @@ func (s *Rules) Expected(lead time.Duration) int32 { return s.scaler.Expected(le
 func (s *Rules) Evaluate(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, in RuleInputs) (outcome RuleOutcome) {
 	if s.rules == nil {
 		s.continueDemandSize(g, now, in.Samples)
+		s.slot.recallPeak(lifecycle.HistoryRule(r, g.UID), in.Samples, now)
 	}
 	if s.setRules(r, g, now); len(s.rules) == 0 {
 		return outcome
@@ -105,8 +106,10 @@ func (s *Rules) Evaluate(r fsm.Reader, g *autoscaling.Group, now autoscaling.Tim
 			}
 		}
 	}
-	if outcome.WasDue {
+	if outcome.Statuses != nil {
 		s.slot.addLoad(lifecycle.HistoryRule(r, g.UID), outcome.Statuses, now)
+	}
+	if outcome.WasDue {
 		outcome.Latency = s.latencyStatus(r, g, to)
 		outcome.Outages = s.newOutages(r, g)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/metrics"
 )
 
 // runningSlot collects the slot of a group's history that has not ended yet.
@@ -14,6 +15,7 @@ type runningSlot struct {
 	firstEnd autoscaling.Time // of the first slot of this term
 	load     float64          // the sum of all that were added
 	loads    int
+	peak     float64 // the highest one
 }
 
 // addLoad adds the load that the rule has just seen, if any. The rule may be nil.
@@ -21,12 +23,28 @@ func (s *runningSlot) addLoad(rule *autoscaling.Rule, statuses []autoscaling.Rul
 	for _, status := range statuses {
 		if rule != nil && status.Rule == rule.ID && status.Time == now && status.HasLoad(rule) {
 			s.load, s.loads = s.load+status.Load, s.loads+1
+			s.peak = max(s.peak, status.Load)
 		}
 	}
 }
 
+// recallPeak takes the highest load that earlier leaders have seen in this slot from their samples. The rule may be nil.
+func (s *runningSlot) recallPeak(rule *autoscaling.Rule, samples Samples, now autoscaling.Time) {
+	if rule == nil {
+		return
+	}
+	load := autoscaling.Metric{
+		Source: autoscaling.MetricSourceRule, Name: rule.ID + "/" + autoscaling.MetricLoad, Statistic: autoscaling.StatisticMaximum,
+	}
+	for _, p := range samples.Datapoints(rule.Group, metrics.Window{
+		Metric: load, Period: now.Sub(now.Truncate(autoscaling.Slot)), Periods: 1, Until: now,
+	}) {
+		s.peak = max(s.peak, p.Value)
+	}
+}
+
 // endSlots returns what there is to write about slots that have ended, or nil. desired is what the rules have just
-// decided.
+// decided. A scale-out also writes the running slot, so that a restart does not lose the load that caused it.
 func (s *Rules) endSlots(r fsm.Reader, g *autoscaling.Group, desired int32, now autoscaling.Time) Fact {
 	learned, was := s.scaler.TakeLearned(), s.slot
 	hasEnded := was.end != 0 && now >= was.end
@@ -34,18 +52,24 @@ func (s *Rules) endSlots(r fsm.Reader, g *autoscaling.Group, desired int32, now 
 		end := autoscaling.TimeOf(now.Std().Truncate(autoscaling.Slot)).Add(autoscaling.Slot)
 		s.slot = runningSlot{end: end, firstEnd: autoscaling.Earliest(was.firstEnd, end)}
 	}
-	if !hasEnded && len(learned) == 0 {
+	if was.end == 0 {
+		s.slot.peak = was.peak
+		was.end = s.slot.end
+	}
+	writesSlot := hasEnded || desired > g.Desired
+	if !writesSlot && len(learned) == 0 {
 		return nil
 	}
 	var history autoscaling.HistorySlot
 	var atMax time.Duration
-	if hasEnded {
+	if writesSlot {
 		history = autoscaling.HistorySlot{
 			Start: was.end.Add(-autoscaling.Slot), Load: float32(math.NaN()),
 			Recommendation: s.largestRecommendation(), Desired: desired, InService: r.Counts(g.UID).Serving,
 		}
 		if was.loads > 0 {
 			history.Load = float32(was.load / float64(was.loads))
+			history.PeakLoad = float32(was.peak)
 		}
 		if since := s.heldAtMaxSince(r, g, now); since != autoscaling.Never {
 			atMax = max(was.end.Sub(since), time.Microsecond)
@@ -53,7 +77,7 @@ func (s *Rules) endSlots(r fsm.Reader, g *autoscaling.Group, desired int32, now 
 	}
 	group := g.UID
 	return func(tx *fsm.Tx) {
-		if g := tx.Group(group); hasEnded && g != nil && g.State != autoscaling.GroupDeleted {
+		if g := tx.Group(group); writesSlot && g != nil && g.State != autoscaling.GroupDeleted {
 			tx.PutHistorySlot(group, history, atMax)
 		}
 		for _, l := range learned {

@@ -24,7 +24,7 @@ func (a *alarms) sampleSizes() {
 				continue
 			}
 			isTaken[series{owner.UID, input.Name}] = true
-			size := lifecycle.SizesOf(view.Reader, owner)[slices.Index(autoscaling.SizeMetrics, input.Name)]
+			size := view.Sizes(owner)[slices.Index(autoscaling.SizeMetrics, input.Name)]
 			batch := []metrics.Sample{{Metric: input.Name, Value: float64(size), Time: a.t.Now()}}
 			if err := a.t.Measured(owner.UID, autoscaling.MetricSourceGroup, batch); err != nil {
 				a.t.log.Debug("size not kept", "group", owner.UID, "error", err)

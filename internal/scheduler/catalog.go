@@ -42,6 +42,7 @@ func (t *term) keepCatalog(ctx context.Context, provider string, vendor provider
 		}
 		if s.Catalog == nil || !reports.CatalogToRecord(v.Reader, provider, *c).Equal(*s.Catalog) {
 			_ = t.record(ctx, func(tx *fsm.Tx) { reports.RecordCatalog(tx, provider, *c) }) // the next round is the retry
+			t.updateAccounts(ctx)
 		}
 	}
 }

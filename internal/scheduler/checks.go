@@ -88,6 +88,7 @@ const (
 // program changed them.
 func (t *term) sweep(ctx context.Context) {
 	hourly := time.Now()
+	t.updateAccounts(ctx)
 	for providers.Pause(ctx, t.Limits.RewriteEvery) == nil {
 		t.post(t.rewrite)
 		all := time.Since(hourly) >= sweepEvery
@@ -103,6 +104,7 @@ func (t *term) sweep(ctx context.Context) {
 			t.sweepSome(ctx, func(tx *fsm.Tx) int { return upkeep.SweepImages(tx, sweepAtOnce) })
 		}
 		if all {
+			t.updateAccounts(ctx)
 			for g := range view.Groups("") {
 				t.sweepGroup(ctx, g.UID)
 			}

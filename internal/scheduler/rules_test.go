@@ -55,7 +55,7 @@ func TestSteadyRulesWriteOnlySlots(t *testing.T) {
 			t.Errorf("four slots took %d writes and %v passes\n%s", f.writes()-writes, f.passes()-passes, f.story(event))
 		}
 		history := slices.Collect(f.View().History(f.web))
-		want := autoscaling.HistorySlot{Start: history[0].Start.Add(45 * time.Minute), Load: 260, Recommendation: 4, Desired: 4, InService: 4}
+		want := autoscaling.HistorySlot{Start: history[0].Start.Add(45 * time.Minute), Load: 260, PeakLoad: 260, Recommendation: 4, Desired: 4, InService: 4}
 		if len(history) != 10 || history[9] != want {
 			t.Errorf("the history is %+v", history)
 		}

@@ -191,7 +191,8 @@ func New(c Config) (*Scheduler, error) {
 		return s, nil
 	}
 	volumes := keeper.NewMetrics(c.State, c.Now, s.leading.Load)
-	return s, errors.Join(c.Metrics.Register(newGroupMetrics(s)), c.Metrics.Register(volumes), registerOutbox(c.Metrics, c.State))
+	return s, errors.Join(c.Metrics.Register(newGroupMetrics(s)), c.Metrics.Register(newPriceMetrics(s)),
+		c.Metrics.Register(volumes), registerOutbox(c.Metrics, c.State))
 }
 
 // Run works for one term of leadership, until ctx ends. The state must have the

@@ -28,6 +28,7 @@ func Restore(saved fsm.View) fsm.Replacement {
 			hold.TakeOver = own.TakeOver // another backup of the cluster that is being taken over
 		}
 		d := saved.Draft(now, ids)
+		d.KeepAccounts(running)
 		holdRecords(d, hold.Why)
 		d.Do(func(tx *fsm.Tx) { unjoinRemovedHosts(tx, running) })
 		return d.View(), func(tx *fsm.Tx) error {

@@ -67,6 +67,8 @@ func TestRESTAnswersAsRecorded(t *testing.T) {
 		"PUT /v1/{name=certificates/*}":    true,
 		"GET /v1/certificates":             true,
 		"DELETE /v1/{name=certificates/*}": true,
+		// See TestCostsOverREST.
+		"GET /v1/{parent=namespaces/*}/costs:query": true,
 		// See TestMetricSourcesOverREST.
 		"POST /v1/{parent=namespaces/*}/metricSources":                true,
 		"GET /v1/{parent=namespaces/*}/metricSources":                 true,

@@ -107,6 +107,7 @@ func (h *handler) newGateway() (http.Handler, error) {
 		pb.RegisterNotificationServiceHandlerClient(ctx, gateway, pb.NewNotificationServiceClient(channel)),
 		pb.RegisterActivityServiceHandlerClient(ctx, gateway, pb.NewActivityServiceClient(channel)),
 		pb.RegisterMetricServiceHandlerClient(ctx, gateway, pb.NewMetricServiceClient(channel)),
+		pb.RegisterCostServiceHandlerClient(ctx, gateway, pb.NewCostServiceClient(channel)),
 		pb.RegisterRequestServiceHandlerClient(ctx, gateway, pb.NewRequestServiceClient(channel)),
 		pb.RegisterNamespaceServiceHandlerClient(ctx, gateway, pb.NewNamespaceServiceClient(channel)),
 		pb.RegisterHostServiceHandlerClient(ctx, gateway, pb.NewHostServiceClient(channel)),

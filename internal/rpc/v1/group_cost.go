@@ -15,23 +15,20 @@ type groupCost struct {
 	unpriced int32
 }
 
-func costOf(r fsm.Reader, g *autoscaling.Group) groupCost {
-	if !hasCatalogs(r) { // which spares most clusters the walk over the instances
-		return groupCost{}
-	}
-	var cost groupCost
-	for i := range r.Instances(g.UID) {
-		catalog := r.Catalog(i.Provider)
-		price, sameCurrency := catalog.HourlyPrice(i), cost.hourly == 0 || cost.currency == catalog.Currency
-		switch {
-		case i.MachineID == "":
-		case price > 0 && sameCurrency:
-			cost.hourly, cost.currency = cost.hourly+price, catalog.Currency
-		default:
-			cost.unpriced++
+func costOf(r fsm.Reader, g *autoscaling.Group) (sum groupCost) {
+	machines := 0.0
+	priced := 0.0
+	for currency, cost := range r.HourlyCosts(g.UID) {
+		machines += cost.Hours
+		if cost.Amount > 0 && (sum.hourly == 0 || currency < sum.currency) {
+			sum = groupCost{hourly: cost.Amount, currency: currency}
+			priced = cost.Hours - cost.UnpricedHours
 		}
 	}
-	return cost
+	if sum.hourly > 0 {
+		sum.unpriced = int32(machines - priced)
+	}
+	return sum
 }
 
 func hasCatalogs(r fsm.Reader) bool {
@@ -47,6 +44,11 @@ func (c groupCost) message() *pb.Cost {
 	if c.hourly == 0 {
 		return nil
 	}
-	const precision = 1e8 // hides the rounding errors of the sum
-	return &pb.Cost{Hourly: math.Round(c.hourly*precision) / precision, Currency: c.currency, UnpricedMachines: c.unpriced}
+	return &pb.Cost{Hourly: roundCost(c.hourly), Currency: c.currency, UnpricedMachines: c.unpriced}
+}
+
+// roundCost hides the rounding errors of a sum.
+func roundCost(sum float64) float64 {
+	const precision = 1e8
+	return math.Round(sum*precision) / precision
 }

@@ -20,8 +20,7 @@ import (
 type metricService struct {
 	pb.UnimplementedMetricServiceServer
 	*api
-	sizes *sizeLog
-	poll  PollSource
+	poll PollSource
 }
 
 // The defaults and the limit of a query.

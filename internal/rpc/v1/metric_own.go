@@ -29,7 +29,7 @@ func (s metricService) points(v fsm.View, g *autoscaling.Group, q metrics.Query)
 	return s.rulePoints(v, g, q)
 }
 
-// groupPoints returns the sizes that this node has seen, and those of the history before them.
+// groupPoints returns the recorded sizes. For the time before they were recorded, it returns those in the slots of rules.
 func (s metricService) groupPoints(v fsm.View, g *autoscaling.Group, q metrics.Query) ([]metrics.Point, error) {
 	metric := slices.Index(autoscaling.SizeMetrics, q.Metric)
 	if metric < 0 {
@@ -37,11 +37,45 @@ func (s metricService) groupPoints(v fsm.View, g *autoscaling.Group, q metrics.Q
 			q.Metric, q.Source, strings.Join(autoscaling.SizeMetrics, ", "))
 	}
 	now := s.node.Now()
-	spans := s.sizes.spans(v, g, metric, now)
+	created := createdBy(&g.Meta, now)
+	spans := sizeSpans(v.SizeSteps(g.Path()), metric, q.Statistic, created)
+	recorded := now
+	if len(spans) > 0 {
+		recorded = spans[0].from
+	}
 	if value := sizesInHistory[q.Metric]; value != nil {
-		spans = append(historySpans(v.Reader, g.UID, createdBy(&g.Meta, now), spans[0].from, value), spans...)
+		spans = append(historySpans(v.Reader, g.UID, created, recorded, value), spans...)
 	}
 	return pointsOf(spans, q, now), nil
+}
+
+// sizeSpans returns one of the SizeMetrics since a time, with the value of each step that the statistic needs.
+func sizeSpans(steps []autoscaling.SizeStep, metric int, statistic autoscaling.Statistic, since autoscaling.Time) (all []span) {
+	for n, step := range steps {
+		size := step.Sizes[metric]
+		s := span{from: max(step.Start, since), to: math.MaxInt64, value: float64(size.Mean)}
+		switch statistic {
+		case autoscaling.StatisticMinimum:
+			s.value = float64(size.Low)
+		case autoscaling.StatisticMaximum:
+			s.value = float64(size.High)
+		}
+		if n+1 < len(steps) {
+			s.to = steps[n+1].Start
+		}
+		if s.from < s.to {
+			all = append(all, s)
+		}
+	}
+	return all
+}
+
+// createdBy returns when a resource was created, or Never if that is after now: time may have been set back.
+func createdBy(m *autoscaling.Meta, now autoscaling.Time) autoscaling.Time {
+	if m.CreateTime > now {
+		return autoscaling.Never
+	}
+	return m.CreateTime
 }
 
 // sizesInHistory are the SizeMetrics that the history has.
@@ -82,18 +116,36 @@ func (s metricService) rulePoints(v fsm.View, g *autoscaling.Group, q metrics.Qu
 	}
 	end := s.node.Now()
 	created := createdBy(&rule.Meta, end)
-	if len(sampled) > 0 {
-		end = autoscaling.TimeOf(sampled[0].Time.Std().Truncate(autoscaling.Slot))
+	spans := func(to autoscaling.Time) []span { return ruleSpans(v.Reader, rule, metric, q.Statistic, created, to) }
+	if len(sampled) == 0 {
+		return pointsOf(spans(end), q, end), nil
 	}
-	return append(pointsOf(ruleSpans(v.Reader, rule, metric, created, end), q, end), sampled...), nil
+	first := &sampled[0]
+	if q.Statistic != autoscaling.StatisticMaximum {
+		end = first.Time.Truncate(autoscaling.Slot)
+		return append(pointsOf(spans(end), q, end), sampled...), nil
+	}
+	// The samples may begin after a restart, and lack the peak of their first period.
+	if q.Period >= autoscaling.Slot {
+		for _, slot := range spans(first.Time.Add(q.Period)) {
+			if slot.from >= first.Time {
+				first.Value = max(first.Value, slot.value)
+			}
+		}
+	}
+	return append(pointsOf(spans(first.Time), q, first.Time), sampled...), nil
 }
 
 // ruleSpans returns what the replicated slots have of a rule's metric. A group's history has the load of one rule, and
 // the largest recommendation, which is a rule's own only if it has no competitor.
-func ruleSpans(r fsm.Reader, rule *autoscaling.Rule, metric string, from, to autoscaling.Time) (all []span) {
+func ruleSpans(r fsm.Reader, rule *autoscaling.Rule, metric string, statistic autoscaling.Statistic, from, to autoscaling.Time,
+) (all []span) {
 	inHistory := lifecycle.HistoryRule(r, rule.Group)
+	isInHistory := metric == autoscaling.MetricLoad && inHistory != nil && inHistory.UID == rule.UID
 	switch {
-	case metric == autoscaling.MetricLoad && inHistory != nil && inHistory.UID == rule.UID:
+	case isInHistory && statistic == autoscaling.StatisticMaximum:
+		return historySpans(r, rule.Group, from, to, func(s autoscaling.HistorySlot) float64 { return float64(s.PeakLoad) })
+	case isInHistory:
 		return historySpans(r, rule.Group, from, to, func(s autoscaling.HistorySlot) float64 { return float64(s.Load) })
 	case metric == autoscaling.MetricLoad:
 		for start, slot := range r.LearnedSlots(rule.Group, rule.ID) {

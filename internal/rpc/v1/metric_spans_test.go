@@ -1,7 +1,6 @@
 package v1
 
 import (
-	"slices"
 	"testing"
 	"time"
 
@@ -23,26 +22,5 @@ func TestSpansCountForAsLongAsTheyHold(t *testing.T) {
 			points[1].Samples != 10 || points[2].Time != secondAt(180) || points[2].Samples != 20 {
 			t.Errorf("%s: %+v", statistic, points)
 		}
-	}
-}
-
-func TestPastSizesAreBounded(t *testing.T) {
-	l := &sizeLog{groups: map[autoscaling.UID]pastSizes{}}
-	var past pastSizes
-	for n := range maxPastSizesShare + 1 {
-		past.all = append(past.all, pastSize{secondAt(n), [5]int32{int32(n)}})
-	}
-	now := secondAt(maxPastSizesShare)
-	kept := l.trimmed(past, now)
-	if len(kept.all) != maxPastSizesShare*3/4 || kept.since != kept.all[0].until.Add(-time.Second) ||
-		!slices.Equal(kept.all, past.all[len(past.all)-len(kept.all):]) {
-		t.Errorf("%d sizes since %s", len(kept.all), kept.since)
-	}
-	l.groups["g"] = kept
-	if l.sweep(now.Add(autoscaling.MinutesKept)); len(l.groups["g"].all) != 1 {
-		t.Errorf("a day later: %d sizes", len(l.groups["g"].all))
-	}
-	if l.sweep(now.Add(autoscaling.MinutesKept + time.Second)); len(l.groups) != 0 {
-		t.Errorf("an idle group keeps %+v", l.groups)
 	}
 }

@@ -114,9 +114,8 @@ func TestTheSourceGroupSurvivesAChangeOfLeaderAndContinuesInTheHistory(t *testin
 	bubble.Test(t, func(t *testing.T) {
 		c := rpctest.Start(t, 2)
 		start := c.Nodes[0].Now()
-		api, rule := withBusyRule(t, c)
+		api, _ := withBusyRule(t, c)
 		pass := func(d time.Duration) {
-			time.Sleep(3 * time.Second) // each node records what it has applied
 			synctest.Wait()
 			c.Now.Add(d.Microseconds())
 		}
@@ -134,12 +133,8 @@ func TestTheSourceGroupSurvivesAChangeOfLeaderAndContinuesInTheHistory(t *testin
 			}
 		}
 
-		c.Do(func(tx *fsm.Tx) error {
-			tx.PutHistorySlot(rule.Group, autoscaling.HistorySlot{Start: start - start%300e6, Desired: 4, InService: 3}, 0)
-			return nil
-		})
 		pass(autoscaling.MinutesKept + autoscaling.Slot)
-		if got := valuesOf(t, api, "group", "in_service", start); len(got) < 288 || got[0] != 3 || got[len(got)-1] != 2 {
+		if got := valuesOf(t, api, "group", "in_service", start); len(got) < 288 || got[0] != 0 || got[len(got)-1] != 2 {
 			t.Errorf("a day later: %v", got)
 		}
 	})

@@ -155,8 +155,6 @@ func Register(server *rpc.Server, cfg Config) alerting.Source {
 	if cfg.Layers != nil {
 		decisions.isImageMissing = cfg.Layers.IsMissing
 	}
-	sizes := &sizeLog{}
-	server.Background("sizes", func(ctx context.Context) { sizes.run(ctx, a.node) })
 	for _, s := range []struct {
 		desc    grpc.ServiceDesc
 		service any
@@ -175,7 +173,8 @@ func Register(server *rpc.Server, cfg Config) alerting.Source {
 		{pb.NotificationService_ServiceDesc, newNotificationService(a)},
 		{pb.ActivityService_ServiceDesc, activityService{api: a}},
 		{pb.DecisionService_ServiceDesc, decisions},
-		{pb.MetricService_ServiceDesc, metricService{api: a, sizes: sizes, poll: cfg.PollSource}},
+		{pb.MetricService_ServiceDesc, metricService{api: a, poll: cfg.PollSource}},
+		{pb.CostService_ServiceDesc, costService{api: a}},
 		{pb.MetricSourceService_ServiceDesc, sourceService{api: a, poll: cfg.PollSource}},
 		{pb.RequestService_ServiceDesc, requestService{api: a, log: cfg.Requests, self: cfg.NodeID}},
 		{pb.EventService_ServiceDesc, events},

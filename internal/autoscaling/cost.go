@@ -1,0 +1,97 @@
+package autoscaling
+
+import (
+	"sort"
+	"time"
+)
+
+// Costs are kept by days of UTC.
+const (
+	CostDayLength = 24 * time.Hour
+	CostRetention = 400 * CostDayLength
+)
+
+// Cost is what machines have cost in one currency, or what they cost for an hour.
+type Cost struct {
+	Hours float64 `cbor:"1,keyasint,omitempty"`
+	// UnpricedHours is the part of Hours that Amount omits.
+	UnpricedHours float64 `cbor:"2,keyasint,omitempty"`
+	Amount        float64 `cbor:"3,keyasint,omitempty"`
+}
+
+// Plus returns the sum of both.
+func (c Cost) Plus(other Cost) Cost {
+	return Cost{Hours: c.Hours + other.Hours, UnpricedHours: c.UnpricedHours + other.UnpricedHours, Amount: c.Amount + other.Amount}
+}
+
+// Over returns what an hourly cost adds up to between two times. That is nothing unless from is before to.
+func (c Cost) Over(from, to Time) Cost {
+	hours := max(0, to.Sub(from).Hours())
+	return Cost{Hours: c.Hours * hours, UnpricedHours: c.UnpricedHours * hours, Amount: c.Amount * hours}
+}
+
+// HourlyCost returns what a number of machines of the type cost for an hour.
+func (t MachineType) HourlyCost(machines int32) Cost {
+	n := float64(machines)
+	if t.HourlyPrice == 0 {
+		return Cost{Hours: n, UnpricedHours: n}
+	}
+	return Cost{Hours: n, Amount: n * t.HourlyPrice}
+}
+
+// HasOwnMachine reports whether the instance or job has, or had, a machine that counts for its group's cost.
+func (i *Instance) HasOwnMachine() bool {
+	return i.HasMachine() && !i.RunsInInstance() && !i.IsBackup()
+}
+
+// CostSoFar returns what the instance's machine has cost by the second, since it has belonged to the instance.
+func (c Catalog) CostSoFar(i *Instance, now Time) Cost {
+	return c.Type(i.InstanceType, i.Zone).HourlyCost(1).Over(max(i.CreateTime, i.MachineCreateTime), now)
+}
+
+// Prepaid returns the price of the rest of the machine's billing period. A period that would begin now has not begun.
+func (c Catalog) Prepaid(i *Instance, now Time) Cost {
+	return Cost{Amount: c.HourlyPrice(i)}.Over(now, c.PaidUntil(i, now-1))
+}
+
+// CostDay is the record of a day on which the machines of a group, or their prices, have changed. The days until the
+// next record follow from it.
+type CostDay struct {
+	Group    GroupPath `cbor:"1,keyasint,omitempty"`
+	Currency string    `cbor:"2,keyasint,omitempty"`
+	// Time is that of the day's last change. If time is set back, the days that are then in the future are dropped.
+	Time Time `cbor:"3,keyasint,omitempty" time:"history"`
+	// Spent is the day's cost until Time.
+	Spent Cost `cbor:"4,keyasint"`
+	// Hourly holds from Time until the day of the next record begins.
+	Hourly Cost `cbor:"5,keyasint"`
+}
+
+// Start returns when the day begins.
+func (d *CostDay) Start() Time { return d.Time.Truncate(CostDayLength) }
+
+// SpentOnDayOf returns the cost of the day of now, until now. d must be the newest record.
+func (d *CostDay) SpentOnDayOf(now Time) Cost {
+	if today := now.Truncate(CostDayLength); d.Time < today {
+		return d.Hourly.Over(today, now)
+	}
+	return d.Spent.Plus(d.Hourly.Over(d.Time, now))
+}
+
+// CostBetween returns the cost by a group's records, which are in order. from is the start of a day, and to is the
+// start of a later one, or the present.
+func CostBetween(days []*CostDay, from, to Time) (sum Cost) {
+	first := sort.Search(len(days), func(n int) bool { return days[n].Start() > from })
+	for n := max(first-1, 0); n < len(days) && days[n].Start() < to; n++ {
+		d := days[n]
+		if d.Start() >= from {
+			sum = sum.Plus(d.Spent)
+		}
+		until := to
+		if n+1 < len(days) {
+			until = min(to, days[n+1].Start())
+		}
+		sum = sum.Plus(d.Hourly.Over(max(from, d.Time), until))
+	}
+	return sum
+}

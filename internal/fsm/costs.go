@@ -1,0 +1,87 @@
+package fsm
+
+import (
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/asctl/as/internal/autoscaling"
+)
+
+var costDays = seriesKind[autoscaling.CostDay]{
+	in:  func(st *state) *table[string, series[autoscaling.CostDay]] { return &st.costs },
+	key: func(d *autoscaling.CostDay) key { return key{a: string(d.Group), b: d.Currency, n: uint64(d.Start())} },
+	share: func(d, other *autoscaling.CostDay) {
+		d.Group = other.Group
+		d.Currency = other.Currency
+	},
+}
+
+// CostDays returns the records of each group and currency whose group's path begins with prefix, in order, from the
+// group first on. A slice is valid until the next write.
+func (r Reader) CostDays(prefix string, first autoscaling.GroupPath) iter.Seq[[]*autoscaling.CostDay] {
+	return func(yield func([]*autoscaling.CostDay) bool) {
+		entriesOf(&r.st.costs).Ascend(max(prefix, string(first)), func(at string, s held[series[autoscaling.CostDay]]) bool {
+			return strings.HasPrefix(at, prefix) && yield(s.v.records)
+		})
+	}
+}
+
+// recordCosts makes the group's records go on at its present hourly costs, and adds the charges to the present day.
+// g is nil if the group is gone.
+func (tx *Tx) recordCosts(group autoscaling.GroupPath, g *autoscaling.Group, charges Costs) {
+	hourly := Costs{}
+	if g != nil {
+		hourly = tx.HourlyCosts(g.UID)
+	}
+	for days := range tx.CostDays(prefix(string(group)), "") {
+		hourly.add(days[0].Currency, autoscaling.Cost{})
+	}
+	for currency := range charges {
+		hourly.add(currency, autoscaling.Cost{})
+	}
+	for _, currency := range slices.Sorted(maps.Keys(hourly)) {
+		last := tx.trimCosts(group, currency)
+		if last.Hourly == hourly[currency] && charges[currency] == (autoscaling.Cost{}) && last.Time <= tx.Now() {
+			continue
+		}
+		tx.put(kindCost, &autoscaling.CostDay{
+			Group: group, Currency: currency, Time: tx.Now(),
+			Spent: last.SpentOnDayOf(tx.Now()).Plus(charges[currency]), Hourly: hourly[currency],
+		})
+	}
+}
+
+// trimCosts deletes the records that say nothing about the last CostRetention. It returns the newest one that is
+// left, or an empty one.
+func (tx *Tx) trimCosts(group autoscaling.GroupPath, currency string) *autoscaling.CostDay {
+	oldest := max(0, tx.Now().Add(-autoscaling.CostRetention)).Truncate(autoscaling.CostDayLength)
+	for _, d := range costDays.outside(costDays.get(tx.st, string(group), currency), uint64(oldest), uint64(tx.Now())) {
+		tx.delete(kindCost, costDays.key(d))
+	}
+	days := costDays.get(tx.st, string(group), currency)
+	if len(days) == 0 {
+		return &autoscaling.CostDay{}
+	}
+	last := days[len(days)-1]
+	if last.Time < oldest && last.Hourly == (autoscaling.Cost{}) {
+		tx.delete(kindCost, costDays.key(last))
+	}
+	return last
+}
+
+// charge returns what a change of an instance costs besides the hourly cost of its machine: the time before the
+// machine was recorded, and the rest of the billing period in which it was deleted. before may be nil.
+func charge(catalog autoscaling.Catalog, before, after *autoscaling.Instance, now autoscaling.Time) (cost autoscaling.Cost) {
+	if before != nil && before.State.Final() {
+		return cost
+	}
+	if before == nil || !before.HasOwnMachine() {
+		cost = catalog.CostSoFar(after, now)
+	}
+	if after.State == autoscaling.Terminated {
+		cost = cost.Plus(catalog.Prepaid(after, now))
+	}
+	return cost
+}
