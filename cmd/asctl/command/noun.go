@@ -73,6 +73,7 @@ func nouns() []noun {
 // verbsWithoutNoun returns the verbs that have no noun.
 func verbsWithoutNoun() []verb {
 	return []verb{
+		costVerb(),
 		doctorVerb(), applyVerb(), diffVerb(), deleteManifestsVerb(), forecastVerb(), simulateVerb(), completionVerb(), versionVerb(),
 		schemaVerb(),
 		exampleVerb(), topVerb(), convertVerb(),

@@ -15,7 +15,7 @@ var sections = []struct {
 	{"Applications:", []string{"certificate", "configuration", "convert", "delete", "export", "hook", "image", "job", "secret"}},
 	{"Data and backups:", []string{"snapshot", "volume"}},
 	{"Scaling:", []string{"alarm-task", "forecast", "metric", "metric-source", "rule", "scheduled-task", "simulate"}},
-	{"History and notifications:", []string{"activity", "audit", "event", "notification", "notification-target"}},
+	{"History and notifications:", []string{"activity", "audit", "cost", "event", "notification", "notification-target"}},
 	{"Cluster and hosts:", []string{"cluster", "debug", "host", "node", "offering", "provider"}},
 	{"Access:", []string{"access-key", "auth", "context", "namespace", "tls", "token"}},
 }
