@@ -54,6 +54,15 @@ func (c Catalog) Prepaid(i *Instance, now Time) Cost {
 	return Cost{Amount: c.HourlyPrice(i)}.Over(now, c.PaidUntil(i, now-1))
 }
 
+// Settlement returns what to add for a machine that was deleted at a time, and has been counted until now. It is
+// negative if that was too long, but takes back nothing from before the day of now.
+func (c Catalog) Settlement(i *Instance, deleted, now Time) Cost {
+	end := max(deleted, now.Truncate(CostDayLength))
+	cost := c.Type(i.InstanceType, i.Zone).HourlyCost(-1).Over(end, now)
+	cost.Amount = c.HourlyPrice(i) * max(c.PaidUntil(i, deleted-1), end).Sub(now).Hours()
+	return cost
+}
+
 // CostDay is the record of a day on which the machines of a group, or their prices, have changed. The days until the
 // next record follow from it.
 type CostDay struct {

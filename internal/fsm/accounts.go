@@ -66,7 +66,7 @@ func (b *Batch) updateAccounts() {
 			continue
 		}
 		catalog := tx.Catalog(i.Provider)
-		if cost := charge(catalog, before.Instance(group, i.ID), i, b.now); cost != (autoscaling.Cost{}) {
+		if cost := b.charge(catalog, before.Instance(group, i.ID), i); cost != (autoscaling.Cost{}) {
 			charges[group].add(catalog.Currency, cost)
 			isCharged[i.ID] = true
 		}

@@ -22,6 +22,7 @@ type Batch struct {
 	before     position // of the batch before
 	at         position
 	now        autoscaling.Time
+	handover   autoscaling.Time // of the last entry of an earlier term
 	ids        IDs
 
 	scratch
@@ -84,7 +85,11 @@ func (m *Machine) Begin(term uint64, now autoscaling.Time, ids IDs) *Batch {
 	if n := len(m.prepared); n > 0 {
 		base = m.prepared[n-1].st
 	}
+	if term != base.at.term {
+		m.handover = base.stamp
+	}
 	b := &Batch{
+		handover:     m.handover,
 		m:            m,
 		scratch:      m.scratch,
 		generation:   m.generation,

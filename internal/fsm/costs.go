@@ -73,15 +73,27 @@ func (tx *Tx) trimCosts(group autoscaling.GroupPath, currency string) *autoscali
 
 // charge returns what a change of an instance costs besides the hourly cost of its machine: the time before the
 // machine was recorded, and the rest of the billing period in which it was deleted. before may be nil.
-func charge(catalog autoscaling.Catalog, before, after *autoscaling.Instance, now autoscaling.Time) (cost autoscaling.Cost) {
+func (b *Batch) charge(catalog autoscaling.Catalog, before, after *autoscaling.Instance) (cost autoscaling.Cost) {
 	if before != nil && before.State.Final() {
 		return cost
 	}
 	if before == nil || !before.HasOwnMachine() {
-		cost = catalog.CostSoFar(after, now)
+		cost = catalog.CostSoFar(after, b.now)
 	}
 	if after.State == autoscaling.Terminated {
-		cost = cost.Plus(catalog.Prepaid(after, now))
+		cost = cost.Plus(catalog.Settlement(after, b.deletionTime(before), b.now))
 	}
 	return cost
+}
+
+// deletionTime returns when the machine of an instance that ends now was deleted. A deletion that an earlier leader
+// had begun, and that has never failed, has not waited for the next leader.
+func (b *Batch) deletionTime(i *autoscaling.Instance) autoscaling.Time {
+	if i == nil || i.Step != autoscaling.StepDelete || i.Attempts > 0 {
+		return b.now
+	}
+	if previousStep, ok := i.Timeline.Last(); !ok || previousStep.Time > b.handover {
+		return b.now
+	}
+	return min(b.handover, b.now)
 }

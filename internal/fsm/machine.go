@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm/codec"
 )
 
@@ -32,6 +33,8 @@ type Machine struct {
 	scratch    scratch // of the next batch
 	sequence   uint64  // highest one sealed here or applied; none is used twice
 	err        error
+	// handover is the time of the last entry before the term in which this machine has last begun a batch.
+	handover autoscaling.Time
 
 	subscriptions []*Subscription
 

@@ -24,6 +24,7 @@ type solo struct {
 	mu      sync.Mutex
 	ids     countedIDs
 	index   uint64
+	changes uint64 // of the leader
 	commits int
 	calls   int   // of Do, with or without anything to commit
 	refuse  error // what Do returns instead of running
@@ -54,7 +55,7 @@ func (s *solo) Do(ctx context.Context, fn func(*fsm.Tx) error) error {
 	if s.refuse != nil {
 		return s.refuse
 	}
-	b := s.machine.Begin(1, s.Now(), &s.ids)
+	b := s.machine.Begin(1+s.changes, s.Now(), &s.ids)
 	err := b.Run(fn)
 	if b.Empty() {
 		s.machine.Discard()
@@ -67,7 +68,7 @@ func (s *solo) Do(ctx context.Context, fn func(*fsm.Tx) error) error {
 	}
 	s.index++
 	s.commits++
-	if result, ok := s.machine.Apply(&raft.Log{Index: s.index, Term: 1, Type: raft.LogCommand, Data: entry}).(fsm.Result); !ok || result.Skipped {
+	if result, ok := s.machine.Apply(&raft.Log{Index: s.index, Term: 1 + s.changes, Type: raft.LogCommand, Data: entry}).(fsm.Result); !ok || result.Skipped {
 		s.t.Errorf("entry %d was skipped", s.index)
 	}
 	if s.check {

@@ -106,15 +106,16 @@ func costRows(r fsm.Reader, days []*autoscaling.CostDay, bounds []autoscaling.Ti
 		if end > now && g != nil {
 			cost = cost.Plus(r.Prepaid(g.UID, currency, now))
 		}
+		cost = autoscaling.Cost{Hours: roundCost(cost.Hours), UnpricedHours: roundCost(cost.UnpricedHours), Amount: roundCost(cost.Amount)}
 		if cost == (autoscaling.Cost{}) {
 			continue
 		}
 		row := &pb.PeriodCost{
 			Group: name, StartTime: timestamp(bounds[n]), Currency: currency,
-			InstanceHours: roundCost(cost.Hours), UnpricedHours: roundCost(cost.UnpricedHours),
+			InstanceHours: cost.Hours, UnpricedHours: cost.UnpricedHours,
 		}
 		if cost.Amount > 0 {
-			row.Amount = new(roundCost(cost.Amount))
+			row.Amount = new(cost.Amount)
 		}
 		rows = append(rows, row)
 	}

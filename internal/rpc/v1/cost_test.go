@@ -17,8 +17,8 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// rent gives each of the new groups a machine, which costs 2 EUR for each started hour unless the group is "free".
-func rent(c *rpctest.Cluster, groups ...autoscaling.GroupPath) {
+// rentMachines gives each of the new groups a machine, which costs 2 EUR for each started hour unless the group is "free".
+func rentMachines(c *rpctest.Cluster, groups ...autoscaling.GroupPath) {
 	c.Do(func(tx *fsm.Tx) error {
 		reports.RecordProviderStore(tx, "sim", "project")
 		reports.RecordCatalog(tx, "sim", autoscaling.Catalog{
@@ -39,7 +39,7 @@ func rent(c *rpctest.Cluster, groups ...autoscaling.GroupPath) {
 
 func TestCostsOverREST(t *testing.T) {
 	c := rpctest.Start(t, 2) // at noon on November 21
-	rent(c, "default/web", "default/web-admin", "default/free")
+	rentMachines(c, "default/web", "default/web-admin", "default/free")
 	c.Now.Add((10*24*time.Hour + 30*time.Minute).Microseconds())
 	expect := restChecker(t, c.Nodes[1])
 	const query = "GET ~/costs:query?group="
@@ -56,7 +56,7 @@ func TestCostsOverREST(t *testing.T) {
 
 func TestCostsHaveOnlyTheGroupsThatTheCallerMayView(t *testing.T) {
 	c := rpctest.Start(t, 1, func(cfg *rpctest.Config) { cfg.Auth = rpc.Auth{Enabled: true, Cluster: "main"} })
-	rent(c, "default/db", "default/web", "shop/web")
+	rentMachines(c, "default/db", "default/web", "shop/web")
 	c.Now.Add(time.Hour.Microseconds())
 	api := pb.NewCostServiceClient(c.Nodes[0].Server.Channel())
 	for call, want := range map[[2]string]string{
@@ -86,7 +86,7 @@ func TestPagesOfCostsHaveEachRowOnce(t *testing.T) {
 	for n := range 60 {
 		groups = append(groups, autoscaling.GroupPath(fmt.Sprint("default/g", n)))
 	}
-	rent(c, groups...)
+	rentMachines(c, groups...)
 	request := &pb.QueryCostsRequest{Parent: "namespaces/-", Period: pb.QueryCostsRequest_DAY, StartTime: timestamppb.New(c.Nodes[0].Now().Std())}
 	c.Now.Add((364 * 24 * time.Hour).Microseconds())
 	seen, rows, pages := map[string]bool{}, 0, 0

@@ -50,5 +50,5 @@ func (c groupCost) message() *pb.Cost {
 // roundCost hides the rounding errors of a sum.
 func roundCost(sum float64) float64 {
 	const precision = 1e8
-	return math.Round(sum*precision) / precision
+	return max(0, math.Round(sum*precision)/precision)
 }

@@ -62,7 +62,7 @@ type noSamples struct{ rpctest.Samples }
 
 func (*noSamples) Query(autoscaling.UID, metrics.Query) ([]metrics.Point, error) { return nil, nil }
 
-// Release 0.8.0 has saved the snapshot. Its group web has had 3 instances for two slots, for the load 50 of its rule "queue".
+// Release 0.8.0 has saved the snapshot. Its group web has had 3 instances for three slots, for the load 50 of its rule "queue".
 func TestTheHistoryThatAnEarlierReleaseHasStoredStillShows(t *testing.T) {
 	file, err := os.Open("testdata/history-0.8.0.snapshot")
 	if err != nil {
@@ -82,7 +82,7 @@ func TestTheHistoryThatAnEarlierReleaseHasStoredStillShows(t *testing.T) {
 	c.Now.Add(time.Minute.Microseconds())
 	from := saved.Stamp().Truncate(autoscaling.Slot).Add(-time.Hour)
 	for metric, want := range map[[2]string][]float64{
-		{"group", "desired"}: {3, 3, 7}, {"group", "in_service"}: {3, 3, 3}, {"rule", "queue/load"}: {50, 50},
+		{"group", "desired"}: {3, 3, 3, 7}, {"group", "in_service"}: {3, 3, 3, 3}, {"rule", "queue/load"}: {50, 50, 50},
 	} {
 		if got := maximaOf(t, n, metric[0], metric[1], from, autoscaling.Slot); !slices.Equal(got, want) {
 			t.Errorf("%v: %v, want %v", metric, got, want)
