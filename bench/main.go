@@ -156,6 +156,7 @@ func measuringSteps() []measuringStep {
 		{[]string{workWaitingGoal}, measureWorkWaiting},
 		{[]string{largeSourcesGoal}, measureLargeSources},
 		{[]string{formulasGoal}, measureFormulas},
+		{[]string{costGoal}, measureCost},
 	}
 }
 
