@@ -9,6 +9,7 @@ import "./style/base.css";
 import "./style/frame.css";
 import "./style/parts.css";
 import "./style/group.css";
+import "./style/cost.css";
 
 addEventListener("storage", followSignOut);
 addEventListener("pageshow", followSignOut); // a page in the browser's history gets no events

@@ -8,6 +8,7 @@ import "./accessibility";
 import "./access";
 import "./markup";
 import "./requests";
+import "./cost";
 import "./actions";
 import "./workers";
 import "./live";

@@ -8,6 +8,7 @@ import { Data, Headline } from "../parts/basics";
 import { projectOf, projectPageOf } from "../project/services";
 import { pageOf, scopeOf } from "../routes";
 import { Activities } from "./activities";
+import { Cost } from "./cost";
 import { Definition } from "./definition";
 import { Instances } from "./instances";
 import { Jobs } from "./jobs";
@@ -22,6 +23,7 @@ const tabs = [
   { path: "activities", title: "Activities", Content: Activities },
   { path: "requests", title: "Requests", Content: Requests },
   { path: "jobs", title: "Jobs", Content: Jobs },
+  { path: "cost", title: "Cost", Content: Cost },
   { path: "definition", title: "Definition", Content: Definition },
 ];
 
