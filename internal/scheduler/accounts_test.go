@@ -15,6 +15,9 @@ func TestTheLeaderShowsTheHourlyPriceOfAGroup(t *testing.T) {
 	tier.Long(t)
 	withRules(t, options{limits: hoursOfRules}, 0, 4, nil, func(t *testing.T, f ruled) {
 		const metric = "autoscaling_group_hourly_price"
+		f.eventually(time.Minute, "the machines serve", func() bool {
+			return f.inState(f.web, autoscaling.InService) == 4 && f.View().ProviderStore("sim") != nil
+		})
 		if price, ok := f.gauge(metric); ok {
 			t.Errorf("machines without a price cost %v", price)
 		}
