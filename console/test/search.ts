@@ -136,6 +136,7 @@ describe("the server searches", () => {
     const first = await subjects.allInnerTexts();
     await page.getByRole("navigation", { name: "Pages of findings" }).getByRole("link", { name: "Next page" }).click();
     await expect.poll(() => subjects.count()).toBe(totalSize - 100);
+    expect(await page.evaluate(() => scrollY)).toBe(0);
     const ofGroups = [...first, ...(await subjects.allInnerTexts())].filter((subject) => subject.startsWith("many/"));
     expect(ofGroups.sort()).toEqual(ids.map((id) => `many/${id}`).sort());
     await fits(page, "findings");

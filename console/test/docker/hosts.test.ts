@@ -72,6 +72,8 @@ test("a host is measured, another is rented for an instance, and that one is los
   await expect.poll(() => panel(page).innerText(), { timeout: slow }).toMatch(/State\s+lost/);
   await shows(page.getByRole("main"), `${host} is lost`);
   await expect.poll(() => table(page, "Instances").getByText("in service", { exact: true }).count()).toBe(0);
+  await expect.poll(() => cells(table(page, "In use"), "Host")).toEqual([["engines/h1"]]);
+  expect(await page.getByRole("main").innerText()).not.toContain("`");
   await fits(page, "lost");
   expect(faults).toEqual([]);
 });
