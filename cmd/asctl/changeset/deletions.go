@@ -29,11 +29,24 @@ type deletion struct {
 
 func (b *deletions) isRunning() bool { return len(b.unprinted) > 0 }
 
-// start requests the deletion of a resource, which need not exist.
+// start requests a deletion, and prints its result if no earlier one is missing.
 func (b *deletions) start(ctx context.Context, d *manifest.Document, how resource.Deletion, wait bool) error {
-	conn, err := b.Connect()
-	if err != nil {
+	started, err := requestDeletion(ctx, b.App, d, how, wait)
+	switch {
+	case err != nil:
 		return err
+	case started.activity == nil && !b.isRunning():
+		b.print(started)
+	default:
+		b.unprinted = append(b.unprinted, started)
+	}
+	return nil
+}
+
+func requestDeletion(ctx context.Context, c *app.App, d *manifest.Document, how resource.Deletion, wait bool) (deletion, error) {
+	conn, err := c.Connect()
+	if err != nil {
+		return deletion{}, err
 	}
 	response, err := resource.OfManifest(d.Kind.Name).Delete(ctx, conn, DocumentName(d), how)
 	started := deletion{document: d, result: "deleted"}
@@ -41,19 +54,14 @@ func (b *deletions) start(ctx context.Context, d *manifest.Document, how resourc
 	case status.Code(err) == codes.NotFound:
 		started.result = "does not exist"
 	case err != nil:
-		return err
+		return deletion{}, err
 	case resource.GoesOn(response):
 		started.result = "deleting"
 		if wait {
 			started.activity = response.(*pb.Activity)
 		}
 	}
-	if started.activity == nil && !b.isRunning() {
-		b.print(started)
-	} else {
-		b.unprinted = append(b.unprinted, started)
-	}
-	return nil
+	return started, nil
 }
 
 // await waits for all deletions. After a failure it only prints the others, which go on.
@@ -76,11 +84,13 @@ func (b *deletions) print(d deletion) {
 	b.Done(resource.OfManifest(d.document.Kind.Name).Noun, DocumentName(d.document), d.result)
 }
 
-// DeleteDocument deletes one resource, which need not exist, and prints the result. The error has the document's position.
-func DeleteDocument(ctx context.Context, c *app.App, d *manifest.Document, how resource.Deletion, wait bool) error {
-	one := deletions{App: c}
-	if err := one.start(ctx, d, how, wait); err != nil {
-		return AtDocument(d, err)
+// StartDeletion requests the deletion of one resource, which need not exist. finish waits for it unless this is a dry run, and
+// prints the result. The errors of both have the document's position.
+func StartDeletion(ctx context.Context, c *app.App, d *manifest.Document, how resource.Deletion) (finish func() error, _ error) {
+	started, err := requestDeletion(ctx, c, d, how, !c.Flags.DryRun)
+	if err != nil {
+		return nil, AtDocument(d, err)
 	}
-	return one.await(ctx)
+	one := deletions{App: c, unprinted: []deletion{started}}
+	return func() error { return one.await(ctx) }, nil
 }

@@ -13,7 +13,6 @@ import (
 
 	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/changeset"
-	"github.com/asctl/as/cmd/asctl/client"
 	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/compose/translate"
 	"github.com/asctl/as/cmd/asctl/resource"
@@ -72,11 +71,13 @@ func (p *project) deleteServices(ctx context.Context, services []*translate.Serv
 		return err
 	}
 	_, volumes, _ := resource.Volumes.List(ctx, p.conn, resource.Query{Parent: p.namespace}, 0) // only for the note
-	var ids []string
-	for _, s := range services {
-		if err := p.deleteService(ctx, s, how); err != nil {
+	for _, wave := range p.inWaves(services) {
+		if err := p.deleteTogether(ctx, wave, how); err != nil {
 			return err
 		}
+	}
+	var ids []string
+	for _, s := range services {
 		ids = append(ids, s.ID)
 	}
 	if err := p.deleteSources(ctx, p.owner().SourcesOf(&p.cluster, ids), "deleted"); err != nil {
@@ -170,36 +171,6 @@ func (p *project) noteContents(ctx context.Context, s *translate.Service) {
 	if len(names) > 0 {
 		p.Note("deleting service %s also deletes %s", s.Name, strings.Join(names, ", "))
 	}
-}
-
-// deleteService waits until the group is gone, so that the services which it depends on outlast it.
-func (p *project) deleteService(ctx context.Context, s *translate.Service, how resource.Deletion) error {
-	group := p.documentOf(resource.Groups, s)
-	patient := p.patientWith(s.ID)
-	resumes := p.cluster.Groups[s.ID].GetState() == pb.Group_DELETING && !how.SkipHooks
-	if !resumes {
-		switch err := changeset.DeleteDocument(ctx, patient, group, how, !p.Flags.DryRun); {
-		case p.Flags.DryRun && client.Reason(err) == "IN_USE": // as a jobGroup, which checkDeletions has judged
-			p.Done(resource.Groups.Noun, changeset.DocumentName(group), "deleted")
-		case err != nil && !changeset.IsGoneOrGoing(err):
-			return err
-		}
-	}
-	if !p.Flags.DryRun {
-		a := changeset.Applier{App: patient, Conn: p.conn}
-		if err := a.AwaitDeletion(ctx, p.groupName(s.ID)); err != nil {
-			return changeset.AtDocument(group, err)
-		}
-	}
-	configuration := p.documentOf(resource.Configurations, s)
-	if !p.owner().OwnsConfiguration(&p.cluster, s.ID) {
-		return nil
-	}
-	if p.Flags.DryRun { // the server would refuse, since the group is still there
-		p.Done(resource.Configurations.Noun, changeset.DocumentName(configuration), "deleted")
-		return nil
-	}
-	return changeset.DeleteDocument(ctx, p.App, configuration, how, false)
 }
 
 func (p *project) noteWhatStays(volumes []string) {

@@ -160,7 +160,7 @@ func (p *project) deleteOrphan(ctx context.Context, s *translate.Service) error 
 	}
 	p.noteContents(ctx, s)
 	mustBeEmpty := apply.IsUnchecked(p.cluster.Groups[s.ID]) // without Force, the server checks that as it deletes
-	err := deleting.deleteService(ctx, s, resource.Deletion{Force: !mustBeEmpty, UnlessProtectedTask: true})
+	err := deleting.deleteTogether(ctx, []*translate.Service{s}, resource.Deletion{Force: !mustBeEmpty, UnlessProtectedTask: true})
 	if client.Reason(err) != "IN_USE" {
 		return err
 	}
