@@ -21,7 +21,7 @@ func instanceMessage(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance
 		Etag:              instanceEtag(i),
 		State:             pb.Instance_State(i.State), // the same numbers
 		Health:            shownHealth(i, now),
-		Pool:              pb.Instance_ACTIVE,
+		Pool:              poolOf(i),
 		Zone:              i.Zone,
 		Configuration:     configurationVersionMessage(r, g.Namespace, i.Configuration, i.Version),
 		Provider:          i.Provider,
@@ -62,9 +62,6 @@ func instanceMessage(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance
 	setFinish(m, i)
 	if d := i.RemovalDeadline(); d != nil {
 		m.RemovalDeadline = timestamp(d.Time)
-	}
-	if i.Warm {
-		m.Pool = pb.Instance_WARM
 	}
 	reason := i.StatusReason
 	switch {
@@ -215,4 +212,11 @@ func configurationVersionMessage(
 		m.Name = autoscaling.ConfigurationResource(namespace, c.ID)
 	}
 	return m
+}
+
+func poolOf(i *autoscaling.Instance) pb.Instance_Pool {
+	if i.Warm {
+		return pb.Instance_WARM
+	}
+	return pb.Instance_ACTIVE
 }

@@ -29,6 +29,7 @@ func instanceFields(
 		"instance_type": func(i *autoscaling.Instance, m *pb.Instance) { m.InstanceType = i.InstanceType },
 		"machine_id":    func(i *autoscaling.Instance, m *pb.Instance) { m.MachineId = i.MachineID },
 		"protected":     func(i *autoscaling.Instance, m *pb.Instance) { m.Protected = i.Protected },
+		"pool":          func(i *autoscaling.Instance, m *pb.Instance) { m.Pool = poolOf(i) },
 	}
 }
 

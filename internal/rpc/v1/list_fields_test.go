@@ -55,7 +55,7 @@ func TestSingleFieldsAreThoseOfWholeMessages(t *testing.T) {
 			ID:           "i-1", State: autoscaling.InService, Health: autoscaling.HealthHealthy, GraceUntil: 3000,
 			MachineID: "m-1", Protected: true, CreateTime: 1000, StateTime: 1100,
 		},
-		&autoscaling.Instance{InstanceSpec: &autoscaling.InstanceSpec{}, ID: "i-2"})
+		&autoscaling.Instance{InstanceSpec: &autoscaling.InstanceSpec{}, ID: "i-2", Warm: true})
 	checkFields(t, activityFields, func(a *autoscaling.Activity) *pb.Activity { return activitySummary(r, a) },
 		&autoscaling.Activity{
 			ID: 7, Kind: autoscaling.ScaleOut, Status: autoscaling.ActivityFailed, StartTime: 1000, EndTime: 1100,

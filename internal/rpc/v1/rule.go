@@ -14,19 +14,28 @@ import (
 type ruleService struct {
 	pb.UnimplementedRuleServiceServer
 	children[autoscaling.Rule, *pb.Rule]
-	// reads adds the status. The response to a change has none: it is made on the writer, and the status is still that
-	// of the former settings.
-	reads children[autoscaling.Rule, *pb.Rule]
 }
 
 func newRuleService(a *api) ruleService {
-	kind, withStatus := ruleKind(a.operations), ruleKind(a.operations)
-	withStatus.message = func(r fsm.Reader, g *autoscaling.Group, rule *autoscaling.Rule) *pb.Rule {
+	return ruleService{children: newChildren(a, ruleKind(a.operations))}
+}
+
+// reads is for one call, and adds the status. The response to a change has none: it is made on the writer, and the status is
+// still that of the former settings.
+func (s ruleService) reads() children[autoscaling.Rule, *pb.Rule] {
+	reads := s.children
+	statuses := map[autoscaling.UID][]autoscaling.RuleStatus{}
+	reads.kind.message = func(r fsm.Reader, g *autoscaling.Group, rule *autoscaling.Rule) *pb.Rule {
 		m := ruleMessage(r, g, rule)
-		m.Status = a.ruleStatus(rule)
+		if _, isRead := statuses[g.UID]; !isRead && rule.IsContinuous() {
+			statuses[g.UID] = s.ruleStatuses(g.UID)
+		}
+		if status := rule.StatusIn(statuses[g.UID]); status != nil {
+			m.Status = ruleStatusMessage(rule, *status)
+		}
 		return m
 	}
-	return ruleService{children: newChildren(a, kind), reads: newChildren(a, withStatus)}
+	return reads
 }
 
 func ruleKind(o control.Operations) childKind[autoscaling.Rule, *pb.Rule] {
@@ -56,11 +65,11 @@ func (s ruleService) CreateRule(ctx context.Context, req *pb.CreateRuleRequest) 
 }
 
 func (s ruleService) GetRule(ctx context.Context, req *pb.GetRuleRequest) (*pb.Rule, error) {
-	return s.reads.getChild(ctx, req)
+	return s.reads().getChild(ctx, req)
 }
 
 func (s ruleService) ListRules(ctx context.Context, req *pb.ListRulesRequest) (*pb.ListRulesResponse, error) {
-	page, err := s.reads.listChildren(ctx, req)
+	page, err := s.reads().listChildren(ctx, req)
 	return &pb.ListRulesResponse{Rules: page.Rows, NextPageToken: page.Next, TotalSize: page.Total}, err
 }
 

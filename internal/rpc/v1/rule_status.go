@@ -5,18 +5,8 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// ruleStatus returns the latest evaluation of an enabled continuous rule, or nil. Only the leader has one. All reads but
+// ruleStatuses returns the latest evaluations of a group's enabled continuous rules. Only the leader has them. All reads but
 // STALE ones are handled there, whichever node was called.
-func (a *api) ruleStatus(rule *autoscaling.Rule) *pb.Rule_Status {
-	if !rule.IsContinuous() {
-		return nil
-	}
-	if s := rule.StatusIn(a.ruleStatuses(rule.Group)); s != nil {
-		return ruleStatusMessage(rule, *s)
-	}
-	return nil
-}
-
 func (a *api) ruleStatuses(group autoscaling.UID) []autoscaling.RuleStatus {
 	if a.evaluations == nil {
 		return nil
