@@ -160,10 +160,10 @@ IN_TURN = $(if $(SOAK_TURN),[ $$(($(SOAK_TURN) % 2)) -ne $(1) ] ||)
 
 .PHONY: bench-short
 bench-short: build ## Check in a few minutes that every measurement works; a part of soak (root; installs what is missing).
-	tools/install.sh caddy postgres rclone redis-server restic $(RIG)
+	tools/install.sh caddy docker-compose postgres rclone redis-server restic $(RIG)
 	$(BUILD) -o bin/as-bench ./bench
 	$(call IN_TURN,0) bin/as-bench --short --before bin/asserver
-	$(call IN_TURN,1) bin/as-bench --short --before bin/asserver --only POOL,POOL-TARGETS,POOL-DEPLOY,WAKE-CONTAINER,CLUSTER-UP,LAUNCH-SSH,JOB,SERVICE-NAMES,PRIVATE-PORTS,VOLUME-MOVE,BACKUP,IMAGES,COMPOSE-PLAN,WORK-SCALE-IN,WORK-WAITING
+	$(call IN_TURN,1) bin/as-bench --short --before bin/asserver --only POOL,POOL-TARGETS,POOL-DEPLOY,WAKE-CONTAINER,CLUSTER-UP,LAUNCH-SSH,JOB,SERVICE-NAMES,PRIVATE-PORTS,VOLUME-MOVE,BACKUP,IMAGES,COMPOSE-PLAN,COMMANDS,BESIDE-COMPOSE,WORK-SCALE-IN,WORK-WAITING
 
 .PHONY: bench-peers
 bench-peers: build ## The same with etcd beside it, in the same run (BEFORE: an earlier asserver, too).
@@ -230,6 +230,12 @@ bench-names: build ## Measure queries to Redis through a service name, a relay's
 	tools/install.sh dockerd iptables ip nft haproxy busybox redis-server
 	$(BUILD) -o bin/as-bench ./bench
 	bin/as-bench --only SERVICE-NAMES,PRIVATE-PORTS --repeat 15
+
+.PHONY: bench-commands
+bench-commands: build ## Measure each interface at ten times the usual size, and a project beside Docker Compose (root; installs what is missing; SEED).
+	tools/install.sh dockerd docker-compose iptables ip nft haproxy busybox rclone restic
+	$(BUILD) -o bin/as-bench ./bench
+	bin/as-bench --only COMMANDS,BESIDE-COMPOSE $(if $(SEED),--seed $(SEED))
 
 .PHONY: bench-quality
 bench-quality: ## Compare the predictive rule with models of other autoscalers on the *.csv of a directory (TRACES; QUICK=1).

@@ -7,7 +7,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 
 	"github.com/asctl/as/internal/autoscaling"
 )
@@ -50,10 +49,10 @@ func measureComposePlan(ctx context.Context, o options, dir string, r *report) e
 		if err != nil {
 			return err
 		}
-		cpu.OurRuns = append(cpu.OurRuns, ours.cpuMillis)
-		cpu.Peers = append(cpu.Peers, peer.cpuMillis)
-		memory.OurRuns = append(memory.OurRuns, ours.peakMiB)
-		memory.Peers = append(memory.Peers, peer.peakMiB)
+		cpu.OurRuns = append(cpu.OurRuns, ours.ClientMillis)
+		cpu.Peers = append(cpu.Peers, peer.ClientMillis)
+		memory.OurRuns = append(memory.OurRuns, ours.ClientMiB)
+		memory.Peers = append(memory.Peers, peer.ClientMiB)
 	}
 	r.add(cpu)
 	r.add(memory)
@@ -74,16 +73,10 @@ func largeProject(services int) []byte {
 	return []byte(text.String())
 }
 
-type commandCost struct{ cpuMillis, peakMiB float64 }
-
 // runAsctl runs the asctl beside the server, without the contexts of this computer's user.
-func runAsctl(ctx context.Context, o options, args ...string) (commandCost, error) {
+func runAsctl(ctx context.Context, o options, args ...string) (usage, error) {
 	c := exec.CommandContext(ctx, o.rigBinaries().Asctl, args...)
 	c.Env = []string{}
-	if out, err := c.CombinedOutput(); err != nil {
-		return commandCost{}, fmt.Errorf("asctl %s: %w: %s", args[0], err, out)
-	}
-	usage, _ := c.ProcessState.SysUsage().(*syscall.Rusage)
-	cpu := c.ProcessState.UserTime() + c.ProcessState.SystemTime()
-	return commandCost{cpuMillis: float64(cpu.Milliseconds()), peakMiB: float64(usage.Maxrss) / 1024}, nil
+	u, _, err := runClient(c)
+	return u, err
 }

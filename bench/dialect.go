@@ -3,8 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"io"
-	"net/http"
 	"strings"
 	"time"
 
@@ -60,25 +58,13 @@ func measureDialect(ctx context.Context, o options, dir string, r *report) error
 	return nil
 }
 
-// describeGroups returns the number of instances in the response. A node without access control takes any signature.
+// describeGroups returns the number of instances in the response.
 func describeGroups(ctx context.Context, address string) (int, error) {
-	form := strings.NewReader("Action=DescribeAutoScalingGroups&MaxRecords=100")
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+address, form)
+	request, err := awsRequest("http://"+address, "DescribeAutoScalingGroups&MaxRecords=100")
 	if err != nil {
 		return 0, err
 	}
-	request.Header.Set("X-Amz-Date", "20300101T000000Z")
-	request.Header.Set("Authorization",
-		"AWS4-HMAC-SHA256 Credential=any/20300101/any/autoscaling/aws4_request, SignedHeaders=host;x-amz-date, Signature=0")
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return 0, err
-	}
-	defer response.Body.Close()
-	text, err := io.ReadAll(response.Body)
-	if err == nil && response.StatusCode != http.StatusOK {
-		err = fmt.Errorf("%s: %s", response.Status, text)
-	}
+	text, err := fetchBody(request.WithContext(ctx))
 	return strings.Count(string(text), "<InstanceId>"), err
 }
 

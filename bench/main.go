@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -24,6 +25,8 @@ type options struct {
 	etcd     string // path of the etcd server, empty: without peers
 	kube     string // directory with the programs of Kubernetes and etcd
 	seeds    string // of the loads beside the HPA
+	seed     uint64 // of the inputs of commands
+	axes     string // of COMMANDS; empty: all
 	repeat   int
 	duration time.Duration
 	kills    int
@@ -67,6 +70,8 @@ func main() {
 	flag.StringVar(&o.etcd, "peers", "", "the etcd server to measure beside it")
 	flag.StringVar(&o.kube, "kubernetes", "", "the directory with etcd, kube-apiserver and kube-controller-manager, for HPA")
 	flag.StringVar(&o.seeds, "seeds", "1001,1002,1003,1004,1005,1006", "the seeds of the loads for HPA, which run side by side")
+	flag.Uint64Var(&o.seed, "seed", 1, "the seed of the inputs for COMMANDS")
+	flag.StringVar(&o.axes, "axes", "", "the axes for COMMANDS, e.g. groups,rules; empty: all")
 	flag.IntVar(&o.repeat, "repeat", 5, "interleaved repetitions; medians are quoted")
 	flag.DurationVar(&o.duration, "duration", 4*time.Second, "length of one measurement")
 	flag.IntVar(&o.kills, "kills", 20, "leader kills for the failover measurement")
@@ -93,7 +98,8 @@ func main() {
 	if o.short {
 		o.shorten()
 	}
-	if o.only[wakeContainerGoal] || o.only[launchSSHGoal] || o.only[serviceNamesGoal] || o.only[privatePortsGoal] {
+	withEngines := []string{wakeContainerGoal, launchSSHGoal, serviceNamesGoal, privatePortsGoal, commandsGoal, besideComposeGoal}
+	if slices.ContainsFunc(withEngines, func(goal string) bool { return o.only[goal] }) {
 		if err := enterOwnNetwork(); err != nil {
 			fmt.Fprintln(os.Stderr, "bench:", err)
 			os.Exit(1)
@@ -150,6 +156,8 @@ func measuringSteps() []measuringStep {
 		{[]string{backupGoal, backupRequestsGoal}, measureBackups},
 		{[]string{imagesGoal}, measureImages},
 		{[]string{composePlanGoal}, measureComposePlan},
+		{[]string{commandsGoal}, measureCommands},
+		{[]string{besideComposeGoal}, measureBesideCompose},
 		{[]string{workScaleInGoal}, measureWorkScaleIn},
 		{[]string{workDayGoal}, measureWorkDay},
 		{[]string{hpaGoal}, measureHPA},
@@ -201,6 +209,7 @@ func run(ctx context.Context, o options) error {
 	}
 	r.print(os.Stdout)
 	r.printGrowth(os.Stdout)
+	r.printCommands(os.Stdout)
 	if o.short {
 		return errors.Join(failed...)
 	}

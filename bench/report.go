@@ -17,6 +17,8 @@ type report struct {
 	Start time.Time `json:"start"`
 	Rows  []row     `json:"rows"`
 	Costs []cost    `json:"costs,omitempty"`
+	// Commands has the costs of commands at two sizes.
+	Commands []commandGrowth `json:"commands,omitempty"`
 	// Scalers has the scores beside the real HPA, which tools/hpaplot draws.
 	Scalers []seedScores `json:"scalers,omitempty"`
 }
