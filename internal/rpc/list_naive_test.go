@@ -65,7 +65,7 @@ func TestPagesAreThoseOfANaiveList(t *testing.T) {
 		for s := range f.Services().Len() {
 			for m := range f.Services().Get(s).Methods().Len() {
 				method := f.Services().Get(s).Methods().Get(m)
-				if method.Input().Fields().ByName("page_token") == nil {
+				if method.Input().Fields().ByName("page_token") == nil || method.Name() == "QueryCosts" { // a report without filter or order
 					continue
 				}
 				t.Run(string(method.Name()), func(t *testing.T) {

@@ -222,7 +222,7 @@ func outsideParts() []part {
 		}},
 		marked("manual", "mkdocs-material chromium node node-programs").watching("docs README.md"),
 		partOf("fuzz", fuzz).watching("internal/fsm cmd/asctl/manifest"),
-		partOf("benchmarks", makeStep("bench-short"), rig, "caddy postgres redis-server").watching("bench"),
+		partOf("benchmarks", makeStep("bench-short"), rig, "caddy docker-compose postgres redis-server").watching("bench"),
 		partOf("platforms", makeStep("release")).watching("go.mod tools/release.sh tools/build-static.sh"),
 	}
 }
