@@ -98,10 +98,10 @@ func (s groupSettings) apply(ctx context.Context, c *call, g *pb.Group) error {
 		return err
 	}
 	c.Remember(g, s.groupSpelling)
-	if s.isSent() {
-		endTrial(c, g)
+	if !s.isSent() {
+		return nil
 	}
-	return s.launchSource.apply(ctx, c, g)
+	return s.launchSource.makeOwn(ctx, c, g)
 }
 
 // applyZones sets the zones of the subnets, or else those that were sent. Zones that are sent back as they were described

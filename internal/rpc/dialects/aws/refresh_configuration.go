@@ -63,6 +63,28 @@ func endTrial(c *call, g *pb.Group) {
 	c.SetNote(g, trialDesired, "")
 }
 
+// noteTrial puts the configuration that the group names on trial, unless it is the own one.
+func noteTrial(c *call, g *pb.Group, own string) {
+	if desired := referenceText(g.GetConfiguration()); desired != own {
+		c.SetNote(g, trialOwn, own)
+		c.SetNote(g, trialDesired, desired)
+	}
+}
+
+// makeOwn gives the group the source as its own configuration. A running trial goes on if that has not changed: responses
+// show the own one, so programs send it back.
+func (s launchSource) makeOwn(ctx context.Context, c *call, g *pb.Group) error {
+	named := g.GetConfiguration()
+	endTrial(c, g)
+	own := referenceText(g.GetConfiguration())
+	err := s.apply(ctx, c, g)
+	if refreshRuns(g) && referenceText(g.GetConfiguration()) == own {
+		g.Configuration = named
+		noteTrial(c, g, own)
+	}
+	return err
+}
+
 // releaseTrial ends a failed trial in a write of its own. Natively a group holds back a rejected version until it names
 // another, so without this, an update to that very version would have no effect.
 func releaseTrial(ctx context.Context, c *call, group groupRequest) error {
@@ -86,9 +108,6 @@ func (d desiredConfiguration) begin(ctx context.Context, c *call, g *pb.Group) (
 		}
 	}
 	err = launchSource{LaunchTemplate: d.LaunchTemplate, MixedInstancesPolicy: d.MixedInstancesPolicy}.apply(ctx, c, g)
-	if desired := referenceText(g.GetConfiguration()); desired != own {
-		c.SetNote(g, trialOwn, own)
-		c.SetNote(g, trialDesired, desired)
-	}
+	noteTrial(c, g, own)
 	return err
 }

@@ -48,6 +48,20 @@ func TestAnUpdateToARejectedConfigurationTakesEffect(t *testing.T) {
 	f.wantTexts(f.describe("web"), "Version", "2", "1", "1")
 }
 
+// Programs such as Ansible send the group as they have read it, and a running refresh does not show there.
+func TestAnUpdateThatRepeatsTheOwnConfigurationLeavesARefreshItsResult(t *testing.T) {
+	f := newTrialFixture(t)
+	f.web("StartInstanceRefresh", refreshToTwo)
+	f.web("UpdateAutoScalingGroup", "MaxSize=7 LaunchTemplate.LaunchTemplateName=web LaunchTemplate.Version=1")
+	f.wantTexts(f.describe("web"), "Version", "1", "1", "1")
+	f.wantParts(f.settledRefresh(), "<Status>Successful<")
+	f.wantTexts(f.describe("web"), "Version", "2", "2", "2")
+	f.wantTexts(f.describe("web"), "MaxSize", "7")
+
+	f.web("UpdateAutoScalingGroup", "LaunchTemplate.LaunchTemplateName=web LaunchTemplate.Version=1")
+	f.wantTexts(f.describe("web"), "Version", "1", "2", "2")
+}
+
 func TestARejectedMixedPolicyDoesNotComeBack(t *testing.T) {
 	f := policyFixture{newGroupFixture(t)}
 	f.web("CreateAutoScalingGroup", "MinSize=0 MaxSize=8 DesiredCapacity=2 "+mixedWeb+mixedTypes)
