@@ -73,6 +73,10 @@ func metricsInUse(ctx context.Context, c *call) (map[string][]*pb.Metric, error)
 	add := func(owner string, m *pb.Metric) {
 		group := dialects.GroupOf(owner)
 		inUse[group] = append(inUse[group], m)
+		for _, input := range m.GetInputs() {
+			measured := c.Group(cmp.Or(input.GetGroup(), dialects.LastID(group)))
+			inUse[measured] = append(inUse[measured], &pb.Metric{Source: input.GetSource(), Name: input.GetName()})
+		}
 	}
 	for _, a := range alarms {
 		add(a.GetName(), a.GetMetric())

@@ -41,6 +41,12 @@ func TestListMetricsHasWhatCanBeRead(t *testing.T) {
 	f.watch("PutMetricAlarm", alarmBasics+alarmOfWeb+queue+"Statistic=Sum")
 	f.watch("PutMetricAlarm", strings.Replace(alarmBasics, "busy", "idle", 1)+alarmOfWeb+queue+"Statistic=Minimum")
 	f.wantTexts(list("Namespace=Shop"), "Value", "web", "mail")
+
+	f.putPolicy("queue", "PolicyType=TargetTrackingScaling T~TargetValue=100 C~Metrics.member.3.Id=e1 C~Metrics.member.3.Expression=m1/m2"+
+		mathMembers("C~", 1, "m1", "Math:Jobs:Average:AutoScalingGroupName:web")+
+		mathMembers("C~", 2, "m2", "Math:Slots:Average:AutoScalingGroupName:other"))
+	f.wantTexts(list("Namespace=Math"), "MetricName", "Jobs", "Slots")
+	f.wantTexts(list("Namespace=Math"), "Value", "web", "other")
 }
 
 func TestMetricStatisticsAreInTheUnitsOfAWS(t *testing.T) {
