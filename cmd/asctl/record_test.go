@@ -66,8 +66,10 @@ func TestApplyPrintsASecretOnlyToATerminal(t *testing.T) {
 		"signingSecret: whsec_planted", "secret whsec_planted", "secret: whsec_planted, timeout: soon",
 		`urlSecret: "http://me:planted@127.0.0.1:1/", timeout: soon`,
 	} {
-		if output := n.given(targetManifest("wrong", url+", "+mistake), false, "apply -f -"); strings.Contains(output, "planted") {
-			t.Errorf("%s:\n%s", mistake, output)
+		for _, line := range []string{"apply -f -", "diff -f -"} {
+			if output := n.given(targetManifest("wrong", url+", "+mistake), false, line); strings.Contains(output, "planted") {
+				t.Errorf("%s with %s:\n%s", line, mistake, output)
+			}
 		}
 	}
 

@@ -109,9 +109,15 @@ func (d *Document) Diff(current proto.Message) (string, error) {
 
 // withoutSecret replaces the secret, since diffs end up in the logs of builds.
 func withoutSecret(m proto.Message) proto.Message {
-	if t, ok := m.(*pb.NotificationTarget); ok && t.GetWebhook().GetSecret() != "" {
-		t.GetWebhook().Secret = "(not shown)"
+	t, _ := m.(*pb.NotificationTarget)
+	webhook := t.GetWebhook()
+	if webhook == nil {
+		return m
 	}
+	if webhook.Secret != "" {
+		webhook.Secret = "(not shown)"
+	}
+	webhook.SigningSecret = hideSecrets(webhook.SigningSecret) // the value may stand in the place of the id
 	return m
 }
 
