@@ -44,6 +44,14 @@ shop       web    2027-01  12.50    12.50     -      -
 	}
 }
 
+func TestCostAsCSVCanLeaveOutItsHeader(t *testing.T) {
+	var asked proto.Message
+	r := onTerminal(t, withCosts(&asked), "", nil, "cost", "-o", "csv", "--no-headers")
+	if r.code != 0 || !strings.HasPrefix(r.out.String(), "default,hosts,") {
+		t.Errorf("exit code %d:\n%s%s", r.code, r.out.String(), r.err.String())
+	}
+}
+
 func TestCostAsCSVHasAllDigitsAndNoFormula(t *testing.T) {
 	var asked proto.Message
 	r := onTerminal(t, withCosts(&asked), "", nil, "cost", "web", "--by", "day", "--since", "2027-01-01", "--until", "2d", "-o", "csv")

@@ -106,7 +106,11 @@ func listCosts(ctx context.Context, c *call) error {
 	case c.AsDocument():
 		return c.Printer().List(all, rows, nil)
 	case c.Flags.Format == costCSV:
-		return writeCostCSV(c.Out, output.Rows(rows, costColumns(r.Period, -1), true, c.Now()))
+		cells := output.Rows(rows, costColumns(r.Period, -1), true, c.Now())
+		if c.Flags.NoHeaders {
+			cells = cells[1:]
+		}
+		return writeCostCSV(c.Out, cells)
 	case len(rows) == 0:
 		c.Note("no machines found in this time")
 		return nil
