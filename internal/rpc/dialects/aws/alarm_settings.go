@@ -51,10 +51,14 @@ func (s alarmSettings) target(ctx context.Context, c *call) (*pb.Group, []*pb.Ru
 	if err != nil {
 		return nil, nil, err
 	}
-	if _, _, err := s.metric(group); err != nil {
+	m, _, err := s.metric(group)
+	if err != nil {
 		return nil, nil, err
 	}
 	g, err := findGroup(ctx, c, group)
+	if err == nil && len(rules) > 0 {
+		err = latencyCheckScaling(ctx, c, g, m)
+	}
 	return g, rules, err
 }
 

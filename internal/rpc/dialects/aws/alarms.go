@@ -87,14 +87,21 @@ type alarmDescription struct {
 
 // alarmStateOf counts missing datapoints as good ones if the alarm asks for that. They never breach natively either, so both
 // states act alike. An alarm that AS does not evaluate, or whose metric it cannot measure, is never shown as OK.
-func alarmStateOf(c *call, a *pb.AlarmTask) pb.AlarmTask_State {
+func alarmStateOf(ctx context.Context, c *call, a *pb.AlarmTask, views groupViews) (pb.AlarmTask_State, error) {
 	var sent struct{ TreatMissingData string }
 	c.Recall(a, &sent)
 	isWatched := a.GetEnabled() && !strings.HasPrefix(a.GetMetric().GetName(), metricUnmeasured)
-	if isWatched && a.GetState() == pb.AlarmTask_INSUFFICIENT_DATA && strings.EqualFold(sent.TreatMissingData, "notBreaching") {
-		return pb.AlarmTask_OK
+	if !isWatched || a.GetState() != pb.AlarmTask_INSUFFICIENT_DATA || !strings.EqualFold(sent.TreatMissingData, "notBreaching") {
+		return a.GetState(), nil
 	}
-	return a.GetState()
+	g, err := views.of(ctx, c, a.GetName())
+	if err != nil {
+		return a.GetState(), err
+	}
+	if isMissing, err := latencyIsMissing(ctx, c, g.Group, a.GetMetric()); isMissing || err != nil {
+		return a.GetState(), err
+	}
+	return pb.AlarmTask_OK, nil
 }
 
 type alarmQuery struct {
@@ -120,7 +127,10 @@ func (q alarmQuery) selected(ctx context.Context, c *call) (rows []alarmDescript
 		if !selects(q.AlarmNames, name) || !strings.HasPrefix(name, q.AlarmNamePrefix) {
 			continue
 		}
-		shown := alarmStateOf(c, a)
+		shown, err := alarmStateOf(ctx, c, a, views)
+		if err != nil {
+			return nil, err
+		}
 		if cmp.Or(state, shown) != shown {
 			continue
 		}

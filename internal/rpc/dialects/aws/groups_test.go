@@ -24,9 +24,9 @@ const (
 // groupFixture has the launch template "web".
 type groupFixture struct{ *fixture }
 
-func newGroupFixture(t *testing.T) groupFixture {
+func newGroupFixture(t *testing.T, configure ...func(*rpctest.Config)) groupFixture {
 	t.Helper()
-	f := groupFixture{newFixture(t)}
+	f := groupFixture{newFixture(t, configure...)}
 	rpctest.OK[*pb.Configuration](t)(f.api.CreateConfiguration(t.Context(), &pb.CreateConfigurationRequest{
 		Parent: rpctest.Namespace, ConfigurationId: "web", Configuration: rpctest.SimConfiguration(),
 	}))

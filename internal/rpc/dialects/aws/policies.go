@@ -100,7 +100,10 @@ func putPolicy(ctx context.Context, c *call, in struct {
 		return policyResult{}, err
 	}
 	r, err := dialects.Put(ctx, c, g.GetName(), in.PolicyName, func(r *pb.Rule) error {
-		if err := in.write(c, r, in.AutoScalingGroupName); err != nil || r.GetName() == "" || r.GetStep() == nil {
+		if err := in.write(c, r, in.AutoScalingGroupName); err != nil {
+			return err
+		}
+		if err := latencyCheckScaling(ctx, c, g, r.GetTargetTracking().GetMetric()); err != nil || r.GetName() == "" || r.GetStep() == nil {
 			return err
 		}
 		alarms, err := dialects.All[*pb.AlarmTask](ctx, c, g.GetName(), "")

@@ -1,6 +1,7 @@
 package aws
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -26,7 +27,9 @@ func (p *refreshPreferences) alarms() []string {
 func (p *refreshPreferences) checkAlarms(ctx context.Context, c *call, g *pb.Group) error {
 	const member = "Preferences.AlarmSpecification.Alarms"
 	for _, name := range groupUnique(p.alarms()) {
-		switch a, err := dialects.Find[*pb.AlarmTask](ctx, c, g.GetName(), name); {
+		a, err := dialects.Find[*pb.AlarmTask](ctx, c, g.GetName(), name)
+		lacksLatency, poolsErr := latencyIsMissing(ctx, c, g, a.GetMetric())
+		switch err := cmp.Or(err, poolsErr); {
 		case dialects.Is(err, autoscaling.NotFound):
 			return dialects.Refuse(member, "has %.255q, which is no alarm of this group", name)
 		case err != nil:
@@ -37,6 +40,8 @@ func (p *refreshPreferences) checkAlarms(ctx context.Context, c *call, g *pb.Gro
 			return dialects.Refuse(member, "has %q, which is not evaluated, since ActionsEnabled is false", name)
 		case strings.HasPrefix(a.GetMetric().GetName(), metricUnmeasured):
 			return dialects.Refuse(member, "has %q, whose metric is not measured", name)
+		case lacksLatency:
+			return dialects.Refuse(member, "has %q, whose metric is not measured: %s", name, latencyLack)
 		}
 	}
 	return nil
