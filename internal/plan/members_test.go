@@ -129,6 +129,7 @@ func TestListingsOfAttachedMachines(t *testing.T) {
 		}
 	}
 	ours := providers.Machine{ID: "m-1", Instance: string(i.ID), State: providers.MachineRunning, Addresses: []string{"10.9.0.1"}}
+	ours.Type = "large"
 	facts, _ := compare(4*time.Minute, ours)
 	if len(facts) != 1 {
 		t.Fatalf("%d facts of a machine that bears our mark, want 1", len(facts))
@@ -136,6 +137,9 @@ func TestListingsOfAttachedMachines(t *testing.T) {
 	w.Write(facts[0])
 	if i = w.View().Instance(group, i.ID); i.State != autoscaling.InService || !i.Adopted || i.Addresses[0] != "10.9.0.1" {
 		t.Fatalf("it is %s, adopted %t, at %v", i.State, i.Adopted, i.Addresses)
+	}
+	if i.InstanceType != "large" {
+		t.Errorf("it has the type %q, and so not the price of its machine", i.InstanceType)
 	}
 	if facts, _ = compare(5*time.Minute, ours); len(facts) != 0 {
 		t.Errorf("%d facts of what is known", len(facts))

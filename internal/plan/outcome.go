@@ -246,7 +246,7 @@ func machineReport(i *autoscaling.Instance, m providers.Machine) reports.Machine
 	return reports.Machine{
 		Group: i.Group, Instance: i.ID, MachineID: m.ID, Addresses: m.Addresses, CreateTime: autoscaling.TimeOf(m.CreateTime),
 		MinUptime: m.MinUptime, Published: publishedOf(&m), Check: machineChecks[m.Check], CheckMessage: note.Text(m.Message),
-		ImageID: m.ImageID, ImageDigest: m.ImageDigest, ImageGone: m.ImageGone, Killed: m.Killed,
+		ImageID: m.ImageID, ImageDigest: m.ImageDigest, ImageGone: m.ImageGone, Killed: m.Killed, Type: m.Type,
 	}
 }
 

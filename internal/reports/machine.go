@@ -17,6 +17,8 @@ type Machine struct {
 	// Check is the result of the platform's own check, and CheckMessage why that fails.
 	Check        autoscaling.MachineCheck
 	CheckMessage note.Note
+	// Type is the instance type, if the provider says it.
+	Type string
 	// CreateTime is the provider's; 0: it did not say.
 	CreateTime autoscaling.Time
 	// MinUptime is how long the machine has to run before its instance may enter service,

@@ -21,6 +21,9 @@ func RecordMachineAdopted(tx *fsm.Tx, r Machine) {
 	if r.CreateTime != 0 {
 		c.MachineCreateTime = r.CreateTime
 	}
+	if r.Type != "" { // which has its price
+		c.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.InstanceType = r.Type })
+	}
 	tx.DeleteReleased(c.Provider, c.MachineID)
 	if o := tx.OrphanedMachine(c.Provider, c.MachineID); o != nil {
 		tx.DeleteOrphan(o.Provider, o.Instance)
