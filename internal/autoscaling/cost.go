@@ -44,9 +44,15 @@ func (i *Instance) HasOwnMachine() bool {
 	return i.HasMachine() && !i.RunsInInstance() && !i.IsBackup()
 }
 
-// CostSoFar returns what the instance's machine has cost by the second, since it has belonged to the instance.
+// CostSoFar returns what the instance's machine has cost by the second, since it has belonged to the instance. The
+// billing period in which a machine is attached was paid before, so its rest is taken off.
 func (c Catalog) CostSoFar(i *Instance, now Time) Cost {
-	return c.Type(i.InstanceType, i.Zone).HourlyCost(1).Over(max(i.CreateTime, i.MachineCreateTime), now)
+	since := max(i.CreateTime, i.MachineCreateTime)
+	cost := c.Type(i.InstanceType, i.Zone).HourlyCost(1).Over(since, now)
+	if i.Origin == OriginAttached {
+		cost.Amount -= c.Prepaid(i, since).Amount
+	}
+	return cost
 }
 
 // Prepaid returns the price of the rest of the machine's billing period. A period that would begin now has not begun.
@@ -54,7 +60,7 @@ func (c Catalog) Prepaid(i *Instance, now Time) Cost {
 	return Cost{Amount: c.HourlyPrice(i)}.Over(now, c.PaidUntil(i, now-1))
 }
 
-// Settlement returns what to add for a machine that was deleted at a time, and has been counted until now. It is
+// Settlement returns what to add for a machine that was deleted or released at a time, and has been counted until now. It is
 // negative if that was too long, but takes back nothing from before the day of now.
 func (c Catalog) Settlement(i *Instance, deleted, now Time) Cost {
 	end := max(deleted, now.Truncate(CostDayLength))

@@ -72,7 +72,7 @@ func (tx *Tx) trimCosts(group autoscaling.GroupPath, currency string) *autoscali
 }
 
 // charge returns what a change of an instance costs besides the hourly cost of its machine: the time before the
-// machine was recorded, and the rest of the billing period in which it was deleted. before may be nil.
+// machine was recorded, and the rest of the billing period in which it left. before may be nil.
 func (b *Batch) charge(catalog autoscaling.Catalog, before, after *autoscaling.Instance) (cost autoscaling.Cost) {
 	if before != nil && before.State.Final() {
 		return cost
@@ -80,7 +80,7 @@ func (b *Batch) charge(catalog autoscaling.Catalog, before, after *autoscaling.I
 	if before == nil || !before.HasOwnMachine() {
 		cost = catalog.CostSoFar(after, b.now)
 	}
-	if after.State == autoscaling.Terminated {
+	if after.State.Final() {
 		cost = cost.Plus(catalog.Settlement(after, b.deletionTime(before), b.now))
 	}
 	return cost

@@ -45,7 +45,7 @@ func (r Reader) HourlyCosts(group autoscaling.UID) Costs {
 }
 
 // Prepaid returns what the rest of the running billing periods costs, for the group's machines of one currency. The
-// group's CostDays get that only when a machine is deleted.
+// group's CostDays get that only when a machine leaves.
 func (r Reader) Prepaid(group autoscaling.UID, currency string, now autoscaling.Time) (sum autoscaling.Cost) {
 	hasPeriods := func(m machineCount) bool { return r.Catalog(m.provider).BillingPeriod > 0 }
 	if !slices.ContainsFunc(r.shard(group).machines, hasPeriods) {

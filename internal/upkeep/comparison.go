@@ -157,9 +157,6 @@ func (c *Comparison) adopt(tx *fsm.Tx, hold *autoscaling.Hold) {
 			lifecycle.EndRestartableMachine(tx, group, id, note.MachineEnded(""))
 			continue
 		}
-		if keptVolumeRecords(hold) { // and so the costs
-			forgetBillingPeriod(tx, group, id)
-		}
 		lifecycle.EndMachine(tx, group, id, true, "")
 	}
 	if len(c.Unknown)+len(c.Ahead)+len(c.Resumed) > 0 {
@@ -173,13 +170,4 @@ func (c *Comparison) adopt(tx *fsm.Tx, hold *autoscaling.Hold) {
 		lifecycle.RecordWarmed(tx, group, parked)
 	}
 	setStandIns(tx, group, slices.Concat(c.Ahead, unknown))
-}
-
-// forgetBillingPeriod is for an instance whose machine was deleted after the snapshot. The running cluster has charged the
-// rest of its period then, and a machine without a time of creation has no periods.
-func forgetBillingPeriod(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID) {
-	tx.ChangeInstance(group, id, func(i *autoscaling.Instance) bool {
-		i.MachineCreateTime = 0
-		return !i.State.Final()
-	})
 }

@@ -31,6 +31,7 @@ func Restore(saved fsm.View) fsm.Replacement {
 		d.KeepAccounts(running)
 		holdRecords(d, hold.Why)
 		d.Do(func(tx *fsm.Tx) { unjoinRemovedHosts(tx, running) })
+		d.KeepPrepaid(running)
 		return d.View(), func(tx *fsm.Tx) error {
 			own := *tx.Cluster()
 			own.HostGroups = c.HostGroups
@@ -114,6 +115,7 @@ func ConfirmRestore(adopt bool, listed Listed) fsm.Replacement {
 				})
 			})
 		}
+		d.KeepPrepaid(held)
 		confirmed := d.View()
 		return confirmed, func(tx *fsm.Tx) error {
 			for home := range confirmed.VolumeHomes() { // a replacement keeps those of the running state
