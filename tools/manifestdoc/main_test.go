@@ -89,6 +89,7 @@ func TestTheServerAgreesWithThePage(t *testing.T) {
 		"redis-password", "jobs-dsn", "source-url", "source-login", "source-token", "smtp"} {
 		must(t, n.asctl("user:password", "secret", "set", secret))
 	}
+	must(t, n.asctl("whsec_YW4gZXhhbXBsZSwgbm90IGEgc2VjcmV0IQ==", "secret", "set", "team-signing"))
 	must(t, n.asctl(pauseGroups(examples), "apply", "-f", "-"))
 
 	comments, err := readComments(repository)
