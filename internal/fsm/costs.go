@@ -97,3 +97,29 @@ func (b *Batch) deletionTime(i *autoscaling.Instance) autoscaling.Time {
 	}
 	return min(b.handover, b.now)
 }
+
+// KeepPrepaid makes each group's cost the same as in the state that the draft replaces. A cost includes the running
+// billing periods of the group's machines, and those of the draft may be others.
+func (d *Draft) KeepPrepaid(replaced View) {
+	d.Do(func(tx *Tx) {
+		now := tx.Now()
+		for days := range replaced.CostDays("", "") {
+			last := *days[len(days)-1]
+			difference := replaced.prepaidAmount(&last, now) - tx.prepaidAmount(&last, now)
+			if difference == 0 {
+				continue
+			}
+			last.Spent = last.SpentOnDayOf(now).Plus(autoscaling.Cost{Amount: difference})
+			last.Time = now
+			tx.put(kindCost, &last)
+		}
+	})
+}
+
+func (r Reader) prepaidAmount(of *autoscaling.CostDay, now autoscaling.Time) float64 {
+	g := r.GroupByID(of.Group.Split())
+	if g == nil {
+		return 0
+	}
+	return r.Prepaid(g.UID, of.Currency, now).Amount
+}
