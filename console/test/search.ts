@@ -31,36 +31,36 @@ async function inNamespace(namespace: string, ...documents: [kind: string, name:
 
 describe("the server searches", () => {
   test("the events of exactly one group, behind 500 others, and page by page", async () => {
-    const [id = ""] = await newGroup("shop", 1);
-    await cluster.apply(manifest("Group", "shop-admin", empty));
-    await inNamespace("staging", ["Configuration", "app", { provider: "sim" }], ["Group", "shop", empty]);
-    const change = (n: number) => cluster.api(`namespaces/default/groups/shop-admin:${n % 2 ? "resume" : "pause"}`, {});
+    const [id = ""] = await newGroup("mart", 1);
+    await cluster.apply(manifest("Group", "mart-admin", empty));
+    await inNamespace("staging", ["Configuration", "app", { provider: "sim" }], ["Group", "mart", empty]);
+    const change = (n: number) => cluster.api(`namespaces/default/groups/mart-admin:${n % 2 ? "resume" : "pause"}`, {});
     for (let n = 0; n < 510; n++) await change(n);
 
-    const page = await open("default/groups/shop");
+    const page = await open("default/groups/mart");
     await page.getByRole("navigation", { name: "Group" }).getByRole("link", { name: "Events" }).click();
     await page.mouse.move(0, 0);
     const groups = async () => [...new Set((await cells(table(page, "Events"), "Group")).flat())].sort();
-    await expect.poll(groups).toEqual(["shop"]);
-    expect(await cells(table(page, "Events"), "Group")).toHaveLength((await cluster.events("shop")).length - 1);
+    await expect.poll(groups).toEqual(["mart"]);
+    expect(await cells(table(page, "Events"), "Group")).toHaveLength((await cluster.events("mart")).length - 1);
     await fits(page, "events");
     await page.setViewportSize({ width: 400, height: 900 });
     await shows(
       table(page, "Events"),
-      new RegExp(`shop instance state ${id} In service.*shop activity started activity \\d+`),
+      new RegExp(`mart instance state ${id} In service.*mart activity started activity \\d+`),
     );
     await page.setViewportSize({ width: 1280, height: 900 });
 
     const filter = page.getByRole("searchbox");
-    await filter.fill("staging/shop");
-    await expect.poll(groups).toEqual(["staging/shop"]);
-    await filter.fill("Shop ");
-    await expect.poll(groups).toEqual(["shop", "staging/shop"]);
-    for (const nothing of ["sho", "a/b/c", "ü?&"]) {
+    await filter.fill("staging/mart");
+    await expect.poll(groups).toEqual(["staging/mart"]);
+    await filter.fill("Mart ");
+    await expect.poll(groups).toEqual(["mart", "staging/mart"]);
+    for (const nothing of ["mar", "a/b/c", "ü?&"]) {
       await filter.fill(nothing);
       await shows(page.getByRole("main"), "No event matches");
-      await filter.fill("shop-admin");
-      await expect.poll(groups).toEqual(["shop-admin"]);
+      await filter.fill("mart-admin");
+      await expect.poll(groups).toEqual(["mart-admin"]);
     }
 
     await page.getByLabel("Type").selectOption("GROUP_PAUSED");
