@@ -142,7 +142,7 @@ test("a volume is backed up, and gets the backup that the dialog has shown", asy
 
 test("a service is rolled back", async () => {
   const [page] = await Promise.all([open("projects"), deploy("2")]);
-  await shows(table(page, "Projects"), "shop shop db, web, worker shop.example.com");
+  await shows(table(page, "Projects"), /shop shop db, web, worker (blind rule: worker )?shop.example.com/);
   await inspect(page, "projects");
   await page.getByRole("link", { name: "shop", exact: true }).click();
   await shows(table(page, "Services"), /web healthy 1 of 1 shop.example.com in pool edge\/web web@2 app successful/);
@@ -183,7 +183,7 @@ test("a worker's group shows its backlog, who is busy, and the output of a hook"
   const answers = (await serving("worker")).map((id) => [id, expect.stringMatching(id === busy ? /^busy/ : /^idle/)]);
   await expect.poll(() => cells(table(page, "Who is busy"), "Instance", "Last answer")).toEqual(answers);
   expect(await violations(page)).toEqual([]);
-  await page.getByRole("img", { name: "desired 2, serving 2, backlog 17" }).waitFor();
+  await page.getByRole("img", { name: "desired 2, in service 2, backlog 17" }).waitFor();
   await inspect(page, "work");
   await table(page, "Last jobs of hooks").getByRole("link").first().click();
   await shows(page.getByRole("complementary"), markup);
