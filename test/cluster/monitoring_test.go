@@ -70,8 +70,11 @@ func promQL(address, expression string) (values []float64, _ error) {
 		Error string
 		Data  struct{ Result []struct{ Value [2]any } }
 	}
-	if err := json.NewDecoder(response.Body).Decode(&body); err != nil || body.Error != "" {
-		return nil, fmt.Errorf("%s: %v %s", expression, err, body.Error)
+	if err := json.NewDecoder(response.Body).Decode(&body); err != nil {
+		return nil, fmt.Errorf("%s: %w", expression, err)
+	}
+	if body.Error != "" {
+		return nil, fmt.Errorf("%s: %s", expression, body.Error)
 	}
 	for _, series := range body.Data.Result {
 		value, _ := strconv.ParseFloat(series.Value[1].(string), 64)

@@ -76,8 +76,6 @@ type templatePlacement struct {
 	PartitionNumber    int32  `as:"omitempty" keep:"PlacementGroup"`
 }
 
-type ec2Placement struct{ AvailabilityZone, Tenancy string }
-
 type templateHostnames struct {
 	HostnameType                                                  string
 	EnableResourceNameDnsARecord, EnableResourceNameDnsAAAARecord *bool
