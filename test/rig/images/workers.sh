@@ -12,6 +12,7 @@ printf '#!/usr/bin/python3\nfrom rq.cli import main\nmain()\n' >bin/rq
 printf '#!/usr/bin/python3\nfrom celery.__main__ import main\nmain()\n' >bin/celery
 chmod +x bin/rq bin/celery
 copy --exclude rdoc usr/bin/ruby usr/bin/sidekiq usr/lib/ruby "usr/lib/$(uname -m)-linux-gnu/ruby" usr/share/rubygems-integration/all
+test -x usr/bin/sidekiq # copy skips what this computer lacks, and the cache would keep such an image
 ln -s dash bin/sh
 settings <<END
 {"Env": ["PATH=/usr/local/bin:/usr/bin"], "WorkingDir": "/app"}
