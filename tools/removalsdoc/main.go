@@ -1,17 +1,13 @@
 // Command removalsdoc writes docs/reference/removals.md into a directory. It runs at the root of the repository.
-// The cells come from the table of package disruption, and the meanings from the comments of its constants.
+// The cells come from the table of package disruption, and all that names them for users from words.yaml.
 package main
 
 import (
 	_ "embed"
-	"errors"
 	"fmt"
-	"go/ast"
-	"go/parser"
-	"go/token"
 	"os"
 	"path/filepath"
-	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/asctl/as/internal/disruption"
@@ -19,6 +15,9 @@ import (
 
 //go:embed removals.md.tmpl
 var layout string
+
+//go:embed words.yaml
+var wordsFile string
 
 func main() {
 	if len(os.Args) != 2 {
@@ -32,74 +31,56 @@ func main() {
 }
 
 func write(directory string) error {
-	holds, holdsErr := constants("hold.go")
-	actions, actionsErr := constants("policy.go")
-	causes, causesErr := constants("cause.go")
-	if err := errors.Join(holdsErr, actionsErr, causesErr); err != nil {
+	code, err := readSource(os.DirFS("."))
+	if err != nil {
 		return err
 	}
-	page := fmt.Appendf(nil, layout, cells(causes, holds, actions), meanings(holds), meanings(actions), meanings(causes))
-	return os.WriteFile(filepath.Join(directory, "removals.md"), page, 0o644)
-}
-
-// constant is a hold, an action or a cause.
-type constant struct {
-	name    string // in words, such as "scale in"
-	meaning string // its comment, without the name
-}
-
-var capital = regexp.MustCompile(`\B[A-Z]`)
-
-// constants returns the commented constants of the file's first block, in their order.
-func constants(file string) (found []constant, _ error) {
-	parsed, err := parser.ParseFile(token.NewFileSet(), "internal/disruption/"+file, nil, parser.ParseComments)
+	text, err := page(code, wordsFile)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	for _, declaration := range parsed.Decls {
-		block, ok := declaration.(*ast.GenDecl)
-		if !ok || block.Tok != token.CONST {
-			continue
-		}
-		for _, spec := range block.Specs {
-			value, ok := spec.(*ast.ValueSpec)
-			if !ok || value.Doc == nil {
-				break // counts and sets follow
-			}
-			name := value.Names[0].Name
-			comment := strings.Join(strings.Fields(value.Doc.Text()), " ")
-			found = append(found, constant{
-				name:    strings.ToLower(capital.ReplaceAllString(name, " $0")),
-				meaning: strings.TrimPrefix(comment, name+" "),
-			})
-		}
-		return found, nil
-	}
-	return nil, fmt.Errorf("%s has no constants", file)
+	return os.WriteFile(filepath.Join(directory, "removals.md"), []byte(text), 0o644)
 }
 
-func cells(causes, holds, actions []constant) string {
-	header := []string{"Cause"}
-	for _, hold := range holds {
-		header = append(header, hold.name)
+func page(code source, wordsYAML string) (string, error) {
+	w, err := readWords(wordsYAML, code)
+	if err != nil {
+		return "", fmt.Errorf("tools/removalsdoc/words.yaml: %w", err)
 	}
-	table := row(header) + "|" + strings.Repeat("---|", len(header)) + "\n"
-	for n, cause := range causes {
-		line := []string{"**" + cause.name + "**"}
-		for _, action := range disruption.Cause(n).Actions() { //nolint:gosec // there are few causes
-			line = append(line, actions[action].name)
-		}
-		table += row(line)
+	var sections []string
+	for _, t := range w.Topics {
+		sections = append(sections, section(t, w, code.causes))
 	}
-	return table
+	return fmt.Sprintf(layout, meanings(w.Actions), meanings(w.Holds), strings.Join(sections, "\n")), nil
 }
 
-func row(cells []string) string { return "| " + strings.Join(cells, " | ") + " |\n" }
-
-func meanings(all []constant) string {
+func meanings(terms []term) string {
 	var list strings.Builder
-	for _, c := range all {
-		fmt.Fprintf(&list, "- **%s** %s\n", c.name, c.meaning)
+	for _, t := range terms {
+		fmt.Fprintf(&list, "- **%s**: %s\n", t.Word, t.Meaning)
 	}
 	return list.String()
 }
+
+// section returns the topic's heading, table and notes.
+func section(t topic, w words, causes []string) string {
+	header := []string{"What you did or saw"}
+	for _, hold := range w.Holds {
+		header = append(header, hold.Word)
+	}
+	var text strings.Builder
+	fmt.Fprintf(&text, "### %s\n\n%s|%s\n", t.Title, row(header), strings.Repeat("---|", len(header)))
+	for _, c := range t.Causes {
+		cells := []string{c.label()}
+		for _, action := range disruption.Cause(slices.Index(causes, c.Constant)).Actions() { //nolint:gosec // there are few causes
+			cells = append(cells, w.Actions[action].Word)
+		}
+		text.WriteString(row(cells))
+	}
+	if t.Notes != "" {
+		text.WriteString("\n" + t.Notes)
+	}
+	return text.String()
+}
+
+func row(cells []string) string { return "| " + strings.Join(cells, " | ") + " |\n" }
