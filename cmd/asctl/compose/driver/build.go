@@ -44,12 +44,12 @@ func (p *project) checkBeforeBuild(ctx context.Context) error {
 const buildPatience = 10 * time.Minute
 
 func (p *project) lockBuilds(ctx context.Context) (unlock func()) {
-	patience := cmp.Or(p.Flags.Timeout, buildPatience)
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	timeout := cmp.Or(p.Flags.Timeout, buildPatience)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	name := cmp.Or(p.model.WrittenName, p.model.Name)
 	return p.Docker().LockBuilds(ctx, name, func() {
-		p.Note("waiting up to %s for another build of project %s on this computer, to use its cache", patience, name)
+		p.Note("waiting up to %s for another build of project %s on this computer, to use its cache", timeout, name)
 	})
 }
 

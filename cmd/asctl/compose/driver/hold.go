@@ -37,8 +37,8 @@ type hold struct {
 func (q *sequence) isHeld(ctx context.Context, o apply.Operation) (bool, error) {
 	reason, hasJob, err := q.findObstacle(ctx, o)
 	h := q.holds[o.Service]
-	patience := min(outagePatience, cmp.Or(q.Flags.Timeout, outagePatience))
-	if h != nil && app.ExitCode(err) == app.ExitUnavailable && q.Now().Sub(h.busy) < patience {
+	timeout := min(outagePatience, cmp.Or(q.Flags.Timeout, outagePatience))
+	if h != nil && app.ExitCode(err) == app.ExitUnavailable && q.Now().Sub(h.busy) < timeout {
 		return true, nil
 	}
 	if err != nil || reason == "" {
