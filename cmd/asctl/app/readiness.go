@@ -4,71 +4,78 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
+	"math"
+	"time"
 
-	"github.com/asctl/as/cmd/asctl/output"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/asctl/as/cmd/asctl/client"
 	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// Readiness follows a group until others can use it and, with --wait, it runs only the version that it names. No check
-// blocks, so that one loop can follow several groups.
+// Goal is what a command asks of a group. The fields are those of ExplainGroupRequest.
+type Goal struct {
+	// Demand follows from the group if it is unset.
+	Demand  pb.Readiness_Demand
+	Size    int32
+	Applied bool
+	Rule    string
+}
+
+// An explanation reads all instances of a group. So a wait pauses for a multiple of the time that the last one took.
+const (
+	explainPauseFactor = 10
+	maxExplainPause    = 5 * time.Second
+)
+
+// lastReadTimeout is how long the read of a verdict may outlast --timeout.
+const lastReadTimeout = 5 * time.Second
+
+// future stands for the server's present time, which asctl does not know.
+var future = &timestamppb.Timestamp{Seconds: math.MaxUint32}
+
+// Readiness follows the server's verdict on a group, for all commands that wait for one. It owns their time limits.
 type Readiness struct {
-	*readyCheck
-	// job is the last preDeploy job that was seen unfinished.
-	job        string
+	app   *App
+	group string
+	goal  Goal
+	// start is when the wait began, and outage when the cluster ceased to respond.
+	start, outage time.Time
+	// deployed is when a refresh or a preDeploy job was last seen. They have time limits of their own.
+	deployed time.Time
+	// troubled is when the present trouble was first seen, by the server's clock. It is nil without trouble.
+	troubled   *timestamppb.Timestamp
 	hasStalled bool
-	// old has the activities that had ended at the first check. It is nil before that.
-	old map[string]bool
-	// refresh is the one that is waited for, or nil.
-	refresh *pb.Refresh
-	// warned has the warnings that were printed.
-	warned map[string]bool
+	// failed is the instance whose launch has failed last, and excused the one that had when Excuse was last called.
+	failed, excused string
+	// last is the newest verdict, which stands until next unless the group's outline changes.
+	last    verdict
+	next    time.Time
+	outline string
+
+	warnings *warnings
+	// job is the last preDeploy job that was seen unfinished, and told identifies the reason that was printed last.
+	job, told string
 }
 
-// Progress is the result of a check of a Readiness.
-type Progress struct {
-	Ready bool
-	// Version is the one that a ready group launches.
-	Version *pb.VersionReference
-	// Usable reports that the groups which depend on it can start. That may be before it is ready.
-	Usable bool
-	// Failing reports that the deploy has failed, and its rollback is still to end.
-	Failing bool
-	// Untried reports that it has no worker that could answer its busy check, and Unanswered that it has failed for
-	// lack of an answer.
-	Untried, Unanswered bool
-	// Reason is what the group waits for. It may be empty.
-	Reason string
-	// Summary says in a few words how far its refresh is. It is empty if there is none, or a job comes first.
-	Summary string
-	// AwaitsJob reports that it waits for its preDeploy job. Job is the job's id once it has one, and JobDelay what
-	// keeps it from starting, if anything.
-	AwaitsJob bool
-	Job       string
-	JobDelay  string
-}
-
-// FollowReadiness begins to follow the group with the full name.
+// FollowReadiness follows the group with the full name until others can use it and, with --wait, it runs only the version
+// that it names. No check blocks, so that one loop can follow several groups.
 func (a *App) FollowReadiness(group string) *Readiness {
 	goal := Goal{Demand: pb.Readiness_NAMES, Applied: true}
 	if a.Flags.Wait {
 		goal.Demand = pb.Readiness_VERSION
 	}
-	return &Readiness{readyCheck: a.checkOf(group, goal), warned: map[string]bool{}}
+	return a.follow(group, goal)
+}
+
+func (a *App) follow(group string, goal Goal) *Readiness {
+	now := a.Now()
+	return &Readiness{app: a, group: group, goal: goal, start: now, deployed: now, warnings: a.warningsOf(group)}
 }
 
 // AskFor says that the command has set the group's size, so that its minimum will not do.
 func (r *Readiness) AskFor(size int32) { r.goal.Size = size }
-
-// FollowWarnings returns a function that prints the warnings of the group's activities that had not ended before this call.
-// It is for a wait that reads only the group, which works without them.
-func (a *App) FollowWarnings(ctx context.Context, group string) (show func()) {
-	r := a.FollowReadiness(group)
-	show = func() { r.activities(ctx) }
-	show()
-	return show
-}
 
 // HasStalled reports whether the group has had trouble of its own at some time of the wait, such as a failed launch.
 func (r *Readiness) HasStalled() bool { return r.hasStalled }
@@ -91,150 +98,121 @@ func (r *Readiness) Restart() {
 	r.troubled = nil
 }
 
-// Check reads the group. An error means that the group will not be ready, or has not been in time. A group that was
-// ready may be checked again, which starts another wait.
-func (r *Readiness) Check(ctx context.Context) (Progress, error) {
-	v, err := r.poll(ctx)
-	if err != nil || v.group == nil {
-		return Progress{Reason: v.reason}, err
+func (r *Readiness) timeout() time.Duration { return cmp.Or(r.app.Flags.Timeout, waitPatience) }
+
+// await polls until the group is ready. show gets each other verdict, and its error ends the wait.
+func (r *Readiness) await(ctx context.Context, show func(context.Context, verdict) error) (verdict, error) {
+	for { // show ends a wait that is late
+		v, err := r.poll(ctx)
+		if err != nil || v.ready {
+			return v, err
+		}
+		if v.group != nil {
+			err = show(ctx, v)
+		}
+		if err == nil {
+			err = client.Sleep(ctx, PollInterval)
+		}
+		if err != nil {
+			return v, err
+		}
 	}
-	if r.old == nil { // after the first check, the caller may start other services, and could not excuse this one meanwhile
+}
+
+// poll returns the group with its verdict. It outlasts elections and restarts that take longer than a call may.
+func (r *Readiness) poll(ctx context.Context) (verdict, error) {
+	isNewWait := r.last.ready
+	reading, cancel := r.limitRead(ctx)
+	defer cancel()
+	v, err := r.readGroup(reading)
+	now := r.app.Now()
+	if ExitCode(err) == ExitUnavailable {
+		if limit := r.app.Flags.Timeout; limit > 0 && now.Sub(r.start) >= limit {
+			return v, fmt.Errorf("cannot tell after %s whether group %s is ready: %w", limit, resource.ShortName(r.group), err)
+		}
+		r.outage = cmp.Or(r.outage, now)
+		if now.Sub(r.outage) < outageTimeout {
+			return verdict{reason: "waiting for the cluster to respond"}, nil
+		}
+	}
+	r.outage = time.Time{}
+	if isNewWait || v.holds("DEPLOYING", "PRE_DEPLOY") {
+		r.deployed = now
+	}
+	since := r.deployed
+	if r.app.Flags.Timeout > 0 {
+		since = r.start
+	}
+	v.isLate = now.Sub(since) > r.timeout()
+	return v, err
+}
+
+// limitRead returns a context that ends with --timeout, but leaves the last read the time to say what is missing.
+func (r *Readiness) limitRead(ctx context.Context) (context.Context, context.CancelFunc) {
+	if r.app.Flags.Timeout == 0 {
+		return context.WithCancel(ctx)
+	}
+	left := r.app.Flags.Timeout - r.app.Now().Sub(r.start)
+	return context.WithTimeout(ctx, max(left, lastReadTimeout))
+}
+
+func (r *Readiness) readGroup(ctx context.Context) (verdict, error) {
+	conn, err := r.app.Connect()
+	if err != nil {
+		return verdict{}, err
+	}
+	groups := pb.NewGroupServiceClient(conn)
+	g, err := groups.GetGroup(ctx, &pb.GetGroupRequest{Name: r.group})
+	if err != nil {
+		return verdict{}, err
+	}
+	v, err := r.judge(ctx, g)
+	if err == nil && (v.ready || v.failure != nil) { // its deploy may have ended since it was read
+		g, err = groups.GetGroup(ctx, &pb.GetGroupRequest{Name: r.group})
+	}
+	v.group = g
+	return v, err
+}
+
+// judge returns the verdict on the group, which was just read.
+func (r *Readiness) judge(ctx context.Context, g *pb.Group) (verdict, error) {
+	outline := fmt.Sprint(hasCapacity(g), g.GetRefresh().GetState(), g.GetPreDeployStatus().GetWaitReason())
+	start := time.Now()
+	if !r.last.ready && outline == r.outline && start.Before(r.next) {
+		return r.last, nil
+	}
+	e, err := r.read(ctx, g)
+	r.next = time.Now().Add(min(explainPauseFactor*time.Since(start), maxExplainPause))
+	if err != nil {
+		return verdict{}, err
+	}
+	v := verdictOf(e.Readiness, r.excused)
+	r.failed = cmp.Or(v.launch.GetInstance(), r.failed)
+	r.troubled = cmp.Or(r.troubled, e.Time)
+	if !v.hasGrace {
 		r.troubled = nil
 	}
-	if resource.RefreshRuns(v.group.Refresh) {
-		r.refresh = v.group.Refresh
+	if r.last.holds("STARTING") { // the relays get a port just after it has opened, so a start ends one check later
+		v.ready = false
+		v.Usable = false
 	}
-	activities := r.activities(ctx)
-	r.hasStalled = r.hasStalled || v.isTroubled
-	if v.failure != nil {
-		return Progress{Unanswered: v.holds("UNANSWERED", "UNTRIED")}, r.describeFailure(ctx, v, activities)
-	}
-	p := r.describe(ctx, v)
-	if v.isLate && !v.ready {
-		why := cmp.Or(p.Reason, "see "+resource.CommandOn(r.group, "explain group"))
-		return p, Exit{ExitTimedOut, fmt.Errorf("not ready after %s: %s", r.timeout(), why)}
-	}
-	return p, nil
+	r.last = v
+	r.outline = outline
+	return v, nil
 }
 
-func (r *Readiness) describe(ctx context.Context, v verdict) Progress {
-	g := v.group
-	if v.holds("DEPLOYING", "PRE_DEPLOY") {
-		return r.describeDeploy(ctx, g, v)
+// read returns an explanation that has a verdict.
+func (r *Readiness) read(ctx context.Context, g *pb.Group) (*pb.Explanation, error) {
+	request := &pb.ExplainGroupRequest{
+		Name: g.Name, Demand: r.goal.Demand, Size: r.goal.Size, Applied: r.goal.Applied, Rule: r.goal.Rule,
+		GraceStartTime: cmp.Or(r.troubled, future),
 	}
-	for _, warning := range v.warnings {
-		r.warn("warning: service " + output.Last(g.Name) + ": " + warning)
-	}
-	reason := cmp.Or(v.reason, v.launch.GetReason())
-	if v.holds("SHORT") && !v.holds("LAUNCH_WAITS") {
-		reason = cmp.Or(r.launchDelay(ctx, g), reason)
-	}
-	return Progress{Ready: v.ready, Version: g.LaunchConfiguration, Usable: v.GetUsable(), Untried: v.holds("UNTRIED"), Reason: reason}
-}
-
-// describeFailure adds what asctl has read to the server's reason.
-func (r *Readiness) describeFailure(ctx context.Context, v verdict, activities []*pb.Activity) error {
-	g := v.group
-	failed := slices.IndexFunc(activities, func(a *pb.Activity) bool { return a.Status == pb.Activity_FAILED })
-	switch d := v.failure; {
-	case d.Code == "PRE_DEPLOY_FAILED":
-		return r.jobFailure(ctx, g, failureOf(d))
-	case d.Code == "ROLLED_BACK":
-		return cmp.Or((&refreshView{goal: pb.Refresh_SUCCESSFUL}).outcome(g), failureOf(d))
-	case d.Code == "LAUNCH_FAILED" && failed >= 0:
-		return stallOf(v, outcome(activities[failed]).Error())
-	case d == v.launch:
-		return stallOf(v, d.Reason)
-	}
-	return failureOf(v.failure)
-}
-
-func (r *Readiness) warn(text string) {
-	if !r.warned[text] {
-		r.warned[text] = true
-		r.app.Note("%s", text)
-	}
-}
-
-// IsHeldBack reports whether the group needs another refresh to go to the version that it names, or to run its task.
-func IsHeldBack(g *pb.Group) bool {
-	job := g.GetPreDeployStatus()
-	return IsRolledBack(g) || job.GetFailure() != "" || job.GetStale()
-}
-
-// IsRolledBack reports whether the group launches the source of its last refresh in place of the version that it names.
-func IsRolledBack(g *pb.Group) bool {
-	notRolledOut := slices.ContainsFunc(g.GetConditions(), func(c *pb.Condition) bool {
-		return c.Type == "NOT_ROLLED_OUT" && c.Status == pb.Condition_TRUE
-	})
-	rollsBack := g.GetRefresh().GetState() == pb.Refresh_ROLLING_BACK
-	return notRolledOut || rollsBack
-}
-
-// activities returns the activities that have run during the wait, the newest first, and prints their warnings. It never
-// fails: waiting works without them.
-func (r *Readiness) activities(ctx context.Context) []*pb.Activity {
-	query := resource.Query{Parent: r.group, Filter: "status != REJECTED"}
-	_, items, err := resource.Activities.List(ctx, r.app.conn, query, activitiesFollowed)
+	e, err := pb.NewDecisionServiceClient(r.app.conn).ExplainGroup(ctx, request)
 	if err != nil {
-		return nil
+		return nil, err
 	}
-	isFirst := r.old == nil
-	if isFirst {
-		r.old = map[string]bool{}
+	if e.GetReadiness().GetState() == pb.Readiness_STATE_UNSPECIFIED {
+		return nil, fmt.Errorf("%w, and cannot say whether a group is ready: %s", client.ErrOlderNodes, client.HowToUpgrade)
 	}
-	var activities []*pb.Activity
-	for _, m := range items {
-		activity := m.(*pb.Activity)
-		if isFirst && activity.Status != pb.Activity_IN_PROGRESS {
-			r.old[activity.Name] = true
-		}
-		if r.old[activity.Name] {
-			r.warnOfEarlierJobs(activity)
-			continue
-		}
-		activities = append(activities, activity)
-		for n := range activity.Notes {
-			if warning := warningIn(activity, n); warning != "" {
-				r.warn(warning)
-			}
-		}
-	}
-	return activities
-}
-
-// warnOfEarlierJobs prints the failed hook jobs of a wave that has ended before the wait for its refresh began, as while the
-// command waited for another group.
-func (r *Readiness) warnOfEarlierJobs(a *pb.Activity) {
-	if r.refresh == nil || a.Kind != pb.Activity_REFRESH || a.StartTime.AsTime().Before(r.refresh.StartTime.AsTime()) {
-		return
-	}
-	for n, kind := range a.NoteKinds {
-		if kind.Code == "HOOK_JOB_FAILED" {
-			r.warn(warningIn(a, n))
-		}
-	}
-}
-
-// launchDelay returns why an instance is late, or "". It never fails: waiting works without it.
-func (r *Readiness) launchDelay(ctx context.Context, g *pb.Group) string {
-	query := resource.Query{Parent: r.group, Filter: "state != IN_SERVICE"}
-	_, items, _ := resource.Instances.List(ctx, r.app.conn, query, movingRead)
-	for _, m := range items {
-		i := m.(*pb.Instance)
-		if i.Finishing && !g.Exclusive { // its successor does not wait for it
-			continue
-		}
-		if hooks := resource.HeldBy(i); hooks != "" {
-			return fmt.Sprintf("instance %s is held by %s", output.Last(i.Name), hooks)
-		}
-		if stageOf(i) == i.StatusReason {
-			return i.StatusReason
-		}
-		hasJustStarted := i.StatusCode == "MUST_STAY_UP"
-		if reason := reasonOf(i, r.app.Now()); reason != "" && !hasJustStarted {
-			return reason
-		}
-	}
-	return ""
+	return e, nil
 }

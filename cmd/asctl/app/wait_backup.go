@@ -93,12 +93,12 @@ const backupHoldInterval = 5 * time.Second
 
 // backupHold ends the wait for a launch, a job or a refresh that the server holds because of a backup.
 type backupHold struct {
-	*readyCheck
+	*Readiness
 	due time.Time
 }
 
 func (a *App) watchBackupHold(group string) *backupHold {
-	return &backupHold{a.checkOf(group, Goal{Demand: pb.Readiness_VOLUMES, Applied: true}), time.Now().Add(backupHoldInterval)}
+	return &backupHold{a.follow(group, Goal{Demand: pb.Readiness_VOLUMES, Applied: true}), time.Now().Add(backupHoldInterval)}
 }
 
 // check returns an error once the group has been held for some time. It asks the server only if mayBeHeld.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -34,9 +35,9 @@ func (a *App) WaitForRefresh(ctx context.Context, g *pb.Group, goal pb.Refresh_S
 	}
 	defer v.bar.Done()
 	name, follow := RefreshName(g), resource.CommandOn(g.Name, "group get", "--wait")
-	launches := a.FollowReadiness(g.Name)
-	launches.refresh = g.Refresh
-	launches.activities(waiting) // for their warnings
+	warnings := a.warningsOf(g.Name)
+	warnings.refresh = g.Refresh
+	warnings.readActivities(waiting)
 	hold := a.watchBackupHold(g.Name)
 	read := g.Refresh.GetReplaced()
 	for {
@@ -44,11 +45,11 @@ func (a *App) WaitForRefresh(ctx context.Context, g *pb.Group, goal pb.Refresh_S
 		if replaced := g.Refresh.GetReplaced(); replaced >= read+activitiesFollowed/2 { // before later waves hide a warning
 			read = replaced
 			v.bar.Done()
-			launches.activities(waiting)
+			warnings.readActivities(waiting)
 		}
 		if !resource.RefreshRuns(g.Refresh) {
 			v.bar.Done()
-			launches.activities(waiting)
+			warnings.readActivities(waiting)
 			if warning := g.Refresh.GetWatchWarning(); warning != "" {
 				a.Note("warning: %s: %s", name, warning)
 			}
@@ -87,6 +88,21 @@ func pollGroup(ctx context.Context, conn grpc.ClientConnInterface, name string) 
 			return g, err
 		}
 	}
+}
+
+// IsHeldBack reports whether the group needs another refresh to go to the version that it names, or to run its task.
+func IsHeldBack(g *pb.Group) bool {
+	job := g.GetPreDeployStatus()
+	return IsRolledBack(g) || job.GetFailure() != "" || job.GetStale()
+}
+
+// IsRolledBack reports whether the group launches the source of its last refresh in place of the version that it names.
+func IsRolledBack(g *pb.Group) bool {
+	notRolledOut := slices.ContainsFunc(g.GetConditions(), func(c *pb.Condition) bool {
+		return c.Type == "NOT_ROLLED_OUT" && c.Status == pb.Condition_TRUE
+	})
+	rollsBack := g.GetRefresh().GetState() == pb.Refresh_ROLLING_BACK
+	return notRolledOut || rollsBack
 }
 
 // RefreshName names the group's newest refresh in a sentence.

@@ -25,8 +25,8 @@ func (a *App) WaitUntilServing(ctx context.Context, g *pb.Group, goal Goal) (*pb
 		return nil, err
 	}
 	goal.Demand = cmp.Or(goal.Demand, demandOf(g))
-	w := servingWait{readyCheck: a.checkOf(g.Name, goal)}
-	v, err := w.await(ctx, func(v verdict) error { return w.follow(ctx, v) })
+	r := a.follow(g.Name, goal)
+	v, err := r.await(ctx, r.showUnready)
 	if ctx.Err() != nil && ExitCode(err) != ExitInterrupted {
 		v.group = cmp.Or(v.group, g)
 		return nil, Exit{ExitInterrupted, fmt.Errorf("detached; %s: %s", describeUnready(v), resource.CommandOn(g.Name, "group get", "--wait"))}
@@ -43,8 +43,8 @@ func (a *App) WaitUntilServing(ctx context.Context, g *pb.Group, goal Goal) (*pb
 
 // WaitForRule waits until the source of the group's rule has a number. --timeout replaces the grace time.
 func (a *App) WaitForRule(ctx context.Context, group, id string) error {
-	check := a.checkOf(group, Goal{Demand: pb.Readiness_VOLUMES, Applied: true, Rule: id})
-	_, err := check.await(ctx, func(v verdict) error {
+	r := a.follow(group, Goal{Demand: pb.Readiness_VOLUMES, Applied: true, Rule: id})
+	_, err := r.await(ctx, func(ctx context.Context, v verdict) error {
 		if v.isLate || v.failure != nil && a.Flags.Timeout == 0 {
 			return errors.New(v.reason)
 		}
@@ -67,15 +67,8 @@ func demandOf(g *pb.Group) pb.Readiness_Demand {
 	return pb.Readiness_CAPACITY
 }
 
-// servingWait is the state of WaitUntilServing.
-type servingWait struct {
-	*readyCheck
-	// told identifies the reason that was printed last.
-	told string
-}
-
-// follow waits for a launch of a group that is not ready, if it has one. An error ends the wait.
-func (w *servingWait) follow(ctx context.Context, v verdict) error {
+// showUnready prints what the group waits for, and follows its launch, if it has one. An error ends the wait.
+func (r *Readiness) showUnready(ctx context.Context, v verdict) error {
 	g := v.group
 	blockers := v.launch.GetAdvice() // of failed launches
 	if v.holds("LAUNCH_BLOCKED", "LAUNCH_DELAYED", "STALLED") {
@@ -88,36 +81,23 @@ func (w *servingWait) follow(ctx context.Context, v verdict) error {
 		return stallOf(v, v.launch.Reason)
 	case v.isLate:
 		follow := resource.CommandOn(g.Name, "group get", "--wait")
-		return Exit{ExitTimedOut, fmt.Errorf("%s after %s; it goes on: %s", describeUnready(v), w.timeout(), follow)}
+		return Exit{ExitTimedOut, fmt.Errorf("%s after %s; it goes on: %s", describeUnready(v), r.timeout(), follow)}
 	case v.holds("LAUNCH_WAITS"):
-		w.tell(g, v.launch.Code, v.launch.Reason)
+		r.tell(v.launch.Code, v.launch.Reason)
 	case v.reason != "":
-		w.tell(g, v.reason, v.reason)
+		r.tell(v.reason, v.reason)
 	}
 	if !v.holds("SHORT") || v.isTroubled { // the next checks decide, and an activity may wait as long as the trouble lasts
 		return nil
 	}
-	return w.app.followLaunches(ctx, g)
+	return r.app.followLaunches(ctx, g)
 }
 
-func (w *servingWait) tell(g *pb.Group, key, text string) {
-	if key != w.told {
-		w.told = key
-		w.app.Note("group %s: %s", resource.ShortName(g.Name), text)
+func (r *Readiness) tell(key, text string) {
+	if key != r.told {
+		r.told = key
+		r.app.Note("group %s: %s", resource.ShortName(r.group), text)
 	}
-}
-
-func describeUnready(v verdict) string {
-	g := v.group
-	switch {
-	case v.reason == "" && !v.holds("SHORT"):
-		return fmt.Sprintf("group %s is still starting", resource.ShortName(g.Name))
-	case v.reason == "":
-		return shortage(g)
-	case hasCapacity(g):
-		return fmt.Sprintf("group %s is not ready (%s)", resource.ShortName(g.Name), v.reason)
-	}
-	return fmt.Sprintf("%s (%s)", shortage(g), v.reason)
 }
 
 // followLaunches waits for the first running activity that is not a wave of a refresh. Its failure counts unless it was
@@ -151,26 +131,6 @@ func mayLinger(activity *pb.Activity, g *pb.Group) bool {
 func isOutdated(activity *pb.Activity, g *pb.Group) bool {
 	c, now := activity.GetConfiguration(), resource.VersionName(g.GetLaunchConfiguration())
 	return c != nil && now != "" && now != resource.VersionName(&pb.VersionReference{Name: c.Name, Version: c.Version})
-}
-
-// hasCapacity reports whether the group counts its desired capacity in service.
-func hasCapacity(g *pb.Group) bool {
-	c := g.Counts
-	if c == nil || healthy(c) >= g.GetDesiredCapacity() {
-		return true
-	}
-	// Only the counted capacity has the instances' weights.
-	return c.GetCounted() >= g.GetDesiredCapacity() && c.GetInitial()+c.GetPending()+c.GetWaiting() == 0 && healthy(c) == c.GetInService()
-}
-
-// healthy returns the number of instances in service, less the unhealthy ones that cannot be in another state.
-func healthy(c *pb.Group_Counts) int32 {
-	return c.GetInService() - min(c.GetInService(), max(0, c.GetUnhealthy()-(c.GetTotal()-c.GetInService())))
-}
-
-func shortage(g *pb.Group) string {
-	return fmt.Sprintf("group %s has %d healthy instances in service, and its desired capacity is %d",
-		resource.ShortName(g.Name), healthy(g.Counts), g.GetDesiredCapacity())
 }
 
 // gaveUp returns an error if a group whose desired capacity follows its launches has lowered it from the one asked for.

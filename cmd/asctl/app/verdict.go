@@ -1,0 +1,106 @@
+package app
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/asctl/as/cmd/asctl/resource"
+	pb "github.com/asctl/as/proto/autoscaling/v1"
+)
+
+// verdict is the server's answer, with its doubts sorted by what a wait prints of them.
+type verdict struct {
+	*pb.Readiness
+	// group is nil while the cluster does not respond.
+	group *pb.Group
+	ready bool
+	// isLate reports that the wait has used up its time.
+	isLate bool
+	// hasGrace reports a doubt that has a grace time, and isTroubled one that ends in a failure if it lasts.
+	hasGrace, isTroubled bool
+	// reason is what the group waits for, apart from launches. It may be empty.
+	reason string
+	// launch says why missing instances do not come, and failure why the group will not be ready. Both may be nil.
+	launch, failure *pb.Readiness_Doubt
+	warnings        []string
+}
+
+// holds reports whether a doubt with one of the codes keeps the group from being ready.
+func (v verdict) holds(codes ...string) bool {
+	return slices.ContainsFunc(v.GetDoubts(), func(d *pb.Readiness_Doubt) bool {
+		return d.State != pb.Readiness_READY && slices.Contains(codes, d.Code)
+	})
+}
+
+var launchCodes = []string{"LAUNCH_WAITS", "LAUNCH_FAILED", "LAUNCH_BLOCKED", "LAUNCH_DELAYED", "STALLED"}
+
+// verdictOf sorts the doubts. A failed launch of the instance excused, which may be empty, is no failure of the group.
+func verdictOf(answer *pb.Readiness, excused string) verdict {
+	v := verdict{Readiness: answer, ready: answer.State == pb.Readiness_READY}
+	for _, d := range v.Doubts {
+		switch {
+		case d.State == pb.Readiness_READY && d.Reason != "":
+			v.warnings = append(v.warnings, d.Reason)
+		case slices.Contains(launchCodes, d.Code):
+			v.launch = d
+		case d.Code != "SHORT" && d.Code != "UNTRIED":
+			v.reason = cmp.Or(v.reason, d.Reason)
+		}
+		if d.GraceTime != nil {
+			v.hasGrace = true
+			v.isTroubled = v.isTroubled || d.Code != "HOST_LATE"
+		}
+		awaitsAttempt := d == v.launch && d.Instance != "" && d.Instance == excused
+		if d.State == pb.Readiness_FAILED && !awaitsAttempt {
+			v.failure = cmp.Or(v.failure, d)
+		}
+	}
+	return v
+}
+
+func failureOf(d *pb.Readiness_Doubt) error { return errorOfLines(d.Reason, d.Advice, d.Command) }
+
+// stallOf returns the error of a group whose launches fail, or do not happen, for the reason.
+func stallOf(v verdict, reason string) error {
+	return errorOfLines(describeUnready(v), reason, v.launch.Advice, "to see more: "+resource.CommandOn(v.group.Name, "explain group"))
+}
+
+func errorOfLines(lines ...string) error {
+	return errors.New(strings.Join(slices.DeleteFunc(lines, func(line string) bool { return line == "" }), "\n  "))
+}
+
+func describeUnready(v verdict) string {
+	g := v.group
+	switch {
+	case v.reason == "" && !v.holds("SHORT"):
+		return fmt.Sprintf("group %s is still starting", resource.ShortName(g.Name))
+	case v.reason == "":
+		return shortage(g)
+	case hasCapacity(g):
+		return fmt.Sprintf("group %s is not ready (%s)", resource.ShortName(g.Name), v.reason)
+	}
+	return fmt.Sprintf("%s (%s)", shortage(g), v.reason)
+}
+
+// hasCapacity reports whether the group counts its desired capacity in service.
+func hasCapacity(g *pb.Group) bool {
+	c := g.Counts
+	if c == nil || healthy(c) >= g.GetDesiredCapacity() {
+		return true
+	}
+	// Only the counted capacity has the instances' weights.
+	return c.GetCounted() >= g.GetDesiredCapacity() && c.GetInitial()+c.GetPending()+c.GetWaiting() == 0 && healthy(c) == c.GetInService()
+}
+
+// healthy returns the number of instances in service, less the unhealthy ones that cannot be in another state.
+func healthy(c *pb.Group_Counts) int32 {
+	return c.GetInService() - min(c.GetInService(), max(0, c.GetUnhealthy()-(c.GetTotal()-c.GetInService())))
+}
+
+func shortage(g *pb.Group) string {
+	return fmt.Sprintf("group %s has %d healthy instances in service, and its desired capacity is %d",
+		resource.ShortName(g.Name), healthy(g.Counts), g.GetDesiredCapacity())
+}
