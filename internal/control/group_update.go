@@ -40,7 +40,9 @@ func (o Operations) UpdateGroup(tx *fsm.Tx, req UpdateGroupRequest) (*autoscalin
 		return nil, checkNoHostGroup(was, "desired_capacity", followsNeed)
 	}
 	g := *was
-	g.Labels, g.ExternalNames, g.DialectFields = req.Labels, req.ExternalNames, req.DialectFields
+	g.Labels = req.Labels
+	g.ExternalNames = req.ExternalNames
+	g.DialectFields = req.DialectFields
 	g.SetSettings(req.Spec, was.Override)
 	if req.DesiredNamed && g.Desired != was.Desired { // a caller that sends back what it has read chooses nothing
 		g.Desired = chooseDesired(&g, g.Desired)

@@ -11,7 +11,10 @@ import (
 func EditGroup(r fsm.Reader, name control.GroupName, edit func(*autoscaling.GroupSpec)) control.UpdateGroupRequest {
 	req := control.UpdateGroupRequest{Name: name}
 	if g, err := control.FindGroup(r, name); err == nil {
-		req.Labels, req.ExternalNames, req.DialectFields, req.Spec = g.Labels, g.ExternalNames, g.DialectFields, *g.Settings()
+		req.Labels = g.Labels
+		req.ExternalNames = g.ExternalNames
+		req.DialectFields = g.DialectFields
+		req.Spec = *g.Settings()
 		edit(&req.Spec)
 	}
 	return req

@@ -79,7 +79,8 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	c := newCall(h, d.Name, r)
-	c.Header, c.RequestID = w.Header(), uuid.New().String()
+	c.Header = w.Header()
+	c.RequestID = uuid.New().String()
 	response, err := h.serveWithinBudget(r.Context(), d, c)
 	if err != nil {
 		response = d.Fail(c, AsError(err))

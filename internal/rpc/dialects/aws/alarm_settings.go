@@ -116,7 +116,10 @@ func (s alarmSettings) write(c *call, a *pb.AlarmTask, group string, rules []*pb
 	if err != nil {
 		return err
 	}
-	a.Metric, a.Period, a.Comparison, a.Threshold = m, dialects.Duration(new(s.period())), comparison, new(s.Threshold/divisor)
+	a.Metric = m
+	a.Period = dialects.Duration(new(s.period()))
+	a.Comparison = comparison
+	a.Threshold = new(s.Threshold / divisor)
 	a.EvaluationPeriods, a.DatapointsToAlarm = &s.EvaluationPeriods, cmp.Or(s.DatapointsToAlarm, &s.EvaluationPeriods)
 	a.Enabled = cmp.Or(s.ActionsEnabled, new(true))
 	c.ForgetMembers(a)

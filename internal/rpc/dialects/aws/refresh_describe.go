@@ -57,8 +57,11 @@ func refreshOf(c *call, g *pb.Group) refreshDescription {
 	switch {
 	case err == nil && after == refreshID(g, f.GetId()):
 		c.Recall(g, &d.refreshSettings)
-		d.InstanceRefreshId, d.Status, d.StatusReason = refreshID(g, unused.UnixNano()), "Successful", "no instance needs to be replaced"
-		d.StartTime, d.EndTime = unused, unused
+		d.InstanceRefreshId = refreshID(g, unused.UnixNano())
+		d.Status = "Successful"
+		d.StatusReason = "no instance needs to be replaced"
+		d.StartTime = unused
+		d.EndTime = unused
 	case f != nil:
 		reasons := []string{f.GetMessage()}
 		if err != nil && after == refreshID(g, f.GetId()-1) { // else asctl has started it
@@ -67,9 +70,12 @@ func refreshOf(c *call, g *pb.Group) refreshDescription {
 		if n := f.GetSkipped(); n > 0 {
 			reasons = append(reasons, fmt.Sprintf("%d of the instances were skipped: they are protected, on standby or attached", n))
 		}
-		d.InstanceRefreshId, d.Status = refreshID(g, f.GetId()), refreshStatuses[f.GetState()]
+		d.InstanceRefreshId = refreshID(g, f.GetId())
+		d.Status = refreshStatuses[f.GetState()]
 		d.StatusReason = strings.Join(slices.DeleteFunc(reasons, func(reason string) bool { return reason == "" }), "; ")
-		d.StartTime, d.EndTime, d.InstancesToUpdate = dialects.Time(f.GetStartTime()), dialects.Time(f.GetEndTime()), f.GetRemaining()
+		d.StartTime = dialects.Time(f.GetStartTime())
+		d.EndTime = dialects.Time(f.GetEndTime())
+		d.InstancesToUpdate = f.GetRemaining()
 		if f.GetState() != pb.Refresh_SUCCESSFUL {
 			d.PercentageComplete = 100 * f.GetReplaced() / max(f.GetReplaced()+f.GetRemaining(), 1)
 		}

@@ -98,7 +98,8 @@ func (m metric) set(c *call, r dialects.Resource, group string, to *pb.Metric, l
 		c.Remember(r, m)
 		sent, scale = cmp.Or(sent, unscaled(*level, scale)), n.scale
 		to.Source, to.Name, to.Query, to.Namespace, to.Dimensions = n.source, n.name, "", "", nil
-		to.Formula, to.Inputs = "", nil
+		to.Formula = ""
+		to.Inputs = nil
 	}
 	if sent != nil {
 		*level = new(*sent * scale)
