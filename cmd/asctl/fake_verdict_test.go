@@ -50,7 +50,7 @@ func (j *judge) explain(r *pb.ExplainGroupRequest, e *pb.Explanation) *pb.Explan
 	present := autoscaling.Time(moment.AsTime().UnixMicro())
 	facts := j.facts()
 	sent := e.GetReadiness().GetDoubts()
-	if facts.IsShort {
+	if facts.Shortage != nil {
 		sent = append(sent, &pb.Readiness_Doubt{Code: "SHORT"})
 	}
 	q := readiness.Request{Demand: readiness.Demand(r.Demand), IsApplied: r.Applied}
@@ -89,16 +89,12 @@ func (j *judge) date(sent []*pb.Readiness_Doubt, present autoscaling.Time) (doub
 
 func (j *judge) facts() readiness.Group {
 	g := j.group
-	job := g.PreDeployStatus
 	facts := readiness.Group{
-		State: autoscaling.GroupState(g.State.String()), JobWait: job.GetWaitReason(), JobFailure: job.GetFailure(),
-		IsTask: g.Rollout.GetPreDeploy().GetOwnCommand() && g.GetDesiredCapacity() == 0, HasRunJob: job.GetJob() != "",
-		IsEmpty: g.Counts.GetTotal() == 0, HasMaxOfZero: g.MaxSize != nil && g.GetMaxSize() == 0,
-		IsShort: g.Counts != nil && max(g.Counts.GetInService(), g.Counts.GetCounted())-g.Counts.GetUnhealthy() < g.GetDesiredCapacity(),
+		State: autoscaling.GroupState(g.State.String()), HasMaxOfZero: g.MaxSize != nil && g.GetMaxSize() == 0, Deploy: deployOf(g),
 		Command: func(words string, rest ...string) string { return resource.CommandOn(g.Name, words, rest...) },
 	}
-	if f := g.Refresh; resource.RefreshRuns(f) {
-		facts.Refresh = strings.TrimSuffix(fmt.Sprintf("refresh %d is %s: %s", f.Id, f.State, f.Message), ": ")
+	if g.Counts != nil && max(g.Counts.GetInService(), g.Counts.GetCounted())-g.Counts.GetUnhealthy() < g.GetDesiredCapacity() {
+		facts.Shortage = &readiness.Shortage{}
 	}
 	for _, p := range g.SuspendedProcesses {
 		facts.Suspended = append(facts.Suspended, autoscaling.Process(p.String()))
@@ -109,12 +105,36 @@ func (j *judge) facts() readiness.Group {
 			facts.Conditions = append(facts.Conditions, condition)
 		}
 	}
-	if len(j.activities) > 0 && facts.IsShort {
+	if len(j.activities) > 0 && facts.Shortage != nil {
 		newest := j.activities[0]
-		facts.Launches = newest.Status == pb.Activity_IN_PROGRESS
+		facts.Shortage.IsLaunching = newest.Status == pb.Activity_IN_PROGRESS
 		if newest.Status == pb.Activity_FAILED {
-			facts.Failure = &readiness.Doubt{Reason: newest.Message, Instance: autoscaling.InstanceID(newest.Name)}
+			facts.Shortage.Failure = &readiness.Doubt{Reason: newest.Message, Instance: autoscaling.InstanceID(newest.Name)}
 		}
 	}
 	return facts
+}
+
+func deployOf(g *pb.Group) readiness.Deploy {
+	job := g.PreDeployStatus
+	d := readiness.Deploy{IsTask: g.Rollout.GetPreDeploy().GetOwnCommand() && g.GetDesiredCapacity() == 0}
+	switch f := g.Refresh; {
+	case resource.RefreshRuns(f):
+		d.Stage = readiness.Deploying
+		d.Reason = cmp.Or(job.GetWaitReason(), strings.TrimSuffix(fmt.Sprintf("refresh %d is %s: %s", f.Id, f.State, f.Message), ": "))
+	case job.GetWaitReason() != "":
+		d.Stage = readiness.PreDeploy
+		d.Reason = job.GetWaitReason()
+	case job.GetFailure() != "":
+		d.Stage = readiness.PreDeployFailed
+		d.Reason = job.GetFailure()
+	}
+	runsJobAlone := job.GetWaitReason() != "" && g.Counts.GetTotal() == 0
+	switch {
+	case d.Stage == readiness.Deploying && !runsJobAlone:
+		d.Needs = []autoscaling.Process{autoscaling.ProcessLaunch, autoscaling.ProcessRefresh, autoscaling.ProcessTerminate}
+	case d.Stage == readiness.Deploying, d.IsTask && job.GetJob() == "":
+		d.Needs = []autoscaling.Process{autoscaling.ProcessLaunch}
+	}
+	return d
 }

@@ -29,8 +29,9 @@ const (
 // listingLag is how long after its start an instance may have ended without the state knowing it.
 const listingLag = time.Minute
 
-// Doubts returns what speaks against calling the group ready, the most serious first. unpassed may be nil.
-func Doubts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, unpassed UnpassedChecks) []Doubt {
+// Doubts returns what speaks against calling the group ready, the most serious first. needed is the capacity that makes it
+// ready. unpassed may be nil.
+func Doubts(r fsm.Reader, g *autoscaling.Group, needed int32, now autoscaling.Time, unpassed UnpassedChecks) []Doubt {
 	if isGoing(g) {
 		return nil
 	}
@@ -43,7 +44,8 @@ func Doubts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, unpassed U
 		start = t.newCheckDoubts(unpassed)
 	}
 	return slices.Concat(
-		t.backupDoubts(), t.firewallDoubts(), t.loopDoubts(), t.capacityDoubts(nil), t.poolDoubts(), t.portDoubts(), t.versionDoubts(), start,
+		t.backupDoubts(), t.firewallDoubts(), t.loopDoubts(needed), t.capacityDoubts(needed),
+		t.poolDoubts(), t.portDoubts(), t.versionDoubts(), start,
 	)
 }
 
@@ -59,18 +61,28 @@ func (t *explainer) serves(i *autoscaling.Instance) bool {
 	return h == nil || !h.IsSilent()
 }
 
-// capacityDoubts does not count the machines whose ids are in ended.
-func (t *explainer) capacityDoubts(ended map[string]bool) (doubts []Doubt) {
-	g := t.group
-	var serving int32
-	for i := range t.Instances(g.UID) {
+// servingCapacity does not count the machines whose ids are in ended.
+func (t *explainer) servingCapacity(ended map[string]bool) (serving int32) {
+	for i := range t.Instances(t.group.UID) {
 		if t.serves(i) && !ended[i.MachineID] {
 			serving += max(i.Weight, 1)
 		}
 	}
-	// Under a backlog, some single-use instances are always starting.
+	return serving
+}
+
+// suffices reports whether the serving capacity will do. Under a backlog, some single-use instances are always starting.
+func (t *explainer) suffices(serving, needed int32) bool {
+	g := t.group
 	isTurningOver := g.SingleUse && serving > 0 && g.LaunchFailures == 0 && !lifecycle.TakesNoTasks(g)
-	if serving >= g.Desired || isTurningOver {
+	return serving >= needed || isTurningOver
+}
+
+// capacityDoubts says why less than the needed capacity serves.
+func (t *explainer) capacityDoubts(needed int32) (doubts []Doubt) {
+	g := t.group
+	serving := t.servingCapacity(nil)
+	if t.suffices(serving, needed) {
 		return nil
 	}
 	hosts := t.silentHostsOfGroup()

@@ -13,55 +13,76 @@ import (
 	"github.com/asctl/as/internal/lifecycle"
 )
 
-// NeededOf returns the group with the desired capacity that makes it ready, and a doubt if that is less than its own. A
+// NeededCapacity returns the capacity that makes the group ready, and a doubt if that is less than its desired capacity. A
 // group that rules scale needs only its minimum, or the size that the caller has set, unless its launches fail.
-func NeededOf(r fsm.Reader, g *autoscaling.Group, size int32, now autoscaling.Time) (*autoscaling.Group, []Doubt) {
-	isBlocked := readiness.Group{Conditions: g.Conditions}.IsBlocked()
-	if !lifecycle.HasActiveRule(r, g.UID) || g.LaunchFailures > 0 || isBlocked {
-		return g, nil
+func NeededCapacity(r fsm.Reader, g *autoscaling.Group, size int32, now autoscaling.Time) (int32, []Doubt) {
+	if !lifecycle.HasActiveRule(r, g.UID) || g.LaunchFailures > 0 || readiness.IsBlocked(g.Conditions) {
+		return g.Desired, nil
 	}
-	needed := *g
-	needed.Desired = min(g.Desired, max(g.Min, size, 1))
-	doubts := newExplainer(r, g, now).capacityDoubts(nil)
+	t := newExplainer(r, g, now)
+	least := max(g.Min, size, 1)
+	doubts := t.capacityDoubts(g.Desired)
 	onlyGrows := len(doubts) == 1 && doubts[0].Code == readiness.Short
-	if !onlyGrows || len(newExplainer(r, &needed, now).capacityDoubts(nil)) > 0 {
-		return g, nil
+	if !onlyGrows || !t.suffices(t.servingCapacity(nil), least) {
+		return g.Desired, nil
 	}
 	why := cmp.Or(g.ConditionOf(autoscaling.ConditionNoCapacity).Message, g.ConditionOf(autoscaling.ConditionBelowDesired).Message)
-	return &needed, []Doubt{{Code: readiness.Growing, Reason: withReason(doubts[0].Reason, why.String())}}
+	return least, []Doubt{{Code: readiness.Growing, Reason: withReason(doubts[0].Reason, why.String())}}
 }
 
-// ReadinessOf returns what a verdict needs to know of the group besides its doubts.
-func ReadinessOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) readiness.Group {
+// ReadinessOf returns what a verdict needs to know of the group besides its doubts. needed is the capacity that makes it ready.
+func ReadinessOf(r fsm.Reader, g *autoscaling.Group, needed int32, now autoscaling.Time) readiness.Group {
 	t := newExplainer(r, g, now)
 	facts := readiness.Group{
-		State: g.State, Suspended: g.Suspended, Conditions: g.Conditions,
-		IsTask: g.IsTask(), HasRunJob: g.PreDeploys.Job != "", IsEmpty: r.Counts(g.UID).Live == 0, HasMaxOfZero: g.Max == 0,
-		IsShort: t.lacksInstances(), Launches: t.isLaunching(), Failure: t.launchFailure(),
+		State: g.State, Suspended: g.Suspended, Conditions: g.Conditions, HasMaxOfZero: g.Max == 0, Deploy: t.deploy(),
 		Command: func(words string, rest ...string) string {
 			return asctl(g.Namespace, slices.Concat([]string{words, g.ID}, rest)...)
 		},
 	}
-	if f := g.Refresh; f.Runs() {
-		facts.Refresh = strings.TrimSuffix(fmt.Sprintf("refresh %d is %s: %s", f.ID, f.State, f.Message()), ": ")
-	}
-	if g.PreDeploy() != nil {
-		facts.JobFailure = g.PreDeploys.Failure.String()
-		if lifecycle.PendingPreDeploy(r, g) != nil && lifecycle.DescribeLaunchHold(g) == "" {
-			facts.JobWait = lifecycle.DescribePreDeployWait(r, g).String()
-		}
+	if t.lacksInstances(needed) {
+		facts.Shortage = &readiness.Shortage{IsLaunching: t.isLaunching(), Failure: t.launchFailure()}
 	}
 	return facts
 }
 
+// deploy returns how far the group is on its way to a version.
+func (t *explainer) deploy() readiness.Deploy {
+	g := t.group
+	d := readiness.Deploy{IsTask: g.IsTask()}
+	awaitsJob := lifecycle.PendingPreDeploy(t.Reader, g) != nil && lifecycle.DescribeLaunchHold(g) == ""
+	switch f := g.Refresh; {
+	case f.Runs() && awaitsJob:
+		d.Stage = readiness.Deploying
+		d.Reason = lifecycle.DescribePreDeployWait(t.Reader, g).String()
+	case f.Runs():
+		d.Stage = readiness.Deploying
+		d.Reason = strings.TrimSuffix(fmt.Sprintf("refresh %d is %s: %s", f.ID, f.State, f.Message()), ": ")
+	case awaitsJob:
+		d.Stage = readiness.PreDeploy
+		d.Reason = lifecycle.DescribePreDeployWait(t.Reader, g).String()
+	case g.PreDeploy() != nil && g.PreDeploys.Failure != "":
+		d.Stage = readiness.PreDeployFailed
+		d.Reason = g.PreDeploys.Failure.String()
+	}
+	runsJobAlone := awaitsJob && t.Counts(g.UID).Live == 0
+	isTaskDue := g.IsTask() && g.PreDeploys.Job == ""
+	switch {
+	case g.Refresh.Runs() && !runsJobAlone:
+		d.Needs = []autoscaling.Process{autoscaling.ProcessLaunch, autoscaling.ProcessRefresh, autoscaling.ProcessTerminate}
+	case g.Refresh.Runs(), isTaskDue:
+		d.Needs = []autoscaling.Process{autoscaling.ProcessLaunch}
+	}
+	return d
+}
+
 // lacksInstances is false for a group whose instances are only on a silent host.
-func (t *explainer) lacksInstances() bool {
-	doubts := t.capacityDoubts(nil)
+func (t *explainer) lacksInstances(needed int32) bool {
+	doubts := t.capacityDoubts(needed)
 	if len(doubts) == 0 {
 		return false
 	}
 	counts := t.Counts(t.group.UID)
-	return doubts[0].Code == readiness.Short || counts.Serving-counts.Unhealthy < t.group.Desired
+	return doubts[0].Code == readiness.Short || counts.Serving-counts.Unhealthy < needed
 }
 
 // isLaunching reports whether an activity may still add to the capacity.

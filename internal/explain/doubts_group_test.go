@@ -24,7 +24,7 @@ func TestAWorkerThatAlwaysExitsBeforeItServesFailsTheVerdict(t *testing.T) {
 	}
 	r := s.View().Reader
 	g := s.Group("web")
-	v := readiness.Judge(ReadinessOf(r, g, s.Now), Doubts(r, g, s.Now, nil), readiness.Request{Demand: readiness.Version}, s.Now)
+	v := readiness.Judge(ReadinessOf(r, g, g.Desired, s.Now), Doubts(r, g, g.Desired, s.Now, nil), readiness.Request{Demand: readiness.Version}, s.Now)
 	if g.LaunchFailures != 0 || v.State != readiness.Failed {
 		t.Errorf("after %d counted failures: %+v", g.LaunchFailures, v)
 	}

@@ -13,7 +13,7 @@ import (
 
 // loopDoubts lasts from an instance's early end until a successor has outlived it. It is a loop once a successor has
 // ended early, too. A running refresh judges failures itself.
-func (t *explainer) loopDoubts() []Doubt {
+func (t *explainer) loopDoubts(needed int32) []Doubt {
 	g := t.group
 	if g.Desired == 0 || g.Refresh.Runs() {
 		return nil
@@ -33,7 +33,7 @@ func (t *explainer) loopDoubts() []Doubt {
 			continue
 		}
 		proven += max(i.Weight, 1)
-		if i.StateTime >= firstEnd || proven >= g.Desired {
+		if i.StateTime >= firstEnd || proven >= needed {
 			return nil
 		}
 	}

@@ -60,9 +60,9 @@ func servedPorts(i *autoscaling.Instance, now autoscaling.Time) (served []Served
 
 // Rechecks returns a Recheck for each host on which the group serves, unless the state already shows that it is short.
 // No host that is recorded as silent is among them.
-func Rechecks(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (rechecks []*Recheck) {
+func Rechecks(r fsm.Reader, g *autoscaling.Group, needed int32, now autoscaling.Time) (rechecks []*Recheck) {
 	t := newExplainer(r, g, now)
-	if isGoing(g) || len(t.capacityDoubts(nil)) > 0 {
+	if isGoing(g) || !t.suffices(t.servingCapacity(nil), needed) {
 		return nil
 	}
 	var names []string
@@ -89,7 +89,7 @@ func Rechecks(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (recheck
 }
 
 // RecheckDoubts returns what the answers have against the group. It judges the capacity as if the state knew them.
-func RecheckDoubts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, rechecks []*Recheck) (doubts []Doubt) {
+func RecheckDoubts(r fsm.Reader, g *autoscaling.Group, needed int32, now autoscaling.Time, rechecks []*Recheck) (doubts []Doubt) {
 	glances := map[string]autoscaling.Glance{}
 	closedPorts := map[string]int32{}
 	for _, recheck := range rechecks {
@@ -107,7 +107,7 @@ func RecheckDoubts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, rec
 			reason = "instance " + string(i.ID) + " " + what
 		}
 	}
-	if len(down) > 0 && len(t.capacityDoubts(down)) > 0 {
+	if len(down) > 0 && !t.suffices(t.servingCapacity(down), needed) {
 		doubts = append(doubts, Doubt{Code: readiness.MachineDown, Reason: reason})
 	}
 	if n := slices.IndexFunc(rechecks, func(c *Recheck) bool { return c.IsAnswered && len(c.DownNames) > 0 }); n >= 0 {

@@ -37,7 +37,7 @@ func TestTheAnswersOfHostsCountBeforeTheStateKnowsThem(t *testing.T) {
 		g := *s.Group("web")
 		g.SingleUse = test.singleUse
 		now := s.Now.Add(test.age)
-		rechecks := Rechecks(r, &g, now)
+		rechecks := Rechecks(r, &g, g.Desired, now)
 		asked := 0
 		for _, recheck := range rechecks {
 			recheck.IsAnswered = test.isAnswered
@@ -50,7 +50,7 @@ func TestTheAnswersOfHostsCountBeforeTheStateKnowsThem(t *testing.T) {
 			}
 		}
 		var codes []string
-		for _, d := range RecheckDoubts(r, &g, now, rechecks) {
+		for _, d := range RecheckDoubts(r, &g, g.Desired, now, rechecks) {
 			codes = append(codes, string(d.Code))
 		}
 		if got := strings.Join(codes, " "); got != test.want || asked != size {
@@ -68,10 +68,10 @@ func TestANameWithoutItsRelayIsADoubt(t *testing.T) {
 		i.NameUse = autoscaling.NamesServed
 	})
 	r := s.View().Reader
-	rechecks := Rechecks(r, s.Group("web"), s.Now)
+	rechecks := Rechecks(r, s.Group("web"), s.Group("web").Desired, s.Now)
 	rechecks[0].IsAnswered = true
 	rechecks[0].DownNames = rechecks[0].Names
-	doubts := RecheckDoubts(r, s.Group("web"), s.Now, rechecks)
+	doubts := RecheckDoubts(r, s.Group("web"), s.Group("web").Desired, s.Now, rechecks)
 	if len(doubts) != 1 || doubts[0].Code != "NAMES_LATE" {
 		t.Errorf("the doubts are %+v", doubts)
 	}
@@ -86,10 +86,10 @@ func TestAPortThatStaysClosedAfterARestartIsADoubt(t *testing.T) {
 		i.SetNaming(&autoscaling.Naming{State: autoscaling.AttachmentActive, OpenPorts: []int32{8080}})
 	})
 	r := s.View().Reader
-	rechecks := Rechecks(r, s.Group("web"), s.Now)
+	rechecks := Rechecks(r, s.Group("web"), s.Group("web").Desired, s.Now)
 	rechecks[0].IsAnswered = true
 	rechecks[0].ClosedPorts = rechecks[0].Ports
-	doubts := RecheckDoubts(r, s.Group("web"), s.Now, rechecks)
+	doubts := RecheckDoubts(r, s.Group("web"), s.Group("web").Desired, s.Now, rechecks)
 	if len(doubts) != 1 || !strings.HasSuffix(doubts[0].Reason, "does not listen on port 8080") {
 		t.Errorf("the doubts are %+v", doubts)
 	}

@@ -27,7 +27,7 @@ func (s *story) wantDoubts(want string, texts ...string) {
 	s.t.Helper()
 	var codes []string
 	said := ""
-	for _, d := range Doubts(s.View().Reader, s.Group("web"), s.Now, nil) {
+	for _, d := range Doubts(s.View().Reader, s.Group("web"), s.Group("web").Desired, s.Now, nil) {
 		codes = append(codes, string(d.Code))
 		said += d.Reason + " " + d.Command
 	}
@@ -214,10 +214,10 @@ func TestAGroupHasToStayUpAfterARestore(t *testing.T) {
 	s.Drive()
 	g := *s.Group("web")
 	g.VolumeRestoreTime = s.Now
-	if doubts := Doubts(s.View().Reader, &g, s.Now.Add(time.Second), nil); len(doubts) != 1 || doubts[0].Code != "UNPROVEN" {
+	if doubts := Doubts(s.View().Reader, &g, g.Desired, s.Now.Add(time.Second), nil); len(doubts) != 1 || doubts[0].Code != "UNPROVEN" {
 		t.Errorf("at first, the doubts are %+v", doubts)
 	}
-	if doubts := Doubts(s.View().Reader, &g, s.Now.Add(settleTime), nil); len(doubts) > 0 {
+	if doubts := Doubts(s.View().Reader, &g, g.Desired, s.Now.Add(settleTime), nil); len(doubts) > 0 {
 		t.Errorf("later, the doubts are %+v", doubts)
 	}
 }
@@ -229,7 +229,7 @@ func TestAGroupThatFailsItsPoolIsNotReady(t *testing.T) {
 	s.alter(func(_ *autoscaling.Group, i *autoscaling.Instance) {
 		i.Balancers = []autoscaling.BalancerAttachment{{Provider: "edge", Pool: "web", State: autoscaling.AttachmentActive, Checked: true}}
 	})
-	if doubts := Doubts(s.View().Reader, s.Group("web"), s.Now, nil); len(doubts) != 1 || doubts[0].Code != "MACHINE_DOWN" {
+	if doubts := Doubts(s.View().Reader, s.Group("web"), s.Group("web").Desired, s.Now, nil); len(doubts) != 1 || doubts[0].Code != "MACHINE_DOWN" {
 		t.Errorf("the doubts are %+v", doubts)
 	}
 }
@@ -240,12 +240,12 @@ func TestAGroupThatFailsItsProbeIsNotReady(t *testing.T) {
 	s.Drive()
 	s.alter(func(_ *autoscaling.Group, i *autoscaling.Instance) { i.ProbeChecked = true })
 	g := *s.Group("web")
-	if doubts := Doubts(s.View().Reader, &g, s.Now, nil); len(doubts) > 0 {
+	if doubts := Doubts(s.View().Reader, &g, g.Desired, s.Now, nil); len(doubts) > 0 {
 		t.Errorf("without a probe, its old result causes %+v", doubts)
 	}
 	g.HealthCheck.Types = []autoscaling.HealthType{autoscaling.HealthProbe}
 	g.HealthCheck.Probe = &autoscaling.Probe{}
-	if doubts := Doubts(s.View().Reader, &g, s.Now, nil); len(doubts) != 1 || doubts[0].Code != "MACHINE_DOWN" {
+	if doubts := Doubts(s.View().Reader, &g, g.Desired, s.Now, nil); len(doubts) != 1 || doubts[0].Code != "MACHINE_DOWN" {
 		t.Errorf("the doubts are %+v", doubts)
 	}
 }
@@ -295,7 +295,7 @@ func TestANewCheckIsADoubtUntilItHasPassedOrFailed(t *testing.T) {
 		})
 	}
 	withoutPass := func() []Doubt {
-		return Doubts(s.View().Reader, s.Group("web"), s.Now, func(r fsm.Reader, g *autoscaling.Group) map[autoscaling.InstanceID]string {
+		return Doubts(s.View().Reader, s.Group("web"), s.Group("web").Desired, s.Now, func(r fsm.Reader, g *autoscaling.Group) map[autoscaling.InstanceID]string {
 			unpassed := map[autoscaling.InstanceID]string{}
 			for i := range r.Instances(g.UID) {
 				unpassed[i.ID] = "its probe"
@@ -344,7 +344,7 @@ func TestAPoolsCheckIsNewWithAnotherPathHostOrTimeout(t *testing.T) {
 		})
 	}
 	isDoubted := func() bool {
-		doubts := Doubts(s.View().Reader, s.Group("web"), s.Now, nil)
+		doubts := Doubts(s.View().Reader, s.Group("web"), s.Group("web").Desired, s.Now, nil)
 		return slices.ContainsFunc(doubts, func(d Doubt) bool { return d.Code == "UNPROVEN" })
 	}
 	for n, change := range []func(*autoscaling.BalancerRef){

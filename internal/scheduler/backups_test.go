@@ -280,7 +280,7 @@ func TestAGroupStartsEmptyBesideABackupOnlyAfterARelease(t *testing.T) {
 		withSaving(t, test.prepare, func(t *testing.T, s *saving) {
 			s.failOver()
 			time.Sleep(15 * time.Minute)
-			doubts := explain.Doubts(s.View().Reader, s.View().Group(s.g), s.scheduler.Now(), nil)
+			doubts := explain.Doubts(s.View().Reader, s.View().Group(s.g), s.View().Group(s.g).Desired, s.scheduler.Now(), nil)
 			if len(doubts) == 0 || string(doubts[0].Code) != test.doubt {
 				t.Fatalf("the doubts are %v, want %s", doubts, test.doubt)
 			}

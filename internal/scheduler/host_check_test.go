@@ -130,7 +130,7 @@ func TestPrivatePortsFindAFlushWithoutADeploy(t *testing.T) {
 		db := f.group("db", 1, nil)
 		f.serving(time.Minute, db, 1)
 		isDoubted := func() bool {
-			doubts := explain.Doubts(f.View().Reader, f.View().Group(db), autoscaling.TimeOf(time.Now()), nil)
+			doubts := explain.Doubts(f.View().Reader, f.View().Group(db), f.View().Group(db).Desired, autoscaling.TimeOf(time.Now()), nil)
 			return slices.ContainsFunc(doubts, func(d explain.Doubt) bool { return d.Code == readiness.CannotPublish })
 		}
 

@@ -70,7 +70,7 @@ func (f *pveFixture) resumeWeb() {
 
 func (f *pveFixture) isReady(g autoscaling.UID) bool {
 	v := f.View()
-	return len(explain.Doubts(v.Reader, v.Group(g), f.Now(), nil)) == 0
+	return len(explain.Doubts(v.Reader, v.Group(g), v.Group(g).Desired, f.Now(), nil)) == 0
 }
 
 func TestProxmoxMachineHasTheTimeOfALaunchToComeBackAfterAResume(t *testing.T) {

@@ -129,7 +129,7 @@ func partlyReverted(t *testing.T, hostnames ...string) deployment {
 }
 
 func (d deployment) doubtCodes() (codes []string) {
-	for _, doubt := range explain.Doubts(d.View().Reader, d.Group("web"), d.Now, nil) {
+	for _, doubt := range explain.Doubts(d.View().Reader, d.Group("web"), d.Group("web").Desired, d.Now, nil) {
 		codes = append(codes, string(doubt.Code))
 	}
 	return codes

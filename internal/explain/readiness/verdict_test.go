@@ -51,7 +51,7 @@ func TestABrokenPathHoldsNoDeployThatMayMendIt(t *testing.T) {
 	if v := Judge(g, nil, Request{Demand: Version}, now); !v.IsUsable {
 		t.Errorf("its clients may not be deployed: %+v", v)
 	}
-	g.Refresh = "refresh 1 is REPLACING"
+	g.Deploy = Deploy{Stage: Deploying, Reason: "refresh 1 is REPLACING"}
 	if v := Judge(g, nil, Request{Demand: Version}, now); v.State != Waiting {
 		t.Errorf("the wait for its own deploy ends: %+v", v)
 	}

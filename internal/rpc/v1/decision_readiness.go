@@ -21,18 +21,18 @@ func (s decisionService) readiness(
 	ctx context.Context, r fsm.Reader, g *autoscaling.Group, req *pb.ExplainGroupRequest, findings []explain.Finding, now autoscaling.Time,
 ) *pb.Readiness {
 	if req.GetDemand() == pb.Readiness_DEMAND_UNSPECIFIED {
-		doubts := append(s.readinessDoubts(ctx, r, g, now), explain.KeptDoubts(r, g)...)
+		doubts := append(s.readinessDoubts(ctx, r, g, g.Desired, now), explain.KeptDoubts(r, g)...)
 		return &pb.Readiness{Doubts: convertAll(doubts, doubtMessage)}
 	}
 	q := readiness.Request{Demand: readiness.Demand(req.GetDemand()), IsApplied: req.GetApplied()} // the same numbers
 	if start := req.GetGraceStartTime(); start != nil {
 		q.GraceStart = min(now, autoscaling.Time(start.AsTime().UnixMicro()))
 	}
-	needed, growth := explain.NeededOf(r, g, req.GetSize(), now)
-	doubts := slices.Concat(s.readinessDoubts(ctx, r, needed, now), s.sourceDoubts(ctx, r, g, req.GetRule()),
+	needed, growth := explain.NeededCapacity(r, g, req.GetSize(), now)
+	doubts := slices.Concat(s.readinessDoubts(ctx, r, g, needed, now), s.sourceDoubts(ctx, r, g, req.GetRule()),
 		explain.WorkerDoubts(r, g, s.lastAnswer), s.inheritedCheckDoubts(ctx, r, g),
 		growth, explain.KeptDoubts(r, g), explain.FindingDoubts(findings))
-	v := readiness.Judge(explain.ReadinessOf(r, needed, now), doubts, q, now)
+	v := readiness.Judge(explain.ReadinessOf(r, g, needed, now), doubts, q, now)
 	return &pb.Readiness{State: pb.Readiness_State(v.State), Usable: v.IsUsable, Doubts: convertAll(v.Doubts, doubtMessage)}
 }
 
@@ -78,12 +78,12 @@ func (s decisionService) sourceDoubts(ctx context.Context, r fsm.Reader, g *auto
 
 // readinessDoubts returns what the state and the instances' hosts have against the group.
 func (s decisionService) readinessDoubts(
-	ctx context.Context, r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
+	ctx context.Context, r fsm.Reader, g *autoscaling.Group, needed int32, now autoscaling.Time,
 ) []explain.Doubt {
 	if s.operations.IsWindingDown() {
 		return []explain.Doubt{{Code: readiness.HostNeeded, Reason: "the node is ending, and deletes its groups"}}
 	}
-	doubts := slices.Concat(explain.ProviderDoubts(r, g, s.operations.Platform), explain.Doubts(r, g, now, s.unpassed))
+	doubts := slices.Concat(explain.ProviderDoubts(r, g, s.operations.Platform), explain.Doubts(r, g, needed, now, s.unpassed))
 	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
 	defer cancel()
 	if i := explain.Unconfirmed(r, g, now); i != nil && len(doubts) == 0 && s.hasEnded != nil {
@@ -94,11 +94,11 @@ func (s decisionService) readinessDoubts(
 	if s.recheck == nil {
 		return doubts
 	}
-	rechecks := explain.Rechecks(r, g, now)
+	rechecks := explain.Rechecks(r, g, needed, now)
 	var calls sync.WaitGroup
 	for _, recheck := range rechecks {
 		calls.Go(func() { recheck.IsAnswered = s.recheck(ctx, recheck) == nil })
 	}
 	calls.Wait()
-	return append(doubts, explain.RecheckDoubts(r, g, now, rechecks)...)
+	return append(doubts, explain.RecheckDoubts(r, g, needed, now, rechecks)...)
 }

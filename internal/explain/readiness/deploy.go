@@ -1,0 +1,85 @@
+package readiness
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/asctl/as/internal/autoscaling"
+)
+
+// Deploy is how far a group is on its way to a version.
+type Deploy struct {
+	// Stage is Deploying during a refresh, PreDeploy while only a preDeploy job is awaited, and PreDeployFailed once that job
+	// has failed and nothing runs. Otherwise it is empty.
+	Stage Code
+	// Reason is what the stage waits for, or how the job has failed.
+	Reason string
+	// Needs has the processes without which the group cannot finish its refresh or run its task.
+	Needs []autoscaling.Process
+	// IsTask reports that the group exists to run its job.
+	IsTask bool
+}
+
+func (d Deploy) runs() bool { return d.Stage == Deploying || d.Stage == PreDeploy }
+
+// at returns the doubt of the stage if the deploy is at it, or nil.
+func (d Deploy) at(stage Code) *Doubt {
+	if d.Stage != stage {
+		return nil
+	}
+	return &Doubt{Code: stage, Reason: d.Reason}
+}
+
+// deployDoubts returns the first doubt that applies. A caller that does not follow the deploy learns only what keeps instances
+// from starting.
+func (g Group) deployDoubts(q Request) []Doubt {
+	if g.State == autoscaling.GroupDeleting {
+		return []Doubt{{Code: Deleting, Reason: "its group is being deleted"}}
+	}
+	d := cmp.Or(g.pause(), g.Deploy.at(PreDeploy))
+	if q.followsDeploy() {
+		d = cmp.Or(g.Deploy.at(PreDeployFailed), g.rollback(), g.pause(), g.suspension(), g.Deploy.at(PreDeploy), g.Deploy.at(Deploying))
+	}
+	if d == nil {
+		return nil
+	}
+	return []Doubt{*d}
+}
+
+// rollback is for a group that has gone back to an earlier version, and does not try again.
+func (g Group) rollback() *Doubt {
+	c := g.condition(func(c autoscaling.Condition) bool { return c.Type == autoscaling.ConditionNotRolledOut })
+	if c == nil || g.Deploy.runs() {
+		return nil
+	}
+	return &Doubt{Code: RolledBack, Reason: c.Message.String()}
+}
+
+// pause is for a paused group that has work left.
+func (g Group) pause() *Doubt {
+	hasWork := len(g.Deploy.Needs) > 0 || g.Shortage != nil
+	if g.State != autoscaling.GroupPaused || !hasWork {
+		return nil
+	}
+	return g.halt("its group is paused: " + g.Command("group resume"))
+}
+
+// suspension is for a deploy that needs a suspended process.
+func (g Group) suspension() *Doubt {
+	for _, p := range g.Suspended {
+		if slices.Contains(g.Deploy.Needs, p) {
+			resume := g.Command("group resume-processes", string(p))
+			return g.halt(fmt.Sprintf("its deploy waits, because the process %s is suspended: %s", p, resume))
+		}
+	}
+	return nil
+}
+
+// halt returns the doubt for work that a caller has stopped. A group that has its instances still serves.
+func (g Group) halt(reason string) *Doubt {
+	if g.Shortage != nil || g.Deploy.IsTask {
+		return &Doubt{Code: Halted, Reason: reason}
+	}
+	return &Doubt{Code: DeployHalted, Reason: reason}
+}
