@@ -12,7 +12,9 @@ func lifeOf(file, item string, others ...command) []command {
 }
 
 // query returns a command that only reads.
-func query(via surface, line, item string) command { return command{via: via, line: line, item: item} }
+func query(via surface, line, item string) command {
+	return command{via: via, line: line, item: item}
+}
 
 // The console's commands are the first pages that it asks for. The other lists are read to their end.
 var axes = []axis{

@@ -36,81 +36,94 @@ func listVerb(k *resource.Kind) verb {
 
 // listAs returns a verb that lists resources of a kind.
 func listAs(verbName string, k *resource.Kind, short, example string) verb {
-	query, limit, status, host, configuration := resource.Query{}, 0, "", "", ""
+	var o listOptions
 	v := verb{name: verbName, short: short, examples: []string{example}, stale: true, watches: true}
 	if k.Parent != nil {
-		v.args = []argument{nameTo(k.Parent, &query.Parent)}
+		v.args = []argument{nameTo(k.Parent, &o.query.Parent)}
 		v.args[0].optional = listsAllGroups(k)
 	}
-	all, selector := false, []string{}
-	v.setup = func(c *call) {
-		flags := c.command.Flags()
-		flags.StringVar(&query.Filter, "filter", "",
-			"`expression` that selects resources, such as 'state = IN_SERVICE' (AIP-160)")
-		flags.StringVar(&query.OrderBy, "order-by", "", "`fields` to sort by, such as 'create_time desc'")
-		flags.IntVar(&limit, "limit", k.ListLimit, "largest number of resources to list; 0: all")
-		if k.Message.ProtoReflect().Descriptor().Fields().ByName("labels") != nil {
-			flags.StringSliceVarP(&selector, "selector", "l", nil, "list only those with these `labels`: KEY=VALUE, KEY!=VALUE or KEY")
-		}
-		isOfNamespace := k.Parent == nil && !k.OfCluster && k.Can("Get")
-		if isOfNamespace || listsAllGroups(k) || k == resource.Volumes {
-			flags.BoolVarP(&all, "all-namespaces", "A", false, "list the "+k.Plural()+" of all namespaces")
-		}
-		switch k {
-		case resource.Instances:
-			flags.BoolVar(&query.IncludeFinal, "all", false, "include instances that are gone")
-			flags.StringVar(&host, "host", "", "list only instances on this `host`, by its id")
-			flags.Bool("check-busy", false, "run the group's busy check in its instances first; needs the role editor")
-		case resource.Hosts:
-			flags.BoolVar(&query.MeasureUsage, "usage", false,
-				"measure the CPU, memory and disk in use on Docker hosts, which takes a second (default: true for a table)")
-		case resource.Offerings:
-			flags.StringVar(&configuration, "configuration", "", "`configuration` of the instances; required")
-		case resource.Activities:
-			flags.StringVar(&status, "status", "", "list only activities with this `status`, such as IN_PROGRESS")
-			flags.String("since", "", "leave out activities that started before this `time`, such as 7d (ago) or 2026-01-31T18:00:00Z")
-			flags.String("until", "", "leave out activities that started after this `time`")
-		}
-	}
-	v.check = func(c *call) error {
-		if err := c.selectAllNamespaces(all, query.Parent); err != nil {
-			return err
-		}
-		if k.Parent == nil {
-			query.Parent = c.ParentOf(k)
-		}
-		if k == resource.Offerings {
-			if err := selectConfiguration(c, &query, configuration); err != nil {
-				return err
-			}
-		}
-		query.Consistency = c.consistency()
-		query.MeasureUsage = query.MeasureUsage || measuresByDefault(c, k)
-		if k == resource.AccessKeys {
-			query.Filter = andFilter(query.Filter, "access_key = true")
-		}
-		if status != "" {
-			query.Filter = andFilter(query.Filter, "status = "+status)
-		}
-		if err := c.selectStartTimes(&query); err != nil {
-			return err
-		}
-		if host != "" {
-			query.Filter = andFilter(query.Filter, fmt.Sprintf("host = %q", host))
-		}
-		for _, term := range selector {
-			query.Filter = andFilter(query.Filter, labelFilter(term))
-		}
-		if k.Parent != nil && query.Parent == "" && (c.Flags.Watch || query.OrderBy != "") {
-			return errors.New("--watch and --order-by need a GROUP")
-		}
-		if limit < 0 {
-			return fmt.Errorf("--limit must not be negative, got %d", limit)
-		}
-		return nil
-	}
-	v.run = func(ctx context.Context, c *call) error { return showList(ctx, c, k, query, limit) }
+	v.setup = func(c *call) { o.addFlags(c, k) }
+	v.check = func(c *call) error { return o.completeQuery(c, k) }
+	v.run = func(ctx context.Context, c *call) error { return showList(ctx, c, k, o.query, o.limit) }
 	return v
+}
+
+// listOptions has the argument and the flags of a list.
+type listOptions struct {
+	query                       resource.Query
+	limit                       int
+	status, host, configuration string
+	all                         bool // namespaces
+	selector                    []string
+}
+
+func (o *listOptions) addFlags(c *call, k *resource.Kind) {
+	flags := c.command.Flags()
+	flags.StringVar(&o.query.Filter, "filter", "",
+		"`expression` that selects resources, such as 'state = IN_SERVICE' (AIP-160)")
+	flags.StringVar(&o.query.OrderBy, "order-by", "", "`fields` to sort by, such as 'create_time desc'")
+	flags.IntVar(&o.limit, "limit", k.ListLimit, "largest number of resources to list; 0: all")
+	if k.Message.ProtoReflect().Descriptor().Fields().ByName("labels") != nil {
+		flags.StringSliceVarP(&o.selector, "selector", "l", nil, "list only those with these `labels`: KEY=VALUE, KEY!=VALUE or KEY")
+	}
+	isOfNamespace := k.Parent == nil && !k.OfCluster && k.Can("Get")
+	if isOfNamespace || listsAllGroups(k) || k == resource.Volumes {
+		flags.BoolVarP(&o.all, "all-namespaces", "A", false, "list the "+k.Plural()+" of all namespaces")
+	}
+	switch k {
+	case resource.Instances:
+		flags.BoolVar(&o.query.IncludeFinal, "all", false, "include instances that are gone")
+		flags.StringVar(&o.host, "host", "", "list only instances on this `host`, by its id")
+		flags.Bool("check-busy", false, "run the group's busy check in its instances first; needs the role editor")
+	case resource.Hosts:
+		flags.BoolVar(&o.query.MeasureUsage, "usage", false,
+			"measure the CPU, memory and disk in use on Docker hosts, which takes a second (default: true for a table)")
+	case resource.Offerings:
+		flags.StringVar(&o.configuration, "configuration", "", "`configuration` of the instances; required")
+	case resource.Activities:
+		flags.StringVar(&o.status, "status", "", "list only activities with this `status`, such as IN_PROGRESS")
+		flags.String("since", "", "leave out activities that started before this `time`, such as 7d (ago) or 2026-01-31T18:00:00Z")
+		flags.String("until", "", "leave out activities that started after this `time`")
+	}
+}
+
+// completeQuery checks the flags, and adds what they select to the query.
+func (o *listOptions) completeQuery(c *call, k *resource.Kind) error {
+	if err := c.selectAllNamespaces(o.all, o.query.Parent); err != nil {
+		return err
+	}
+	if k.Parent == nil {
+		o.query.Parent = c.ParentOf(k)
+	}
+	if k == resource.Offerings {
+		if err := selectConfiguration(c, &o.query, o.configuration); err != nil {
+			return err
+		}
+	}
+	o.query.Consistency = c.consistency()
+	o.query.MeasureUsage = o.query.MeasureUsage || measuresByDefault(c, k)
+	if k == resource.AccessKeys {
+		o.query.Filter = andFilter(o.query.Filter, "access_key = true")
+	}
+	if o.status != "" {
+		o.query.Filter = andFilter(o.query.Filter, "status = "+o.status)
+	}
+	if err := c.selectStartTimes(&o.query); err != nil {
+		return err
+	}
+	if o.host != "" {
+		o.query.Filter = andFilter(o.query.Filter, fmt.Sprintf("host = %q", o.host))
+	}
+	for _, term := range o.selector {
+		o.query.Filter = andFilter(o.query.Filter, labelFilter(term))
+	}
+	if k.Parent != nil && o.query.Parent == "" && (c.Flags.Watch || o.query.OrderBy != "") {
+		return errors.New("--watch and --order-by need a GROUP")
+	}
+	if o.limit < 0 {
+		return fmt.Errorf("--limit must not be negative, got %d", o.limit)
+	}
+	return nil
 }
 
 // measuresByDefault reports whether the list is a table of hosts that is printed once, and --usage is not given.
