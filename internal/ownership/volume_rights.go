@@ -40,8 +40,10 @@ func partyOf(g *autoscaling.Group) party {
 
 // groupOf returns the owner's group, or one that has only its name.
 func groupOf(r fsm.Reader, o *autoscaling.VolumeOwner) *autoscaling.Group {
-	deleted := &autoscaling.Group{Meta: autoscaling.Meta{Namespace: o.Namespace, ID: o.Group}}
-	return cmp.Or(r.GroupByID(o.Namespace, o.Group), deleted)
+	if g := r.GroupByID(o.Namespace, o.Group); g != nil {
+		return g
+	}
+	return &autoscaling.Group{Meta: autoscaling.Meta{Namespace: o.Namespace, ID: o.Group}}
 }
 
 func (a party) is(b party) bool { return a.namespace == b.namespace && a.id == b.id }
@@ -50,6 +52,15 @@ func (a party) is(b party) bool { return a.namespace == b.namespace && a.id == b
 func (a party) covers(b party) bool {
 	isNeighbour := a.rights.Scope == autoscaling.ScopeNamespace && a.namespace == b.namespace
 	return a.rights.Scope == autoscaling.ScopeCluster || isNeighbour
+}
+
+// needsShare reports whether the scopes alone keep the two from sharing a volume.
+func (a party) needsShare(b party) bool { return !a.covers(b) || !b.covers(a) }
+
+// narrowedTo returns the party without shares, and with at most the scope.
+func (a party) narrowedTo(scope autoscaling.EditScope) party {
+	a.rights = autoscaling.VolumeRights{Scope: max(a.rights.Scope, scope)}
+	return a
 }
 
 // shared returns what a's Shares allow it beside b.
@@ -122,7 +133,7 @@ func (p Policy) followRights(tx *fsm.Tx, before []*autoscaling.Group) func(after
 				continue
 			}
 			if c.others == nil {
-				c.others = index.all(after)
+				c.others = index.partners(after, c.scope)
 			}
 			c.record(is)
 		}
@@ -141,12 +152,11 @@ type rightsChange struct {
 // record narrows the group's scope to the caller's. It gives the group a share wherever it meets another one, if the
 // caller edits both, or if they met before and were allowed to. All other shares end.
 func (c *rightsChange) record(is *use) {
-	was, next := c.was[is.group.UID], partyOf(is.group)
-	next.rights = autoscaling.VolumeRights{Scope: max(next.rights.Scope, c.scope)}
+	was := c.was[is.group.UID]
+	next := partyOf(is.group).narrowedTo(c.scope)
 	for _, other := range c.others {
 		partner := partyOf(other.group)
-		needsNoShare := next.covers(partner) && partner.covers(next)
-		if needsNoShare || next.is(partner) {
+		if !next.needsShare(partner) || next.is(partner) {
 			continue
 		}
 		for _, volume := range is.names() {
@@ -197,11 +207,12 @@ func (p Policy) AdoptVolumes(tx *fsm.Tx, group autoscaling.UID) {
 	g = new(*g)
 	index := p.newUses(tx.Reader)
 	is := index.of(g)
-	c := rightsChange{tx: tx, was: map[autoscaling.UID]*use{group: is}, others: index.all([]*autoscaling.Group{g})}
+	c := rightsChange{tx: tx, was: map[autoscaling.UID]*use{group: is}}
 	c.edits = func(*autoscaling.Group) bool { return false }
 	if p.AccessControl {
 		c.scope = autoscaling.ScopeNamespace
 	}
+	c.others = index.partners([]*autoscaling.Group{g}, c.scope)
 	c.record(is)
 	tx.PutGroup(g)
 	for _, m := range p.Mounts(tx.Reader, g) {

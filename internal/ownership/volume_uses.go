@@ -88,9 +88,10 @@ func (x uses) of(g *autoscaling.Group) *use {
 	return u
 }
 
-// all returns the uses of all groups with volumes, and of the owners of volumes that are left behind. changed stands in
-// for the same groups of the state. The other groups are copies.
-func (x uses) all(changed []*autoscaling.Group) []*use {
+// partners returns the uses of the changed groups, and of those with which one of them needs a share at that scope: groups
+// with volumes, and the owners of volumes that are left behind. changed stands in for the same groups of the state. The
+// other groups are copies.
+func (x uses) partners(changed []*autoscaling.Group, scope autoscaling.EditScope) []*use {
 	var all []*use
 	byName := map[[2]string]*use{}
 	find := func(g *autoscaling.Group) *use {
@@ -101,16 +102,23 @@ func (x uses) all(changed []*autoscaling.Group) []*use {
 		}
 		return byName[key]
 	}
+	var parties []party
 	for _, g := range changed {
 		find(g)
+		parties = append(parties, partyOf(g).narrowedTo(scope))
+	}
+	isPartner := func(g *autoscaling.Group) bool {
+		return byName[[2]string{g.Namespace, g.ID}] != nil || slices.ContainsFunc(parties, partyOf(g).needsShare)
 	}
 	for g := range x.r.Groups("") {
-		if x.policy.namesVolumes(x.r, g) {
+		if isPartner(g) && x.policy.namesVolumes(x.r, g) {
 			find(new(*g))
 		}
 	}
 	for o := range x.r.VolumeOwners() {
-		find(new(*groupOf(x.r, o))).add(Mount{Volume: Volume{Name{o.Provider, o.Name}, o.Host}})
+		if g := groupOf(x.r, o); isPartner(g) {
+			find(new(*g)).add(Mount{Volume: Volume{Name{o.Provider, o.Name}, o.Host}})
+		}
 	}
 	return all
 }

@@ -94,12 +94,13 @@ func (c *Cloud) ListVolumes(ctx context.Context, host string, query providers.Vo
 		return nil, providers.Errorf(providers.Unavailable, "sim: host %q does not exist", host)
 	}
 	return ask(ctx, c, func(t *table, now int64) (found []providers.Volume, _ error) {
-		for _, v := range t.sortedVolumes() {
+		for v := range t.volumes {
 			isWanted := len(query.Names) == 0 || slices.Contains(query.Names, v.name)
 			if v.host == host && isWanted {
 				found = append(found, t.describeVolume(v, now))
 			}
 		}
+		slices.SortFunc(found, func(a, b providers.Volume) int { return strings.Compare(a.Name, b.Name) })
 		return found, nil
 	})
 }
