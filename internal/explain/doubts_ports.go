@@ -72,5 +72,5 @@ func (t *explainer) shouldListen(i *autoscaling.Instance) bool {
 			return true
 		}
 	}
-	return isAddressed(t.Reader, t.group)
+	return addressersOf(t.Reader, t.group.Namespace).address(t.group)
 }

@@ -49,7 +49,8 @@ type finder struct {
 	now   autoscaling.Time
 	found []Finding
 	// endpoints takes the place of the method unreachable, if it is set.
-	endpoints func(*autoscaling.Group, *autoscaling.Instance, func(Finding))
+	endpoints  func(*autoscaling.Group, *autoscaling.Instance, func(Finding))
+	addressers map[string]addressers // by namespace, once they are read
 }
 
 func (f *finder) add(found Finding) {

@@ -2,10 +2,8 @@ package explain
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -137,8 +135,10 @@ func (f *finder) nameWithoutTarget(g *autoscaling.Group, s nameStatus) {
 			since = max(since, i.StateTime)
 		}
 	}
-	isExpected := g.Desired > 0 || isAddressed(f.Reader, g)
-	if f.now < since.Add(nameGrace) || !isExpected {
+	if f.now < since.Add(nameGrace) {
+		return
+	}
+	if g.Desired == 0 && !f.addressersIn(g.Namespace).address(g) {
 		return
 	}
 	name := autoscaling.GroupResource(g.Namespace, g.ID)
@@ -153,9 +153,11 @@ func (f *finder) nameWithoutTarget(g *autoscaling.Group, s nameStatus) {
 func (f *finder) nameWithoutPort(g *autoscaling.Group, s nameStatus) {
 	v := lifecycle.ConfigurationOf(f.Reader, g)
 	listsPorts := v != nil && len(v.Template.Ports) > 0
-	isExpected := listsPorts || isAddressed(f.Reader, g)
 	since := max(s.lastStart, g.UpdateTime)
-	if f.now < since.Add(nameGrace) || !isExpected {
+	if f.now < since.Add(nameGrace) {
+		return
+	}
+	if !listsPorts && !f.addressersIn(g.Namespace).address(g) {
 		return
 	}
 	name := autoscaling.GroupResource(g.Namespace, g.ID)
@@ -183,8 +185,9 @@ func (f *finder) unresolvedNames(g *autoscaling.Group) {
 		Kind: KindNamesNotResolved, Severity: Notice, Resource: name, Group: name,
 		Problem: describeUnresolving(g, n), Next: "their replacements resolve the names", Command: refreshAll(g),
 	}
+	hosts := hostsIn(lifecycle.ConfigurationOf(f.Reader, g))
 	for other := range f.NamedGroups(g.Namespace) {
-		if other.UID != g.UID && addresses(lifecycle.ConfigurationOf(f.Reader, g), hostPattern(other)) {
+		if other.UID != g.UID && slices.ContainsFunc(hosts, other.HasServiceName) {
 			found.Severity = Warning
 		}
 	}
@@ -241,40 +244,6 @@ func NameWarnings(
 	return warnings
 }
 
-// isAddressed reports whether the configuration of another group of the namespace has a name of the group as a host.
-func isAddressed(r fsm.Reader, g *autoscaling.Group) bool {
-	pattern := hostPattern(g)
-	for other := range r.Groups(g.Namespace) {
-		if other.UID != g.UID && addresses(lifecycle.ConfigurationOf(r, other), pattern) {
-			return true
-		}
-	}
-	return false
-}
-
-// hostPattern matches a name of the group in a URL, before a port, or as the value of a setting such as DB_HOST.
-func hostPattern(g *autoscaling.Group) *regexp.Regexp {
-	quoted := make([]string, len(g.ServiceNames))
-	for n, name := range g.ServiceNames {
-		quoted[n] = regexp.QuoteMeta(name)
-	}
-	name := "(" + strings.Join(quoted, "|") + ")"
-	return regexp.MustCompile(`(?i)(//|@|(host|hostname|server|addr|address)=)` + name + `($|[:/?\s])|(^|[\s=,])` + name + `:\d`)
-}
-
-// addresses reports whether the environment or the command of the version, which may be nil, matches the pattern.
-func addresses(v *autoscaling.ConfigurationVersion, pattern *regexp.Regexp) bool {
-	if v == nil {
-		return false
-	}
-	t := &v.Template
-	texts := slices.Concat(t.Command, t.Args)
-	for key, value := range t.Env {
-		texts = append(texts, key+"="+value)
-	}
-	return slices.ContainsFunc(texts, pattern.MatchString)
-}
-
 // describeNames returns where the group's service names lead. It is "" without names, and for a worker that needs no port.
 func (t *explainer) describeNames() string {
 	g := t.group
@@ -283,7 +252,7 @@ func (t *explainer) describeNames() string {
 	}
 	s := nameStatusOf(t.Reader, g)
 	isPortless := s.serving > 0 && len(s.open)+len(s.closed) == 0
-	if isPortless && !s.isOlder && !isAddressed(t.Reader, g) {
+	if isPortless && !s.isOlder && !addressersOf(t.Reader, g.Namespace).address(g) {
 		return ""
 	}
 	return s.describe(g)

@@ -2,6 +2,7 @@ package explain
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -12,17 +13,21 @@ import (
 )
 
 func TestConfigurationAddressesANameOnlyAsAHost(t *testing.T) {
-	pattern := hostPattern(&autoscaling.Group{GroupSpec: autoscaling.GroupSpec{ServiceNames: []string{"worker", "d.b"}}})
+	g := &autoscaling.GroupSpec{ServiceNames: []string{"worker", "d.b"}}
+	addresses := func(v *autoscaling.ConfigurationVersion) bool {
+		return slices.ContainsFunc(hostsIn(v), g.HasServiceName)
+	}
 	for value, want := range map[string]bool{
 		"worker": true, "postgres://u:p@worker/x": true, "http://Worker": true, "a:1,worker:2": true, "d.b:5432": true,
 		"celery worker": false, "http://worker.example.com": false, "my-worker:80": false, "dxb": false,
+		"//u@worker": true, "//Server=worker x": true, "//worker?x": true, "//worker;x": false, "x worker:y": false, "x/worker:1": false,
 	} {
 		v := &autoscaling.ConfigurationVersion{Template: autoscaling.Template{Env: map[string]string{"DB_HOST": value}}}
-		if got := addresses(v, pattern); got != want {
+		if got := addresses(v); got != want {
 			t.Errorf("%s: %t", value, got)
 		}
 	}
-	if v := (&autoscaling.ConfigurationVersion{Template: autoscaling.Template{Args: []string{"celery", "worker"}}}); addresses(v, pattern) {
+	if v := (&autoscaling.ConfigurationVersion{Template: autoscaling.Template{Args: []string{"celery", "worker"}}}); addresses(v) {
 		t.Error("an argument counts as a host")
 	}
 }

@@ -42,13 +42,14 @@ type claim struct {
 func SharingFindings(r fsm.Reader, groups iter.Seq[*autoscaling.Group], p ownership.Policy, now autoscaling.Time,
 	sees func(resource string) bool) []Finding {
 	s := &sharing{finder: finder{Reader: r, now: now}, policy: p, sees: sees, said: map[string]bool{}}
-	for g := range groups {
+	asked := slices.Collect(groups)
+	for _, g := range asked {
 		mounts := p.Mounts(r, g)
 		if len(g.Balancers)+len(g.AccessLists)+len(mounts) == 0 {
 			continue
 		}
 		if s.users == nil {
-			s.index()
+			s.index(asked)
 		}
 		clear(s.said)
 		s.routes(g)
@@ -62,7 +63,7 @@ func SharingFindings(r fsm.Reader, groups iter.Seq[*autoscaling.Group], p owners
 	return s.found
 }
 
-func (s *sharing) index() {
+func (s *sharing) index(asked []*autoscaling.Group) {
 	s.tokens, s.users = map[*autoscaling.Group]string{}, map[any][]*autoscaling.Group{}
 	s.claims = map[ownership.Name][]claim{}
 	for _, e := range groupEditors(s.Reader, s.now) {
@@ -70,6 +71,9 @@ func (s *sharing) index() {
 			s.tokens[s.GroupByID(e.namespace, id)] += e.token.ID
 		}
 	}
+	namespace := asked[0].Namespace
+	isElsewhere := func(g *autoscaling.Group) bool { return g.Namespace != namespace }
+	haveSameEditors := len(s.tokens) == 0 && !slices.ContainsFunc(asked, isElsewhere)
 	for g := range s.Groups("") {
 		for route := range ownership.Routes(g) {
 			s.use(g, route)
@@ -79,6 +83,9 @@ func (s *sharing) index() {
 		}
 		for _, l := range g.AccessLists {
 			s.use(g, l)
+		}
+		if haveSameEditors && !isElsewhere(g) {
+			continue // it is no rival for a volume, and its mounts take long to read
 		}
 		for _, m := range s.policy.Mounts(s.Reader, g) {
 			s.use(g, m.Volume)
