@@ -12,7 +12,7 @@ import (
 
 type fixedStatuses []autoscaling.RuleStatus
 
-func (s fixedStatuses) RuleStatuses(autoscaling.UID) []autoscaling.RuleStatus { return s }
+func (s fixedStatuses) RuleStatuses(autoscaling.UID, ...string) []autoscaling.RuleStatus { return s }
 
 func TestAQueueIsShownWithTheSizeThatItAsksFor(t *testing.T) {
 	s := newState(t)

@@ -22,8 +22,8 @@ const heldAtMaxAfter = 10 * time.Minute
 
 // Evaluations has the latest evaluation of continuous rules.
 type Evaluations interface {
-	// RuleStatuses returns those of a group's enabled rules. A node that does not lead has none.
-	RuleStatuses(group autoscaling.UID) []autoscaling.RuleStatus
+	// RuleStatuses returns those of a group's enabled rules, or of the ones named. A node that does not lead has none.
+	RuleStatuses(group autoscaling.UID, only ...string) []autoscaling.RuleStatus
 }
 
 // RuleFindings returns the blind rules of the groups, their requests that are held, and the groups that max_size holds.

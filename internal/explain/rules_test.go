@@ -20,7 +20,7 @@ type ruleStory struct {
 	totals map[string]float64 // by rule; the others have no data
 }
 
-func (s *ruleStory) RuleStatuses(autoscaling.UID) []autoscaling.RuleStatus {
+func (s *ruleStory) RuleStatuses(autoscaling.UID, ...string) []autoscaling.RuleStatus {
 	return s.scaler.Statuses()
 }
 
@@ -147,7 +147,7 @@ func TestTenMinutesAtMaxSizeAreAFindingUnderAnyLeader(t *testing.T) {
 
 type fixedStatus autoscaling.Recommendation
 
-func (r fixedStatus) RuleStatuses(autoscaling.UID) []autoscaling.RuleStatus {
+func (r fixedStatus) RuleStatuses(autoscaling.UID, ...string) []autoscaling.RuleStatus {
 	return []autoscaling.RuleStatus{{Recommendation: autoscaling.Recommendation(r), State: autoscaling.RuleHeld}}
 }
 

@@ -76,7 +76,7 @@ func (s *Rules) Next() autoscaling.Time {
 }
 
 // Statuses returns a new slice with the latest evaluation of each rule, by id.
-func (s *Rules) Statuses() []autoscaling.RuleStatus { return s.scaler.Statuses() }
+func (s *Rules) Statuses(only ...string) []autoscaling.RuleStatus { return s.scaler.Statuses(only...) }
 
 // Expected returns the capacity that the rules may ask for within the lead time; 0: unknown.
 func (s *Rules) Expected(lead time.Duration) int32 { return s.scaler.Expected(lead) }

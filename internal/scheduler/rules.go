@@ -284,11 +284,11 @@ func (r *rules) floor(state fsm.Reader, g *autoscaling.Group, now autoscaling.Ti
 
 // RuleStatuses returns the latest evaluation of the group's continuous rules, by id. It returns nil unless this node
 // leads. Any goroutine may call it.
-func (s *Scheduler) RuleStatuses(group autoscaling.UID) (statuses []autoscaling.RuleStatus) {
+func (s *Scheduler) RuleStatuses(group autoscaling.UID, only ...string) (statuses []autoscaling.RuleStatus) {
 	if t := s.current.Load(); t != nil {
 		t.rules.read(group, func(evaluated *plan.Rules) {
 			if evaluated != nil {
-				statuses = evaluated.Statuses()
+				statuses = evaluated.Statuses(only...)
 			}
 		})
 	}

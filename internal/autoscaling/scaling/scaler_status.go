@@ -1,7 +1,9 @@
 package scaling
 
 import (
+	"cmp"
 	"math"
+	"slices"
 	"strconv"
 
 	"github.com/asctl/as/internal/autoscaling"
@@ -25,11 +27,12 @@ func (s *Scaler) Decision() *autoscaling.Decision {
 }
 
 // Statuses returns a new slice with the rules that have been evaluated, by id. Capacities are not limited by min and
-// max size.
-func (s *Scaler) Statuses() []autoscaling.RuleStatus {
-	statuses := make([]autoscaling.RuleStatus, 0, len(s.rules))
+// max size. If only has ids, other rules are left out.
+func (s *Scaler) Statuses(only ...string) []autoscaling.RuleStatus {
+	statuses := make([]autoscaling.RuleStatus, 0, cmp.Or(len(only), len(s.rules)))
 	for _, r := range s.rules {
-		if r.sight != sightUnevaluated {
+		isWanted := len(only) == 0 || slices.Contains(only, r.rule.ID)
+		if isWanted && r.sight != sightUnevaluated {
 			statuses = append(statuses, autoscaling.RuleStatus{
 				Recommendation: r.recommendation(), Time: r.time, State: r.state, Since: r.since,
 				Belief: r.describeBelief(), Target: r.objective.belief.Capacity,

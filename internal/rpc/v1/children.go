@@ -25,6 +25,8 @@ type childKind[R any, M childMessage] struct {
 	// message shows a record of the group; spec only the fields that callers write.
 	message func(fsm.Reader, *autoscaling.Group, *R) M
 	spec    func(*R) M
+	// fields spares a filtered list most messages. It may be nil.
+	fields rpc.Fields[childRow[R], M]
 	// initial is a new record before read.
 	initial R
 	// read writes the fields that callers write into a record of the group. A field that
@@ -143,6 +145,7 @@ func (c children[R, M]) listChildren(ctx context.Context, req listRequest) (rpc.
 		Records: fsm.ListOf(rows),
 		Key:     func(row childRow[R]) rpc.Key { return rpc.Key{Text: row.prefix + c.kind.id(row.record)} },
 		Message: func(row childRow[R]) M { return c.kind.message(v.Reader, row.group, row.record) },
+		Fields:  c.kind.fields,
 	})
 }
 

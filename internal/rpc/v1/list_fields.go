@@ -53,6 +53,23 @@ func groupFields(r fsm.Reader) rpc.Fields[*autoscaling.Group, *pb.Group] {
 	}
 }
 
+var ruleFields = rpc.Fields[childRow[autoscaling.Rule], *pb.Rule]{
+	"load":    ruleKindField[*pb.Rule_Load](func(r *autoscaling.Rule) bool { return r.Load != nil }),
+	"window":  ruleKindField[*pb.Rule_Window](func(r *autoscaling.Rule) bool { return r.Window != nil }),
+	"latency": ruleKindField[*pb.Rule_Latency](func(r *autoscaling.Rule) bool { return r.Latency() != nil }),
+}
+
+// ruleKindField writes the case K of a rule's kind, and keeps another case that the message has.
+func ruleKindField[K any](isOfKind func(*autoscaling.Rule) bool) func(childRow[autoscaling.Rule], *pb.Rule) {
+	return func(row childRow[autoscaling.Rule], m *pb.Rule) {
+		if isOfKind(row.record) {
+			m.Kind = ruleSpec(row.record).Kind
+		} else if _, isStale := m.Kind.(K); isStale {
+			m.Kind = nil
+		}
+	}
+}
+
 var activityFields = rpc.Fields[*autoscaling.Activity, *pb.Activity]{
 	"uid":        func(a *autoscaling.Activity, m *pb.Activity) { m.Uid = string(autoscaling.ActivityUID(a.ID)) },
 	"start_time": func(a *autoscaling.Activity, m *pb.Activity) { m.StartTime = timestamp(a.StartTime) },

@@ -56,6 +56,16 @@ func TestSingleFieldsAreThoseOfWholeMessages(t *testing.T) {
 			MachineID: "m-1", Protected: true, CreateTime: 1000, StateTime: 1100,
 		},
 		&autoscaling.Instance{InstanceSpec: &autoscaling.InstanceSpec{}, ID: "i-2", Warm: true})
+	type ruleRow = childRow[autoscaling.Rule]
+	latency := &autoscaling.TrackingRule{Latency: &autoscaling.LatencyObjective{Percentile: 99}}
+	var rules []ruleRow
+	for _, rule := range []*autoscaling.Rule{
+		{Load: &autoscaling.LoadRule{}}, {Window: &autoscaling.WindowRule{Capacity: 2}}, {TargetTracking: latency},
+		{TargetTracking: &autoscaling.TrackingRule{}}, {Simple: &autoscaling.SimpleRule{}},
+	} {
+		rules = append(rules, ruleRow{record: rule})
+	}
+	checkFields(t, ruleFields, func(row ruleRow) *pb.Rule { return ruleMessage(r, group, row.record) }, rules...)
 	checkFields(t, activityFields, func(a *autoscaling.Activity) *pb.Activity { return activitySummary(r, a) },
 		&autoscaling.Activity{
 			ID: 7, Kind: autoscaling.ScaleOut, Status: autoscaling.ActivityFailed, StartTime: 1000, EndTime: 1100,

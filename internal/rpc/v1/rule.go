@@ -20,17 +20,16 @@ func newRuleService(a *api) ruleService {
 	return ruleService{children: newChildren(a, ruleKind(a.operations))}
 }
 
-// reads is for one call, and adds the status. The response to a change has none: it is made on the writer, and the status is
-// still that of the former settings.
-func (s ruleService) reads() children[autoscaling.Rule, *pb.Rule] {
+// reads adds the status. The response to a change has none: it is made on the writer, and the status is still that of the
+// former settings.
+func (s ruleService) reads(statusesWith func(*autoscaling.Rule) []autoscaling.RuleStatus) children[autoscaling.Rule, *pb.Rule] {
 	reads := s.children
-	statuses := map[autoscaling.UID][]autoscaling.RuleStatus{}
 	reads.kind.message = func(r fsm.Reader, g *autoscaling.Group, rule *autoscaling.Rule) *pb.Rule {
 		m := ruleMessage(r, g, rule)
-		if _, isRead := statuses[g.UID]; !isRead && rule.IsContinuous() {
-			statuses[g.UID] = s.ruleStatuses(g.UID)
+		if !rule.IsContinuous() {
+			return m
 		}
-		if status := rule.StatusIn(statuses[g.UID]); status != nil {
+		if status := rule.StatusIn(statusesWith(rule)); status != nil {
 			m.Status = ruleStatusMessage(rule, *status)
 		}
 		return m
@@ -45,6 +44,7 @@ func ruleKind(o control.Operations) childKind[autoscaling.Rule, *pb.Rule] {
 		id:      func(r *autoscaling.Rule) string { return r.ID },
 		message: ruleMessage,
 		spec:    ruleSpec,
+		fields:  ruleFields,
 		read:    readRule,
 		metric:  ruleMetric,
 		create:  o.CreateRule,
@@ -65,11 +65,19 @@ func (s ruleService) CreateRule(ctx context.Context, req *pb.CreateRuleRequest) 
 }
 
 func (s ruleService) GetRule(ctx context.Context, req *pb.GetRuleRequest) (*pb.Rule, error) {
-	return s.reads().getChild(ctx, req)
+	own := func(rule *autoscaling.Rule) []autoscaling.RuleStatus { return s.ruleStatuses(rule.Group, rule.ID) }
+	return s.reads(own).getChild(ctx, req)
 }
 
 func (s ruleService) ListRules(ctx context.Context, req *pb.ListRulesRequest) (*pb.ListRulesResponse, error) {
-	page, err := s.reads().listChildren(ctx, req)
+	statuses := map[autoscaling.UID][]autoscaling.RuleStatus{}
+	ofGroup := func(rule *autoscaling.Rule) []autoscaling.RuleStatus {
+		if _, isRead := statuses[rule.Group]; !isRead {
+			statuses[rule.Group] = s.ruleStatuses(rule.Group)
+		}
+		return statuses[rule.Group]
+	}
+	page, err := s.reads(ofGroup).listChildren(ctx, req)
 	return &pb.ListRulesResponse{Rules: page.Rows, NextPageToken: page.Next, TotalSize: page.Total}, err
 }
 

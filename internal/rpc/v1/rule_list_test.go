@@ -12,7 +12,7 @@ import (
 
 type countedStatuses struct{ reads atomic.Int32 }
 
-func (c *countedStatuses) RuleStatuses(autoscaling.UID) []autoscaling.RuleStatus {
+func (c *countedStatuses) RuleStatuses(autoscaling.UID, ...string) []autoscaling.RuleStatus {
 	c.reads.Add(1)
 	return nil
 }

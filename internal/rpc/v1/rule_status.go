@@ -7,11 +7,11 @@ import (
 
 // ruleStatuses returns the latest evaluations of a group's enabled continuous rules. Only the leader has them. All reads but
 // STALE ones are handled there, whichever node was called.
-func (a *api) ruleStatuses(group autoscaling.UID) []autoscaling.RuleStatus {
+func (a *api) ruleStatuses(group autoscaling.UID, only ...string) []autoscaling.RuleStatus {
 	if a.evaluations == nil {
 		return nil
 	}
-	return a.evaluations.RuleStatuses(group)
+	return a.evaluations.RuleStatuses(group, only...)
 }
 
 // ruleStatusMessage shows a status. Numbers that the rule does not have are unset.

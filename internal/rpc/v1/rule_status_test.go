@@ -42,7 +42,7 @@ type leadersStatuses struct {
 	statuses []autoscaling.RuleStatus
 }
 
-func (l leadersStatuses) RuleStatuses(autoscaling.UID) []autoscaling.RuleStatus {
+func (l leadersStatuses) RuleStatuses(autoscaling.UID, ...string) []autoscaling.RuleStatus {
 	if !l.node.Leader().Self {
 		return nil
 	}

@@ -52,16 +52,18 @@ func describeGroups(ctx context.Context, c *call, in struct {
 	Tags                                         []tag    `in:"Tag"`
 },
 ) (out groupList, err error) {
-	rows, page, err := describe(ctx, c, groups, in.paging, in.ScalingGroupIds, dialects.Query[*pb.Group]{
-		Parent: c.Namespace(), Keep: func(g *pb.Group) bool {
+	q := dialects.Query[*pb.Group]{Parent: c.Namespace()}
+	if in.ScalingGroupName+in.GroupType+in.ResourceGroupId != "" || len(in.ScalingGroupNames)+len(in.Tags) > 0 {
+		q.Keep = func(g *pb.Group) bool {
 			var kept struct{ ResourceGroupId string }
 			c.Recall(g, &kept)
 			lacks := func(t tag) bool { value, has := g.Labels[t.Key]; return !has || !dialects.Passes(value, t.Value) }
 			return dialects.Passes(c.NameOf(g), in.ScalingGroupName) && dialects.Passes(c.NameOf(g), in.ScalingGroupNames...) &&
 				dialects.Passes("ECS", in.GroupType) && dialects.Passes(kept.ResourceGroupId, in.ResourceGroupId) &&
 				!slices.ContainsFunc(in.Tags, lacks)
-		},
-	})
+		}
+	}
+	rows, page, err := describe(ctx, c, groups, in.paging, in.ScalingGroupIds, q)
 	out = groupList{page, dialects.Map(rows, func(g *pb.Group) group { return groupOf(c, g) })}
 	for i := 0; i < len(rows) && err == nil; i++ {
 		err = out.ScalingGroups[i].count(ctx, c, rows[i])

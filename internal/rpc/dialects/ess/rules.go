@@ -184,6 +184,9 @@ type ruleList struct {
 	ScalingRules []rule `item:"ScalingRule"`
 }
 
+// hasType selects the rules for which typeOf has a word. It names the other kinds, which are rare and so cheap to read.
+const hasType = "NOT load:* AND NOT window:* AND NOT latency:*"
+
 func describeRules(ctx context.Context, c *call, in struct {
 	paging
 	ScalingGroupId, ScalingRuleType string
@@ -193,12 +196,14 @@ func describeRules(ctx context.Context, c *call, in struct {
 },
 ) (ruleList, error) {
 	wanted := ruleNames(c, in.ScalingRuleAris)
-	rows, page, err := describe(ctx, c, rules, in.paging, in.ScalingRuleIds, dialects.Query[*pb.Rule]{
-		Parent: within(c, in.ScalingGroupId), Keep: func(r *pb.Rule) bool {
+	q := dialects.Query[*pb.Rule]{Parent: within(c, in.ScalingGroupId), Filter: hasType}
+	if in.ScalingRuleType != "" || len(in.ScalingRuleIds)+len(in.ScalingRuleNames)+len(wanted) > 0 {
+		q.Keep = func(r *pb.Rule) bool {
 			return typeOf(r) != "" && dialects.Passes(typeOf(r), in.ScalingRuleType) && dialects.Passes(c.NameOf(r), in.ScalingRuleNames...) &&
 				dialects.Passes(r.Name, wanted...)
-		},
-	})
+		}
+	}
+	rows, page, err := describe(ctx, c, rules, in.paging, in.ScalingRuleIds, q)
 	return ruleList{page, dialects.Map(rows, func(r *pb.Rule) rule { return ruleOf(c, r) })}, err
 }
 

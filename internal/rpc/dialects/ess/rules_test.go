@@ -3,7 +3,11 @@ package ess
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/asctl/as/internal/rpc/rpctest"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -68,6 +72,27 @@ func TestEachTypeOfRuleReadsBackAsItWasSent(t *testing.T) {
 	f.refused("InvalidScalingRuleName.Duplicate", "", "ModifyScalingRule", "ScalingRuleId=asr-web.r0", "ScalingRuleName=r1")
 	f.refused("InvalidScalingRuleId.NotFound", "", "ModifyScalingRule", "ScalingRuleId=asr-web.none")
 	f.refused("InvalidParameter", "step rule", "CreateAlarm", web, "MetricName=IntranetTx", "Threshold=1", "AlarmActions.1="+ariPrefix+"asr-web.r1")
+}
+
+func TestPagesOfRulesLeaveOutTheKindsThatTheCloudLacks(t *testing.T) {
+	f := withRule(t)
+	window := &pb.WindowRule{Cron: "0 9 * * *", Duration: durationpb.New(time.Hour), Capacity: new(int32(1))}
+	rpctest.OK[*pb.Rule](t)(f.api.CreateRule(t.Context(), &pb.CreateRuleRequest{
+		Parent: rpctest.Web, RuleId: "mornings", Rule: &pb.Rule{Kind: &pb.Rule_Window{Window: window}},
+	}))
+	f.ok("CreateScalingRule", web, "ScalingRuleName=zero", "AdjustmentType=TotalCapacity", "AdjustmentValue=0")
+	f.want(f.ok("DescribeScalingRules", "PageSize=1", "PageNumber=2"), "", "TotalCount=2", "ScalingRules.0.ScalingRuleName=zero")
+	f.want(f.ok("DescribeScalingRules", "ScalingRuleId.1=asr-web.mornings"), "", "TotalCount=0")
+
+	kinds := (&pb.Rule{}).ProtoReflect().Descriptor().Oneofs().ByName("kind").Fields()
+	for n := range kinds.Len() {
+		rule := &pb.Rule{}
+		rule.ProtoReflect().Mutable(kinds.Get(n))
+		name := string(kinds.Get(n).Name())
+		if isLeftOut := strings.Contains(hasType, "NOT "+name+":*"); isLeftOut != (typeOf(rule) == "") {
+			t.Errorf("hasType and typeOf disagree about %s", name)
+		}
+	}
 }
 
 func TestExecutingARuleLeavesActivities(t *testing.T) {

@@ -110,13 +110,18 @@ func listGroups(ctx context.Context, c *call, in struct {
 	if _, err := groupStates.Parse("scaling_group_status", in.ScalingGroupStatus); err != nil {
 		return groupList{}, err
 	}
-	rows, info, err := readPage(ctx, c, in.paging, dialects.Query[*pb.Group]{Parent: c.Namespace(), Keep: func(g *pb.Group) bool {
-		kept := struct{ EnterpriseProjectId string }{"0"} // the default project
-		c.Recall(g, &kept)
-		return strings.Contains(c.NameOf(g), in.ScalingGroupName) && dialects.Passes(groupStates.Word(g.GetState()), in.ScalingGroupStatus) &&
-			dialects.Passes(dialects.LastID(g.GetConfiguration().GetName()), in.ScalingConfigurationId) &&
-			(in.EnterpriseProjectId == "all_granted_eps" || dialects.Passes(kept.EnterpriseProjectId, in.EnterpriseProjectId))
-	}})
+	q := dialects.Query[*pb.Group]{Parent: c.Namespace()}
+	if in.ScalingGroupName+in.ScalingConfigurationId+in.ScalingGroupStatus+in.EnterpriseProjectId != "" {
+		q.Keep = func(g *pb.Group) bool {
+			kept := struct{ EnterpriseProjectId string }{"0"} // the default project
+			c.Recall(g, &kept)
+			return strings.Contains(c.NameOf(g), in.ScalingGroupName) &&
+				dialects.Passes(groupStates.Word(g.GetState()), in.ScalingGroupStatus) &&
+				dialects.Passes(dialects.LastID(g.GetConfiguration().GetName()), in.ScalingConfigurationId) &&
+				(in.EnterpriseProjectId == "all_granted_eps" || dialects.Passes(kept.EnterpriseProjectId, in.EnterpriseProjectId))
+		}
+	}
+	rows, info, err := readPage(ctx, c, in.paging, q)
 	if err != nil {
 		return groupList{}, err
 	}
