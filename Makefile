@@ -25,7 +25,7 @@ build: linux-only ## Build asserver, asctl and the examples into bin/.
 	$(BUILD) -o bin/as-provider-shell ./examples/provider-shell
 
 # The version that released binaries tell.
-RELEASE ?= $(shell sed -n 's/^const Number = "\(.*\)"/\1/p' internal/version/version.go)
+RELEASE ?= $(shell sed -n 's/^const Number = "\(.*\)"/\1/p' internal/sys/version/version.go)
 
 .PHONY: static
 static: linux-only
@@ -142,8 +142,8 @@ test-openstack: ## Test the provider against real OpenStack services; a part of 
 .PHONY: explore
 explore: ## Look for new failures: property tests and simulations from seeds of their own, until one fails.
 	@while seed=$$(od -An -N3 -tu4 /dev/urandom | tr -d ' '); do echo "seed $$seed"; export RAPID_SEED=$$seed RAPID_CHECKS=100; \
-		$(TEST) -count=1 ./internal/autoscaling ./internal/cluster/journal ./internal/control ./internal/fsm ./internal/upkeep || exit 1; \
-		$(TEST) -count=1 ./internal/plan -sim.seed=$$seed || exit 1; \
+		$(TEST) -count=1 ./internal/autoscaling ./internal/cluster/journal ./internal/core/control ./internal/fsm ./internal/core/upkeep || exit 1; \
+		$(TEST) -count=1 ./internal/core/plan -sim.seed=$$seed || exit 1; \
 	done
 
 .PHONY: fuzz
@@ -266,7 +266,7 @@ bench-scale: build ## Fill clusters of growing size and show how the costs grow.
 	bin/as-bench --only SCALE --shapes $(SHAPES)$(if $(MILLION),$(WITH_MILLION))
 
 .PHONY: console
-console: ## Build the web console into internal/console/dist, which is committed (Node.js).
+console: ## Build the web console into internal/rpc/console/dist, which is committed (Node.js).
 	tools/console.sh build
 
 .PHONY: docs

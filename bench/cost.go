@@ -14,7 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/backup"
+	"github.com/asctl/as/internal/cluster/backup"
 	"github.com/asctl/as/internal/fsm"
 )
 

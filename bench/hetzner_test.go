@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/hetzner"
 	"github.com/asctl/as/internal/providers/hetznertest"
+	"github.com/asctl/as/internal/sys/bubble"
 	"github.com/asctl/as/test/cluster/virtual"
 	"github.com/asctl/as/test/tier"
 )

@@ -16,7 +16,7 @@ export default defineConfig({
   // `npx vite` serves the sources in front of `asserver --dev`.
   server: { proxy: { "/v1": "http://127.0.0.1:7480" } },
   build: {
-    outDir: "../internal/console/dist",
+    outDir: "../internal/rpc/console/dist",
     emptyOutDir: true,
     // The content security policy allows neither inline scripts nor data: URLs.
     assetsInlineLimit: 0,

@@ -18,32 +18,32 @@ var holdSelectors = []string{
 // holdReaders are the files and functions beside package disruption that use them. None decides whether a removal begins.
 var holdReaders = map[string][]string{
 	"they set, store or end a protection": {
-		"autoscaling/instance_protection.go", "autoscaling/instance_trouble.go JobsUntil", "control/instance_protection.go",
-		"upkeep/protection.go", "upkeep/adapt_record.go", "upkeep/downtime.go", "fsm/warm.go",
-		"lifecycle/protected_task.go RecordLateTask",
-		"lifecycle/job_in_instance.go", "lifecycle/adoption.go", "lifecycle/launcher.go", "lifecycle/warm_out.go",
+		"autoscaling/instance_protection.go", "autoscaling/instance_trouble.go JobsUntil", "core/control/instance_protection.go",
+		"core/upkeep/protection.go", "core/upkeep/adapt_record.go", "core/upkeep/downtime.go", "fsm/warm.go",
+		"core/lifecycle/protected_task.go RecordLateTask",
+		"core/lifecycle/job_in_instance.go", "core/lifecycle/adoption.go", "core/lifecycle/launcher.go", "core/lifecycle/warm_out.go",
 	},
 	"they run the busy check, or delay the parking of a machine by it": {
 		"scheduler/busy.go record", "scheduler/busy_forms.go ask", "scheduler/finishing.go checkStillIdle",
 		"scheduler/busy_watch.go",
 	},
 	"they record a start or a stop, so that an instance that leaves anyway may finish": {
-		"lifecycle/backup_stop.go AbandonBackupStop", "lifecycle/unanswered_start.go presumeStart",
-		"lifecycle/finishing.go LeavesUnstarted", "lifecycle/finishing.go yieldToSuccessor",
-		"lifecycle/finishing.go HasTasksToFinish",
+		"core/lifecycle/backup_stop.go AbandonBackupStop", "core/lifecycle/unanswered_start.go presumeStart",
+		"core/lifecycle/finishing.go LeavesUnstarted", "core/lifecycle/finishing.go yieldToSuccessor",
+		"core/lifecycle/finishing.go HasTasksToFinish",
 	},
 	"they count capacity, or judge a version or a change of the group": {
-		"lifecycle/comeback.go staysForOthers", "plan/demand_size.go", "upkeep/host_demand.go leavesSoon",
-		"upkeep/refresh_busy.go", "upkeep/refresh_outcomes.go", "control/busy_check.go", "control/single_use.go hidesTasks",
+		"core/lifecycle/comeback.go staysForOthers", "core/plan/demand_size.go", "core/upkeep/host_demand.go leavesSoon",
+		"core/upkeep/refresh_busy.go", "core/upkeep/refresh_outcomes.go", "core/control/busy_check.go", "core/control/single_use.go hidesTasks",
 		"explain/doubts_inherited.go",
 	},
 	"they find the cause of a removal, which then needs its verdict": {
-		"upkeep/silent.go judge",
+		"core/upkeep/silent.go judge",
 	},
 	"they show the state": {
-		"rpc/v1/instance_convert.go", "rpc/v1/list_fields.go", "lifecycle/busy_victims.go pick",
+		"rpc/v1/instance_convert.go", "rpc/v1/list_fields.go", "core/lifecycle/busy_victims.go pick",
 		"explain/busy.go describeBusy", "explain/busy.go failingBusyCheck", "explain/state.go", "explain/single_use.go",
-		"explain/findings_service.go", "explain/host_reboot.go RebootDrainOf", "control/controltest/story/story.go",
+		"explain/findings_service.go", "explain/host_reboot.go RebootDrainOf", "core/control/controltest/story/story.go",
 		"explain/findings_workers.go longestFailing",
 	},
 }
@@ -58,7 +58,7 @@ func TestOnlyDisruptionDecidesByWhatHoldsAnInstance(t *testing.T) {
 	for _, f := range sources(t) {
 		file, isInternal := strings.CutPrefix(f.name, "internal/")
 		hasOnlyMessages := within(f.pkg, "internal/rpc/dialects")
-		if !isInternal || hasOnlyMessages || f.pkg == "internal/disruption" {
+		if !isInternal || hasOnlyMessages || f.pkg == "internal/core/disruption" {
 			continue
 		}
 		for _, declaration := range f.file.Decls {

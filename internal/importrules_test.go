@@ -28,9 +28,9 @@ type rule struct {
 
 // The layers of pure functions over the state, and what everything above may use.
 var (
-	state     = []string{"internal/autoscaling", "internal/volumes", "internal/fsm"}
-	engine    = with(state, "internal/disruption")
-	decisions = append([]string{"internal/outcome", "internal/disruption", "internal/lifecycle", "internal/volumes/moves", "internal/volumes/backups", "internal/volumes/dumps", "internal/upkeep", "internal/reports", "internal/ownership", "internal/control", "internal/redact"}, state...)
+	state     = []string{"internal/autoscaling", "internal/autoscaling/volumes", "internal/fsm"}
+	engine    = with(state, "internal/core/disruption")
+	decisions = append([]string{"internal/core/outcome", "internal/core/disruption", "internal/core/lifecycle", "internal/core/moves", "internal/core/backups", "internal/autoscaling/dumps", "internal/core/upkeep", "internal/core/reports", "internal/core/ownership", "internal/core/control", "internal/core/redact"}, state...)
 )
 
 // client is what the parts of asctl that call the API stand on.
@@ -38,85 +38,85 @@ var client = []string{"cmd/asctl/app", "cmd/asctl/client", "cmd/asctl/manifest",
 
 var rules = []rule{
 	{"internal/autoscaling", nil, "the vocabulary stands on nothing"},
-	{"internal/volumes", []string{"internal/autoscaling"}, "where a group with volumes runs follows from records alone"},
-	{"internal/volumes/dumps", nil, "asctl puts the commands into policies, and the leader runs them"},
+	{"internal/autoscaling/volumes", []string{"internal/autoscaling"}, "where a group with volumes runs follows from records alone"},
+	{"internal/autoscaling/dumps", nil, "asctl puts the commands into policies, and the leader runs them"},
 	{"internal/fsm", []string{"internal/autoscaling"}, "the state knows records, not their writers"},
-	{"internal/disruption", []string{"internal/autoscaling", "internal/fsm"}, "whether an instance may go follows from records and answers"},
-	{"internal/lifecycle", engine, "the engine moves instances and activities; it does not know why"},
-	{"internal/volumes/moves", with(engine, "internal/lifecycle"), "a volume's move is decided on the state; the keeper calls the hosts"},
-	{"internal/volumes/backups", with(engine, "internal/lifecycle", "internal/volumes/moves", "internal/volumes/dumps"), "backups are decided on the state and a listing; the keeper runs restic"},
-	{"internal/outcome", []string{"internal/autoscaling"}, "a verdict follows from counts alone"},
-	{"internal/upkeep", with(engine, "internal/outcome", "internal/lifecycle", "internal/volumes/moves"), "what the service decides by itself needs no caller and no report"},
-	{"internal/reports", with(engine, "internal/lifecycle"), "a report records what happened outside; it decides nothing"},
-	{"internal/ownership", with(engine, "internal/lifecycle"), "who uses what follows from the state; requests and findings ask it"},
-	{"internal/control", with(engine, "internal/lifecycle", "internal/volumes/moves", "internal/volumes/backups", "internal/ownership"), "requests are functions over the state; every API and the scheduler call them"},
-	{"internal/redact", state, "the leader and the API hide the same values"},
-	{"internal/plan", with(decisions, "internal/providers", "internal/metrics"), "the leader and the tests share one path to every decision"},
-	{"internal/volumes/inspect", with(decisions, "internal/plan", "internal/providers"), "it judges what engines report, and calls none"},
-	{"internal/volumes/keeper", with(decisions, "internal/volumes/inspect", "internal/plan", "internal/providers"), "it calls hosts for one term; it does not know the scheduler"},
+	{"internal/core/disruption", []string{"internal/autoscaling", "internal/fsm"}, "whether an instance may go follows from records and answers"},
+	{"internal/core/lifecycle", engine, "the engine moves instances and activities; it does not know why"},
+	{"internal/core/moves", with(engine, "internal/core/lifecycle"), "a volume's move is decided on the state; the keeper calls the hosts"},
+	{"internal/core/backups", with(engine, "internal/core/lifecycle", "internal/core/moves", "internal/autoscaling/dumps"), "backups are decided on the state and a listing; the keeper runs restic"},
+	{"internal/core/outcome", []string{"internal/autoscaling"}, "a verdict follows from counts alone"},
+	{"internal/core/upkeep", with(engine, "internal/core/outcome", "internal/core/lifecycle", "internal/core/moves"), "what the service decides by itself needs no caller and no report"},
+	{"internal/core/reports", with(engine, "internal/core/lifecycle"), "a report records what happened outside; it decides nothing"},
+	{"internal/core/ownership", with(engine, "internal/core/lifecycle"), "who uses what follows from the state; requests and findings ask it"},
+	{"internal/core/control", with(engine, "internal/core/lifecycle", "internal/core/moves", "internal/core/backups", "internal/core/ownership"), "requests are functions over the state; every API and the scheduler call them"},
+	{"internal/core/redact", state, "the leader and the API hide the same values"},
+	{"internal/core/plan", with(decisions, "internal/providers", "internal/metrics"), "the leader and the tests share one path to every decision"},
+	{"internal/core/inspect", with(decisions, "internal/core/plan", "internal/providers"), "it judges what engines report, and calls none"},
+	{"internal/scheduler/keeper", with(decisions, "internal/core/inspect", "internal/core/plan", "internal/providers"), "it calls hosts for one term; it does not know the scheduler"},
 	{"internal/simulate", []string{"internal/autoscaling"}, "it runs the leader's decisions in a model, without a server"},
-	{"internal/control/controltest", with(decisions, "internal/plan"), "it drives all decisions in tests, by the leader's path"},
+	{"internal/core/control/controltest", with(decisions, "internal/core/plan"), "it drives all decisions in tests, by the leader's path"},
 	{"internal/explain/readiness", []string{"internal/autoscaling"}, "the table judges facts, and reads no state"},
 	{"internal/explain", decisions, "explanations follow from the state, by the functions that decide"},
-	{"internal/winddown", decisions, "it orders the deletions of an ending cluster; the scheduler carries them out"},
-	{"internal/alerting", with(state, "internal/explain"), "it decides which findings are told; it neither finds nor sends them"},
-	{"internal/alerting/lookout", with(state, "internal/alerting"), "the leader's loop around those decisions"},
-	{"internal/diskwatch", []string{"internal/autoscaling", "internal/explain", "internal/providers"}, "it measures hosts for a finding"},
-	{"internal/access", []string{"internal/autoscaling", "proto"}, "permissions follow from grants and the API's methods"},
-	{"internal/audit", nil, "it writes lines; it knows neither callers nor calls"},
-	{"internal/requestlog", nil, "balancers write it and the API reads it; it knows neither"},
-	{"internal/intake", nil, "it bounds connections and bytes for any server"},
-	{"internal/certs", nil, "servers, clients and plugins read certificates in the same way"},
-	{"internal/secret", []string{"internal/certs"}, "it reads secrets for servers and providers"},
-	{"internal/pki", []string{"internal/certs", "internal/autoscaling", "internal/secret"}, "certificates identify nodes and clients; it knows neither servers nor the API"},
-	{"internal/oidc", []string{"internal/certs", "internal/autoscaling"}, "tokens of issuers identify callers; it knows neither servers nor the API"},
-	{"internal/bubble", nil, "it runs tests in virtual time"},
-	{"internal/violation", nil, "servers and the CLI explain a broken rule in the same words"},
-	{"internal/units", nil, "flags and files have the same units"},
-	{"internal/version", nil, "every binary tells its version"},
-	{"internal/webapp", nil, "it is what a user writes, with nothing of ours"},
-	{"internal/throttle", nil, "it slows down any writer or transfer"},
-	{"internal/heap", []string{"internal/beat", "internal/intake"}, "it knows how much is allocated, not for what"},
-	{"internal/console", nil, "it serves files; the console is a client of the API"},
-	{"internal/beat", nil, "any loop can wait for it"},
-	{"internal/acme", with(state, "internal/certs", "internal/providers", "internal/secret"), "orders and pools meet in the state"},
-	{"internal/acme/renewal", []string{"internal/autoscaling"}, "when to order follows from a record and the time"},
-	{"internal/backup", with(state, "internal/secret", "internal/throttle"), "a backup is made of a state, wherever that comes from"},
-	{"internal/backup/archive", nil, "clients check files without the state's code"},
-	{"internal/layers", with(state, "internal/beat", "internal/throttle"), "it keeps the files that records name; it knows neither the API nor engines"},
-	{"internal/cluster", with(state, "internal/beat", "internal/intake", "internal/pki", "internal/throttle"), "replication does not know what it replicates"},
-	{"internal/metrics", []string{"internal/autoscaling", "internal/beat"}, "samples are not state"},
-	{"internal/providers", []string{"internal/certs", "internal/autoscaling", "internal/heap", "internal/intake", "internal/requestlog", "internal/secret", "internal/units"}, "providers carry out, they decide nothing"},
+	{"internal/core/winddown", decisions, "it orders the deletions of an ending cluster; the scheduler carries them out"},
+	{"internal/explain/alerting", with(state, "internal/explain"), "it decides which findings are told; it neither finds nor sends them"},
+	{"internal/scheduler/lookout", with(state, "internal/explain/alerting"), "the leader's loop around those decisions"},
+	{"internal/scheduler/diskwatch", []string{"internal/autoscaling", "internal/explain", "internal/providers"}, "it measures hosts for a finding"},
+	{"internal/rpc/access", []string{"internal/autoscaling", "proto"}, "permissions follow from grants and the API's methods"},
+	{"internal/rpc/audit", nil, "it writes lines; it knows neither callers nor calls"},
+	{"internal/sys/requestlog", nil, "balancers write it and the API reads it; it knows neither"},
+	{"internal/sys/intake", nil, "it bounds connections and bytes for any server"},
+	{"internal/trust/certs", nil, "servers, clients and plugins read certificates in the same way"},
+	{"internal/trust/secret", []string{"internal/trust/certs"}, "it reads secrets for servers and providers"},
+	{"internal/trust/pki", []string{"internal/trust/certs", "internal/autoscaling", "internal/trust/secret"}, "certificates identify nodes and clients; it knows neither servers nor the API"},
+	{"internal/rpc/oidc", []string{"internal/trust/certs", "internal/autoscaling"}, "tokens of issuers identify callers; it knows neither servers nor the API"},
+	{"internal/sys/bubble", nil, "it runs tests in virtual time"},
+	{"internal/rpc/violation", nil, "servers and the CLI explain a broken rule in the same words"},
+	{"internal/sys/units", nil, "flags and files have the same units"},
+	{"internal/sys/version", nil, "every binary tells its version"},
+	{"internal/server/webapp", nil, "it is what a user writes, with nothing of ours"},
+	{"internal/sys/throttle", nil, "it slows down any writer or transfer"},
+	{"internal/sys/heap", []string{"internal/sys/beat", "internal/sys/intake"}, "it knows how much is allocated, not for what"},
+	{"internal/rpc/console", nil, "it serves files; the console is a client of the API"},
+	{"internal/sys/beat", nil, "any loop can wait for it"},
+	{"internal/scheduler/acme", with(state, "internal/trust/certs", "internal/providers", "internal/trust/secret"), "orders and pools meet in the state"},
+	{"internal/scheduler/acme/renewal", []string{"internal/autoscaling"}, "when to order follows from a record and the time"},
+	{"internal/cluster/backup", with(state, "internal/trust/secret", "internal/sys/throttle"), "a backup is made of a state, wherever that comes from"},
+	{"internal/cluster/backup/archive", nil, "clients check files without the state's code"},
+	{"internal/cluster/layers", with(state, "internal/sys/beat", "internal/sys/throttle"), "it keeps the files that records name; it knows neither the API nor engines"},
+	{"internal/cluster", with(state, "internal/sys/beat", "internal/sys/intake", "internal/trust/pki", "internal/sys/throttle"), "replication does not know what it replicates"},
+	{"internal/metrics", []string{"internal/autoscaling", "internal/sys/beat"}, "samples are not state"},
+	{"internal/providers", []string{"internal/trust/certs", "internal/autoscaling", "internal/sys/heap", "internal/sys/intake", "internal/sys/requestlog", "internal/trust/secret", "internal/sys/units"}, "providers carry out, they decide nothing"},
 	{"internal/providers/contracttest", []string{"internal/autoscaling", "internal/providers", "test/tier"}, "it tests providers, and knows which tests may run their programs"},
 	{"internal/providers/hosttest", []string{"internal/providers", "test/tier"}, "it runs hosts for the tests that may have them"},
 	{"internal/providers/libvirttest", []string{"internal/providers", "test/tier"}, "it runs libvirt for the tests that may have it"},
 	{"internal/providers/mariadbtest", []string{"internal/providers", "test/tier"}, "it runs MariaDB for the tests that may have it"},
 	{"internal/providers/postgrestest", []string{"internal/providers", "test/tier"}, "it runs PostgreSQL for the tests that may have it"},
 	{"internal/providers/lxdtest", []string{"internal/providers", "test/tier"}, "it runs LXD for the tests that may have it"},
-	{"internal/providers/compute/plugin", []string{"internal/providers", "internal/secret", "proto/provider"}, "it translates calls into those of another program"},
-	{"internal/scheduler", with(decisions, "internal/plan", "internal/volumes/inspect", "internal/volumes/keeper", "internal/providers", "internal/metrics"), "the scheduler and the API meet in the state, not in each other"},
-	{"internal/rpc", with(decisions, "internal/access", "internal/alerting", "internal/audit", "internal/beat", "internal/certs", "internal/console", "internal/pki", "internal/backup", "internal/explain", "internal/heap", "internal/intake", "internal/layers", "internal/metrics", "internal/oidc", "internal/requestlog", "internal/secret", "internal/violation", "proto"), "the API and the scheduler meet in the state, not in each other"},
-	{"internal/rpc/dialects", []string{"internal/autoscaling", "internal/intake", "internal/rpc", "proto"}, "a dialect translates to v1, and reads no state by itself"},
+	{"internal/providers/compute/plugin", []string{"internal/providers", "internal/trust/secret", "proto/provider"}, "it translates calls into those of another program"},
+	{"internal/scheduler", with(decisions, "internal/core/plan", "internal/core/inspect", "internal/scheduler/keeper", "internal/providers", "internal/metrics"), "the scheduler and the API meet in the state, not in each other"},
+	{"internal/rpc", with(decisions, "internal/rpc/access", "internal/explain/alerting", "internal/rpc/audit", "internal/sys/beat", "internal/trust/certs", "internal/rpc/console", "internal/trust/pki", "internal/cluster/backup", "internal/explain", "internal/sys/heap", "internal/sys/intake", "internal/cluster/layers", "internal/metrics", "internal/rpc/oidc", "internal/sys/requestlog", "internal/trust/secret", "internal/rpc/violation", "proto"), "the API and the scheduler meet in the state, not in each other"},
+	{"internal/rpc/dialects", []string{"internal/autoscaling", "internal/sys/intake", "internal/rpc", "proto"}, "a dialect translates to v1, and reads no state by itself"},
 	{"internal/rpc/convert", []string{"internal/autoscaling", "proto"}, "the server and the simulator read a message in the same way"},
 	{"internal/server", []string{"internal", "proto"}, "only the composition root knows all parts"},
 	{"proto", nil, "the API's messages stand on nothing"},
-	{"plugin", []string{"internal/certs", "proto/provider"}, "authors of plug-ins import it; they need nothing else of ours"},
-	{"cmd/asserver", []string{"internal/fsm", "internal/units", "internal/providers/configfile", "internal/webapp", "internal/heap", "internal/server", "internal/secret", "internal/version", "internal/providers/compute/process"}, "flags, environment, file and signals; nothing else (process: the starter is asserver itself)"},
-	{"cmd/asctl", []string{"deploy", "internal/secret", "internal/certs", "examples", "internal/autoscaling", "internal/volumes", "internal/volumes/dumps", "internal/simulate", "internal/rpc/convert", "internal/backup/archive", "internal/pki", "internal/units", "internal/version", "internal/violation", "proto", "internal/providers", "internal/providers/compute/plugin"}, "the CLI is a pure client of the API, and of plug-ins and files of commands that it tests; certificates and their grants are made without a server"},
+	{"plugin", []string{"internal/trust/certs", "proto/provider"}, "authors of plug-ins import it; they need nothing else of ours"},
+	{"cmd/asserver", []string{"internal/fsm", "internal/sys/units", "internal/providers/configfile", "internal/server/webapp", "internal/sys/heap", "internal/server", "internal/trust/secret", "internal/sys/version", "internal/providers/compute/process"}, "flags, environment, file and signals; nothing else (process: the starter is asserver itself)"},
+	{"cmd/asctl", []string{"deploy", "internal/trust/secret", "internal/trust/certs", "examples", "internal/autoscaling", "internal/autoscaling/volumes", "internal/autoscaling/dumps", "internal/simulate", "internal/rpc/convert", "internal/cluster/backup/archive", "internal/trust/pki", "internal/sys/units", "internal/sys/version", "internal/rpc/violation", "proto", "internal/providers", "internal/providers/compute/plugin"}, "the CLI is a pure client of the API, and of plug-ins and files of commands that it tests; certificates and their grants are made without a server"},
 	{"cmd/asctl/changeset", with(client, "cmd/asctl/compose/apply", "cmd/asctl/compose/data", "internal/rpc/convert", "internal/simulate"), "it takes the steps of documents; it knows no command, and no order of services"},
 	{"cmd/asctl/compose/driver", with(client, "cmd/asctl/changeset", "cmd/asctl/compose", "cmd/asctl/image", "internal/providers"), "it carries out a project's plan; it knows no command"},
 	{"deploy", nil, "it embeds files of the package"},
 	{"examples", nil, "it embeds manifests"},
-	{"examples/demo", []string{"proto", "internal/console", "test/cluster/nodes", "internal/providers/dockertest", "internal/providers/libvirttest", "internal/providers/lxdtest", "internal/providers/postgrestest"}, "it runs binaries and calls the API"},
+	{"examples/demo", []string{"proto", "internal/rpc/console", "test/cluster/nodes", "internal/providers/dockertest", "internal/providers/libvirttest", "internal/providers/lxdtest", "internal/providers/postgrestest"}, "it runs binaries and calls the API"},
 	{"examples/provider-shell", []string{"plugin", "proto/provider"}, "it is what a user writes, with the public package"},
 	{"examples/receiver", nil, "it is what a user writes, with nothing of ours"},
 	{"examples/trace", nil, "it writes a trace from a seed, with nothing of ours"},
-	{"examples/webapp", []string{"internal/webapp"}, "it adds a database to the example application"},
+	{"examples/webapp", []string{"internal/server/webapp"}, "it adds a database to the example application"},
 	{"bench", []string{"bench/hpamodel", "internal", "proto", "test/cluster/nodes", "test/rig"}, "it measures the parts and the whole"},
 	{"bench/quality", []string{"bench/hpamodel", "internal/autoscaling", "internal/simulate", "cmd/asctl/trace"},
 		"it runs the simulator on files that asctl can read"},
 	{"test/cluster/virtual", []string{"internal"}, "it runs whole clusters in one process"},
-	{"test/cluster/nodes", []string{"internal/autoscaling", "internal/pki"}, "it runs binaries, and gives them certificates"},
+	{"test/cluster/nodes", []string{"internal/autoscaling", "internal/trust/pki"}, "it runs binaries, and gives them certificates"},
 	{"test/cluster/register", nil, "it checks histories"},
 	{"test/clouds", nil, "it runs binaries against clouds, behind a faulty proxy"},
 	{"test/deploytest", []string{"test/cluster/nodes"}, "it deploys as a user does, with asctl"},
@@ -141,7 +141,7 @@ var rules = []rule{
 func with(packages []string, more ...string) []string { return slices.Concat(packages, more) }
 
 // volumesTree has packages of several layers, so its root admits none of them.
-const volumesTree = "internal/volumes"
+const volumesTree = "internal/autoscaling/volumes"
 
 func (r rule) admits(pkg string) bool {
 	return slices.ContainsFunc(with(r.imports, r.pkg), func(listed string) bool {
@@ -153,7 +153,7 @@ func (r rule) admits(pkg string) bool {
 }
 
 func TestTheRootOfATreeAdmitsNoPackageOfIt(t *testing.T) {
-	for _, importer := range []string{volumesTree, "internal/lifecycle", "internal/control"} {
+	for _, importer := range []string{volumesTree, "internal/core/lifecycle", "internal/core/control"} {
 		if r, ok := ruleOf(importer); !ok || r.admits(volumesTree+"/keeper") {
 			t.Errorf("%s has no rule, or may import the keeper", importer)
 		}
@@ -174,11 +174,11 @@ func ruleOf(pkg string) (found rule, ok bool) {
 // pure packages take time and ids as arguments and touch nothing outside.
 var pure = []string{
 	"internal/autoscaling", "internal/autoscaling/text", "internal/autoscaling/note", "internal/autoscaling/scaling", "internal/autoscaling/placement",
-	"internal/autoscaling/hostplan", "internal/autoscaling/overload", "internal/autoscaling/phrase", "internal/autoscaling/formula", "internal/volumes",
-	"internal/outcome", "internal/fsm", "internal/disruption", "internal/lifecycle", "internal/volumes/moves", "internal/volumes/backups", "internal/upkeep", "internal/reports", "internal/ownership",
-	"internal/control", "internal/explain", "internal/explain/readiness", "internal/plan",
-	"internal/redact", "internal/access", "internal/simulate", "internal/acme/renewal", "internal/winddown",
-	"internal/volumes/inspect", "internal/volumes/dumps", "internal/alerting", "cmd/asctl/compose/translate", "cmd/asctl/compose/data", "cmd/asctl/compose/apply",
+	"internal/autoscaling/hostplan", "internal/autoscaling/overload", "internal/autoscaling/phrase", "internal/autoscaling/formula", "internal/autoscaling/volumes",
+	"internal/core/outcome", "internal/fsm", "internal/core/disruption", "internal/core/lifecycle", "internal/core/moves", "internal/core/backups", "internal/core/upkeep", "internal/core/reports", "internal/core/ownership",
+	"internal/core/control", "internal/explain", "internal/explain/readiness", "internal/core/plan",
+	"internal/core/redact", "internal/rpc/access", "internal/simulate", "internal/scheduler/acme/renewal", "internal/core/winddown",
+	"internal/core/inspect", "internal/autoscaling/dumps", "internal/explain/alerting", "cmd/asctl/compose/translate", "cmd/asctl/compose/data", "cmd/asctl/compose/apply",
 }
 
 // impure are the imports that pure packages do not have; "pkg.Name" forbids one

@@ -18,11 +18,11 @@ var levelReaders = map[string][]string{
 		"cmd/asctl/client/upgrade.go", "cmd/asctl/command/upgrade.go", "cmd/asctl/setup/upgrade.go", "internal/rpc/forward_level.go",
 	},
 	"they store or show a level": {
-		"cmd/asserver/main.go", "internal/autoscaling/cluster.go", "internal/backup/migration.go", "internal/cluster/status.go",
+		"cmd/asserver/main.go", "internal/autoscaling/cluster.go", "internal/cluster/backup/migration.go", "internal/cluster/status.go",
 		"internal/fsm/flat.go", "internal/fsm/level.go", "internal/rpc/v1/cluster_convert.go",
 	},
 	"they build states for tests": {
-		"internal/control/controltest/world.go", "internal/rpc/rpctest/cluster.go", "internal/rpc/rpctest/node.go",
+		"internal/core/control/controltest/world.go", "internal/rpc/rpctest/cluster.go", "internal/rpc/rpctest/node.go",
 	},
 }
 

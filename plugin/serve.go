@@ -18,7 +18,7 @@ import (
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/status"
 
-	"github.com/asctl/as/internal/certs"
+	"github.com/asctl/as/internal/trust/certs"
 	"github.com/asctl/as/proto/provider/v1"
 )
 

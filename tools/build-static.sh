@@ -6,4 +6,4 @@ version=$1
 directory=$2
 shift 2
 . "$(dirname -- "$0")/go-env.sh"
-exec go build -ldflags "-s -w -X github.com/asctl/as/internal/version.release=$version" -o "$directory/" "$@"
+exec go build -ldflags "-s -w -X github.com/asctl/as/internal/sys/version.release=$version" -o "$directory/" "$@"

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Works on the web console with Node.
-# usage: tools/console.sh build    writes the bundle into internal/console/dist
+# usage: tools/console.sh build    writes the bundle into internal/rpc/console/dist
 #        tools/console.sh check    Biome, the type checker, and that the committed bundle is what the sources build
 #        tools/console.sh run ...  runs a program of console/node_modules in console/
 set -eu
@@ -20,7 +20,7 @@ PATH=$PWD/console/node_modules/.bin:$PATH
 case ${1-} in
 build)
 	(cd console && vite build --logLevel warn)
-	go test -count=1 ./internal/console -update
+	go test -count=1 ./internal/rpc/console -update
 	;;
 check)
 	tools/buf.sh generate --template console/buf.gen.yaml
@@ -31,7 +31,7 @@ check)
 	tsc
 	tsc -p test
 	vite build --logLevel warn --outDir "$fresh"
-	diff -rq "$fresh" ../internal/console/dist || { echo "the bundle is not what the sources build: run make console" >&2 && exit 1; }
+	diff -rq "$fresh" ../internal/rpc/console/dist || { echo "the bundle is not what the sources build: run make console" >&2 && exit 1; }
 	;;
 run)
 	shift

@@ -32,8 +32,8 @@ check_format() {
 }
 
 check_synctest() {
-	if git --no-pager grep --untracked -nF 'synctest.Test(' -- '*.go' ':!internal/bubble'; then
-		echo "use bubble.Test; package internal/bubble says why"
+	if git --no-pager grep --untracked -nF 'synctest.Test(' -- '*.go' ':!internal/sys/bubble'; then
+		echo "use bubble.Test; package internal/sys/bubble says why"
 		return 1
 	fi
 }

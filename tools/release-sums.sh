@@ -17,7 +17,7 @@ for file; do
 	[ -e "$file" ] || fail "$PWD has no $file: add the files of make release and make packages"
 	case $file in
 	as[_-]"${tag#v}"[_-]*) ;;
-	*) fail "$file does not belong to $tag: the tag must name the Number of internal/version" ;;
+	*) fail "$file does not belong to $tag: the tag must name the Number of internal/sys/version" ;;
 	esac
 done
 sha256sum "$@" >SHA256SUMS

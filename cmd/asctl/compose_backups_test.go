@@ -10,12 +10,12 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/backups"
+	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/moves"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/lifecycle"
 	v1 "github.com/asctl/as/internal/rpc/v1"
-	"github.com/asctl/as/internal/volumes/backups"
-	"github.com/asctl/as/internal/volumes/moves"
 )
 
 // scriptBackups is the repository of a script, and the volumes of its host. test/month has real ones.

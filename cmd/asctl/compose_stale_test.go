@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/lifecycle"
 )
 
 const seedService = "  seed: {image: seed, depends_on: {migrate: {condition: service_completed_successfully}}, x-as: {once: true}}\n"

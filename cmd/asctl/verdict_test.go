@@ -17,10 +17,10 @@ import (
 	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/command"
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/bubble"
+	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/rpc/rpctest"
+	"github.com/asctl/as/internal/sys/bubble"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

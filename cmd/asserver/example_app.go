@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/asctl/as/internal/webapp"
+	"github.com/asctl/as/internal/server/webapp"
 )
 
 func exampleAppCommand() *cobra.Command {

@@ -14,10 +14,10 @@ import (
 
 	"github.com/asctl/as/cmd/asserver/config"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/heap"
 	"github.com/asctl/as/internal/providers/compute/process"
 	"github.com/asctl/as/internal/server"
-	"github.com/asctl/as/internal/version"
+	"github.com/asctl/as/internal/sys/heap"
+	"github.com/asctl/as/internal/sys/version"
 )
 
 func main() {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/asctl/as/internal/console"
+	"github.com/asctl/as/internal/rpc/console"
 	"github.com/asctl/as/test/cluster/nodes"
 )
 

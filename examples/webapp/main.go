@@ -1,5 +1,5 @@
 // Command as-webapp is the application of "asserver example-app" as a small program for images, with a database. Package
-// internal/webapp lists its environment variables. It has one more:
+// internal/server/webapp lists its environment variables. It has one more:
 //
 //	DATABASE_URL       a PostgreSQL database with a table visits, in which each request is noted
 //
@@ -12,7 +12,7 @@ import (
 	"os/signal"
 	"syscall"
 
-	"github.com/asctl/as/internal/webapp"
+	"github.com/asctl/as/internal/server/webapp"
 )
 
 func main() {

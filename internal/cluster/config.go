@@ -18,7 +18,7 @@ import (
 	"github.com/asctl/as/internal/cluster/integrity"
 	"github.com/asctl/as/internal/cluster/peer"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/pki"
+	"github.com/asctl/as/internal/trust/pki"
 )
 
 // Config configures a node. It must not be changed after New.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/asctl/as/internal/cluster/peer"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/throttle"
+	"github.com/asctl/as/internal/sys/throttle"
 )
 
 // defaultDigestEvery is how often a leader asks for digests.

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/beat"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/sys/beat"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/asctl/as/internal/beat"
+	"github.com/asctl/as/internal/sys/beat"
 )
 
 const (

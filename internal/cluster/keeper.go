@@ -10,9 +10,9 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/beat"
 	"github.com/asctl/as/internal/cluster/peer"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/sys/beat"
 )
 
 // keeper is a leader's work on membership during one term. Nothing else in the

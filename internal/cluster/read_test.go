@@ -3,7 +3,7 @@ package cluster_test
 import (
 	"testing"
 
-	"github.com/asctl/as/internal/bubble"
+	"github.com/asctl/as/internal/sys/bubble"
 	"github.com/asctl/as/test/tier"
 )
 

@@ -6,8 +6,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/beat"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/sys/beat"
 )
 
 // keepRecords writes the records that the nodes report about themselves into the

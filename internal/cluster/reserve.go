@@ -9,7 +9,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/beat"
+	"github.com/asctl/as/internal/sys/beat"
 )
 
 const (

@@ -9,8 +9,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/asctl/as/internal/beat"
 	"github.com/asctl/as/internal/cluster/peer"
+	"github.com/asctl/as/internal/sys/beat"
 )
 
 // runOnce runs the node on the data as it is.

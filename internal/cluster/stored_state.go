@@ -7,8 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/beat"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/sys/beat"
 )
 
 // replayAfter is how long a node that starts waits for a leader before it replays its log.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/beat"
+	"github.com/asctl/as/internal/sys/beat"
 )
 
 // ConditionWriterStuck is a node's while a function that its writer has abandoned still runs.
@@ -86,7 +86,7 @@ func currentStack(earlier []byte) string {
 }
 
 // operationFrame matches the functions of the packages that change the state.
-var operationFrame = regexp.MustCompile(`(?m)^\S+/internal/((?:control|upkeep|reports|lifecycle)\.\S+)\(`)
+var operationFrame = regexp.MustCompile(`(?m)^\S+/internal/core/((?:control|upkeep|reports|lifecycle)\.\S+)\(`)
 
 // operationIn returns the outermost operation of a stack, such as "control.Operations.CreateGroup".
 func operationIn(stack string) string {

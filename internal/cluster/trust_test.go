@@ -9,11 +9,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/cluster"
 	"github.com/asctl/as/internal/cluster/clustertest"
 	"github.com/asctl/as/internal/cluster/peer"
-	"github.com/asctl/as/internal/pki"
+	"github.com/asctl/as/internal/sys/bubble"
+	"github.com/asctl/as/internal/trust/pki"
 )
 
 // certified is a cluster whose nodes start with the newest certificates that were issued for them.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/asctl/as/internal/bubble"
+	"github.com/asctl/as/internal/sys/bubble"
 	"github.com/asctl/as/test/tier"
 )
 

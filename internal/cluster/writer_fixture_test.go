@@ -14,8 +14,8 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/sys/bubble"
 )
 
 // bench is a writer over a real state machine and a log that the test commits

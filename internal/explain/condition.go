@@ -3,8 +3,8 @@ package explain
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/upkeep"
 )
 
 // conditionWords completes the message of a condition: how severe it is, what

@@ -6,11 +6,11 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/control/controltest"
-	script "github.com/asctl/as/internal/control/controltest/story"
+	"github.com/asctl/as/internal/core/control/controltest"
+	script "github.com/asctl/as/internal/core/control/controltest/story"
+	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/explain/readiness"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/reports"
 )
 
 func TestAWorkerThatAlwaysExitsBeforeItServesFailsTheVerdict(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/explain/readiness"
-	"github.com/asctl/as/internal/lifecycle"
 )
 
 // loopDoubts lasts from an instance's early end until a successor has outlived it. It is a loop once a successor has

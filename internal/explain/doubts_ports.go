@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/explain/readiness"
-	"github.com/asctl/as/internal/lifecycle"
 )
 
 // poolDoubts is for a group whose instances all fail the check of a pool, or the probe. Within their grace period, or

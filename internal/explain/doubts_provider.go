@@ -4,10 +4,10 @@ import (
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/explain/readiness"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/lifecycle"
-	"github.com/asctl/as/internal/upkeep"
 )
 
 // ProviderDoubts names the first instance that is in service although its provider cannot show that it runs. No host

@@ -2,8 +2,8 @@ package explain
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/explain/readiness"
-	"github.com/asctl/as/internal/lifecycle"
 )
 
 // No bake time follows a rollback or a restore. But the old program may not fit the present data, or the present program

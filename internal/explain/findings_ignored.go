@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/core/lifecycle"
 )
 
 // KindNotInEffect is the finding for a member that a dialect keeps without effect, although its sender may rely on it.

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/lifecycle"
-	"github.com/asctl/as/internal/upkeep"
+	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/upkeep"
 )
 
 // instances adds the instances of a group that are late, held by hooks, or

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/core/lifecycle"
 )
 
 // KindMemoryGrows is the kind of finding about a need that has doubled within one version.

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/disruption"
+	"github.com/asctl/as/internal/core/disruption"
+	"github.com/asctl/as/internal/core/outcome"
+	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/outcome"
-	"github.com/asctl/as/internal/upkeep"
 )
 
 // The findings about the requests and tasks that instances have ended.

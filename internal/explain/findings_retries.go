@@ -5,7 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/core/lifecycle"
 )
 
 // KindStepFailing is an instance whose current step fails again and again, before its deadline.

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/ownership"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/ownership"
 )
 
 // Kinds of findings about pools, access lists and volumes.

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/ownership"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/ownership"
 )
 
 // KindTokenRunsCommands is the finding of a group's token that can choose commands for the nodes' hosts.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/core/lifecycle"
 )
 
 // Kinds of findings about the way of requests to instances.

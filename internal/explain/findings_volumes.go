@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/core/lifecycle"
 )
 
 // Kinds of findings about the records of volumes.

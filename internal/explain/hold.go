@@ -3,10 +3,10 @@ package explain
 import (
 	"fmt"
 
-	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/core/lifecycle"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/disruption"
+	"github.com/asctl/as/internal/core/disruption"
 	"github.com/asctl/as/internal/fsm"
 )
 

@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/lifecycle"
 )
 
 // ReservationWarning says that the group reserves more memory than any host has, or any that can be rented; else "".

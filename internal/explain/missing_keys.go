@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/lifecycle"
 )
 
 // AddMissingKeys names the keys that a group's rules and alarms read, and that their sources do not have. Redis removes

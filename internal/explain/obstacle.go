@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/disruption"
-	"github.com/asctl/as/internal/lifecycle"
-	"github.com/asctl/as/internal/upkeep"
+	"github.com/asctl/as/internal/core/disruption"
+	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/upkeep"
 )
 
 // obstacles says why the group is below its desired capacity, and why it keeps instances that are to be replaced. Call

@@ -8,9 +8,9 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/lifecycle"
-	"github.com/asctl/as/internal/reports"
 )
 
 // newSite is a story whose group has a probe, and whose program has an image and a memory limit.

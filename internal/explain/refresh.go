@@ -5,8 +5,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/disruption"
-	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/core/disruption"
+	"github.com/asctl/as/internal/core/lifecycle"
 )
 
 // KindRefreshRunning is the finding about a refresh that has not ended.

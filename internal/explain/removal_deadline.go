@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/disruption"
-	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/core/disruption"
+	"github.com/asctl/as/internal/core/lifecycle"
 )
 
 // maxNamedDeadlines bounds the instances with a deadline that the explanation of a group names.

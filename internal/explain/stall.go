@@ -9,8 +9,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/disruption"
-	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/core/disruption"
+	"github.com/asctl/as/internal/core/lifecycle"
 )
 
 // The findings about a change that is wanted and does not happen.

@@ -7,8 +7,8 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/scaling"
-	"github.com/asctl/as/internal/control"
-	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/core/control"
+	"github.com/asctl/as/internal/core/lifecycle"
 )
 
 // maxRecent bounds the activities that a finding reads: alerts ask for those of all groups again and again.

@@ -8,8 +8,8 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/scaling"
-	"github.com/asctl/as/internal/control"
-	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/core/control"
+	"github.com/asctl/as/internal/core/lifecycle"
 )
 
 // The findings about the last run of a scheduled task.

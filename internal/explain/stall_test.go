@@ -8,7 +8,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	script "github.com/asctl/as/internal/control/controltest/story"
+	script "github.com/asctl/as/internal/core/control/controltest/story"
 	"github.com/asctl/as/internal/fsm"
 )
 

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/control"
-	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/core/control"
+	"github.com/asctl/as/internal/core/lifecycle"
 )
 
 // toldByGroup are the kinds of findings, besides conditions, for which Group has statements of its own.

@@ -2,8 +2,8 @@ package explain
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/lifecycle"
 )
 
 // UsersOf returns the groups that may use a backing service, such as a database or a broker. Any other group has none:

@@ -5,9 +5,9 @@ import (
 	"context"
 	"time"
 
-	"github.com/asctl/as/internal/access"
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/rpc/access"
 )
 
 // AccessKey is what a verified signature proves.

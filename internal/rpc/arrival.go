@@ -19,8 +19,8 @@ import (
 	"google.golang.org/grpc/tap"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/beat"
-	"github.com/asctl/as/internal/intake"
+	"github.com/asctl/as/internal/sys/beat"
+	"github.com/asctl/as/internal/sys/intake"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

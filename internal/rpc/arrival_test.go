@@ -15,9 +15,9 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/intake"
 	"github.com/asctl/as/internal/rpc"
 	"github.com/asctl/as/internal/rpc/rpctest"
+	"github.com/asctl/as/internal/sys/intake"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"google.golang.org/genproto/googleapis/rpc/code"
 
-	"github.com/asctl/as/internal/access/accesstest"
+	"github.com/asctl/as/internal/rpc/access/accesstest"
 )
 
 // testedElsewhere are the attacks with tests of their own, in the files of the repository.
@@ -23,7 +23,7 @@ var testedElsewhere = []struct{ over, attack, response, file, test string }{
 	{"gRPC", "token at a node that has not heard from the leader for 5 s", "`UNAVAILABLE`",
 		"internal/rpc/token_test.go", "TestANodeWithoutNewsFromTheLeaderRefusesTokens"},
 	{"gRPC", "token of an issuer, changed, unsigned, or signed by another key", "refused",
-		"internal/oidc/oidc_test.go", "TestForgedAndForeignTokensAreRefused"},
+		"internal/rpc/oidc/oidc_test.go", "TestForgedAndForeignTokensAreRefused"},
 	{"gRPC", "any method with any role that does not have it", "`PERMISSION_DENIED`",
 		"internal/rpc/access_test.go", "TestEveryMethodWithEveryRole"},
 	{"gRPC", "any method, to learn from the refusal whether a resource exists", "the same refusal if it does not",
@@ -31,7 +31,7 @@ var testedElsewhere = []struct{ over, attack, response, file, test string }{
 	{"gRPC", "list with a filter for hidden resources", "`OK` without them",
 		"internal/rpc/access_test.go", "TestListsShowOnlyWhatTheCallerMaySee"},
 	{"gRPC, HTTP", "line breaks and control characters in names, for the audit log", "refused, or one line in JSON",
-		"internal/audit/log_test.go", "TestEveryChangeHasOneLineWhateverItsNamesAre"},
+		"internal/rpc/audit/log_test.go", "TestEveryChangeHasOneLineWhateverItsNamesAre"},
 	{"gRPC, HTTP", "flood of denied calls, to fill the audit log", "part of the lines is left out",
 		"internal/rpc/audit_test.go", "TestAFloodOfDeniedCallsDoesNotFillTheAuditLog"},
 	{"gRPC, HTTP", "10 MB in a field", "`RESOURCE_EXHAUSTED`, 413 Request Entity Too Large",

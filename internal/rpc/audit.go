@@ -9,8 +9,8 @@ import (
 
 	"google.golang.org/grpc"
 
-	"github.com/asctl/as/internal/audit"
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/rpc/audit"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

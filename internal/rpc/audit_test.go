@@ -15,9 +15,9 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
 
-	"github.com/asctl/as/internal/audit"
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/rpc"
+	"github.com/asctl/as/internal/rpc/audit"
 	"github.com/asctl/as/internal/rpc/rpctest"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )

@@ -8,10 +8,10 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/asctl/as/internal/access"
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/oidc"
-	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/internal/rpc/access"
+	"github.com/asctl/as/internal/rpc/oidc"
+	"github.com/asctl/as/internal/trust/secret"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

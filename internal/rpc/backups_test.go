@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/asctl/as/internal/core/backups"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc/rpctest"
 	v1 "github.com/asctl/as/internal/rpc/v1"
-	"github.com/asctl/as/internal/volumes/backups"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

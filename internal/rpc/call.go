@@ -14,8 +14,8 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
-	"github.com/asctl/as/internal/access"
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/rpc/access"
 )
 
 // Call is what the pipeline knows of a call besides its message: the same for reads

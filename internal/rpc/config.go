@@ -9,8 +9,8 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 
-	"github.com/asctl/as/internal/audit"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/rpc/audit"
 )
 
 // Config has the parts that the pipeline needs.

@@ -16,7 +16,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/violation"
+	"github.com/asctl/as/internal/rpc/violation"
 )
 
 // domain is the domain of every ErrorInfo.

@@ -10,9 +10,9 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/ownership"
+	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/ownership"
-	"github.com/asctl/as/internal/reports"
 	"github.com/asctl/as/internal/rpc/rpctest"
 	"github.com/asctl/as/internal/rpc/v1"
 	pb "github.com/asctl/as/proto/autoscaling/v1"

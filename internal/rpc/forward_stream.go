@@ -9,7 +9,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/heap"
+	"github.com/asctl/as/internal/sys/heap"
 )
 
 // streamHandler is unaryHandler for streams.

@@ -16,11 +16,11 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/oidc"
-	"github.com/asctl/as/internal/oidc/issuertest"
-	"github.com/asctl/as/internal/pki"
 	"github.com/asctl/as/internal/rpc"
+	"github.com/asctl/as/internal/rpc/oidc"
+	"github.com/asctl/as/internal/rpc/oidc/issuertest"
 	"github.com/asctl/as/internal/rpc/rpctest"
+	"github.com/asctl/as/internal/trust/pki"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

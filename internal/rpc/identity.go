@@ -17,8 +17,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/text"
-	"github.com/asctl/as/internal/oidc"
-	"github.com/asctl/as/internal/pki"
+	"github.com/asctl/as/internal/rpc/oidc"
+	"github.com/asctl/as/internal/trust/pki"
 )
 
 // The metadata that callers may send.

@@ -9,9 +9,9 @@ import (
 
 	"google.golang.org/grpc/peer"
 
-	"github.com/asctl/as/internal/access"
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/rpc/access"
 )
 
 // nodeAlone has had no leader for an hour.

@@ -12,7 +12,7 @@ import (
 	"google.golang.org/grpc/health/grpc_health_v1"
 	"google.golang.org/grpc/status"
 
-	"github.com/asctl/as/internal/beat"
+	"github.com/asctl/as/internal/sys/beat"
 )
 
 // Each node probes its connections to other nodes by health checks. Nothing else detects

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
-	"github.com/asctl/as/internal/beat"
+	"github.com/asctl/as/internal/sys/beat"
 )
 
 // peers has one connection to the API of each other node. One connection is faster than

@@ -15,10 +15,10 @@ import (
 	"google.golang.org/grpc/test/bufconn"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/bubble"
-	"github.com/asctl/as/internal/requestlog"
 	"github.com/asctl/as/internal/rpc"
 	"github.com/asctl/as/internal/rpc/rpctest"
+	"github.com/asctl/as/internal/sys/bubble"
+	"github.com/asctl/as/internal/sys/requestlog"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

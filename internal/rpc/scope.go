@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/asctl/as/internal/access"
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/rpc/access"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/rpc/rpctest"
-	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/internal/trust/secret"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

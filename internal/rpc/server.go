@@ -19,8 +19,8 @@ import (
 	"google.golang.org/grpc/health/grpc_health_v1"
 	"google.golang.org/grpc/reflection"
 
-	"github.com/asctl/as/internal/audit"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/rpc/audit"
 )
 
 // MaxRequest bounds the bytes of a request, in gRPC and in HTTP.

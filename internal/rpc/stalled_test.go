@@ -14,9 +14,9 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/rpc/rpctest"
 	"github.com/asctl/as/internal/rpc/v1"
+	"github.com/asctl/as/internal/sys/bubble"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

@@ -10,9 +10,9 @@ import (
 
 	"google.golang.org/grpc/metadata"
 
-	"github.com/asctl/as/internal/access"
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/rpc/access"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

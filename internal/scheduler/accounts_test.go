@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/reports"
 	"github.com/asctl/as/test/tier"
 )
 

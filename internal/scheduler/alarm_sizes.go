@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/metrics"
-	"github.com/asctl/as/internal/plan"
 )
 
 // sampleSizes stores one sample of each size that a formula of an alarm reads, since an alarm looks at past periods.

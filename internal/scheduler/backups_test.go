@@ -10,14 +10,14 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/bubble"
-	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/core/backups"
+	"github.com/asctl/as/internal/core/control"
+	"github.com/asctl/as/internal/core/moves"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/volumes/backups"
-	"github.com/asctl/as/internal/volumes/keeper"
-	"github.com/asctl/as/internal/volumes/moves"
+	"github.com/asctl/as/internal/scheduler/keeper"
+	"github.com/asctl/as/internal/sys/bubble"
 	"github.com/asctl/as/test/tier"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/disruption"
+	"github.com/asctl/as/internal/core/disruption"
 	"github.com/asctl/as/internal/metrics"
 	"github.com/asctl/as/internal/providers"
 )

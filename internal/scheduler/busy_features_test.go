@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/control"
-	"github.com/asctl/as/internal/control/controltest"
+	"github.com/asctl/as/internal/core/control"
+	"github.com/asctl/as/internal/core/control/controltest"
+	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/metrics"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/upkeep"
 )
 
 func (w *taskGroup) edit(change func(*autoscaling.GroupSpec)) {

@@ -12,12 +12,12 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/text"
+	"github.com/asctl/as/internal/core/plan"
+	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/metrics"
-	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/probe"
-	"github.com/asctl/as/internal/reports"
 )
 
 const (

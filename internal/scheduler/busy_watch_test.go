@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/core/lifecycle"
 )
 
 // loadFor has the source report the load.

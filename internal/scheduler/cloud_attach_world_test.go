@@ -13,15 +13,15 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/bubble"
-	"github.com/asctl/as/internal/control"
-	"github.com/asctl/as/internal/control/controltest"
+	"github.com/asctl/as/internal/core/control"
+	"github.com/asctl/as/internal/core/control/controltest"
+	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/hetzner"
 	"github.com/asctl/as/internal/providers/hetznertest"
 	"github.com/asctl/as/internal/providers/proxmoxtest"
+	"github.com/asctl/as/internal/sys/bubble"
 )
 
 // fate is what becomes of the request during which the leader dies.

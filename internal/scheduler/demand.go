@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/core/control"
+	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/upkeep"
 )
 
 const (

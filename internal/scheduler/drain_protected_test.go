@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/bubble"
-	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/core/control"
+	"github.com/asctl/as/internal/sys/bubble"
 )
 
 func TestForcedDrainReplacesProtectedInstancesOnce(t *testing.T) {

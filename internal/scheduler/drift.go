@@ -5,11 +5,11 @@ import (
 	"sync"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/plan"
+	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/lifecycle"
-	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/reports"
 )
 
 // findings collects what a call to a provider found different in a list or pool.

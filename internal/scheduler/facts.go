@@ -3,9 +3,9 @@ package scheduler
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/plan"
+	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/plan"
-	"github.com/asctl/as/internal/reports"
 )
 
 func reportDegraded(group autoscaling.UID, message note.Note) plan.Fact {

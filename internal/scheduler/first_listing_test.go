@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/bubble"
+	"github.com/asctl/as/internal/sys/bubble"
 	"github.com/asctl/as/test/tier"
 )
 

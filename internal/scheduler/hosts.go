@@ -12,10 +12,10 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/text"
+	"github.com/asctl/as/internal/core/reports"
+	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/reports"
-	"github.com/asctl/as/internal/upkeep"
 )
 
 // host returns how the host is. One that the provider does not report is never listed, so that any

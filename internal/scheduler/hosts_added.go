@@ -3,10 +3,10 @@ package scheduler
 import (
 	"context"
 
+	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/reports"
 )
 
 // recordTakesHosts lets placement know whether the provider has capacity without hosts.

@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/inspect"
+	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/volumes/inspect"
 )
 
 func (l *lane) newLaunchCheck(v fsm.View) *inspect.LaunchCheck {

@@ -1,9 +1,9 @@
 package scheduler
 
 import (
+	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/reports"
 )
 
 // reportContact reports what the provider knows of successors, if its machines can stop unnoticed. It runs at the start of

@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/plan"
+	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/providers"
 )
 

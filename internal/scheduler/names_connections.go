@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/plan"
+	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/plan"
-	"github.com/asctl/as/internal/reports"
 )
 
 // The pauses between two counts of a namespace's clients. A count costs an exec for each name on each host.

@@ -3,8 +3,8 @@ package scheduler
 import (
 	"context"
 
+	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 )
 

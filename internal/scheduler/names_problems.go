@@ -8,8 +8,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/reports"
 )
 
 // tellProblem keeps the condition RELAY_FAILING of the namespace's groups with names.

@@ -7,11 +7,11 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/plan"
+	"github.com/asctl/as/internal/core/redact"
+	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/redact"
-	"github.com/asctl/as/internal/reports"
 )
 
 // notifier sends the deliveries in the outboxes. It shares only the writer with the

@@ -4,10 +4,10 @@ import (
 	"context"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/plan"
+	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/reports"
 )
 
 // orphans removes machines that carry the cluster's mark and belong to no live

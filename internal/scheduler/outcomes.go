@@ -8,9 +8,9 @@ import (
 	"sync"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/outcome"
+	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/outcome"
-	"github.com/asctl/as/internal/upkeep"
 )
 
 // outcomes turns the totals that balancers and busy checks report into a series for each instance.

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/control/controltest/story"
+	"github.com/asctl/as/internal/core/control/controltest/story"
+	"github.com/asctl/as/internal/core/outcome"
 	"github.com/asctl/as/internal/explain"
-	"github.com/asctl/as/internal/outcome"
 	"github.com/asctl/as/internal/providers"
 )
 

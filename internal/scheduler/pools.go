@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/asctl/as/internal/plan"
+	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/providers"
 )
 

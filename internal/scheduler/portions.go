@@ -7,8 +7,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/upkeep"
 )
 
 // continueActivities writes what the group's activities have still to launch or to remove, unless that

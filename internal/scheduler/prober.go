@@ -12,11 +12,11 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/probe"
-	"github.com/asctl/as/internal/reports"
 )
 
 // prober checks instances over HTTP or TCP. It counts passes and failures in memory

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/control"
-	"github.com/asctl/as/internal/control/controltest"
+	"github.com/asctl/as/internal/core/control"
+	"github.com/asctl/as/internal/core/control/controltest"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"

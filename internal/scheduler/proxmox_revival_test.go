@@ -9,12 +9,12 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/core/control"
+	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/proxmoxtest"
-	"github.com/asctl/as/internal/upkeep"
 )
 
 func withCheckedPool(s *autoscaling.GroupSpec) {

@@ -9,12 +9,12 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/plan"
+	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/metrics"
-	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/upkeep"
 )
 
 // queries asks the metric sources for the values that alarms and rules read, and stores them as

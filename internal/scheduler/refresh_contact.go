@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/plan"
+	"github.com/asctl/as/internal/core/plan"
+	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/upkeep"
 )
 
 // contact returns what this leader sees of machines.

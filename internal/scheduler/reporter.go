@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
+	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/plan"
 )
 
 const (

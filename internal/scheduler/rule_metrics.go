@@ -5,9 +5,9 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/metrics"
-	"github.com/asctl/as/internal/plan"
 )
 
 // maxSampledRules bounds the rules of a group that have samples. Their series must leave capacity for those that rules

@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/bubble"
-	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/metrics"
 	"github.com/asctl/as/internal/providers/compute/sim"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
+	"github.com/asctl/as/internal/sys/bubble"
 )
 
 const rulePeriod = autoscaling.DefaultRulePeriod

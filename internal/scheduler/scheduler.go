@@ -11,13 +11,13 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/core/control"
+	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/metrics"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/probe"
-	"github.com/asctl/as/internal/volumes/keeper"
+	"github.com/asctl/as/internal/scheduler/keeper"
 )
 
 // Writer is the cluster's writer. Do returns when the changes of fn are applied.

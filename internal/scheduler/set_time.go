@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
+	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/upkeep"
 )
 
 // adaptAtOnce is how many records one function of the writer adapts.

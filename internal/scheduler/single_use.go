@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 )
 

@@ -9,9 +9,9 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/plan"
+	"github.com/asctl/as/internal/core/plan"
+	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/upkeep"
 )
 
 const (

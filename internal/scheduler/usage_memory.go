@@ -2,9 +2,9 @@ package scheduler
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/plan"
+	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/plan"
-	"github.com/asctl/as/internal/reports"
 )
 
 // hostHistories has what the term has measured of the hosts, by provider and host.

@@ -11,12 +11,12 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/scaling"
-	"github.com/asctl/as/internal/bubble"
+	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/metrics"
-	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
+	"github.com/asctl/as/internal/sys/bubble"
 	"github.com/asctl/as/test/tier"
 )
 

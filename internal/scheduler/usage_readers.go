@@ -4,8 +4,8 @@ import (
 	"sync"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/lifecycle"
 )
 
 // usageRead has the names of the provider's metrics that enabled rules and alarms read of one group.

@@ -9,12 +9,12 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/bubble"
-	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/core/control"
+	"github.com/asctl/as/internal/core/moves"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
-	"github.com/asctl/as/internal/volumes/moves"
+	"github.com/asctl/as/internal/sys/bubble"
 )
 
 // copyingCloud has the volume "data". Each change takes a second before its effect, and one after it.

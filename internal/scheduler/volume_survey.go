@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/inspect"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/volumes/inspect"
 )
 
 // surveyInterval is how soon a volume is missed that something else has removed.

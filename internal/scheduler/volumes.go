@@ -3,9 +3,9 @@ package scheduler
 import (
 	"context"
 
-	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/volumes/keeper"
+	"github.com/asctl/as/internal/scheduler/keeper"
 )
 
 // Repository returns the same one each time.

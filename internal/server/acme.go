@@ -9,11 +9,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/asctl/as/internal/acme"
-	"github.com/asctl/as/internal/acme/renewal"
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/providers/balancer/builtin"
+	"github.com/asctl/as/internal/scheduler/acme"
+	"github.com/asctl/as/internal/scheduler/acme/renewal"
 )
 
 const (

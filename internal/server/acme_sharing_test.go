@@ -11,7 +11,7 @@ import (
 
 	"github.com/asctl/as/internal/cluster/clustertest"
 	"github.com/asctl/as/internal/providers/balancer/builtin"
-	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/internal/trust/secret"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"github.com/asctl/as/test/tier"
 )

@@ -3,7 +3,7 @@ package server
 import (
 	"context"
 
-	"github.com/asctl/as/internal/alerting/lookout"
+	"github.com/asctl/as/internal/scheduler/lookout"
 )
 
 // lookOut tells notification targets of findings, for one term of leadership.

@@ -9,8 +9,8 @@ import (
 	"unicode"
 
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/secret"
-	"github.com/asctl/as/internal/secret/restic"
+	"github.com/asctl/as/internal/trust/secret"
+	"github.com/asctl/as/internal/trust/secret/restic"
 )
 
 // Repository is the restic repository that gets the backups of volumes and of the state.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/asctl/as/internal/backup/archive"
+	"github.com/asctl/as/internal/cluster/backup/archive"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/asctl/as/internal/access"
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/rpc/access"
 )
 
 // BootstrapFile is the file in the data directory with the secret by which the first token is created.

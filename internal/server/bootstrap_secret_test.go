@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/asctl/as/internal/access"
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/rpc/access"
 )
 
 func TestTheBootstrapSecretIsKeptUntilItIsSpent(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/asctl/as/internal/version"
+	"github.com/asctl/as/internal/sys/version"
 )
 
 // buildInfo returns the metric that tells the node's version.

@@ -15,14 +15,14 @@ import (
 	"strings"
 	"time"
 
-	"github.com/asctl/as/internal/audit"
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/backup"
-	"github.com/asctl/as/internal/oidc"
+	"github.com/asctl/as/internal/cluster/backup"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/rpc"
+	"github.com/asctl/as/internal/rpc/audit"
 	"github.com/asctl/as/internal/rpc/dialects"
-	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/internal/rpc/oidc"
+	"github.com/asctl/as/internal/trust/secret"
 )
 
 // Config is the configuration of a node. It is immutable after New.

@@ -13,9 +13,9 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/console"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim"
+	"github.com/asctl/as/internal/rpc/console"
 )
 
 // devProviders are the providers of a --dev node.

@@ -14,7 +14,7 @@ import (
 	"github.com/asctl/as/internal/rpc/dialects"
 	"github.com/asctl/as/internal/rpc/dialects/all"
 	"github.com/asctl/as/internal/rpc/rest"
-	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/internal/trust/secret"
 )
 
 func dialectNames() []string { return []string{"aws", "ess", "huawei"} }

@@ -2,14 +2,14 @@ package server
 
 import (
 	"context"
-	"github.com/asctl/as/internal/diskwatch"
+	"github.com/asctl/as/internal/scheduler/diskwatch"
 	"slices"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/text"
+	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/explain"
-	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/rpc/v1"
 )

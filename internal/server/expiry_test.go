@@ -11,9 +11,6 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/bubble"
-	"github.com/asctl/as/internal/oidc"
-	"github.com/asctl/as/internal/pki"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/docker"
 	"github.com/asctl/as/internal/providers/compute/libvirt"
@@ -21,7 +18,10 @@ import (
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/metricsource/prometheus"
 	"github.com/asctl/as/internal/providers/metricsource/web"
-	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/internal/rpc/oidc"
+	"github.com/asctl/as/internal/sys/bubble"
+	"github.com/asctl/as/internal/trust/pki"
+	"github.com/asctl/as/internal/trust/secret"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

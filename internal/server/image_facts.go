@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling/text"
+	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/rpc/v1"
 	pb "github.com/asctl/as/proto/autoscaling/v1"

@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/bubble"
-	"github.com/asctl/as/internal/control/controltest"
+	"github.com/asctl/as/internal/core/control/controltest"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/rpc/v1"
+	"github.com/asctl/as/internal/sys/bubble"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

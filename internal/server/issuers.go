@@ -6,8 +6,8 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"github.com/asctl/as/internal/oidc"
 	"github.com/asctl/as/internal/providers/configfile"
+	"github.com/asctl/as/internal/rpc/oidc"
 )
 
 // checkIssuers returns a mistake in the settings of OpenID Connect issuers.

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/asctl/as/internal/cluster"
-	"github.com/asctl/as/internal/pki"
+	"github.com/asctl/as/internal/trust/pki"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/asctl/as/internal/beat"
+	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/sys/beat"
 )
 
 // watchLacks keeps up to date what this node would need as the leader and does not have.

@@ -10,8 +10,8 @@ import (
 	"path/filepath"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/cluster/layers"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/layers"
 	"github.com/asctl/as/internal/providers"
 )
 

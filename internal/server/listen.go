@@ -11,8 +11,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/asctl/as/internal/beat"
-	"github.com/asctl/as/internal/intake"
+	"github.com/asctl/as/internal/sys/beat"
+	"github.com/asctl/as/internal/sys/intake"
 )
 
 // unfinishedBytes bounds the bytes of incomplete requests that both API listeners hold. Eight callers with the largest

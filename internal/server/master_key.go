@@ -13,11 +13,11 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/beat"
 	"github.com/asctl/as/internal/cluster"
-	"github.com/asctl/as/internal/plan"
+	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/internal/sys/beat"
+	"github.com/asctl/as/internal/trust/secret"
 )
 
 // masterKeys are the keys that seal and open secrets on this node.

@@ -23,7 +23,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/plan"
+	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/notify/webhook"
 	pb "github.com/asctl/as/proto/autoscaling/v1"

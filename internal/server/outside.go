@@ -8,12 +8,12 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/cluster"
-	"github.com/asctl/as/internal/intake"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/balancer/builtin"
 	"github.com/asctl/as/internal/providers/compute/sim"
 	"github.com/asctl/as/internal/providers/notify/webhook"
-	"github.com/asctl/as/internal/requestlog"
+	"github.com/asctl/as/internal/sys/intake"
+	"github.com/asctl/as/internal/sys/requestlog"
 )
 
 // outside are the open providers, by name.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/ownership"
+	"github.com/asctl/as/internal/core/ownership"
 	"github.com/asctl/as/internal/providers/compute/docker"
 	"github.com/asctl/as/internal/providers/compute/process"
 	"github.com/asctl/as/internal/providers/compute/sim"

@@ -10,7 +10,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"github.com/asctl/as/internal/ownership"
+	"github.com/asctl/as/internal/core/ownership"
 )
 
 func providersOf(t *testing.T, text string) *Providers {

@@ -2,7 +2,7 @@ package server
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/openstack"
 )

@@ -2,7 +2,7 @@ package server
 
 import (
 	"github.com/asctl/as/internal/cluster"
-	"github.com/asctl/as/internal/upkeep"
+	"github.com/asctl/as/internal/core/upkeep"
 )
 
 // Recovery continues a cluster from the data of one node.

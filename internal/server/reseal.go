@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/beat"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/internal/sys/beat"
+	"github.com/asctl/as/internal/trust/secret"
 )
 
 // resealKeys runs on the leader. It keeps the SSH key and the keys of certificates sealed with the current master key:

@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/control/controltest"
+	"github.com/asctl/as/internal/core/control/controltest"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/internal/trust/secret"
 )
 
 func TestTheClustersOwnKeysFollowTheMasterKey(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/asctl/as/internal/bubble"
+	"github.com/asctl/as/internal/sys/bubble"
 )
 
 func TestANodeStopsAlthoughAPartHangs(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"net"
 
 	"github.com/asctl/as/internal/cluster/peer"
-	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/internal/trust/secret"
 )
 
 // readSecrets returns the cluster's secrets, or none if there is no source.

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"net/netip"
 
+	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/plan"
 )
 
 // serviceEndpoints implements providers.Dependencies.ServiceEndpoints.

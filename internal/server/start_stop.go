@@ -9,7 +9,7 @@ import (
 
 	"google.golang.org/grpc"
 
-	"github.com/asctl/as/internal/version"
+	"github.com/asctl/as/internal/sys/version"
 )
 
 // Run listens, serves and blocks until ctx ends or a part of the node fails, then stops everything in order. It is

@@ -18,8 +18,8 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/cluster"
-	"github.com/asctl/as/internal/pki"
 	"github.com/asctl/as/internal/providers/balancer/builtin"
+	"github.com/asctl/as/internal/trust/pki"
 )
 
 // TLS is how a node proves itself and what it asks of callers. Without files the node speaks in the clear.

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/asctl/as/internal/bubble"
+	"github.com/asctl/as/internal/sys/bubble"
 )
 
 func TestFilesThatAreBeingReplacedAreNoError(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/version"
+	"github.com/asctl/as/internal/sys/version"
 )
 
 // checkTraces returns an error if the address of the collector cannot be used.

@@ -8,10 +8,10 @@ import (
 	"sync"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/certs"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers/balancer/builtin"
-	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/internal/trust/certs"
+	"github.com/asctl/as/internal/trust/secret"
 )
 
 // storedCertificates opens the certificates of the state for this node's pools.

@@ -5,12 +5,12 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/cluster"
-	"github.com/asctl/as/internal/control"
-	"github.com/asctl/as/internal/control/controltest"
-	"github.com/asctl/as/internal/control/controltest/story"
+	"github.com/asctl/as/internal/core/control"
+	"github.com/asctl/as/internal/core/control/controltest"
+	"github.com/asctl/as/internal/core/control/controltest/story"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/sys/bubble"
 )
 
 func TestPoolsKnowTheirSleepingGroupsAlsoAfterARestartWithoutALeader(t *testing.T) {

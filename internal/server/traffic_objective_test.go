@@ -5,10 +5,10 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/cluster"
-	"github.com/asctl/as/internal/control/controltest/story"
+	"github.com/asctl/as/internal/core/control/controltest/story"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/sys/bubble"
 )
 
 func TestPoolsFollowTheObjectiveOfAGroup(t *testing.T) {

@@ -15,10 +15,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/balancer/builtin"
+	"github.com/asctl/as/internal/sys/bubble"
 )
 
 // startEdge runs a built-in balancer with the pool web until the test ends.

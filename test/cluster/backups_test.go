@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/asctl/as/internal/backup/archive"
+	"github.com/asctl/as/internal/cluster/backup/archive"
 	"github.com/asctl/as/test/cluster/nodes"
 	"github.com/asctl/as/test/tier"
 )

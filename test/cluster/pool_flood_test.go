@@ -23,7 +23,7 @@ import (
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
 
-	"github.com/asctl/as/internal/pki"
+	"github.com/asctl/as/internal/trust/pki"
 	"github.com/asctl/as/test/cluster/nodes"
 	"github.com/asctl/as/test/tier"
 )

@@ -17,7 +17,7 @@ import (
 
 // spinningServer builds an asserver whose CreateScheduledTask never returns.
 func spinningServer(t *testing.T) string {
-	const source, body = "../../internal/control/scheduled_task.go", "return scheduledTasks.create("
+	const source, body = "../../internal/core/control/scheduled_task.go", "return scheduledTasks.create("
 	text, err := os.ReadFile(source)
 	if err != nil || !strings.Contains(string(text), body) {
 		t.Fatalf("%s lacks %q: %v", source, body, err)

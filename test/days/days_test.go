@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/asctl/as/internal/bubble"
+	"github.com/asctl/as/internal/sys/bubble"
 	"github.com/asctl/as/test/tier"
 )
 

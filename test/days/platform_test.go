@@ -3,7 +3,7 @@ package days
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/lifecycle"
+	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/metrics"
 )
 

@@ -66,7 +66,7 @@ func buildNew(t *testing.T) string {
 		dpkg-deb --raw-extract as.deb new
 		sed -i "s/^Version: .*/Version: $2/" new/DEBIAN/control
 		(cd "$SOURCE"; go build -o "$OLDPWD/new/usr/bin" \
-			-ldflags "-s -w -X github.com/asctl/as/internal/version.release=$2" ./cmd/asserver)
+			-ldflags "-s -w -X github.com/asctl/as/internal/sys/version.release=$2" ./cmd/asserver)
 		dpkg-deb --root-owner-group -Zgzip -z1 --build new
 		rm -r new
 		cp "$3" .

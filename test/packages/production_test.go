@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/asctl/as/internal/pki"
 	"github.com/asctl/as/internal/providers/contracttest"
+	"github.com/asctl/as/internal/trust/pki"
 	"github.com/asctl/as/test/tier"
 )
 

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/control"
-	"github.com/asctl/as/internal/control/controltest"
+	"github.com/asctl/as/internal/core/control"
+	"github.com/asctl/as/internal/core/control/controltest"
+	"github.com/asctl/as/internal/core/winddown"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/winddown"
 )
 
 // cause is a reason for an instance to go. The group web has one instance and launches first, unless edits say otherwise.

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/core/control"
 )
 
 const (

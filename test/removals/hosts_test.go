@@ -5,10 +5,10 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/core/control"
+	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/reports"
 )
 
 // listHosts returns a step in which the provider lists the hosts.

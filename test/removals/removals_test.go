@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/asctl/as/internal/control/controltest/story"
+	"github.com/asctl/as/internal/core/control/controltest/story"
 )
 
 var update = flag.Bool("update", false, "rewrite the files in testdata")

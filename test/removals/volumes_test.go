@@ -2,10 +2,10 @@ package removals
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/core/backups"
+	"github.com/asctl/as/internal/core/control"
+	"github.com/asctl/as/internal/core/moves"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/volumes/backups"
-	"github.com/asctl/as/internal/volumes/moves"
 )
 
 const afterIdleAnswer = "The keeper's wait for an idle instance is not played: a busy one has taken its task just after an idle answer."

@@ -13,8 +13,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/asctl/as/internal/pki"
 	"github.com/asctl/as/internal/server"
+	"github.com/asctl/as/internal/trust/pki"
 )
 
 // description matches the name, the help and the variable labels in the text of a prometheus.Desc.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/asctl/as/cmd/asctl/command"
 	"github.com/asctl/as/cmd/asctl/manifest"
-	"github.com/asctl/as/internal/units"
+	"github.com/asctl/as/internal/sys/units"
 )
 
 const repository = "../.."

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/units"
+	"github.com/asctl/as/internal/sys/units"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

@@ -15,7 +15,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/plan"
+	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/server"
 )

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/asctl/as/internal/disruption"
+	"github.com/asctl/as/internal/core/disruption"
 )
 
 //go:embed removals.md.tmpl

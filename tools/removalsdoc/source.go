@@ -16,9 +16,9 @@ type source struct {
 }
 
 func readSource(repository fs.FS) (source, error) {
-	holds, holdsErr := constants(repository, "internal/disruption/hold.go", "holdCount")
-	actions, actionsErr := constants(repository, "internal/disruption/policy.go", "")
-	causes, causesErr := constants(repository, "internal/disruption/cause.go", "causeCount")
+	holds, holdsErr := constants(repository, "internal/core/disruption/hold.go", "holdCount")
+	actions, actionsErr := constants(repository, "internal/core/disruption/policy.go", "")
+	causes, causesErr := constants(repository, "internal/core/disruption/cause.go", "causeCount")
 	messages, messagesErr := readMessages(repository)
 	return source{holds, actions, causes, messages}, errors.Join(holdsErr, actionsErr, causesErr, messagesErr)
 }

@@ -12,14 +12,15 @@ import (
 const (
 	dockerProvider = "internal/providers/compute/docker"
 	balancerCode   = "internal/providers/balancer/builtin internal/autoscaling/overload"
-	backupCode     = "internal/volumes"
-	buildCode      = "internal/layers cmd/asctl/image"
-	commandsCode   = "internal/providers/compute/cli examples/commands"
-	cloudCode      = "internal/providers/compute/cloud docs/providers"
-	composeCode    = "cmd/asctl/compose"
-	decisionCode   = "internal/lifecycle internal/upkeep internal/reports internal/control"
-	raftCode       = "internal/cluster"
-	setupCode      = "cmd/asctl/setup internal/providers/hostinit"
+	backupCode     = "internal/autoscaling/volumes internal/autoscaling/dumps internal/core/moves " +
+		"internal/core/backups internal/core/inspect internal/scheduler/keeper"
+	buildCode    = "internal/cluster/layers cmd/asctl/image"
+	commandsCode = "internal/providers/compute/cli examples/commands"
+	cloudCode    = "internal/providers/compute/cloud docs/providers"
+	composeCode  = "cmd/asctl/compose"
+	decisionCode = "internal/core/lifecycle internal/core/upkeep internal/core/reports internal/core/control"
+	raftCode     = "internal/cluster"
+	setupCode    = "cmd/asctl/setup internal/providers/hostinit"
 )
 
 // soakParts returns the parts in the order in which a budget runs those that are equally urgent.
@@ -70,7 +71,7 @@ func makeStep(target string, variables ...string) step {
 }
 
 func computingParts() []part {
-	const plan = "internal/plan"
+	const plan = "internal/core/plan"
 	return []part{
 		// -short samples the exhaustive loops.
 		{name: "race", programs: words("gcc"), paths: words("internal cmd"), followsEachChange: true, steps: []step{{
@@ -80,7 +81,7 @@ func computingParts() []part {
 		{name: "days", paths: words(decisionCode + " internal/autoscaling internal/explain"), steps: []step{
 			{tiers: words("days"), flags: words("-days.seeds=15 -days.time=" + soakTime("0s"))},
 		}},
-		{name: "simulations", paths: words(decisionCode + " internal/autoscaling internal/explain internal/volumes"), steps: []step{
+		{name: "simulations", paths: words(decisionCode + " internal/autoscaling internal/explain " + backupCode), steps: []step{
 			{
 				name: "seeds", env: fast, tiers: words("simulations"), packages: words(plan), beside: true,
 				flags: words("-sim.new=100 -sim.time=" + soakTime("0s")),
@@ -97,10 +98,10 @@ func computingParts() []part {
 func nodeParts() []part {
 	faults := []string{"-nemesis.time=" + soakTime("3m"), "-nemesis.seed=0"}
 	return []part{
-		marked("upgrades").atATime(6).watching("internal/fsm internal/backup proto"),
+		marked("upgrades").atATime(6).watching("internal/fsm internal/cluster/backup proto"),
 		marked("wiped-node").watching(raftCode),
-		marked("floods").watching("internal/intake internal/rpc", balancerCode),
-		marked("crashes", besideNodes, queues, guests, "mariadbd").atATime(4).watching("internal/scheduler internal/lifecycle"),
+		marked("floods").watching("internal/sys/intake internal/rpc", balancerCode),
+		marked("crashes", besideNodes, queues, guests, "mariadbd").atATime(4).watching("internal/scheduler internal/core/lifecycle"),
 		// The detector makes whole nodes many times slower, so their tests take turns.
 		{name: "raced-nodes", programs: programs(besideNodes, queues, guests, "gcc mariadbd"), paths: words("internal/server"), steps: []step{
 			{name: "processes", race: true, period: 8, tiers: words("unit real crashes"), packages: words("test/cluster"), flags: twoAtATime},
@@ -118,7 +119,7 @@ func nodeParts() []part {
 func months() part {
 	flags := words("-v -month.lanes=3 -timeout=3h -month.time=" + soakTime("0s")) // SOAK_TIME may exceed the usual limit
 	seeds := step{tiers: words("month"), flags: flags}
-	return partOf("month", seeds, engines, queues, "sidekiq").watching(composeCode, backupCode, "internal/plan")
+	return partOf("month", seeds, engines, queues, "sidekiq").watching(composeCode, backupCode, "internal/core/plan")
 }
 
 func engineParts() []part {
@@ -139,9 +140,9 @@ func engineParts() []part {
 			{name: "the newest engine", command: newest, period: 6, tiers: words("real docker"), packages: provider, flags: twoAtATime},
 		}},
 		partOf("containerd-clusters", clustersWithStore, forProvider, "docker-buildx").watching(dockerProvider, buildCode),
-		marked("containers", engines, "postgres redis-server").inHalves().atATime(3).watching(dockerProvider, "internal/plan"),
+		marked("containers", engines, "postgres redis-server").inHalves().atATime(3).watching(dockerProvider, "internal/core/plan"),
 		marked("projects", lxd, queues, "sidekiq", "python3", "ruby", "chromium certutil node console-modules").inHalves().atATime(3).
-			watching(composeCode, "internal/volumes", "console"),
+			watching(composeCode, backupCode, "console"),
 		marked("builds", engines, "docker-buildx").inHalves().with("-p=2").watching(buildCode),
 		marked("backups", rig, databases, "postgres-17 pgvector redis-8 valkey-server").inHalves().atATime(3).
 			watching(backupCode, "docs/operate/postgresql.md"),
@@ -166,10 +167,10 @@ func hostParts() []part {
 	const stack = rig + " " + django + " " + queues + " nginx mmdebstrap"
 	return []part{
 		marked("setup", stack).inHalves().watching(setupCode, "docs/guide/production.md"),
-		marked("lost-hosts", stack, "python3-aiosmtpd").inHalves().watching(setupCode, "internal/alerting docs/operate/host-failures.md"),
+		marked("lost-hosts", stack, "python3-aiosmtpd").inHalves().watching(setupCode, "internal/explain/alerting docs/operate/host-failures.md"),
 		marked("recipes", stack, lxd).inHalves().watching("examples docs/guide"),
 		marked("compose", stack, lxd, "mariadbd").inHalves().watching(composeCode, commandsCode, "docs/guide/compose.md"),
-		marked("proxied", stack).watching("internal/upkeep"),
+		marked("proxied", stack).watching("internal/core/upkeep"),
 		marked("volumes", stack).inHalves().
 			watching(backupCode, setupCode, "docs/guide/backups.md docs/operate/snapshots.md docs/applications/move-volumes.md",
 				"docs/security/offboarding.md"),

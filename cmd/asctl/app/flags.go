@@ -12,7 +12,7 @@ import (
 
 	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/cmd/asctl/resource"
-	"github.com/asctl/as/internal/units"
+	"github.com/asctl/as/internal/sys/units"
 )
 
 // Flags are the flags that all commands have.

@@ -14,7 +14,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/asctl/as/internal/version"
+	"github.com/asctl/as/internal/sys/version"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

@@ -20,7 +20,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/grpc/test/bufconn"
 
-	"github.com/asctl/as/internal/bubble"
+	"github.com/asctl/as/internal/sys/bubble"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

@@ -12,7 +12,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/asctl/as/internal/certs"
+	"github.com/asctl/as/internal/trust/certs"
 )
 
 // TLSFiles are the files that a connection is secured with. In place of a name, each may be the text itself.

@@ -14,7 +14,7 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"github.com/asctl/as/internal/backup/archive"
+	"github.com/asctl/as/internal/cluster/backup/archive"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/asctl/as/cmd/asctl/client"
 	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/cmd/asctl/resource"
-	"github.com/asctl/as/internal/pki"
+	"github.com/asctl/as/internal/trust/pki"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/cmd/asctl/app"
-	"github.com/asctl/as/internal/pki"
+	"github.com/asctl/as/internal/trust/pki"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/cmd/asctl/resource"
-	"github.com/asctl/as/internal/units"
+	"github.com/asctl/as/internal/sys/units"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/asctl/as/internal/providers/compute/cli"
 	"github.com/asctl/as/internal/providers/compute/cli/conform"
 	"github.com/asctl/as/internal/providers/contracttest"
-	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/internal/trust/secret"
 )
 
 const (

@@ -19,7 +19,7 @@ import (
 	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/cmd/asctl/resource"
-	"github.com/asctl/as/internal/backup/archive"
+	"github.com/asctl/as/internal/cluster/backup/archive"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

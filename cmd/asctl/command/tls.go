@@ -13,7 +13,7 @@ import (
 	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/output"
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/pki"
+	"github.com/asctl/as/internal/trust/pki"
 )
 
 func tlsNoun() noun {

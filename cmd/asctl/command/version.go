@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/cmd/asctl/output"
-	"github.com/asctl/as/internal/version"
+	"github.com/asctl/as/internal/sys/version"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

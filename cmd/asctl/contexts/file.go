@@ -16,7 +16,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/asctl/as/cmd/asctl/manifest"
-	"github.com/asctl/as/internal/backup/archive"
+	"github.com/asctl/as/internal/cluster/backup/archive"
 	"github.com/asctl/as/internal/providers/configfile"
 )
 

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/types/known/structpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/asctl/as/internal/units"
+	"github.com/asctl/as/internal/sys/units"
 )
 
 const (

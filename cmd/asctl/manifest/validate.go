@@ -9,7 +9,7 @@ import (
 	"buf.build/go/protovalidate"
 	"go.yaml.in/yaml/v4"
 
-	"github.com/asctl/as/internal/violation"
+	"github.com/asctl/as/internal/rpc/violation"
 )
 
 // validate checks the rules of the .proto files, and reports each violation at the nearest node, in the server's words.

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/asctl/as/cmd/asctl/manifest"
-	"github.com/asctl/as/internal/units"
+	"github.com/asctl/as/internal/sys/units"
 )
 
 // Field is a field of a resource, or of a request, that the command line sets.

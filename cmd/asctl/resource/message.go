@@ -12,7 +12,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/rpc/convert"
-	"github.com/asctl/as/internal/units"
+	"github.com/asctl/as/internal/sys/units"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

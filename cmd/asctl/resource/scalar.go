@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/asctl/as/internal/units"
+	"github.com/asctl/as/internal/sys/units"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/cmd/asctl/client"
-	"github.com/asctl/as/internal/pki"
+	"github.com/asctl/as/internal/trust/pki"
 )
 
 // authorities are the certificate authorities in a cluster's directory. Its files show how far a rotation has come:

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/asctl/as/internal/pki"
+	"github.com/asctl/as/internal/trust/pki"
 )
 
 // wantLasting checks which hosts have a certificate that is still valid in two years.

@@ -12,7 +12,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"github.com/asctl/as/internal/secret/restic"
+	"github.com/asctl/as/internal/trust/secret/restic"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/asctl/as/internal/secret/restic"
+	"github.com/asctl/as/internal/trust/secret/restic"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

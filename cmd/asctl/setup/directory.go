@@ -16,11 +16,11 @@ import (
 
 	"github.com/asctl/as/cmd/asctl/client"
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/backup/archive"
-	"github.com/asctl/as/internal/certs"
-	"github.com/asctl/as/internal/pki"
+	"github.com/asctl/as/internal/cluster/backup/archive"
 	"github.com/asctl/as/internal/providers/configfile"
-	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/internal/trust/certs"
+	"github.com/asctl/as/internal/trust/pki"
+	"github.com/asctl/as/internal/trust/secret"
 )
 
 // The files in the directory of a cluster.

@@ -22,7 +22,7 @@ import (
 
 	"github.com/asctl/as/cmd/asctl/client"
 	"github.com/asctl/as/cmd/asctl/contexts"
-	"github.com/asctl/as/internal/backup/archive"
+	"github.com/asctl/as/internal/cluster/backup/archive"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

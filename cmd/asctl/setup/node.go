@@ -15,8 +15,8 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"github.com/asctl/as/internal/pki"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/trust/pki"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

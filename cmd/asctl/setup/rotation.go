@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/cmd/asctl/client"
-	"github.com/asctl/as/internal/pki"
+	"github.com/asctl/as/internal/trust/pki"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/asctl/as/cmd/asctl/client"
-	"github.com/asctl/as/internal/pki"
+	"github.com/asctl/as/internal/trust/pki"
 )
 
 // tlsWorld is a cluster whose nodes check certificates, and read changed ones late. It fails the test whenever two

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/asctl/as/internal/bubble"
+	"github.com/asctl/as/internal/sys/bubble"
 )
 
 func inWorld(t *testing.T, hosts int, test func(*world)) {

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/simulate"
-	"github.com/asctl/as/internal/units"
+	"github.com/asctl/as/internal/sys/units"
 )
 
 var (

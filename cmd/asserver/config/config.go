@@ -18,9 +18,9 @@ import (
 	"go.yaml.in/yaml/v4"
 	"golang.org/x/term"
 
-	"github.com/asctl/as/internal/secret"
 	"github.com/asctl/as/internal/server"
-	"github.com/asctl/as/internal/units"
+	"github.com/asctl/as/internal/sys/units"
+	"github.com/asctl/as/internal/trust/secret"
 )
 
 // Config is what asserver was told. Load completes it.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/asctl/as/internal/backup"
+	"github.com/asctl/as/internal/cluster/backup"
 	"github.com/asctl/as/internal/providers/accesslist/file"
 	"github.com/asctl/as/internal/providers/balancer/builtin"
 	"github.com/asctl/as/internal/providers/compute/process"

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/internal/trust/secret"
 )
 
 const dialectProviders = `

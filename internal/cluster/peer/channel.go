@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/asctl/as/internal/pki"
+	"github.com/asctl/as/internal/trust/pki"
 )
 
 // handshakeTimeout bounds the whole handshake at the accepting end.

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/asctl/as/internal/bubble"
+	"github.com/asctl/as/internal/sys/bubble"
 )
 
 const testSecret = "a secret of the tests' cluster"

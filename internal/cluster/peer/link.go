@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/beat"
+	"github.com/asctl/as/internal/sys/beat"
 )
 
 const (

@@ -16,7 +16,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"github.com/asctl/as/internal/units"
+	"github.com/asctl/as/internal/sys/units"
 )
 
 // Reader reads parts of a configuration file and collects every mistake in them.

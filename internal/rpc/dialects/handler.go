@@ -11,8 +11,8 @@ import (
 	"uuid"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/intake"
 	"github.com/asctl/as/internal/rpc"
+	"github.com/asctl/as/internal/sys/intake"
 )
 
 // maxBody bounds the bytes of a body, as it arrives and after gzip.

@@ -3,7 +3,7 @@ package dialects
 import (
 	"context"
 
-	"github.com/asctl/as/internal/intake"
+	"github.com/asctl/as/internal/sys/intake"
 )
 
 // memoryPerByte is the most that a request grows when it is decoded: two bytes can become a map with one entry.

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/intake"
 	"github.com/asctl/as/internal/rpc"
+	"github.com/asctl/as/internal/sys/intake"
 )
 
 // A body must arrive at bodyRate after the first bodyStart, and a response must be read

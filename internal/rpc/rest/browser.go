@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/intake"
 	"github.com/asctl/as/internal/rpc"
+	"github.com/asctl/as/internal/sys/intake"
 )
 
 // A browser on the operator's machine sends requests to this server for any page that

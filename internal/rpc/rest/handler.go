@@ -9,8 +9,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/asctl/as/internal/console"
 	"github.com/asctl/as/internal/rpc"
+	"github.com/asctl/as/internal/rpc/console"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/intake"
+	"github.com/asctl/as/internal/sys/intake"
 )
 
 // maxHeaderFields bounds the memory of a parsed header, which a watch keeps until it ends.

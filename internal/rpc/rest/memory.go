@@ -5,8 +5,8 @@ import (
 	"net/http"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/intake"
 	"github.com/asctl/as/internal/rpc"
+	"github.com/asctl/as/internal/sys/intake"
 )
 
 // The bytes that JSON takes when it is decoded. The limit of connections bounds requests of up to freeMemory.

@@ -14,8 +14,8 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/intake"
 	"github.com/asctl/as/internal/rpc/rpctest"
+	"github.com/asctl/as/internal/sys/intake"
 )
 
 // A watch would hold its body for as long as it lasts.

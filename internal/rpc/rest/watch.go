@@ -14,8 +14,8 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protojson"
 
-	"github.com/asctl/as/internal/intake"
 	"github.com/asctl/as/internal/rpc"
+	"github.com/asctl/as/internal/sys/intake"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

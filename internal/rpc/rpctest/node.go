@@ -18,10 +18,10 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/requestlog"
 	"github.com/asctl/as/internal/rpc"
 	"github.com/asctl/as/internal/rpc/rest"
 	"github.com/asctl/as/internal/rpc/v1"
+	"github.com/asctl/as/internal/sys/requestlog"
 )
 
 // Config is the configuration of a node's API, which a test may change.

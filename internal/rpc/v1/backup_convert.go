@@ -2,9 +2,9 @@ package v1
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/core/backups"
+	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/volumes/backups"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 	"path"
 )

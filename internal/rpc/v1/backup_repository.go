@@ -5,8 +5,8 @@ import (
 	"io"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/secret/restic"
-	"github.com/asctl/as/internal/volumes/backups"
+	"github.com/asctl/as/internal/core/backups"
+	"github.com/asctl/as/internal/trust/secret/restic"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

@@ -8,9 +8,9 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/text"
-	"github.com/asctl/as/internal/certs"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc"
+	"github.com/asctl/as/internal/trust/certs"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

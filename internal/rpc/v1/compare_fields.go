@@ -14,7 +14,7 @@ import (
 	"google.golang.org/protobuf/types/known/structpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/core/control"
 )
 
 // In this file, an invalid protoreflect.Value stands for a value that is not set.

@@ -8,15 +8,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/asctl/as/internal/alerting"
-	"github.com/asctl/as/internal/alerting/lookout"
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/explain"
+	"github.com/asctl/as/internal/explain/alerting"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/metrics"
 	"github.com/asctl/as/internal/rpc"
 	"github.com/asctl/as/internal/rpc/rpctest"
 	"github.com/asctl/as/internal/rpc/v1"
+	"github.com/asctl/as/internal/scheduler/lookout"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

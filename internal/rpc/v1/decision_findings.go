@@ -6,9 +6,9 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/asctl/as/internal/alerting"
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/explain"
+	"github.com/asctl/as/internal/explain/alerting"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/metrics"
 	"github.com/asctl/as/internal/rpc"

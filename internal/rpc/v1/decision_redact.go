@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"strings"
 
+	"github.com/asctl/as/internal/core/redact"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/redact"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/redact"
 	"github.com/asctl/as/internal/explain"
-	"github.com/asctl/as/internal/redact"
 	"github.com/asctl/as/internal/rpc"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )

@@ -11,9 +11,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/redact"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/redact"
 	"github.com/asctl/as/internal/rpc"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )

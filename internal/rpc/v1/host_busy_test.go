@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/outcome"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/outcome"
 	"github.com/asctl/as/internal/rpc/rpctest"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )

@@ -9,12 +9,12 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/cluster/layers"
+	"github.com/asctl/as/internal/core/control"
+	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/heap"
-	"github.com/asctl/as/internal/layers"
-	"github.com/asctl/as/internal/lifecycle"
 	"github.com/asctl/as/internal/rpc"
+	"github.com/asctl/as/internal/sys/heap"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

@@ -4,8 +4,8 @@ import (
 	"cmp"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/lifecycle"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

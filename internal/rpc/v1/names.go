@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc"
 )

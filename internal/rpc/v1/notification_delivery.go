@@ -7,9 +7,9 @@ import (
 	"strconv"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/core/control"
+	"github.com/asctl/as/internal/core/redact"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/redact"
 	"github.com/asctl/as/internal/rpc"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )

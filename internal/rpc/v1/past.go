@@ -5,8 +5,8 @@ import (
 	"sort"
 	"sync"
 
+	"github.com/asctl/as/internal/core/redact"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/redact"
 )
 
 // past has the parts of the event log that watchers read lately, encoded, the last one read

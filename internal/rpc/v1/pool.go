@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/asctl/as/internal/core/ownership"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/ownership"
 	"github.com/asctl/as/internal/rpc"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )

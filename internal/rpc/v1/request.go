@@ -10,10 +10,10 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/requestlog"
 	"github.com/asctl/as/internal/rpc"
+	"github.com/asctl/as/internal/sys/requestlog"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

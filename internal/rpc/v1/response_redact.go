@@ -6,7 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"github.com/asctl/as/internal/redact"
+	"github.com/asctl/as/internal/core/redact"
 	"github.com/asctl/as/internal/rpc"
 )
 

@@ -8,12 +8,12 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/backup"
-	"github.com/asctl/as/internal/backup/archive"
+	"github.com/asctl/as/internal/cluster/backup"
+	"github.com/asctl/as/internal/cluster/backup/archive"
+	"github.com/asctl/as/internal/core/reports"
+	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/reports"
-	"github.com/asctl/as/internal/upkeep"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

@@ -6,9 +6,9 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/upkeep"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

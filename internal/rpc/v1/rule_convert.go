@@ -2,7 +2,7 @@ package v1
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/rpc/convert"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/control"
-	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/internal/core/control"
+	"github.com/asctl/as/internal/trust/secret"
 )
 
 const (

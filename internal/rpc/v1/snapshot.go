@@ -4,7 +4,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/backup"
+	"github.com/asctl/as/internal/cluster/backup"
 	"github.com/asctl/as/internal/rpc"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )

@@ -9,12 +9,12 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/asctl/as/internal/access"
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc"
-	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/internal/rpc/access"
+	"github.com/asctl/as/internal/trust/secret"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/asctl/as/internal/control/controltest/story"
+	"github.com/asctl/as/internal/core/control/controltest/story"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

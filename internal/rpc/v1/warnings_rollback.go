@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
-	"github.com/asctl/as/internal/upkeep"
 )
 
 // applyLead is how long before the start of a deploy its apply may have written a rule or a source.

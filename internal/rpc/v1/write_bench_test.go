@@ -9,8 +9,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/control"
-	"github.com/asctl/as/internal/control/controltest"
+	"github.com/asctl/as/internal/core/control"
+	"github.com/asctl/as/internal/core/control/controltest"
 	"github.com/asctl/as/internal/fsm"
 )
 

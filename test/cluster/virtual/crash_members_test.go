@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/test/tier"
 )

@@ -4,10 +4,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/asctl/as/internal/alerting"
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/cluster/clustertest"
+	"github.com/asctl/as/internal/explain/alerting"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim"

@@ -4,11 +4,11 @@ import (
 	"context"
 	"time"
 
-	"github.com/asctl/as/internal/alerting"
-	"github.com/asctl/as/internal/alerting/lookout"
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/explain"
+	"github.com/asctl/as/internal/explain/alerting"
 	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/scheduler/lookout"
 )
 
 // lookingNode is the leader as its lookout sees it. A killed process writes nothing.

@@ -2,8 +2,8 @@ package virtual
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/control"
-	"github.com/asctl/as/internal/control/controltest"
+	"github.com/asctl/as/internal/core/control"
+	"github.com/asctl/as/internal/core/control/controltest"
 	"github.com/asctl/as/internal/fsm"
 )
 

@@ -9,9 +9,9 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/cluster"
 	"github.com/asctl/as/internal/cluster/clustertest"
+	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/upkeep"
 	"github.com/asctl/as/test/tier"
 )
 

@@ -6,8 +6,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/cluster"
+	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/metrics"
-	"github.com/asctl/as/internal/upkeep"
 	"github.com/asctl/as/test/tier"
 )
 

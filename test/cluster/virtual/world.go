@@ -8,15 +8,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/asctl/as/internal/alerting"
 	"github.com/asctl/as/internal/cluster"
 	"github.com/asctl/as/internal/cluster/clustertest"
-	"github.com/asctl/as/internal/control"
+	"github.com/asctl/as/internal/core/control"
+	"github.com/asctl/as/internal/core/upkeep"
+	"github.com/asctl/as/internal/explain/alerting"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
 	"github.com/asctl/as/internal/scheduler"
-	"github.com/asctl/as/internal/upkeep"
 )
 
 // The names of the providers in the nodes' configuration.

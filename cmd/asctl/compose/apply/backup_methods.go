@@ -6,8 +6,8 @@ import (
 
 	"github.com/asctl/as/cmd/asctl/compose/data"
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/volumes"
 	"github.com/asctl/as/internal/rpc/convert"
-	"github.com/asctl/as/internal/volumes"
 )
 
 var methodTexts = map[autoscaling.BackupMethod]string{

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/volumes"
+	"github.com/asctl/as/internal/autoscaling/volumes"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

@@ -3,7 +3,7 @@ package apply
 import (
 	"github.com/asctl/as/cmd/asctl/compose/data"
 	"github.com/asctl/as/cmd/asctl/compose/translate"
-	"github.com/asctl/as/internal/volumes/dumps"
+	"github.com/asctl/as/internal/autoscaling/dumps"
 )
 
 // recognizeRedis gives the Redis of a queue its directory and its dump if its image fits. Without the image's facts, it

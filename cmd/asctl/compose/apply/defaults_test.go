@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/asctl/as/internal/volumes/dumps"
+	"github.com/asctl/as/internal/autoscaling/dumps"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

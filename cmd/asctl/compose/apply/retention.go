@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/volumes"
 	"github.com/asctl/as/internal/rpc/convert"
-	"github.com/asctl/as/internal/volumes"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/volumes/dumps"
+	"github.com/asctl/as/internal/autoscaling/dumps"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/volumes/dumps"
+	"github.com/asctl/as/internal/autoscaling/dumps"
 )
 
 // This file decides which values of variables must not be printed. It starts from the keys in which the files have a

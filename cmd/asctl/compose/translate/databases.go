@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/types/known/structpb"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/volumes/dumps"
+	"github.com/asctl/as/internal/autoscaling/dumps"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 

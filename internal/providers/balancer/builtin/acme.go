@@ -9,7 +9,7 @@ import (
 	"net/url"
 	"os"
 
-	"github.com/asctl/as/internal/certs"
+	"github.com/asctl/as/internal/trust/certs"
 )
 
 // ACME is the authority that a pool's certificates are ordered from.

@@ -12,9 +12,9 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/asctl/as/internal/certs"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/internal/trust/certs"
+	"github.com/asctl/as/internal/trust/secret"
 )
 
 // TLS makes a pool serve HTTPS.

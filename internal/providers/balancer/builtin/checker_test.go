@@ -9,9 +9,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/probe"
+	"github.com/asctl/as/internal/sys/bubble"
 )
 
 // patient is a checker whose probes are counted and return what the test sets.

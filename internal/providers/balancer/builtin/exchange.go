@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/asctl/as/internal/requestlog"
+	"github.com/asctl/as/internal/sys/requestlog"
 )
 
 // exchange is one request on its way to a target and back. In mode tcp it is a connection, and has only the fields

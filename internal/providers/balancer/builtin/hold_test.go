@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/sys/bubble"
 )
 
 var sleeper = Group{UID: "g", HoldTimeout: 5 * time.Minute, QuietPaths: []string{"/quiet"}, Asleep: true}

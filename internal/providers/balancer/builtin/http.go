@@ -17,7 +17,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/asctl/as/internal/requestlog"
+	"github.com/asctl/as/internal/sys/requestlog"
 )
 
 const (

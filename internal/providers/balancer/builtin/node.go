@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
-	"github.com/asctl/as/internal/intake"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/requestlog"
+	"github.com/asctl/as/internal/sys/intake"
+	"github.com/asctl/as/internal/sys/requestlog"
 )
 
 // node is what all pools of a node share.

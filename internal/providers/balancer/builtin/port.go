@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/time/rate"
 
-	"github.com/asctl/as/internal/intake"
+	"github.com/asctl/as/internal/sys/intake"
 )
 
 // headerLogInterval is the least time between two log lines about the PROXY headers of a port.

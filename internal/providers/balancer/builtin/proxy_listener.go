@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/asctl/as/internal/intake"
+	"github.com/asctl/as/internal/sys/intake"
 )
 
 // proxyListener accepts connections, and gives those of trusted proxies the sender that their PROXY header names. Each

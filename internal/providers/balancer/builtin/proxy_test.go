@@ -14,8 +14,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/asctl/as/internal/intake"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/sys/intake"
 )
 
 const (

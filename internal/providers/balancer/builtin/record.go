@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/asctl/as/internal/requestlog"
+	"github.com/asctl/as/internal/sys/requestlog"
 )
 
 // statusClientLeft is recorded, as by nginx, for a request whose client left before there was a response.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/requestlog"
+	"github.com/asctl/as/internal/sys/requestlog"
 )
 
 // serveRecorded serves shop.test with the instance i-1 of the group shop. The group idle has idle.test and no instance.

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/asctl/as/internal/requestlog"
+	"github.com/asctl/as/internal/sys/requestlog"
 )
 
 const (

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/sys/bubble"
 )
 
 func aged(age time.Duration, weight int32) providers.Target {

@@ -15,7 +15,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/asctl/as/internal/certs"
+	"github.com/asctl/as/internal/trust/certs"
 )
 
 // Stored is what the replicated state has for all pools with TLS.

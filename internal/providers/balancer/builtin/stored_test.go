@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/asctl/as/internal/certs"
+	"github.com/asctl/as/internal/trust/certs"
 )
 
 func storedFrom(t *testing.T, start time.Time, label string, names ...string) *certs.Server {

@@ -7,7 +7,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/asctl/as/internal/providers/sshtunnel"
-	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/internal/trust/secret"
 )
 
 // connection has the client of an engine. A client negotiates the API version in its first call, and can never raise

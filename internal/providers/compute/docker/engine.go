@@ -18,7 +18,7 @@ import (
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/process/cgroup"
-	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/internal/trust/secret"
 )
 
 // engine is one container engine. Nothing that it remembers is needed: all can be read again, except old oom events.

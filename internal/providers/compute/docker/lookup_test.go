@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/sys/bubble"
 )
 
 func TestDockerHubIsAskedAboutATagOnceInMinutes(t *testing.T) {

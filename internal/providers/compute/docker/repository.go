@@ -12,8 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/asctl/as/internal/heap"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/sys/heap"
 )
 
 const (

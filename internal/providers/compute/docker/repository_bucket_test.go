@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/resticttest"
+	"github.com/asctl/as/internal/sys/bubble"
 )
 
 func TestOnlyAnOutageOfAKnownRepositoryIsAwaited(t *testing.T) {

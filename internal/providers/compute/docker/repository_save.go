@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/asctl/as/internal/heap"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/sys/heap"
 )
 
 const (

@@ -14,7 +14,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/internal/trust/secret"
 )
 
 // Settings are the keys of a provider of type "docker". The instances are containers of Docker Engines, version 20.10

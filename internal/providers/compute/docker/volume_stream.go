@@ -10,7 +10,7 @@ import (
 
 	"github.com/moby/moby/client"
 
-	"github.com/asctl/as/internal/heap"
+	"github.com/asctl/as/internal/sys/heap"
 )
 
 const streamBuffer = 256 << 10

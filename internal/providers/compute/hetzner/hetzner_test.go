@@ -14,10 +14,10 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/hetzner"
 	"github.com/asctl/as/internal/providers/hetznertest"
+	"github.com/asctl/as/internal/sys/bubble"
 )
 
 var fence = providers.Fence{Cluster: "ours", Incarnation: string(autoscaling.NextIncarnation(1, "a"))}

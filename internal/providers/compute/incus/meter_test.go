@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/cloud"
+	"github.com/asctl/as/internal/sys/bubble"
 )
 
 func TestCPUIsTheShareOfTheAllotmentWithinOneBoot(t *testing.T) {

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/cloud"
+	"github.com/asctl/as/internal/sys/bubble"
 )
 
 // canned has responses by path, for what one LXD cannot show: Incus, clusters, virtual machines and slow operations.

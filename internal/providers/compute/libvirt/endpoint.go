@@ -11,7 +11,7 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/internal/trust/secret"
 )
 
 // endpoint is where a libvirt daemon listens, and the driver that it uses for the connection.

@@ -14,7 +14,7 @@ import (
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/cloud"
-	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/internal/trust/secret"
 )
 
 // Settings are the keys of a provider of type "openstack". The instances are servers of one project, in one region.

@@ -16,7 +16,7 @@ import (
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
-	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/internal/trust/secret"
 	"github.com/asctl/as/plugin"
 	"github.com/asctl/as/proto/provider/v1"
 )

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/internal/trust/secret"
 )
 
 // Settings are the keys of a provider of type "plugin". A program of yours makes the machines, wherever they are.

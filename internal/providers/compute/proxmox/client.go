@@ -17,7 +17,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling/phrase"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/internal/trust/secret"
 )
 
 // client sends requests to any node of the cluster, which forwards those about other nodes.

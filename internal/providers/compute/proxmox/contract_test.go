@@ -16,7 +16,7 @@ import (
 	"github.com/asctl/as/internal/providers/compute/cloud"
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/proxmoxtest"
-	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/internal/trust/secret"
 )
 
 func TestMain(m *testing.M) {

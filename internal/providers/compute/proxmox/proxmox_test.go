@@ -15,9 +15,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/proxmoxtest"
+	"github.com/asctl/as/internal/sys/bubble"
 )
 
 type cluster = proxmoxtest.Cluster

@@ -14,7 +14,7 @@ import (
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
 	"github.com/asctl/as/internal/providers/metricsource/httpjson"
-	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/internal/trust/secret"
 )
 
 func query(t *testing.T, s *httpjson.Settings) (float64, error) {

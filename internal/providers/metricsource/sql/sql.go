@@ -21,7 +21,7 @@ import (
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/metricsource/service"
-	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/internal/trust/secret"
 )
 
 // Settings are the keys of a metric source of type "sql". It asks a database for one number, in a read-only transaction.

@@ -14,7 +14,7 @@ import (
 	"github.com/asctl/as/internal/providers/mariadbtest"
 	"github.com/asctl/as/internal/providers/metricsource/sql"
 	"github.com/asctl/as/internal/providers/postgrestest"
-	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/internal/trust/secret"
 	"github.com/asctl/as/test/tier"
 )
 

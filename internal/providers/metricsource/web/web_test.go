@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/secret"
+	"github.com/asctl/as/internal/trust/secret"
 )
 
 func TestHeadersAreSent(t *testing.T) {

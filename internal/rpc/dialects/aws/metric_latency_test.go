@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/asctl/as/internal/lifecycle"
-	"github.com/asctl/as/internal/ownership"
+	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/ownership"
 	"github.com/asctl/as/internal/rpc/rpctest"
 )
 

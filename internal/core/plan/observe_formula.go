@@ -1,0 +1,61 @@
+package plan
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/autoscaling/scaling"
+	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// observeFormula returns the result of a rule's formula. It is unknown if any input is, even one that the formula skips.
+// An incomplete input makes it a LowerBound: that may be untrue after a subtraction, but it holds every scale-in.
+func observeFormula(r fsm.Reader, g *autoscaling.Group, rule *autoscaling.Rule, now autoscaling.Time, in AlarmInputs) scaling.Observation {
+	metric, _ := rule.Measures()
+	o := scaling.Observation{Known: true, Time: now, Inputs: make([]float64, len(metric.Inputs))}
+	for n, input := range metric.Inputs {
+		seen := observeInput(r, g, rule, input, now, in)
+		if !seen.Known {
+			return scaling.Observation{Why: input.Describe(seen.Why)}
+		}
+		o.Inputs[n] = seen.Value
+		o.Why = cmp.Or(o.Why, input.Describe(seen.Why))
+		o.Time = autoscaling.Earliest(o.Time, seen.Time)
+		if input.IsOf(g) {
+			o.Serving = cmp.Or(o.Serving, seen.Serving)
+			o.Warming = o.Warming || seen.Warming
+			o.Resized = o.Resized || seen.Resized
+		}
+	}
+	f, err := metric.Compile(in.Formulas)
+	if err != nil {
+		return scaling.Observation{Why: note.Text(err.Error())}
+	}
+	value, isFinite := f.Evaluate(o.Inputs)
+	if !isFinite {
+		return scaling.Observation{Why: note.FormulaNotFinite(metric.Arithmetic(o.Inputs, value))}
+	}
+	o.Value = value
+	o.Serving = cmp.Or(o.Serving, float64(r.Counts(g.UID).Serving))
+	o.LowerBound = o.Why != ""
+	return o
+}
+
+// observeInput returns what a rule of the group knows of one input. Sizes come from the state, so they never lag.
+func observeInput(
+	r fsm.Reader, g *autoscaling.Group, rule *autoscaling.Rule, input autoscaling.MetricInput, now autoscaling.Time, in AlarmInputs,
+) scaling.Observation {
+	owner := lifecycle.InputGroup(r, g, input)
+	switch {
+	case owner == nil:
+		return scaling.Observation{Why: note.InputGroupMissing(input.Group)}
+	case input.IsSize():
+		size := r.Sizes(owner)[slices.Index(autoscaling.SizeMetrics, input.Name)]
+		return scaling.Observation{Known: true, Value: float64(size)}
+	}
+	metric := input.Metric()
+	return observeSeries(r, owner, rule, &metric, now, in)
+}

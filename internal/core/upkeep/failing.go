@@ -1,0 +1,62 @@
+package upkeep
+
+import (
+	"slices"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/disruption"
+	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/outcome"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// failingPause follows the replacement of a failing instance. If the next one fails too, the cause is not in the instance.
+const failingPause = time.Hour
+
+// WhyOutlierStays returns why an instance that fails more than its peers is only reported; "": it is replaced.
+func WhyOutlierStays(r fsm.Reader, g *autoscaling.Group, o *outcome.Outlier, now autoscaling.Time) string {
+	i := r.Instance(g.UID, o.Instance)
+	if i == nil || i.State != autoscaling.InService {
+		return "it is not in service"
+	}
+	hasAffinity := slices.ContainsFunc(g.Balancers, func(b autoscaling.BalancerRef) bool {
+		return b.Affinity == autoscaling.AffinityInstance
+	})
+	for _, row := range []struct {
+		holds bool
+		why   string
+	}{
+		{o.Kind == outcome.Tasks, "it may have drawn the tasks that fail anywhere"},
+		{g.HealthCheck.KeepFailing, "the group has healthCheck.keepFailing"},
+		{i.Origin == autoscaling.OriginAttached, "it is attached"},
+		{g.Exclusive || len(g.SharedVolumes) > 0, "the group has volumes"},
+		{o.IsSticky || hasAffinity, "its pool binds clients or paths to it, and those may fail anywhere"},
+		{g.State != autoscaling.GroupActive, "the group is paused"},
+		{lifecycle.Suspends(g, autoscaling.ProcessReplaceUnhealthy), "REPLACE_UNHEALTHY is suspended"},
+		{g.Refresh.Runs(), "a refresh judges the instances"},
+		{!disruption.Decide(r, g, i, disruption.Silence, now).MayGo(), "it is protected"},
+		{g.FailingInstance != nil && now.Sub(g.FailingInstance.StartTime) < failingPause, "another one has failed within the hour"},
+	} {
+		if row.holds {
+			return row.why
+		}
+	}
+	return ""
+}
+
+// FailingDue reports whether RecordFailing has something to write. o may be nil.
+func FailingDue(r fsm.Reader, g *autoscaling.Group, o *outcome.Outlier, now autoscaling.Time) bool {
+	return o != nil && WhyOutlierStays(r, g, o, now) == ""
+}
+
+// RecordFailing takes the instance out of its pools' choice, and has it replaced.
+func RecordFailing(tx *fsm.Tx, group autoscaling.UID, o *outcome.Outlier) {
+	if g := tx.Group(group); g == nil || !FailingDue(tx.Reader, g, o, tx.Now()) {
+		return
+	}
+	tx.ChangeGroup(group, func(g *autoscaling.Group) bool {
+		g.FailingInstance = &autoscaling.FailingInstance{Instance: o.Instance, StartTime: tx.Now(), Reason: o.Describe()}
+		return true
+	})
+}

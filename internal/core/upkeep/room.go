@@ -1,0 +1,171 @@
+package upkeep
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/disruption"
+	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// RoomWait is what a pass has found out about the group's replacements of healthy instances.
+type RoomWait struct {
+	obstacle *lifecycle.Obstacle // of one that waits for others to leave
+	isWorn   bool
+}
+
+// RoomWait returns that, after both tallies have run Due.
+func (t *Tally) RoomWait(refresh *RefreshTally) RoomWait {
+	w := RoomWait{isWorn: t.isWorn}
+	for _, o := range []*lifecycle.Obstacle{t.Obstacle, refresh.Obstacle} {
+		if o.Is(lifecycle.ByFreedRoom) {
+			w.obstacle = cmp.Or(w.obstacle, o)
+		}
+	}
+	return w
+}
+
+// roomPlan is who gives way to the group's launches, and what its FreedPlaces should be.
+type roomPlan struct {
+	lifecycle.Yield
+	wake autoscaling.Time
+}
+
+// RoomDue reports whether MakeRoom has something to write, and when to check again; 0: when something changes.
+func RoomDue(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, w RoomWait, answers disruption.Answers) (bool, autoscaling.Time) {
+	p := planRoom(r, g, now, w, answers)
+	return len(p.Instances) > 0 || !slices.Equal(p.Places, g.FreedPlaces), p.wake
+}
+
+// MakeRoom lets instances of any groups give way to the group's launches, and keeps their room from growth.
+func MakeRoom(tx *fsm.Tx, group autoscaling.UID, w RoomWait, answers disruption.Answers) {
+	g := tx.Group(group)
+	if g == nil {
+		return
+	}
+	p := planRoom(tx.Reader, g, tx.Now(), w, answers)
+	tx.ChangeGroup(group, func(g *autoscaling.Group) bool {
+		hasChanged := !slices.Equal(p.Places, g.FreedPlaces)
+		g.FreedPlaces = p.Places
+		return hasChanged
+	})
+	giveWay(tx, p.Instances, func(i *autoscaling.Instance) note.Note {
+		if tx.Group(i.Group).Namespace != g.Namespace {
+			return note.GivesWay(i.Host)
+		}
+		return note.GivesWay(i.Host, g.ID)
+	})
+}
+
+func planRoom(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, w RoomWait, answers disruption.Answers) (p roomPlan) {
+	start, n, hasJob := waitingStart(r, g, now, w)
+	switch {
+	case n > 0:
+		p.Yield = start.Yield(n, answers)
+		p.Places = lifecycle.FreedPlacesFor(r, g, p.Places)
+		p.wake = now.Add(lifecycle.HostsInterval)
+		if !start.Displaces() {
+			p.Places = g.FreedPlaces
+		}
+	case len(g.FreedPlaces) > 0:
+		p.Yield = lifecycle.YieldToStarted(r, g, now, answers)
+		p.Places = g.FreedPlaces
+	}
+	isKept := len(p.Places) == 0 || n > 0 && start.Displaces() || hasJob || w.isWorn || lifecycle.KeepsFreedPlaces(r, g, now)
+	switch {
+	case p.AwaitsAnswers:
+		p.Instances = nil
+		p.wake = now.Add(lifecycle.HostsInterval)
+	case !isKept && n > 0: // the choice has counted these places as taken, so the next pass chooses again
+		p.Yield = lifecycle.Yield{}
+	case !isKept:
+		p.Places = nil
+	}
+	return p
+}
+
+// waitingStart returns the group's launch that waits for others to leave, and for how many instances; 0: none waits.
+// hasJob reports whether a job has yet to get its place.
+func waitingStart(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, w RoomWait) (_ lifecycle.Start, n int32, hasJob bool) {
+	for j := range r.Jobs(g.UID) {
+		hasJob = hasJob || j.State == autoscaling.Initial
+		if !lifecycle.AwaitsFreedRoom(j) {
+			continue
+		}
+		if s := lifecycle.StartOfJob(r, j, now); s.Obstacle().Is(lifecycle.ByFreedRoom) {
+			return s, 1, true
+		}
+	}
+	c := r.Counts(g.UID)
+	missing := wantedCapacity(r, g) - lifecycle.StandingCapacity(r, g.UID) + c.ToLaunch
+	if missing > 0 && lifecycle.ObstacleOf(r, g, now, 0).Is(lifecycle.ByFreedRoom) {
+		bound, _ := c.Usage.Room(&g.GroupSpec)
+		missing = min(missing-resumableCapacity(r, g, now, missing), bound)
+		return lifecycle.NextStart(r, g, now), lifecycle.AllowedLaunches(r, g, lifecycle.InstancesFor(r, g, max(0, missing))), hasJob
+	}
+	if c.Lost > c.Replacing && lifecycle.NewReplacer(r, g, now, disruption.Health).AwaitsFreedRoom() {
+		return lifecycle.ReplacementStart(r, g, now, disruption.Health), c.Lost - c.Replacing, hasJob
+	}
+	switch {
+	case w.obstacle == nil:
+		return lifecycle.Start{}, 0, hasJob
+	case w.obstacle.Cause == disruption.Deploy:
+		return lifecycle.ReplacementStart(r, lifecycle.AtRefreshGoal(g), now, disruption.Deploy), 1, hasJob
+	}
+	return lifecycle.ReplacementStart(r, g, now, w.obstacle.Cause), max(1, lifecycle.InstancesBeforeGrowth(r, g)), hasJob
+}
+
+// RelieveDue reports whether Relieve has something to write, and when to check again; 0: when something changes.
+func RelieveDue(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, answers disruption.Answers) (bool, autoscaling.Time) {
+	if !lifecycle.IsUnderPressure(r, g) {
+		return false, 0
+	}
+	y := lifecycle.YieldToPressure(r, g, now, answers)
+	return len(y.Instances) > 0 && !y.AwaitsAnswers, now.Add(lifecycle.HostsInterval)
+}
+
+// Relieve removes the group's instances that leave overfull hosts.
+func Relieve(tx *fsm.Tx, group autoscaling.UID, answers disruption.Answers) {
+	g := tx.Group(group)
+	if g == nil {
+		return
+	}
+	y := lifecycle.YieldToPressure(tx.Reader, g, tx.Now(), answers)
+	giveWay(tx, y.Instances, func(i *autoscaling.Instance) note.Note { return note.LeavesOverfull(i.Host) })
+}
+
+// giveWay removes the instances in one activity for each group. Their desired capacity stays.
+func giveWay(tx *fsm.Tx, all []*autoscaling.Instance, why func(*autoscaling.Instance) note.Note) {
+	var warm []*autoscaling.Instance
+	byGroup := map[autoscaling.UID][]*autoscaling.Instance{}
+	for _, i := range all {
+		if i.Warm {
+			warm = append(warm, i)
+		} else {
+			byGroup[i.Group] = append(byGroup[i.Group], i)
+		}
+	}
+	preemptWarm(tx, warm)
+	for _, group := range slices.Sorted(maps.Keys(byGroup)) {
+		out := byGroup[group]
+		g := *tx.Group(group)
+		a := autoscaling.Activity{
+			Kind: autoscaling.ScaleIn, Trigger: autoscaling.Trigger{Kind: autoscaling.TriggerSystem},
+			Cause: note.InstancesGiveWay(out[0].ID, len(out)-1, why(out[0])), From: tx.Counts(group).Capacity,
+		}
+		a.To = a.From
+		for _, i := range out {
+			a.To -= i.Capacity()
+		}
+		opened := lifecycle.OpenActivity(tx, &g, a)
+		for _, i := range out {
+			lifecycle.BeginRemoval(tx, &g, disruption.Confirm(tx, i, disruption.GiveWay), opened, why(i))
+		}
+		lifecycle.PutActivity(tx, opened)
+		lifecycle.SettleActivity(tx, opened.ID)
+	}
+}
