@@ -117,7 +117,7 @@ func noteLackOfHosts(tx *fsm.Tx, s Start, a *autoscaling.Activity, missing int32
 	}
 	AddNote(a, full)
 	if hasWaited := a.StartTime < tx.Now(); hasWaited && full.SameCode(note.NoHostBought("", "", "")) {
-		n := instancesFor(tx.Reader, s.g, missing)
+		n := instancesFor(tx.Reader, s.Group(), missing)
 		a.Launches, a.LaunchesFailed, a.Message = a.Launches+n, a.LaunchesFailed+n, full
 	}
 }

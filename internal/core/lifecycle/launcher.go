@@ -105,20 +105,19 @@ func (l *launcher) findPlacements() {
 
 // use offers the next launches the hosts that take the start.
 func (l *launcher) use(s Start) {
-	s.v = l.version
-	l.start = s
+	l.start = s.OfVersion(l.version)
 	l.started = 0
-	l.placements.hosts = s.hosts()
+	l.placements.hosts = l.start.hosts()
 }
 
 // admitsNext finds the hosts for the next launch that adds capacity, and reports whether it may be placed now.
 func (l *launcher) admitsNext() bool {
-	if l.start.v != nil && !l.hasUsedUpStart() {
+	if l.start.HasVersion() && !l.hasUsedUpStart() {
 		return true
 	}
 	s := NextStart(l.tx.Reader, l.group, l.tx.Now())
-	if s.IsGrowth() && l.activity.Kind == autoscaling.Refresh { // it takes the place of an instance that has left first
-		s.startRule = amongEquals
+	if s.IsGrowth() && l.activity.Kind == autoscaling.Refresh {
+		s = s.InPlaceOfAnother()
 	}
 	l.use(s)
 	return !s.IsGrowth() || firstMeasurement(l.tx.Reader, l.group, l.tx.Now()) == nil
@@ -130,7 +129,7 @@ func (l *launcher) hasUsedUpStart() bool {
 	if l.started == 0 || hosts == nil {
 		return false
 	}
-	return l.started >= l.start.capacity || hosts.MayOverfill() || !slices.ContainsFunc(l.placements.zones, hosts.HaveRoom)
+	return l.started >= l.start.Capacity() || hosts.MayOverfill() || !slices.ContainsFunc(l.placements.zones, hosts.HaveRoom)
 }
 
 // placements are the zones and instance types in which a launch need not wait for
@@ -271,7 +270,7 @@ func (l *launcher) startAnyway(host string, missingMiB int64) {
 	}
 	t := &l.version.Template
 	place := autoscaling.Reservation{Provider: t.Provider, Host: host, CPUMillis: t.CPUMillis, MemoryMiB: t.MemoryMiB}
-	if l.start.anyway > asLastResort && !slices.Contains(l.group.FreedPlaces, place) {
+	if l.start.SkipsGivingWay() && !slices.Contains(l.group.FreedPlaces, place) {
 		l.group.FreedPlaces = append(slices.Clip(l.group.FreedPlaces), place)
 	}
 }

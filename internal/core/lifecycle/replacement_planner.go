@@ -68,7 +68,7 @@ func newReplacementPlanner(r fsm.Reader, g *autoscaling.Group, now autoscaling.T
 	p.start = ReplacementStart(r, g, now, cause)
 	p.placements.hosts = p.start.hosts()
 	if p.placements.hosts != nil {
-		p.most = min(p.most, int(instancesFor(r, g, p.start.capacity)))
+		p.most = min(p.most, int(instancesFor(r, g, p.start.Capacity())))
 	}
 	if p.placements.hosts.MayOverfill() {
 		p.most = 1

@@ -42,11 +42,10 @@ var (
 // Start is a launch that looks for room on hosts, with its row.
 type Start struct {
 	startRule
-	r   fsm.Reader
-	g   *autoscaling.Group
-	v   *autoscaling.ConfigurationVersion // nil: the group cannot launch
-	now autoscaling.Time
-	// capacity is how much the group may launch by this row.
+	r        fsm.Reader
+	g        *autoscaling.Group
+	v        *autoscaling.ConfigurationVersion // nil: the group cannot launch
+	now      autoscaling.Time
 	capacity int32
 	job      *autoscaling.Instance        // it may use what its lender takes, and the volumes that are lent to it
 	accepts  func(*autoscaling.Host) bool // nil: any host
@@ -62,6 +61,27 @@ func (s Start) upTo(capacity int32, rule startRule) Start {
 	s.capacity = capacity
 	return s
 }
+
+// OfVersion returns the start for another version than the group's own.
+func (s Start) OfVersion(v *autoscaling.ConfigurationVersion) Start {
+	s.v = v
+	return s
+}
+
+// InPlaceOfAnother returns the start of a launch that takes the place of an instance which has left first. That is no growth.
+func (s Start) InPlaceOfAnother() Start { return s.upTo(s.capacity, amongEquals) }
+
+// Group returns the group as the launch reads it.
+func (s Start) Group() *autoscaling.Group { return s.g }
+
+// HasVersion reports whether there is a version to launch. The zero Start has none.
+func (s Start) HasVersion() bool { return s.v != nil }
+
+// Capacity returns how much the group may launch by this row.
+func (s Start) Capacity() int32 { return s.capacity }
+
+// SkipsGivingWay reports whether the launch may start on a full host before others have given way.
+func (s Start) SkipsGivingWay() bool { return s.anyway > asLastResort }
 
 // NextStart returns the group's next launch that adds capacity.
 func NextStart(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) Start {
