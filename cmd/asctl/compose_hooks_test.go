@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess/replace"
 	"github.com/asctl/as/internal/core/control/controltest"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/reports"
@@ -19,7 +20,7 @@ func (w *composeWorld) runHookJob(tx *fsm.Tx, g *autoscaling.Group, j *autoscali
 		controltest.Answer(tx, w.Operations(), j)
 		return
 	case j.Step == autoscaling.StepCreate:
-		lifecycle.BindJob(tx, g.UID, j.ID, lifecycle.InstanceForJob(tx.Reader, j, tx.Now()), string(j.ID))
+		lifecycle.BindJob(tx, g.UID, j.ID, replace.InstanceForJob(tx.Reader, j, tx.Now()), string(j.ID))
 		return
 	case j.State != autoscaling.InService:
 		reports.RecordMachineRunning(tx, reports.Machine{Group: g.UID, Instance: j.ID})

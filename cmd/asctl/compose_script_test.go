@@ -25,6 +25,7 @@ import (
 	"github.com/asctl/as/cmd/asctl/command"
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control/controltest"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/moves"
@@ -278,7 +279,7 @@ func (w *composeWorld) move(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Ins
 		clear(w.faults)
 	}
 	isBroken := w.faults[g.ID] == "break" || w.faults[tx.ConfigurationVersion(i.Configuration, i.Version).Template.Image] == "break"
-	if i.State == autoscaling.InService && w.faults["checks"] != "break" && lifecycle.WatchesWorkers(tx.Reader, g) {
+	if i.State == autoscaling.InService && w.faults["checks"] != "break" && assess.WatchesWorkers(tx.Reader, g) {
 		reports.ReportAnswer(tx, i, autoscaling.AnsweredCheck{ID: checkOf(tx.Reader, i), Queues: w.queues})
 	}
 	starts := i.Step == autoscaling.StepStart

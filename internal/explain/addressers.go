@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -15,7 +15,7 @@ type addressers map[string][]autoscaling.UID
 func addressersOf(r fsm.Reader, namespace string) addressers {
 	a := addressers{}
 	for g := range r.Groups(namespace) {
-		for _, host := range hostsIn(lifecycle.ConfigurationOf(r, g)) {
+		for _, host := range hostsIn(assess.ConfigurationOf(r, g)) {
 			a[host] = append(a[host], g.UID)
 		}
 	}

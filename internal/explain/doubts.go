@@ -8,8 +8,9 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/disruption"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/explain/readiness"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -54,7 +55,7 @@ func (t *explainer) serves(i *autoscaling.Instance) bool {
 	if i.State != autoscaling.InService || i.Stopped || i.Health == autoscaling.HealthUnhealthy {
 		return false
 	}
-	if lifecycle.RunsAgainUnchecked(t.group, i) {
+	if assess.RunsAgainUnchecked(t.group, i) {
 		return false
 	}
 	h := t.Host(i.Provider, i.Host)
@@ -74,7 +75,7 @@ func (t *explainer) servingCapacity(ended map[string]bool) (serving int32) {
 // suffices reports whether the serving capacity will do. Under a backlog, some single-use instances are always starting.
 func (t *explainer) suffices(serving, needed int32) bool {
 	g := t.group
-	isTurningOver := g.SingleUse && serving > 0 && g.LaunchFailures == 0 && !lifecycle.TakesNoTasks(g)
+	isTurningOver := g.SingleUse && serving > 0 && g.LaunchFailures == 0 && !assess.TakesNoTasks(g)
 	return serving >= needed || isTurningOver
 }
 
@@ -104,7 +105,7 @@ func (t *explainer) capacityDoubts(needed int32) (doubts []Doubt) {
 	}
 	reason := fmt.Sprintf("%d of the desired capacity of %d serves", serving, g.Desired)
 	for i := range t.Instances(g.UID) {
-		if i.State == autoscaling.InService && !i.Stopped && lifecycle.RunsAgainUnchecked(g, i) {
+		if i.State == autoscaling.InService && !i.Stopped && assess.RunsAgainUnchecked(g, i) {
 			reason += fmt.Sprintf("; the machine of %s runs again, and has not been checked yet", i.ID)
 			break
 		}
@@ -116,18 +117,18 @@ func (t *explainer) capacityDoubts(needed int32) (doubts []Doubt) {
 func (t *explainer) versionDoubts() []Doubt {
 	g := t.group
 	leaveByThemselves := g.SingleUse && g.BusyCheck == nil && !g.Refresh.Governs()
-	if g.Refresh.Runs() || leaveByThemselves || lifecycle.OutdatedCount(t.Reader, g) == 0 {
+	if g.Refresh.Runs() || leaveByThemselves || versions.OutdatedCount(t.Reader, g) == 0 {
 		return nil
 	}
-	named, _ := lifecycle.NamedVersion(t.Reader, g)
+	named, _ := assess.NamedVersion(t.Reader, g)
 	for i := range t.Instances(g.UID) {
 		v := t.ConfigurationVersion(i.Configuration, i.Version)
-		if v == nil || v.Digest == named.Digest || i.Warm || i.IsSetAside() || !lifecycle.IsStaying(i) {
+		if v == nil || v.Digest == named.Digest || i.Warm || i.IsSetAside() || !assess.IsStaying(i) {
 			continue
 		}
 		d := Doubt{Code: readiness.Outdated, Command: asctl(g.Namespace, "group", "refresh", g.ID, "--wait"), Since: named.CreateTime}
 		d.Reason = fmt.Sprintf("instance %s runs %s, not %s",
-			i.ID, lifecycle.RefOf(t.Reader, v), lifecycle.RefOf(t.Reader, named))
+			i.ID, assess.RefOf(t.Reader, v), assess.RefOf(t.Reader, named))
 		var causes []string
 		if disruption.Decide(t.Reader, g, i, disruption.Deploy, t.now).ByProtection() {
 			causes = append(causes, "it is protected")
@@ -168,7 +169,7 @@ func (t *explainer) startDoubts() []Doubt {
 	switch {
 	case isRefusing:
 		wait = addressedPortTime
-	case !lifecycle.IsWorker(g, first): // its launch has waited for a check, and then for a port
+	case !assess.IsWorker(g, first): // its launch has waited for a check, and then for a port
 	case isClosed:
 		wait = portTime
 	case len(names.open) == 0:
@@ -217,7 +218,7 @@ func (t *explainer) stillAnswers(i *autoscaling.Instance) bool {
 	if !i.Naming.Is(autoscaling.AttachmentDraining) {
 		return false
 	}
-	v := lifecycle.ConfigurationOf(t.Reader, t.group)
+	v := assess.ConfigurationOf(t.Reader, t.group)
 	return v != nil && !t.SameVersion(v, i.Configuration, i.Version)
 }
 
@@ -225,7 +226,7 @@ func (t *explainer) stillAnswers(i *autoscaling.Instance) bool {
 // load the application.
 func isChecked(g *autoscaling.Group, i *autoscaling.Instance) bool {
 	hasPath := func(b autoscaling.BalancerRef) bool { return b.HealthPath != "" }
-	probe := lifecycle.ProbeOf(g, i)
+	probe := assess.ProbeOf(g, i)
 	isProbed := probe != nil && probe.HTTPPath != ""
 	return isProbed || i.Check != autoscaling.CheckNone || slices.ContainsFunc(g.Balancers, hasPath)
 }

@@ -8,7 +8,9 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/explain/readiness"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -16,7 +18,7 @@ import (
 // NeededCapacity returns the capacity that makes the group ready, and a doubt if that is less than its desired capacity. A
 // group that rules scale needs only its minimum, or the size that the caller has set, unless its launches fail.
 func NeededCapacity(r fsm.Reader, g *autoscaling.Group, size int32, now autoscaling.Time) (int32, []Doubt) {
-	if !lifecycle.HasActiveRule(r, g.UID) || g.LaunchFailures > 0 || readiness.IsBlocked(g.Conditions) {
+	if !assess.HasActiveRule(r, g.UID) || g.LaunchFailures > 0 || readiness.IsBlocked(g.Conditions) {
 		return g.Desired, nil
 	}
 	t := newExplainer(r, g, now)
@@ -49,17 +51,17 @@ func ReadinessOf(r fsm.Reader, g *autoscaling.Group, needed int32, now autoscali
 func (t *explainer) deploy() readiness.Deploy {
 	g := t.group
 	d := readiness.Deploy{IsTask: g.IsTask()}
-	awaitsJob := lifecycle.PendingPreDeploy(t.Reader, g) != nil && lifecycle.DescribeLaunchHold(g) == ""
+	awaitsJob := versions.PendingPreDeploy(t.Reader, g) != nil && admission.DescribeLaunchHold(g) == ""
 	switch f := g.Refresh; {
 	case f.Runs() && awaitsJob:
 		d.Stage = readiness.Deploying
-		d.Reason = lifecycle.DescribePreDeployWait(t.Reader, g).String()
+		d.Reason = admission.DescribePreDeployWait(t.Reader, g).String()
 	case f.Runs():
 		d.Stage = readiness.Deploying
 		d.Reason = strings.TrimSuffix(fmt.Sprintf("refresh %d is %s: %s", f.ID, f.State, f.Message()), ": ")
 	case awaitsJob:
 		d.Stage = readiness.PreDeploy
-		d.Reason = lifecycle.DescribePreDeployWait(t.Reader, g).String()
+		d.Reason = admission.DescribePreDeployWait(t.Reader, g).String()
 	case g.PreDeploy() != nil && g.PreDeploys.Failure != "":
 		d.Stage = readiness.PreDeployFailed
 		d.Reason = g.PreDeploys.Failure.String()
@@ -88,7 +90,7 @@ func (t *explainer) lacksInstances(needed int32) bool {
 // isLaunching reports whether an activity may still add to the capacity.
 func (t *explainer) isLaunching() bool {
 	counts := t.Counts(t.group.UID)
-	hasNewInstance := counts.ToLaunch+lifecycle.LaunchingCount(counts) > 0
+	hasNewInstance := counts.ToLaunch+assess.LaunchingCount(counts) > 0
 	for a := range t.RunningActivities(t.group.UID) {
 		awaitsHost := t.group.Failover && a.Kind == autoscaling.Replace
 		mayLinger := awaitsHost || counts.Usage.Finishing > 0

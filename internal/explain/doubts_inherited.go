@@ -5,8 +5,9 @@ import (
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/disruption"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/explain/readiness"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -35,14 +36,14 @@ func InheritedCheckDoubts(r fsm.Reader, g *autoscaling.Group, ask disruption.Ans
 }
 
 func failingInheritedCheck(r fsm.Reader, g *autoscaling.Group) *autoscaling.Instance {
-	named, _ := lifecycle.NamedVersion(r, g)
+	named, _ := assess.NamedVersion(r, g)
 	if g.BusyCheck == nil || named == nil || hasOwnHealthCommand(named) {
 		return nil
 	}
-	version := lifecycle.MatchVersion(r, named.Digest)
+	version := versions.MatchVersion(r, named.Digest)
 	for i := range r.Instances(g.UID) {
 		fails := i.HeedsCheck && i.Check == autoscaling.CheckFailing
-		if fails && lifecycle.IsStaying(i) && version.Matches(i) {
+		if fails && assess.IsStaying(i) && version.Matches(i) {
 			return i
 		}
 	}

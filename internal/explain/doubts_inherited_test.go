@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -39,7 +39,7 @@ func TestOnlyAnInheritedCheckOfAWorkerThatAnswersIsADoubt(t *testing.T) {
 		s := scene{g: webGroup(), answer: autoscaling.BusyAnswer{State: autoscaling.Busy, AskTime: start}}
 		st := withOutdatedInstance(t, webGroup())
 		s.g.BusyCheck = &autoscaling.BusyCheck{Command: []string{"busy"}, MaxBusyTime: time.Hour}
-		s.v = *lifecycle.ConfigurationOf(st.reader(), s.g)
+		s.v = *assess.ConfigurationOf(st.reader(), s.g)
 		s.i = *anInstance(autoscaling.InService, autoscaling.StepNone)
 		s.i.InstanceSpec = &autoscaling.InstanceSpec{Group: s.g.UID, Configuration: s.v.Configuration, Version: 2, HeedsCheck: true}
 		s.i.MachineRunning = true

@@ -7,7 +7,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/explain/readiness"
 )
 
@@ -51,7 +51,7 @@ func (t *explainer) loopDoubts(needed int32) []Doubt {
 		Instance: last.ID, Since: firstEnd, LastEnd: last.UnhealthySince(),
 	}
 	d.Reason = "its instances end soon after they start: " + c.sentence
-	if lifecycle.HasFinished(last.UnhealthyReason()) && lifecycle.IsWorker(g, last) {
+	if assess.HasFinished(last.UnhealthyReason()) && assess.IsWorker(g, last) {
 		d.Code = readiness.ExitLoop
 	}
 	return []Doubt{d}
@@ -60,15 +60,15 @@ func (t *explainer) loopDoubts(needed int32) []Doubt {
 // quickExitDoubts is for a worker that has finished before it entered service.
 func (t *explainer) quickExitDoubts() []Doubt {
 	g := t.group
-	v := lifecycle.ConfigurationOf(t.Reader, g)
-	if v == nil || t.Counts(g.UID).Serving > 0 || !lifecycle.HasFinished(g.LastLaunchError) {
+	v := assess.ConfigurationOf(t.Reader, g)
+	if v == nil || t.Counts(g.UID).Serving > 0 || !assess.HasFinished(g.LastLaunchError) {
 		return nil
 	}
 	for i := range t.FinalInstances(g.UID) { // the newest first
 		if i.Served || !t.SameVersion(v, i.Configuration, i.Version) {
 			break
 		}
-		if lifecycle.IsWorker(g, i) {
+		if assess.IsWorker(g, i) {
 			return []Doubt{{Code: readiness.ExitLoop, Reason: "it exits with status 0, and is started again", Instance: i.ID}}
 		}
 	}
@@ -80,12 +80,12 @@ func (t *explainer) quickExitDoubts() []Doubt {
 func (t *explainer) earlyEnds() (ended []*autoscaling.Instance) {
 	const memory = 30 * time.Minute // outlasts the pauses between the launches of a loop
 	g := t.group
-	v := lifecycle.ConfigurationOf(t.Reader, g)
+	v := assess.ConfigurationOf(t.Reader, g)
 	if v == nil {
 		return nil
 	}
 	isEarly := func(i *autoscaling.Instance) bool {
-		if !i.Served || i.Health != autoscaling.HealthUnhealthy || lifecycle.IsInterruption(i.UnhealthyReason()) {
+		if !i.Served || i.Health != autoscaling.HealthUnhealthy || assess.IsInterruption(i.UnhealthyReason()) {
 			return false
 		}
 		if i.UnhealthySince() < g.VolumeRestoreTime {
@@ -119,6 +119,6 @@ func (t *explainer) earlyEnds() (ended []*autoscaling.Instance) {
 
 // serviceTime returns how long an unhealthy instance had served.
 func serviceTime(i *autoscaling.Instance) time.Duration {
-	served, _ := lifecycle.FirstServed(i.Timeline)
+	served, _ := assess.FirstServed(i.Timeline)
 	return i.UnhealthySince().Sub(cmp.Or(served, i.CreateTime))
 }

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/explain/readiness"
 )
 
@@ -28,7 +28,7 @@ func (t *explainer) failedCheck(i *autoscaling.Instance) string {
 	switch {
 	case i.FailingPool() != nil:
 		return "the check of pool " + i.FailingPool().Pool
-	case i.ProbeChecked && !i.ProbeHealthy && lifecycle.Probes(t.group.For(i)):
+	case i.ProbeChecked && !i.ProbeHealthy && assess.Probes(t.group.For(i)):
 		return "its probe"
 	}
 	return ""

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/explain/readiness"
 	"github.com/asctl/as/internal/fsm"
@@ -12,7 +12,7 @@ import (
 
 // ProviderDoubts names the first instance that is in service although its provider cannot show that it runs. No host
 // falls silent then, so the state says nothing about it.
-func ProviderDoubts(r fsm.Reader, g *autoscaling.Group, platform lifecycle.Platform) []Doubt {
+func ProviderDoubts(r fsm.Reader, g *autoscaling.Group, platform assess.Platform) []Doubt {
 	for i := range r.Instances(g.UID) {
 		switch {
 		case i.State != autoscaling.InService:

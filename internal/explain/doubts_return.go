@@ -2,7 +2,7 @@ package explain
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/explain/readiness"
 )
 
@@ -29,5 +29,5 @@ func (t *explainer) isJustRolledBack() bool {
 }
 
 func (t *explainer) isWithinOneLaunch(since autoscaling.Time) bool {
-	return since != autoscaling.Never && t.now.Sub(since) <= lifecycle.LaunchTimeout(t.group)
+	return since != autoscaling.Never && t.now.Sub(since) <= assess.LaunchTimeout(t.group)
 }

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/disruption"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/explain/readiness"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -14,8 +14,8 @@ import (
 // WorkerDoubts returns a doubt until a worker of the group's version has answered its busy check. A deploy judges its
 // own workers, and a single-use instance may end before it is asked.
 func WorkerDoubts(r fsm.Reader, g *autoscaling.Group, last disruption.Answers) []Doubt {
-	check := g.CheckIDOf(lifecycle.ConfigurationOf(r, g))
-	isJudged := lifecycle.WatchesWorkers(r, g) && !g.SingleUse && !g.Refresh.Runs()
+	check := g.CheckIDOf(assess.ConfigurationOf(r, g))
+	isJudged := assess.WatchesWorkers(r, g) && !g.SingleUse && !g.Refresh.Runs()
 	if !isJudged || check == "" || g.Answered(check) != nil {
 		return nil
 	}

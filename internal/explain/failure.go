@@ -9,7 +9,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/phrase"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -98,7 +98,7 @@ func failureOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationV
 
 // launchFailure is failureOf for the version that the group launches.
 func launchFailure(r fsm.Reader, g *autoscaling.Group, n note.Note) failure {
-	v := lifecycle.ConfigurationOf(r, g)
+	v := assess.ConfigurationOf(r, g)
 	if g.Refresh.Advances() {
 		v = cmp.Or(r.ConfigurationVersion(g.Refresh.Target.Configuration, g.Refresh.Target.Version), v)
 	}
@@ -134,7 +134,7 @@ func (f failure) checkedPorts() (ports []int32) {
 	for _, b := range f.group.Balancers {
 		ports = append(ports, cmp.Or(b.Port, first))
 	}
-	if lifecycle.Probes(f.group) {
+	if assess.Probes(f.group) {
 		ports = append(ports, cmp.Or(f.group.HealthCheck.Probe.Port, first))
 	}
 	slices.Sort(ports)
@@ -216,14 +216,14 @@ func servingVersions(r fsm.Reader, g *autoscaling.Group) map[autoscaling.Version
 
 // recentCrashes returns the instances of the group's version that have lately failed in service, the latest first.
 func recentCrashes(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (crashed []*autoscaling.Instance) {
-	v := lifecycle.ConfigurationOf(r, g)
+	v := assess.ConfigurationOf(r, g)
 	if v == nil {
 		return nil
 	}
 	add := func(i *autoscaling.Instance) {
 		isRecent := i.UnhealthySince() != 0 && now.Sub(i.UnhealthySince()) < crashToldFor
-		hasFailed := i.Health == autoscaling.HealthUnhealthy && !lifecycle.HasFinished(i.UnhealthyReason())
-		isOwnFault := !lifecycle.IsInterruption(i.UnhealthyReason())
+		hasFailed := i.Health == autoscaling.HealthUnhealthy && !assess.HasFinished(i.UnhealthyReason())
+		isOwnFault := !assess.IsInterruption(i.UnhealthyReason())
 		if isRecent && hasFailed && isOwnFault && r.SameVersion(v, i.Configuration, i.Version) {
 			crashed = append(crashed, i)
 		}

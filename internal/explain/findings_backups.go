@@ -7,8 +7,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/backups"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/explain/readiness"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -202,7 +202,7 @@ func hasBackup(r fsm.Reader, g *autoscaling.Group) bool {
 		h := r.Host(home.Provider, home.Host)
 		return hasLostVolume(r, h, home.Name) || h.IsSilent() || h.Missing
 	}
-	return slices.ContainsFunc(backups.Needs(r, g, lifecycle.ConfigurationOf(r, g)), func(n backups.Need) bool {
+	return slices.ContainsFunc(backups.Needs(r, g, assess.ConfigurationOf(r, g)), func(n backups.Need) bool {
 		return n.IsAwaited() && n.Home != nil && isOutOfReach(n.Home)
 	})
 }
@@ -217,7 +217,7 @@ func (t *explainer) backupDoubts() []Doubt {
 		return nil
 	}
 	for i := range t.InstancesAndJobs(t.group.UID) {
-		if !lifecycle.AwaitsMachine(i) {
+		if !assess.AwaitsMachine(i) {
 			continue
 		}
 		why := strings.TrimPrefix(i.StatusReason.String(), "waiting: ")

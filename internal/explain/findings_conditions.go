@@ -11,7 +11,8 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/phrase"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/versions"
 )
 
 // classObstacle is the class of a cause that keeps launches back although none has failed.
@@ -130,7 +131,7 @@ func (f *finder) adviseOnObstacle(found *Finding, g *autoscaling.Group, why note
 	}
 	found.Cause = why.String()
 	found.class = classObstacle
-	provider := lifecycle.ProviderOf(f.Reader, g)
+	provider := assess.ProviderOf(f.Reader, g)
 	if h := f.Host(provider, awaitedHost(why)); h != nil && h.IsSilent() && !h.StoreChanged {
 		found.Advice, found.Command = adviseOnSilence(f.Reader, h, waitOfGroup(f.Reader, g, h))
 	} else if values, _ := why.Find(note.VolumeStays("", "")); len(values) > 1 {
@@ -140,7 +141,7 @@ func (f *finder) adviseOnObstacle(found *Finding, g *autoscaling.Group, why note
 			found.Advice = "to keep the data, lower `memoryMib` or `cpuMillis` (in a Compose file, `mem_limit` or `cpus`), " +
 				"free capacity on that host, or use `asctl volume move`"
 		}
-		if where, move := splitVolumes(f.Reader, g, lifecycle.ConfigurationOf(f.Reader, g)); move != "" {
+		if where, move := splitVolumes(f.Reader, g, assess.ConfigurationOf(f.Reader, g)); move != "" {
 			found.Advice = where + ": bring them together"
 			found.Command = move
 		}
@@ -190,7 +191,7 @@ func (f *finder) adviseOnLaunches(found *Finding, g *autoscaling.Group, why note
 
 func (f *finder) sourceFails(g *autoscaling.Group) bool {
 	isBack := g.Refresh.Governs() && !g.Refresh.Advances()
-	return isBack && g.LaunchFailures > 0 && lifecycle.OutdatedCount(f.Reader, g) == 0
+	return isBack && g.LaunchFailures > 0 && versions.OutdatedCount(f.Reader, g) == 0
 }
 
 // adviseOnDependency makes a host that lacks the image a warning while the group serves.
@@ -219,7 +220,7 @@ func (f *finder) adviseOnRollback(found *Finding, g *autoscaling.Group) {
 	found.Problem = fmt.Sprintf("group %s still launches %s, because refresh %d to %s is %s",
 		g.ID, r.Source, r.ID, r.Target, r.State)
 	found.Cause = r.Cause.String()
-	if lifecycle.RunsTasks(g) && lifecycle.HasLoadRule(f.Reader, g.UID) {
+	if assess.RunsTasks(g) && assess.HasLoadRule(f.Reader, g.UID) {
 		found.Next += "; if the deploy has changed the queue, check that the load rule reads that of the earlier version"
 	}
 	found.Next += showRequestsOfRollback(g)
@@ -291,26 +292,26 @@ func (f *finder) adviseOnOutage(found *Finding, g *autoscaling.Group) {
 }
 
 // replaceCommand returns the command that helps against what keeps an unhealthy instance.
-func (f *finder) replaceCommand(g *autoscaling.Group, i *autoscaling.Instance, keptBy *lifecycle.Obstacle) string {
+func (f *finder) replaceCommand(g *autoscaling.Group, i *autoscaling.Instance, keptBy *assess.Obstacle) string {
 	resume := func(p autoscaling.Process) string {
 		return asctl(g.Namespace, "group", "resume-processes", g.ID, string(p))
 	}
 	switch {
-	case keptBy.Is(lifecycle.ByPause):
+	case keptBy.Is(assess.ByPause):
 		return asctl(g.Namespace, "group", "resume", g.ID)
-	case keptBy.Is(lifecycle.ByReplaceSuspension):
+	case keptBy.Is(assess.ByReplaceSuspension):
 		return resume(autoscaling.ProcessReplaceUnhealthy)
-	case keptBy.Is(lifecycle.ByTerminateSuspension):
+	case keptBy.Is(assess.ByTerminateSuspension):
 		return resume(autoscaling.ProcessTerminate)
-	case keptBy.Is(lifecycle.ByLaunchSuspension):
+	case keptBy.Is(assess.ByLaunchSuspension):
 		return resume(autoscaling.ProcessLaunch)
-	case keptBy.Is(lifecycle.ByFullHosts):
+	case keptBy.Is(assess.ByFullHosts):
 		return asctl("default", "host", "list")
-	case keptBy.Is(lifecycle.ByLaunchLimit) && g.LaunchFailures == 0:
+	case keptBy.Is(assess.ByLaunchLimit) && g.LaunchFailures == 0:
 		return launchLimitCommand(g)
-	case keptBy.Is(lifecycle.ByStorm):
+	case keptBy.Is(assess.ByStorm):
 		return f.groupLogsCommand(g, "--tail", "20")
-	case keptBy.Is(lifecycle.ByProvider):
+	case keptBy.Is(assess.ByProvider):
 		return ""
 	case g.LaunchFailures > 0:
 		return launchFailure(f.Reader, g, g.LastLaunchError).cause().command

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -30,7 +30,7 @@ func TestRemarksAboutContainersBecomeFindings(t *testing.T) {
 		st := withOutdatedInstance(t, webGroup())
 		st.do(t, func(tx *fsm.Tx) {
 			tx.PutGroup(g)
-			v := *lifecycle.ConfigurationOf(tx.Reader, g)
+			v := *assess.ConfigurationOf(tx.Reader, g)
 			v.Template.ProviderConfig = []byte(`{"volumes": ["pg:/data", "kept-2:/data/log"]}`)
 			tx.PutConfigurationVersion(&v)
 			i.Host, i.Configuration, i.Version = "h1", v.Configuration, v.Version

@@ -9,7 +9,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -46,7 +46,7 @@ func (t *explainer) forcedEnds() {
 // memoryKills says how often processes of the instance were killed for memory.
 func (t *explainer) memoryKills(i *autoscaling.Instance) {
 	for e := range i.Timeline.All() {
-		if lifecycle.CountsKills(e) {
+		if assess.CountsKills(e) {
 			t.add(Problem, e.Message.String(), e.Time)
 		}
 	}
@@ -58,7 +58,7 @@ func endFindings(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (all 
 		return nil
 	}
 	w := endWords{g: g}
-	if v := lifecycle.ConfigurationOf(r, g); v != nil {
+	if v := assess.ConfigurationOf(r, g); v != nil {
 		w.template = v.Template
 	}
 	name := autoscaling.GroupResource(g.Namespace, g.ID)

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -45,7 +45,7 @@ func (f *finder) mismatches(g *autoscaling.Group) {
 	if len(g.Mismatches) == 0 || isGoing(g) {
 		return
 	}
-	v := lifecycle.ConfigurationOf(f.Reader, g)
+	v := assess.ConfigurationOf(f.Reader, g)
 	if v == nil {
 		return
 	}
@@ -70,7 +70,7 @@ func (f *finder) mismatches(g *autoscaling.Group) {
 		Advice: fmt.Sprintf("build the image with `--platform linux/%s` too, and deploy it; "+
 			"or choose hosts by `%s` in `hostSelector`", first.Architecture, autoscaling.ArchitectureLabel),
 	}
-	if lifecycle.HasCondition(g, autoscaling.ConditionNoCapacity) {
+	if assess.HasCondition(g, autoscaling.ConditionNoCapacity) {
 		found.Severity = Warning
 		found.Command = refreshAll(g)
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 )
 
 // Kinds of findings besides the names of conditions.
@@ -38,7 +38,7 @@ const (
 // instead, and a hold is a finding of the cluster.
 func (f *finder) conditions(g *autoscaling.Group) {
 	for _, c := range g.Conditions {
-		if c.Type == autoscaling.ConditionInstanceOverdue || c.Type == autoscaling.ConditionRestored || lifecycle.AwaitsRoom(c) {
+		if c.Type == autoscaling.ConditionInstanceOverdue || c.Type == autoscaling.ConditionRestored || assess.AwaitsRoom(c) {
 			continue
 		}
 		f.add(f.condition(g, c))

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -42,7 +42,7 @@ func HeldFindings(r fsm.Reader, namespace string, all []upkeep.Comparison) []Fin
 }
 
 // FirstMachines returns the ids of as many machines as are worth naming.
-func FirstMachines(machines []lifecycle.ListedMachine) (ids []string) {
+func FirstMachines(machines []assess.ListedMachine) (ids []string) {
 	for _, m := range machines[:min(len(machines), maxListed)] {
 		ids = append(ids, m.ID)
 	}
@@ -72,7 +72,7 @@ func AdoptionOutcome(hold *autoscaling.Hold, c *upkeep.Comparison) string {
 	if len(c.Off) > 0 {
 		parts = append(parts, "stopped machines are deleted unless you start them first ("+strings.Join(FirstMachines(c.Off), ", ")+")")
 	}
-	if c.Group != nil && slices.ContainsFunc(c.Unknown, func(m lifecycle.ListedMachine) bool { return m.Parked }) {
+	if c.Group != nil && slices.ContainsFunc(c.Unknown, func(m assess.ListedMachine) bool { return m.Parked }) {
 		outcome := "parked ones are left alone"
 		if hold.TakeOver {
 			outcome = "parked ones fill the warm pool"

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 )
 
 // KindNotInEffect is the finding for a member that a dialect keeps without effect, although its sender may rely on it.
@@ -50,16 +50,16 @@ func (f *finder) ignoredSettings(g *autoscaling.Group) {
 		}
 	}
 	check("the group", keptMembers(g.DialectFields))
-	if v := lifecycle.ConfigurationOf(f.Reader, g); v != nil {
+	if v := assess.ConfigurationOf(f.Reader, g); v != nil {
 		check("the group's configuration", keptMembers(v.DialectFields))
 	}
 	for rule := range f.Rules(g.UID) {
 		check("rule "+rule.ID, keptMembers(rule.DialectFields))
 		const member = "EstimatedInstanceWarmup"
 		seconds, _ := strconv.Atoi(keptMembers(rule.DialectFields)[member]) // 0: not sent
-		if sent := time.Duration(seconds) * time.Second; sent > lifecycle.Warmup(g) {
+		if sent := time.Duration(seconds) * time.Second; sent > assess.Warmup(g) {
 			add("rule "+rule.ID, member, Finding{
-				Severity: Warning, Next: fmt.Sprintf("the rule reads new instances after %s", lifecycle.Warmup(g)),
+				Severity: Warning, Next: fmt.Sprintf("the rule reads new instances after %s", assess.Warmup(g)),
 				Command: asctl(g.Namespace, "group", "update", g.ID, "--warmup", sent.String()),
 			})
 		}

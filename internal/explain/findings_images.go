@@ -7,7 +7,8 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/versions"
 )
 
 // Kinds of findings about instances that differ although they have one version.
@@ -31,7 +32,7 @@ const (
 func MovedTagWarning(g *autoscaling.Group, v *autoscaling.ConfigurationVersion, move TagMove) string {
 	remedy := fmt.Sprintf("to deploy it, give it a new tag, or run `%s`, which runs no task or migration", refreshAll(g))
 	switch {
-	case lifecycle.HasRunTask(g, v):
+	case versions.HasRunTask(g, v):
 		return fmt.Sprintf("%s now names another image than group %s has run; a task runs again only with a new tag", v.Template.Image, g.ID)
 	case move == TagMovedInRegistry:
 		return fmt.Sprintf("%s now names another image, but group %s keeps %s; %s",
@@ -49,7 +50,7 @@ func shortDigest(digest string) string { return digest[:min(len(digest), len("sh
 // differences adds what differs between the instances of the version that the group launches. A refresh explains that
 // while it runs.
 func (f *finder) differences(g *autoscaling.Group) {
-	v := lifecycle.ConfigurationOf(f.Reader, g)
+	v := assess.ConfigurationOf(f.Reader, g)
 	if v == nil || g.Refresh.Runs() || g.State == autoscaling.GroupDeleting {
 		return
 	}
@@ -57,9 +58,9 @@ func (f *finder) differences(g *autoscaling.Group) {
 		return
 	}
 	var instances []*autoscaling.Instance
-	same := lifecycle.MatchVersion(f.Reader, v.Digest)
+	same := versions.MatchVersion(f.Reader, v.Digest)
 	for i := range f.Instances(g.UID) {
-		if i.HasMachine() && lifecycle.IsStaying(i) && same.Matches(i) {
+		if i.HasMachine() && assess.IsStaying(i) && same.Matches(i) {
 			instances = append(instances, i)
 		}
 	}

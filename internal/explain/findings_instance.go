@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/upkeep"
 )
 
@@ -65,7 +65,7 @@ func describeOthers(n int, kind string) string {
 }
 
 // instance adds the findings of one instance. keptBy is its obstacle if it is unhealthy and stays.
-func (f *finder) instance(t *explainer, i *autoscaling.Instance, keptBy *lifecycle.Obstacle, add func(Finding)) {
+func (f *finder) instance(t *explainer, i *autoscaling.Instance, keptBy *assess.Obstacle, add func(Finding)) {
 	g := t.group
 	name := func() string { return autoscaling.InstanceResource(g.Namespace, g.ID, i.ID) } // few instances need it
 	if late, since := t.overdue(i); late {
@@ -87,7 +87,7 @@ func (f *finder) instance(t *explainer, i *autoscaling.Instance, keptBy *lifecyc
 			Next:    "the instance is replaced if the next listing lacks its machine too", Since: i.MissingSince(),
 		})
 	}
-	if keptBy.Is(^lifecycle.ByDeletion) && !t.takesItsTurn(keptBy) {
+	if keptBy.Is(^assess.ByDeletion) && !t.takesItsTurn(keptBy) {
 		add(Finding{
 			Kind: KindUnhealthyKept, Severity: Warning, Resource: name(),
 			Problem: withReason(fmt.Sprintf("instance %s is unhealthy", i.ID), i.UnhealthyReason().String()),
@@ -113,7 +113,7 @@ func describePosition(i *autoscaling.Instance) string {
 
 // afterLate describes what the service does about an instance that is late.
 func (f *finder) afterLate(g *autoscaling.Group, i *autoscaling.Instance) string {
-	deadline := lifecycle.DeadlineOf(g, i)
+	deadline := assess.DeadlineOf(g, i)
 	switch {
 	case f.now < i.RetryTime:
 		return fmt.Sprintf("the service attempts %s again at %s, and repeats it until it succeeds", i.Step, formatTime(i.RetryTime))
@@ -133,7 +133,7 @@ func (f *finder) helpfulCommand(g *autoscaling.Group, i *autoscaling.Instance) s
 				return completeCommand(g, i, w)
 			}
 		}
-	case lifecycle.DrainsHost(i):
+	case assess.DrainsHost(i):
 		return asctl("default", "host describe", g.HostGroup.Provider+"/"+string(i.ID))
 	case i.State.Launching():
 		return asctl(g.Namespace, "instance", "remove", g.ID+"/"+string(i.ID))

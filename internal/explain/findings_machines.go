@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -45,7 +45,7 @@ func (f *finder) unrecorded(o *autoscaling.Orphan, machine, namespace string) {
 	case host != "":
 		found.Next = fmt.Sprintf("it still serves as host %s: remove that first, and then run `%s`", host, remove)
 		found.Command = asctl("default", "host", "remove", host)
-	case isAttachable && !lifecycle.Rents(f.Reader, o.Provider):
+	case isAttachable && !assess.Rents(f.Reader, o.Provider):
 		found.Next = attachOrRemove
 		found.Command = asctl("default", "instance", "attach", "GROUP", o.MachineID, "--entrusted")
 	case isAttachable: // it may be its users' own, so no command entrusts it
@@ -78,7 +78,7 @@ func ProviderFindings(r fsm.Reader, isConfigured func(provider string) bool) []F
 		if isConfigured(provider) {
 			continue
 		}
-		machines := lifecycle.RecordedMachines(r, provider)
+		machines := assess.RecordedMachines(r, provider)
 		if len(machines) == 0 {
 			continue
 		}
@@ -107,10 +107,10 @@ func AbandonWarnings(r fsm.Reader, rented []autoscaling.Orphan) (warnings []stri
 
 // ForgetWarning returns which rented machines go out of sight if those of the provider are forgotten, or "".
 func ForgetWarning(r fsm.Reader, provider string) string {
-	if !lifecycle.Rents(r, provider) {
+	if !assess.Rents(r, provider) {
 		return ""
 	}
-	machines := lifecycle.RecordedMachines(r, provider)
+	machines := assess.RecordedMachines(r, provider)
 	if len(machines) == 0 {
 		return ""
 	}
@@ -142,16 +142,16 @@ func describeMachines(r fsm.Reader, provider string, machines []autoscaling.Orph
 // retiredTypes adds the instance types of the group that its provider no longer offers in one of its zones. A host
 // group also cannot rent a type whose size is unknown.
 func (f *finder) retiredTypes(g *autoscaling.Group) {
-	v := lifecycle.ConfigurationOf(f.Reader, g)
-	if v == nil || isGoing(g) || !lifecycle.Rents(f.Reader, v.Template.Provider) {
+	v := assess.ConfigurationOf(f.Reader, g)
+	if v == nil || isGoing(g) || !assess.Rents(f.Reader, v.Template.Provider) {
 		return
 	}
 	name, provider := autoscaling.GroupResource(g.Namespace, g.ID), v.Template.Provider
 	statesSize := v.Template.CPUMillis > 0 && v.Template.MemoryMiB > 0
 	for _, t := range v.Template.InstanceTypes {
 		var zones []string
-		for _, z := range lifecycle.WithZones(f.Reader, g).Zones {
-			if lifecycle.IsRetired(f.Reader, v, z.Name, t.Type) {
+		for _, z := range assess.WithZones(f.Reader, g).Zones {
+			if assess.IsRetired(f.Reader, v, z.Name, t.Type) {
 				zones = append(zones, z.Name)
 			}
 		}

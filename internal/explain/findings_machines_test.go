@@ -9,6 +9,8 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/hostplan"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest"
 	"github.com/asctl/as/internal/core/lifecycle"
@@ -83,7 +85,7 @@ func TestAMachineKeepsTheSizeOfARetiredType(t *testing.T) {
 		for range 20 {
 			if all := launched(); len(all) == 0 {
 				w.Write(func(tx *fsm.Tx) { lifecycle.BuyHosts(tx, *tx.HostGroup("sim"), purchaseOf("old")) })
-			} else if !lifecycle.AwaitsJoin(w.Group("hosts"), all[0]) {
+			} else if !assess.AwaitsJoin(w.Group("hosts"), all[0]) {
 				w.Step()
 			}
 		}
@@ -98,7 +100,7 @@ func TestAMachineKeepsTheSizeOfARetiredType(t *testing.T) {
 		if h := w.View().Host("sim", string(i.ID)); h == nil || h.Capacity.CPUMillis != 2000 || recorded.HourlyPrice(i) != 0.05 {
 			t.Errorf("the host of type %s is %+v, at %g", i.InstanceType, h, recorded.HourlyPrice(i))
 		}
-		if offers := lifecycle.MarketOf(w.View().Reader, w.Group("hosts"), w.Now).Offers; len(offers) != 1 || offers[0].Type != "new" {
+		if offers := admission.MarketOf(w.View().Reader, w.Group("hosts"), w.Now).Offers; len(offers) != 1 || offers[0].Type != "new" {
 			t.Errorf("offers: %v", offers)
 		}
 		if got := problemsOf(w, KindTypeNotOffered); !strings.Contains(got, "retired instance type old") {

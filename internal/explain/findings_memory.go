@@ -4,7 +4,8 @@ import (
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 )
 
 // KindMemoryGrows is the kind of finding about a need that has doubled within one version.
@@ -14,7 +15,7 @@ const KindMemoryGrows = "MEMORY_GROWS"
 const KindHostOverfull = "HOST_OVERFULL"
 
 func (f *finder) overfullHost(h *autoscaling.Host) {
-	missing := lifecycle.OverfullMiB(f.Reader, h, f.now)
+	missing := admission.OverfullMiB(f.Reader, h, f.now)
 	if missing == 0 {
 		return
 	}
@@ -33,7 +34,7 @@ func (f *finder) memoryGrows(g *autoscaling.Group) {
 	if g.MemoryNeed == nil || !g.MemoryNeed.Grows() || g.State == autoscaling.GroupDeleting {
 		return
 	}
-	need := lifecycle.MeasuredNeed(g, lifecycle.ConfigurationOf(f.Reader, g))
+	need := admission.MeasuredNeed(g, assess.ConfigurationOf(f.Reader, g))
 	if need == nil {
 		return
 	}

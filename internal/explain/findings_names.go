@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -37,7 +37,7 @@ func nameStatusOf(r fsm.Reader, g *autoscaling.Group) (s nameStatus) {
 		}
 		s.serving++
 		s.open = append(s.open, i.OpenPorts()...)
-		s.closed = append(s.closed, lifecycle.NamedPorts(r, i)...)
+		s.closed = append(s.closed, assess.NamedPorts(r, i)...)
 		s.isOlder = s.isOlder || i.NameUse != autoscaling.NamesServed
 		s.lastStart = max(s.lastStart, i.StateTime)
 	}
@@ -151,7 +151,7 @@ func (f *finder) nameWithoutTarget(g *autoscaling.Group, s nameStatus) {
 
 // nameWithoutPort leaves out a worker: its configuration lists no port, and no other one names it as a host.
 func (f *finder) nameWithoutPort(g *autoscaling.Group, s nameStatus) {
-	v := lifecycle.ConfigurationOf(f.Reader, g)
+	v := assess.ConfigurationOf(f.Reader, g)
 	listsPorts := v != nil && len(v.Template.Ports) > 0
 	since := max(s.lastStart, g.UpdateTime)
 	if f.now < since.Add(nameGrace) {
@@ -185,7 +185,7 @@ func (f *finder) unresolvedNames(g *autoscaling.Group) {
 		Kind: KindNamesNotResolved, Severity: Notice, Resource: name, Group: name,
 		Problem: describeUnresolving(g, n), Next: "their replacements resolve the names", Command: refreshAll(g),
 	}
-	hosts := hostsIn(lifecycle.ConfigurationOf(f.Reader, g))
+	hosts := hostsIn(assess.ConfigurationOf(f.Reader, g))
 	for other := range f.NamedGroups(g.Namespace) {
 		if other.UID != g.UID && slices.ContainsFunc(hosts, other.HasServiceName) {
 			found.Severity = Warning
@@ -203,7 +203,7 @@ func describeUnresolving(g *autoscaling.Group, n int32) string {
 func providersWithNames(r fsm.Reader, namespace string) func(provider string) bool {
 	return func(provider string) bool {
 		for g := range r.NamedGroups(namespace) {
-			if lifecycle.ProviderOf(r, g) == provider {
+			if assess.ProviderOf(r, g) == provider {
 				return true
 			}
 		}
@@ -217,7 +217,7 @@ func countUnresolving(r fsm.Reader, g *autoscaling.Group, keepsNames func(provid
 		return 0
 	}
 	for i := range r.Instances(g.UID) {
-		if i.NameUse == autoscaling.NamesUnknown && i.HasMachine() && lifecycle.IsStaying(i) && keepsNames(i.Provider) {
+		if i.NameUse == autoscaling.NamesUnknown && i.HasMachine() && assess.IsStaying(i) && keepsNames(i.Provider) {
 			n++
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess/admission"
 )
 
 // target adds the failed and waiting deliveries of a notification target.
@@ -103,7 +103,7 @@ func (f *finder) orphans(namespace string) {
 func (f *finder) hosts() {
 	for h := range f.Hosts("") {
 		name := h.Provider + "/" + h.ID
-		for _, c := range lifecycle.HostConditions(f.Reader, h) {
+		for _, c := range admission.HostConditions(f.Reader, h) {
 			next := ""
 			if c.Type == autoscaling.HostDegraded && h.IsBroken() {
 				next = brokenHostAdvice(h)

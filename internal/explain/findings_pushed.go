@@ -6,7 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/phrase"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -26,7 +26,7 @@ func PushedImageFindings(
 ) []Finding {
 	f := &finder{Reader: r}
 	for g := range groups {
-		v := lifecycle.ConfigurationOf(r, g)
+		v := assess.ConfigurationOf(r, g)
 		if v == nil || g.State == autoscaling.GroupDeleting || isMissing == nil {
 			continue
 		}

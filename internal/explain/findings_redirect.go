@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 )
 
 // KindCheckRedirected is the finding of a health check that passes with a redirect.
@@ -16,7 +16,7 @@ func (f *finder) redirectedCheck(g *autoscaling.Group) {
 		check := "the group's probe"
 		if at >= 0 {
 			check = "the check of pool " + i.Balancers[at].Provider + "/" + i.Balancers[at].Pool
-		} else if !i.ProbeRedirected || !lifecycle.Probes(g.For(i)) {
+		} else if !i.ProbeRedirected || !assess.Probes(g.For(i)) {
 			continue
 		}
 		name := autoscaling.GroupResource(g.Namespace, g.ID)

@@ -5,7 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 )
 
 // KindStepFailing is an instance whose current step fails again and again, before its deadline.
@@ -45,7 +45,7 @@ func (f *finder) inspectCommand(g *autoscaling.Group, i *autoscaling.Instance) s
 
 // brokenHosts names those of the group's provider.
 func (t *explainer) brokenHosts() {
-	provider := lifecycle.ProviderOf(t.Reader, t.group)
+	provider := assess.ProviderOf(t.Reader, t.group)
 	for h := range t.Hosts(provider) {
 		if h.Provider == provider && h.IsBroken() {
 			t.add(Problem, h.LaunchError.String(), 0)

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -108,7 +108,7 @@ func whileBlind(rule *autoscaling.Rule) string {
 func (f *finder) heldAtMax(g *autoscaling.Group, statuses []autoscaling.RuleStatus) {
 	since := f.HeldAtMaxSince(g.UID, f.now)
 	if since == autoscaling.Never || f.now.Sub(since) < heldAtMaxAfter || g.Desired < g.Max || g.Exclusive ||
-		!lifecycle.HasActiveRule(f.Reader, g.UID) {
+		!assess.HasActiveRule(f.Reader, g.UID) {
 		return
 	}
 	var largest *autoscaling.RuleStatus

@@ -6,8 +6,9 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/disruption"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/upkeep"
 )
 
@@ -22,8 +23,8 @@ func (f *finder) serving(g *autoscaling.Group) {
 	if g.State != autoscaling.GroupActive || g.Desired == 0 || c.ByState[autoscaling.InService] > c.Unhealthy {
 		return
 	}
-	starts := c.Live > c.Warm+c.WarmLeaving && g.LaunchFailures == 0 && !lifecycle.HasCondition(g, autoscaling.ConditionBelowDesired) &&
-		!lifecycle.HasCondition(g, autoscaling.ConditionNoCapacity)
+	starts := c.Live > c.Warm+c.WarmLeaving && g.LaunchFailures == 0 && !assess.HasCondition(g, autoscaling.ConditionBelowDesired) &&
+		!assess.HasCondition(g, autoscaling.ConditionNoCapacity)
 	for i := range f.Instances(g.UID) {
 		if i.State == autoscaling.InService && i.Health != autoscaling.HealthUnhealthy {
 			return
@@ -31,7 +32,7 @@ func (f *finder) serving(g *autoscaling.Group) {
 		if i.Warm || g.ScalesToZero() && i.State.LeavingForGood() && i.Health != autoscaling.HealthUnhealthy {
 			continue // parked, or left over from the last sleep
 		}
-		if lifecycle.HasDoneTask(g, i) {
+		if assess.HasDoneTask(g, i) {
 			continue
 		}
 		began := i.CreateTime
@@ -52,7 +53,7 @@ func (f *finder) serving(g *autoscaling.Group) {
 		Command: asctl(g.Namespace, "explain", "group", g.ID),
 	}
 	f.adviseOnOutage(&found, g)
-	if o.Is(lifecycle.ByPredecessor | lifecycle.ByVolume) { // no condition shows it while the last instance counts
+	if o.Is(assess.ByPredecessor | assess.ByVolume) { // no condition shows it while the last instance counts
 		f.adviseOnObstacle(&found, g, o.Why)
 	}
 	f.add(found)
@@ -66,7 +67,7 @@ func (f *finder) isStoppedAsPlanned(g *autoscaling.Group) bool {
 			return home.Move.Failures == 0
 		}
 	}
-	i := lifecycle.ReturningInstance(f.Reader, g)
+	i := assess.ReturningInstance(f.Reader, g)
 	if i == nil {
 		return false
 	}
@@ -79,7 +80,7 @@ func (f *finder) isStoppedAsPlanned(g *autoscaling.Group) bool {
 
 // outdated adds a notice if instances are not what the group's configuration says.
 func (f *finder) outdated(g *autoscaling.Group) {
-	n := lifecycle.OutdatedCount(f.Reader, g)
+	n := versions.OutdatedCount(f.Reader, g)
 	if n == 0 || g.State == autoscaling.GroupDeleting || refreshExplainsOutdated(g) {
 		return
 	}
@@ -92,7 +93,7 @@ func (f *finder) outdated(g *autoscaling.Group) {
 		Advice:  "to replace them after each change, set `rollout.onChange` to REFRESH",
 		Command: asctl(g.Namespace, "group", "refresh", g.ID, "--wait"),
 	}
-	if i := f.Instance(g.UID, lifecycle.FirstOutdated(f.Reader, g)); i != nil && disruption.MayHaveTask(f.Reader, g, i) {
+	if i := f.Instance(g.UID, versions.FirstOutdated(f.Reader, g)); i != nil && disruption.MayHaveTask(f.Reader, g, i) {
 		found.Cause = "a deploy replaces no single-use instance that may have a task"
 		found.Next = "each can still take its one task, and leaves after that or at maxInstanceLifetime"
 		found.Advice = "remove those that have no task, if they must not take one"
@@ -124,5 +125,5 @@ func isBlind(a *autoscaling.AlarmTask) bool {
 // awaitsFirstData reports whether a blind alarm may still be without data because new
 // instances warm up.
 func awaitsFirstData(g *autoscaling.Group, a *autoscaling.AlarmTask, now autoscaling.Time) bool {
-	return now < a.StateTime.Add(a.Window()+lifecycle.Warmup(g))
+	return now < a.StateTime.Add(a.Window()+assess.Warmup(g))
 }

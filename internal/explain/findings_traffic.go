@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 )
 
 // Kinds of findings about the way of requests to instances.
@@ -34,7 +34,7 @@ func failingCheck(g *autoscaling.Group, i *autoscaling.Instance) string {
 }
 
 func failsProbe(g *autoscaling.Group, i *autoscaling.Instance) bool {
-	return lifecycle.Probes(g.For(i)) && i.ProbeChecked && !i.ProbeHealthy
+	return assess.Probes(g.For(i)) && i.ProbeChecked && !i.ProbeHealthy
 }
 
 // failing adds an instance that has failed a check for long without being marked unhealthy.
@@ -55,9 +55,9 @@ func (f *finder) failing(g *autoscaling.Group, i *autoscaling.Instance, add func
 	case byMachine && !i.HeedsCheck:
 		found.Next = "it stays in service, because its version of the configuration is from before the upgrade; " +
 			"the check counts for instances of a new version"
-	case !byMachine && i.FailingPool() != nil && !lifecycle.ChecksBy(g.For(i), autoscaling.HealthBalancer):
+	case !byMachine && i.FailingPool() != nil && !assess.ChecksBy(g.For(i), autoscaling.HealthBalancer):
 		found.Next = "it is not replaced unless health_check.types has BALANCER"
-	case lifecycle.Suspends(g, autoscaling.ProcessHealthCheck):
+	case assess.Suspends(g, autoscaling.ProcessHealthCheck):
 		found.Next = "it is not replaced while the process HEALTH_CHECK is suspended"
 	default:
 		found.Next = "it is marked unhealthy when its grace period ends, at " + formatTime(i.GraceUntil)
@@ -70,10 +70,10 @@ func (f *finder) unreachable(g *autoscaling.Group, i *autoscaling.Instance, add 
 	if i.State != autoscaling.InService || i.Stopped {
 		return
 	}
-	other, why := lifecycle.EndpointConflict(f.Reader, i)
+	other, why := assess.EndpointConflict(f.Reader, i)
 	problem := "requests can reach another machine in the place of instance %s, or the reverse"
 	if other == nil {
-		why, problem = lifecycle.UnreachablePort(f.Reader, i), "instance %s cannot be reached"
+		why, problem = assess.UnreachablePort(f.Reader, i), "instance %s cannot be reached"
 	}
 	if why != "" {
 		add(Finding{

@@ -19,7 +19,7 @@ const (
 	fullCPU         = 80
 )
 
-// InstanceUse is what the leader has measured of single instances. lifecycle.Platform implements it.
+// InstanceUse is what the leader has measured of single instances. assess.Platform implements it.
 type InstanceUse interface {
 	Load(autoscaling.InstanceID) (percent float64, known bool)
 	Clients(autoscaling.InstanceID) autoscaling.Clients

@@ -5,7 +5,9 @@ import (
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/storage"
 )
 
 // Kinds of findings about the records of volumes.
@@ -17,7 +19,7 @@ const (
 
 func (f *finder) followedVolumes(g *autoscaling.Group) {
 	name := autoscaling.GroupResource(g.Namespace, g.ID)
-	for _, home := range lifecycle.VolumeHomes(f.Reader, g, lifecycle.ConfigurationOf(f.Reader, g)) {
+	for _, home := range storage.VolumeHomes(f.Reader, g, assess.ConfigurationOf(f.Reader, g)) {
 		if f.Host(home.Provider, home.Host).IsBought() {
 			f.add(Finding{
 				Kind: KindVolumeOnRentedHost, Severity: Warning, Resource: name, Group: name,
@@ -28,7 +30,7 @@ func (f *finder) followedVolumes(g *autoscaling.Group) {
 					moveCommand(g, home)),
 			})
 		}
-		if home.Doubt != nil && len(home.Doubt.Copies) > 1 && !lifecycle.IsVolumeTaken(f.Reader, g, home) {
+		if home.Doubt != nil && len(home.Doubt.Copies) > 1 && !storage.IsVolumeTaken(f.Reader, g, home) {
 			f.add(secondVolumeFinding(g, home))
 		}
 	}
@@ -72,9 +74,9 @@ func (f *finder) unusedVolumes(namespace string) {
 	for home := range f.VolumeHomes() {
 		own := cmp.Or(home.Mount.Namespace, home.Namespace)
 		h := f.Host(home.Provider, home.Host)
-		exists := h != nil && home.IsOn(h) && !h.Fenced && lifecycle.VolumeState(f.Reader, home).HasData()
+		exists := h != nil && home.IsOn(h) && !h.Fenced && admission.VolumeState(f.Reader, home).HasData()
 		isInScope := own != "" && cmp.Or(namespace, own) == own
-		if !exists || !isInScope || lifecycle.HeirOf(f.Reader, home) != nil {
+		if !exists || !isInScope || storage.HeirOf(f.Reader, home) != nil {
 			continue
 		}
 		if named == nil {
@@ -101,7 +103,7 @@ func (f *finder) unusedVolumes(namespace string) {
 func (f *finder) namedVolumes() map[[2]string]bool {
 	versions := map[*autoscaling.ConfigurationVersion]bool{}
 	for g := range f.Groups("") {
-		versions[lifecycle.ConfigurationOf(f.Reader, g)] = true
+		versions[assess.ConfigurationOf(f.Reader, g)] = true
 		for v := range f.VersionCounts(g.UID) {
 			versions[v] = true
 		}

@@ -10,7 +10,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -28,15 +29,15 @@ const wasteShownFor = 24 * time.Hour
 
 // waste adds the machines that the group has rented in vain, unless it is a single one.
 func (f *finder) waste(g *autoscaling.Group) {
-	w := lifecycle.WasteOf(f.Reader, g)
+	w := assess.WasteOf(f.Reader, g)
 	if len(w.Machines) < 2 || isGoing(g) {
 		return
 	}
-	if !w.HasFailure() && lifecycle.RentalLimitOf(f.Reader, g, f.now) == nil {
+	if !w.HasFailure() && assess.RentalLimitOf(f.Reader, g, f.now) == nil {
 		return // a scale-in has cancelled launches
 	}
-	until := lifecycle.ObstacleOf(f.Reader, g, f.now, ^lifecycle.Delays).Until()
-	if last := w.Machines[len(w.Machines)-1]; until == 0 && f.now.Sub(lifecycle.RentalTime(last)) > wasteShownFor {
+	until := admission.ObstacleOf(f.Reader, g, f.now, ^assess.Delays).Until()
+	if last := w.Machines[len(w.Machines)-1]; until == 0 && f.now.Sub(assess.RentalTime(last)) > wasteShownFor {
 		return
 	}
 	next := "the pause before the next rental grows until a machine works"
@@ -44,12 +45,12 @@ func (f *finder) waste(g *autoscaling.Group) {
 		next = "the next one is not rented before " + formatTime(until)
 	}
 	when := "immediately"
-	if lifecycle.LaunchesLeft(g, f.now) == 0 {
+	if admission.LaunchesLeft(g, f.now) == 0 {
 		when = "as soon as maxLaunchesPerHour allows"
 	}
 	name := autoscaling.GroupResource(g.Namespace, g.ID)
 	f.add(Finding{
-		Kind: KindMachinesWasted, Severity: Warning, Resource: name, Group: name, Since: lifecycle.RentalTime(w.Machines[0]),
+		Kind: KindMachinesWasted, Severity: Warning, Resource: name, Group: name, Since: assess.RentalTime(w.Machines[0]),
 		Problem: fmt.Sprintf("group %s has rented %d machines in a row that did no useful work; they cost %s",
 			g.ID, len(w.Machines), f.describeCost(w.Machines)),
 		Cause:   w.Cause(g).String(),
@@ -64,7 +65,7 @@ func (f *finder) describeCost(machines []*autoscaling.Instance) string {
 	isPriced := true
 	for _, i := range machines {
 		c, end := f.Catalog(i.Provider), autoscaling.Earliest(i.EndTime, f.now)
-		paid := max(0, c.PaidUntil(i, end).Sub(lifecycle.RentalTime(i))).Hours()
+		paid := max(0, c.PaidUntil(i, end).Sub(assess.RentalTime(i))).Hours()
 		hours += paid
 		cost += paid * c.HourlyPrice(i)
 		isPriced = isPriced && c.HourlyPrice(i) > 0
@@ -91,7 +92,7 @@ func (f *finder) uselessHosts(g *autoscaling.Group) {
 			Command: asctl("default", "host", "describe", g.HostGroup.Provider+"/"+h.ID),
 		})
 	}
-	if lifecycle.ReservesAll(f.Reader, g) {
+	if admission.ReservesAll(f.Reader, g) {
 		f.add(Finding{
 			Kind: KindHostsTooSmall, Severity: Warning, Resource: name, Group: name,
 			Problem: "the hosts of group " + g.ID + " have no capacity for instances",
@@ -119,7 +120,7 @@ func RentalFindings(r fsm.Reader, groups iter.Seq[*autoscaling.Group], clouds ma
 		if g.HostGroup == nil || len(g.HostGroup.Namespaces) > 0 || isGoing(g) {
 			continue
 		}
-		provider := lifecycle.ProviderOf(r, g)
+		provider := assess.ProviderOf(r, g)
 		listed, isCloud := clouds[provider]
 		served := append([]string{g.Namespace}, listed...) // an administrator has put the group there
 		if !isCloud || !hasOtherNamespace(r, served) {

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/disruption"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -29,7 +29,7 @@ func QueueNotCounted(r fsm.Reader, g *autoscaling.Group) (Finding, bool) {
 	if len(g.AnsweredChecks) == 0 || isGoing(g) {
 		return Finding{}, false
 	}
-	v, _ := lifecycle.NamedVersion(r, g)
+	v, _ := assess.NamedVersion(r, g)
 	if g.Refresh.Governs() {
 		v = r.ConfigurationVersion(g.Refresh.Goal().Configuration, g.Refresh.Goal().Version)
 	}
@@ -60,7 +60,7 @@ var listTerm = regexp.MustCompile(`(?i)\bLLEN\s+("(?:[^"\\]|\\.)+"|\S+)`)
 // countedLists returns the keys of the lists that the load rules count. It returns nil if one of them counts something
 // else, which may be any queue.
 func countedLists(r fsm.Reader, g *autoscaling.Group) (keys []string) {
-	for reading := range lifecycle.Readings(r, g.UID) {
+	for reading := range assess.Readings(r, g.UID) {
 		if reading.Rule == nil || reading.Rule.Load == nil || !reading.Rule.IsActive() {
 			continue
 		}
@@ -87,7 +87,7 @@ func StallFindings(r fsm.Reader, groups iter.Seq[*autoscaling.Group], last disru
 	progress func(autoscaling.UID) autoscaling.Progress, now autoscaling.Time) []Finding {
 	f := &finder{Reader: r, now: now}
 	for g := range groups {
-		if lifecycle.WatchesWorkers(r, g) && !isGoing(g) {
+		if assess.WatchesWorkers(r, g) && !isGoing(g) {
 			f.stalledQueue(g, progress(g.UID), last)
 		}
 	}

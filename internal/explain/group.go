@@ -4,8 +4,9 @@ import (
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -97,7 +98,7 @@ func (t *explainer) desired() {
 			t.decision(Origin, a.ID)
 			return
 		}
-		if !lifecycle.DesiredFollows(t.Reader, g) { // nothing else moves it without an activity of its own
+		if !assess.DesiredFollows(t.Reader, g) { // nothing else moves it without an activity of its own
 			since := "hooks that kept instances with ROLLBACK have raised it since"
 			if g.Desired < a.To { // the mode was FOLLOWS then
 				since = "it followed the capacity since"
@@ -110,7 +111,7 @@ func (t *explainer) desired() {
 		}
 		break
 	}
-	if lifecycle.DesiredFollows(t.Reader, g) {
+	if assess.DesiredFollows(t.Reader, g) {
 		t.add(Origin, bounds+"; it follows the current capacity", 0)
 		return
 	}
@@ -174,13 +175,13 @@ func (t *explainer) outdated() {
 	if refreshExplainsOutdated(t.group) {
 		return
 	}
-	if n := lifecycle.OutdatedCount(t.Reader, t.group); n > 0 && t.group.State != autoscaling.GroupDeleting {
+	if n := versions.OutdatedCount(t.Reader, t.group); n > 0 && t.group.State != autoscaling.GroupDeleting {
 		t.add(Present, describeOutdated(t.Reader, t.group, n)+"; each stays until it is removed, and is then replaced", 0)
 	}
 }
 
 func describeOutdated(r fsm.Reader, g *autoscaling.Group, n int32) string {
-	v := lifecycle.ConfigurationOf(r, g)
+	v := assess.ConfigurationOf(r, g)
 	return fmt.Sprintf("%s outdated: new ones are made from configuration %s, version %d", countOf(n, "instance"), g.Configuration.ID, v.Version)
 }
 
@@ -216,7 +217,7 @@ var suspendedEffects = map[autoscaling.Process]string{
 func (t *explainer) restraints() {
 	g := t.group
 	for _, c := range g.Conditions {
-		if lifecycle.AwaitsRoom(c) {
+		if assess.AwaitsRoom(c) {
 			t.add(Next, c.Message.String(), c.Time)
 			continue
 		}
@@ -262,7 +263,7 @@ func (t *explainer) activitiesInProgress() {
 
 // upcoming names the scheduled task that runs next.
 func (t *explainer) upcoming() {
-	if t.group.State != autoscaling.GroupActive || lifecycle.Suspends(t.group, autoscaling.ProcessScheduled) {
+	if t.group.State != autoscaling.GroupActive || assess.Suspends(t.group, autoscaling.ProcessScheduled) {
 		return
 	}
 	var first *autoscaling.ScheduledTask

@@ -3,7 +3,7 @@ package explain
 import (
 	"fmt"
 
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/core/disruption"
@@ -24,8 +24,8 @@ func describeHold(r fsm.Reader, v disruption.Verdict) string {
 }
 
 // whyKept words the obstacle of a kept instance. That of a hold gets its end and its remedy.
-func whyKept(r fsm.Reader, i *autoscaling.Instance, o *lifecycle.Obstacle, now autoscaling.Time) string {
-	if o.Is(lifecycle.ByProtection) {
+func whyKept(r fsm.Reader, i *autoscaling.Instance, o *assess.Obstacle, now autoscaling.Time) string {
+	if o.Is(assess.ByProtection) {
 		return describeHold(r, disruption.Decide(r, r.Group(i.Group), i, o.Cause, now))
 	}
 	return o.Why.String()

@@ -6,7 +6,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -43,7 +44,7 @@ func isOfPastHookJob(f Finding) bool {
 
 // describeJobWait says how far the job of an open wait is.
 func describeJobWait(r fsm.Reader, w *autoscaling.HookWait) string {
-	j := lifecycle.JobOfWait(r, w)
+	j := assess.JobOfWait(r, w)
 	if j == nil {
 		return fmt.Sprintf("its job waits for its turn: an instance has one hook job at a time, and a group %d", autoscaling.MaxHookJobs)
 	}
@@ -63,12 +64,12 @@ func (f *finder) refineHookWait(found Finding, g *autoscaling.Group, i *autoscal
 		return found
 	}
 	found.Cause = describeJobWait(f.Reader, w)
-	if w.Job.ID == "" && lifecycle.AwaitsVeto(f.Reader, g, i) {
+	if w.Job.ID == "" && assess.AwaitsVeto(f.Reader, g, i) {
 		found.Cause = "its job starts after the hooks without a job, which may answer ROLLBACK"
 	}
 	found.Next = "the instance goes on when the job ends; completing the hook cancels the job"
-	j := lifecycle.JobOfWait(f.Reader, w)
-	if j != nil && j.State == autoscaling.Initial && !lifecycle.AwaitsHost(j) && !lifecycle.AwaitsFreedRoom(j) {
+	j := assess.JobOfWait(f.Reader, w)
+	if j != nil && j.State == autoscaling.Initial && !admission.AwaitsHost(j) && !admission.AwaitsFreedRoom(j) {
 		found.Severity = Warning
 		found.Next = fmt.Sprintf("unless the job starts by %s, the result becomes %s", formatTime(j.Deadline), w.DefaultResult)
 		found.Deadline = j.Deadline

@@ -5,8 +5,9 @@ import (
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/core/disruption"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -26,7 +27,7 @@ func DrainBlockers(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) (blo
 	for i := range r.InstancesOnHost(h.Provider, h.ID) {
 		if g == nil || g.UID != i.Group { // the instances come by group
 			g = r.Group(i.Group)
-			leaving = lifecycle.BeingReplaced(r, g.UID)
+			leaving = assess.BeingReplaced(r, g.UID)
 			kept = upkeep.WhyWornStay(r, g, now)
 		}
 		hold := disruption.Decide(r, g, i, disruption.Drain, now)
@@ -38,7 +39,7 @@ func DrainBlockers(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) (blo
 		if why == "" && hold.By(disruption.SingleUse) {
 			why = describeHold(r, hold)
 		}
-		if home := lifecycle.VolumeHolding(r, g, i); home != nil && i.Counted() {
+		if home := admission.VolumeHolding(r, g, i); home != nil && i.Counted() {
 			why = describeHolding(r, g, home)
 		}
 		if why == "" {
@@ -55,7 +56,7 @@ func DrainBlockers(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) (blo
 		}
 	}
 	for _, j := range r.JobsOnHost(h.Provider, h.ID) {
-		if lifecycle.IsStaying(j) && len(blockers) < maxBlockers {
+		if assess.IsStaying(j) && len(blockers) < maxBlockers {
 			blockers = append(blockers, fmt.Sprintf("Job %s/%s stays until it ends or is cancelled.", r.Group(j.Group).ID, j.ID))
 		}
 	}
@@ -117,11 +118,11 @@ func instanceBlocker(r fsm.Reader, h *autoscaling.Host, hold disruption.Verdict,
 }
 
 // groupBlocker words the obstacle of an instance on a drained host; "": there is none, or it only waits for its turn.
-func groupBlocker(o *lifecycle.Obstacle) string {
+func groupBlocker(o *assess.Obstacle) string {
 	switch {
-	case o.Is(lifecycle.LackOfHosts):
+	case o.Is(assess.LackOfHosts):
 		return "there is no room elsewhere: " + o.Why.String()
-	case o.Is(lifecycle.ByTurn | lifecycle.ByReplacement):
+	case o.Is(assess.ByTurn | assess.ByReplacement):
 		return ""
 	}
 	return o.Note().String()
@@ -129,7 +130,7 @@ func groupBlocker(o *lifecycle.Obstacle) string {
 
 // VolumeBlocker returns which volume keeps the group on the host, even without an instance; "" if none does.
 func VolumeBlocker(r fsm.Reader, g *autoscaling.Group, provider, host string) string {
-	if home := lifecycle.DecideVolumes(r, g, lifecycle.ConfigurationOf(r, g)).HoldingOn(provider, host); home != nil {
+	if home := admission.DecideVolumes(r, g, assess.ConfigurationOf(r, g)).HoldingOn(provider, host); home != nil {
 		return describeHolding(r, g, home)
 	}
 	return ""

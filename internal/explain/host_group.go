@@ -8,7 +8,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -28,7 +29,7 @@ var hostStepWork = map[autoscaling.Step]string{
 }
 
 func (t *explainer) hostStep(i *autoscaling.Instance) string {
-	if lifecycle.AwaitsJoin(t.group, i) || lifecycle.DrainsHost(i) {
+	if assess.AwaitsJoin(t.group, i) || assess.DrainsHost(i) {
 		return hostStepWork[i.Step]
 	}
 	return ""
@@ -52,7 +53,7 @@ func (t *explainer) boughtHost(i *autoscaling.Instance) {
 		return
 	}
 	name := hostWithPrice(t.Reader, i)
-	switch h := lifecycle.HostOf(t.Reader, i); {
+	switch h := assess.HostOf(t.Reader, i); {
 	case i.State.Launching():
 		t.add(Next, withReason(name+" is on its way", i.HealthMessage().String()), 0)
 	case h == nil:
@@ -75,7 +76,7 @@ func (f *finder) hostGroup(g *autoscaling.Group) {
 		failure = g.LastLaunchError
 	}
 	for i := range f.Instances(g.UID) {
-		if lifecycle.AwaitsJoin(g, i) && f.now.Sub(i.CreateTime) > ordinaryJoinTime {
+		if assess.AwaitsJoin(g, i) && f.now.Sub(i.CreateTime) > ordinaryJoinTime {
 			failure = cmp.Or(i.HealthMessage(), failure)
 		}
 	}
@@ -91,7 +92,7 @@ func (f *finder) hostGroup(g *autoscaling.Group) {
 		}
 		f.add(found)
 	}
-	if lifecycle.StandingCapacity(f.Reader, g.UID) >= g.Max && f.lacksHosts(g.HostGroup.Provider) {
+	if assess.StandingCapacity(f.Reader, g.UID) >= g.Max && f.lacksHosts(g.HostGroup.Provider) {
 		f.add(Finding{
 			Kind: KindHostsAtMax, Severity: Warning, Resource: name, Group: name,
 			Problem: "instances fit on no host, and group " + g.ID + " rents none", Cause: note.HostsAtMax(g.Max).String(),
@@ -104,8 +105,8 @@ func (f *finder) hostGroup(g *autoscaling.Group) {
 // lacksHosts reports whether another bought host would help a group of the provider.
 func (f *finder) lacksHosts(provider string) bool {
 	for g := range f.Groups("") {
-		v := lifecycle.ConfigurationOf(f.Reader, g)
-		waits := v != nil && v.Template.Provider == provider && lifecycle.HasCondition(g, autoscaling.ConditionNoCapacity)
+		v := assess.ConfigurationOf(f.Reader, g)
+		waits := v != nil && v.Template.Provider == provider && assess.HasCondition(g, autoscaling.ConditionNoCapacity)
 		if waits && whyBuysNoHost(f.Reader, g, v) == "" {
 			return true
 		}
@@ -117,11 +118,11 @@ func (f *finder) lacksHosts(provider string) bool {
 func whyBuysNoHost(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) note.Note {
 	hosts := *r.HostGroup(v.Template.Provider)
 	hosts.Backoffs = nil
-	offers := lifecycle.MarketOf(r, &hosts, 0).Offers
+	offers := admission.MarketOf(r, &hosts, 0).Offers
 	if len(offers) == 0 {
 		return ""
 	}
-	w := lifecycle.WorkloadOf(r, hosts.HostGroup, g, v)
+	w := admission.WorkloadOf(r, hosts.HostGroup, g, v)
 	if rentsForNeed(r, g, v) {
 		w.NeedMiB = max(1, w.NeedMiB) // it will be measured
 		w = w.WithNeed()
@@ -131,18 +132,18 @@ func whyBuysNoHost(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configurat
 
 // rentsForNeed reports whether the group has a need or will get one.
 func rentsForNeed(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) bool {
-	need, isUnmeasured := lifecycle.MemoryNeedOf(r, g, v)
+	need, isUnmeasured := admission.MemoryNeedOf(r, g, v)
 	return need > 0 || isUnmeasured
 }
 
 // HostWarning returns what keeps a host group from buying hosts, or another group from getting the right ones.
 func HostWarning(r fsm.Reader, g *autoscaling.Group) string {
-	switch v, _ := lifecycle.NamedVersion(r, g); {
+	switch v, _ := assess.NamedVersion(r, g); {
 	case g.HostGroup != nil && awaitsCatalog(r, v):
-	case g.HostGroup != nil && lifecycle.MarketOf(r, g, 0).Obstacle == note.HostSizeUnknown():
+	case g.HostGroup != nil && admission.MarketOf(r, g, 0).Obstacle == note.HostSizeUnknown():
 		return "it rents no host while " + note.HostSizeUnknown().String() +
 			": check instanceTypes, or state cpuMillis and memoryMib"
-	case g.HostGroup != nil && lifecycle.ReservesAll(r, g):
+	case g.HostGroup != nil && admission.ReservesAll(r, g):
 		return note.ReservedLeavesNone().String() + ": lower it, or choose a larger type"
 	case v == nil, r.HostGroup(v.Template.Provider) == nil:
 	case whyBuysNoHost(r, g, v) != "":
@@ -156,5 +157,5 @@ func HostWarning(r fsm.Reader, g *autoscaling.Group) string {
 
 // awaitsCatalog reports whether the version names instance types, and its provider has not told their sizes yet.
 func awaitsCatalog(r fsm.Reader, v *autoscaling.ConfigurationVersion) bool {
-	return v != nil && len(v.Template.InstanceTypes) > 0 && !lifecycle.Rents(r, v.Template.Provider)
+	return v != nil && len(v.Template.InstanceTypes) > 0 && !assess.Rents(r, v.Template.Provider)
 }

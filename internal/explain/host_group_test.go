@@ -9,9 +9,9 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -82,7 +82,7 @@ func TestBuyingAHostIsExplainedAndOnlyItsTroubleIsFound(t *testing.T) {
 	}
 	join := func(problem note.Note) {
 		for i := range w.View().Instances(w.Group("hosts").UID) {
-			for n := 0; n < 20 && !lifecycle.AwaitsJoin(w.Group("hosts"), w.View().Instance(i.Group, i.ID)); n++ {
+			for n := 0; n < 20 && !assess.AwaitsJoin(w.Group("hosts"), w.View().Instance(i.Group, i.ID)); n++ {
 				w.Step()
 			}
 			w.Write(func(tx *fsm.Tx) {

@@ -8,7 +8,9 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -38,7 +40,7 @@ func waitOfGroup(r fsm.Reader, g *autoscaling.Group, h *autoscaling.Host) []wait
 		return nil
 	}
 	w := waitingGroup{Group: g}
-	for _, home := range lifecycle.DecideVolumes(r, g, lifecycle.ConfigurationOf(r, g)).Holding {
+	for _, home := range admission.DecideVolumes(r, g, assess.ConfigurationOf(r, g)).Holding {
 		if home.Provider == h.Provider && home.IsOn(h) {
 			w.volumes = append(w.volumes, home.Name)
 			w.why = note.GroupWritesVolume(home.Name)
@@ -48,7 +50,7 @@ func waitOfGroup(r fsm.Reader, g *autoscaling.Group, h *autoscaling.Host) []wait
 		if g.KeepUnknown || h.Unconfirmed {
 			w.needsFence = g.KeepUnknown
 			if w.why == "" {
-				w.why = lifecycle.WhyTwoMightHarm(r, i)
+				w.why = storage.WhyTwoMightHarm(r, i)
 			}
 		}
 	}
@@ -66,8 +68,8 @@ func heldOn(r fsm.Reader, g *autoscaling.Group, h *autoscaling.Host) (held []*au
 	for i := range r.InstancesAndJobs(g.UID) {
 		isHere := i.Provider == h.Provider && i.Host == h.ID
 		holdsNextRun := i.ID.IsJob() && i.JobIsUnderWay()
-		isPredecessor := g.Exclusive && !lifecycle.HasFailedOver(r, i)
-		matters := lifecycle.IsStaying(i) || isPredecessor || holdsNextRun
+		isPredecessor := g.Exclusive && !storage.HasFailedOver(r, i)
+		matters := assess.IsStaying(i) || isPredecessor || holdsNextRun
 		if isHere && matters && !i.Warm {
 			held = append(held, i)
 		}
@@ -131,7 +133,7 @@ func silentHost(r fsm.Reader, h *autoscaling.Host) Finding {
 		found.Severity = Error
 		found.Next += ". Not replaced without you: " + describeWaiting(waiting)
 	}
-	if h.IsBought() && lifecycle.AwaitsConfirmation(r, h) {
+	if h.IsBought() && storage.AwaitsConfirmation(r, h) {
 		found.Next += ". The host is paid for until then"
 	}
 	return found

@@ -6,7 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -35,7 +35,7 @@ func (d deadHost) site(t *testing.T) *story {
 			g.Exclusive = true
 			g.KeepUnknown = true
 			g.Max = 1
-			v := *lifecycle.ConfigurationOf(tx.Reader, &g)
+			v := *assess.ConfigurationOf(tx.Reader, &g)
 			v.Template.ProviderConfig = []byte(`{"volumes": ["db:/data"]}`)
 			tx.PutConfigurationVersion(&v)
 			tx.PutVolumeHome(&autoscaling.VolumeHome{Provider: "sim", Name: "db", Host: "h1", Store: "s", Group: g.UID})

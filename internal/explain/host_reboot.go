@@ -6,16 +6,17 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/core/disruption"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
 )
 
 // lastingObstacles keep an instance on its host until a person acts. A drain for a reboot waits for all others.
-const lastingObstacles = lifecycle.ByConfiguration | lifecycle.ByPause | lifecycle.ByLaunchSuspension |
-	lifecycle.ByTerminateSuspension | lifecycle.ByReplaceSuspension | lifecycle.ByFailedPreDeploy | lifecycle.ByQuota |
-	lifecycle.ByFullHosts | lifecycle.ByVolume | lifecycle.ByWeight | lifecycle.ByRestore
+const lastingObstacles = assess.ByConfiguration | assess.ByPause | assess.ByLaunchSuspension |
+	assess.ByTerminateSuspension | assess.ByReplaceSuspension | assess.ByFailedPreDeploy | assess.ByQuota |
+	assess.ByFullHosts | assess.ByVolume | assess.ByWeight | assess.ByRestore
 
 // RebootDrain is the progress of a drain for a reboot. The host is ready once nothing is pending.
 type RebootDrain struct {
@@ -45,7 +46,7 @@ func RebootDrainOf(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time, answ
 			interrupted[g.Namespace] = interrupted[g.Namespace] || someStay
 			continue
 		}
-		if home := lifecycle.DecideVolumes(r, g, lifecycle.ConfigurationOf(r, g)).HoldingOn(h.Provider, h.ID); home != nil {
+		if home := admission.DecideVolumes(r, g, assess.ConfigurationOf(r, g)).HoldingOn(h.Provider, h.ID); home != nil {
 			d.stays(g, "cannot start during the reboot", volumeIsHere(home))
 			continue
 		}
@@ -98,7 +99,7 @@ func (d *RebootDrain) addInstances(
 			staying[i.ID] = true
 			if v := decider.Decide(i, disruption.Reboot); !v.MayGo() {
 				d.waits("Instance %s/%s cannot move, and may have a task. The drain waits for it until %s.", g.ID, i.ID, formatTime(v.End))
-			} else if lifecycle.NextJobWait(i) >= 0 {
+			} else if assess.NextJobWait(i) >= 0 {
 				d.waits("Instance %s/%s cannot move, and %s.", g.ID, i.ID, hookBlocker(g, i))
 			}
 		} else if v := decider.Decide(i, disruption.Drain); v.End > now {
@@ -147,9 +148,9 @@ func (d *RebootDrain) addStopped(r fsm.Reader, h *autoscaling.Host, g *autoscali
 }
 
 // whyAllStop returns why the drain leaves the group without any worker, or nil.
-func whyAllStop(r fsm.Reader, h *autoscaling.Host, g *autoscaling.Group, now autoscaling.Time) *lifecycle.Obstacle {
+func whyAllStop(r fsm.Reader, h *autoscaling.Host, g *autoscaling.Group, now autoscaling.Time) *assess.Obstacle {
 	o := upkeep.StopsForReboot(r, g, h, now)
-	if o == nil || lifecycle.ProviderOf(r, g) != h.Provider {
+	if o == nil || assess.ProviderOf(r, g) != h.Provider {
 		return nil
 	}
 	for i := range r.Instances(g.UID) {
@@ -162,15 +163,15 @@ func whyAllStop(r fsm.Reader, h *autoscaling.Host, g *autoscaling.Group, now aut
 
 // whyImmovable returns why waiting does not get the instance off its host, or "". o keeps its replacement back.
 func whyImmovable(
-	r fsm.Reader, h *autoscaling.Host, i *autoscaling.Instance, o *lifecycle.Obstacle, now autoscaling.Time,
+	r fsm.Reader, h *autoscaling.Host, i *autoscaling.Instance, o *assess.Obstacle, now autoscaling.Time,
 ) string {
 	g := r.Group(i.Group)
-	home := lifecycle.VolumeHolding(r, g, i)
+	home := admission.VolumeHolding(r, g, i)
 	v := disruption.Decide(r, g, i, disruption.Drain, now)
 	isAtWork := i.State == autoscaling.InService && v.By(disruption.Busy)
 	mayTakeTask := i.State.Launching() || isAtWork
 	switch {
-	case !lifecycle.IsStaying(i), mayTakeTask && !v.ByProtection() && upkeep.StopsForReboot(r, g, h, now) != nil:
+	case !assess.IsStaying(i), mayTakeTask && !v.ByProtection() && upkeep.StopsForReboot(r, g, h, now) != nil:
 		return ""
 	case home != nil:
 		return volumeIsHere(home)

@@ -6,7 +6,9 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -27,10 +29,10 @@ func (f *finder) failedJobs(g *autoscaling.Group) {
 
 // waitsAsPlanned reports whether launches wait for a job, a predecessor or a host that needs nobody's help.
 func (f *finder) waitsAsPlanned(g *autoscaling.Group) bool {
-	if g.HostGroup != nil || lifecycle.NextStart(f.Reader, g, f.now).Obstacle().Is(lifecycle.ComingRoom) {
+	if g.HostGroup != nil || admission.NextStart(f.Reader, g, f.now).Obstacle().Is(assess.ComingRoom) {
 		return g.LaunchFailures == 0
 	}
-	if !lifecycle.BarrierOf(f.Reader, g).Waits() || lifecycle.DescribeLaunchHold(g) != "" {
+	if !admission.BarrierOf(f.Reader, g).Waits() || admission.DescribeLaunchHold(g) != "" {
 		return false
 	}
 	for i := range f.InstancesAndJobs(g.UID) {
@@ -71,13 +73,13 @@ func (t *explainer) exclusiveWait() {
 	for i := range t.Instances(t.group.UID) {
 		h := t.Host(i.Provider, i.Host)
 		isSilent := t.group.Exclusive && h != nil && h.IsSilent()
-		if isSilent && lifecycle.FailsOver(t.Reader, i) { // hostSilence says what follows
+		if isSilent && storage.FailsOver(t.Reader, i) { // hostSilence says what follows
 			continue
 		}
 		if isSilent && isNodeOfClusterUp(t.Reader, h) { // its host has better advice than to fence it
 			t.add(Problem, note.ExclusiveWaits(i.ID).String(), h.UnreachableSince)
 		} else if isSilent {
-			t.add(Problem, lifecycle.DescribePredecessor(t.Reader, t.group, "").String(), h.UnreachableSince)
+			t.add(Problem, admission.DescribePredecessor(t.Reader, t.group, "").String(), h.UnreachableSince)
 		} else if stepKeepsFailing(i) {
 			why := strings.TrimPrefix(i.StatusReason.String(), "waiting: ")
 			t.add(Problem, withReason("instance "+string(i.ID)+" waits", why), i.StateTime)
@@ -88,7 +90,7 @@ func (t *explainer) exclusiveWait() {
 
 // wordsNoCapacity does not promise that room on any host helps a group with volumes.
 func wordsNoCapacity(r fsm.Reader, g *autoscaling.Group) conditionWords {
-	if len(lifecycle.VolumeHomes(r, g, lifecycle.ConfigurationOf(r, g))) > 0 {
+	if len(storage.VolumeHomes(r, g, assess.ConfigurationOf(r, g))) > 0 {
 		return conditionWords{Warning, "launches continue when the group can use its volumes", "host list"}
 	}
 	return conditionWords{Warning, "launches continue when a host has room", "host list"}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -23,7 +23,7 @@ func TestExclusiveGroupWaitsForMachineUnknownToBackup(t *testing.T) {
 		tx.PutOrphan(&autoscaling.Orphan{Provider: "sim", Instance: "i-0000000000000beef", MachineID: "m-1"})
 	})
 	found := findingsText(Findings(st.reader(), "default", start))
-	comparison := &upkeep.Comparison{Group: g, Unknown: make([]lifecycle.ListedMachine, 1)}
+	comparison := &upkeep.Comparison{Group: g, Unknown: make([]assess.ListedMachine, 1)}
 	for want, got := range map[string]string{
 		"m-10 runs without an instance on host h3":        text(Group(st.reader(), g, start)),
 		"command: asctl provider remove-machine sim m-10": found,
@@ -43,7 +43,7 @@ func TestExclusiveGroupWaitsForItsHost(t *testing.T) {
 	st := withOutdatedInstance(t, webGroup())
 	st.do(t, func(tx *fsm.Tx) {
 		tx.PutGroup(g)
-		v := *lifecycle.ConfigurationOf(tx.Reader, g)
+		v := *assess.ConfigurationOf(tx.Reader, g)
 		v.Template.Provider, v.Template.ProviderConfig = "sim", []byte(`{"volumes": ["db:/data"]}`)
 		tx.PutConfigurationVersion(&v)
 		tx.PutVolumeHome(&autoscaling.VolumeHome{Provider: "sim", Name: "db", Host: "h1", Group: g.UID})

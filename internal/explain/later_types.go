@@ -8,13 +8,13 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/placement"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 )
 
 // describeLaterTypes says which machines do not have the configuration's first type, why, and what that costs. It returns ""
 // if there are none, or if neither the cause nor the cost is known. A host group chooses its types by their size.
 func (t *explainer) describeLaterTypes() string {
-	v := lifecycle.ConfigurationOf(t.Reader, t.group)
+	v := assess.ConfigurationOf(t.Reader, t.group)
 	if v == nil || len(v.Template.InstanceTypes) < 2 || t.group.HostGroup != nil {
 		return ""
 	}
@@ -22,7 +22,7 @@ func (t *explainer) describeLaterTypes() string {
 	var later []*autoscaling.Instance
 	types := map[string]bool{}
 	for i := range t.Instances(t.group.UID) {
-		isLaunched := i.Origin != autoscaling.OriginAttached && i.MachineID != "" && lifecycle.IsStaying(i)
+		isLaunched := i.Origin != autoscaling.OriginAttached && i.MachineID != "" && assess.IsStaying(i)
 		if isLaunched && i.InstanceType != first.Type && t.SameVersion(v, i.Configuration, i.Version) {
 			later = append(later, i)
 			types[i.InstanceType] = true

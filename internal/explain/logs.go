@@ -3,13 +3,13 @@ package explain
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
 // lacksLogs reports whether the provider is known to keep no output of its machines.
 func lacksLogs(r fsm.Reader, provider string) bool {
-	return lifecycle.Rents(r, provider) && !r.Catalog(provider).HasConsoles
+	return assess.Rents(r, provider) && !r.Catalog(provider).HasConsoles
 }
 
 // lastWordsOf returns what the console said of the version's instance that has ended last, or "".
@@ -27,7 +27,7 @@ func lastWordsOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configuratio
 
 // groupLogsCommand returns the command for the output of the group's instances, or for their health if there is none.
 func (f *finder) groupLogsCommand(g *autoscaling.Group, flags ...string) string {
-	if lacksLogs(f.Reader, lifecycle.ProviderOf(f.Reader, g)) {
+	if lacksLogs(f.Reader, assess.ProviderOf(f.Reader, g)) {
 		return asctl(g.Namespace, "instance list", g.ID)
 	}
 	return asctl(g.Namespace, append([]string{"instance logs", g.ID}, flags...)...)

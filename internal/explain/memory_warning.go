@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -18,7 +18,7 @@ func ReservationWarning(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Confi
 		largest = max(largest, h.Allocatable().MemoryMiB)
 	}
 	if hosts := r.HostGroup(v.Template.Provider); hosts != nil {
-		for _, offer := range lifecycle.MarketOf(r, hosts, autoscaling.Never).Offers {
+		for _, offer := range admission.MarketOf(r, hosts, autoscaling.Never).Offers {
 			largest = max(largest, offer.Capacity.MemoryMiB)
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -28,7 +28,7 @@ func TestAReservationAboveEveryHostIsWarnedOf(t *testing.T) {
 		r := w.View().Reader
 		g := *w.Group("web")
 		g.MemoryReservationMiB = c.reservedMiB
-		got := ReservationWarning(r, &g, lifecycle.ConfigurationOf(r, &g))
+		got := ReservationWarning(r, &g, assess.ConfigurationOf(r, &g))
 		if !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%+v: got %q", c, got)
 		}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -13,7 +13,7 @@ import (
 func (e *Explanation) AddMissingKeys(r fsm.Reader, g *autoscaling.Group, statuses []autoscaling.RuleStatus,
 	missing func(string, autoscaling.Metric) []string,
 ) {
-	for reading := range lifecycle.Readings(r, g.UID) {
+	for reading := range assess.Readings(r, g.UID) {
 		seesLoad := false
 		if reading.Rule != nil {
 			s := reading.Rule.StatusIn(statuses)

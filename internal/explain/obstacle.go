@@ -7,8 +7,9 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/core/disruption"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/upkeep"
 )
 
@@ -23,7 +24,7 @@ func (t *explainer) obstacles() {
 	}
 	t.add(Next, t.describeWindow(), 0)
 	kept := upkeep.WhyKept(t.Reader, t.group, t.now)
-	var told lifecycle.ObstacleKind // one instance stands for all with that kind
+	var told assess.ObstacleKind // one instance stands for all with that kind
 	for _, id := range slices.Sorted(maps.Keys(kept)) {
 		o := kept[id]
 		if o.Is(told) {
@@ -47,13 +48,13 @@ func (t *explainer) describeWindow() string {
 	return "its maintenance window opens at " + formatTime(opening) + ", and replacements for age and by zoneRebalance wait for it"
 }
 
-func (t *explainer) hasSaid(o *lifecycle.Obstacle) bool {
+func (t *explainer) hasSaid(o *assess.Obstacle) bool {
 	why := strings.ToLower(o.Why.String())
 	says := func(s Statement) bool { return strings.Contains(strings.ToLower(s.Text), why) }
 	return slices.ContainsFunc(t.statements, says)
 }
 
-func (t *explainer) linksOfObstacle(o *lifecycle.Obstacle) []Link {
+func (t *explainer) linksOfObstacle(o *assess.Obstacle) []Link {
 	if o.Instance == "" {
 		return nil
 	}
@@ -61,19 +62,19 @@ func (t *explainer) linksOfObstacle(o *lifecycle.Obstacle) []Link {
 }
 
 // topicOf returns Problem unless the obstacle is part of ordinary work.
-func topicOf(o *lifecycle.Obstacle) Topic {
-	if o.Is(lifecycle.ByTurn | lifecycle.ByStart | lifecycle.ByReplacement | lifecycle.ComingRoom | lifecycle.ByMeasurement) {
+func topicOf(o *assess.Obstacle) Topic {
+	if o.Is(assess.ByTurn | assess.ByStart | assess.ByReplacement | assess.ComingRoom | assess.ByMeasurement) {
 		return Next
 	}
 	return Problem
 }
 
 // afterObstacle says what the service does about a group that the obstacle keeps short.
-func afterObstacle(o *lifecycle.Obstacle) string {
+func afterObstacle(o *assess.Obstacle) string {
 	switch {
-	case o.Is(lifecycle.Delays | lifecycle.ByCrashLoop | lifecycle.ByUnhealthyLoop):
+	case o.Is(assess.Delays | assess.ByCrashLoop | assess.ByUnhealthyLoop):
 		return "the service launches again at " + formatTime(o.Wake)
-	case o.Is(lifecycle.ByStart | lifecycle.ByTrialLaunch):
+	case o.Is(assess.ByStart | assess.ByTrialLaunch):
 		return "if the instance does not enter service within launch_timeout, the service launches another one"
 	case topicOf(o) == Next:
 		return "the service continues to launch instances"
@@ -97,7 +98,7 @@ func (t *explainer) isTooOld(i *autoscaling.Instance) bool {
 }
 
 // keptBy returns why an instance that is to be replaced stays, or nil. Few instances need the decision about all.
-func (t *explainer) keptBy(i *autoscaling.Instance) *lifecycle.Obstacle {
+func (t *explainer) keptBy(i *autoscaling.Instance) *assess.Obstacle {
 	h := t.Host(i.Provider, i.Host)
 	isDrained := h != nil && h.Drain != nil
 	switch {
@@ -120,7 +121,7 @@ func (t *explainer) replacement(i *autoscaling.Instance) {
 	}
 }
 
-func describeStay(o *lifecycle.Obstacle, why string) string {
+func describeStay(o *assess.Obstacle, why string) string {
 	if topicOf(o) == Next {
 		return "it is not replaced yet: " + why
 	}
@@ -128,9 +129,9 @@ func describeStay(o *lifecycle.Obstacle, why string) string {
 }
 
 // takesItsTurn reports whether the obstacle is only the pace of replacements that work.
-func (t *explainer) takesItsTurn(o *lifecycle.Obstacle) bool {
-	const ofCapacity = lifecycle.BySurge | lifecycle.ByQuota | lifecycle.ByFullHosts
-	isMoving := lifecycle.LaunchingCount(t.Counts(t.group.UID)) > 0 || lifecycle.FreesRoom(t.Reader, t.group)
+func (t *explainer) takesItsTurn(o *assess.Obstacle) bool {
+	const ofCapacity = assess.BySurge | assess.ByQuota | assess.ByFullHosts
+	isMoving := assess.LaunchingCount(t.Counts(t.group.UID)) > 0 || admission.FreesRoom(t.Reader, t.group)
 	awaitsOthers := o.Is(ofCapacity) && isMoving
 	isOrdinary := topicOf(o) == Next || awaitsOthers
 	return isOrdinary && t.group.LaunchFailures == 0

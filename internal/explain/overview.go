@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/upkeep"
 )
 
@@ -172,12 +172,12 @@ func (t *explainer) failingInstances() []Finding {
 // shortage returns what keeps the group below its desired capacity, unless a failure or a condition says so. What ends
 // by itself is a notice.
 func (t *explainer) shortage() []Finding {
-	const ofFailures = lifecycle.Delays | lifecycle.ByTrialLaunch | lifecycle.ByCrashLoop | lifecycle.ByUnhealthyLoop
+	const ofFailures = assess.Delays | assess.ByTrialLaunch | assess.ByCrashLoop | assess.ByUnhealthyLoop
 	o := upkeep.WhyShort(t.Reader, t.group, t.now)
-	if o == nil || o.Is(ofFailures|lifecycle.ByTurn|lifecycle.ByPause|lifecycle.ByProvider) {
+	if o == nil || o.Is(ofFailures|assess.ByTurn|assess.ByPause|assess.ByProvider) {
 		return nil
 	}
-	if o.Is(lifecycle.ByStart) {
+	if o.Is(assess.ByStart) {
 		i := t.Instance(t.group.UID, o.Instance)
 		isOrdinary := t.now.Sub(i.StateTime) < ordinaryStartTime
 		if isOrdinary || i.FailsCheck() {
@@ -187,9 +187,9 @@ func (t *explainer) shortage() []Finding {
 	if topicOf(o) == Next {
 		return []Finding{{Kind: kindWait, Severity: Notice, Problem: o.Why.String()}}
 	}
-	hasCondition := lifecycle.HasCondition(t.group, autoscaling.ConditionBelowDesired) ||
-		lifecycle.HasCondition(t.group, autoscaling.ConditionNoCapacity)
-	isKept := o.Instance != "" && !o.Is(lifecycle.ByPredecessor) // which is the finding UNHEALTHY_KEPT
+	hasCondition := assess.HasCondition(t.group, autoscaling.ConditionBelowDesired) ||
+		assess.HasCondition(t.group, autoscaling.ConditionNoCapacity)
+	isKept := o.Instance != "" && !o.Is(assess.ByPredecessor) // which is the finding UNHEALTHY_KEPT
 	if hasCondition || isKept {
 		return nil
 	}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 )
 
 // describeServing says how many instances serve, and how many start.
@@ -18,7 +18,7 @@ func (t *explainer) describeServing() string {
 	}
 	s := fmt.Sprintf("group %s has %s in service", g.ID, countOf(c.ByState[autoscaling.InService], "instance"))
 	parts := []string{s}
-	if n := lifecycle.LaunchingCount(c); n > 0 {
+	if n := assess.LaunchingCount(c); n > 0 {
 		parts = append(parts, fmt.Sprintf("%d starting", n))
 	}
 	if n := c.ByState[autoscaling.Standby]; n > 0 {

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/explain/readiness"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -31,7 +31,7 @@ func KeptDoubts(r fsm.Reader, g *autoscaling.Group) []Doubt {
 
 // describeNamedKept names the settings that the named version keeps, or returns "".
 func describeNamedKept(r fsm.Reader, g *autoscaling.Group) string {
-	named, _ := lifecycle.NamedVersion(r, g)
+	named, _ := assess.NamedVersion(r, g)
 	if named == nil {
 		return ""
 	}
@@ -45,7 +45,7 @@ func describeNamedKept(r fsm.Reader, g *autoscaling.Group) string {
 // describeGoneHost is for a version that the group launches after a rollback, and checks with a host name that it has
 // given up. Otherwise it returns "".
 func describeGoneHost(r fsm.Reader, g *autoscaling.Group) string {
-	v := lifecycle.ConfigurationOf(r, g)
+	v := assess.ConfigurationOf(r, g)
 	if v == nil || g.Refresh.Runs() {
 		return ""
 	}

@@ -5,8 +5,9 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/disruption"
-	"github.com/asctl/as/internal/core/lifecycle"
 )
 
 // KindRefreshRunning is the finding about a refresh that has not ended.
@@ -99,7 +100,7 @@ func refreshNext(g *autoscaling.Group) (next, command string) {
 func (f *finder) refresh(g *autoscaling.Group) {
 	name := autoscaling.GroupResource(g.Namespace, g.ID)
 	if g.Refresh.Is(autoscaling.RefreshRolledBack) || g.Refresh.Is(autoscaling.RefreshFailed) {
-		if id := lifecycle.ChangedSecret(f.Reader, g, g.Refresh.EndTime); id != "" {
+		if id := versions.ChangedSecret(f.Reader, g, g.Refresh.EndTime); id != "" {
 			f.add(Finding{
 				Kind: "SECRET_NOT_RESTORED", Severity: Warning, Resource: name, Group: name, Since: g.Refresh.EndTime,
 				Problem: "secret " + id + " has the value with which the refresh failed", Cause: g.Refresh.Cause.String(),
@@ -129,7 +130,7 @@ func (f *finder) leftByRollback(g *autoscaling.Group) {
 	if !g.Refresh.Is(autoscaling.RefreshRolledBack) || !g.Refresh.HoldsBack {
 		return
 	}
-	left := lifecycle.LeftByRollback(f.Reader, g)
+	left := versions.LeftByRollback(f.Reader, g)
 	rollback := asctl(g.Namespace, "group rollback", g.ID)
 	for _, i := range left[:min(len(left), maxListed)] {
 		found := Finding{
@@ -150,5 +151,5 @@ func (f *finder) leftByRollback(g *autoscaling.Group) {
 
 // refreshExplainsOutdated reports whether the group's outdated instances are being replaced, or are held back on purpose.
 func refreshExplainsOutdated(g *autoscaling.Group) bool {
-	return g.Refresh.Runs() || lifecycle.HasCondition(g, autoscaling.ConditionNotRolledOut)
+	return g.Refresh.Runs() || assess.HasCondition(g, autoscaling.ConditionNotRolledOut)
 }

@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/disruption"
-	"github.com/asctl/as/internal/core/lifecycle"
 )
 
 // maxNamedDeadlines bounds the instances with a deadline that the explanation of a group names.
@@ -25,9 +25,9 @@ func (t *explainer) removalDeadline(i *autoscaling.Instance) {
 func (t *explainer) describeDeadlineWait(i *autoscaling.Instance) string {
 	at := formatTime(i.RemovalDeadline().DrainTime)
 	switch {
-	case lifecycle.DrainsHost(i):
+	case assess.DrainsHost(i):
 		return fmt.Sprintf("the drain of host %s is forced at %s", i.ID, at)
-	case !lifecycle.IsStaying(i):
+	case !assess.IsStaying(i):
 		return ""
 	case !disruption.Decide(t.Reader, t.group, i, disruption.Request, t.now).MayGo():
 		return fmt.Sprintf("%s stays for the job that runs in it, until %s at the latest", i.ID, at)

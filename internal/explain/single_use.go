@@ -8,8 +8,9 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/core/disruption"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -26,7 +27,7 @@ func (f *finder) singleUse(g *autoscaling.Group) {
 		return
 	}
 	name := autoscaling.GroupResource(g.Namespace, g.ID)
-	if lifecycle.TakesNoTasks(g) && g.Desired > 0 {
+	if assess.TakesNoTasks(g) && g.Desired > 0 {
 		found := Finding{
 			Kind: KindTasksNotTaken, Severity: Warning, Resource: name, Group: name,
 			Problem: fmt.Sprintf("%d waves of instances of group %s in a row seem to have done no work", g.Uses().FutileWaves, g.ID),
@@ -37,7 +38,7 @@ func (f *finder) singleUse(g *autoscaling.Group) {
 		f.add(found)
 	}
 	f.formerQueue(g)
-	if v := lifecycle.ConfigurationOf(f.Reader, g); lifecycle.LacksLaunchLimit(f.Reader, &g.GroupSpec, v) {
+	if v := assess.ConfigurationOf(f.Reader, g); admission.LacksLaunchLimit(f.Reader, &g.GroupSpec, v) {
 		f.add(Finding{
 			Kind: KindLaunchLimitMissing, Severity: Warning, Resource: name, Group: name,
 			Problem: "single-use group " + g.ID + " has no maxLaunchesPerHour",
@@ -53,7 +54,7 @@ func (f *finder) formerQueue(g *autoscaling.Group) {
 	u := g.Uses()
 	hasChanged := u.MetricsTime != autoscaling.Never
 	isRecent := f.now.Sub(u.MetricsTime) < leastWait
-	named, _ := lifecycle.NamedVersion(f.Reader, g)
+	named, _ := assess.NamedVersion(f.Reader, g)
 	if !hasChanged || isRecent || u.IsIdle || named == nil {
 		return
 	}
@@ -121,7 +122,7 @@ func (t *explainer) singleUse() {
 	}
 	if g.SingleUse {
 		s := "each instance takes one task, and is replaced when it has finished"
-		if lifecycle.HasLoadRule(t.Reader, g.UID) {
+		if assess.HasLoadRule(t.Reader, g.UID) {
 			s = "each instance takes one task, and is replaced only if min_size or a newer sample asks for it"
 		}
 		if at := g.Uses().FinishTime; at != autoscaling.Never {
@@ -136,7 +137,7 @@ func (t *explainer) singleUse() {
 
 // SingleUseWarnings returns what a single-use group can cost with a version, which may be nil, and what hides broken machines.
 func SingleUseWarnings(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) (warnings []string) {
-	if !g.SingleUse || v == nil || !lifecycle.Rents(r, v.Template.Provider) {
+	if !g.SingleUse || v == nil || !assess.Rents(r, v.Template.Provider) {
 		return nil
 	}
 	if g.MinUptime == nil {
@@ -145,7 +146,7 @@ func SingleUseWarnings(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Config
 	if g.MaxLaunchesPerHour == 0 {
 		return append(warnings, "set maxLaunchesPerHour if provider "+v.Template.Provider+" bills for machines; it names no prices")
 	}
-	if !lifecycle.Bills(r, v.Template.Provider) {
+	if !admission.Bills(r, v.Template.Provider) {
 		return warnings
 	}
 	// Each machine is paid while it runs, and for at most one period more.

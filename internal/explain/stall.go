@@ -9,8 +9,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/disruption"
-	"github.com/asctl/as/internal/core/lifecycle"
 )
 
 // The findings about a change that is wanted and does not happen.
@@ -124,9 +124,9 @@ func (f *finder) remedyForWait(g *autoscaling.Group, why note.Note) remedy {
 		addHost := remedy{"add or repair a host, or make another group smaller", asctl("default", "host list")}
 		return cmp.Or(f.remedyForFinishing(g), addHost)
 	}
-	hosts := f.HostGroup(lifecycle.ProviderOf(f.Reader, g))
+	hosts := f.HostGroup(assess.ProviderOf(f.Reader, g))
 	awaitsHost := hosts != nil && mentions(why, note.HostIsComing(""))
-	if awaitsHost && lifecycle.HasCondition(hosts, autoscaling.ConditionProviderDown) {
+	if awaitsHost && assess.HasCondition(hosts, autoscaling.ConditionProviderDown) {
 		command := asctl(hosts.Namespace, "explain", "group", hosts.ID)
 		return remedy{"see `" + command + "` for why the provider cannot be reached", command}
 	}
@@ -149,7 +149,7 @@ func (f *finder) remedyForBound(g *autoscaling.Group) remedy {
 	if r := f.remedyForFinishing(g); r.command != "" || g.Exclusive {
 		return r
 	}
-	size := g.Max + max(1, g.Desired-lifecycle.StandingCapacity(f.Reader, g.UID))
+	size := g.Max + max(1, g.Desired-assess.StandingCapacity(f.Reader, g.UID))
 	return remedy{"a higher max_size makes room", raiseMaxCommand(g, size)}
 }
 

@@ -8,8 +8,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/disruption"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/upkeep"
 )
 
@@ -24,7 +24,7 @@ var shortageKinds = []string{
 
 // stalls adds what keeps the group from its size or its version. told are its other findings.
 func (f *finder) stalls(g *autoscaling.Group, told []Finding) {
-	if isGoing(g) || g.HostGroup != nil || lifecycle.HasCondition(g, autoscaling.ConditionRestored) {
+	if isGoing(g) || g.HostGroup != nil || assess.HasCondition(g, autoscaling.ConditionRestored) {
 		return
 	}
 	f.offerRollback(g, told)
@@ -49,7 +49,7 @@ func (f *finder) belowDesired(g *autoscaling.Group) {
 	}
 	since := f.launchingSince(g)
 	if since == autoscaling.Never {
-		if o.Is(lifecycle.ByTurn | lifecycle.ByStart | lifecycle.ByReplacement) {
+		if o.Is(assess.ByTurn | assess.ByStart | assess.ByReplacement) {
 			return
 		}
 		since = f.shortSince(g)
@@ -59,10 +59,10 @@ func (f *finder) belowDesired(g *autoscaling.Group) {
 		problem:  fmt.Sprintf("group %s stays below its desired capacity of %d", g.ID, g.Desired),
 		fallback: remedy{command: asctl(g.Namespace, "activity list", g.ID)},
 	}
-	if o.Is(lifecycle.ByStart) {
+	if o.Is(assess.ByStart) {
 		s.problem += ", because a launch does not end"
 	}
-	if o.Is(lifecycle.ByRemovals) {
+	if o.Is(assess.ByRemovals) {
 		s.fallback = cmp.Or(f.remedyForBound(g), s.fallback)
 	}
 	f.addStall(g, s)
@@ -112,7 +112,7 @@ func (f *finder) shortSince(g *autoscaling.Group) autoscaling.Time {
 
 // aboveDesired adds the surplus of a paused group. That of an active one is the condition ABOVE_DESIRED.
 func (f *finder) aboveDesired(g *autoscaling.Group) {
-	if g.State == autoscaling.GroupPaused && lifecycle.StandingCapacity(f.Reader, g.UID) > g.Desired {
+	if g.State == autoscaling.GroupPaused && assess.StandingCapacity(f.Reader, g.UID) > g.Desired {
 		f.addStall(g, stall{
 			kind: KindScaleInHeld, since: max(g.CreateTime, f.lastMove(g).StartTime), why: note.GroupPaused(g.ID),
 			problem: fmt.Sprintf("group %s stays above its desired capacity of %d", g.ID, g.Desired),
@@ -134,7 +134,7 @@ func (f *finder) heldRefresh(g *autoscaling.Group) {
 	launch := autoscaling.InstanceID(firstValue(r.Progress, note.RefreshWaitsForLaunch("", "")))
 	if i := f.Instance(g.UID, launch); i != nil && f.now.Sub(i.CreateTime) >= stallPatience {
 		s.problem += ", because a launch does not end"
-	} else if i != nil && lifecycle.EndsPredecessor(i) {
+	} else if i != nil && assess.EndsPredecessor(i) {
 		return // a wave has just started
 	}
 	if mentions(r.Progress, note.RefreshWaitsForDesired(), note.RefreshWaitsForSource("")) {
@@ -151,7 +151,7 @@ func (f *finder) withdrawn(g *autoscaling.Group) {
 		return
 	}
 	for i := range f.Instances(g.UID) {
-		if i.WithdrawTime() == autoscaling.Never || !lifecycle.IsStaying(i) {
+		if i.WithdrawTime() == autoscaling.Never || !assess.IsStaying(i) {
 			continue
 		}
 		v := disruption.Decide(f.Reader, g, i, disruption.Rollback, f.now)
@@ -172,7 +172,7 @@ func (f *finder) offerRollback(g *autoscaling.Group, told []Finding) {
 	if len(told) == 0 || !r.Is(autoscaling.RefreshSuccessful) || r.Replaced > 0 || r.Source.Digest == r.Target.Digest {
 		return
 	}
-	if v := lifecycle.ConfigurationOf(f.Reader, g); v == nil || v.Digest != r.Target.Digest || f.hasSteadyInstance(g) {
+	if v := assess.ConfigurationOf(f.Reader, g); v == nil || v.Digest != r.Target.Digest || f.hasSteadyInstance(g) {
 		return
 	}
 	offer := fmt.Sprintf("Version %s was deployed while no instance served, so it was not tried; `%s` returns to %s.",

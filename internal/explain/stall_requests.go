@@ -7,8 +7,8 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/scaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 )
 
 // maxRecent bounds the activities that a finding reads: alerts ask for those of all groups again and again.
@@ -44,7 +44,7 @@ func (f *finder) heldRequests(g *autoscaling.Group, statuses []autoscaling.RuleS
 			floor = max(floor, s.Capacity)
 		}
 	}
-	f.heldRules(g, statuses, min(max(floor, lifecycle.RuleMin(g)), g.Max))
+	f.heldRules(g, statuses, min(max(floor, assess.RuleMin(g)), g.Max))
 	for a := range f.AlarmTasks(g.UID) {
 		if a.Disabled || a.State != autoscaling.AlarmAlarm || !f.couldMove(g, a) {
 			continue
@@ -163,9 +163,9 @@ func (f *finder) stillRefuses(g *autoscaling.Group, a *autoscaling.Activity) boo
 	case autoscaling.GroupIsPaused:
 		return g.State == autoscaling.GroupPaused
 	case autoscaling.ProcessSuspended:
-		return lifecycle.Suspends(g, autoscaling.Process(firstValue(a.Message, note.ProcessHeld("", ""))))
+		return assess.Suspends(g, autoscaling.Process(firstValue(a.Message, note.ProcessHeld("", ""))))
 	case autoscaling.ActivityRunning:
-		return lifecycle.HasRunningActivity(f.Reader, g.UID)
+		return assess.HasRunningActivity(f.Reader, g.UID)
 	case autoscaling.Cooldown:
 		if mentions(a.Message, note.CoolsDown("", "")) {
 			return f.now < g.CooldownUntil

@@ -8,8 +8,8 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/scaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 )
 
 // The findings about the last run of a scheduled task.
@@ -168,7 +168,7 @@ func (f *finder) leftOver(g *autoscaling.Group) {
 	case raiser != nil && !f.isKeptByRule(g):
 		s.why = note.Text("scheduled task " + raiser.ID + " raised min_size, and a lower min_size does not lower the desired capacity")
 		s.fallback.advice = "let the task that lowers `minSize` set `desiredCapacity` too, or use a window rule in place of both"
-	case !lifecycle.HasActiveRule(f.Reader, g.UID) && control.WindowCapacity(f.Reader, g, maxRecent) > 0:
+	case !assess.HasActiveRule(f.Reader, g.UID) && control.WindowCapacity(f.Reader, g, maxRecent) > 0:
 		s.why = note.Text("a window rule raised the desired capacity, and no longer acts")
 		s.fallback.advice = "set the size yourself"
 	default:

@@ -7,8 +7,9 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/core/disruption"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/upkeep"
 )
 
@@ -155,15 +156,15 @@ func (t *explainer) hostProblem(i *autoscaling.Instance) {
 	h := t.Host(i.Provider, i.Host)
 	switch {
 	case h == nil:
-	case lifecycle.WaitsForFence(t.Reader, h, i) && t.group.FailsOver():
+	case storage.WaitsForFence(t.Reader, h, i) && t.group.FailsOver():
 		t.add(Problem, fmt.Sprintf("its host is lost, and its group %s: it stays until 'asctl host lost %s/%s --fenced'",
-			lifecycle.WhyTwoMightHarm(t.Reader, i).String(), h.Provider, h.ID), h.LostSince)
-	case lifecycle.WaitsForFence(t.Reader, h, i):
+			storage.WhyTwoMightHarm(t.Reader, i).String(), h.Provider, h.ID), h.LostSince)
+	case storage.WaitsForFence(t.Reader, h, i):
 		t.add(Problem, fmt.Sprintf("its host is lost; replace_unknown is off, so that it stays until 'asctl host lost %s/%s --fenced'",
 			h.Provider, h.ID), h.LostSince)
-	case lifecycle.NeedsConfirmation(t.Reader, h, i) && lifecycle.WhyTwoMightHarm(t.Reader, i) != "":
+	case storage.NeedsConfirmation(t.Reader, h, i) && storage.WhyTwoMightHarm(t.Reader, i) != "":
 		t.add(Problem, fmt.Sprintf("no health check confirms the loss of its host, and its group %s: it stays until "+
-			"'asctl host lost %s/%s'", lifecycle.WhyTwoMightHarm(t.Reader, i).String(), h.Provider, h.ID), h.LostSince)
+			"'asctl host lost %s/%s'", storage.WhyTwoMightHarm(t.Reader, i).String(), h.Provider, h.ID), h.LostSince)
 	case h.IsSilent():
 		t.add(Problem, withReason("its host does not show what its machine does", h.Problem.String()), h.UnreachableSince)
 	case h.Missing:
@@ -201,7 +202,7 @@ func (t *explainer) next(i *autoscaling.Instance) {
 				w.Hook, formatTime(w.Deadline), w.DefaultResult), w.Deadline, t.hookLink(w.Hook))
 		}
 	}
-	if deadline := lifecycle.DeadlineOf(t.group, i); t.now < deadline && row.Deadline != "" && i.Step != autoscaling.StepHooks {
+	if deadline := assess.DeadlineOf(t.group, i); t.now < deadline && row.Deadline != "" && i.Step != autoscaling.StepHooks {
 		t.add(Next, fmt.Sprintf("its deadline is %s (%s)", formatTime(deadline), row.Deadline), deadline)
 	}
 	t.requestableExits(row)

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 )
 
 // toldByGroup are the kinds of findings, besides conditions, for which Group has statements of its own.
@@ -23,7 +23,7 @@ func (e *Explanation) AddFindings(g *autoscaling.Group, findings []Finding) {
 	var problems []Statement
 	told := slices.Clone(toldByGroup)
 	for _, f := range (&finder{found: findings}).sorted() {
-		isCondition := lifecycle.HasCondition(g, autoscaling.ConditionType(f.Kind))
+		isCondition := assess.HasCondition(g, autoscaling.ConditionType(f.Kind))
 		isMinor := f.Severity == Notice && f.Kind != KindRequestsQueued && f.Kind != KindInstancesIdle && !isAboutHold(f)
 		if isMinor || isCondition || slices.Contains(told, f.Kind) {
 			continue

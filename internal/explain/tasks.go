@@ -5,7 +5,8 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -34,9 +35,9 @@ func TaskObstacle(r fsm.Reader, g *autoscaling.Group, t *autoscaling.ScheduledTa
 
 // excludesScheduledJobs reports whether a job can run neither beside the group's instance nor in it, as in a container.
 func excludesScheduledJobs(r fsm.Reader, g *autoscaling.Group) bool {
-	v, _ := lifecycle.NamedVersion(r, g)
+	v, _ := assess.NamedVersion(r, g)
 	runsInContainer := v != nil && v.Template.Image != ""
-	return g.Exclusive && !runsInContainer && !lifecycle.RunsJobsBeside(r, g)
+	return g.Exclusive && !runsInContainer && !storage.RunsJobsBeside(r, g)
 }
 
 // reach is how far a group's rules and tasks can move its sizes.

@@ -2,7 +2,8 @@ package explain
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -12,13 +13,13 @@ func UsersOf(r fsm.Reader, g *autoscaling.Group) (users []*autoscaling.Group) {
 	if !isBackingService(r, g) {
 		return nil
 	}
-	version := lifecycle.ConfigurationOf(r, g)
-	hasData := len(lifecycle.VolumeHomes(r, g, version)) > 0
+	version := assess.ConfigurationOf(r, g)
+	hasData := len(storage.VolumeHomes(r, g, version)) > 0
 	isDatabase := g.MaxConnections > 0
 	for other := range r.Groups(g.Namespace) {
 		var uses bool
 		switch {
-		case other.Max == 0, other.IsTask(), haveOneImage(version, lifecycle.ConfigurationOf(r, other)):
+		case other.Max == 0, other.IsTask(), haveOneImage(version, assess.ConfigurationOf(r, other)):
 		case takesTasks(other):
 			uses = other.DependsOn(g.ID) || hasData // many files lack depends_on
 		default:

@@ -9,7 +9,9 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/volumes"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -45,9 +47,9 @@ func VolumeWarnings(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configura
 		}
 	}
 	for _, name := range g.FollowedVolumes(v) {
-		state := lifecycle.VolumeState(r, r.VolumeHome(v.Template.Provider, name))
+		state := admission.VolumeState(r, r.VolumeHome(v.Template.Provider, name))
 		isNew := state == volumes.Unrecorded || state == volumes.Reserved
-		if doubt := lifecycle.DoubtOfNewVolume(r, v.Template.Provider); isNew && doubt != nil {
+		if doubt := storage.DoubtOfNewVolume(r, v.Template.Provider); isNew && doubt != nil {
 			warnings = append(warnings, fmt.Sprintf("host %s does not respond: if it has volume %s, group %s may start "+
 				"with an empty one", strings.Join(doubt.Hosts, " or "), name, g.ID))
 		}
@@ -68,13 +70,13 @@ func writtenWithoutMount(r fsm.Reader, changed *autoscaling.Group) (homes []*aut
 	}
 	hasNotServed := func(i *autoscaling.Instance) bool { return !i.Served }
 	writers := slices.DeleteFunc(slices.Collect(r.Instances(g.UID)), hasNotServed)
-	if last := lifecycle.LastServed(r, g); last != nil {
+	if last := storage.LastServed(r, g); last != nil {
 		writers = append(writers, last)
 	}
 	for _, i := range writers {
 		for _, name := range r.ConfigurationVersion(i.Configuration, i.Version).WritableVolumes() {
 			home := r.VolumeHome(i.Provider, name)
-			if !lifecycle.VolumeState(r, home).HasData() {
+			if !admission.VolumeState(r, home).HasData() {
 				continue
 			}
 			hasMount := home.Mount.Namespace == g.Namespace && home.Mount.Group == g.ID && !home.Left
@@ -89,7 +91,7 @@ func writtenWithoutMount(r fsm.Reader, changed *autoscaling.Group) (homes []*aut
 // splitVolumes returns where two volumes of the version are, if their hosts differ, and the command that joins them.
 func splitVolumes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) (where, move string) {
 	var first *autoscaling.VolumeHome
-	for _, volume := range lifecycle.FollowedVolumes(r, g, v, "") {
+	for _, volume := range storage.FollowedVolumes(r, g, v, "") {
 		home := volume.Home
 		switch {
 		case volume.State != volumes.Bound:
@@ -117,9 +119,9 @@ func DrainWarnings(r fsm.Reader, g *autoscaling.Group, provider, host string) (w
 		}
 		return []string{fmt.Sprintf("group %s stays: %s", g.ID, why)}
 	}
-	v := lifecycle.ConfigurationOf(r, g)
-	for _, home := range lifecycle.VolumeHomes(r, g, v) {
-		if home.Provider == provider && home.Host == host && lifecycle.VolumeState(r, home).HasData() {
+	v := assess.ConfigurationOf(r, g)
+	for _, home := range storage.VolumeHomes(r, g, v) {
+		if home.Provider == provider && home.Host == host && admission.VolumeState(r, home).HasData() {
 			warnings = append(warnings,
 				fmt.Sprintf("group %s moves without the data of volume %s, which stays behind", g.ID, home.Name))
 		}

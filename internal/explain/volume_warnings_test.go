@@ -6,7 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -16,7 +16,7 @@ func TestAGroupWithVolumesOnTwoHostsIsAdvisedToMoveOne(t *testing.T) {
 	st := withOutdatedInstance(t, webGroup())
 	st.do(t, func(tx *fsm.Tx) {
 		tx.PutGroup(g)
-		v := *lifecycle.ConfigurationOf(tx.Reader, g)
+		v := *assess.ConfigurationOf(tx.Reader, g)
 		v.Template.Provider = "sim"
 		v.Template.ProviderConfig = []byte(`{"volumes": ["db:/db"]}`)
 		tx.PutConfigurationVersion(&v)

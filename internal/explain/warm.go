@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 )
 
 // describeWarm describes the part that the instance has in the warm pool, or returns "".
@@ -23,9 +23,9 @@ func describeWarm(i *autoscaling.Instance) string {
 
 func wordsWarmPoolShort(reason string) conditionWords {
 	switch reason {
-	case lifecycle.ReasonModeLacking:
+	case assess.ReasonModeLacking:
 		return conditionWords{Warning, "the pool stays empty until it has a mode of the provider; the group launches as without it", ""}
-	case lifecycle.ReasonReadinessUnknown:
+	case assess.ReasonReadinessUnknown:
 		return conditionWords{Warning, "the pool is not filled until the group has one of these", ""}
 	case "LAUNCHES_FAIL":
 		return conditionWords{Warning, "one instance at a time is launched for the pool, after a growing pause", "activity list GROUP"}

@@ -12,8 +12,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc"
 	"github.com/asctl/as/internal/rpc/rpctest"
@@ -67,7 +67,7 @@ func newHostTenants(t *testing.T) (w *tenants, instance *autoscaling.Instance) {
 		g.Refresh = &autoscaling.RefreshStatus{ID: 1, State: autoscaling.RefreshSuccessful, Source: source, EndTime: tx.Now()}
 		tx.PutGroup(&g)
 		for instance = range tx.Instances(g.UID) {
-			tx.PutHost(lifecycle.FutureHost(tx.Reader, instance))
+			tx.PutHost(admission.FutureHost(tx.Reader, instance))
 		}
 		return nil
 	})

@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/types/known/fieldmaskpb"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/providers/metricsource/redis"
 	"github.com/asctl/as/internal/rpc/rpctest"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -167,10 +167,10 @@ func TestMetricSourcesOverREST(t *testing.T) {
 }
 
 // nodesWithRedis have the source "queues" in their settings.
-type nodesWithRedis struct{ lifecycle.Platform }
+type nodesWithRedis struct{ assess.Platform }
 
-func (nodesWithRedis) MetricSource(name string) lifecycle.MetricSource {
-	return lifecycle.MetricSource{Exists: name == "queues", TakesQueries: true, CheckQuery: func(string) error { return nil }}
+func (nodesWithRedis) MetricSource(name string) assess.MetricSource {
+	return assess.MetricSource{Exists: name == "queues", TakesQueries: true, CheckQuery: func(string) error { return nil }}
 }
 
 func TestAMetricSourceOfTheNodesKeepsItsName(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/metrics"
 )
@@ -19,7 +19,7 @@ func (a *alarms) sampleSizes() {
 	view := a.t.State.View()
 	for g, alarm := range plan.EnabledAlarms(view.Reader, a.reading(autoscaling.MetricSourceGroup)) {
 		for input := range alarm.Metric.Reads() {
-			owner := lifecycle.InputGroup(view.Reader, g, input)
+			owner := assess.InputGroup(view.Reader, g, input)
 			if !input.IsSize() || owner == nil || isTaken[series{owner.UID, input.Name}] {
 				continue
 			}

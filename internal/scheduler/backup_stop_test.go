@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest"
 	"github.com/asctl/as/internal/core/lifecycle"
@@ -121,7 +122,7 @@ func TestAnOutdatedInstanceIsDrainedForItsStopAndComesBack(t *testing.T) {
 		was := s.instance()
 		s.backUp()
 		s.eventually(time.Minute, "it is being stopped", func() bool { return s.instance().Step == autoscaling.StepPark })
-		if lifecycle.IsBehindBalancer(s.instance()) {
+		if assess.IsBehindBalancer(s.instance()) {
 			t.Error("it is stopped in its pool")
 		}
 		s.served(time.Minute)

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/metrics"
@@ -289,7 +289,7 @@ func TestBusyInstanceDelaysTheStopOfABackup(t *testing.T) {
 }
 
 func TestATaskThatBeginsWithTheStopOfABackupMayFinish(t *testing.T) {
-	for task, want := range map[time.Duration]int{3 * time.Minute: 1, lifecycle.MaxBackupStop + time.Minute: 0} {
+	for task, want := range map[time.Duration]int{3 * time.Minute: 1, assess.MaxBackupStop + time.Minute: 0} {
 		withSaving(t, func(c *savingCloud) { c.ignoresSignal = true }, func(t *testing.T, s *saving) {
 			s.editGroup(checkedByMetric)
 			s.answer(0, 5*time.Second)

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/metrics"
@@ -229,7 +229,7 @@ func TestBusyInstancesOutlastAScaleInUntilMaxBusyTime(t *testing.T) {
 		w.after(2*time.Minute, 1, 1, 0)
 		w.otherNodeLeads()
 		w.after(18*time.Minute, 1, 1, 0)
-		if lifecycle.HasCondition(w.View().Group(w.uid), autoscaling.ConditionInstanceOverdue) {
+		if assess.HasCondition(w.View().Group(w.uid), autoscaling.ConditionInstanceOverdue) {
 			t.Error("a finishing instance is overdue")
 		}
 		w.after(2*time.Minute, 1, 0, 1)
@@ -249,7 +249,7 @@ func TestFinishingInstanceGainsTimeButLosesNone(t *testing.T) {
 		}
 		w.otherNodeLeads()
 		w.after(160*time.Minute, 1, 1, 0)
-		if lifecycle.HasCondition(w.View().Group(w.uid), autoscaling.ConditionInstanceOverdue) {
+		if assess.HasCondition(w.View().Group(w.uid), autoscaling.ConditionInstanceOverdue) {
 			t.Error("a finishing instance is overdue")
 		}
 		w.after(10*time.Minute, 1, 0, 1)

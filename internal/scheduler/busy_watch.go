@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/disruption"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
@@ -24,7 +24,7 @@ const (
 
 // note remembers whether the group's workers are watched. It is called when the group has changed.
 func (b *busyChecks) note(v fsm.View, group autoscaling.UID) {
-	isWatched := lifecycle.WatchesWorkers(v.Reader, v.Group(group))
+	isWatched := assess.WatchesWorkers(v.Reader, v.Group(group))
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if _, was := b.busyTimes[group]; !isWatched {

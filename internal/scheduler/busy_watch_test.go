@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 )
 
 // loadFor has the source report the load.
@@ -36,7 +36,7 @@ func (w *taskGroup) wantChecks(least, most int) {
 func (w *taskGroup) answered() *autoscaling.AnsweredCheck {
 	r := w.View().Reader
 	g := r.Group(w.uid)
-	return g.Answered(g.CheckIDOf(lifecycle.ConfigurationOf(r, g)))
+	return g.Answered(g.CheckIDOf(assess.ConfigurationOf(r, g)))
 }
 
 func keepsSize(s *autoscaling.GroupSpec) { s.Min = s.Max }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/core/upkeep"
@@ -53,10 +53,10 @@ func (t *term) checkGroups(ctx context.Context) {
 				found = append(found, note.ListProblem(l.Provider, l.List, p))
 			}
 		}
-		if v := lifecycle.ConfigurationOf(view.Reader, g); v != nil {
+		if v := assess.ConfigurationOf(view.Reader, g); v != nil {
 			found = append(found, t.preparer.problems(g, v)...)
 		}
-		if len(found) > 0 || lifecycle.HasCondition(g, autoscaling.ConditionDependencyMissing) {
+		if len(found) > 0 || assess.HasCondition(g, autoscaling.ConditionDependencyMissing) {
 			message := note.Note("")
 			if len(found) > 0 {
 				message = note.All(found...)

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/providers"
 )
@@ -94,7 +94,7 @@ func (f *commandFollower) call(ctx context.Context, c plan.Command) (id string, 
 	default:
 		status, err = runner.InspectCommand(ctx, spec)
 	}
-	if status.State == providers.CommandRunning && !lifecycle.IsStaying(c.Job) {
+	if status.State == providers.CommandRunning && !assess.IsStaying(c.Job) {
 		f.signal(ctx, runner, c)
 	}
 	masker := f.t.masker()

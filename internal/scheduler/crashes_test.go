@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/sys/bubble"
@@ -46,7 +46,7 @@ func TestMachinesThatEndAtOnceAreNotReplacedForEverAtOnce(t *testing.T) {
 			time.Sleep(time.Second)
 			synctest.Wait()
 			f.crash(g)
-			if lifecycle.HasCondition(f.View().Group(g), autoscaling.ConditionBelowDesired) {
+			if assess.HasCondition(f.View().Group(g), autoscaling.ConditionBelowDesired) {
 				said++
 			}
 		}

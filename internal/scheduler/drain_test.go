@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/sys/bubble"
@@ -118,7 +118,7 @@ func TestDrainIsBlockedIfItsDeadlinePassesWithoutForce(t *testing.T) {
 		}
 		protect(true)
 		f.drain("h1", func(r *control.DrainHostRequest) { r.Deadline = f.Now().Add(time.Hour) })
-		conditions := func() string { return fmt.Sprint(lifecycle.HostConditions(f.View().Reader, f.hostIs("h1"))) }
+		conditions := func() string { return fmt.Sprint(admission.HostConditions(f.View().Reader, f.hostIs("h1"))) }
 		time.Sleep(59 * time.Minute)
 		if is := conditions(); is != "[]" {
 			t.Errorf("before the deadline: %s", is)

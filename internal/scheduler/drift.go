@@ -5,7 +5,7 @@ import (
 	"sync"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
@@ -65,7 +65,7 @@ func (t *term) reconcile(group autoscaling.UID) {
 	if g == nil {
 		return
 	}
-	provider := lifecycle.ProviderOf(v.Reader, g)
+	provider := assess.ProviderOf(v.Reader, g)
 	t.post(func(ctx context.Context) {
 		for _, s := range t.sets {
 			if _, has := s.shares[group]; has {

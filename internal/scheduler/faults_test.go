@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
@@ -37,7 +37,7 @@ func TestEveryMachineBornBrokenForAnHourStaysInBoundsAndRecovers(t *testing.T) {
 		if bound := 8 + int(f.View().Group(g).SurgeAt(8)); most > bound {
 			t.Errorf("%d machines at once, the bound is %d", most, bound)
 		}
-		if !lifecycle.HasCondition(f.View().Group(g), autoscaling.ConditionLaunchSuspended) {
+		if !assess.HasCondition(f.View().Group(g), autoscaling.ConditionLaunchSuspended) {
 			t.Errorf("the group does not say why it has nothing\n%s", f.dump())
 		}
 		cloud.BornBroken(false)
@@ -94,7 +94,7 @@ func TestUnreachableProviderReplacesNothingAndGoesOnAfterwards(t *testing.T) {
 		f.eventually(10*time.Second, "in service", func() bool { return f.inState(g, autoscaling.InService) == 2 })
 		time.Sleep(15 * time.Second)
 		cloud.Outage(true)
-		f.eventually(20*time.Second, "the condition", func() bool { return lifecycle.HasCondition(f.View().Group(g), autoscaling.ConditionProviderDown) })
+		f.eventually(20*time.Second, "the condition", func() bool { return assess.HasCondition(f.View().Group(g), autoscaling.ConditionProviderDown) })
 		time.Sleep(5 * time.Minute)
 		synctest.Wait()
 		if f.inState(g, autoscaling.InService) != 2 {
@@ -103,7 +103,7 @@ func TestUnreachableProviderReplacesNothingAndGoesOnAfterwards(t *testing.T) {
 		cloud.Outage(false)
 		f.setDesired("web", 4)
 		f.eventually(2*time.Minute, "it goes on", func() bool {
-			return f.inState(g, autoscaling.InService) == 4 && !lifecycle.HasCondition(f.View().Group(g), autoscaling.ConditionProviderDown)
+			return f.inState(g, autoscaling.InService) == 4 && !assess.HasCondition(f.View().Group(g), autoscaling.ConditionProviderDown)
 		})
 	})
 }
@@ -123,7 +123,7 @@ func TestGroupThatLeavesAnUnreachableProviderGoesOn(t *testing.T) {
 		f.lead()
 		defer f.resign()
 		f.eventually(10*time.Second, "in service", func() bool { return f.inState(g, autoscaling.InService) == 2 })
-		if lifecycle.HasCondition(f.View().Group(g), autoscaling.ConditionProviderDown) {
+		if assess.HasCondition(f.View().Group(g), autoscaling.ConditionProviderDown) {
 			t.Error("the condition is about a provider that the group does not use")
 		}
 	})

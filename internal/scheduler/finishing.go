@@ -5,8 +5,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/disruption"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
@@ -58,7 +58,7 @@ func (b *busyChecks) repeatSignal(ctx context.Context, group autoscaling.UID, id
 func (l *lane) kill(ctx context.Context, i *autoscaling.Instance) (providers.Machine, error) {
 	signaller, ok := l.compute.(providers.Signaller)
 	if !ok {
-		return providers.StopMachine(ctx, l.compute, l.t.fence, i.Host, string(i.ID), lifecycle.StopTimeout(i))
+		return providers.StopMachine(ctx, l.compute, l.t.fence, i.Host, string(i.ID), assess.StopTimeout(i))
 	}
 	killed, err := signaller.Kill(ctx, l.t.fence, i.Host, string(i.ID))
 	return providers.Machine{Killed: killed}, err

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers/compute/sim"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
@@ -42,14 +42,14 @@ func TestForgottenMachinesOfALostStoreAreReplaced(t *testing.T) {
 		}
 		f.scheduler.Compute["sim"] = other
 		f.lead()
-		f.eventually(5*time.Second, "the condition", func() bool { return lifecycle.HasCondition(f.View().Group(g), autoscaling.ConditionProviderDown) })
+		f.eventually(5*time.Second, "the condition", func() bool { return assess.HasCondition(f.View().Group(g), autoscaling.ConditionProviderDown) })
 		if n := f.forgetMachines(); n.Instances != 3 || !n.Configured {
 			t.Errorf("forgotten: %+v", n)
 		}
 		f.eventually(3*time.Minute, "three others in service", func() bool {
 			listing, err := other.List(t.Context(), "", string(f.View().Cluster().ID))
 			return err == nil && len(listing.Machines) == 3 && f.inState(g, autoscaling.InService) == 3 &&
-				!lifecycle.HasCondition(f.View().Group(g), autoscaling.ConditionProviderDown)
+				!assess.HasCondition(f.View().Group(g), autoscaling.ConditionProviderDown)
 		})
 		for _, id := range f.lists.members("db") {
 			for _, gone := range before {

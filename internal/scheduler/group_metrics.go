@@ -4,7 +4,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -40,7 +40,7 @@ func newGroupMetrics(s *Scheduler) *groupMetrics {
 			gauge("in_service", "Instances that serve.",
 				func(_ *autoscaling.Group, c fsm.Counts) int32 { return c.ByState[autoscaling.InService] }),
 			gauge("pending", "Instances that are being launched.",
-				func(_ *autoscaling.Group, c fsm.Counts) int32 { return lifecycle.LaunchingCount(c) }),
+				func(_ *autoscaling.Group, c fsm.Counts) int32 { return assess.LaunchingCount(c) }),
 			gauge("unhealthy", "Instances that exist and are unhealthy.",
 				func(_ *autoscaling.Group, c fsm.Counts) int32 { return c.Unhealthy }),
 		},

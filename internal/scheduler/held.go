@@ -10,7 +10,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/text"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
@@ -59,7 +59,7 @@ func (s *Scheduler) listAll(ctx context.Context, held fsm.View) upkeep.Listed {
 	defer cancel()
 	all := upkeep.Listed{
 		Incarnation: held.Cluster().Incarnation,
-		Machines:    map[autoscaling.InstanceID]lifecycle.ListedMachine{}, Complete: map[upkeep.ListedHost]bool{},
+		Machines:    map[autoscaling.InstanceID]assess.ListedMachine{}, Complete: map[upkeep.ListedHost]bool{},
 	}
 	var mu sync.Mutex
 	add := func(at upkeep.ListedHost, machines []providers.Machine, err error) {

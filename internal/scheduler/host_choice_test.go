@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim"
@@ -115,7 +115,7 @@ func TestHostThatShrinksKeepsItsInstancesAndGetsNoMore(t *testing.T) {
 		f.eventually(time.Minute, "six in service", func() bool { return f.inState(g, autoscaling.InService) == 6 })
 		f.updateHost("h1", autoscaling.HostSettings{Reserved: autoscaling.Reserved{MemoryMiB: 1500}})
 		f.updateHost("h2", autoscaling.HostSettings{Overcommit: autoscaling.Overcommit{Memory: 1.4}})
-		if c := lifecycle.HostConditions(f.View().Reader, f.hostIs("h1")); len(c) != 1 || c[0].Type != autoscaling.HostOvercommitted {
+		if c := admission.HostConditions(f.View().Reader, f.hostIs("h1")); len(c) != 1 || c[0].Type != autoscaling.HostOvercommitted {
 			t.Errorf("%+v", c)
 		}
 		f.setDesired("web", 9)

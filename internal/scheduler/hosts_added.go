@@ -3,6 +3,7 @@ package scheduler
 import (
 	"context"
 
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
@@ -21,7 +22,7 @@ func (o *observer) recordTakesHosts(ctx context.Context) {
 func (o *observer) removeHosts() {
 	v := o.t.State.View()
 	for h := range v.Hosts(o.provider) {
-		if lifecycle.HostRemovalDue(v.Reader, h) && !o.t.names.hasRelays(h.Provider, h.ID) && !o.t.ports.hasTable(h) {
+		if admission.HostRemovalDue(v.Reader, h) && !o.t.names.hasRelays(h.Provider, h.ID) && !o.t.ports.hasTable(h) {
 			o.t.reporter.report(fact{apply: func(tx *fsm.Tx) { lifecycle.FinishHostRemoval(tx, h.Provider, h.ID) }})
 		}
 	}

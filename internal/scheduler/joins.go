@@ -10,7 +10,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/text"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
@@ -46,7 +46,7 @@ func (o *observer) joinHosts(ctx context.Context) {
 		return
 	}
 	for i := range v.Instances(g.UID) {
-		if _, busy := o.joining.Load(i.ID); !busy && lifecycle.AwaitsJoin(g, i) {
+		if _, busy := o.joining.Load(i.ID); !busy && assess.AwaitsJoin(g, i) {
 			o.joining.Store(i.ID, true)
 			o.t.calls.Go(func() { o.t.joinHost(ctx, g.UID, i.ID); o.joining.Delete(i.ID) })
 		}
@@ -58,7 +58,7 @@ func (t *term) joinHost(ctx context.Context, group autoscaling.UID, id autoscali
 	for interval := minJoinInterval; ctx.Err() == nil; interval = min(2*interval, maxJoinInterval) {
 		v, began := t.State.View(), time.Now()
 		g, i := v.Group(group), v.Instance(group, id)
-		if i == nil || !lifecycle.AwaitsJoin(g, i) {
+		if i == nil || !assess.AwaitsJoin(g, i) {
 			return
 		}
 		h, _, err := t.tryJoin(ctx, g, providers.Machine{Instance: string(id), Addresses: i.Addresses})

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
@@ -74,7 +74,7 @@ func neededImages(r fsm.Reader, provider string) []string {
 		addTag(r.ConfigurationVersion(c.UID, c.Latest))
 	}
 	for g := range r.LiveGroups() {
-		for _, v := range lifecycle.RetainedVersions(r, g) {
+		for _, v := range versions.RetainedVersions(r, g) {
 			addTag(v)
 			if v.Template.Provider == provider {
 				for _, digest := range pinnedDigests(g, v) {

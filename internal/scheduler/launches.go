@@ -6,7 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
@@ -55,7 +55,7 @@ func (l *lane) launch(ctx context.Context, v fsm.View, effects []plan.Machine) {
 			continue
 		}
 		l.recordNameUse(m, &spec)
-		spec.TakenPorts = lifecycle.TakenPorts(v.Reader, m.Instance)
+		spec.TakenPorts = assess.TakenPorts(v.Reader, m.Instance)
 		making, specs = append(making, m), append(specs, spec)
 	}
 	if len(making) == 0 {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/core/upkeep"
 )
@@ -144,7 +144,7 @@ func (t *term) survey() {
 	for record := range view.Groups("") {
 		g := t.group(record.UID)
 		t.gather(g, plan.Shares(view.Reader, g.uid))
-		if !g.degraded && lifecycle.HasCondition(record, autoscaling.ConditionDegraded) {
+		if !g.degraded && assess.HasCondition(record, autoscaling.ConditionDegraded) {
 			t.degrade(g, nil) // set in an earlier term; a failure sets it again
 		}
 		t.mark(g)

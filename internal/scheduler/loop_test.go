@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control/controltest"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
@@ -173,7 +173,7 @@ func TestEmptyStoreIsUnreachableAndRelaunchesNothing(t *testing.T) {
 		f.scheduler.Compute["sim"] = other
 		f.lead()
 		defer f.resign()
-		f.eventually(5*time.Second, "the condition", func() bool { return lifecycle.HasCondition(f.View().Group(g), autoscaling.ConditionProviderDown) })
+		f.eventually(5*time.Second, "the condition", func() bool { return assess.HasCondition(f.View().Group(g), autoscaling.ConditionProviderDown) })
 		f.setDesired("web", 5)
 		time.Sleep(time.Minute)
 		synctest.Wait()
@@ -239,10 +239,10 @@ func TestGroupOnWhichTheServiceFailsIsQuarantinedAndTheOthersGoOn(t *testing.T) 
 		})
 		good := f.group("good", 2, nil)
 		f.eventually(10*time.Second, "the good one", func() bool { return f.inState(good, autoscaling.InService) == 2 })
-		f.eventually(5*time.Second, "the condition", func() bool { return lifecycle.HasCondition(f.View().Group(bad), autoscaling.ConditionDegraded) })
+		f.eventually(5*time.Second, "the condition", func() bool { return assess.HasCondition(f.View().Group(bad), autoscaling.ConditionDegraded) })
 		platform.mended.Store(true)
 		f.eventually(time.Minute, "it recovers", func() bool {
-			return f.inState(bad, autoscaling.InService) == 1 && !lifecycle.HasCondition(f.View().Group(bad), autoscaling.ConditionDegraded)
+			return f.inState(bad, autoscaling.InService) == 1 && !assess.HasCondition(f.View().Group(bad), autoscaling.ConditionDegraded)
 		})
 	})
 }
@@ -257,7 +257,7 @@ func TestDegradedEndsWithANewLeaderThatDoesNotFail(t *testing.T) {
 		f.must(func(tx *fsm.Tx) error { reports.RecordDegraded(tx, g, "panic: of the leader before"); return nil })
 		f.lead()
 		defer f.resign()
-		f.eventually(10*time.Second, "it is over", func() bool { return !lifecycle.HasCondition(f.View().Group(g), autoscaling.ConditionDegraded) })
+		f.eventually(10*time.Second, "it is over", func() bool { return !assess.HasCondition(f.View().Group(g), autoscaling.ConditionDegraded) })
 	})
 }
 

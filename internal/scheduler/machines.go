@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
@@ -157,13 +157,13 @@ func (l *lane) call(ctx context.Context, v fsm.View, m plan.Machine) (providers.
 	case plan.Adopt, plan.Resume:
 		timeout = limits.LaunchTimeout
 	case plan.Stop, plan.Park, plan.Kill:
-		timeout += lifecycle.StopTimeout(i)
+		timeout += assess.StopTimeout(i)
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	switch m.Action {
 	case plan.Stop:
-		return providers.StopMachine(ctx, l.compute, l.t.fence, i.Host, string(i.ID), lifecycle.StopTimeout(i))
+		return providers.StopMachine(ctx, l.compute, l.t.fence, i.Host, string(i.ID), assess.StopTimeout(i))
 	case plan.Signal:
 		return providers.Machine{}, l.signal(ctx, i)
 	case plan.Kill:
@@ -191,10 +191,10 @@ func (l *lane) call(ctx context.Context, v fsm.View, m plan.Machine) (providers.
 		if i.Restarts() {
 			mode = providers.ParkStopped
 		}
-		if lifecycle.HasStopJobs(i) {
+		if assess.HasStopJobs(i) {
 			mode = providers.ParkEnded
 		}
-		return parker.Park(ctx, l.t.fence, i.Host, string(i.ID), mode, lifecycle.StopTimeout(i))
+		return parker.Park(ctx, l.t.fence, i.Host, string(i.ID), mode, assess.StopTimeout(i))
 	case plan.Release:
 		if adopter, ok := l.compute.(providers.Adopter); ok {
 			return providers.Machine{}, adopter.Release(ctx, l.t.fence, i.Host, string(i.ID))

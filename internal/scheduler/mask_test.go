@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
@@ -96,7 +97,7 @@ func TestTheCredentialsOfCommandsAreNotRecorded(t *testing.T) {
 						if job.Spec.InInstance {
 							start = lifecycle.StartJobInInstance
 						}
-						start(tx, tx.Group(uid), lifecycle.ConfigurationOf(tx.Reader, tx.Group(uid)), job)
+						start(tx, tx.Group(uid), assess.ConfigurationOf(tx.Reader, tx.Group(uid)), job)
 						return nil
 					})
 					time.Sleep(20 * time.Second)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
@@ -212,9 +212,9 @@ func (o *observer) tell() {
 	for g := range v.Groups("") {
 		told := toldDown(g, o.provider)
 		switch {
-		case told != "" && (o.down == "" || lifecycle.ProviderOf(v.Reader, g) != o.provider):
+		case told != "" && (o.down == "" || assess.ProviderOf(v.Reader, g) != o.provider):
 			o.t.reporter.report(fact{apply: func(tx *fsm.Tx) { reports.RecordProviderUp(tx, g.UID) }})
-		case o.down != "" && told != o.down && lifecycle.ProviderOf(v.Reader, g) == o.provider:
+		case o.down != "" && told != o.down && assess.ProviderOf(v.Reader, g) == o.provider:
 			message := o.down
 			o.told = time.Now()
 			o.t.reporter.report(fact{apply: func(tx *fsm.Tx) { reports.RecordProviderDown(tx, g.UID, o.provider, message) }})

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 )
@@ -34,9 +34,9 @@ func (o *observer) isIdle(v fsm.View) bool {
 	}
 	for g := range v.LiveGroups() {
 		changes := !allRest(v.Counts(g.UID)) && !onlyStuckRemovals(v, g.UID, o.t.Now())
-		awaitsStarts := v.Counts(g.UID).Unhealthy > 0 && o.t.Now() < lifecycle.ComebackEnd(g)
+		awaitsStarts := v.Counts(g.UID).Unhealthy > 0 && o.t.Now() < assess.ComebackEnd(g)
 		needsListings := changes || awaitsStarts || isAboutToBeJudged(g, o.t.Now())
-		if needsListings && lifecycle.ProviderOf(v.Reader, g) == o.provider {
+		if needsListings && assess.ProviderOf(v.Reader, g) == o.provider {
 			return false
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
@@ -126,7 +126,7 @@ func (k *portKeeper) reconcile(ctx context.Context, hosts map[plan.NameHost]bool
 	}
 	for at := range hosts {
 		wanted := rules
-		if !k.closers[at.Provider].HasPrivatePorts() || lifecycle.HostRemovalDue(view.Reader, view.Host(at.Provider, at.Host)) {
+		if !k.closers[at.Provider].HasPrivatePorts() || admission.HostRemovalDue(view.Reader, view.Host(at.Provider, at.Host)) {
 			wanted = nil
 		}
 		if k.sites[at] == nil {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
@@ -194,7 +194,7 @@ func wantedPreparations(v fsm.View, hosts map[string][]string) map[preparation]*
 		add(nil, v.ConfigurationVersion(c.UID, c.Latest))
 	}
 	for g := range v.Groups("") {
-		add(g, lifecycle.ConfigurationOf(v.Reader, g))
+		add(g, assess.ConfigurationOf(v.Reader, g))
 		if f := g.Refresh; f.Advances() {
 			add(g, v.ConfigurationVersion(f.Source.Configuration, f.Source.Version))
 			add(g, v.ConfigurationVersion(f.Target.Configuration, f.Target.Version))

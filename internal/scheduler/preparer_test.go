@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
@@ -48,8 +48,8 @@ func (c *imageCloud) take() []string {
 // allUsable has pools and lists without problems.
 type allUsable struct{}
 
-func (allUsable) CheckPool(context.Context, string, string) (s lifecycle.PoolStatus) { return s }
-func (allUsable) CheckList(context.Context, string, string) (s lifecycle.ListStatus) { return s }
+func (allUsable) CheckPool(context.Context, string, string) (s assess.PoolStatus) { return s }
+func (allUsable) CheckList(context.Context, string, string) (s assess.ListStatus) { return s }
 
 func TestHostsArePreparedForNewConfigurations(t *testing.T) {
 	tier.Long(t)

@@ -12,7 +12,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
@@ -53,11 +53,11 @@ type probeCheck struct {
 
 // probeCheckOf returns how the instance is probed, and whether it is.
 func probeCheckOf(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) (probeCheck, bool) {
-	config := lifecycle.ProbeOf(g, i)
+	config := assess.ProbeOf(g, i)
 	if config == nil {
 		return probeCheck{}, false
 	}
-	ip, port, reached := i.Reach(lifecycle.ProbePort(g, r.ConfigurationVersion(i.Configuration, i.Version)))
+	ip, port, reached := i.Reach(assess.ProbePort(g, r.ConfigurationVersion(i.Configuration, i.Version)))
 	check := probeCheck{
 		address: net.JoinHostPort(ip, strconv.Itoa(int(port))),
 		path:    config.HTTPPath,
@@ -102,7 +102,7 @@ func (p *prober) set(group autoscaling.UID, instances []*autoscaling.Instance) {
 		if w == nil {
 			w = &probed{group: group, id: i.ID}
 		}
-		config := *lifecycle.ProbeOf(g, i)
+		config := *assess.ProbeOf(g, i)
 		if check != w.check || config.Interval < w.probe.Interval {
 			w.next = time.Time{} // the change shows at once, however long the former interval was
 		}

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
@@ -74,7 +74,7 @@ func (f *pveFixture) failOver() {
 			return ""
 		},
 		LeavingFor: func(id string) time.Duration {
-			return lifecycle.LeavingFor(f.View().Reader, autoscaling.InstanceID(id), f.Now())
+			return assess.LeavingFor(f.View().Reader, autoscaling.InstanceID(id), f.Now())
 		},
 		LiveMachines: func(string) map[string]string {
 			instances := map[string]string{}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
@@ -152,7 +152,7 @@ func (q *queries) wanted() map[query]*wanted {
 				want(view.Group(group), m, period)
 			}
 		}
-		if load := lifecycle.CountingRule(view.Reader, group); load != nil {
+		if load := versions.CountingRule(view.Reader, group); load != nil {
 			g := view.Group(group)
 			add(g, countersFor(view.Reader, g.Namespace, load), q.countersInterval(g))
 		}

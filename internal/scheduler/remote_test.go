@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
 	"github.com/asctl/as/internal/sys/bubble"
@@ -134,7 +134,7 @@ func TestAThrottledProviderIsLeftAloneAndIsNotDown(t *testing.T) {
 	tier.Long(t)
 	r := &remote{}
 	onRemote(t, r, 2, func(t *testing.T, f *fixture, g autoscaling.UID) {
-		isDown := func() bool { return lifecycle.HasCondition(f.View().Group(g), autoscaling.ConditionProviderDown) }
+		isDown := func() bool { return assess.HasCondition(f.View().Group(g), autoscaling.ConditionProviderDown) }
 		r.throttled.Store(true)
 		r.lists.Store(0)
 		if time.Sleep(9 * time.Minute); isDown() || r.lists.Load() > 10 {

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/metrics"
 	"github.com/asctl/as/internal/providers"
@@ -152,7 +152,7 @@ func TestALaunchInAnOverloadIsNoLaunchTime(t *testing.T) {
 		s.f.succeed()
 		s.run(time.Minute)
 		view := s.f.View()
-		if got := lifecycle.LaunchTime(view.Reader, view.Group(s.f.web)); s.f.serving() < 13 || got > 30*time.Second {
+		if got := assess.LaunchTime(view.Reader, view.Group(s.f.web)); s.f.serving() < 13 || got > 30*time.Second {
 			t.Errorf("%d serve, and the launch time is %v", s.f.serving(), got)
 		}
 	})

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
@@ -61,7 +61,7 @@ func (s *slowShop) status() autoscaling.LatencyStatus {
 func (s *slowShop) hasWitness() bool { return s.status().Witness != "" }
 
 func (s *slowShop) hasCondition() bool {
-	return lifecycle.HasCondition(s.f.View().Group(s.f.web), autoscaling.ConditionLatencyNotFromLoad)
+	return assess.HasCondition(s.f.View().Group(s.f.web), autoscaling.ConditionLatencyNotFromLoad)
 }
 
 func (s *slowShop) isCalm() bool { return !s.hasWitness() && !s.hasCondition() }

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/test/tier"
@@ -278,7 +278,7 @@ func TestDesiredDoesNotFollowTheCapacityUnderAnActiveRule(t *testing.T) {
 		rule := followsLoad(1)
 		rule.Group, rule.ID, rule.Observes, rule.Disabled = g.UID, "jobs", c.observes, c.disabled
 		w.Write(func(tx *fsm.Tx) { tx.PutGroup(g); tx.PutRule(&rule) })
-		if follows := lifecycle.DesiredFollows(w.View().Reader, g); follows != c.follows {
+		if follows := assess.DesiredFollows(w.View().Reader, g); follows != c.follows {
 			t.Errorf("%+v: %v", c, follows)
 		}
 	}

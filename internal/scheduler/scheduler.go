@@ -11,8 +11,8 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/metrics"
 	"github.com/asctl/as/internal/providers"
@@ -32,10 +32,10 @@ type State interface {
 }
 
 // Checks asks providers whether pools and lists can be used, and keeps the results
-// for lifecycle.Platform. The scheduler calls it whenever it checks the groups.
+// for assess.Platform. The scheduler calls it whenever it checks the groups.
 type Checks interface {
-	CheckPool(ctx context.Context, provider, pool string) lifecycle.PoolStatus
-	CheckList(ctx context.Context, provider, list string) lifecycle.ListStatus
+	CheckPool(ctx context.Context, provider, pool string) assess.PoolStatus
+	CheckList(ctx context.Context, provider, list string) assess.ListStatus
 }
 
 // Config configures a Scheduler. Operations, Writer, State and Now are required.

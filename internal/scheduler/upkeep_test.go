@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim/simtest"
 	"github.com/asctl/as/internal/sys/bubble"
@@ -58,7 +58,7 @@ func TestAZoneThatStaysBrokenIsLeftAloneAndMadeEvenAfterwards(t *testing.T) {
 		if tries := f.launched(g) - before; tries == 0 || tries > 25 {
 			t.Errorf("zone b was tried %d times in three hours", tries)
 		}
-		if !lifecycle.HasCondition(f.View().Group(g), autoscaling.ConditionZoneImbalance) {
+		if !assess.HasCondition(f.View().Group(g), autoscaling.ConditionZoneImbalance) {
 			t.Errorf("no condition reports the uneven zones: %v", f.View().Group(g).Conditions)
 		}
 		cloud.SetFault(nil)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest"
 	"github.com/asctl/as/internal/core/lifecycle"
@@ -102,7 +103,7 @@ func TestAJobInAnInstanceCountsInTheUseAndNotInThePeak(t *testing.T) {
 	withMeasuredWorker(t, func(t *testing.T, w measuredWorker) {
 		w.must(func(tx *fsm.Tx) error {
 			job := autoscaling.Job{Spec: autoscaling.JobSpec{Command: []string{"sleep", "25"}, InInstance: true}}
-			lifecycle.StartJobInInstance(tx, tx.Group(w.uid), lifecycle.ConfigurationOf(tx.Reader, tx.Group(w.uid)), job)
+			lifecycle.StartJobInInstance(tx, tx.Group(w.uid), assess.ConfigurationOf(tx.Reader, tx.Group(w.uid)), job)
 			return nil
 		})
 		w.mib.Store(480)

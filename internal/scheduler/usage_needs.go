@@ -8,7 +8,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
@@ -56,7 +57,7 @@ func (all memoryHistories) follow(
 			all[key] = autoscaling.MemoryHistory{}
 		}
 		var stored []autoscaling.MemoryNeed
-		if lifecycle.MeasuredNeed(g, version) != nil {
+		if admission.MeasuredNeed(g, version) != nil {
 			stored = g.MemoryNeeds()
 		}
 		needs := all[key].Next(stored, reading)
@@ -85,7 +86,7 @@ func unlimitedVersion(v fsm.View, g *autoscaling.Group, provider string) *autosc
 	if g == nil {
 		return nil
 	}
-	version := lifecycle.ConfigurationOf(v.Reader, g)
+	version := assess.ConfigurationOf(v.Reader, g)
 	if version == nil || version.Template.Provider != provider || version.Template.MemoryMiB > 0 {
 		return nil
 	}

@@ -7,7 +7,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/sys/bubble"
 )
@@ -33,7 +34,7 @@ func (a *allocating) Usage(ctx context.Context, host, cluster string) ([]provide
 func (f *fixture) need(group autoscaling.UID) (mib int32, isUnmeasured bool) {
 	r := f.scheduler.State.View().Reader
 	g := r.Group(group)
-	return lifecycle.MemoryNeedOf(r, g, lifecycle.ConfigurationOf(r, g))
+	return admission.MemoryNeedOf(r, g, assess.ConfigurationOf(r, g))
 }
 
 func TestANeedIsMeasuredDuringTheWarmupAndOutlastsItsLeader(t *testing.T) {

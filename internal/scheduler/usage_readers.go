@@ -4,7 +4,7 @@ import (
 	"sync"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -20,13 +20,13 @@ type usageReaders struct {
 	naming sync.Map // by autoscaling.UID
 }
 
-func readsUsage(r lifecycle.Reading) bool {
+func readsUsage(r assess.Reading) bool {
 	return r.Source == autoscaling.MetricSourceProvider && r.IsEnabled()
 }
 
 // note is called when the group has changed.
 func (u *usageReaders) note(v fsm.View, group autoscaling.UID) {
-	for reading := range lifecycle.Readings(v.Reader, group) {
+	for reading := range assess.Readings(v.Reader, group) {
 		if readsUsage(reading) && reading.Group != "" {
 			u.naming.Store(group, true)
 			return
@@ -39,8 +39,8 @@ func (u *usageReaders) note(v fsm.View, group autoscaling.UID) {
 func (u *usageReaders) read(v fsm.View) map[autoscaling.UID]usageRead {
 	read := map[autoscaling.UID]usageRead{}
 	add := func(uid autoscaling.UID) {
-		for reading := range lifecycle.Readings(v.Reader, uid) {
-			owner := lifecycle.InputGroup(v.Reader, v.Group(uid), reading.MetricInput)
+		for reading := range assess.Readings(v.Reader, uid) {
+			owner := assess.InputGroup(v.Reader, v.Group(uid), reading.MetricInput)
 			if owner == nil || !readsUsage(reading) {
 				continue
 			}

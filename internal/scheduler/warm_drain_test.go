@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/sys/bubble"
 	"github.com/asctl/as/test/tier"
 )
@@ -29,7 +29,7 @@ func TestAVictimWithOpenConnectionsIsNotFrozen(t *testing.T) {
 			})
 			f.setDesired("web", 0)
 			time.Sleep(autoscaling.DefaultDrainTimeout + 5*time.Second)
-			running := lifecycle.HasRunningActivity(f.View().Reader, g)
+			running := assess.HasRunningActivity(f.View().Reader, g)
 			if got := f.View().Instance(g, id).State; got != want || running || f.View().Group(g).WarmFailures > 0 {
 				t.Errorf("mode %s: it is %s, want %s\n%s", mode, got, want, f.dump())
 			}

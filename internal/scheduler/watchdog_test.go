@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/sys/bubble"
 	"github.com/asctl/as/test/tier"
@@ -64,14 +64,14 @@ func TestWhatIsPastItsDeadlineIsCountedAndSaidUntilItIsOver(t *testing.T) {
 			if n, there := f.overdue(autoscaling.TerminatingProceed); !there || n != late {
 				t.Errorf("%s: %v are counted as overdue (%v)", what, n, there)
 			}
-			if holds := lifecycle.HasCondition(f.View().Group(g), autoscaling.ConditionInstanceOverdue); holds != said {
+			if holds := assess.HasCondition(f.View().Group(g), autoscaling.ConditionInstanceOverdue); holds != said {
 				t.Errorf("%s: INSTANCE_OVERDUE holds: %v", what, holds)
 			}
 		}
 		cloud.on.Store(true)
 		f.setDesired("web", 1)
 		expect("leaving", 0, false)
-		time.Sleep(autoscaling.DefaultStopTimeout + lifecycle.StopPatience - time.Second)
+		time.Sleep(autoscaling.DefaultStopTimeout + assess.StopPatience - time.Second)
 		expect("in time", 0, false)
 		time.Sleep(3 * time.Second)
 		expect("late", 2, true)

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -35,8 +35,8 @@ func (x *alarmIndex) build(r fsm.Reader) {
 	x.built = time.Now()
 	x.byGroup = map[autoscaling.UID][]*autoscaling.AlarmTask{}
 	for g := range r.Groups("") {
-		for reading := range lifecycle.Readings(r, g.UID) {
-			owner := lifecycle.InputGroup(r, g, reading.MetricInput)
+		for reading := range assess.Readings(r, g.UID) {
+			owner := assess.InputGroup(r, g, reading.MetricInput)
 			if reading.Alarm != nil && owner != nil && owner != g {
 				x.byGroup[owner.UID] = append(x.byGroup[owner.UID], reading.Alarm)
 			}

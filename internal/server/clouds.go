@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 )
 
 func (n *Node) recordedMachine(instance string) string {
@@ -25,7 +25,7 @@ func (n *Node) isPending(instance string) bool {
 }
 
 func (n *Node) leavingFor(instance string) time.Duration {
-	return lifecycle.LeavingFor(n.cluster.View().Reader, autoscaling.InstanceID(instance), n.cluster.Now())
+	return assess.LeavingFor(n.cluster.View().Reader, autoscaling.InstanceID(instance), n.cluster.Now())
 }
 
 func (n *Node) liveMachines(provider string) map[string]string {

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/winddown"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers/compute/sim"
@@ -30,7 +30,7 @@ func (n *Node) windDown() {
 	n.windsDown.Store(true)
 	r := n.cluster.View().Reader
 	left := slices.DeleteFunc(slices.Collect(r.Groups("")), func(g *autoscaling.Group) bool {
-		_, isSimulated := n.config.Providers.Compute[lifecycle.ProviderOf(r, g)].(*sim.Settings)
+		_, isSimulated := n.config.Providers.Compute[assess.ProviderOf(r, g)].(*sim.Settings)
 		return isSimulated
 	})
 	reached := stages{}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/sys/beat"
 )
@@ -66,7 +66,7 @@ func providersDiffer(v fsm.View) bool {
 // addMissing adds the providers that groups use and this node does not have.
 func (o *outside) addMissing(v fsm.View, lacks map[string]bool) {
 	for g := range v.Groups("") {
-		if name := lifecycle.ProviderOf(v.Reader, g); name != "" && o.compute[name] == nil {
+		if name := assess.ProviderOf(v.Reader, g); name != "" && o.compute[name] == nil {
 			lacks["compute provider "+name] = true
 		}
 		for _, b := range g.Balancers {

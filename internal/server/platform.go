@@ -9,11 +9,11 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/metrics"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/rpc/v1"
+	v1 "github.com/asctl/as/internal/rpc/v1"
 )
 
 // platform gives the operations this node's knowledge of the outside world, from memory. CheckPool and CheckList refresh
@@ -24,8 +24,8 @@ type platform struct {
 	samples *metrics.Store
 
 	mu    sync.RWMutex
-	pools map[place]lifecycle.PoolStatus
-	lists map[place]lifecycle.ListStatus
+	pools map[place]assess.PoolStatus
+	lists map[place]assess.ListStatus
 	// machines are the results of recent inspections, for requests that are about to be decided.
 	machines map[v1.MachineRef]lookedAt
 }
@@ -35,7 +35,7 @@ type place struct{ provider, name string }
 
 func newPlatform(o *outside, samples *metrics.Store) *platform {
 	return &platform{
-		outside: o, samples: samples, pools: map[place]lifecycle.PoolStatus{}, lists: map[place]lifecycle.ListStatus{},
+		outside: o, samples: samples, pools: map[place]assess.PoolStatus{}, lists: map[place]assess.ListStatus{},
 		machines: map[v1.MachineRef]lookedAt{},
 	}
 }
@@ -102,9 +102,9 @@ func (p *platform) needsReadiness(provider string) bool {
 	return needs
 }
 
-func (p *platform) Pool(provider, pool string) lifecycle.PoolStatus {
+func (p *platform) Pool(provider, pool string) assess.PoolStatus {
 	if _, ok := p.outside.balancers[provider]; !ok {
-		return lifecycle.PoolStatus{Problem: note.BalancerMissing(provider)}
+		return assess.PoolStatus{Problem: note.BalancerMissing(provider)}
 	}
 	p.mu.RLock()
 	defer p.mu.RUnlock()
@@ -120,21 +120,21 @@ func (p *platform) Pool(provider, pool string) lifecycle.PoolStatus {
 	return s
 }
 
-func (p *platform) AccessList(provider, list string) lifecycle.ListStatus {
+func (p *platform) AccessList(provider, list string) assess.ListStatus {
 	if _, ok := p.outside.accessLists[provider]; !ok {
-		return lifecycle.ListStatus{Problem: note.ListProviderMissing(provider)}
+		return assess.ListStatus{Problem: note.ListProviderMissing(provider)}
 	}
 	p.mu.RLock()
 	defer p.mu.RUnlock()
 	return p.lists[place{provider, list}]
 }
 
-func (p *platform) MetricSource(name string) lifecycle.MetricSource {
+func (p *platform) MetricSource(name string) assess.MetricSource {
 	source, ok := p.outside.metricSources[name]
 	if keys, ok := source.(providers.KeySource); ok {
-		return lifecycle.MetricSource{Exists: true, TakesQueries: true, CheckQuery: keys.CheckQuery}
+		return assess.MetricSource{Exists: true, TakesQueries: true, CheckQuery: keys.CheckQuery}
 	}
-	return lifecycle.MetricSource{Exists: ok, TakesQueries: ok && source.TakesQueries()}
+	return assess.MetricSource{Exists: ok, TakesQueries: ok && source.TakesQueries()}
 }
 
 // Load returns the last measured load of an instance.
@@ -147,7 +147,7 @@ func (p *platform) Clients(id autoscaling.InstanceID) autoscaling.Clients {
 }
 
 // CheckPool asks the balancer about a pool and remembers the result.
-func (p *platform) CheckPool(ctx context.Context, provider, pool string) lifecycle.PoolStatus {
+func (p *platform) CheckPool(ctx context.Context, provider, pool string) assess.PoolStatus {
 	balancer, ok := p.outside.balancers[provider]
 	if !ok {
 		return p.Pool(provider, pool)
@@ -156,7 +156,7 @@ func (p *platform) CheckPool(ctx context.Context, provider, pool string) lifecyc
 	if ctx.Err() != nil {
 		return p.Pool(provider, pool) // the time ran out, which says nothing about the pool
 	}
-	status := lifecycle.PoolStatus{HasHealthCheck: found.HasHealthCheck, Problem: problem(err)}
+	status := assess.PoolStatus{HasHealthCheck: found.HasHealthCheck, Problem: problem(err)}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.pools[place{provider, pool}] = status
@@ -164,7 +164,7 @@ func (p *platform) CheckPool(ctx context.Context, provider, pool string) lifecyc
 }
 
 // CheckList asks the provider about an access list and remembers the result.
-func (p *platform) CheckList(ctx context.Context, provider, list string) lifecycle.ListStatus {
+func (p *platform) CheckList(ctx context.Context, provider, list string) assess.ListStatus {
 	access, ok := p.outside.accessLists[provider]
 	if !ok {
 		return p.AccessList(provider, list)
@@ -173,7 +173,7 @@ func (p *platform) CheckList(ctx context.Context, provider, list string) lifecyc
 	if ctx.Err() != nil {
 		return p.AccessList(provider, list)
 	}
-	status := lifecycle.ListStatus{Problem: problem(err)}
+	status := assess.ListStatus{Problem: problem(err)}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.lists[place{provider, list}] = status

@@ -7,15 +7,15 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/rpc/v1"
+	v1 "github.com/asctl/as/internal/rpc/v1"
 )
 
 // lookedAt is the result of an inspection and its time.
 type lookedAt struct {
-	status lifecycle.MachineStatus
+	status assess.MachineStatus
 	time   time.Time
 }
 
@@ -27,13 +27,13 @@ const machineMemory = 10 * time.Second
 const machineLookers = 8
 
 // Machine returns the result of the last inspection. Unlike a pool, a machine that was not inspected cannot be used.
-func (p *platform) Machine(provider, machineID string) lifecycle.MachineStatus {
+func (p *platform) Machine(provider, machineID string) assess.MachineStatus {
 	p.mu.RLock()
 	defer p.mu.RUnlock()
 	if seen, ok := p.machines[v1.MachineRef{Provider: provider, MachineID: machineID}]; ok && time.Since(seen.time) < machineMemory {
 		return seen.status
 	}
-	return lifecycle.MachineStatus{
+	return assess.MachineStatus{
 		Reason: autoscaling.DependencyMissing, Problem: note.MachineLate(provider, machineID),
 	}
 }

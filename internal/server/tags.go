@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
-	"github.com/asctl/as/internal/rpc/v1"
+	v1 "github.com/asctl/as/internal/rpc/v1"
 )
 
 // tagAnswerLife is how long the result of a lookup is reused. A registry may limit requests, and count wrong passwords.
@@ -65,7 +65,7 @@ func (n *Node) newTagLookup() v1.TagLookup {
 		}
 		onHost := make(chan bool, 1)
 		go func() { onHost <- hasLocalTagMoved(ctx, resolver, plan.PinnedSpec(g, v), localUsesOf(r, g, v)) }() // ends with ctx
-		asRun := lifecycle.WithImageOfTask(r, g, v)
+		asRun := versions.WithImageOfTask(r, g, v)
 		inRegistry := asRun.ImageDigest(v) != "" && lookups.hasMoved(ctx, r, asRun, v)
 		switch isOnHost := <-onHost; {
 		case inRegistry:

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 )
@@ -21,14 +21,14 @@ type localUse struct {
 // localUsesOf returns the serving and the parked instances with the version's content, by host. For a task, its job stands in.
 func localUsesOf(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) map[string]localUse {
 	uses := map[string]localUse{}
-	hasContent := lifecycle.MatchVersion(r, v.Digest)
+	hasContent := versions.MatchVersion(r, v.Digest)
 	for i := range r.Instances(g.UID) {
 		isUsed := i.State == autoscaling.InService || i.State == autoscaling.Warmed
 		if isUsed && hasContent.Matches(i) {
 			uses[i.Host] = localUse{machines: append(uses[i.Host].machines, i.MachineID)}
 		}
 	}
-	if image := lifecycle.ImageOfTask(g, v); image != nil && len(uses) == 0 {
+	if image := versions.ImageOfTask(g, v); image != nil && len(uses) == 0 {
 		uses[image.Host] = localUse{ran: image.ID}
 	}
 	return uses

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/balancer/builtin"
@@ -96,7 +96,7 @@ func (p poolGroups) settings(g *autoscaling.Group, namesPool func(autoscaling.Ba
 	settings.HasGaps = g.Exclusive && g.State == autoscaling.GroupActive && g.Desired > 0
 	if g.HoldsRequests() {
 		settings.HoldTimeout, settings.QuietPaths, settings.Asleep = g.ScaleToZero.HoldTimeout, g.ScaleToZero.QuietPaths, g.IsAsleep()
-		if lifecycle.Suspends(g, autoscaling.ProcessLaunch) || lifecycle.Suspends(g, autoscaling.ProcessLoadBalancer) {
+		if assess.Suspends(g, autoscaling.ProcessLaunch) || assess.Suspends(g, autoscaling.ProcessLoadBalancer) {
 			settings.Asleep = false // no request can wake it, so quiet ones fail like the others
 		}
 	}

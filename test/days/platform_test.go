@@ -3,7 +3,7 @@ package days
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/metrics"
 )
 
@@ -23,18 +23,18 @@ func (platform) ParkModes(string) []autoscaling.ParkMode {
 	return []autoscaling.ParkMode{autoscaling.ParkPaused, autoscaling.ParkStopped}
 }
 
-func (platform) MetricSource(name string) lifecycle.MetricSource {
-	return lifecycle.MetricSource{Exists: name == "queue" || name == secondQueue}
+func (platform) MetricSource(name string) assess.MetricSource {
+	return assess.MetricSource{Exists: name == "queue" || name == secondQueue}
 }
 
-func (platform) Pool(provider, _ string) lifecycle.PoolStatus {
-	return lifecycle.PoolStatus{Problem: note.BalancerMissing(provider)}
+func (platform) Pool(provider, _ string) assess.PoolStatus {
+	return assess.PoolStatus{Problem: note.BalancerMissing(provider)}
 }
 
-func (platform) AccessList(provider, _ string) lifecycle.ListStatus {
-	return lifecycle.ListStatus{Problem: note.ListProviderMissing(provider)}
+func (platform) AccessList(provider, _ string) assess.ListStatus {
+	return assess.ListStatus{Problem: note.ListProviderMissing(provider)}
 }
 
-func (platform) Machine(string, string) lifecycle.MachineStatus {
-	return lifecycle.MachineStatus{Reason: autoscaling.NotFound, Problem: note.Text("no machine can be attached")}
+func (platform) Machine(string, string) assess.MachineStatus {
+	return assess.MachineStatus{Reason: autoscaling.NotFound, Problem: note.Text("no machine can be attached")}
 }

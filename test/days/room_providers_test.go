@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim"
@@ -47,12 +47,12 @@ type fleetPlatform struct{ platform }
 
 func (fleetPlatform) HasCompute(string) bool { return true }
 
-func (fleetPlatform) MetricSource(string) lifecycle.MetricSource {
-	return lifecycle.MetricSource{Exists: true}
+func (fleetPlatform) MetricSource(string) assess.MetricSource {
+	return assess.MetricSource{Exists: true}
 }
 
-func (fleetPlatform) Pool(_, _ string) lifecycle.PoolStatus {
-	return lifecycle.PoolStatus{HasHealthCheck: true}
+func (fleetPlatform) Pool(_, _ string) assess.PoolStatus {
+	return assess.PoolStatus{HasHealthCheck: true}
 }
 
 type backlogSource struct {

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -98,7 +98,7 @@ func (c claims) liesElsewhere(b autoscaling.BackupRecord, outer autoscaling.Back
 	if g == nil || b.Newest.Below != "" {
 		return isAsOld(b.Newest.Below)
 	}
-	version := lifecycle.ConfigurationOf(c.r, g)
+	version := assess.ConfigurationOf(c.r, g)
 	return slices.ContainsFunc(g.FollowedVolumes(version), func(name string) bool {
 		around := version.MountPath(name)
 		return around != "" && strings.HasPrefix(b.Key.Path, around+"/") && isAsOld(name)
@@ -150,7 +150,7 @@ func (c claims) isGivenUp(b autoscaling.BackupRecord, outer autoscaling.BackupKe
 // outsider returns the group with the name in the line's newest backup, if that lacks the named volume.
 func (c claims) outsider(b autoscaling.BackupRecord, outer autoscaling.BackupKey) *autoscaling.Group {
 	g := c.r.GroupByID(outer.Namespace, b.Newest.Group)
-	if g == nil || g.Shares(outer.Volume) || slices.Contains(g.FollowedVolumes(lifecycle.ConfigurationOf(c.r, g)), outer.Volume) {
+	if g == nil || g.Shares(outer.Volume) || slices.Contains(g.FollowedVolumes(assess.ConfigurationOf(c.r, g)), outer.Volume) {
 		return nil
 	}
 	return g

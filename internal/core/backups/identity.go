@@ -5,7 +5,8 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -72,7 +73,7 @@ func unidentified(r fsm.Reader, saved []Volume) (found []Volume) {
 		isIdentified[v.Home] = isIdentified[v.Home] || v.hasID()
 	}
 	for _, v := range saved {
-		if !isIdentified[v.Home] && v.Home.Move == nil && lifecycle.RunningBackup(r, v.Group) == nil {
+		if !isIdentified[v.Home] && v.Home.Move == nil && assess.RunningBackup(r, v.Group) == nil {
 			found = append(found, v)
 		}
 	}
@@ -109,7 +110,7 @@ func separateNamesakes(tx *fsm.Tx) {
 			continue
 		}
 		for _, was := range slices.Collect(tx.VolumeHomes()) {
-			if was.ID == "" && isHomeOf(was, *record) && lifecycle.VolumeState(tx.Reader, was).HasData() {
+			if was.ID == "" && isHomeOf(was, *record) && admission.VolumeState(tx.Reader, was).HasData() {
 				home := *was
 				home.ID = newID(tx, record.Key.Namespace)
 				tx.PutVolumeHome(&home)
@@ -125,7 +126,7 @@ func separateNamesakes(tx *fsm.Tx) {
 func (v Volume) updateJobKey(tx *fsm.Tx) {
 	v.Home = tx.VolumeHome(v.Provider, v.Name)
 	key := v.withKey().Key
-	j := lifecycle.RunningBackup(tx.Reader, v.Group)
+	j := assess.RunningBackup(tx.Reader, v.Group)
 	if j == nil || key == v.Key {
 		return
 	}

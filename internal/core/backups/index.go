@@ -6,7 +6,9 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -47,7 +49,7 @@ func newIndex(r fsm.Reader, namespace string, records []autoscaling.BackupRecord
 	slices.SortStableFunc(records, func(a, b autoscaling.BackupRecord) int { return cmp.Compare(a.Newest.Time, b.Newest.Time) })
 	x := Index{r: r, namespace: namespace, records: records}
 	for home := range r.VolumeHomes() {
-		if lifecycle.VolumeState(r, home).HasData() {
+		if admission.VolumeState(r, home).HasData() {
 			x.homes = append(x.homes, home)
 		}
 	}
@@ -127,7 +129,7 @@ func (x Index) LiesIn(kept autoscaling.BackupSummary) (names []string) {
 
 func (x Index) isFollowed(volume string) bool {
 	for g := range x.r.Groups(x.namespace) {
-		if g.State != autoscaling.GroupDeleted && slices.Contains(g.FollowedVolumes(lifecycle.ConfigurationOf(x.r, g)), volume) {
+		if g.State != autoscaling.GroupDeleted && slices.Contains(g.FollowedVolumes(assess.ConfigurationOf(x.r, g)), volume) {
 			return true
 		}
 	}
@@ -155,9 +157,9 @@ func (x Index) isOfAnother(b autoscaling.BackupRecord, v Volume) bool {
 		return false
 	}
 	// A group that only has the name of the last user takes nothing from those that have the volume around it.
-	heir := lifecycle.HeirOf(x.r, holder)
+	heir := storage.HeirOf(x.r, holder)
 	liesInPlace := v.below != "" && holder.Below == v.below && b.Newest.Below == v.below && b.Newest.Within == v.within
-	isNamesake := heir != nil && liesInPlace && !slices.Contains(heir.FollowedVolumes(lifecycle.ConfigurationOf(x.r, heir)), v.below)
+	isNamesake := heir != nil && liesInPlace && !slices.Contains(heir.FollowedVolumes(assess.ConfigurationOf(x.r, heir)), v.below)
 	hasHeir := heir != nil && !isNamesake
 	return hasHeir || x.isFollowed(holder.Name)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -27,16 +28,16 @@ func (v Volume) Obstacle(r fsm.Reader) string {
 		return note.MoveHostGone(v.Home.Host).String()
 	case h.IsSilent() || h.Missing:
 		return note.HostIsSilent(h.ID).String()
-	case lifecycle.PreemptsBackup(r, g):
+	case assess.PreemptsBackup(r, g):
 		return "a deploy, a move or a restore of group " + g.ID + " runs"
-	case v.MethodNow(r) == autoscaling.BackupStop && lifecycle.AwaitsHookJob(r, g.UID):
+	case v.MethodNow(r) == autoscaling.BackupStop && assess.AwaitsHookJob(r, g.UID):
 		return "an instance of group " + g.ID + " waits for the job of a hook"
 	case v.MethodNow(r) == autoscaling.BackupDump && v.Instance(r) == nil:
 		return "group " + g.ID + " has no instance in service for its dump"
 	}
 	for j := range r.Jobs(g.UID) {
 		isInTheWay := j.IsBackup() || v.MethodNow(r) == autoscaling.BackupStop
-		if isInTheWay && lifecycle.IsStaying(j) {
+		if isInTheWay && assess.IsStaying(j) {
 			return fmt.Sprintf("job %s of group %s runs", j.ID, g.ID)
 		}
 	}
@@ -82,7 +83,7 @@ func Start(tx *fsm.Tx, volumes []Volume, caller string, accept bool) *autoscalin
 // NextJob returns the oldest unfinished backup of the cluster, or nil.
 func NextJob(r fsm.Reader) (next *autoscaling.Instance) {
 	for g := range r.LiveGroups() {
-		j := lifecycle.RunningBackup(r, g)
+		j := assess.RunningBackup(r, g)
 		if j == nil {
 			continue
 		}

@@ -7,7 +7,8 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -35,14 +36,14 @@ func (m mountReader) running(g *autoscaling.Group) (mounts []Volume) {
 	var versions []*autoscaling.ConfigurationVersion
 	for i := range m.r.Instances(g.UID) {
 		version := m.r.ConfigurationVersion(i.Configuration, i.Version)
-		runs := i.Served && lifecycle.IsStaying(i)
+		runs := i.Served && assess.IsStaying(i)
 		if runs && !slices.Contains(versions, version) {
 			versions = append(versions, version)
 			mounts = append(mounts, m.of(g, version)...)
 		}
 	}
 	if len(versions) == 0 {
-		return m.of(g, lifecycle.ConfigurationOf(m.r, g))
+		return m.of(g, assess.ConfigurationOf(m.r, g))
 	}
 	return mounts
 }
@@ -50,7 +51,7 @@ func (m mountReader) running(g *autoscaling.Group) (mounts []Volume) {
 // of returns the group's volumes in a version, which may be nil. They have no method yet.
 func (m mountReader) of(g *autoscaling.Group, version *autoscaling.ConfigurationVersion) mountSet {
 	var mounts mountSet
-	for _, followed := range lifecycle.FollowedVolumes(m.r, g, version, "") {
+	for _, followed := range storage.FollowedVolumes(m.r, g, version, "") {
 		v := Volume{Name: followed.Name, Provider: version.Template.Provider, Home: followed.Home, Group: g}
 		switch {
 		case followed.Rival != "":
@@ -164,7 +165,7 @@ func IsForeign(r fsm.Reader, g *autoscaling.Group, provider, volume, host string
 	if namespace == g.Namespace {
 		return false
 	}
-	last := lifecycle.LastServed(r, g)
+	last := storage.LastServed(r, g)
 	if last == nil || last.Host != host {
 		return true
 	}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -47,7 +47,7 @@ func (x Index) needOf(v Volume) Need {
 	n := Need{Volume: v, Record: x.recordOf(v)}
 	n.isOutdated = v.Name == "" && x.isOutdated(n.Record)
 	switch {
-	case lifecycle.VolumeState(x.r, v.Home).HasData():
+	case admission.VolumeState(x.r, v.Home).HasData():
 		n.Homes = []*autoscaling.VolumeHome{v.Home}
 	case v.IsUnnamed:
 		n.Homes = x.homesOf(n.Record)

@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -15,7 +17,7 @@ func ReleaseGroup(tx *fsm.Tx, namespace, id string) bool {
 	var keys []autoscaling.BackupKey
 	x := IndexOf(tx.Reader, namespace)
 	g := tx.GroupByID(namespace, id)
-	isConfigured := g != nil && lifecycle.ConfigurationOf(tx.Reader, g) != nil
+	isConfigured := g != nil && assess.ConfigurationOf(tx.Reader, g) != nil
 	hasSaved := false
 	for _, record := range x.records {
 		if record.Newest.Group != id || record.Newest.Former {
@@ -43,7 +45,7 @@ func neededKeys(r fsm.Reader, g *autoscaling.Group) (keys []autoscaling.BackupKe
 		keys = append(keys, PathKey(g.Namespace, g.ID, ""))
 	}
 	x := IndexOf(r, g.Namespace)
-	for _, version := range lifecycle.VersionsInUse(r, g) {
+	for _, version := range storage.VersionsInUse(r, g) {
 		for _, n := range Needs(r, g, version) {
 			for _, record := range x.find(n.Volume) {
 				if !record.Newest.Former {

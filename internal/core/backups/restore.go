@@ -8,7 +8,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/dumps"
 	"github.com/asctl/as/internal/autoscaling/volumes"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -38,7 +38,7 @@ type Restore struct {
 // backups are left.
 func (x Index) targets() (targets []Need) {
 	m := newMountReader(x.r)
-	next := func(g *autoscaling.Group) []Volume { return x.mounts(m, g, lifecycle.ConfigurationOf(x.r, g)) }
+	next := func(g *autoscaling.Group) []Volume { return x.mounts(m, g, assess.ConfigurationOf(x.r, g)) }
 	for _, v := range volumesBy(x.r, x.namespace, next) {
 		if v.Name != "" || v.writes { // only a writer's machine can place a new kept volume in another
 			targets = append(targets, x.needOf(v))

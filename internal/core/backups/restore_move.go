@@ -8,7 +8,9 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/dumps"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/core/moves"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -31,7 +33,7 @@ func (p Restorer) Propose(tx *fsm.Tx, restores []Restore, hosts []*autoscaling.H
 	}
 	for _, restore := range restores { // whoever mounts the volume around a kept one must stop too
 		outer := tx.VolumeHome(m.Provider, restore.below)
-		isAtRest := lifecycle.VolumeState(tx.Reader, outer).HasData() && outer.Move == nil
+		isAtRest := admission.VolumeState(tx.Reader, outer).HasData() && outer.Move == nil
 		if isAtRest && !m.HasHome(outer.Name) && p.Listings.locateHome(tx.Reader, outer).host != nil {
 			m.Homes = append(m.Homes, outer)
 		}
@@ -52,7 +54,7 @@ func (restore *Restore) record(r fsm.Reader) *autoscaling.VolumeHome {
 	if restore.IsUnnamed {
 		home.Mount = autoscaling.VolumeMount{Namespace: g.Namespace, Group: g.ID, Path: restore.Path}
 	}
-	hasData := lifecycle.VolumeState(r, restore.Home).HasData()
+	hasData := admission.VolumeState(r, restore.Home).HasData()
 	isKeptAnew := home.Kept && restore.Replaces == nil
 	if getsPlace := !hasData || isKeptAnew; getsPlace && restore.IsUnnamed {
 		home.Below = restore.below
@@ -61,7 +63,7 @@ func (restore *Restore) record(r fsm.Reader) *autoscaling.VolumeHome {
 	if hasData {
 		return home
 	}
-	home.Doubt = lifecycle.DoubtOfNewVolume(r, restore.Provider)
+	home.Doubt = storage.DoubtOfNewVolume(r, restore.Provider)
 	if restore.IsUnnamed {
 		home.Kept = home.Kept || restore.Home == nil
 		return home
@@ -101,7 +103,7 @@ func (restore *Restore) source(r fsm.Reader, options dumps.Options) autoscaling.
 	}
 	if database := dumps.Of(restore.reader); database != "" {
 		options.KeepsUsers = restore.isCopy
-		source.Load = database.InContainer(database.Load(options), StartWords(lifecycle.ConfigurationOf(r, restore.Group)))
+		source.Load = database.InContainer(database.Load(options), StartWords(assess.ConfigurationOf(r, restore.Group)))
 		source.KeepsGoing = options.KeepsGoing
 	}
 	return source
@@ -141,7 +143,7 @@ func (p Restorer) Warnings(restores []Restore) (warnings []string) {
 // HostnameWarnings tells of the groups that keep their host names, though the restored data may be filed under others.
 func HostnameWarnings(r fsm.Reader, restores []Restore, sources []autoscaling.VolumeSource) (warnings []string) {
 	for _, g := range groupsOf(r, restores) {
-		if why := lifecycle.HostnameDoubtOfRestore(r, g, sources); why != "" {
+		if why := storage.HostnameDoubtOfRestore(r, g, sources); why != "" {
 			const format = "group %s keeps its host name, and may not find data that is filed under another; %s"
 			warnings = append(warnings, fmt.Sprintf(format, g.ID, why.String()))
 		}

@@ -7,6 +7,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/core/disruption"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
@@ -15,21 +17,21 @@ import (
 // CheckStop returns an error if the group's instance must not stop, or would not come back as it is.
 func CheckStop(r fsm.Reader, g *autoscaling.Group) error {
 	const format = "the method stop has to stop instance %s of group %s, and %s: change that, or set `backup.method`"
-	if id, why := lifecycle.ObstacleToRestart(r, g); why != "" {
+	if id, why := admission.ObstacleToRestart(r, g); why != "" {
 		return fmt.Errorf(format, id, g.ID, why)
 	}
-	next := lifecycle.ConfigurationOf(r, g)
+	next := assess.ConfigurationOf(r, g)
 	for i := range r.Instances(g.UID) {
 		running := r.ConfigurationVersion(i.Configuration, i.Version)
 		isCurrent := next != nil && running != nil && next.Digest == running.Digest
 		switch h := r.Host(i.Provider, i.Host); {
-		case !lifecycle.IsStaying(i):
-		case CanRestart(r, i) && len(g.Balancers) > 0 && lifecycle.Suspends(g, autoscaling.ProcessLoadBalancer):
+		case !assess.IsStaying(i):
+		case CanRestart(r, i) && len(g.Balancers) > 0 && assess.Suspends(g, autoscaling.ProcessLoadBalancer):
 			return fmt.Errorf(format, i.ID, g.ID, note.TheProcessIsSuspended(autoscaling.ProcessLoadBalancer))
 		case CanRestart(r, i):
 		case !isCurrent:
 			return fmt.Errorf(format, i.ID, g.ID, "its successor would have another version")
-		case h == nil || !lifecycle.CanReturnTo(r, g, next, h):
+		case h == nil || !admission.CanReturnTo(r, g, next, h):
 			return fmt.Errorf(format, i.ID, g.ID, "its successor could not start on host "+i.Host)
 		}
 	}
@@ -50,12 +52,12 @@ func (run Run) HasOtherJob(r fsm.Reader) bool {
 		hasBegun := isStarting || j.JobState() == autoscaling.JobRunning
 		return hasBegun && j.ID != run.ID
 	}
-	return slices.ContainsFunc(slices.Collect(r.Jobs(run.Group)), isOther) || lifecycle.AwaitsHookJob(r, run.Group)
+	return slices.ContainsFunc(slices.Collect(r.Jobs(run.Group)), isOther) || assess.AwaitsHookJob(r, run.Group)
 }
 
 // AwaitsInstance reports whether the instance is not back in service yet, as after the last stop.
 func (run Run) AwaitsInstance(r fsm.Reader) bool {
-	return run.Job(r) != nil && lifecycle.ReturningInstance(r, r.Group(run.Group)) != nil
+	return run.Job(r) != nil && assess.ReturningInstance(r, r.Group(run.Group)) != nil
 }
 
 // Stop stops the instance of a group that has passed CheckStop, until Resume or the end of the job.
@@ -63,9 +65,9 @@ func (run Run) Stop(tx *fsm.Tx) error {
 	if run.AwaitsInstance(tx.Reader) {
 		return errors.New("the group's instance has not come back into service")
 	}
-	staying := lifecycle.StayingInstances(tx.Reader, run.Group, 1)
+	staying := assess.StayingInstances(tx.Reader, run.Group, 1)
 	err := run.change(tx, func(b *autoscaling.BackupRun) {
-		b.StopDeadline = tx.Now().Add(lifecycle.MaxBackupStop)
+		b.StopDeadline = tx.Now().Add(assess.MaxBackupStop)
 		if len(staying) > 0 {
 			b.HasStopped = true
 		}
@@ -85,7 +87,7 @@ func (run Run) Stop(tx *fsm.Tx) error {
 		})
 		lifecycle.PutActivity(tx, a)
 		lifecycle.BeginRemoval(tx, &g, disruption.Confirm(tx, tx.Instance(g.UID, id), disruption.Restore), a, a.Cause)
-		a.ToLaunch = max(0, g.Desired-lifecycle.StandingCapacity(tx.Reader, g.UID))
+		a.ToLaunch = max(0, g.Desired-assess.StandingCapacity(tx.Reader, g.UID))
 		lifecycle.PutActivity(tx, a)
 		lifecycle.SettleActivity(tx, a.ID)
 	}
@@ -108,7 +110,7 @@ func (run Run) Resume(tx *fsm.Tx, cold []Volume) error {
 	if !run.IsStopped(tx.Reader) {
 		return errors.New("the group has not stayed stopped")
 	}
-	began := run.Job(tx.Reader).Job.Backup.StopDeadline.Add(-lifecycle.MaxBackupStop)
+	began := run.Job(tx.Reader).Job.Backup.StopDeadline.Add(-assess.MaxBackupStop)
 	for _, was := range cold {
 		v, err := Find(tx.Reader, was.Group.Namespace, was.Name)
 		if err == nil && v.HasOtherWriter {

@@ -9,7 +9,8 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/dumps"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -53,7 +54,7 @@ func RequestTrials(tx *fsm.Tx, namespace, name string) (names []string, _ error)
 		}
 	}
 	requested := note.Text("a trial of the backup of volume " + name + " is requested")
-	tx.Emit(lifecycle.GroupEvent(v.Group, autoscaling.EventGroupUpdated, "", requested))
+	tx.Emit(assess.GroupEvent(v.Group, autoscaling.EventGroupUpdated, "", requested))
 	return names, nil
 }
 
@@ -66,7 +67,7 @@ func NextTrial(r fsm.Reader, now autoscaling.Time) (next *Trial) {
 	for _, v := range savedVolumes(r) {
 		record := r.BackupRecord(v.Key)
 		record.Newest.Former = isFormer(r, record)
-		t := &Trial{Volume: v, version: lifecycle.ConfigurationOf(r, v.Group), saveTime: record.SaveTime}
+		t := &Trial{Volume: v, version: assess.ConfigurationOf(r, v.Group), saveTime: record.SaveTime}
 		switch {
 		case IsTrialPending(record.Trial):
 			return t
@@ -120,7 +121,7 @@ func (t *Trial) Obstacle(r fsm.Reader) error {
 	switch {
 	case g == nil, g.State == autoscaling.GroupDeleting, g.State == autoscaling.GroupDeleted, t.version == nil:
 		return errors.New("the volume's group or its configuration is deleted")
-	case lifecycle.PreemptsBackup(r, g):
+	case assess.PreemptsBackup(r, g):
 		return ErrTrialYields
 	}
 	return nil
@@ -162,10 +163,10 @@ func (t *Trial) Choose(tx *fsm.Tx, c Catalog) (none autoscaling.VolumeSource, er
 func (t *Trial) Hosts(r fsm.Reader, now autoscaling.Time) (hosts []string) {
 	isDump := t.Backup.Method == autoscaling.BackupDump
 	readsOthers := len(autoscaling.Volumes(t.version.Template.ProviderConfig)) > len(t.version.WritableVolumes())
-	room := lifecycle.RoomFor(r, t.Group, now)
+	room := admission.RoomFor(r, t.Group, now)
 	for h := range r.Hosts(t.Provider) {
 		switch {
-		case h.IsBought(), h.Missing, h.IsSilent(), !lifecycle.Reaches(r, t.Group, t.version, h):
+		case h.IsBought(), h.Missing, h.IsSilent(), !admission.Reaches(r, t.Group, t.version, h):
 		case isDump && !room.HoldsCopy(h, t.version):
 		case h.ID == t.Home.Host:
 			hosts = slices.Insert(hosts, 0, h.ID)

@@ -7,7 +7,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -51,7 +51,7 @@ func (m mountReader) twinsIn(outer Volume) (ids []string) {
 // mayBeRenamed reports whether the group may be any twin's under another name. It gets none, or it would save and restore
 // that one as its own.
 func mayBeRenamed(r fsm.Reader, g *autoscaling.Group) bool {
-	return g.Exclusive && !g.IsTask() && lifecycle.LastServed(r, g) == nil
+	return g.Exclusive && !g.IsTask() && storage.LastServed(r, g) == nil
 }
 
 // hasSavedTwin reports whether the volume's group has saved a twin at its path.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -73,7 +73,7 @@ func (x Index) unplacedNeed(b autoscaling.BackupRecord, v Volume, outer autoscal
 		return n, isUnclaimed && v.Path == unplacedPath(b) // the outer volume's own backups may have failed
 	}
 	// The only proof: the group has run since the backup, and the very volume that was saved lies elsewhere.
-	last := lifecycle.LastServed(x.r, v.Group)
+	last := storage.LastServed(x.r, v.Group)
 	hasRunSince := last != nil && cmp.Or(last.EndTime, b.Newest.Time) >= b.Newest.Time
 	n.Homes = slices.DeleteFunc(n.Homes, func(home *autoscaling.VolumeHome) bool {
 		return !hasRunSince || home.Name != b.Newest.Volume

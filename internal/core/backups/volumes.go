@@ -6,7 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/volumes"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -132,7 +132,7 @@ func (v Volume) WithCompanions(r fsm.Reader) []Volume {
 
 // IsSaved reports whether the volume has backups on a schedule. One on a rented host is meant to go with that.
 func (v Volume) IsSaved(r fsm.Reader) bool {
-	if v.Method == autoscaling.BackupNone || !lifecycle.VolumeState(r, v.Home).HasData() {
+	if v.Method == autoscaling.BackupNone || !admission.VolumeState(r, v.Home).HasData() {
 		return false
 	}
 	return !r.Host(v.Provider, v.Home.Host).IsBought()

@@ -11,7 +11,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/dumps"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -46,7 +46,7 @@ type WayBack struct {
 
 func (v Volume) wayBack(r fsm.Reader, hasSecret func([]string) bool) WayBack {
 	w := WayBack{Hostnames: v.Home.Hostnames}
-	version := lifecycle.ConfigurationOf(r, v.Group)
+	version := assess.ConfigurationOf(r, v.Group)
 	if i := v.Instance(r); i != nil {
 		version = r.ConfigurationVersion(i.Configuration, i.Version)
 	}

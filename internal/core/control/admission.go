@@ -4,7 +4,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/scaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -29,7 +29,7 @@ func refuseRequest(tx *fsm.Tx, g *autoscaling.Group, a *capacityRequest) *refusa
 		return refuse(autoscaling.GroupIsDeleting, note.GroupDeleting(g.ID))
 	case g.State == autoscaling.GroupPaused && !a.allowPaused:
 		return refuse(autoscaling.GroupIsPaused, note.GroupPaused(g.ID))
-	case a.trigger.Kind == autoscaling.TriggerAlarm && lifecycle.Suspends(g, autoscaling.ProcessAlarm):
+	case a.trigger.Kind == autoscaling.TriggerAlarm && assess.Suspends(g, autoscaling.ProcessAlarm):
 		return processSuspended(g, autoscaling.ProcessAlarm)
 	}
 	if !a.allowBusy {
@@ -53,7 +53,7 @@ func blockingActivity(tx *fsm.Tx, g *autoscaling.Group) *autoscaling.Activity {
 		switch a.Kind {
 		case autoscaling.ScaleOut, autoscaling.ScaleIn, autoscaling.Attach, autoscaling.Detach:
 			isRequested := a.Trigger.Kind != autoscaling.TriggerSystem && a.Trigger.Kind != autoscaling.TriggerHealthCheck
-			if isRequested && !lifecycle.HasLeftService(a) {
+			if isRequested && !assess.HasLeftService(a) {
 				return a
 			}
 		}
@@ -75,9 +75,9 @@ func describeUnchanged(g *autoscaling.Group, p scaling.Proposal) note.Note {
 // refuseChange returns why desired may not be changed to the value; nil: it may.
 func (o Operations) refuseChange(tx *fsm.Tx, g *autoscaling.Group, to int32) *refusal {
 	switch {
-	case to > g.Desired && lifecycle.Suspends(g, autoscaling.ProcessLaunch):
+	case to > g.Desired && assess.Suspends(g, autoscaling.ProcessLaunch):
 		return processSuspended(g, autoscaling.ProcessLaunch)
-	case to < g.Desired && lifecycle.Suspends(g, autoscaling.ProcessTerminate):
+	case to < g.Desired && assess.Suspends(g, autoscaling.ProcessTerminate):
 		return processSuspended(g, autoscaling.ProcessTerminate)
 	case to > g.Desired && g.State == autoscaling.GroupActive:
 		if problem := o.checkLaunchable(tx.Reader, g); problem != nil {

@@ -4,7 +4,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/scaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -73,7 +73,7 @@ func (o Operations) ReportAlarm(tx *fsm.Tx, req AlarmReport) error {
 			a.RequestTime = 0
 			a.BeganInRefresh = false
 		}
-		e := lifecycle.GroupEvent(g, autoscaling.EventAlarmState, a.ID, a.StateReason)
+		e := assess.GroupEvent(g, autoscaling.EventAlarmState, a.ID, a.StateReason)
 		e.Details = autoscaling.NewDetails("from", string(was.State), "to", string(a.State))
 		tx.Emit(e)
 	}

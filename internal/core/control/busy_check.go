@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/disruption"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -20,7 +20,7 @@ func (o Operations) checkBusyCommand(tx *fsm.Tx, g *autoscaling.Group, old *auto
 	}
 	named := *g
 	named.Refresh = nil
-	provider := lifecycle.ProviderOf(tx.Reader, &named)
+	provider := assess.ProviderOf(tx.Reader, &named)
 	if err := o.Ownership.CheckJob(tx, &named, provider); err != nil {
 		return err
 	}
@@ -36,8 +36,8 @@ func checkKeepsBusyCheck(tx *fsm.Tx, was *autoscaling.Group, g autoscaling.Group
 	if g.BusyCheck != nil || was.BusyCheck == nil {
 		return nil
 	}
-	capacity := lifecycle.StandingCapacity(tx.Reader, g.UID) + tx.Counts(g.UID).ToRemove
-	shrinks := capacity > min(g.Desired, g.Max) || lifecycle.HasCondition(was, autoscaling.ConditionAboveDesired)
+	capacity := assess.StandingCapacity(tx.Reader, g.UID) + tx.Counts(g.UID).ToRemove
+	shrinks := capacity > min(g.Desired, g.Max) || assess.HasCondition(was, autoscaling.ConditionAboveDesired)
 	if !shrinks {
 		return nil
 	}

@@ -6,6 +6,8 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/scaling"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -66,7 +68,7 @@ func (a *capacityRequest) announce(tx *fsm.Tx, g *autoscaling.Group) {
 	if a.reason != "" {
 		message = note.Because(a.action, a.reason)
 	}
-	e := lifecycle.GroupEvent(g, autoscaling.EventTriggerFired, a.subject, message)
+	e := assess.GroupEvent(g, autoscaling.EventTriggerFired, a.subject, message)
 	e.Details = autoscaling.NewDetails("trigger", string(a.trigger.Kind), "source", a.trigger.Source, "rule",
 		a.trigger.Rule, "principal", a.trigger.Principal)
 	tx.Emit(e)
@@ -80,7 +82,7 @@ func (a *capacityRequest) announce(tx *fsm.Tx, g *autoscaling.Group) {
 // The request has been accepted. g is the caller's own copy with all other changes; it
 // is put.
 func (o Operations) resize(tx *fsm.Tx, g *autoscaling.Group, to int32, a *capacityRequest) *autoscaling.Activity {
-	from, there := g.Desired, lifecycle.PlannedCapacity(tx.Reader, g.UID)
+	from, there := g.Desired, assess.PlannedCapacity(tx.Reader, g.UID)
 	kind := autoscaling.ScaleOut
 	if to < from {
 		kind = autoscaling.ScaleIn
@@ -97,9 +99,9 @@ func (o Operations) resize(tx *fsm.Tx, g *autoscaling.Group, to int32, a *capaci
 	}
 	lifecycle.PutActivity(tx, activity)
 	if kind == autoscaling.ScaleOut {
-		lifecycle.Launch(tx, g, activity, min(to-from, to-lifecycle.StandingCapacity(tx.Reader, g.UID)))
+		lifecycle.Launch(tx, g, activity, min(to-from, to-assess.StandingCapacity(tx.Reader, g.UID)))
 	} else {
-		for _, spared := range lifecycle.StayingCanaries(tx.Reader, g, tx.Now()) {
+		for _, spared := range admission.StayingCanaries(tx.Reader, g, tx.Now()) {
 			there -= spared.Capacity()
 		}
 		lifecycle.RemoveCapacity(tx, o.Platform, g, activity, there-to, from-to)

@@ -5,7 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -93,7 +93,7 @@ func (o Operations) usableVersion(r fsm.Reader, g *autoscaling.Group,
 		return nil, problem
 	}
 	if err := o.Platform.ValidateTemplate(&v.Template); err != nil {
-		return nil, lifecycle.MissingDependency("configuration", note.VersionUnusable(lifecycle.RefOf(r, v).Name, v.Version, err))
+		return nil, assess.MissingDependency("configuration", note.VersionUnusable(assess.RefOf(r, v).Name, v.Version, err))
 	}
 	if problem := o.checkSecretsOpen(r, g.Namespace, v); problem != nil {
 		return nil, problem
@@ -104,9 +104,9 @@ func (o Operations) usableVersion(r fsm.Reader, g *autoscaling.Group,
 // checkLaunchable returns why the group cannot launch now. A launch begins only if
 // everything that a new instance needs is there.
 func (o Operations) checkLaunchable(r fsm.Reader, g *autoscaling.Group) *autoscaling.Error {
-	v, problem := o.usableVersion(r, g, lifecycle.ResolveConfiguration)
+	v, problem := o.usableVersion(r, g, assess.ResolveConfiguration)
 	if problem != nil {
 		return problem
 	}
-	return lifecycle.CheckAttachments(o.Platform, g, v)
+	return assess.CheckAttachments(o.Platform, g, v)
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -162,7 +162,7 @@ func (k *childKind[T]) delete(tx *fsm.Tx, req ChildRequest, refuse func(*autosca
 	}
 	id := k.meta(c).ID
 	k.remove(tx, g.UID, id)
-	tx.Emit(lifecycle.GroupEvent(g, k.deleted, id, ""))
+	tx.Emit(assess.GroupEvent(g, k.deleted, id, ""))
 	return nil
 }
 
@@ -195,5 +195,5 @@ func (k *childKind[T]) event(g *autoscaling.Group, event autoscaling.EventType, 
 	if k.message != nil {
 		message = k.message(c)
 	}
-	return lifecycle.GroupEvent(g, event, k.meta(c).ID, message)
+	return assess.GroupEvent(g, event, k.meta(c).ID, message)
 }

@@ -7,16 +7,16 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest"
 	"github.com/asctl/as/internal/core/control/controltest/story"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
 
 func TestSettingsOfQueueAndAffinityNeedABuiltInPoolInModeHTTP(t *testing.T) {
 	type ref = autoscaling.BalancerRef
-	type pool = lifecycle.PoolStatus
+	type pool = assess.PoolStatus
 	for _, c := range []struct {
 		ref  ref
 		pool pool

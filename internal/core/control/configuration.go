@@ -7,7 +7,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -204,7 +204,7 @@ func (o Operations) DeleteConfiguration(tx *fsm.Tx, req DeleteConfigurationReque
 		err.Resource = resource
 		return err
 	}
-	if req.Deferred && lifecycle.NeedsVersions(tx.Reader, c) {
+	if req.Deferred && versions.NeedsVersions(tx.Reader, c) {
 		releaseID(tx, c)
 		hidden := *c
 		hidden.Deleted = true
@@ -241,10 +241,10 @@ func checkUnused(tx *fsm.Tx, c *autoscaling.Configuration, deferred bool) *autos
 		return nil
 	}
 	for g := range tx.LiveGroups() {
-		if lifecycle.RefreshNeeds(g, c.UID) {
+		if versions.RefreshNeeds(g, c.UID) {
 			return autoscaling.Errorf(autoscaling.InUse, "refresh %d of group %s needs configuration %s", g.Refresh.ID, g.ID, c.ID)
 		}
-		if lifecycle.HasInstancesOf(tx.Reader, g, c.UID) {
+		if versions.HasInstancesOf(tx.Reader, g, c.UID) {
 			return autoscaling.Errorf(autoscaling.InUse, "group %s has instances of configuration %s", g.ID, c.ID)
 		}
 	}

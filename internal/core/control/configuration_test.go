@@ -8,10 +8,10 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest"
 	"github.com/asctl/as/internal/core/control/controltest/story"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/explain"
@@ -108,7 +108,7 @@ func TestADeletingGroupGoesOnWithoutItsConfiguration(t *testing.T) {
 	if g.State != autoscaling.GroupDeleting || g.Configuration.ID != "" {
 		t.Fatalf("%s with %v", g.State, g.Configuration)
 	}
-	if p := lifecycle.ProviderOf(r, g); p != "sim" { // or nothing would say that the deletion waits for a provider that is down
+	if p := assess.ProviderOf(r, g); p != "sim" { // or nothing would say that the deletion waits for a provider that is down
 		t.Errorf("its provider is %q", p)
 	}
 	if e := explain.Group(r, g, s.Now); !strings.Contains(e.Summary, "DELETING with 2 instances") {

@@ -4,7 +4,7 @@
 //
 // Package control never reaches outside: it has no clock, random source, goroutine, I/O
 // or logger. Time and ids come from the transaction; what is known of the outside comes
-// from lifecycle.Platform, from memory.
+// from assess.Platform, from memory.
 //
 // An operation has one of three outcomes:
 //

@@ -3,6 +3,8 @@ package control
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/core/backups"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
@@ -21,11 +23,11 @@ func (o Operations) ReleaseVolume(tx *fsm.Tx, req GroupRequest) (*autoscaling.Gr
 	}
 	found := backups.ReleaseGroup(tx, g.Namespace, g.ID)
 	if found {
-		tx.Emit(lifecycle.GroupEvent(g, autoscaling.EventGroupUpdated, "", note.BackupReleased(req.name())))
+		tx.Emit(assess.GroupEvent(g, autoscaling.EventGroupUpdated, "", note.BackupReleased(req.name())))
 	}
-	for _, v := range lifecycle.VersionsInUse(tx.Reader, g) {
-		for _, home := range lifecycle.VolumeHomes(tx.Reader, g, v) {
-			if lifecycle.IsVolumeTaken(tx.Reader, g, home) {
+	for _, v := range storage.VersionsInUse(tx.Reader, g) {
+		for _, home := range storage.VolumeHomes(tx.Reader, g, v) {
+			if storage.IsVolumeTaken(tx.Reader, g, home) {
 				continue
 			}
 			if home.Move != nil {
@@ -40,7 +42,7 @@ func (o Operations) ReleaseVolume(tx *fsm.Tx, req GroupRequest) (*autoscaling.Gr
 			released := *home
 			released.Released = true
 			tx.PutVolumeHome(&released)
-			tx.Emit(lifecycle.GroupEvent(g, autoscaling.EventGroupUpdated, "", note.VolumeReleased(req.name(), home.Name, home.Host)))
+			tx.Emit(assess.GroupEvent(g, autoscaling.EventGroupUpdated, "", note.VolumeReleased(req.name(), home.Name, home.Host)))
 		}
 	}
 	if !found {
@@ -66,15 +68,15 @@ func checkBecomesExclusive(r fsm.Reader, g *autoscaling.Group, old *autoscaling.
 				"group %s cannot become exclusive while instance %s is attached, warm or on standby", g.ID, i.ID)
 		}
 	}
-	named, _ := lifecycle.NamedVersion(r, g)
-	for _, home := range lifecycle.NamedHomes(r, g, named) {
+	named, _ := assess.NamedVersion(r, g)
+	for _, home := range storage.NamedHomes(r, g, named) {
 		if g.Shares(home.Name) || old.Shares(home.Name) {
 			continue // the same apply may change the other groups next
 		}
-		rival := lifecycle.RivalOf(r, g, home)
-		mayLetGo := !lifecycle.IsVolumeNamed(r, home) // an heir, when its deploy ends; the launch waits for that
+		rival := storage.RivalOf(r, g, home)
+		mayLetGo := !storage.IsVolumeNamed(r, home) // an heir, when its deploy ends; the launch waits for that
 		if rival != nil && !mayLetGo && rival.State != autoscaling.GroupDeleting {
-			return autoscaling.Refusal(autoscaling.InUse, lifecycle.DescribeRival(r, g, home))
+			return autoscaling.Refusal(autoscaling.InUse, storage.DescribeRival(r, g, home))
 		}
 	}
 	return nil

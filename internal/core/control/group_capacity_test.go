@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/control/controltest/story"
-	"github.com/asctl/as/internal/core/lifecycle"
 )
 
 // A request for the capacity that is there already succeeds, also during a cooldown, and
@@ -42,7 +42,7 @@ func TestConfigurationsOfRunningInstancesStay(t *testing.T) {
 	s := story.Run("configuration a", "configuration b", "group web min=0 max=9 desired=3 configuration=a", "drive")
 	outdated := func(want int32) {
 		t.Helper()
-		if is := lifecycle.OutdatedCount(s.View().Reader, s.Group("web")); is != want {
+		if is := versions.OutdatedCount(s.View().Reader, s.Group("web")); is != want {
 			t.Errorf("%d instances are outdated, want %d", is, want)
 		}
 	}

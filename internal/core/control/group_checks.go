@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -33,8 +33,8 @@ func hasNewKeptCheck(r fsm.Reader, was, g *autoscaling.Group) bool {
 // host name, which a program may refuse.
 func hasNewCheck(was, g *autoscaling.Group) bool {
 	checksOtherwise := func(b autoscaling.BalancerRef) bool { return !slices.ContainsFunc(was.Balancers, b.SameCheck) }
-	keepsProbe := lifecycle.Probes(was) && reflect.DeepEqual(was.HealthCheck.Probe, g.HealthCheck.Probe)
-	hasNewProbe := lifecycle.Probes(g) && !keepsProbe
-	probeLosesHost := lifecycle.Probes(g) && len(g.Balancers) < len(was.Balancers)
+	keepsProbe := assess.Probes(was) && reflect.DeepEqual(was.HealthCheck.Probe, g.HealthCheck.Probe)
+	hasNewProbe := assess.Probes(g) && !keepsProbe
+	probeLosesHost := assess.Probes(g) && len(g.Balancers) < len(was.Balancers)
 	return hasNewProbe || probeLosesHost || slices.ContainsFunc(g.Balancers, checksOtherwise)
 }

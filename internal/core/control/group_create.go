@@ -6,6 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -48,7 +49,7 @@ func (o Operations) CreateGroup(tx *fsm.Tx, req CreateGroupRequest) (*autoscalin
 	if g.HostGroup != nil {
 		lifecycle.RegisterHostGroup(tx, &g)
 	}
-	tx.Emit(lifecycle.GroupEvent(&g, autoscaling.EventGroupCreated, "", note.Sizes(g.Min, desired, g.Max)))
+	tx.Emit(assess.GroupEvent(&g, autoscaling.EventGroupCreated, "", note.Sizes(g.Min, desired, g.Max)))
 	if err := o.createHooks(tx, &g, req.Hooks); err != nil {
 		return nil, err
 	}
@@ -63,7 +64,7 @@ func (o Operations) CreateGroup(tx *fsm.Tx, req CreateGroupRequest) (*autoscalin
 // group can launch.
 func (o Operations) fillNewGroup(tx *fsm.Tx, g autoscaling.Group, desired int32, a capacityRequest) {
 	if desired > 0 && g.State == autoscaling.GroupActive && g.Configuration.ID != "" &&
-		!lifecycle.Suspends(&g, autoscaling.ProcessLaunch) {
+		!assess.Suspends(&g, autoscaling.ProcessLaunch) {
 		a.cooldown = g.DefaultCooldown
 		g.Revision, g.Generation = 0, 0 // moving desired makes it the first of each
 		o.resize(tx, &g, desired, &a)
@@ -141,13 +142,13 @@ func (o Operations) checkSpec(tx *fsm.Tx, g, was *autoscaling.Group) error {
 			g.BorrowsConfiguration = tx.LimitedToGroups
 		}
 		if was == nil || g.Configuration != was.Configuration {
-			found, problem := o.usableVersion(tx.Reader, g, lifecycle.NamedVersion)
+			found, problem := o.usableVersion(tx.Reader, g, assess.NamedVersion)
 			if problem != nil {
 				return problem
 			}
 			var before *autoscaling.ConfigurationVersion
 			if was != nil {
-				before, _ = lifecycle.NamedVersion(tx.Reader, was)
+				before, _ = assess.NamedVersion(tx.Reader, was)
 			}
 			if err := checkAddedSecrets(tx, &found.Template, before); err != nil {
 				return err
@@ -160,7 +161,7 @@ func (o Operations) checkSpec(tx *fsm.Tx, g, was *autoscaling.Group) error {
 			}
 			v = found
 		} else {
-			v, _ = lifecycle.NamedVersion(tx.Reader, g)
+			v, _ = assess.NamedVersion(tx.Reader, g)
 		}
 	}
 	if err := cmp.Or(checkBecomesExclusive(tx.Reader, g, old), o.checkGroupJobs(tx, g, old)); err != nil {
@@ -181,7 +182,7 @@ func (o Operations) checkSpec(tx *fsm.Tx, g, was *autoscaling.Group) error {
 		if was != nil && slices.EqualFunc(g.Balancers, was.Balancers, autoscaling.BalancerRef.Equal) {
 			keepProgramSettings(tx, was, spec) // a version can be named again without its port
 		}
-		if problem := lifecycle.CheckAttachments(o.Platform, spec, v); problem != nil {
+		if problem := assess.CheckAttachments(o.Platform, spec, v); problem != nil {
 			return problem
 		}
 	}

@@ -3,6 +3,7 @@ package control
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/backups"
 	"github.com/asctl/as/internal/core/disruption"
 	"github.com/asctl/as/internal/core/lifecycle"
@@ -78,7 +79,7 @@ func skipHooks(tx *fsm.Tx, g *autoscaling.Group, caller string) *autoscaling.Act
 		return true
 	})
 	lifecycle.NoteOnActivity(tx, g.DeleteActivity, note.HookWaitsSkipped(caller))
-	lifecycle.EndTerminatingWaits(tx, tx.Group(g.UID), lifecycle.Portion)
+	lifecycle.EndTerminatingWaits(tx, tx.Group(g.UID), assess.Portion)
 	return tx.Activity(g.DeleteActivity)
 }
 
@@ -93,7 +94,7 @@ func refuseDelete(tx *fsm.Tx, g *autoscaling.Group, force bool) *refusal {
 	case force:
 		return refuseDuringMove(tx.Reader, g)
 	}
-	for reader, reading := range lifecycle.ReadersOf(tx.Reader, g) {
+	for reader, reading := range assess.ReadersOf(tx.Reader, g) {
 		return refuse(autoscaling.InUse, note.GroupIsInput(g.ID, reading.Reader(), reader.ID))
 	}
 	if c := tx.Counts(g.UID); c.Live > c.Warm+c.WarmLeaving { // the warm pool goes with its group
@@ -113,7 +114,7 @@ func refuseDelete(tx *fsm.Tx, g *autoscaling.Group, force bool) *refusal {
 // refuseProtectedTask keeps a group in which a staying instance has a protected task.
 func refuseProtectedTask(tx *fsm.Tx, g *autoscaling.Group) *refusal {
 	for i := range tx.Instances(g.UID) {
-		if lifecycle.IsStaying(i) && !disruption.Confirm(tx, i, disruption.CarefulDeletion).MayGo() {
+		if assess.IsStaying(i) && !disruption.Confirm(tx, i, disruption.CarefulDeletion).MayGo() {
 			return refuse(autoscaling.InUse, note.TaskKeepsGroup(g.ID, i.ID))
 		}
 	}
@@ -133,12 +134,12 @@ func (o Operations) deleteGroup(tx *fsm.Tx, g autoscaling.Group, req DeleteGroup
 	g.DeleteActivity = activity.ID
 	touchMeta(tx, &g.Meta)
 	lifecycle.PutGroup(tx, &g)
-	tx.Emit(lifecycle.GroupEvent(&g, autoscaling.EventGroupDeleting, "", a.action))
+	tx.Emit(assess.GroupEvent(&g, autoscaling.EventGroupDeleting, "", a.action))
 	lifecycle.NoteMissingDependencies(tx.Reader, o.Platform, &g, activity)
 	lifecycle.CancelPortions(tx, &g, activity)
-	lifecycle.RemoveForDeletion(tx, &g, activity, lifecycle.StayingInstances(tx.Reader, g.UID, lifecycle.Portion))
+	lifecycle.RemoveForDeletion(tx, &g, activity, assess.StayingInstances(tx.Reader, g.UID, assess.Portion))
 	if req.SkipHooks {
-		lifecycle.EndTerminatingWaits(tx, &g, lifecycle.Portion-activity.Removals)
+		lifecycle.EndTerminatingWaits(tx, &g, assess.Portion-activity.Removals)
 	}
 	lifecycle.EndInspections(tx, g.UID)
 	if tx.Counts(g.UID).InstancesAndJobs() == 0 {

@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest/story"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -26,8 +26,8 @@ func wantRefusal(t *testing.T, err error, want string) {
 
 func TestHostnamesAndHealthPathsAreChecked(t *testing.T) {
 	s := sleepy{story.After("configuration web ports=80; group web min=0 max=5 configuration=web")}
-	s.Platform.Pools["haproxy/web"] = lifecycle.PoolStatus{HasHealthCheck: true, CannotHold: true}
-	s.Platform.Pools["edge/tcp"] = lifecycle.PoolStatus{HasHealthCheck: true, TCP: true}
+	s.Platform.Pools["haproxy/web"] = assess.PoolStatus{HasHealthCheck: true, CannotHold: true}
+	s.Platform.Pools["edge/tcp"] = assess.PoolStatus{HasHealthCheck: true, TCP: true}
 	use := func(want string, balancers ...autoscaling.BalancerRef) {
 		t.Helper()
 		wantRefusal(t, s.edit(func(g *autoscaling.GroupSpec) { g.Balancers = balancers }), want)
@@ -68,7 +68,7 @@ func TestHostnamesAndHealthPathsAreChecked(t *testing.T) {
 
 func TestANamespaceCannotTakeTheHostnameOfAnother(t *testing.T) {
 	s := sleepy{story.After("configuration web ports=80; group web min=0 max=5 configuration=web")}
-	s.Platform.Pools["edge/inner"] = lifecycle.PoolStatus{HasHealthCheck: true}
+	s.Platform.Pools["edge/inner"] = assess.PoolStatus{HasHealthCheck: true}
 	s.MustDo(func(tx *fsm.Tx) error {
 		_, err := s.Ops.CreateNamespace(tx, control.CreateNamespaceRequest{NewMeta: control.NewMeta{ID: "other"}})
 		return err

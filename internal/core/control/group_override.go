@@ -4,7 +4,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/scaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -107,7 +107,7 @@ func (o Operations) sizeWithin(tx *fsm.Tx, was, g *autoscaling.Group) int32 {
 	case size < was.Desired && (followsLoad || isSizedByAlarms(tx.Reader, was)):
 		size = was.Desired // they shrink it at their own pace
 	case size < was.Desired:
-		needed := max(floor, openWindowCapacity(tx.Reader, was, tx.Now()), lifecycle.RuleMin(g))
+		needed := max(floor, openWindowCapacity(tx.Reader, was, tx.Now()), assess.RuleMin(g))
 		size = max(size, min(needed, was.Desired))
 	}
 	return g.Clamp(size)

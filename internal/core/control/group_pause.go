@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -40,7 +41,7 @@ func (o Operations) PauseGroupUntil(tx *fsm.Tx, req OrderRequest) (*autoscaling.
 
 // pause pauses the group until the order ends; nil: until it is resumed.
 func pause(tx *fsm.Tx, g *autoscaling.Group, order *autoscaling.Order, why note.Note) *autoscaling.Group {
-	tx.Emit(lifecycle.GroupEvent(g, autoscaling.EventGroupPaused, "", why))
+	tx.Emit(assess.GroupEvent(g, autoscaling.EventGroupPaused, "", why))
 	return tx.ChangeGroup(g.UID, func(g *autoscaling.Group) bool {
 		g.State = autoscaling.GroupPaused
 		g.TimedPause = order
@@ -62,7 +63,7 @@ func (o Operations) ResumeGroup(tx *fsm.Tx, req GroupRequest) (*autoscaling.Grou
 }
 
 func (o Operations) resume(tx *fsm.Tx, was *autoscaling.Group, why note.Note) *autoscaling.Group {
-	isHeldBack := lifecycle.HasWaste(tx.Reader, was) || len(was.Mismatches) > 0 || lifecycle.TakesNoTasks(was)
+	isHeldBack := assess.HasWaste(tx.Reader, was) || len(was.Mismatches) > 0 || assess.TakesNoTasks(was)
 	if was.State != autoscaling.GroupPaused && was.CooldownUntil <= tx.Now() && !isHeldBack {
 		return was
 	}
@@ -81,7 +82,7 @@ func (o Operations) resume(tx *fsm.Tx, was *autoscaling.Group, why note.Note) *a
 		return true
 	})
 	lifecycle.ForgetStartedCooldowns(tx, g.UID)
-	tx.Emit(lifecycle.GroupEvent(g, autoscaling.EventGroupResumed, "", why))
+	tx.Emit(assess.GroupEvent(g, autoscaling.EventGroupResumed, "", why))
 	requestRulesAgain(tx, was, g)
 	return g
 }
@@ -102,5 +103,5 @@ func requestRulesAgain(tx *fsm.Tx, was, is *autoscaling.Group) {
 }
 
 func areAlarmsHeld(g *autoscaling.Group) bool {
-	return g.State == autoscaling.GroupPaused || lifecycle.Suspends(g, autoscaling.ProcessAlarm)
+	return g.State == autoscaling.GroupPaused || assess.Suspends(g, autoscaling.ProcessAlarm)
 }

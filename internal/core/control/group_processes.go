@@ -5,7 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -60,7 +60,7 @@ func (o Operations) setSuspended(tx *fsm.Tx, req ProcessesRequest, t autoscaling
 		touchMeta(tx, &g.Meta)
 		return true
 	})
-	tx.Emit(lifecycle.GroupEvent(g, t, "", did(req.name(), req.Processes, g.ID)))
+	tx.Emit(assess.GroupEvent(g, t, "", did(req.name(), req.Processes, g.ID)))
 	requestRulesAgain(tx, was, g)
 	return g, nil
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -23,7 +23,7 @@ const (
 func keepProgramSettings(tx *fsm.Tx, was, g *autoscaling.Group) {
 	before, after := was.ProgramSettings(), g.ProgramSettings()
 	unaffected := len(was.Kept) == 0 && reflect.DeepEqual(before, after)
-	named, _ := lifecycle.NamedVersion(tx.Reader, g)
+	named, _ := assess.NamedVersion(tx.Reader, g)
 	if unaffected || named == nil {
 		g.Kept = nil
 		return
@@ -41,7 +41,7 @@ func keepProgramSettings(tx *fsm.Tx, was, g *autoscaling.Group) {
 		}
 		change := programChange{was: was, is: g, version: v, named: named, deploys: deploys}
 		if own = change.apply(own); !reflect.DeepEqual(own, after) && len(kept) < maxKept {
-			kept = append(kept, autoscaling.KeptSettings{Version: lifecycle.RefOf(tx.Reader, v), Settings: own})
+			kept = append(kept, autoscaling.KeptSettings{Version: assess.RefOf(tx.Reader, v), Settings: own})
 		}
 	}
 	g.Kept = kept

@@ -3,6 +3,8 @@ package control
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/replace"
 	"github.com/asctl/as/internal/core/disruption"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
@@ -30,12 +32,12 @@ func (o Operations) RebalanceGroup(tx *fsm.Tx, req RebalanceGroupRequest) (*auto
 	a := newManualRequest(req.Caller, note.RebalanceAsked(req.name(), g.ID))
 	a.kind = autoscaling.Rebalance
 	a.allowBusy, a.allowInCooldown = true, !req.HonorCooldown
-	z := lifecycle.ZoneBalanceOf(tx.Reader, g)
+	z := replace.ZoneBalanceOf(tx.Reader, g)
 	r := refuseRequest(tx, g, &a)
 	if r == nil {
 		r = refuseRebalance(tx.Reader, g, &z)
 	}
-	var moves []lifecycle.Replacement
+	var moves []replace.Replacement
 	if r == nil {
 		var why note.Note
 		moves, why = z.Moves(tx.Reader, g, disruption.Rebalance, tx.Now(), o.Platform.Load, req.Answers)
@@ -51,16 +53,16 @@ func (o Operations) RebalanceGroup(tx *fsm.Tx, req RebalanceGroupRequest) (*auto
 		g.RebalanceAsked = true
 		return true
 	})
-	tx.Emit(lifecycle.GroupEvent(g, autoscaling.EventRebalanceStarted, "", a.action))
+	tx.Emit(assess.GroupEvent(g, autoscaling.EventRebalanceStarted, "", a.action))
 	return lifecycle.Rebalance(tx, g, a.trigger, a.action, moves), nil
 }
 
 // refuseRebalance returns why zones cannot be made even now, apart from what refuses
 // any request.
-func refuseRebalance(r fsm.Reader, g *autoscaling.Group, z *lifecycle.ZoneBalance) *refusal {
+func refuseRebalance(r fsm.Reader, g *autoscaling.Group, z *replace.ZoneBalance) *refusal {
 	for _, p := range []autoscaling.Process{autoscaling.ProcessZoneRebalance, autoscaling.ProcessLaunch,
 		autoscaling.ProcessTerminate} {
-		if lifecycle.Suspends(g, p) {
+		if assess.Suspends(g, p) {
 			return processSuspended(g, p)
 		}
 	}

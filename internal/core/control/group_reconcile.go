@@ -3,7 +3,7 @@ package control
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -15,6 +15,6 @@ func (o Operations) ReconcileGroup(tx *fsm.Tx, req GroupRequest) (*autoscaling.G
 	if err != nil {
 		return nil, err
 	}
-	tx.Emit(lifecycle.GroupEvent(g, autoscaling.EventReconcileRequested, "", note.ReconcileAsked(req.name(), g.ID)))
+	tx.Emit(assess.GroupEvent(g, autoscaling.EventReconcileRequested, "", note.ReconcileAsked(req.name(), g.ID)))
 	return g, nil
 }

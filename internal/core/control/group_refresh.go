@@ -6,6 +6,9 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -26,21 +29,21 @@ func (o Operations) RefreshGroup(tx *fsm.Tx, req RefreshGroupRequest) (*autoscal
 		if g.State == autoscaling.GroupPaused {
 			return autoscaling.Refusal(autoscaling.GroupIsPaused, note.GroupPaused(g.ID))
 		}
-		named, problem := o.usableVersion(tx.Reader, g, lifecycle.NamedVersion)
+		named, problem := o.usableVersion(tx.Reader, g, assess.NamedVersion)
 		if problem != nil {
 			return problem
 		}
-		if f := g.Refresh; f.Advances() && !f.CancelAsked && !lifecycle.IsPreDeployStale(tx.Reader, g) &&
+		if f := g.Refresh; f.Advances() && !f.CancelAsked && !versions.IsPreDeployStale(tx.Reader, g) &&
 			f.Target.Digest == named.Digest && f.All == req.All && f.Fast == req.Fast {
 			return autoscaling.Errorf(autoscaling.NoChange, "refresh %d to %s is running already", f.ID, f.Target)
 		}
 		if g.PreDeploys.Stale {
 			lifecycle.RepeatPreDeploy(tx.Reader, g, named.Digest)
 		}
-		if !startRefresh(tx, g, named, lifecycle.ConfigurationOf(tx.Reader, g), req.All, req.Fast) {
+		if !startRefresh(tx, g, named, assess.ConfigurationOf(tx.Reader, g), req.All, req.Fast) {
 			return autoscaling.Errorf(autoscaling.NoChange,
 				"all instances of group %s have the content of %s; a refresh with all replaces them nevertheless",
-				g.ID, lifecycle.RefOf(tx.Reader, named))
+				g.ID, assess.RefOf(tx.Reader, named))
 		}
 		g.Refresh.Warmup = req.Warmup // the record is new, and not yet shared
 		return nil
@@ -87,9 +90,9 @@ func (o Operations) RollbackGroup(tx *fsm.Tx, req GroupRequest) (*autoscaling.Gr
 			return autoscaling.Errorf(autoscaling.NoChange, "group %s has had no refresh, so there is nothing to go back to; "+
 				"to run an earlier version, name it in the group's configuration", g.ID)
 		}
-		f = new(lifecycle.WithEarlierSource(*f))
+		f = new(versions.WithEarlierSource(*f))
 		source := tx.ConfigurationVersion(f.Source.Configuration, f.Source.Version)
-		launch := lifecycle.ConfigurationOf(tx.Reader, g)
+		launch := assess.ConfigurationOf(tx.Reader, g)
 		switch {
 		case f.State == autoscaling.RefreshRollingBack:
 			return autoscaling.Errorf(autoscaling.NoChange, "refresh %d is already rolling back to %s", f.ID, f.Source)
@@ -100,13 +103,13 @@ func (o Operations) RollbackGroup(tx *fsm.Tx, req GroupRequest) (*autoscaling.Gr
 			return autoscaling.Errorf(autoscaling.WrongState,
 				"cannot roll back: %s, which ran before refresh %d, has not passed its preDeploy", f.Source, f.ID)
 		case launch == nil:
-			return lifecycle.MissingDependency("configuration", note.NoConfiguration(g.ID))
-		case !f.Runs() && launch.Digest == source.Digest && lifecycle.MostOutdated(tx.Reader, g, source) == nil &&
-			!lifecycle.ChangesImageByRollback(tx.Reader, g):
+			return assess.MissingDependency("configuration", note.NoConfiguration(g.ID))
+		case !f.Runs() && launch.Digest == source.Digest && versions.MostOutdated(tx.Reader, g, source) == nil &&
+			!versions.ChangesImageByRollback(tx.Reader, g):
 			return autoscaling.Errorf(autoscaling.NoChange, "group %s already runs %s, as before refresh %d", g.ID, f.Source, f.ID)
 		}
 		if err := o.Platform.ValidateTemplate(&source.Template); err != nil {
-			return lifecycle.MissingDependency("configuration", note.VersionUnusable(f.Source.Name, source.Version, err))
+			return assess.MissingDependency("configuration", note.VersionUnusable(f.Source.Name, source.Version, err))
 		}
 		if !f.Governs() { // the source's secrets may have been withdrawn since
 			if err := checkAddedSecrets(tx, &source.Template, launch); err != nil {
@@ -126,7 +129,7 @@ func (o Operations) RollbackGroup(tx *fsm.Tx, req GroupRequest) (*autoscaling.Gr
 		}
 		checkVolumes := o.Ownership.GuardVolumes(tx, g)
 		lifecycle.SetRefresh(tx, g, lifecycle.EnterRollback(*f, note.RefreshRolledBackBy(req.name()), tx.Now()))
-		if why := lifecycle.VolumeRequest(tx.Reader, g, source).DroppedObstacle(); why != "" {
+		if why := admission.VolumeRequest(tx.Reader, g, source).DroppedObstacle(); why != "" {
 			return autoscaling.Refusal(autoscaling.WrongState, why)
 		}
 		return checkVolumes(g)
@@ -145,12 +148,12 @@ func (o Operations) WakeForRefresh(tx *fsm.Tx, group autoscaling.UID) {
 	g = new(*g)
 	why := note.RefreshWakes(g.Refresh.ID)
 	if !g.IsAsleep() {
-		if !lifecycle.AwaitsTasks(tx.Reader, g) {
+		if !versions.AwaitsTasks(tx.Reader, g) {
 			return
 		}
 		why = refreshNeedsWorker
 		g.Refresh = new(*g.Refresh)
-		g.Refresh.Owed = max(0, 1-lifecycle.StandingCapacity(tx.Reader, group))
+		g.Refresh.Owed = max(0, 1-assess.StandingCapacity(tx.Reader, group))
 	}
 	o.resize(tx, g, 1, &capacityRequest{trigger: autoscaling.Trigger{Kind: autoscaling.TriggerSystem}, action: why})
 }
@@ -166,7 +169,7 @@ func changeRefresh(tx *fsm.Tx, name GroupName, change func(*autoscaling.Group) e
 		return nil, err
 	}
 	tx.PutGroup(&g)
-	lifecycle.RemoveOldLaunches(tx, g.UID, lifecycle.Portion)
+	lifecycle.RemoveOldLaunches(tx, g.UID, assess.Portion)
 	return tx.Group(g.UID), nil
 }
 
@@ -180,26 +183,26 @@ func wrongRefreshState(g *autoscaling.Group, problem string) error {
 // startRefresh starts a refresh of the caller's own copy of a group, and reports false if there is no reason. launch is
 // what the group has launched until now.
 func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.ConfigurationVersion, all, fast bool) bool {
-	outdated := lifecycle.MostOutdated(tx.Reader, g, target)
+	outdated := versions.MostOutdated(tx.Reader, g, target)
 	redoes := lifecycle.ReopenPreDeploy(tx.Reader, g, target, launch)
 	needsJob := redoes || g.NeedsPreDeploy(target.Digest)
-	migrates := lifecycle.RunningPreDeploy(tx.Reader, g) != nil
+	migrates := versions.RunningPreDeploy(tx.Reader, g) != nil
 	g.PreDeploys.Failure = ""
 	if !all && !needsJob && !migrates && outdated == nil && launch.Digest == target.Digest {
 		return false
 	}
 	f := autoscaling.RefreshStatus{
 		ID: 1, State: autoscaling.RefreshCanary, All: all, Fast: fast, Promoted: fast, RedoesPreDeploy: redoes,
-		Source: lifecycle.RefOf(tx.Reader, refreshSource(g, outdated, launch)), Target: lifecycle.RefOf(tx.Reader, target),
+		Source: assess.RefOf(tx.Reader, refreshSource(g, outdated, launch)), Target: assess.RefOf(tx.Reader, target),
 		Progress: note.RefreshStarts(), StartTime: tx.Now(), ProgressTime: tx.Now(),
 	}
 	inGap := isInGapOfRefresh(tx.Reader, g)
 	awaitsSuccessor := g.Exclusive && tx.Counts(g.UID).ToLaunch > 0
-	onDemand := servesOnDemand(tx.Reader, g) || inGap || awaitsSuccessor || lifecycle.IsBetweenInstances(tx.Reader, g)
-	awaitsSample := tx.Now() < lifecycle.EmptyFrom(g)
+	onDemand := servesOnDemand(tx.Reader, g) || inGap || awaitsSuccessor || versions.IsBetweenInstances(tx.Reader, g)
+	awaitsSample := tx.Now() < assess.EmptyFrom(g)
 	isIdle := !onDemand && !awaitsSample && !hidesTasks(tx.Reader, g)
 	needsNoCanary := fast || isIdle
-	replacesNothing := tx.Counts(g.UID).Serving == 0 && lifecycle.ReturningInstance(tx.Reader, g) == nil && needsNoCanary
+	replacesNothing := tx.Counts(g.UID).Serving == 0 && assess.ReturningInstance(tx.Reader, g) == nil && needsNoCanary
 	if before := g.Refresh; before != nil {
 		f.ID = before.ID + 1
 		if before.Governs() {
@@ -214,7 +217,7 @@ func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.
 			lifecycle.HoldForAlarms(tx.Reader, g, &f, tx.Now())
 		}
 		if needsJob {
-			f.EarlierSource = lifecycle.EarlierSource(before, &f)
+			f.EarlierSource = versions.EarlierSource(before, &f)
 		}
 		cancelRefresh(tx, g, note.RefreshSuperseded(f.ID), false)
 	}
@@ -224,12 +227,12 @@ func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.
 	case replacesNothing && migrates && g.Desired == 0: // it only waits for the job of an earlier refresh
 		f.State, f.Fast, f.Promoted = autoscaling.RefreshReplacing, true, true
 	case replacesNothing:
-		f = lifecycle.WithoutCanary(g, f)
+		f = versions.WithoutCanary(g, f)
 	case fast:
 		f.State = autoscaling.RefreshReplacing
 	}
 	if f.Runs() {
-		f.Remaining = lifecycle.CountOtherDigests(tx.Reader, g, target)
+		f.Remaining = versions.CountOtherDigests(tx.Reader, g, target)
 		if f.ReplacesAll() {
 			f.Remaining = tx.Counts(g.UID).Counted
 		}
@@ -256,13 +259,13 @@ func isInGapOfRefresh(r fsm.Reader, g *autoscaling.Group) bool {
 	if !mayHaveGap || !f.Runs() {
 		return false
 	}
-	return f.Is(autoscaling.RefreshCanary) || lifecycle.HasServed(r, g.UID, lifecycle.MatchVersion(r, f.Source.Digest), f.StartTime)
+	return f.Is(autoscaling.RefreshCanary) || versions.HasServed(r, g.UID, versions.MatchVersion(r, f.Source.Digest), f.StartTime)
 }
 
 // servesOnDemand reports whether the group is asleep, waking, or awaits tasks. Its users rely on it although no instance
 // is in service.
 func servesOnDemand(r fsm.Reader, g *autoscaling.Group) bool {
-	if g.IsAsleep() || lifecycle.AwaitsTasks(r, g) {
+	if g.IsAsleep() || versions.AwaitsTasks(r, g) {
 		return true
 	}
 	for a := range r.RunningActivities(g.UID) {

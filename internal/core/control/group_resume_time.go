@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -25,7 +25,7 @@ func (o Operations) recordResume(tx *fsm.Tx, was, g *autoscaling.Group) {
 // endsHold reports whether a pause ends, or a suspension that keeps unhealthy instances. Others may remain.
 func endsHold(was, g *autoscaling.Group) bool {
 	holds := []autoscaling.Process{autoscaling.ProcessHealthCheck, autoscaling.ProcessReplaceUnhealthy, autoscaling.ProcessTerminate}
-	ends := func(p autoscaling.Process) bool { return lifecycle.Suspends(was, p) && !lifecycle.Suspends(g, p) }
+	ends := func(p autoscaling.Process) bool { return assess.Suspends(was, p) && !assess.Suspends(g, p) }
 	isResumed := was.State == autoscaling.GroupPaused && g.State != autoscaling.GroupPaused
 	return isResumed || slices.ContainsFunc(holds, ends)
 }

@@ -6,8 +6,8 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/scaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/disruption"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -51,8 +51,8 @@ func CountsIdleTime(g *autoscaling.Group) bool {
 // IsStalled reports whether no instance of the group serves or starts, and a condition says why.
 func IsStalled(r fsm.Reader, g *autoscaling.Group) bool {
 	c := r.Counts(g.UID)
-	held := lifecycle.HasCondition(g, autoscaling.ConditionBelowDesired) ||
-		lifecycle.HasCondition(g, autoscaling.ConditionNoCapacity)
+	held := assess.HasCondition(g, autoscaling.ConditionBelowDesired) ||
+		assess.HasCondition(g, autoscaling.ConditionNoCapacity)
 	return held && c.Counted == c.ByState[autoscaling.Initial]
 }
 
@@ -60,11 +60,11 @@ func IsStalled(r fsm.Reader, g *autoscaling.Group) bool {
 // a protected instance, which would serve requests that then wake nothing, or one whose backup may need its instance.
 func (o Operations) MaySleep(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool {
 	needed := []autoscaling.Process{autoscaling.ProcessTerminate, autoscaling.ProcessLaunch, autoscaling.ProcessLoadBalancer}
-	isSuspended := func(p autoscaling.Process) bool { return lifecycle.Suspends(g, p) }
+	isSuspended := func(p autoscaling.Process) bool { return assess.Suspends(g, p) }
 	if !CountsIdleTime(g) || slices.ContainsFunc(needed, isSuspended) || hasOpenWindow(r, g, now) {
 		return false
 	}
-	if lifecycle.RunningBackup(r, g) != nil {
+	if assess.RunningBackup(r, g) != nil {
 		return false
 	}
 	for i := range r.Instances(g.UID) {
@@ -100,8 +100,8 @@ func SleepHold(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) note.No
 
 // TriggeredRuleMin returns the capacity below which no rule of an alarm or a task takes the group.
 func TriggeredRuleMin(r fsm.Reader, g *autoscaling.Group) int32 {
-	if lifecycle.HasLoadRule(r, g.UID) {
-		return lifecycle.RuleMin(g)
+	if assess.HasLoadRule(r, g.UID) {
+		return assess.RuleMin(g)
 	}
 	return g.AutomaticMin()
 }

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest"
 	"github.com/asctl/as/internal/core/control/controltest/story"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -139,7 +139,7 @@ func TestRulesNeitherWakeAGroupNorTakeItsLastInstance(t *testing.T) {
 
 func TestScaleToZeroNeedsBuiltInBalancers(t *testing.T) {
 	s := sleepy{story.After("configuration web ports=80; group web min=0 max=5 configuration=web")}
-	s.Platform.Pools["haproxy/web"] = lifecycle.PoolStatus{HasHealthCheck: true, CannotHold: true}
+	s.Platform.Pools["haproxy/web"] = assess.PoolStatus{HasHealthCheck: true, CannotHold: true}
 	edge := autoscaling.BalancerRef{Provider: "edge", Pool: "web", Weight: 1}
 	other := autoscaling.BalancerRef{Provider: "haproxy", Pool: "web", Weight: 1}
 	use := func(want string, balancers ...autoscaling.BalancerRef) {

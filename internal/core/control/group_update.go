@@ -8,6 +8,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -99,7 +100,7 @@ func (o Operations) writeSpec(tx *fsm.Tx, was *autoscaling.Group, g autoscaling.
 		g.Generation++
 	}
 	if !equalSpecs(&g, was) || !equalLabelsAndNames(&g, was) {
-		tx.Emit(o.withFields(lifecycle.GroupEvent(&g, autoscaling.EventGroupUpdated, "", a.action), was, &g))
+		tx.Emit(o.withFields(assess.GroupEvent(&g, autoscaling.EventGroupUpdated, "", a.action), was, &g))
 	}
 	if g.Configuration.ID != "" {
 		lifecycle.ClearCondition(tx, &g, autoscaling.ConditionNoConfiguration)
@@ -129,7 +130,7 @@ func (o Operations) writeSpec(tx *fsm.Tx, was *autoscaling.Group, g autoscaling.
 		lifecycle.PutGroup(tx, &g)
 	}
 	requestRulesAgain(tx, was, &g)
-	lifecycle.RemoveOldLaunches(tx, g.UID, lifecycle.Portion)
+	lifecycle.RemoveOldLaunches(tx, g.UID, assess.Portion)
 	return activity
 }
 

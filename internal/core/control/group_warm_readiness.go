@@ -3,15 +3,15 @@ package control
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
 // checkReadiness refuses a change after which the group's warm pool would park machines during their first boot. was is nil
 // for a new group. As with the pool's mode, a group whose provider changes later gets a condition instead.
 func (o Operations) checkReadiness(r fsm.Reader, g, was *autoscaling.Group) error {
-	lackedBefore := was != nil && lifecycle.LacksReadiness(r, was)
-	if lackedBefore || !lifecycle.LacksReadiness(r, g) {
+	lackedBefore := was != nil && assess.LacksReadiness(r, was)
+	if lackedBefore || !assess.LacksReadiness(r, g) {
 		return nil
 	}
 	provider := o.providerNeedingReadiness(r, g)
@@ -26,7 +26,7 @@ func (o Operations) checkReadiness(r fsm.Reader, g, was *autoscaling.Group) erro
 // checkKeepsReadiness refuses to take away the last launch hook of a group whose warm pool has nothing else to wait for.
 func (o Operations) checkKeepsReadiness(r fsm.Reader, g *autoscaling.Group, h *autoscaling.LifecycleHook) error {
 	isLaunchHook := h.Transition == autoscaling.TransitionLaunching && !h.Retired
-	if !isLaunchHook || !lifecycle.ParksUnchecked(g) || lifecycle.CountLaunchHooks(r, g.UID) > 1 {
+	if !isLaunchHook || !assess.ParksUnchecked(g) || assess.CountLaunchHooks(r, g.UID) > 1 {
 		return nil
 	}
 	provider := o.providerNeedingReadiness(r, g)
@@ -41,7 +41,7 @@ func (o Operations) checkKeepsReadiness(r fsm.Reader, g *autoscaling.Group, h *a
 
 // providerNeedingReadiness returns the provider of the version that the group names, or "" if it parks without readiness.
 func (o Operations) providerNeedingReadiness(r fsm.Reader, g *autoscaling.Group) string {
-	v, _ := lifecycle.NamedVersion(r, g)
+	v, _ := assess.NamedVersion(r, g)
 	if v == nil || o.NeedsReadiness == nil || !o.NeedsReadiness(v.Template.Provider) {
 		return ""
 	}

@@ -4,7 +4,7 @@ import (
 	"reflect"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -15,5 +15,5 @@ func mayEndWaste(r fsm.Reader, g, was *autoscaling.Group) bool {
 		acceptsPublic := g.HostGroup != nil && g.HostGroup.AllowPublicAddress
 		return []any{g.HealthCheck, g.LaunchTimeout, g.Balancers, g.AccessLists, g.Zones, acceptsPublic}
 	}
-	return lifecycle.HasWaste(r, was) && !reflect.DeepEqual(deciding(g), deciding(was))
+	return assess.HasWaste(r, was) && !reflect.DeepEqual(deciding(g), deciding(was))
 }

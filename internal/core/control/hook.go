@@ -6,7 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -99,7 +99,7 @@ func (o Operations) checkHook(tx *fsm.Tx, g *autoscaling.Group, h, was *autoscal
 	}
 	t := tx.NotificationTargetByID(h.Namespace, h.NotificationTarget)
 	if t == nil {
-		return lifecycle.MissingDependency("notification_target", note.TargetMissing(h.NotificationTarget, h.Namespace))
+		return assess.MissingDependency("notification_target", note.TargetMissing(h.NotificationTarget, h.Namespace))
 	}
 	return checkTakesEvents("notification_target", t)
 }

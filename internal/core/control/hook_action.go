@@ -3,6 +3,7 @@ package control
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -23,7 +24,7 @@ type CompleteLifecycleActionRequest struct {
 // CompleteLifecycleAction ends waits with a result and returns the completed actions.
 // An instance continues after the CONTINUE of its last wait. ABANDON and ROLLBACK end its
 // other waits as well, but ABANDON spares terminating jobs.
-func (o Operations) CompleteLifecycleAction(tx *fsm.Tx, req CompleteLifecycleActionRequest) ([]lifecycle.PendingAction, error) {
+func (o Operations) CompleteLifecycleAction(tx *fsm.Tx, req CompleteLifecycleActionRequest) ([]assess.PendingAction, error) {
 	switch req.Result {
 	case autoscaling.ResultContinue, autoscaling.ResultAbandon, autoscaling.ResultRollback:
 	default:
@@ -40,13 +41,13 @@ func (o Operations) CompleteLifecycleAction(tx *fsm.Tx, req CompleteLifecycleAct
 			}
 		}
 	}
-	completed := make([]lifecycle.PendingAction, 0, len(found))
+	completed := make([]assess.PendingAction, 0, len(found))
 	for _, f := range found {
 		if err := req.checkMayCancelJob(tx, g, f); err != nil {
 			return nil, err
 		}
 		c := *f.instance
-		action := lifecycle.ActionOf(&c, f.wait)
+		action := assess.ActionOf(&c, f.wait)
 		if err := lifecycle.CompleteWait(tx, tx.Group(g.UID), &c, f.wait, req.Result, req.Caller.name(), &action); err != nil {
 			return nil, err
 		}
@@ -91,12 +92,12 @@ type RecordLifecycleActionHeartbeatRequest struct {
 // to the last deadline, and returns the actions that it moved. It is refused if none of
 // the named actions can wait longer.
 func (o Operations) RecordLifecycleActionHeartbeat(tx *fsm.Tx,
-	req RecordLifecycleActionHeartbeatRequest) ([]lifecycle.PendingAction, error) {
+	req RecordLifecycleActionHeartbeatRequest) ([]assess.PendingAction, error) {
 	_, found, err := actionAddress{req.Group, req.Token, req.Instance, req.Hook, req.Activity}.find(tx)
 	if err != nil {
 		return nil, err
 	}
-	var moved []lifecycle.PendingAction
+	var moved []assess.PendingAction
 	for _, f := range found {
 		if w := &f.instance.Waits[f.wait]; w.Deadline < w.LastDeadline {
 			moved = append(moved, lifecycle.PostponeWait(tx, f.instance, f.wait, req.Caller.name()))

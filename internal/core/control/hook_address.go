@@ -2,7 +2,7 @@ package control
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -95,7 +95,7 @@ func (a actionAddress) byActivity(tx *fsm.Tx, g *autoscaling.Group) ([]addressed
 	hook, known := a.hookID(tx, g)
 	var found []addressedWait
 	for i := range tx.Instances(g.UID) {
-		if i.Step != autoscaling.StepHooks || lifecycle.ActivityOf(i) != activity.ID {
+		if i.Step != autoscaling.StepHooks || assess.ActivityOf(i) != activity.ID {
 			continue
 		}
 		for n := range i.Waits {
@@ -130,7 +130,7 @@ func openWait(tx *fsm.Tx, i *autoscaling.Instance, n int) ([]addressedWait, erro
 	switch {
 	case !w.Open():
 		return nil, autoscaling.Errorf(autoscaling.WrongState, "hook %s of instance %s %s", w.Hook, i.ID,
-			lifecycle.DescribeEndedWait(w))
+			assess.DescribeEndedWait(w))
 	case tx.Now() >= w.Deadline:
 		return nil, autoscaling.Errorf(autoscaling.WrongState,
 			"hook %s of instance %s expired at %s: its default result, %s, holds", w.Hook, i.ID, w.Deadline, w.DefaultResult)

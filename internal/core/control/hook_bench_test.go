@@ -6,9 +6,9 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
@@ -75,7 +75,7 @@ func newWaitingFleet(b *testing.B, size int32) *waitingFleet {
 			upkeep.BeginLaunches(tx, group, []autoscaling.InstanceID{i.ID}, upkeep.Survey{})
 			reports.RecordMachineRunning(tx, reports.Machine{Group: group, Instance: i.ID, MachineID: "m-" + string(i.ID)})
 		}
-		for a := range lifecycle.PendingActions(tx.Reader, group) {
+		for a := range assess.PendingActions(tx.Reader, group) {
 			w.tokens = append(w.tokens, string(a.Token))
 		}
 		return nil

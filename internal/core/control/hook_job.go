@@ -10,6 +10,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -52,7 +53,7 @@ func (o Operations) checkHookJob(tx *fsm.Tx, g *autoscaling.Group, h, was *autos
 // forgetFailuresOf lets a group launch at once when a job changes or goes that may have failed its launches.
 func forgetFailuresOf(tx *fsm.Tx, g *autoscaling.Group, was *autoscaling.LifecycleHook) {
 	ranForLaunches := hasLaunchJob(was) || was.Retired
-	if ranForLaunches && lifecycle.HasFailures(tx.Reader, g) {
+	if ranForLaunches && assess.HasFailures(tx.Reader, g) {
 		mended := *g
 		lifecycle.ResetLaunchFailures(tx, &mended)
 		lifecycle.PutGroup(tx, &mended)
@@ -68,12 +69,12 @@ func (o Operations) jobGroupOf(tx *fsm.Tx, g *autoscaling.Group, h *autoscaling.
 	if err := o.Ownership.CheckJob(tx, &autoscaling.Group{Meta: autoscaling.Meta{Namespace: g.Namespace, ID: id}}, ""); err != nil {
 		return nil, err
 	}
-	return nil, lifecycle.MissingDependency("job_group", note.JobGroupMissing(id))
+	return nil, assess.MissingDependency("job_group", note.JobGroupMissing(id))
 }
 
 // checkHookRights refuses a caller that may not change each configuration with which the group may run a job.
 func (o Operations) checkHookRights(tx *fsm.Tx, runner *autoscaling.Group) error {
-	named, _ := lifecycle.NamedVersion(tx.Reader, runner)
+	named, _ := assess.NamedVersion(tx.Reader, runner)
 	if named == nil {
 		return o.Ownership.CheckJob(tx, runner, "")
 	}
@@ -92,7 +93,7 @@ func (o Operations) checkHookRights(tx *fsm.Tx, runner *autoscaling.Group) error
 func (o Operations) checkRunsHookJob(r fsm.Reader, runner *autoscaling.Group, h *autoscaling.LifecycleHook) error {
 	isOwn := h.Group == runner.UID
 	why := ""
-	switch v, _ := lifecycle.NamedVersion(r, runner); {
+	switch v, _ := assess.NamedVersion(r, runner); {
 	case v == nil && !isOwn:
 		why = note.NoConfiguration(runner.ID).String()
 	case v == nil:
@@ -175,7 +176,7 @@ func refuseJobGroupDeletion(r fsm.Reader, g *autoscaling.Group) *refusal {
 		}
 	}
 	for user := range r.Groups(g.Namespace) {
-		for a := range lifecycle.PendingActions(r, user.UID) { // a wait outlasts its hook
+		for a := range assess.PendingActions(r, user.UID) { // a wait outlasts its hook
 			if user.UID != g.UID && a.Job != nil && a.Job.Group == g.ID {
 				why := fmt.Sprintf("instance %s/%s still waits for the job of hook %s, which runs in group %s", user.ID, a.Instance, a.Hook, g.ID)
 				return refuse(autoscaling.InUse, note.Text(why))
@@ -198,8 +199,8 @@ func secretsOfHooks(r fsm.Reader, g *autoscaling.Group, configuration autoscalin
 // secretsOfWaits returns the ids of the secrets of the jobs that have yet to start for the group's waiting instances. Their
 // hooks may have changed since.
 func secretsOfWaits(r fsm.Reader, g *autoscaling.Group) (ids []string) {
-	for a := range lifecycle.PendingActions(r, g.UID) {
-		if j := lifecycle.JobOfWait(r, &a.HookWait); j != nil && j.JobState() == autoscaling.JobPending {
+	for a := range assess.PendingActions(r, g.UID) {
+		if j := assess.JobOfWait(r, &a.HookWait); j != nil && j.JobState() == autoscaling.JobPending {
 			ids = slices.AppendSeq(ids, maps.Values(j.Job.Spec.SecretEnv))
 		} else if a.Job != nil && a.Job.Spec != nil {
 			ids = slices.AppendSeq(ids, maps.Values(a.Job.Spec.SecretEnv))

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -21,7 +21,7 @@ func hasLaunchJob(h *autoscaling.LifecycleHook) bool {
 
 // formerJobs returns the former jobs of a hook that changes from was to h.
 func formerJobs(r fsm.Reader, g *autoscaling.Group, h, was *autoscaling.LifecycleHook) []autoscaling.FormerJob {
-	named, _ := lifecycle.NamedVersion(r, g)
+	named, _ := assess.NamedVersion(r, g)
 	if named == nil || !hasLaunchJob(h) {
 		return nil
 	}
@@ -158,7 +158,7 @@ func hooksAwaitingVersion(r fsm.Reader, g *autoscaling.Group) (hooks []*autoscal
 
 // retire keeps the jobs that a deleted hook had for earlier versions. A new hook with its id takes them over.
 func retire(tx *fsm.Tx, g *autoscaling.Group, was *autoscaling.LifecycleHook, beforeDeploy bool) error {
-	named, _ := lifecycle.NamedVersion(tx.Reader, g)
+	named, _ := assess.NamedVersion(tx.Reader, g)
 	if named == nil || !hasLaunchJob(was) {
 		return nil
 	}

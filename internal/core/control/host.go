@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -178,7 +179,7 @@ func (o Operations) changeHost(
 	}
 	h.UpdateTime = tx.Now()
 	tx.PutHost(&h)
-	tx.Emit(o.withFields(lifecycle.HostEvent(&h, message), was, &h))
+	tx.Emit(o.withFields(assess.HostEvent(&h, message), was, &h))
 	return &h, nil
 }
 

@@ -6,9 +6,10 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest/story"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
@@ -61,7 +62,7 @@ func TestAGroupWithoutZonesUsesEveryAddedHost(t *testing.T) {
 		s := withHosts(hosts)
 		v, g := s.View(), s.Group("web")
 		var zones []string
-		for _, z := range lifecycle.WithZones(v.Reader, g).Zones {
+		for _, z := range assess.WithZones(v.Reader, g).Zones {
 			zones = append(zones, z.Name)
 		}
 		if got := strings.Join(zones, " "); got != want {
@@ -72,7 +73,7 @@ func TestAGroupWithoutZonesUsesEveryAddedHost(t *testing.T) {
 				t.Errorf("%q: %s has %d instances", hosts, h.ID, taken.Instances)
 			}
 		}
-		if full := lifecycle.NextStart(v.Reader, g, s.Now).Obstacle().Note(); (full != "") != (hosts == "") {
+		if full := admission.NextStart(v.Reader, g, s.Now).Obstacle().Note(); (full != "") != (hosts == "") {
 			t.Errorf("%q: capacity is described as %q", hosts, full)
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -71,7 +71,7 @@ func (o Operations) checkHostVersion(r fsm.Reader, g *autoscaling.Group, v *auto
 // checkHostVersions checks the versions that host groups name, once a configuration's change is put.
 func (o Operations) checkHostVersions(r fsm.Reader, c *autoscaling.Configuration) (err error) {
 	for _, g := range r.HostGroups(c.Namespace) {
-		if named, _ := lifecycle.NamedVersion(r, g); g.Configuration.ID == c.ID {
+		if named, _ := assess.NamedVersion(r, g); g.Configuration.ID == c.ID {
 			err = cmp.Or(err, o.checkHostVersion(r, g, named))
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -58,7 +58,7 @@ func BelongsToHostGroup(r fsm.Reader, resource string) bool {
 
 // reachableVersions returns the versions that the group names, runs or may roll back to. Some may be nil.
 func reachableVersions(r fsm.Reader, g *autoscaling.Group) []*autoscaling.ConfigurationVersion {
-	versions := append(lifecycle.VersionsInUse(r, g), versionsOf(r, g).named)
+	versions := append(storage.VersionsInUse(r, g), versionsOf(r, g).named)
 	if f := g.Refresh; f != nil {
 		versions = append(versions, r.ConfigurationVersion(f.Source.Configuration, f.Source.Version))
 	}

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -85,7 +87,7 @@ func checkArchitecture(r fsm.Reader, i *autoscaling.PushedImage) error {
 // rentableArchitectures returns those of the types that a host group rents, as far as its catalog has them.
 func rentableArchitectures(r fsm.Reader, g *autoscaling.Group) map[string]bool {
 	architectures := map[string]bool{}
-	if v := lifecycle.ConfigurationOf(r, g); v != nil {
+	if v := assess.ConfigurationOf(r, g); v != nil {
 		for _, t := range v.Template.InstanceTypes {
 			architectures[r.Catalog(v.Template.Provider).Type(t.Type, "").Architecture] = true
 		}
@@ -118,7 +120,7 @@ func CheckImageQuota(r fsm.Reader, i *autoscaling.PushedImage) error {
 // adviseOnImageQuota returns how the image can fit. It advises only deletions that are allowed, and that free enough.
 func adviseOnImageQuota(r fsm.Reader, i *autoscaling.PushedImage, limit int32) string {
 	const mostNamed = 5
-	uses := lifecycle.ImageUses(r, i.Namespace)
+	uses := versions.ImageUses(r, i.Namespace)
 	needed := []*autoscaling.PushedImage{i}
 	var unused []*autoscaling.PushedImage
 	for other := range r.PushedImages(i.Namespace) {
@@ -180,7 +182,7 @@ func (o Operations) RecordImage(tx *fsm.Tx, req RecordImageRequest) (*autoscalin
 		tx.PutPushedImage(i)
 	}
 	if req.BroughtLayers || was == nil { // launches may have failed for want of the image
-		retryLaunches(tx, i.Namespace, lifecycle.ImageUses(tx.Reader, i.Namespace)[i.Name().String()].Groups)
+		retryLaunches(tx, i.Namespace, versions.ImageUses(tx.Reader, i.Namespace)[i.Name().String()].Groups)
 	}
 	return i, nil
 }
@@ -188,7 +190,7 @@ func (o Operations) RecordImage(tx *fsm.Tx, req RecordImageRequest) (*autoscalin
 // retryLaunches ends the backoff of the groups with these ids.
 func retryLaunches(tx *fsm.Tx, namespace string, groups []string) {
 	for _, id := range groups {
-		if g := *tx.GroupByID(namespace, id); lifecycle.HasFailures(tx.Reader, &g) {
+		if g := *tx.GroupByID(namespace, id); assess.HasFailures(tx.Reader, &g) {
 			lifecycle.ResetLaunchFailures(tx, &g)
 			lifecycle.PutGroup(tx, &g)
 		}
@@ -201,7 +203,7 @@ func (o Operations) DeleteImage(tx *fsm.Tx, name ImageID) error {
 	if err != nil {
 		return err
 	}
-	use, isUsed := lifecycle.ImageUses(tx.Reader, i.Namespace)[i.Name().String()]
+	use, isUsed := versions.ImageUses(tx.Reader, i.Namespace)[i.Name().String()]
 	if !isUsed {
 		tx.DeletePushedImage(i)
 		return nil

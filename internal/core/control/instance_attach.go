@@ -5,12 +5,13 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
 
 // AttachInstancesRequest asks to make existing machines instances of the group. The
-// machines are at the provider of the group's configuration (lifecycle.ProviderOf).
+// machines are at the provider of the group's configuration (assess.ProviderOf).
 type AttachInstancesRequest struct {
 	Caller
 	Group      GroupName
@@ -46,7 +47,7 @@ func (o Operations) AttachInstances(tx *fsm.Tx, req AttachInstancesRequest) (*au
 		func() *refusal { return refuseIfSuspended(g, autoscaling.ProcessLaunch) },
 		func() *refusal { return refuseWithoutProvider(tx.Reader, g) },
 	)
-	var machines []lifecycle.MachineStatus
+	var machines []assess.MachineStatus
 	if r == nil {
 		machines, r = o.findAttachable(tx, g, req.MachineIDs)
 	}
@@ -79,7 +80,7 @@ func describeMachines(ids []string) note.Note {
 }
 
 func refuseWithoutProvider(r fsm.Reader, g *autoscaling.Group) *refusal {
-	if lifecycle.ProviderOf(r, g) != "" {
+	if assess.ProviderOf(r, g) != "" {
 		return nil
 	}
 	return refuse(autoscaling.DependencyMissing, note.NoProvider(g.ID))
@@ -87,11 +88,11 @@ func refuseWithoutProvider(r fsm.Reader, g *autoscaling.Group) *refusal {
 
 // findAttachable returns the machines, or a refusal that names each one that cannot be
 // attached.
-func (o Operations) findAttachable(tx *fsm.Tx, g *autoscaling.Group, ids []string) ([]lifecycle.MachineStatus, *refusal) {
+func (o Operations) findAttachable(tx *fsm.Tx, g *autoscaling.Group, ids []string) ([]assess.MachineStatus, *refusal) {
 	b := batch{field: "machine_ids"}
-	provider := lifecycle.ProviderOf(tx.Reader, g)
+	provider := assess.ProviderOf(tx.Reader, g)
 	taken := beingAttached(tx.Reader, provider)
-	machines := make([]lifecycle.MachineStatus, len(ids))
+	machines := make([]assess.MachineStatus, len(ids))
 	for n, id := range ids {
 		m := o.Platform.Machine(provider, id)
 		if m.ID == "" {
@@ -107,7 +108,7 @@ func (o Operations) findAttachable(tx *fsm.Tx, g *autoscaling.Group, ids []strin
 }
 
 // refuseMachine returns why the machine cannot be attached; an empty reason: it can.
-func refuseMachine(tx *fsm.Tx, g *autoscaling.Group, m lifecycle.MachineStatus,
+func refuseMachine(tx *fsm.Tx, g *autoscaling.Group, m assess.MachineStatus,
 	taken map[string]note.Note) (autoscaling.Reason, note.Note) {
 	foreign := m.Cluster != "" && m.Cluster != string(tx.Cluster().ID)
 	switch {
@@ -115,12 +116,12 @@ func refuseMachine(tx *fsm.Tx, g *autoscaling.Group, m lifecycle.MachineStatus,
 		return m.Reason, m.Problem
 	case foreign:
 		return autoscaling.PermissionDenied, note.ForeignMachine(m.ID)
-	case m.Instance != "" && !isUndecided(tx.Reader, lifecycle.ProviderOf(tx.Reader, g), m):
+	case m.Instance != "" && !isUndecided(tx.Reader, assess.ProviderOf(tx.Reader, g), m):
 		return autoscaling.InUse, describeOwner(tx.Reader, m)
 	case taken[m.ID] != "":
 		return autoscaling.InUse, taken[m.ID]
 	case m.Restricted && m.Instance == "" && !wasReleasedIn(tx.Reader, g, m): // with an instance, it is undecided
-		return autoscaling.PermissionDenied, note.MachineRestricted(m.ID, g.Namespace, lifecycle.ProviderOf(tx.Reader, g))
+		return autoscaling.PermissionDenied, note.MachineRestricted(m.ID, g.Namespace, assess.ProviderOf(tx.Reader, g))
 	case !m.Running:
 		return autoscaling.WrongState, note.MachineStopped(m.ID)
 	case isInForeignZone(g, m):
@@ -130,21 +131,21 @@ func refuseMachine(tx *fsm.Tx, g *autoscaling.Group, m lifecycle.MachineStatus,
 }
 
 // wasReleasedIn reports whether the machine was last an instance in the group's namespace.
-func wasReleasedIn(r fsm.Reader, g *autoscaling.Group, m lifecycle.MachineStatus) bool {
-	released := r.Released(lifecycle.ProviderOf(r, g), m.ID)
+func wasReleasedIn(r fsm.Reader, g *autoscaling.Group, m assess.MachineStatus) bool {
+	released := r.Released(assess.ProviderOf(r, g), m.ID)
 	return released != nil && released.Namespace == g.Namespace
 }
 
 // isUndecided reports whether the machine is one that a restored state does not know, and that no caller had removed
 // or abandoned.
-func isUndecided(r fsm.Reader, provider string, m lifecycle.MachineStatus) bool {
+func isUndecided(r fsm.Reader, provider string, m assess.MachineStatus) bool {
 	o := r.Orphan(provider, m.Instance)
 	isAbandoned := m.Incarnation != "" && !slices.Contains(r.Cluster().AcceptedIncarnations, m.Incarnation)
 	return o != nil && o.RemoveAfter == 0 && !o.Instance.IsJob() && !isAbandoned
 }
 
 // describeOwner returns which instance of which group has the machine.
-func describeOwner(r fsm.Reader, m lifecycle.MachineStatus) note.Note {
+func describeOwner(r fsm.Reader, m assess.MachineStatus) note.Note {
 	i := r.FindInstance(m.Instance)
 	if i == nil {
 		return note.MachineOwned(m.ID, m.Instance)
@@ -181,6 +182,6 @@ func beingAttached(r fsm.Reader, provider string) map[string]note.Note {
 // isInForeignZone reports whether the machine is in a zone that the group does not
 // have: rebalancing would replace it as soon as it serves. A group without named zones
 // accepts machines of all zones.
-func isInForeignZone(g *autoscaling.Group, m lifecycle.MachineStatus) bool {
+func isInForeignZone(g *autoscaling.Group, m assess.MachineStatus) bool {
 	return m.Zone != "" && m.Zone != autoscaling.DefaultZone && !g.HasZone(m.Zone) && !g.HasZone(autoscaling.DefaultZone)
 }

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -26,7 +26,7 @@ func TestARestrictedMachineIsAttachedOnlyIfTheStateKnowsItAsOurs(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w, _ := members(t, nil)
-			m := lifecycle.MachineStatus{ID: "c1", Running: true, Addresses: []string{"10.9.0.2"}, Restricted: true}
+			m := assess.MachineStatus{ID: "c1", Running: true, Addresses: []string{"10.9.0.2"}, Restricted: true}
 			w.Write(func(tx *fsm.Tx) {
 				if c.released != nil {
 					c.released.MachineID = m.ID

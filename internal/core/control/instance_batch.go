@@ -7,7 +7,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -72,7 +72,7 @@ func checkStates(instances []*autoscaling.Instance, states ...autoscaling.Instan
 func checkStaying(instances []*autoscaling.Instance) *refusal {
 	b := batch{field: "instances"}
 	for n, i := range instances {
-		if !lifecycle.IsStaying(i) {
+		if !assess.IsStaying(i) {
 			b.refuse(n, autoscaling.WrongState, describeWrongState(i))
 		}
 	}

@@ -3,6 +3,7 @@ package control
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -53,14 +54,14 @@ func replaceRemoved(tx *fsm.Tx, group autoscaling.UID, a *autoscaling.Activity, 
 	lifecycle.PutActivity(tx, a)
 	// Other activities may have ended with the removals and have changed the group.
 	g := *tx.Group(group)
-	lifecycle.Launch(tx, &g, a, min(counted, g.Desired-lifecycle.StandingCapacity(tx.Reader, group)))
+	lifecycle.Launch(tx, &g, a, min(counted, g.Desired-assess.StandingCapacity(tx.Reader, group)))
 	lifecycle.SettleActivity(tx, a.ID)
 	return tx.Activity(a.ID)
 }
 
 // refuseIfSuspended refuses an operation whose process is suspended.
 func refuseIfSuspended(g *autoscaling.Group, p autoscaling.Process) *refusal {
-	if lifecycle.Suspends(g, p) {
+	if assess.Suspends(g, p) {
 		return processSuspended(g, p)
 	}
 	return nil
@@ -69,8 +70,8 @@ func refuseIfSuspended(g *autoscaling.Group, p autoscaling.Process) *refusal {
 // refuseUnusable refuses if instances could not serve, because a pool or an access list
 // of the group cannot be used now.
 func (o Operations) refuseUnusable(tx *fsm.Tx, g *autoscaling.Group) *refusal {
-	v, _ := lifecycle.ResolveConfiguration(tx.Reader, g)
-	if problem := lifecycle.CheckAttachments(o.Platform, g, v); problem != nil {
+	v, _ := assess.ResolveConfiguration(tx.Reader, g)
+	if problem := assess.CheckAttachments(o.Platform, g, v); problem != nil {
 		return refuse(problem.Reason, problem.Note)
 	}
 	return nil

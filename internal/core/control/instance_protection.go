@@ -5,6 +5,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/replace"
 	"github.com/asctl/as/internal/core/disruption"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
@@ -41,20 +43,20 @@ func (o Operations) SetInstanceProtection(tx *fsm.Tx, req SetInstanceProtectionR
 	}
 	var replaced map[autoscaling.InstanceID]bool
 	if until != 0 {
-		replaced = lifecycle.ReplacedDespiteProtection(tx.Reader, g.UID)
+		replaced = replace.ReplacedDespiteProtection(tx.Reader, g.UID)
 	}
 	for n, i := range instances {
 		startsTask := until != 0 && i.NextProtectionExpiry() == autoscaling.Never
 		switch {
-		case !lifecycle.IsStaying(i), i.Warm:
+		case !assess.IsStaying(i), i.Warm:
 			return nil, wrongState(g, i)
 		case startsTask && o.IsWindingDown():
 			return nil, instanceError(g, i, autoscaling.WrongState, "ends with this node, and should take no further task")
 		case startsTask && replaced[i.ID]:
 			return nil, instanceError(g, i, autoscaling.WrongState, "is being replaced, and leaves when its replacement is in service")
-		case startsTask && lifecycle.IsNextToLeave(tx.Reader, g, i, tx.Now()):
+		case startsTask && replace.IsNextToLeave(tx.Reader, g, i, tx.Now()):
 			return nil, instanceError(g, i, autoscaling.WrongState, "is about to be replaced, and should take no further task")
-		case startsTask && lifecycle.StopsForVolumes(tx.Reader, g, i):
+		case startsTask && replace.StopsForVolumes(tx.Reader, g, i):
 			return nil, instanceError(g, i, autoscaling.WrongState, "stops for a backup, a move or a restore, and should take no task")
 		case until != 0 && !startsTask && disruption.NewDecider(tx.Reader, g, tx.Now(), nil).IsPastRenewals(i):
 			return nil, instanceError(g, i, autoscaling.WrongState,

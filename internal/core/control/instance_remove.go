@@ -5,6 +5,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/replace"
 	"github.com/asctl/as/internal/core/disruption"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
@@ -91,7 +93,7 @@ func (o Operations) removeStaying(tx *fsm.Tx, g *autoscaling.Group, instances []
 	}
 	launchesFirst := !req.Decrement && g.Maintenance.LaunchFirst()
 	if launchesFirst {
-		if why := lifecycle.ObstacleToReplace(tx.Reader, g, instances, tx.Now()); why != "" {
+		if why := replace.ObstacleToReplace(tx.Reader, g, instances, tx.Now()); why != "" {
 			return recordRefusal(tx, g, a, refuse(autoscaling.WrongState, note.NeedsReplacement(why)))
 		}
 	}
@@ -122,7 +124,7 @@ func refuseRemove(tx *fsm.Tx, g *autoscaling.Group, instances []*autoscaling.Ins
 	if r := refuseRequest(tx, g, a); r != nil {
 		return r
 	}
-	if lifecycle.Suspends(g, autoscaling.ProcessTerminate) {
+	if assess.Suspends(g, autoscaling.ProcessTerminate) {
 		return processSuspended(g, autoscaling.ProcessTerminate)
 	}
 	if r := checkStaying(instances); r != nil {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -40,7 +41,7 @@ func (o Operations) removeWithin(tx *fsm.Tx, req RemoveInstancesRequest) (*autos
 	} else {
 		activity = instances[0].RemovalDeadline().Activity
 	}
-	lifecycle.SetDeadlines(tx, activity, instances, lifecycle.DeadlineRequest{Within: *req.Within, Why: a.action, BySelf: req.BySelf})
+	lifecycle.SetDeadlines(tx, activity, instances, assess.DeadlineRequest{Within: *req.Within, Why: a.action, BySelf: req.BySelf})
 	return tx.Activity(activity), nil
 }
 
@@ -62,7 +63,7 @@ func refuseDeadline(g *autoscaling.Group, instances, first []*autoscaling.Instan
 	if g.State == autoscaling.GroupDeleting {
 		return refuse(autoscaling.GroupIsDeleting, note.GroupDeleting(g.ID))
 	}
-	if slices.ContainsFunc(first, lifecycle.IsStaying) && lifecycle.Suspends(g, autoscaling.ProcessTerminate) {
+	if slices.ContainsFunc(first, assess.IsStaying) && assess.Suspends(g, autoscaling.ProcessTerminate) {
 		return processSuspended(g, autoscaling.ProcessTerminate)
 	}
 	b := batch{field: "instances"}

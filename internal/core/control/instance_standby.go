@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -119,7 +120,7 @@ func (o Operations) revives(i *autoscaling.Instance) bool {
 }
 
 func (o Operations) isRevivable(g *autoscaling.Group, i *autoscaling.Instance) bool {
-	return o.revives(i) && lifecycle.ReusesMachines(g)
+	return o.revives(i) && assess.ReusesMachines(g)
 }
 
 // refuseWhileOff keeps instances on standby whose machines may not run. Their return would fail, and delete them.

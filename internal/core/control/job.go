@@ -7,6 +7,9 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -58,7 +61,7 @@ func (o Operations) CancelJob(tx *fsm.Tx, req JobRequest) (*autoscaling.Instance
 	switch {
 	case err != nil:
 		return nil, err
-	case lifecycle.IsStaying(j):
+	case assess.IsStaying(j):
 		lifecycle.EndJob(tx, j, autoscaling.JobCancelled, note.JobCancelledBy(req.name()))
 	case j.Job.Result != autoscaling.JobCancelled:
 		return nil, autoscaling.Errorf(autoscaling.WrongState, "job %s has ended: it is %s", j.ID, j.Job.Result)
@@ -68,7 +71,7 @@ func (o Operations) CancelJob(tx *fsm.Tx, req JobRequest) (*autoscaling.Instance
 
 // checkJobsAllowed returns an error unless the caller may choose a command for the group, and its provider runs it.
 func (o Operations) checkJobsAllowed(tx *fsm.Tx, g *autoscaling.Group) error {
-	provider := lifecycle.ProviderOf(tx.Reader, g)
+	provider := assess.ProviderOf(tx.Reader, g)
 	return cmp.Or(o.Ownership.CheckJob(tx, g, provider), o.checkRunsJobs(provider))
 }
 
@@ -83,7 +86,7 @@ func (o Operations) startJob(tx *fsm.Tx, g *autoscaling.Group, job autoscaling.J
 	if job.Spec.InInstance {
 		return o.startJobInInstance(tx, g, job)
 	}
-	v, problem := o.usableVersion(tx.Reader, g, lifecycle.ResolveConfiguration)
+	v, problem := o.usableVersion(tx.Reader, g, assess.ResolveConfiguration)
 	if problem != nil {
 		return "", problem
 	}
@@ -95,7 +98,7 @@ func (o Operations) startJob(tx *fsm.Tx, g *autoscaling.Group, job autoscaling.J
 
 func checkJobCanStart(tx *fsm.Tx, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) error {
 	r := tx.Reader
-	counts, barrier, hold := r.Counts(g.UID), lifecycle.PreDeployBarrier(r, g), lifecycle.DescribeLaunchHold(g)
+	counts, barrier, hold := r.Counts(g.UID), admission.PreDeployBarrier(r, g), admission.DescribeLaunchHold(g)
 	switch {
 	case hold != "":
 		return autoscaling.Refusal(autoscaling.WrongState, hold)
@@ -103,11 +106,11 @@ func checkJobCanStart(tx *fsm.Tx, g *autoscaling.Group, v *autoscaling.Configura
 		return autoscaling.Errorf(autoscaling.WrongState,
 			"group %s is exclusive and has an instance: run the command in it, with `inInstance: true` in a task's job, "+
 				"`asctl job run --in-instance` or `asctl instance exec`", g.ID)
-	case g.Exclusive && !lifecycle.RunsJobsBeside(r, g) && len(unfinishedJobs(r, g)) > 0:
+	case g.Exclusive && !storage.RunsJobsBeside(r, g) && len(unfinishedJobs(r, g)) > 0:
 		return autoscaling.Refusal(autoscaling.WrongState, note.JobsUnfinished(g.ID, unfinishedJobs(r, g)[0].ID))
 	case barrier != nil:
 		return autoscaling.Refusal(autoscaling.WrongState, barrier.Why)
-	case counts.Jobs > 0, len(lifecycle.JobStart(r, *g, v, nil, tx.Now()).WarmToPreempt(1)) > 0:
+	case counts.Jobs > 0, len(admission.JobStart(r, *g, v, nil, tx.Now()).WarmToPreempt(1)) > 0:
 		return checkJobLimit(r, g) // it can wait for their share of the quota
 	}
 	return checkQuota(r, g.Namespace, autoscaling.QuotaInstances)
@@ -115,11 +118,11 @@ func checkJobCanStart(tx *fsm.Tx, g *autoscaling.Group, v *autoscaling.Configura
 
 // instanceExcludesJobs reports whether an exclusive group has an instance, or is about to, beside which no job may run.
 func instanceExcludesJobs(r fsm.Reader, g *autoscaling.Group) bool {
-	if !g.Exclusive || lifecycle.RunsJobsBeside(r, g) {
+	if !g.Exclusive || storage.RunsJobsBeside(r, g) {
 		return false
 	}
 	counts := r.Counts(g.UID)
-	return counts.Live+counts.ToLaunch > lifecycle.CountFailedOver(r, g)
+	return counts.Live+counts.ToLaunch > storage.CountFailedOver(r, g)
 }
 
 func checkJobLimit(r fsm.Reader, g *autoscaling.Group) error {
@@ -134,7 +137,7 @@ func checkJobLimit(r fsm.Reader, g *autoscaling.Group) error {
 // unfinishedJobs omits a backup, for which no request is refused.
 func unfinishedJobs(r fsm.Reader, g *autoscaling.Group) []*autoscaling.Instance {
 	return slices.DeleteFunc(slices.Collect(r.Jobs(g.UID)), func(j *autoscaling.Instance) bool {
-		return !lifecycle.IsStaying(j) || j.IsBackup()
+		return !assess.IsStaying(j) || j.IsBackup()
 	})
 }
 

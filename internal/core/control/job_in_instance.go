@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -17,7 +18,7 @@ func (o Operations) checkInInstanceAllowed(r fsm.Reader, g *autoscaling.Group, s
 	if err := checkNoHostGroup(g, "jobs", "run them in a group on its hosts"); err != nil {
 		return err
 	}
-	if v, _ := lifecycle.NamedVersion(r, g); v != nil && !o.Platform.RunsJobsInInstances(v.Template.Provider) {
+	if v, _ := assess.NamedVersion(r, g); v != nil && !o.Platform.RunsJobsInInstances(v.Template.Provider) {
 		return autoscaling.Refusal(autoscaling.WrongState, note.InInstanceUnsupported(v.Template.Provider))
 	}
 	return nil
@@ -30,7 +31,7 @@ func (o Operations) startJobInInstance(
 	if err := cmp.Or(o.checkInInstanceAllowed(tx.Reader, g, &job.Spec), checkJobLimit(tx.Reader, g)); err != nil {
 		return "", err
 	}
-	v, problem := lifecycle.NamedVersion(tx.Reader, g)
+	v, problem := assess.NamedVersion(tx.Reader, g)
 	switch {
 	case problem != nil:
 		return "", problem

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -23,7 +23,7 @@ func members(t *testing.T, change func(*autoscaling.GroupSpec)) (*controltest.Wo
 }
 
 func membersOf(w *controltest.World, change func(*autoscaling.GroupSpec)) (*controltest.World, []string) {
-	w.Platform.Machines["sim/m-1"] = lifecycle.MachineStatus{Running: true, Addresses: []string{"10.9.0.1"}}
+	w.Platform.Machines["sim/m-1"] = assess.MachineStatus{Running: true, Addresses: []string{"10.9.0.1"}}
 	w.MustDo(func(tx *fsm.Tx) error {
 		_, _, err := w.Ops.CreateConfiguration(tx, control.CreateConfigurationRequest{
 			Namespace: "default", NewMeta: control.NewMeta{ID: "app"}, Template: autoscaling.Template{Provider: "sim"},
@@ -117,7 +117,7 @@ func TestBatchesHaveOneToAHundredItems(t *testing.T) {
 	var machines []string
 	for n := range control.MaxBatch + 1 {
 		machines = append(machines, fmt.Sprintf("m-%d", n))
-		w.Platform.Machines["sim/"+machines[n]] = lifecycle.MachineStatus{Running: true, Addresses: []string{fmt.Sprintf("10.9.1.%d", n)}}
+		w.Platform.Machines["sim/"+machines[n]] = assess.MachineStatus{Running: true, Addresses: []string{fmt.Sprintf("10.9.1.%d", n)}}
 	}
 	for _, n := range []int{0, control.MaxBatch + 1} {
 		for what, move := range moves(w, web, ids[:n], machines[:n]) {

@@ -4,7 +4,7 @@ import (
 	"reflect"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -157,7 +157,7 @@ func checkSourceUnused(r fsm.Reader, s *autoscaling.MetricSource, advice string)
 
 // ReaderOfSource describes a rule or an alarm of the group that names the source, or returns "".
 func ReaderOfSource(r fsm.Reader, g *autoscaling.Group, source string) string {
-	for reading := range lifecycle.Readings(r, g.UID) {
+	for reading := range assess.Readings(r, g.UID) {
 		if reading.Source == source {
 			return reading.Reader()
 		}
@@ -167,12 +167,12 @@ func ReaderOfSource(r fsm.Reader, g *autoscaling.Group, source string) string {
 
 // sourceFor describes what a name means in a namespace, and returns the only namespace that may read it, if any. The
 // namespace's own source wins, so that a later change of the nodes' settings redirects no rule.
-func (o Operations) sourceFor(r fsm.Reader, namespace, name string) (source lifecycle.MetricSource, reader string) {
+func (o Operations) sourceFor(r fsm.Reader, namespace, name string) (source assess.MetricSource, reader string) {
 	s := r.MetricSource(namespace, name)
 	if s == nil {
 		return o.Platform.MetricSource(name), o.Ownership.Sources[name]
 	}
-	source = lifecycle.MetricSource{Exists: true, TakesQueries: s.TakesQueries()}
+	source = assess.MetricSource{Exists: true, TakesQueries: s.TakesQueries()}
 	if s.Type == autoscaling.RedisSource {
 		source.CheckQuery = o.CheckRedisQuery
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -23,7 +24,7 @@ func putVersions(tx *fsm.Tx, c, was *autoscaling.Configuration, v *autoscaling.C
 			continue
 		}
 		isAwaited := len(hooksAwaitingVersion(tx.Reader, g)) > 0
-		if isAwaited || lifecycle.HasFailures(tx.Reader, g) || len(g.Kept) > 0 || g.RefreshesOnChange() || g.Refresh.Governs() {
+		if isAwaited || assess.HasFailures(tx.Reader, g) || len(g.Kept) > 0 || g.RefreshesOnChange() || g.Refresh.Governs() {
 			groups, before = append(groups, *g), append(before, versionsOf(tx.Reader, g))
 		}
 	}
@@ -32,7 +33,7 @@ func putVersions(tx *fsm.Tx, c, was *autoscaling.Configuration, v *autoscaling.C
 		tx.PutConfigurationVersion(v)
 	}
 	tx.Emit(updated)
-	left := lifecycle.Portion
+	left := assess.Portion
 	for n := range groups {
 		lifecycle.ResetLaunchFailures(tx, &groups[n])
 		followNamedVersion(tx, &groups[n], before[n])
@@ -51,14 +52,14 @@ type groupVersions struct {
 }
 
 func versionsOf(r fsm.Reader, g *autoscaling.Group) groupVersions {
-	named, _ := lifecycle.NamedVersion(r, g)
-	return groupVersions{named: named, launch: lifecycle.ConfigurationOf(r, g), onChange: g.RefreshesOnChange()}
+	named, _ := assess.NamedVersion(r, g)
+	return groupVersions{named: named, launch: assess.ConfigurationOf(r, g), onChange: g.RefreshesOnChange()}
 }
 
 // followNamedVersion does what follows for the caller's own copy of a group if the version that it names has changed, or
 // if it has turned on_change on.
 func followNamedVersion(tx *fsm.Tx, g *autoscaling.Group, before groupVersions) {
-	named, _ := lifecycle.NamedVersion(tx.Reader, g)
+	named, _ := assess.NamedVersion(tx.Reader, g)
 	changed := (named == nil) != (before.named == nil) || named != nil && named.Digest != before.named.Digest
 	starts := named != nil && g.RefreshesOnChange() && (changed || !before.onChange)
 	if named != nil && !isSameVersion(named, before.named) { // also with an equal digest

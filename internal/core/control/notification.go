@@ -5,7 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -51,7 +51,7 @@ func checkNotification(tx *fsm.Tx, _ *autoscaling.Group, n, _ *autoscaling.Notif
 	}
 	t, err := FindNotificationTarget(tx.Reader, NotificationTargetName{n.Namespace, n.Target})
 	if err != nil {
-		return lifecycle.MissingDependency("target", note.TargetMissing(n.Target, n.Namespace))
+		return assess.MissingDependency("target", note.TargetMissing(n.Target, n.Namespace))
 	}
 	n.Target = t.ID // the request may name it by uid
 	return checkTakesEvents("target", t)

@@ -5,7 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -76,7 +76,7 @@ func checkTargetSecret(tx *fsm.Tx, t *autoscaling.NotificationTarget, id, field 
 // checkMaySendSecret refuses a secret that is missing, or that the caller must not send to a receiver of their choice.
 func checkMaySendSecret(tx *fsm.Tx, field, namespace, id string) error {
 	if tx.Secret(namespace, id) == nil {
-		return lifecycle.MissingDependency(field, note.SecretMissing(id))
+		return assess.MissingDependency(field, note.SecretMissing(id))
 	}
 	if err := checkControlsSecret(tx, "use", namespace, id); err != nil {
 		return err

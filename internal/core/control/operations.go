@@ -1,13 +1,13 @@
 package control
 
 import (
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/ownership"
 )
 
 // Operations are the requests on one cluster's state.
 type Operations struct {
-	Platform lifecycle.Platform
+	Platform assess.Platform
 	// Floor limits how far alarms and scheduled tasks scale in. It also tells the end of an override what rules ask
 	// for. Nil: no limit.
 	Floor Floor

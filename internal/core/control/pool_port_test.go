@@ -4,13 +4,13 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control/controltest/story"
-	"github.com/asctl/as/internal/core/lifecycle"
 )
 
 func TestThePortOfAPoolCounts(t *testing.T) {
 	s := sleepy{story.After("configuration web; group web min=0 max=5 configuration=web")}
-	s.Platform.Pools["haproxy/web"] = lifecycle.PoolStatus{HasHealthCheck: true, CannotHold: true, Port: 8080}
+	s.Platform.Pools["haproxy/web"] = assess.PoolStatus{HasHealthCheck: true, CannotHold: true, Port: 8080}
 	usePool := func(g *autoscaling.GroupSpec) {
 		g.Balancers = []autoscaling.BalancerRef{{Provider: "haproxy", Pool: "web", Weight: 1}}
 	}

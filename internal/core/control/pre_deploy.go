@@ -7,6 +7,9 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/storage"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -42,7 +45,7 @@ func followPreDeploy(r fsm.Reader, was, g *autoscaling.Group) {
 	if g.PreDeploy() == nil || was.PreDeploy() != nil {
 		return
 	}
-	used := lifecycle.VersionsInUse(r, was)
+	used := storage.VersionsInUse(r, was)
 	for _, use := range slices.Backward(was.FirstUse) {
 		used = append(used, r.ConfigurationVersion(use.Configuration, use.Version))
 	}
@@ -65,7 +68,7 @@ func followStop(was, g *autoscaling.Group, desired int32) {
 
 // failedDigest returns the digest of the version whose deploy has failed last; "": the last deploy has not.
 func failedDigest(r fsm.Reader, g *autoscaling.Group) string {
-	launch := lifecycle.ConfigurationOf(r, g)
+	launch := assess.ConfigurationOf(r, g)
 	switch f := g.Refresh; {
 	case launch == nil, f.Advances():
 	case f.Governs() && f.Target.Digest != launch.Digest:
@@ -78,8 +81,8 @@ func failedDigest(r fsm.Reader, g *autoscaling.Group) string {
 
 // deferCancel lets a refresh end with the preDeploy job whose command may be running, and reports whether there is one.
 func deferCancel(tx *fsm.Tx, g *autoscaling.Group, why note.Note) bool {
-	j := lifecycle.RunningPreDeploy(tx.Reader, g)
-	if j == nil || j.Job.Result != "" || !lifecycle.JobMayHaveStarted(j) {
+	j := versions.RunningPreDeploy(tx.Reader, g)
+	if j == nil || j.Job.Result != "" || !assess.JobMayHaveStarted(j) {
 		return false
 	}
 	f := *g.Refresh

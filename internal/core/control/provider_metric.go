@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -26,7 +26,7 @@ func (o Operations) LacksMetric(provider, metric string) bool {
 // rule or an alarm that is stored can still be applied again, changed and disabled.
 func (o Operations) checkProviderMetric(r fsm.Reader, g *autoscaling.Group, m autoscaling.Metric) error {
 	for input := range m.Reads() {
-		owner := lifecycle.InputGroup(r, g, input)
+		owner := assess.InputGroup(r, g, input)
 		if owner == nil {
 			continue
 		}
@@ -38,7 +38,7 @@ func (o Operations) checkProviderMetric(r fsm.Reader, g *autoscaling.Group, m au
 }
 
 func (o Operations) checkProviderInput(r fsm.Reader, g *autoscaling.Group, m autoscaling.MetricInput) error {
-	v, _ := lifecycle.NamedVersion(r, g)
+	v, _ := assess.NamedVersion(r, g)
 	isBuiltIn := m.Source == autoscaling.MetricSourceProvider && autoscaling.CheckMeasured("", m.Source, m.Name) == nil
 	if v == nil || !isBuiltIn {
 		return nil

@@ -7,7 +7,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -83,8 +83,8 @@ func count[T any](all iter.Seq[T]) (n int32) {
 
 // refuseBeyondQuota refuses n more instances if the namespace's quota has no room for them.
 func refuseBeyondQuota(tx *fsm.Tx, g *autoscaling.Group, n int32) *refusal {
-	if lifecycle.RoomInQuota(tx.Reader, g) >= n {
+	if admission.RoomInQuota(tx.Reader, g) >= n {
 		return nil
 	}
-	return refuse(autoscaling.LimitExceeded, lifecycle.DescribeInstanceQuota(tx.Reader, g))
+	return refuse(autoscaling.LimitExceeded, admission.DescribeInstanceQuota(tx.Reader, g))
 }

@@ -3,7 +3,7 @@ package control
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -29,7 +29,7 @@ func recordRefusal(tx *fsm.Tx, g *autoscaling.Group, a *capacityRequest, r *refu
 	}
 	a.announce(tx, g)
 	tx.PutActivity(rejected)
-	e := lifecycle.GroupEvent(g, autoscaling.EventRequestRefused, a.subject, r.message)
+	e := assess.GroupEvent(g, autoscaling.EventRequestRefused, a.subject, r.message)
 	e.Activity = rejected.ID
 	e.Details = autoscaling.NewDetails("reason", string(r.reason), "trigger", string(a.trigger.Kind), "rule", a.trigger.Rule)
 	tx.Emit(e)

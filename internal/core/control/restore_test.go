@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control/controltest"
 	"github.com/asctl/as/internal/core/control/controltest/story"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -63,7 +63,7 @@ func restoreAndConfirm(s *story.Story, adopt bool) string {
 	}
 	for g := range next.Groups("") {
 		counts := next.Counts(g.UID)
-		if lifecycle.HasCondition(g, autoscaling.ConditionRestored) || adopt != (counts.Live > 0) && saved.Counts(g.UID).Live > 0 {
+		if assess.HasCondition(g, autoscaling.ConditionRestored) || adopt != (counts.Live > 0) && saved.Counts(g.UID).Live > 0 {
 			return g.ID + " is held or has other instances than it should"
 		}
 		for i := range next.Instances(g.UID) {

@@ -6,7 +6,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/scaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -48,7 +48,7 @@ func (o Operations) ApplyRuleChange(tx *fsm.Tx, c RuleChange) {
 	if SleepHold(tx.Reader, g, tx.Now()) != "" {
 		return
 	}
-	to := min(max(c.To-finishedSince(g, c.Group), lifecycle.RuleMin(g)), g.Max)
+	to := min(max(c.To-finishedSince(g, c.Group), assess.RuleMin(g)), g.Max)
 	isOutdated := g.Generation != c.Group.Generation || g.Desired != c.Group.Desired || finishedSince(g, c.Group) > 0
 	if isOutdated && (c.To < c.Group.Desired || to < g.Desired) {
 		return
@@ -84,7 +84,7 @@ func RuleHold(g *autoscaling.Group, now autoscaling.Time) note.Note {
 		return note.GroupPaused(g.ID)
 	case g.State != autoscaling.GroupActive:
 		return note.GroupDeleting(g.ID)
-	case lifecycle.Suspends(g, autoscaling.ProcessAlarm):
+	case assess.Suspends(g, autoscaling.ProcessAlarm):
 		return note.ProcessHeld(autoscaling.ProcessAlarm, g.ID)
 	case g.CooldownUntil > now && g.CooldownScope == autoscaling.CooldownAll:
 		return note.CoolsDown(g.ID, g.CooldownUntil, g.CooldownCause)
@@ -95,9 +95,9 @@ func RuleHold(g *autoscaling.Group, now autoscaling.Time) note.Note {
 // RuleChangeObstacle returns why the desired capacity of an active group cannot move towards the value, or "".
 func (o Operations) RuleChangeObstacle(r fsm.Reader, g *autoscaling.Group, to int32) note.Note {
 	switch {
-	case to < g.Desired && lifecycle.Suspends(g, autoscaling.ProcessTerminate):
+	case to < g.Desired && assess.Suspends(g, autoscaling.ProcessTerminate):
 		return note.ProcessHeld(autoscaling.ProcessTerminate, g.ID)
-	case to > g.Desired && lifecycle.Suspends(g, autoscaling.ProcessLaunch):
+	case to > g.Desired && assess.Suspends(g, autoscaling.ProcessLaunch):
 		return note.ProcessHeld(autoscaling.ProcessLaunch, g.ID)
 	case to > g.Desired:
 		if problem := o.checkLaunchable(r, g); problem != nil {

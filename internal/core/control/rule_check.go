@@ -4,7 +4,7 @@ import (
 	"reflect"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -89,7 +89,7 @@ func checkCPUTarget(r fsm.Reader, g *autoscaling.Group, t *autoscaling.TrackingR
 	if !isCPU || t.Ceiling != 0 || t.Target <= 100 {
 		return nil
 	}
-	if v, missing := lifecycle.ResolveConfiguration(r, g); missing == nil && v.Template.CPUMillis == 0 {
+	if v, missing := assess.ResolveConfiguration(r, g); missing == nil && v.Template.CPUMillis == 0 {
 		return nil
 	}
 	return autoscaling.FieldErrorf("target_tracking.target",

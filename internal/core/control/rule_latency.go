@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -18,7 +18,7 @@ func (o Operations) checkNewLatencyRule(r fsm.Reader, g *autoscaling.Group) erro
 	if lack := o.lackOfBalancer(g); lack != "" {
 		return autoscaling.FieldErrorf("latency", "%s", lack)
 	}
-	if v, missing := lifecycle.NamedVersion(r, g); missing == nil && v.Template.HasWeights() {
+	if v, missing := assess.NamedVersion(r, g); missing == nil && v.Template.HasWeights() {
 		return autoscaling.FieldErrorf("latency", "%s", needsNoWeights)
 	}
 	return nil
@@ -34,7 +34,7 @@ func (o Operations) checkKeepsLatencyRule(r fsm.Reader, g *autoscaling.Group, ol
 	if lack := o.lackOfBalancer(g); lack != "" && !samePools {
 		return autoscaling.FieldErrorf("balancers", "latency rule %s %s: delete the rule first", rule.ID, lack)
 	}
-	v, missing := lifecycle.NamedVersion(r, g)
+	v, missing := assess.NamedVersion(r, g)
 	if missing == nil && v.Template.HasWeights() && g.Configuration != old.Configuration {
 		return autoscaling.FieldErrorf("configuration", "latency rule %s %s", rule.ID, needsNoWeights)
 	}

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -28,7 +28,7 @@ func (b ruleBook) changeGroup(change func(*autoscaling.GroupSpec)) error {
 }
 
 func (b ruleBook) setPools(pools string) error {
-	b.Platform.Pools = map[string]lifecycle.PoolStatus{
+	b.Platform.Pools = map[string]assess.PoolStatus{
 		"edge/http": {}, "edge/second": {}, "edge/tcp": {TCP: true}, "edge/foreign": {CannotHold: true},
 	}
 	return b.changeGroup(func(g *autoscaling.GroupSpec) {

@@ -4,7 +4,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/scaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -28,7 +28,7 @@ func proposeRule(r fsm.Reader, g *autoscaling.Group, rule *autoscaling.Rule, req
 	in.Threshold = req.BreachThreshold
 	in.Comparison = req.comparison
 	if rule.Step != nil {
-		in.Warming, warm = lifecycle.WarmingCapacity(r, g, now)
+		in.Warming, warm = assess.WarmingCapacity(r, g, now)
 	}
 	return scaling.Propose(rule, in), warm
 }

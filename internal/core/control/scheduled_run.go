@@ -8,7 +8,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/scaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -102,7 +102,7 @@ func recordMissedRun(tx *fsm.Tx, g *autoscaling.Group, t *autoscaling.ScheduledT
 	last := autoscaling.LastRun{Time: run, Outcome: autoscaling.RunMissed,
 		Reason: note.RunMissed()}
 	switch {
-	case lifecycle.Suspends(g, autoscaling.ProcessScheduled):
+	case assess.Suspends(g, autoscaling.ProcessScheduled):
 		last.Outcome, last.Reason = autoscaling.RunRefused, note.ProcessIsSuspended(autoscaling.ProcessScheduled)
 	case t.RetryTime != 0:
 		last.Outcome, last.Reason = autoscaling.RunExpired, note.RunExpired()
@@ -113,7 +113,7 @@ func recordMissedRun(tx *fsm.Tx, g *autoscaling.Group, t *autoscaling.ScheduledT
 // runTask tries a run. A run that is refused for a passing reason stays due until its
 // launch window ends.
 func (o Operations) runTask(tx *fsm.Tx, g *autoscaling.Group, t *autoscaling.ScheduledTask, run autoscaling.Time) error {
-	if lifecycle.Suspends(g, autoscaling.ProcessScheduled) {
+	if assess.Suspends(g, autoscaling.ProcessScheduled) {
 		recordRun(tx, g, t, autoscaling.LastRun{Time: run, Outcome: autoscaling.RunRefused, Reason: note.ProcessIsSuspended(autoscaling.ProcessScheduled)})
 		return nil
 	}
@@ -216,7 +216,7 @@ func (o Operations) setSizes(tx *fsm.Tx, was *autoscaling.Group, c *autoscaling.
 // recordRun records how a run ended.
 func recordRun(tx *fsm.Tx, g *autoscaling.Group, t *autoscaling.ScheduledTask, last autoscaling.LastRun) {
 	t.LastRun = &last
-	e := lifecycle.GroupEvent(g, autoscaling.EventTaskRun, t.ID, note.RunEnded(last.Outcome, last.Reason))
+	e := assess.GroupEvent(g, autoscaling.EventTaskRun, t.ID, note.RunEnded(last.Outcome, last.Reason))
 	e.Activity = last.Activity
 	e.Details = autoscaling.NewDetails("outcome", string(last.Outcome), "due", last.Time.String())
 	tx.Emit(e)

@@ -6,7 +6,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/scaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -107,7 +107,7 @@ func GrowingAlarm(r fsm.Reader, g *autoscaling.Group) *autoscaling.AlarmTask {
 // releaseLastWindow gives up the capacity of a window that was the group's last active rule: no evaluation follows that
 // could do it. was is the rule before it was changed or deleted.
 func (o Operations) releaseLastWindow(tx *fsm.Tx, was *autoscaling.Rule) {
-	if was.Window == nil || !was.IsActive() || lifecycle.HasActiveRule(tx.Reader, was.Group) {
+	if was.Window == nil || !was.IsActive() || assess.HasActiveRule(tx.Reader, was.Group) {
 		return
 	}
 	g := tx.Group(was.Group)

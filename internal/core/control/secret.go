@@ -11,7 +11,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -123,7 +123,7 @@ func SecretUsers(r fsm.Reader, namespace string) map[string][]string {
 	}
 	users := map[string][]string{}
 	for g := range r.Groups(namespace) {
-		named, _ := lifecycle.NamedVersion(r, g)
+		named, _ := assess.NamedVersion(r, g)
 		ids, seen := secretsOf(named), map[version]bool{}
 		add := func(v version) {
 			if !seen[v] {
@@ -204,7 +204,7 @@ func checkSecretsExist(r fsm.Reader, namespace string, t *autoscaling.Template) 
 	if len(missing) == 0 {
 		return nil
 	}
-	return lifecycle.MissingDependency(firstField, note.All(missing...))
+	return assess.MissingDependency(firstField, note.All(missing...))
 }
 
 // checkAddedSecrets refuses a caller who is limited to groups a secret variable or file that the version before does not
@@ -230,13 +230,13 @@ func (o Operations) checkSecretsOpen(r fsm.Reader, namespace string, v *autoscal
 	for _, id := range secretsOf(v) {
 		s := r.Secret(namespace, id)
 		if s == nil {
-			return lifecycle.MissingDependency("configuration", note.SecretMissing(id))
+			return assess.MissingDependency("configuration", note.SecretMissing(id))
 		}
 		if o.CheckKey == nil {
 			continue
 		}
 		if err := o.CheckKey(s.KeyID); err != nil {
-			return lifecycle.MissingDependency("configuration", note.SecretLocked(id, err))
+			return assess.MissingDependency("configuration", note.SecretLocked(id, err))
 		}
 	}
 	return nil

@@ -12,9 +12,9 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control/controltest"
 	"github.com/asctl/as/internal/core/control/controltest/story"
-	"github.com/asctl/as/internal/core/lifecycle"
 )
 
 var (
@@ -168,8 +168,8 @@ func (q *sequence) drawAction() string {
 	if q.rng.IntN(4) == 0 {
 		line = "heartbeat web"
 	}
-	var waiting []lifecycle.PendingAction
-	for a := range lifecycle.PendingActions(q.View().Reader, q.Group("web").UID) {
+	var waiting []assess.PendingAction
+	for a := range assess.PendingActions(q.View().Reader, q.Group("web").UID) {
 		waiting = append(waiting, a)
 	}
 	if len(waiting) == 0 {
@@ -300,11 +300,11 @@ func (q *sequence) describeUnrest() string {
 		if g.WarmPool != nil {
 			want = min(g.WarmPool.Size, g.Max-g.Desired)
 		}
-		if c.Warm != want || lifecycle.HasCondition(g, autoscaling.ConditionWarmPoolShort) {
+		if c.Warm != want || assess.HasCondition(g, autoscaling.ConditionWarmPoolShort) {
 			return fmt.Sprintf("the warm pool should have %d instances, but %+v, %+v", want, c, g.Conditions)
 		}
 	}
-	for p := range lifecycle.PendingActions(v.Reader, g.UID) {
+	for p := range assess.PendingActions(v.Reader, g.UID) {
 		return story.ActionText(p) + " still waits"
 	}
 	return ""

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -76,7 +76,7 @@ func (o Operations) checkNamedVersions(r fsm.Reader, c *autoscaling.Configuratio
 		if g.Configuration.ID != c.ID {
 			continue
 		}
-		v, _ := lifecycle.NamedVersion(r, g)
+		v, _ := assess.NamedVersion(r, g)
 		if err := o.checkKeepsNames(g, v); err != nil {
 			return err
 		}

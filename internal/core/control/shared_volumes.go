@@ -6,7 +6,9 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -17,19 +19,19 @@ func checkSharedVolumes(r fsm.Reader, g *autoscaling.Group, old *autoscaling.Gro
 	if !slices.ContainsFunc(g.SharedVolumes, isNew) {
 		return nil
 	}
-	v, _ := lifecycle.NamedVersion(r, g)
+	v, _ := assess.NamedVersion(r, g)
 	if v == nil {
 		return nil
 	}
 	var firstVolume, firstHost string
 	for _, name := range g.SharedVolumes {
 		if home := r.VolumeHome(v.Template.Provider, name); home != nil {
-			rival := lifecycle.RivalOf(r, g, home)
+			rival := storage.RivalOf(r, g, home)
 			if rival != nil && rival.Namespace != g.Namespace && rival.State != autoscaling.GroupDeleting {
 				return autoscaling.Refusal(autoscaling.InUse, note.VolumeOfOtherNamespace(name))
 			}
 		}
-		for _, host := range lifecycle.HostsOfSharedVolume(r, g, v.Template.Provider, name) {
+		for _, host := range admission.HostsOfSharedVolume(r, g, v.Template.Provider, name) {
 			switch {
 			case firstHost == "":
 				firstVolume = name
@@ -52,7 +54,7 @@ func checkSharedVolumes(r fsm.Reader, g *autoscaling.Group, old *autoscaling.Gro
 
 // checkSharersHaveLeft refuses a release that would have no effect. On a silent host it takes effect with the fence.
 func checkSharersHaveLeft(r fsm.Reader, home *autoscaling.VolumeHome) error {
-	sharers := lifecycle.SharersOnHost(r, home, "")
+	sharers := storage.SharersOnHost(r, home, "")
 	if len(sharers) == 0 || r.Host(home.Provider, home.Host).IsSilent() {
 		return nil
 	}

@@ -4,14 +4,15 @@ import (
 	"cmp"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/core/disruption"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
 
 // checkKeepsTasks refuses the settings with which a worker would lose a task, or keep an old version for ever.
 func checkKeepsTasks(r fsm.Reader, g *autoscaling.Group, old *autoscaling.GroupSpec) error {
-	if g.HasWarmPool() && lifecycle.RunsTasks(g) {
+	if g.HasWarmPool() && assess.RunsTasks(g) {
 		switch {
 		case g.BusyCheck == nil:
 			return autoscaling.FieldErrorf("warm_pool", "needs a busy_check in a single-use group, or an instance could be parked with its task")
@@ -30,7 +31,7 @@ func checkKeepsTasks(r fsm.Reader, g *autoscaling.Group, old *autoscaling.GroupS
 
 // checkLaunchLimit refuses a single-use group a version, which may be nil, whose machines it could rent without a bound.
 func checkLaunchLimit(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) error {
-	if !lifecycle.LacksLaunchLimit(r, &g.GroupSpec, v) {
+	if !admission.LacksLaunchLimit(r, &g.GroupSpec, v) {
 		return nil
 	}
 	return autoscaling.FieldErrorf("max_launches_per_hour",
@@ -42,7 +43,7 @@ func checkLaunchLimit(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configu
 func checkLaunchLimits(r fsm.Reader, c *autoscaling.Configuration) (err error) {
 	for g := range r.GroupsUsing(c.UID) {
 		if g.SingleUse && g.State != autoscaling.GroupDeleting {
-			named, _ := lifecycle.NamedVersion(r, g)
+			named, _ := assess.NamedVersion(r, g)
 			err = cmp.Or(err, checkLaunchLimit(r, g, named))
 		}
 	}

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/backups"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -49,7 +49,7 @@ func (o Operations) BackUpVolume(tx *fsm.Tx, req BackUpVolumeRequest) (*autoscal
 
 // CheckBackupStop returns an error unless the group would start again after a stop.
 func (o Operations) CheckBackupStop(r fsm.Reader, g *autoscaling.Group) error {
-	if _, problem := o.usableVersion(r, g, lifecycle.ResolveConfiguration); problem != nil && g.Desired > 0 {
+	if _, problem := o.usableVersion(r, g, assess.ResolveConfiguration); problem != nil && g.Desired > 0 {
 		return fmt.Errorf("group %s could not start again after a stop: %w", g.ID, problem)
 	}
 	return backups.CheckStop(r, g)
@@ -66,7 +66,7 @@ func (o Operations) checkBackupCommands(tx *fsm.Tx, g *autoscaling.Group, old *a
 	}
 	named := *g
 	named.Refresh = nil
-	return o.Ownership.CheckJob(tx, &named, lifecycle.ProviderOf(tx.Reader, &named))
+	return o.Ownership.CheckJob(tx, &named, assess.ProviderOf(tx.Reader, &named))
 }
 
 // checkBackupMethod judges only a new method. A group that stops being exclusive is saved as files, since its editor

@@ -7,6 +7,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/backups"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/moves"
@@ -133,7 +134,7 @@ func (req VolumeRequest) groupsMounting(r fsm.Reader, c ListedVolume, name strin
 		}
 	}
 	for g := range r.Groups(req.namespaceOf(r, c)) {
-		v := lifecycle.ConfigurationOf(r, g)
+		v := assess.ConfigurationOf(r, g)
 		mounts, _ := v.Mounts(name)
 		isFree := g.State != autoscaling.GroupDeleted && !slices.Contains(followers, g)
 		if mounts && isFree && v.Template.Provider == c.Host.Provider {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/core/moves"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -88,7 +88,7 @@ func checkMove(r fsm.Reader, m *moves.Move, target *autoscaling.Host) error {
 		if err := checkNotMoving(r, home.Provider, home.Name); err != nil {
 			return err
 		}
-		if !lifecycle.VolumeState(r, home).HasData() {
+		if !admission.VolumeState(r, home).HasData() {
 			return autoscaling.Errorf(autoscaling.WrongState,
 				"the host of volume %s is not settled yet: see `asctl explain group`", home.Name)
 		}
@@ -134,7 +134,7 @@ func checkIdleForMove(r fsm.Reader, g *autoscaling.Group) error {
 
 // checkRestartable refuses a group with an instance that must not stop, or would get no successor.
 func checkRestartable(r fsm.Reader, g *autoscaling.Group) error {
-	if id, why := lifecycle.ObstacleToRestart(r, g); why != "" {
+	if id, why := admission.ObstacleToRestart(r, g); why != "" {
 		return autoscaling.Errorf(autoscaling.WrongState,
 			"the move has to replace instance %s of group %s, and %s", id, g.ID, why)
 	}

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/backups"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/moves"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -183,7 +183,7 @@ func checkRestore(r fsm.Reader, m *moves.Move, namespace string) error {
 
 func hasMachine(r fsm.Reader, g *autoscaling.Group) bool {
 	for i := range r.InstancesAndJobs(g.UID) {
-		if lifecycle.IsStaying(i) && !lifecycle.AwaitsMachine(i) && !i.HostLost {
+		if assess.IsStaying(i) && !assess.AwaitsMachine(i) && !i.HostLost {
 			return true
 		}
 	}

@@ -7,6 +7,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/ownership"
 	"github.com/asctl/as/internal/core/plan"
@@ -192,8 +194,8 @@ func (l *launchCheck) awaitUnrecorded() plan.Fact {
 }
 
 func (l *launchCheck) mayRunBeside(other autoscaling.InstanceID) bool {
-	isAllowedJob := other.IsJob() && lifecycle.RunsBeside(l.Reader, l.group, l.Reader.Instance(l.group.UID, other))
-	return isAllowedJob || lifecycle.RunsBeside(l.Reader, l.group, l.i)
+	isAllowedJob := other.IsJob() && storage.RunsBeside(l.Reader, l.group, l.Reader.Instance(l.group.UID, other))
+	return isAllowedJob || storage.RunsBeside(l.Reader, l.group, l.i)
 }
 
 func (l *launchCheck) resource() string {
@@ -278,7 +280,7 @@ func (l *launchCheck) retry(err error) plan.Fact {
 func (l *launchCheck) wait(why note.Note) plan.Fact {
 	pause := l.m.Failure(note.LaunchWaits(why), time.Second)
 	return l.whileDue(func(tx *fsm.Tx, i *autoscaling.Instance) {
-		if lifecycle.IsSuperseded(tx.Reader, i) {
+		if admission.IsSuperseded(tx.Reader, i) {
 			lifecycle.RefuseLaunch(tx, i, why)
 			return
 		}

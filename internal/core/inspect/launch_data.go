@@ -6,6 +6,8 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/volumes"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/fsm"
@@ -30,14 +32,14 @@ func (l *launchCheck) decide(listings volumes.Listings) plan.Fact {
 	}
 	launch := &volumes.Launch{
 		Instance: l.i, Host: own, HasMachine: l.m.Action != plan.Ensure, Listings: listings,
-		ObstacleOn: func(h *autoscaling.Host) note.Note { return lifecycle.ObstacleToMove(l.Reader, l.i, h, l.Now) },
+		ObstacleOn: func(h *autoscaling.Host) note.Note { return admission.ObstacleToMove(l.Reader, l.i, h, l.Now) },
 	}
 	for _, name := range l.names {
 		if l.writable[name] && !l.follows(name) {
 			launch.Private = append(launch.Private, name)
 		}
 	}
-	followed := lifecycle.FollowedVolumes(l.Reader, l.group, l.version, l.i.ID)
+	followed := storage.FollowedVolumes(l.Reader, l.group, l.version, l.i.ID)
 	switch d := volumes.Decide(volumes.Request{Volumes: followed, Launch: launch}); {
 	case d.Err != nil:
 		return l.retry(d.Err)
@@ -72,7 +74,7 @@ func (l *launchCheck) Displaced(name string) *autoscaling.Host {
 }
 
 func (l *launchCheck) reaches(h *autoscaling.Host) bool {
-	return lifecycle.Reaches(l.Reader, l.group, l.version, h)
+	return admission.Reaches(l.Reader, l.group, l.version, h)
 }
 
 // Holders implements volumes.Listings. It omits a volume that is plainly another group's. A silent host counts if a
@@ -142,7 +144,7 @@ func (l *launchCheck) removedVolume() (volume string, last *autoscaling.Instance
 	if !slices.ContainsFunc(l.names, isNew) {
 		return "", nil
 	}
-	last = lifecycle.LastServed(l.Reader, l.group)
+	last = storage.LastServed(l.Reader, l.group)
 	if last == nil || last.Provider != l.i.Provider || last.Host != l.i.Host {
 		return "", nil
 	}

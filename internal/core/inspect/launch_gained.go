@@ -5,6 +5,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/fsm"
@@ -72,10 +74,10 @@ func (l *launchCheck) refuseGainedVolume() plan.Fact {
 
 // instanceBeforeRefresh returns one that runs the launch's content on a host that responds, or nil.
 func (l *launchCheck) instanceBeforeRefresh() *autoscaling.Instance {
-	content := lifecycle.MatchVersion(l.Reader, l.version.Digest)
+	content := versions.MatchVersion(l.Reader, l.version.Digest)
 	for i := range l.Reader.Instances(l.group.UID) {
 		h := l.Reader.Host(i.Provider, i.Host)
-		canBeAsked := i.MachineRunning && lifecycle.IsStaying(i) && h != nil && !h.IsSilent()
+		canBeAsked := i.MachineRunning && assess.IsStaying(i) && h != nil && !h.IsSilent()
 		if canBeAsked && i.CreateTime < l.group.Refresh.StartTime && content.Matches(i) {
 			return i
 		}

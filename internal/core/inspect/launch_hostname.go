@@ -5,7 +5,8 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
@@ -17,10 +18,10 @@ func (l *launchCheck) recoverHostname() plan.Fact {
 	if l.m.Action != plan.Ensure || l.i.ID.IsJob() {
 		return nil
 	}
-	homes := lifecycle.HomesWithoutHostname(l.Reader, l.group, l.version)
+	homes := storage.HomesWithoutHostname(l.Reader, l.group, l.version)
 	name := l.listedHostname(homes)
 	if name == "" {
-		if why := lifecycle.HostnameDoubt(l.Reader, l.group, l.version); why != "" {
+		if why := storage.HostnameDoubt(l.Reader, l.group, l.version); why != "" {
 			return l.wait(why)
 		}
 		return nil
@@ -60,8 +61,8 @@ func (s *survey) takeHostname(home *autoscaling.VolumeHome, g *autoscaling.Group
 		return
 	}
 	for _, user := range v.Users {
-		if i := s.Instance(g.UID, autoscaling.InstanceID(user.Instance)); i != nil && !i.ID.IsJob() && lifecycle.IsStaying(i) {
-			home.Hostnames = home.Hostnames.With(g.ID, lifecycle.OwnHostname(s.Reader, g, i, user.MachineID))
+		if i := s.Instance(g.UID, autoscaling.InstanceID(user.Instance)); i != nil && !i.ID.IsJob() && assess.IsStaying(i) {
+			home.Hostnames = home.Hostnames.With(g.ID, storage.OwnHostname(s.Reader, g, i, user.MachineID))
 			return
 		}
 	}

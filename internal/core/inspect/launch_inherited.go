@@ -7,7 +7,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/providers"
 )
@@ -25,8 +25,8 @@ func (l *launchCheck) survey() plan.Fact {
 		return nil
 	}
 	s := survey{Reader: l.Reader, provider: l.i.Provider, engines: l.engines, launch: l.i}
-	s.records = lifecycle.VolumeHomes(l.Reader, l.group, l.version)
-	earlier := lifecycle.NamedHomes(l.Reader, l.group, lastServedVersion(l.Reader, l.group))
+	s.records = storage.VolumeHomes(l.Reader, l.group, l.version)
+	earlier := storage.NamedHomes(l.Reader, l.group, lastServedVersion(l.Reader, l.group))
 	for _, home := range slices.AppendSeq(earlier, l.Reader.VolumesMountedBy(l.group.Namespace, l.group.ID)) {
 		if !slices.Contains(s.records, home) {
 			s.records = append(s.records, home)
@@ -72,8 +72,8 @@ func (l *launchCheck) addInheritedMounts(listing map[string]*providers.Volume) p
 		}
 		switch home := l.Reader.VolumeHome(l.i.Provider, name); {
 		case home == nil || home.Host == l.i.Host:
-		case lifecycle.IsVolumeTaken(l.Reader, l.group, home):
-			return l.wait(lifecycle.DescribeRival(l.Reader, l.group, home))
+		case storage.IsVolumeTaken(l.Reader, l.group, home):
+			return l.wait(storage.DescribeRival(l.Reader, l.group, home))
 		default:
 			return l.wait(note.VolumeOnSeveralHosts(home.Host+", "+l.i.Host, name))
 		}
@@ -89,7 +89,7 @@ func (l *launchCheck) recordWarnings() (warnings []note.Note) {
 	if !l.group.FollowsVolumes() {
 		return nil
 	}
-	last := lifecycle.LastServed(l.Reader, l.group)
+	last := storage.LastServed(l.Reader, l.group)
 	for _, home := range l.earlierVolumes() {
 		wasRemoved := home.Host == l.i.Host && l.here[home.Name] == nil
 		switch {
@@ -100,7 +100,7 @@ func (l *launchCheck) recordWarnings() (warnings []note.Note) {
 			warnings = append(warnings, note.VolumeWasRemoved(home.Name, home.Host, last.ID))
 		}
 	}
-	for _, home := range lifecycle.VolumeHomes(l.Reader, l.group, l.version) {
+	for _, home := range storage.VolumeHomes(l.Reader, l.group, l.version) {
 		isNew := last == nil || last.Host != home.Host || l.here[home.Name] == nil
 		if isNew && home.Doubt != nil {
 			warnings = append(warnings, note.VolumeCreatedBlind(home.Name, strings.Join(home.Doubt.Hosts, " or ")))

@@ -5,6 +5,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/fsm"
@@ -32,7 +34,7 @@ func (l *launchCheck) ownerOf(name, host string, volume *providers.Volume) *auto
 		}
 	}
 	home := l.Reader.VolumeHome(l.i.Provider, name)
-	if home == nil || home.Host != host || !lifecycle.VolumeState(l.Reader, home).HasData() {
+	if home == nil || home.Host != host || !admission.VolumeState(l.Reader, home).HasData() {
 		return nil
 	}
 	if g := l.Reader.Group(home.Group); g != nil {
@@ -124,7 +126,7 @@ func (l *launchCheck) newOwners(r fsm.Reader) (changed []*autoscaling.VolumeOwne
 // recordUse returns the fact that the group uses the volumes of this host, or nil if the state has it. The writer takes
 // one such fact at a time, so two launches cannot both find a volume without an owner.
 func (l *launchCheck) recordUse() plan.Fact {
-	if len(l.newOwners(l.Reader)) == 0 && lifecycle.AreVolumesConfirmed(l.Reader, l.group, l.i) {
+	if len(l.newOwners(l.Reader)) == 0 && storage.AreVolumesConfirmed(l.Reader, l.group, l.i) {
 		return nil
 	}
 	frozen := *l

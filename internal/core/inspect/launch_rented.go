@@ -2,6 +2,7 @@ package inspect
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/fsm"
@@ -20,7 +21,7 @@ func (l *launchCheck) leaveRentedHost() plan.Fact {
 		return l.m.LaunchFailure(err)
 	case err != nil:
 		return l.retry(err)
-	case !lifecycle.MustLeaveRentedHost(l.Reader, *l.group, l.version, paths):
+	case !admission.MustLeaveRentedHost(l.Reader, *l.group, l.version, paths):
 		return nil
 	}
 	return l.whileDue(func(tx *fsm.Tx, i *autoscaling.Instance) { lifecycle.LeaveRentedHost(tx, i, paths) })

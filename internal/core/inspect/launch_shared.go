@@ -3,7 +3,7 @@ package inspect
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/providers"
 )
@@ -19,7 +19,7 @@ func (l *launchCheck) holdShared() plan.Fact {
 		return instead
 	}
 	volume, writer := l.otherWriter(l.group.Shares)
-	if writer != nil && lifecycle.LastServed(l.Reader, l.group) == nil {
+	if writer != nil && storage.LastServed(l.Reader, l.group) == nil {
 		return l.wait(note.VolumeHasStranger(writer.Name, volume, l.i.Host))
 	}
 	return nil

@@ -2,6 +2,7 @@ package inspect
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/fsm"
@@ -17,7 +18,7 @@ func UnsurveyedMachines(r fsm.Reader, provider string) (found []*autoscaling.Ins
 		}
 		for i := range r.InstancesAndJobs(g.UID) {
 			isReached := i.Provider == provider && i.Host != "" && !plan.IsOnSilentHost(r, i)
-			if isReached && lifecycle.NeedsSurvey(r, g, i) {
+			if isReached && storage.NeedsSurvey(r, g, i) {
 				found = append(found, i)
 			}
 		}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/moves"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
@@ -92,7 +92,7 @@ func (c MoveCheck) wouldBeMissed(v providers.Volume) bool {
 	namesake := volumeNamed(c.Target, v.Name)
 	isOnTarget := namesake != nil && namesake.Mark == ""
 	for _, g := range c.groups {
-		mounts, writes := lifecycle.ConfigurationOf(c.Reader, g).Mounts(v.Name)
+		mounts, writes := assess.ConfigurationOf(c.Reader, g).Mounts(v.Name)
 		wouldBeEmpty := mounts && !isOnTarget
 		if writes || wouldBeEmpty {
 			return v.Mark == ""
@@ -148,7 +148,7 @@ func (c MoveCheck) isOfOtherGroup(host, name string) bool {
 	if g == nil {
 		return false
 	}
-	mounts, _ := lifecycle.ConfigurationOf(c.Reader, g).Mounts(name)
+	mounts, _ := assess.ConfigurationOf(c.Reader, g).Mounts(name)
 	return mounts
 }
 

@@ -9,8 +9,9 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/core/backups"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/moves"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/fsm"
@@ -51,7 +52,7 @@ func RestoredVolumes(
 			v.Writer, err = writerSpec(r, g, m.Target, open, now)
 		}
 		if v.Writer != nil { // the server that loads a dump may file the data under its host name
-			v.Writer.Hostname = lifecycle.HostnameAfterRestore(r, g, m.Sources)
+			v.Writer.Hostname = storage.HostnameAfterRestore(r, g, m.Sources)
 		}
 		if source.IsDump && g != nil {
 			v.Load = g.BackupOrDefault().Restore
@@ -75,7 +76,7 @@ func RestoredVolumes(
 
 // checkLoaderMounts stands in for the check before a launch: the machine that loads a dump can read the group's volumes.
 func checkLoaderMounts(r fsm.Reader, g *autoscaling.Group, m *moves.Move) error {
-	v := lifecycle.ConfigurationOf(r, g)
+	v := assess.ConfigurationOf(r, g)
 	if v == nil {
 		return nil
 	}
@@ -91,7 +92,7 @@ func checkLoaderMounts(r fsm.Reader, g *autoscaling.Group, m *moves.Move) error 
 func writerSpec(
 	r fsm.Reader, g *autoscaling.Group, host string, open providers.OpenSecret, now autoscaling.Time,
 ) (*providers.MachineSpec, error) {
-	v, problem := lifecycle.ResolveConfiguration(r, g)
+	v, problem := assess.ResolveConfiguration(r, g)
 	if problem != nil {
 		return nil, problem
 	}

@@ -6,7 +6,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/volumes"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/providers"
 )
@@ -16,9 +17,9 @@ func (l *launchCheck) doubtNewVolumes() plan.Fact {
 	if !l.KeepsVolumes || !l.group.FollowsVolumes() {
 		return nil
 	}
-	doubt := lifecycle.DoubtOfNewVolume(l.Reader, l.i.Provider)
-	for _, was := range lifecycle.NamedHomes(l.Reader, l.group, l.version) {
-		isNew := lifecycle.VolumeState(l.Reader, was) == volumes.Bound && l.here[was.Name] == nil
+	doubt := storage.DoubtOfNewVolume(l.Reader, l.i.Provider)
+	for _, was := range storage.NamedHomes(l.Reader, l.group, l.version) {
+		isNew := admission.VolumeState(l.Reader, was) == volumes.Bound && l.here[was.Name] == nil
 		if isNew && doubt != nil && was.Doubt == nil {
 			next := new(*was)
 			next.Doubt = doubt

@@ -5,7 +5,9 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/volumes"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 )
@@ -13,7 +15,7 @@ import (
 // revised returns the record as the listings have it, or nil if it is of no use any more.
 func (s *survey) revised(was *autoscaling.VolumeHome) *autoscaling.VolumeHome {
 	home := new(*was)
-	switch state := lifecycle.VolumeState(s.Reader, was); {
+	switch state := admission.VolumeState(s.Reader, was); {
 	case state == volumes.Bound, state == volumes.Released:
 	case state == volumes.Reserved && s.isOnlyInherited(was): // no launch looks for its data, which was last seen there
 		home.Store = s.Host(s.provider, home.Host).Store
@@ -27,8 +29,8 @@ func (s *survey) revised(was *autoscaling.VolumeHome) *autoscaling.VolumeHome {
 	wasRemoved := isListed && v == nil
 	isSilent := h != nil && h.IsSilent()
 	wentWithHost := h == nil && home.Kept && home.Released
-	isNamed := lifecycle.IsVolumeNamed(s.Reader, was)
-	isNeeded := isNamed || lifecycle.HeirOf(s.Reader, was) != nil
+	isNamed := storage.IsVolumeNamed(s.Reader, was)
+	isNeeded := isNamed || storage.HeirOf(s.Reader, was) != nil
 	switch {
 	case wasRemoved && !isNeeded, wentWithHost && !isNeeded:
 		return nil
@@ -58,7 +60,7 @@ func (s *survey) revised(was *autoscaling.VolumeHome) *autoscaling.VolumeHome {
 		home.Released = false
 	}
 	isElsewhere := s.launch != nil && s.launch.Host != home.Host
-	if isElsewhere && lifecycle.IsForcedOut(s.Reader, was) { // the drain may end before the launch does
+	if isElsewhere && admission.IsForcedOut(s.Reader, was) { // the drain may end before the launch does
 		home.Released = true
 	}
 	if s.launch == nil { // a launch does not wait for sizes
@@ -76,7 +78,7 @@ func (s *survey) hasSettledWithOuter(home *autoscaling.VolumeHome, v *providers.
 		return false
 	}
 	outer := s.VolumeHome(s.provider, home.Below)
-	return lifecycle.VolumeState(s.Reader, outer) == volumes.Bound && outer.IsOn(h) && s.isMountedBy(g, v)
+	return admission.VolumeState(s.Reader, outer) == volumes.Bound && outer.IsOn(h) && s.isMountedBy(g, v)
 }
 
 // servedMount returns where the last instance of an exclusive group has written a named volume, or nothing. A survey
@@ -86,7 +88,7 @@ func (s *survey) servedMount(home *autoscaling.VolumeHome) (none autoscaling.Vol
 	if g == nil || !g.Exclusive {
 		return none
 	}
-	last := lifecycle.LastServed(s.Reader, g)
+	last := storage.LastServed(s.Reader, g)
 	v := lastServedVersion(s.Reader, g)
 	if v == nil || last.Host != home.Host {
 		return none
@@ -99,7 +101,7 @@ func (s *survey) servedMount(home *autoscaling.VolumeHome) (none autoscaling.Vol
 
 // lastServedVersion may return nil.
 func lastServedVersion(r fsm.Reader, g *autoscaling.Group) *autoscaling.ConfigurationVersion {
-	if last := lifecycle.LastServed(r, g); last != nil {
+	if last := storage.LastServed(r, g); last != nil {
 		return r.ConfigurationVersion(last.Configuration, last.Version)
 	}
 	return nil
@@ -107,7 +109,7 @@ func lastServedVersion(r fsm.Reader, g *autoscaling.Group) *autoscaling.Configur
 
 func (s *survey) isOnlyInherited(home *autoscaling.VolumeHome) bool {
 	hasHost := s.Host(s.provider, home.Host) != nil
-	return hasHost && lifecycle.HeirOf(s.Reader, home) != nil && !lifecycle.IsVolumeNamed(s.Reader, home)
+	return hasHost && storage.HeirOf(s.Reader, home) != nil && !storage.IsVolumeNamed(s.Reader, home)
 }
 
 // relocate gives the record the one host that has the volume, if that cannot be an outdated copy. That is so if a move
@@ -126,7 +128,7 @@ func (s *survey) relocate(home *autoscaling.VolumeHome) {
 	wasChosen := wasRemoved && home.Doubt != nil && slices.ContainsFunc(home.Doubt.Copies, isNamesake)
 	wasReplaced := v != nil && v.Mark == providers.VolumeReplaced
 	isFoundAgain := isGone && home.Kept
-	heir := lifecycle.HeirOf(s.Reader, s.VolumeHome(s.provider, home.Name))
+	heir := storage.HeirOf(s.Reader, s.VolumeHome(s.provider, home.Name))
 	isInUse := home.Released && heir != nil && s.isMountedBy(heir, s.listings[holder.ID][home.Name])
 	if wasChosen || wasReplaced || isFoundAgain || isInUse {
 		home.Released = home.Released && !isInUse
@@ -139,7 +141,7 @@ func (s *survey) relocate(home *autoscaling.VolumeHome) {
 // isMountedBy reports whether an instance or a job that the group keeps has the volume, which may be nil.
 func (s *survey) isMountedBy(g *autoscaling.Group, v *providers.Volume) bool {
 	for i := range s.InstancesAndJobs(g.UID) {
-		if lifecycle.IsStaying(i) && isUser(i, v) {
+		if assess.IsStaying(i) && isUser(i, v) {
 			return true
 		}
 	}

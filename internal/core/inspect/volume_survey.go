@@ -9,7 +9,9 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/text"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
@@ -138,7 +140,7 @@ func (s *survey) hasGivenWay(last, first autoscaling.VolumeMount) bool {
 	if heir == nil || writer == nil {
 		return heir != nil
 	}
-	return lifecycle.Runs(s.Reader, heir) && !lifecycle.Runs(s.Reader, writer)
+	return storage.Runs(s.Reader, heir) && !storage.Runs(s.Reader, writer)
 }
 
 func (s *survey) concerns(m autoscaling.VolumeMount) bool {
@@ -166,7 +168,7 @@ func (s *survey) onlyHolder(name string) (holder *autoscaling.Host) {
 // discovered returns the record of a volume that a group would inherit and whose data no record locates, or nil.
 func (s *survey) discovered(h *autoscaling.Host, v *providers.Volume) *autoscaling.VolumeHome {
 	was := s.VolumeHome(s.provider, v.Name)
-	if v.LastMount == nil || lifecycle.VolumeState(s.Reader, was).HasData() || s.onlyHolder(v.Name) != h {
+	if v.LastMount == nil || admission.VolumeState(s.Reader, was).HasData() || s.onlyHolder(v.Name) != h {
 		return nil
 	}
 	home := &autoscaling.VolumeHome{Provider: s.provider, Name: v.Name, Host: h.ID, Store: h.Store, Released: h.IsBought()}
@@ -181,7 +183,7 @@ func (s *survey) discovered(h *autoscaling.Host, v *providers.Volume) *autoscali
 	case g == nil:
 		return home
 	case was == nil:
-	case lifecycle.IsVolumeTaken(s.Reader, g, was):
+	case storage.IsVolumeTaken(s.Reader, g, was):
 		return nil
 	default:
 		home.Group = was.Group
@@ -191,11 +193,11 @@ func (s *survey) discovered(h *autoscaling.Host, v *providers.Volume) *autoscali
 		home.Hostnames = was.Hostnames
 	}
 	s.takeHostname(home, g, v)
-	last := lifecycle.LastServed(s.Reader, g)
+	last := storage.LastServed(s.Reader, g)
 	isNewHere := last == nil || last.Host != h.ID
 	switch isMounted := s.isMountedBy(g, v); {
 	case isMounted && isNewHere && !s.hasPredecessor(home):
-		home.Doubt = lifecycle.DoubtOfNewVolume(s.Reader, s.provider)
+		home.Doubt = storage.DoubtOfNewVolume(s.Reader, s.provider)
 	case !isMounted && last != nil:
 		hasMovedOn := isNewHere && last.CreateTime.Std().After(v.CreateTime)
 		home.Left = hasMovedOn || s.servesWithout(g, home)
@@ -207,7 +209,7 @@ func (s *survey) mayInherit(g *autoscaling.Group, home *autoscaling.VolumeHome) 
 	if g == nil || !g.Exclusive {
 		return false
 	}
-	v := lifecycle.ConfigurationOf(s.Reader, g)
+	v := assess.ConfigurationOf(s.Reader, g)
 	if s.launch != nil {
 		v = s.ConfigurationVersion(s.launch.Configuration, s.launch.Version)
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -26,7 +27,7 @@ func BeginActivity(tx *fsm.Tx, g *autoscaling.Group, a autoscaling.Activity) *au
 	a.Status = autoscaling.ActivityInProgress
 	a.StartTime = tx.Now()
 	a.Balancers, a.AccessLists = autoscaling.WithoutRouting(g.Balancers), g.AccessLists
-	e := GroupEvent(g, autoscaling.EventActivityStarted, "", a.Cause)
+	e := assess.GroupEvent(g, autoscaling.EventActivityStarted, "", a.Cause)
 	e.Activity = a.ID
 	e.Details = autoscaling.NewDetails("kind", string(a.Kind), "from", decimal(a.From), "to", decimal(a.To),
 		"trigger", string(a.Trigger.Kind), "rule", a.Trigger.Rule)

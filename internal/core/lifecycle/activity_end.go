@@ -6,6 +6,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -38,7 +40,7 @@ func EndActivity(tx *fsm.Tx, a *autoscaling.Activity) *autoscaling.Activity {
 	keepVictims(tx.Reader, &c)
 	c.Status = statusOf(&c)
 	if a.Launches+a.Removals > 0 {
-		live, final := LaunchCandidates(tx.Reader, a), tx.FinalInstances(a.Group)
+		live, final := assess.LaunchCandidates(tx.Reader, a), tx.FinalInstances(a.Group)
 		c.Outcomes = slices.Concat(a.Outcomes, outcomesOf(&c, live, final)) // moves into and out of standby have theirs already
 	}
 	if c.Message == "" {
@@ -94,12 +96,12 @@ func statusOf(a *autoscaling.Activity) autoscaling.ActivityStatus {
 // follows it. What cannot be launched yet, or is still being launched or removed by another
 // activity, leaves desired alone. followActualCapacity reports whether it changed the group.
 func followActualCapacity(tx *fsm.Tx, g *autoscaling.Group) bool {
-	if !DesiredFollows(tx.Reader, g) || g.State != autoscaling.GroupActive || DescribeLaunchHold(g) != "" ||
-		HasCondition(g, autoscaling.ConditionRestored) || HasRunningActivity(tx.Reader, g.UID) {
+	if !assess.DesiredFollows(tx.Reader, g) || g.State != autoscaling.GroupActive || admission.DescribeLaunchHold(g) != "" ||
+		assess.HasCondition(g, autoscaling.ConditionRestored) || assess.HasRunningActivity(tx.Reader, g.UID) {
 		return false
 	}
-	desired := min(max(StandingCapacity(tx.Reader, g.UID), g.AutomaticMin()), g.Max)
-	if desired == g.Desired || ObstacleOf(tx.Reader, g, tx.Now(), ^ComingRoom) != nil {
+	desired := min(max(assess.StandingCapacity(tx.Reader, g.UID), g.AutomaticMin()), g.Max)
+	if desired == g.Desired || admission.ObstacleOf(tx.Reader, g, tx.Now(), ^assess.ComingRoom) != nil {
 		return false
 	}
 	tx.Emit(autoscaling.Event{
@@ -164,22 +166,12 @@ func launchOutcome(i *autoscaling.Instance, a *autoscaling.Activity) autoscaling
 func removalOutcome(i *autoscaling.Instance) autoscaling.Outcome {
 	o := autoscaling.Outcome{
 		Instance: i.ID, Direction: autoscaling.DirectionTerminate, Status: autoscaling.OutcomeSuccessful,
-		StartTime: LeftAt(i), EndTime: i.EndTime, State: i.State, Cause: i.UnhealthyReason(),
+		StartTime: assess.LeftAt(i), EndTime: i.EndTime, State: i.State, Cause: i.UnhealthyReason(),
 	}
 	if i.State == autoscaling.Detached {
 		o.Direction = autoscaling.DirectionDetach
 	}
 	return o
-}
-
-// LeftAt returns when the instance began to leave.
-func LeftAt(i *autoscaling.Instance) autoscaling.Time {
-	for e := range i.Timeline.All() {
-		if e.Step == autoscaling.StepNone && (e.State.LeavingForGood() || e.State == autoscaling.Detaching || e.State.Final()) {
-			return e.Time
-		}
-	}
-	return i.StateTime
 }
 
 func firstError(outcomes []autoscaling.Outcome) note.Note {

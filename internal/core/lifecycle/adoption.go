@@ -6,21 +6,11 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/placement"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/core/disruption"
 	"github.com/asctl/as/internal/fsm"
 )
-
-// ListedMachine is a machine with the cluster's tag, as its provider lists it while the state is held.
-type ListedMachine struct {
-	MachineStatus
-	Provider, Type string
-	Group          string // full name; "" if the provider does not tell, or the machine was attached
-	Ended, Parked  bool
-	Restartable    bool // it outlasts its end, and people may start it again
-	Published      *autoscaling.Published
-	Check          autoscaling.MachineCheck
-	ImageDigest    string
-}
 
 // RemoveGone begins the removal of instances whose machines have ended. Unlike a replacement, it launches nothing.
 func RemoveGone(tx *fsm.Tx, group autoscaling.UID, gone []autoscaling.InstanceID) {
@@ -31,7 +21,7 @@ func removeRestored(tx *fsm.Tx, group autoscaling.UID, ids []autoscaling.Instanc
 	var a *autoscaling.Activity
 	for _, id := range ids {
 		i := LiveInstance(tx, group, id)
-		if i == nil || !IsStaying(i) {
+		if i == nil || !assess.IsStaying(i) {
 			continue
 		}
 		if a == nil {
@@ -49,21 +39,21 @@ func removeRestored(tx *fsm.Tx, group autoscaling.UID, ids []autoscaling.Instanc
 
 // RecordInService records machines that the cluster launched for the group as its instances, under the ids that they have.
 // It raises desired to cover them, and returns those that max_size or the group's configuration leaves no place for.
-func RecordInService(tx *fsm.Tx, group autoscaling.UID, machines []ListedMachine) (rest []ListedMachine) {
+func RecordInService(tx *fsm.Tx, group autoscaling.UID, machines []assess.ListedMachine) (rest []assess.ListedMachine) {
 	g := *tx.Group(group)
-	v := ConfigurationOf(tx.Reader, &g)
+	v := assess.ConfigurationOf(tx.Reader, &g)
 	if v == nil || g.State == autoscaling.GroupDeleting {
 		return machines
 	}
-	t, from := typesOf(v)[0], StandingCapacity(tx.Reader, group)
+	t, from := assess.TypesOf(v)[0], assess.StandingCapacity(tx.Reader, group)
 	to := from
-	var taken []ListedMachine
+	var taken []assess.ListedMachine
 	for _, m := range machines {
-		if m.Provider != v.Template.Provider || to+capacityOf(t) > g.Max {
+		if m.Provider != v.Template.Provider || to+assess.CapacityOf(t) > g.Max {
 			rest = append(rest, m)
 			continue
 		}
-		taken, to = append(taken, m), to+capacityOf(t)
+		taken, to = append(taken, m), to+assess.CapacityOf(t)
 	}
 	if len(taken) == 0 {
 		return rest
@@ -94,13 +84,13 @@ func RecordInService(tx *fsm.Tx, group autoscaling.UID, machines []ListedMachine
 }
 
 // instanceOf returns the record of a machine that the state does not know. It has the first instance type.
-func (l *launcher) instanceOf(m ListedMachine) *autoscaling.Instance {
+func (l *launcher) instanceOf(m assess.ListedMachine) *autoscaling.Instance {
 	zone := m.Zone
 	if zone == "" {
-		zone = zoneOfMachine(WithZones(l.tx.Reader, l.group), m.MachineStatus, placement.Crowd{})
+		zone = zoneOfMachine(assess.WithZones(l.tx.Reader, l.group), m.MachineStatus, placement.Crowd{})
 	}
 	i := &autoscaling.Instance{
-		InstanceSpec: l.spec(zone, typesOf(l.version)[0]), ID: m.Instance, Host: m.Host, Activity: l.activity.ID,
+		InstanceSpec: l.spec(zone, assess.TypesOf(l.version)[0]), ID: m.Instance, Host: m.Host, Activity: l.activity.ID,
 		MachineID: m.ID, MachineCreateTime: m.CreateTime, Addresses: m.Addresses, Published: m.Published, Check: m.Check,
 		CreateTime: min(m.CreateTime, l.tx.Now()),
 	}
@@ -115,14 +105,14 @@ func (l *launcher) instanceOf(m ListedMachine) *autoscaling.Instance {
 
 // RecordResumed puts instances of the warm pool in service whose machines were resumed after the state was saved. With
 // cover, desired rises for them as far as max_size allows. Otherwise convergence drains what is too much.
-func RecordResumed(tx *fsm.Tx, group autoscaling.UID, machines []ListedMachine, cover bool) {
+func RecordResumed(tx *fsm.Tx, group autoscaling.UID, machines []assess.ListedMachine, cover bool) {
 	g := *tx.Group(group)
 	if len(machines) == 0 || g.State == autoscaling.GroupDeleting {
 		return
 	}
 	for _, m := range machines {
 		i := LiveInstance(tx, group, m.Instance)
-		if i == nil || !IsStaying(i) { // as after LeaveOldCopies
+		if i == nil || !assess.IsStaying(i) { // as after LeaveOldCopies
 			continue
 		}
 		c := *i
@@ -130,7 +120,56 @@ func RecordResumed(tx *fsm.Tx, group autoscaling.UID, machines []ListedMachine, 
 		c.MachineRunning, c.Addresses, c.Published, c.Check = true, m.Addresses, m.Published, m.Check
 		EnterStateUncounted(tx, &g, &c, autoscaling.InService, note.ResumedSinceSaved())
 	}
-	if to := min(StandingCapacity(tx.Reader, group), g.Max); cover && to > g.Desired {
+	if to := min(assess.StandingCapacity(tx.Reader, group), g.Max); cover && to > g.Desired {
 		MoveDesired(tx, &g, to, note.ResumedSinceSaved(), 0)
 	}
+}
+
+// RecordOnStandby puts such instances on standby because their machines are off. A restored state cannot tell a crash from a
+// person's work on a machine, so it keeps the disk. Convergence launches others in their place.
+func RecordOnStandby(tx *fsm.Tx, group autoscaling.UID, machines []assess.ListedMachine) {
+	for _, m := range machines {
+		g, i := tx.Group(group), LiveInstance(tx, group, m.Instance)
+		cause := note.Because(note.PutOnStandby("the restore", i.ID, g.ID), note.GoneSinceSaved())
+		a := OpenActivity(tx, g, autoscaling.Activity{
+			Kind: autoscaling.EnterStandby, Trigger: autoscaling.Trigger{Kind: autoscaling.TriggerSystem}, Cause: cause,
+			From: g.Desired, To: g.Desired,
+		})
+		EnterStandby(tx, g, i, a, cause)
+		PutActivity(tx, a)
+		EndRestartableMachine(tx, group, i.ID, note.MachineEnded(""))
+		SettleActivity(tx, a.ID)
+	}
+}
+
+// RecordWarmed records parked machines that the cluster launched for the group as instances of its warm pool, up to the
+// pool's size.
+func RecordWarmed(tx *fsm.Tx, group autoscaling.UID, machines []assess.ListedMachine) {
+	g := *tx.Group(group)
+	v, free := assess.ConfigurationOf(tx.Reader, &g), int(admission.RoomInWarmPool(tx.Reader, &g))
+	if v == nil || g.State == autoscaling.GroupDeleting {
+		return
+	}
+	var taken []assess.ListedMachine
+	for _, m := range machines {
+		if m.Provider == v.Template.Provider && len(taken) < free {
+			taken = append(taken, m)
+		}
+	}
+	if len(taken) == 0 {
+		return
+	}
+	a := OpenWarmActivity(tx, &g, note.MachinesNewer(note.Machines(len(taken))))
+	recordFirstUse(tx, &g, v)
+	PutGroup(tx, &g)
+	l := launcher{tx: tx, group: &g, activity: a, version: v}
+	for _, m := range taken {
+		i := l.instanceOf(m)
+		i.Warm = true
+		EnterStateUncounted(tx, &g, i, autoscaling.Warmed, note.MachineNewer())
+		a.Launches++
+		a.LaunchesDone++
+	}
+	PutActivity(tx, a)
+	SettleActivity(tx, a.ID)
 }

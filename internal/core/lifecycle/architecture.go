@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/autoscaling/hostplan"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -67,38 +67,5 @@ func mayRunElsewhere(r fsm.Reader, i *autoscaling.Instance) bool {
 		return false
 	}
 	v := r.ConfigurationVersion(i.Configuration, i.Version)
-	return servesElsewhere(r, i) || hasOtherArchitecture(r, r.Group(i.Group), v, r.Host(i.Provider, i.Host).Architecture)
-}
-
-// hasOtherArchitecture reports whether the version may use or rent a host that is not known to have the architecture.
-func hasOtherArchitecture(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, failed string) bool {
-	pin := DecideVolumes(r, g, v)
-	for h := range r.Hosts(v.Template.Provider) {
-		if h.Architecture != failed && pin.Allows(h) && Reaches(r, g, v, h) {
-			return true
-		}
-	}
-	hosts := r.HostGroup(v.Template.Provider)
-	if hosts == nil {
-		return false
-	}
-	offers := slices.DeleteFunc(MarketOf(r, hosts, 0).all, func(o hostplan.Offer) bool {
-		return o.Site.Architecture == failed
-	})
-	return WorkloadOf(r, hosts.HostGroup, g, v).Obstacle(offers) == ""
-}
-
-// MixedTypes returns two types of a host group that have different architectures, if its catalog shows any.
-func MixedTypes(r fsm.Reader, v *autoscaling.ConfigurationVersion) (first, other autoscaling.MachineType, found bool) {
-	for _, wanted := range v.Template.InstanceTypes {
-		t := r.Catalog(v.Template.Provider).Type(wanted.Type, "")
-		switch {
-		case t.Architecture == "":
-		case first.Architecture == "":
-			first = t
-		case t.Architecture != first.Architecture:
-			return first, t, true
-		}
-	}
-	return first, other, false
+	return servesElsewhere(r, i) || admission.HasOtherArchitecture(r, r.Group(i.Group), v, r.Host(i.Provider, i.Host).Architecture)
 }

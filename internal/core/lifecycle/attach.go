@@ -4,20 +4,22 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/placement"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/fsm"
 )
 
 // AttachMachines records one INITIAL instance for each machine as part of activity
 // a, and counts it in a.Launches. g is the group as it was put.
-func AttachMachines(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, machines []MachineStatus, entrusted, runHooks bool,
+func AttachMachines(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, machines []assess.MachineStatus, entrusted, runHooks bool,
 	why note.Note) {
-	v := ConfigurationOf(tx.Reader, g)
-	crowd := crowdOf(tx.Reader, g.UID, nil)
+	v := assess.ConfigurationOf(tx.Reader, g)
+	crowd := admission.CrowdOf(tx.Reader, g.UID, nil)
 	balancers, lists := newAttachments(g, v)
 	for _, m := range machines {
 		i := autoscaling.Instance{
 			InstanceSpec: &autoscaling.InstanceSpec{
-				Group: g.UID, Zone: zoneOfMachine(WithZones(tx.Reader, g), m, crowd), Provider: v.Template.Provider, Weight: 1,
+				Group: g.UID, Zone: zoneOfMachine(assess.WithZones(tx.Reader, g), m, crowd), Provider: v.Template.Provider, Weight: 1,
 				Origin: autoscaling.OriginAttached, StopTimeout: v.Template.StopTimeout, HeedsCheck: v.HeedsCheck,
 			},
 			ID: tx.NewInstanceID(), Host: m.Host, Activity: a.ID, Protected: g.NewInstancesProtected,
@@ -34,7 +36,7 @@ func AttachMachines(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, m
 
 // zoneOfMachine returns the machine's zone or, if the group does not have it, the
 // zone that the next launch would use.
-func zoneOfMachine(g *autoscaling.Group, m MachineStatus, crowd placement.Crowd) string {
+func zoneOfMachine(g *autoscaling.Group, m assess.MachineStatus, crowd placement.Crowd) string {
 	if g.HasZone(m.Zone) {
 		return m.Zone
 	}
@@ -52,7 +54,7 @@ func lowerAfterFailedAttach(tx *fsm.Tx, i *autoscaling.Instance, activity autosc
 		return
 	}
 	g := *tx.Group(i.Group)
-	to := max(g.Desired-i.Capacity(), g.Min, StandingCapacity(tx.Reader, g.UID))
+	to := max(g.Desired-i.Capacity(), g.Min, assess.StandingCapacity(tx.Reader, g.UID))
 	if to < g.Desired {
 		ShiftDesired(tx, &g, to, note.AttachFailed(i.MachineID), activity)
 	}

@@ -2,47 +2,17 @@ package lifecycle
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 )
 
 // The functions of this file read and change how far an instance is into its access
 // lists and pools. They replace the slices, which are shared with the old record.
 
-// HasAccessListIn reports whether one of the instance's access lists is in one of the
-// states.
-func HasAccessListIn(i *autoscaling.Instance, states ...autoscaling.AttachmentState) bool {
-	for _, l := range i.AccessLists {
-		if slices.Contains(states, l.State) {
-			return true
-		}
-	}
-	return false
-}
-
-// HasBalancerIn reports whether one of the instance's balancers is in one of the
-// states.
-func HasBalancerIn(i *autoscaling.Instance, states ...autoscaling.AttachmentState) bool {
-	for _, b := range i.Balancers {
-		if slices.Contains(states, b.State) {
-			return true
-		}
-	}
-	return false
-}
-
-// IsAttached reports whether the instance's address may be in an access list or a pool.
-func IsAttached(i *autoscaling.Instance) bool {
-	return HasAccessListIn(i, autoscaling.AttachmentAdding, autoscaling.AttachmentActive, autoscaling.AttachmentRemoving) ||
-		HasBalancerIn(i, autoscaling.AttachmentAdding, autoscaling.AttachmentActive, autoscaling.AttachmentDraining,
-			autoscaling.AttachmentRemoving)
-}
-
 // setLists moves the access lists that are in one of the from states to another state.
 func setLists(i *autoscaling.Instance, to autoscaling.AttachmentState, from ...autoscaling.AttachmentState) {
-	if !HasAccessListIn(i, from...) {
+	if !assess.HasAccessListIn(i, from...) {
 		return
 	}
 	i.AccessLists = slices.Clone(i.AccessLists)
@@ -55,7 +25,7 @@ func setLists(i *autoscaling.Instance, to autoscaling.AttachmentState, from ...a
 
 // setBalancers moves the balancers that are in one of the from states to another state.
 func setBalancers(i *autoscaling.Instance, to autoscaling.AttachmentState, from ...autoscaling.AttachmentState) {
-	if !HasBalancerIn(i, from...) {
+	if !assess.HasBalancerIn(i, from...) {
 		return
 	}
 	i.Balancers = slices.Clone(i.Balancers)
@@ -67,24 +37,6 @@ func setBalancers(i *autoscaling.Instance, to autoscaling.AttachmentState, from 
 			}
 		}
 	}
-}
-
-// AccessListNames returns the names of the instance's access lists.
-func AccessListNames(i *autoscaling.Instance) note.Note {
-	names := make([]string, 0, len(i.AccessLists))
-	for _, l := range i.AccessLists {
-		names = append(names, l.Provider+"/"+l.List)
-	}
-	return note.Text(strings.Join(names, ", "))
-}
-
-// PoolNames returns the names of the instance's pools.
-func PoolNames(i *autoscaling.Instance) note.Note {
-	names := make([]string, 0, len(i.Balancers))
-	for _, b := range i.Balancers {
-		names = append(names, b.Provider+"/"+b.Pool)
-	}
-	return note.Text(strings.Join(names, ", "))
 }
 
 // MoveAccessList moves the instance's attachment to an access list to another state. It

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -47,7 +48,7 @@ func balancersWanted(r fsm.Reader, g *autoscaling.Group, c *autoscaling.Instance
 	}
 	v := r.ConfigurationVersion(c.Configuration, c.Version)
 	if v == nil { // attached: it keeps the port that it came with, else takes that of a launch
-		v, _ = ResolveConfiguration(r, g)
+		v, _ = assess.ResolveConfiguration(r, g)
 	}
 	wanted := slices.Clone(g.For(c).Balancers)
 	for n, b := range wanted {
@@ -58,7 +59,7 @@ func balancersWanted(r fsm.Reader, g *autoscaling.Group, c *autoscaling.Instance
 		case b.Port == 0 && c.Origin == autoscaling.OriginAttached && at >= 0:
 			wanted[n].Port = c.Balancers[at].Port
 		case v != nil:
-			wanted[n].Port = targetPort(b, v)
+			wanted[n].Port = assess.TargetPort(b, v)
 		}
 	}
 	return wanted
@@ -67,10 +68,10 @@ func balancersWanted(r fsm.Reader, g *autoscaling.Group, c *autoscaling.Instance
 // fitBalancers registers the instance with the wanted balancers and drains it from the
 // others. It reports whether anything changed.
 func fitBalancers(wanted []autoscaling.BalancerRef, g *autoscaling.Group, c *autoscaling.Instance) bool {
-	if Suspends(g, autoscaling.ProcessLoadBalancer) {
+	if assess.Suspends(g, autoscaling.ProcessLoadBalancer) {
 		// An instance that comes back now, like one that is launched now, stays
 		// unregistered when the process is resumed.
-		left := HasBalancerIn(c, autoscaling.AttachmentRemoved)
+		left := assess.HasBalancerIn(c, autoscaling.AttachmentRemoved)
 		setBalancers(c, autoscaling.AttachmentPending, autoscaling.AttachmentRemoved)
 		return drainLeftPools(g, c) || left
 	}
@@ -124,16 +125,6 @@ func drainLeftPools(g *autoscaling.Group, c *autoscaling.Instance) (drained bool
 	return drained
 }
 
-// FollowsAccessLists reports whether instances in the state follow changes of their group's access
-// lists although they do not serve. They may stay in these states for long.
-func FollowsAccessLists(s autoscaling.InstanceState) bool {
-	switch s {
-	case autoscaling.PendingWait, autoscaling.PendingProceed, autoscaling.Standby, autoscaling.TerminatingWait:
-		return true
-	}
-	return false
-}
-
 // FitAccessLists makes the instance's access lists those that its group has now. An instance
 // that is leaving joins no further ones. FitAccessLists reports whether anything changed.
 func FitAccessLists(g *autoscaling.Group, c *autoscaling.Instance) bool {
@@ -175,7 +166,7 @@ func drainUntil(now autoscaling.Time, c *autoscaling.Instance) autoscaling.Time 
 	until := autoscaling.Time(0)
 	for _, b := range c.Balancers {
 		if b.State == autoscaling.AttachmentDraining {
-			until = max(until, now.Add(DrainTimeout(b)))
+			until = max(until, now.Add(assess.DrainTimeout(b)))
 		}
 	}
 	return until
@@ -188,17 +179,28 @@ func ForgetRemovedAttachments(c *autoscaling.Instance) {
 	if c.State != autoscaling.InService && c.State != autoscaling.Standby {
 		return
 	}
-	if c.State == autoscaling.InService && HasBalancerIn(c, autoscaling.AttachmentRemoved) {
+	if c.State == autoscaling.InService && assess.HasBalancerIn(c, autoscaling.AttachmentRemoved) {
 		c.Balancers = slices.DeleteFunc(slices.Clone(c.Balancers), func(b autoscaling.BalancerAttachment) bool {
 			return b.State == autoscaling.AttachmentRemoved
 		})
 	}
-	if HasAccessListIn(c, autoscaling.AttachmentRemoved) {
+	if assess.HasAccessListIn(c, autoscaling.AttachmentRemoved) {
 		c.AccessLists = slices.DeleteFunc(slices.Clone(c.AccessLists), func(l autoscaling.AccessListAttachment) bool {
 			return l.State == autoscaling.AttachmentRemoved
 		})
 	}
-	if !HasBalancerIn(c, autoscaling.AttachmentDraining) {
+	if !assess.HasBalancerIn(c, autoscaling.AttachmentDraining) {
 		c.Deadline = 0
+	}
+}
+
+// SkipDrainsWithoutTarget takes the instance out of the pools that it drains from although it has no endpoint for their
+// port. They have no target for it, so they would never report it as drained. c is the caller's own copy.
+func SkipDrainsWithoutTarget(c *autoscaling.Instance) {
+	for n, b := range c.Balancers {
+		if _, _, reached := c.Reach(b.Port); !reached && b.State == autoscaling.AttachmentDraining {
+			c.Balancers = slices.Clone(c.Balancers)
+			c.Balancers[n].State = autoscaling.AttachmentRemoving
+		}
 	}
 }

@@ -2,17 +2,17 @@ package lifecycle
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
 // RaiseCondition sets a condition on the caller's own copy of the group. It emits an
 // event when the condition begins, and reports whether it changed the group.
 func RaiseCondition(tx *fsm.Tx, g *autoscaling.Group, t autoscaling.ConditionType, reason string, message note.Note) bool {
-	at, found := slices.BinarySearchFunc(g.Conditions, t, compareCondition)
+	at, found := slices.BinarySearchFunc(g.Conditions, t, assess.CompareCondition)
 	if found && g.Conditions[at].Reason == reason && g.Conditions[at].Message == message {
 		return false
 	}
@@ -24,33 +24,18 @@ func RaiseCondition(tx *fsm.Tx, g *autoscaling.Group, t autoscaling.ConditionTyp
 		return true
 	}
 	g.Conditions = slices.Insert(g.Conditions, at, c)
-	tx.Emit(GroupEvent(g, autoscaling.EventConditionRaised, string(t), message))
+	tx.Emit(assess.GroupEvent(g, autoscaling.EventConditionRaised, string(t), message))
 	return true
 }
 
 // ClearCondition ends a condition on the caller's own copy of the group, with an event.
 // It reports whether the condition held.
 func ClearCondition(tx *fsm.Tx, g *autoscaling.Group, t autoscaling.ConditionType) bool {
-	at, found := slices.BinarySearchFunc(g.Conditions, t, compareCondition)
+	at, found := slices.BinarySearchFunc(g.Conditions, t, assess.CompareCondition)
 	if !found {
 		return false
 	}
 	g.Conditions = slices.Delete(slices.Clone(g.Conditions), at, at+1)
-	tx.Emit(GroupEvent(g, autoscaling.EventConditionCleared, string(t), ""))
+	tx.Emit(assess.GroupEvent(g, autoscaling.EventConditionCleared, string(t), ""))
 	return true
-}
-
-func compareCondition(c autoscaling.Condition, t autoscaling.ConditionType) int {
-	return strings.Compare(string(c.Type), string(t))
-}
-
-// HasCondition reports whether the condition holds.
-func HasCondition(g *autoscaling.Group, t autoscaling.ConditionType) bool {
-	_, found := slices.BinarySearchFunc(g.Conditions, t, compareCondition)
-	return found
-}
-
-// Suspends reports whether the process of the group is suspended.
-func Suspends(g *autoscaling.Group, p autoscaling.Process) bool {
-	return g != nil && slices.Contains(g.Suspended, p)
 }

@@ -6,17 +6,12 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
 // A cooldown follows an activity once that has changed the capacity that serves. For an activity that only removes
 // instances, that is when the last one has left service. Their hooks and stops may take hours more, and hold no rule.
-
-// HasLeftService reports whether all instances of a scale-in or a detachment have left service.
-func HasLeftService(a *autoscaling.Activity) bool {
-	onlyRemoves := a.Removals > 0 && a.Launches+a.ToLaunch == 0
-	return onlyRemoves && a.LastServed != 0 && a.ToRemove+a.Draining == 0
-}
 
 // CountLeaving records whether an instance that has begun to leave is out of service already, or drains first. a is the
 // caller's own copy.
@@ -41,7 +36,7 @@ func countDrained(tx *fsm.Tx, id autoscaling.ActivityID) {
 
 // coolDownAfterService starts the cooldown of a running activity if its instances have left service.
 func coolDownAfterService(tx *fsm.Tx, a *autoscaling.Activity) {
-	if !HasLeftService(a) || !extendsCooldown(tx.Group(a.Group), a, tx.Now()) {
+	if !assess.HasLeftService(a) || !extendsCooldown(tx.Group(a.Group), a, tx.Now()) {
 		return
 	}
 	tx.ChangeGroup(a.Group, func(g *autoscaling.Group) bool {
@@ -73,7 +68,7 @@ func coolDownAfterEnd(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity)
 // ForgetStartedCooldowns keeps running activities from starting a cooldown again that a caller has ended.
 func ForgetStartedCooldowns(tx *fsm.Tx, group autoscaling.UID) {
 	for _, a := range slices.Collect(tx.RunningActivities(group)) {
-		if a.Cooldown() > 0 && HasLeftService(a) {
+		if a.Cooldown() > 0 && assess.HasLeftService(a) {
 			changeRunningActivity(tx, a.ID, func(a *autoscaling.Activity) { a.CooldownMicros = 0 })
 		}
 	}

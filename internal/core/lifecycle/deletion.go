@@ -5,24 +5,10 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/disruption"
 	"github.com/asctl/as/internal/fsm"
 )
-
-// StayingInstances returns the first instances of the group that have not begun to leave,
-// at most the given number.
-func StayingInstances(r fsm.Reader, group autoscaling.UID, most int) []autoscaling.InstanceID {
-	var staying []autoscaling.InstanceID
-	for i := range r.Instances(group) {
-		if len(staying) >= most {
-			break
-		}
-		if IsStaying(i) {
-			staying = append(staying, i.ID)
-		}
-	}
-	return staying
-}
 
 // RemoveForDeletion begins the removal of instances of a group that is being deleted by
 // activity a, the caller's own copy; it is put.
@@ -61,7 +47,7 @@ func FinishDeletion(tx *fsm.Tx, g *autoscaling.Group) {
 		g.CooldownUntil, g.CooldownCause = 0, ""
 		return true
 	})
-	tx.Emit(GroupEvent(g, autoscaling.EventGroupDeleted, "", ""))
+	tx.Emit(assess.GroupEvent(g, autoscaling.EventGroupDeleted, "", ""))
 	deleteNotifications(tx, g.UID) // after the event above, which they are to send
 }
 

@@ -1,8 +1,12 @@
 package lifecycle
 
 import (
+	"cmp"
+
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -14,7 +18,7 @@ func MoveDesired(tx *fsm.Tx, g *autoscaling.Group, to int32, why note.Note, by a
 	g.Revision++
 	g.UpdateTime = tx.Now()
 	PutGroup(tx, g)
-	e := GroupEvent(g, autoscaling.EventDesiredChanged, "", why)
+	e := assess.GroupEvent(g, autoscaling.EventDesiredChanged, "", why)
 	e.Activity = by
 	e.Details = autoscaling.NewDetails("from", decimal(from), "to", decimal(to))
 	tx.Emit(e)
@@ -45,4 +49,28 @@ func nextGeneration(g *autoscaling.Group) {
 func PutGroup(tx *fsm.Tx, g *autoscaling.Group) {
 	c := *g
 	tx.PutGroup(&c)
+}
+
+// RecordReservation lets the group's reservation and places follow its instances and its desired capacity.
+func RecordReservation(tx *fsm.Tx, group autoscaling.UID) {
+	tx.ChangeGroup(group, func(g *autoscaling.Group) bool {
+		isDue := admission.ReservationDue(tx.Reader, g, tx.Now())
+		g.Reservation = admission.DueReservation(tx.Reader, g)
+		g.Served = assess.DueServed(tx.Reader, g)
+		g.MeasuringSince = admission.DueMeasuring(tx.Reader, g, tx.Now())
+		return isDue
+	})
+}
+
+// SetDesired changes desired on the caller's own copy of the group. What has served falls with it, and does not rise.
+func SetDesired(r fsm.Reader, g *autoscaling.Group, to int32) {
+	if g.HostGroup == nil {
+		f := *cmp.Or(g.Served, &autoscaling.Served{})
+		f.Capacity = min(to, assess.ServedCapacity(r, g))
+		if to == 0 {
+			f.Places = nil
+		}
+		g.Served = &f
+	}
+	g.Desired = to
 }

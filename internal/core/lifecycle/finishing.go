@@ -1,10 +1,9 @@
 package lifecycle
 
 import (
-	"time"
-
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/disruption"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -16,12 +15,12 @@ import (
 func beginStop(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 	limitStop(i, tx.Now())
 	allowFinish(tx, g, i)
-	i.Deadline = tx.Now().Add(LongestStop(i))
+	i.Deadline = tx.Now().Add(assess.LongestStop(i))
 }
 
 func allowFinish(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 	if i.Finish() == nil && disruption.MayFinish(tx.Reader, g, i, tx.Now()) {
-		limit := disruption.FinishLimit(g, i, StopTimeout(i))
+		limit := disruption.FinishLimit(g, i, assess.StopTimeout(i))
 		i.ChangeTrouble(func(t *autoscaling.Trouble) { t.Finish = &autoscaling.Finish{Limit: limit} })
 		i.MachineRunning = true // also within min_uptime, so that listings notice its end
 	}
@@ -38,21 +37,11 @@ func reserveFinish(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 	i.HostLost = true
 }
 
-// LeavesUnstarted reports whether the instance leaves without a recorded start, and may finish if its machine runs.
-func LeavesUnstarted(r fsm.Reader, i *autoscaling.Instance) bool {
-	if !i.State.LeavingForGood() || i.RunsProgram() || i.Stopped || leavesAlive(i) {
-		return false
-	}
-	running := *i
-	running.MachineRunning = true
-	return disruption.MayBeBusy(r.Group(i.Group), &running)
-}
-
 // FinishAfterLateStart lets an instance finish whose start is known only after its removal began. No call of that
 // removal has been made: a machine gets one at a time, and none between a lost answer and the next listing. i is the
 // caller's own copy.
 func FinishAfterLateStart(tx *fsm.Tx, i *autoscaling.Instance) {
-	if !LeavesUnstarted(tx.Reader, i) {
+	if !assess.LeavesUnstarted(tx.Reader, i) {
 		return
 	}
 	i.MachineRunning = true
@@ -79,53 +68,13 @@ func yieldToSuccessor(r fsm.Reader, i *autoscaling.Instance) {
 	})
 }
 
-// LongestStop returns how long the instance may be at step STOP, or at the part of it before or after its signal.
-func LongestStop(i *autoscaling.Instance) time.Duration {
-	if f := i.Finish(); f != nil && f.SignalTime != 0 {
-		return f.Limit + StopTimeout(i) + StopPatience
-	}
-	return StopTimeout(i) + StopPatience
-}
-
-// LongestTask returns how long an instance of the group may stay for its task.
-func LongestTask(g *autoscaling.Group) time.Duration {
-	var longest time.Duration
-	if g.BusyCheck != nil {
-		longest = g.BusyCheck.MaxBusyTime
-	}
-	for _, kept := range g.Kept {
-		if check := kept.Settings.BusyCheck; check != nil {
-			longest = max(longest, check.MaxBusyTime)
-		}
-	}
-	return autoscaling.MaxProtection + longest
-}
-
-// HasTasksToFinish reports whether an instance on the drained host may still end its task, or a hook's job in it.
-func HasTasksToFinish(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) bool {
-	for i := range r.InstancesOnHost(h.Provider, h.ID) {
-		g := r.Group(i.Group)
-		hasWork := disruption.MayFinish(r, g, i, now) || staysForHookJob(i, now)
-		mayFinish := i.State.LeavingForGood() && hasWork && !disruption.IsForced(r, g, i, now)
-		if mayFinish || disruption.OutlastsForce(r, h, i, now) {
-			return true
-		}
-	}
-	return false
-}
-
-// NeedsSignal reports whether a finishing instance has yet to get its stop signal.
-func NeedsSignal(i *autoscaling.Instance) bool {
-	return i.IsFinishing() && i.Finish().SignalTime == 0 && !i.IsForcedOut()
-}
-
 // GiveUpSignal gives an ordinary stop to an instance whose signal has just failed again, once it would have been killed
 // after a signal. If that stop fails too, it would only cut a task later, so it needs force. An instance that has
 // failed a health check or its launch may be frozen, and waits only for its stop timeout. i is the caller's own copy.
 func GiveUpSignal(tx *fsm.Tx, i *autoscaling.Instance, stopFailsToo bool) {
 	const leastAttempts = 5
 	waited := tx.Now().Sub(i.StateTime)
-	if !NeedsSignal(i) || i.Attempts < leastAttempts || waited < StopTimeout(i) {
+	if !assess.NeedsSignal(i) || i.Attempts < leastAttempts || waited < assess.StopTimeout(i) {
 		return
 	}
 	if h := tx.Host(i.Provider, i.Host); h != nil && h.IsSilent() { // the signal may work when it is back
@@ -153,7 +102,7 @@ func RecordSignal(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID, 
 		if !isSent {
 			c.StatusReason = note.CannotSignal(i.Provider, f.KillTime())
 		}
-		c.Deadline = tx.Now().Add(LongestStop(&c))
+		c.Deadline = tx.Now().Add(assess.LongestStop(&c))
 		c.RetryTime = 0
 		c.Attempts = 0
 		AddTimelineEntry(tx, &c, autoscaling.StepStop, c.StatusReason)
@@ -175,7 +124,7 @@ func ExtendFinish(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID) 
 	if i.StatusReason.SameCode(note.CannotSignal("", "")) {
 		c.StatusReason = note.CannotSignal(i.Provider, f.KillTime())
 	}
-	c.Deadline = f.SignalTime.Add(LongestStop(&c))
+	c.Deadline = f.SignalTime.Add(assess.LongestStop(&c))
 	PutInstance(tx, &c)
 }
 
@@ -194,30 +143,4 @@ func ForceOut(tx *fsm.Tx, i *autoscaling.Instance, a *autoscaling.Activity, call
 	addVictim(a, i.ID, c.StatusReason)
 	PutInstance(tx, &c)
 	countRemoval(tx, i.Leaving)
-}
-
-// tooManyFinish returns the obstacle of a replacement after which more than max_size could be finishing; else nil.
-// Repairs, requests and rollbacks do not wait: the rest of the runaway bound is theirs.
-func (p *Replacer) tooManyFinish(rule *causeRule, i *autoscaling.Instance) *Obstacle {
-	if rule.isBroken || rule.isRequested || !disruption.MayFinish(p.r, p.g, i, p.now) {
-		return nil
-	}
-	if p.cause == disruption.Deploy && p.g.Refresh.GoesBack() {
-		return nil
-	}
-	usage := p.r.Counts(p.g.UID).Usage
-	planned := int32(len(p.replaced)+p.launched+1)*i.Capacity() + p.leaving
-	if usage.Finishing == 0 || usage.LeavingServed+planned <= p.g.Max {
-		return nil
-	}
-	return &Obstacle{Kind: ByRemovals, Why: note.Because(note.WaitsForRemovals(), note.ManyFinish(p.g.Max))}
-}
-
-// RunsTasks reports whether the group has told AS that its instances work on tasks.
-func RunsTasks(g *autoscaling.Group) bool { return g.BusyCheck != nil || g.SingleUse }
-
-// AwaitsReboot reports whether the group's workers keep off the host, even if their volume is there.
-func AwaitsReboot(g *autoscaling.Group, h *autoscaling.Host) bool {
-	isWorker := g.BusyCheck != nil && len(g.Balancers) == 0
-	return isWorker && h.Drain != nil && h.Drain.ForReboot
 }

@@ -1,10 +1,9 @@
 package lifecycle
 
 import (
-	"slices"
-
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -33,11 +32,6 @@ func CountForcedEnd(tx *fsm.Tx, i *autoscaling.Instance, end autoscaling.ForcedE
 	})
 }
 
-// HasTimelineMessage reports whether an entry of the instance's timeline has the message.
-func HasTimelineMessage(i *autoscaling.Instance, message note.Note) bool {
-	return slices.ContainsFunc(i.Timeline.Entries(), func(e autoscaling.TimelineEntry) bool { return e.Message == message })
-}
-
 // recordCutDrain records that an instance on its way out of the group leaves a pool that has not reported it as
 // drained. i is the caller's own copy, which the caller puts.
 func recordCutDrain(tx *fsm.Tx, i *autoscaling.Instance) {
@@ -46,8 +40,8 @@ func recordCutDrain(tx *fsm.Tx, i *autoscaling.Instance) {
 	}
 	end := autoscaling.ForcedEnd{Kind: autoscaling.EndDrainTimeout, Count: 1}
 	for _, b := range i.Balancers {
-		if b.State == autoscaling.AttachmentDraining && DrainTimeout(b) > end.Timeout {
-			end.Timeout = DrainTimeout(b)
+		if b.State == autoscaling.AttachmentDraining && assess.DrainTimeout(b) > end.Timeout {
+			end.Timeout = assess.DrainTimeout(b)
 			end.Place = b.Provider + "/" + b.Pool
 		}
 	}
@@ -58,12 +52,4 @@ func recordCutDrain(tx *fsm.Tx, i *autoscaling.Instance) {
 	AddTimelineEntry(tx, i, autoscaling.StepDrain, end.Message)
 	EmitInstanceEvent(tx, tx.Group(i.Group), i, autoscaling.EventInstanceStep, autoscaling.StepDrain, end.Message)
 	CountForcedEnd(tx, i, end)
-}
-
-// HasFinished reports whether the reason is an exit with status 0, as that of a worker that has done its share.
-func HasFinished(reason note.Note) bool { return reason.SameCode(note.MachineFinished("")) }
-
-// CountsKills reports whether the entry is the one that has an instance's count of kills.
-func CountsKills(e autoscaling.TimelineEntry) bool {
-	return e.Message.SameCode(note.KilledAtLimit(0, "")) || e.Message.SameCode(note.KilledByHost("", ""))
 }

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control/controltest/story"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -57,11 +57,11 @@ func TestGrowthBeginsAboveTheFloorAndWhatHasServedBehindAPool(t *testing.T) {
 		if c.isOld {
 			g.Served = nil
 		}
-		if got := lifecycle.GrowthThreshold(s.View().Reader, &g); got != max(g.Min, 1) {
+		if got := assess.GrowthThreshold(s.View().Reader, &g); got != max(g.Min, 1) {
 			t.Errorf("%s: without a pool, growth begins at %d", c.name, got)
 		}
 		g.Balancers = []autoscaling.BalancerRef{{Provider: "edge", Pool: "web"}}
-		if got := lifecycle.GrowthThreshold(s.View().Reader, &g); got != c.want {
+		if got := assess.GrowthThreshold(s.View().Reader, &g); got != c.want {
 			t.Errorf("%s: growth begins at %d, want %d\n%s", c.name, got, c.want, s.Out.String())
 		}
 	}

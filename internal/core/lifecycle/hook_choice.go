@@ -5,6 +5,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -27,7 +29,7 @@ func hookHolds(r fsm.Reader, g *autoscaling.Group, h *autoscaling.LifecycleHook,
 	case h.Job != nil:
 		return !h.Job.InInstance || owesJobInside(i)
 	case keepsForInspection(r, g, h, i):
-		mustGo := g.State == autoscaling.GroupDeleting || AwaitsMove(r, g)
+		mustGo := g.State == autoscaling.GroupDeleting || assess.AwaitsMove(r, g)
 		return canBeInspected(i) && !mustGo && !keepsAnother(r, h, i) && !blocksSuccessor(r, g, i, now)
 	case i.MachineRemains():
 		if h.NotificationTarget == "" || i.State == autoscaling.Detaching {
@@ -55,39 +57,25 @@ func owesJobInside(i *autoscaling.Instance) bool {
 		return false
 	}
 	isParked := i.StoppedFor != "" && !i.Stopped && !i.HostLost
-	return isReachable(i) || isParked
-}
-
-// newerLaunchHook returns the id of a hook whose job the instance may not have run, or "".
-func newerLaunchHook(r fsm.Reader, i *autoscaling.Instance) string {
-	for h := range r.LifecycleHooks(i.Group) {
-		job, _ := h.JobFor(i.Configuration, i.Version)
-		if job != nil && h.Transition == autoscaling.TransitionLaunching && max(h.CreateTime, h.UpdateTime) > i.CreateTime {
-			return h.ID
-		}
-	}
-	return ""
+	return assess.IsReachable(i) || isParked
 }
 
 // EndInspections lets the instances go that the group's hooks keep for inspection.
 func EndInspections(tx *fsm.Tx, group autoscaling.UID) {
-	for _, a := range slices.Collect(PendingActions(tx.Reader, group)) {
+	for _, a := range slices.Collect(assess.PendingActions(tx.Reader, group)) {
 		if h := tx.LifecycleHook(group, a.Hook); h == nil || h.Kept != a.Instance || a.Job != nil {
 			continue
 		}
 		c := *tx.Instance(group, a.Instance)
 		cloneWaits(&c)
 		n := slices.IndexFunc(c.Waits, func(w autoscaling.HookWait) bool { return w.Hook == a.Hook })
-		endWait(tx, &c, n, autoscaling.ResultContinue, endedByRemoval, "")
+		endWait(tx, &c, n, autoscaling.ResultContinue, assess.EndedByRemoval, "")
 		continueWaits(tx, &c, note.InstanceRemoved())
 	}
 }
 
-// isReachable reports whether a command can run in the instance.
-func isReachable(i *autoscaling.Instance) bool { return i.MachineRunning && !i.Stopped && !i.HostLost }
-
 // canBeInspected reports whether a person can look into the instance, or at its disk.
-func canBeInspected(i *autoscaling.Instance) bool { return isReachable(i) || i.MachineRemains() }
+func canBeInspected(i *autoscaling.Instance) bool { return assess.IsReachable(i) || i.MachineRemains() }
 
 // endsBeforeTraffic reports whether the instance leaves without having been TERMINATING, as a failed launch does.
 func endsBeforeTraffic(i *autoscaling.Instance) bool {
@@ -134,19 +122,8 @@ func blocksSuccessor(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance
 		return false
 	}
 	canRent := r.HostGroup(i.Provider) != nil
-	areHostsFull := !canRent && NextStart(r, g, now).describeLack() != ""
-	return RoomInQuota(r, g) == 0 || areHostsFull
-}
-
-// RunsJobInVictims reports whether a hook runs a job in the instances that leave for the cause. None can run in a parked one.
-func RunsJobInVictims(r fsm.Reader, g *autoscaling.Group, cause autoscaling.HookCause) bool {
-	for h := range r.LifecycleHooks(g.UID) {
-		isForCause := len(h.Causes) == 0 || slices.Contains(h.Causes, cause)
-		if h.Transition == autoscaling.TransitionTerminating && isForCause && h.Job != nil && h.Job.InInstance {
-			return true
-		}
-	}
-	return false
+	areHostsFull := !canRent && admission.NextStart(r, g, now).DescribeLack() != ""
+	return admission.RoomInQuota(r, g) == 0 || areHostsFull
 }
 
 // hookCause returns why the instance is launched or removed. Its own condition goes before its activity.
@@ -158,7 +135,7 @@ func hookCause(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) auto
 		return causeOfActivity(r.Activity(i.Activity))
 	}
 	isDone := func(e autoscaling.TimelineEntry) bool { return e.Message.SameCode(note.TaskDone("")) }
-	hasFinished := i.Served && i.Stopped && IsWorker(g, i) && HasFinished(i.HealthMessage())
+	hasFinished := i.Served && i.Stopped && assess.IsWorker(g, i) && assess.HasFinished(i.HealthMessage())
 	hasFailed := i.Leaving == 0 // nothing but a failure removes an instance without an activity
 	switch {
 	case hasFinished, slices.ContainsFunc(i.Timeline.Entries(), isDone):

@@ -2,10 +2,11 @@ package lifecycle
 
 import (
 	"cmp"
-	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -28,52 +29,19 @@ func newWaitJob(r fsm.Reader, g *autoscaling.Group, h *autoscaling.LifecycleHook
 	}
 }
 
-// NextJobWait returns the index of the wait whose job runs now or next, or -1. The jobs of an instance run in the order of
-// their hooks' ids.
-func NextJobWait(i *autoscaling.Instance) int {
-	return slices.IndexFunc(i.Waits, func(w autoscaling.HookWait) bool { return w.Open() && w.Job != nil })
-}
-
-// staysForHookJob reports whether a hook's job needs the instance's machine, or has delayed a stop that may still be under way.
-func staysForHookJob(i *autoscaling.Instance, now autoscaling.Time) bool {
-	return slices.ContainsFunc(i.Waits, func(w autoscaling.HookWait) bool {
-		mayBeStopping := now < w.EndTime.Add(StopTimeout(i)+StopPatience)
-		isUnfinished := w.Open() || mayBeStopping
-		return w.Job != nil && w.Job.InInstance && isUnfinished
-	})
-}
-
-// AwaitsHookJob reports whether an instance of the group waits for the job of a hook, which may be queued or in another group.
-func AwaitsHookJob(r fsm.Reader, group autoscaling.UID) bool {
-	for a := range PendingActions(r, group) {
-		if a.Job != nil {
-			return true
-		}
-	}
-	return false
-}
-
-// JobOfWait returns the record of the wait's job, or nil.
-func JobOfWait(r fsm.Reader, w *autoscaling.HookWait) *autoscaling.Instance {
-	if w.Job == nil || w.Job.ID == "" {
-		return nil
-	}
-	return r.FindInstance(w.Job.ID)
-}
-
 // StartHookJob records the job of the instance's next wait, which must not have one yet. If the job cannot start, the wait
 // ends.
-func StartHookJob(tx *fsm.Tx, platform Platform, i *autoscaling.Instance) {
-	n := NextJobWait(i)
+func StartHookJob(tx *fsm.Tx, platform assess.Platform, i *autoscaling.Instance) {
+	n := assess.NextJobWait(i)
 	w := &i.Waits[n]
 	runner, v, why := hookJobVersion(tx.Reader, platform, i, w.Job)
 	if why != "" {
-		EndJobWait(tx, i, JobVerdict{Result: w.DefaultResult, Why: note.HookJobNotStarted(why)})
+		EndJobWait(tx, i, versions.JobVerdict{Result: w.DefaultResult, Why: note.HookJobNotStarted(why)})
 		return
 	}
 	job := autoscaling.Job{Spec: *w.Job.Spec, Hook: &autoscaling.HookRun{
 		Group: i.Group, Hook: w.Hook, Instance: i.ID, Address: cmp.Or(i.Addresses...),
-		Transition: ActionOf(i, n).Transition, Cause: w.Job.Cause, PlaceBy: placeBy(tx, runner, w), HasEnded: i.Stopped && !i.HostLost,
+		Transition: assess.ActionOf(i, n).Transition, Cause: w.Job.Cause, PlaceBy: placeBy(tx, runner, w), HasEnded: i.Stopped && !i.HostLost,
 	}}
 	start := StartJob
 	if w.Job.InInstance {
@@ -95,7 +63,7 @@ func dequeueJob(w *autoscaling.HookWait, id autoscaling.InstanceID) {
 }
 
 // hookJobVersion returns the group and the version in which the job runs, or why it cannot.
-func hookJobVersion(r fsm.Reader, platform Platform, i *autoscaling.Instance, job *autoscaling.WaitJob,
+func hookJobVersion(r fsm.Reader, platform assess.Platform, i *autoscaling.Instance, job *autoscaling.WaitJob,
 ) (*autoscaling.Group, *autoscaling.ConfigurationVersion, note.Note) {
 	g := r.Group(i.Group)
 	v := r.ConfigurationVersion(i.Configuration, i.Version)
@@ -106,7 +74,7 @@ func hookJobVersion(r fsm.Reader, platform Platform, i *autoscaling.Instance, jo
 		}
 		v = nil
 	}
-	v = cmp.Or(v, ConfigurationOf(r, g))
+	v = cmp.Or(v, assess.ConfigurationOf(r, g))
 	switch {
 	case v == nil:
 		return nil, nil, note.NoConfiguration(g.ID)
@@ -126,15 +94,15 @@ func cancelWaitJob(tx *fsm.Tx, w *autoscaling.HookWait) {
 		return
 	}
 	dequeueJob(w, w.Job.ID)
-	if j := JobOfWait(tx.Reader, w); j != nil && j.Job.Result == "" {
-		EndJob(tx, j, autoscaling.JobCancelled, note.HookEnded(w.Hook, DescribeEndedWait(w), ""))
+	if j := assess.JobOfWait(tx.Reader, w); j != nil && j.Job.Result == "" {
+		EndJob(tx, j, autoscaling.JobCancelled, note.HookEnded(w.Hook, assess.DescribeEndedWait(w), ""))
 	}
 }
 
 // doubtHookJobs keeps the queued jobs of a restored group from starting. They may have run since the state was saved.
 func doubtHookJobs(tx *fsm.Tx, group autoscaling.UID) {
 	for i := range tx.Instances(group) {
-		if NextJobWait(i) < 0 {
+		if assess.NextJobWait(i) < 0 {
 			continue
 		}
 		c := *i

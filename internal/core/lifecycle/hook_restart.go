@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -13,14 +14,8 @@ import (
 // isRestarting reports whether a backup has taken the instance out of service, and it is on its way back.
 func isRestarting(i *autoscaling.Instance) bool { return i.Returns() && i.StoppedFor != "" }
 
-// HasStopJobs reports whether jobs prepare the instance for a backup's stop, or have done so. They may end its program.
-// It is false from step START on, although their waits stay until the program runs: see stopJobOf.
-func HasStopJobs(i *autoscaling.Instance) bool {
-	return i.Restarts() && len(i.Waits) > 0 && i.Step != autoscaling.StepStart
-}
-
 func needsStopJobs(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) bool {
-	if !IsStoppedByBackup(tx.Reader, i) {
+	if !assess.IsStoppedByBackup(tx.Reader, i) {
 		return false
 	}
 	waiting := *i
@@ -36,15 +31,6 @@ func RepeatsLaunchJobs(tx *fsm.Tx, i *autoscaling.Instance) bool {
 	waiting := *i
 	waiting.State = autoscaling.PendingWait
 	return isHeldByHooks(tx, tx.Group(i.Group), &waiting)
-}
-
-// transitionOf returns the transition whose hooks hold the instance now, or next.
-func transitionOf(i *autoscaling.Instance) autoscaling.Transition {
-	isBeforeStop := i.Restarts() && i.Step == autoscaling.StepHooks
-	if i.State.Launching() && !isBeforeStop {
-		return autoscaling.TransitionLaunching
-	}
-	return autoscaling.TransitionTerminating
 }
 
 // holdsRestart is hookHolds for an instance that is restarting. A hook with causes is only for removals.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -13,10 +14,10 @@ import (
 // back, and is refused if the group has no room for it. c is the caller's own copy; it
 // is put.
 func CompleteWait(tx *fsm.Tx, g *autoscaling.Group, c *autoscaling.Instance, n int, result autoscaling.HookResult,
-	by string, action *PendingAction) error {
+	by string, action *assess.PendingAction) error {
 	why := note.Note("")
 	if result == autoscaling.ResultRollback {
-		if stays := obstacleToRollBack(tx.Reader, g, c); stays != "" {
+		if stays := assess.ObstacleToRollBack(tx.Reader, g, c); stays != "" {
 			result, why = autoscaling.ResultContinue, note.RollbackContinues(stays)
 		} else if err := cmp.Or(checkNoJobHasBegun(c), checkRollBackBounds(tx, g, c)); err != nil {
 			return err
@@ -40,18 +41,18 @@ func CompleteWait(tx *fsm.Tx, g *autoscaling.Group, c *autoscaling.Instance, n i
 func applyWaitResult(tx *fsm.Tx, g *autoscaling.Group, c *autoscaling.Instance, n int) {
 	w := &c.Waits[n]
 	said := note.HookDecided(w.Hook, w.Result, w.EndedBy)
-	if w.EndedBy == endedByDeadline {
+	if w.EndedBy == assess.EndedByDeadline {
 		said = note.HookDecided(w.Hook, w.Result, note.HookDefault())
 	}
 	switch {
 	case w.Result == autoscaling.ResultRollback:
-		endWaits(tx, c, autoscaling.ResultRollback, endedByOtherHook)
+		endWaits(tx, c, autoscaling.ResultRollback, assess.EndedByOtherHook)
 		rollBack(tx, g, c, said)
 	case w.Result == autoscaling.ResultAbandon && c.State == autoscaling.PendingWait:
-		endWaits(tx, c, autoscaling.ResultAbandon, endedByOtherHook)
+		endWaits(tx, c, autoscaling.ResultAbandon, assess.EndedByOtherHook)
 		FailLaunch(tx, c, said)
 	case w.Result == autoscaling.ResultAbandon:
-		endProgramWaits(tx, c, autoscaling.ResultAbandon, endedByOtherHook)
+		endProgramWaits(tx, c, autoscaling.ResultAbandon, assess.EndedByOtherHook)
 		continueWaits(tx, c, said)
 	default:
 		continueWaits(tx, c, said)
@@ -60,11 +61,11 @@ func applyWaitResult(tx *fsm.Tx, g *autoscaling.Group, c *autoscaling.Instance, 
 
 // continueWaits lets the instance go on if its last wait has ended. c is the caller's own copy; it is put.
 func continueWaits(tx *fsm.Tx, c *autoscaling.Instance, said note.Note) {
-	if !HasOpenWait(c) {
+	if !assess.HasOpenWait(c) {
 		FinishStep(tx, c, said)
 		return
 	}
-	c.Deadline = EarliestWaitDeadline(c)
+	c.Deadline = assess.EarliestWaitDeadline(c)
 	PutInstance(tx, c)
 }
 
@@ -80,14 +81,14 @@ func expireWaits(tx *fsm.Tx, g *autoscaling.Group, c *autoscaling.Instance) {
 		}
 		last = due
 		w := &c.Waits[due]
-		endWait(tx, c, due, w.DefaultResult, endedByDeadline, "")
+		endWait(tx, c, due, w.DefaultResult, assess.EndedByDeadline, "")
 		recordCutJob(tx, c, due)
 		if w.Result == autoscaling.ResultAbandon {
 			break
 		}
 	}
 	if last < 0 {
-		c.Deadline = EarliestWaitDeadline(c)
+		c.Deadline = assess.EarliestWaitDeadline(c)
 		PutInstance(tx, c)
 		return
 	}
@@ -107,12 +108,6 @@ func earliestDue(c *autoscaling.Instance, now autoscaling.Time) int {
 	return due
 }
 
-// SkipsHooks reports whether the instance waits in terminate hooks although its group is
-// deleted with skip_hooks. Such a wait ends with the next pass; see ExpireDeadline.
-func SkipsHooks(g *autoscaling.Group, i *autoscaling.Instance) bool {
-	return g.SkipHooks && i.Step == autoscaling.StepHooks && !i.State.Launching()
-}
-
 // EndTerminatingWaits ends the waits of instances that leave a group, because it is
 // deleted with skip_hooks. It ends at most the given number.
 func EndTerminatingWaits(tx *fsm.Tx, g *autoscaling.Group, most int32) {
@@ -121,7 +116,7 @@ func EndTerminatingWaits(tx *fsm.Tx, g *autoscaling.Group, most int32) {
 		if len(waiting) >= int(most) {
 			break
 		}
-		if SkipsHooks(g, i) {
+		if assess.SkipsHooks(g, i) {
 			waiting = append(waiting, i)
 		}
 	}
@@ -132,6 +127,6 @@ func EndTerminatingWaits(tx *fsm.Tx, g *autoscaling.Group, most int32) {
 
 func skipWaits(tx *fsm.Tx, i *autoscaling.Instance) {
 	c := *i
-	endWaits(tx, &c, autoscaling.ResultContinue, endedBySkipHooks)
-	FinishStep(tx, &c, endedBecause[endedBySkipHooks]())
+	endWaits(tx, &c, autoscaling.ResultContinue, assess.EndedBySkipHooks)
+	FinishStep(tx, &c, assess.EndedBecause[assess.EndedBySkipHooks]())
 }

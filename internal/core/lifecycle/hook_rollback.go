@@ -8,36 +8,6 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// obstacleToRollBack returns why a terminating instance cannot go back into service; ""
-// if it can. Only healthy instances can, and only from a scale-in or a requested
-// removal.
-func obstacleToRollBack(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) note.Note {
-	a := r.Activity(i.Leaving)
-	switch {
-	case g.State == autoscaling.GroupDeleting:
-		return note.GroupIsDeleted()
-	case i.Health == autoscaling.HealthUnhealthy, i.Stopped:
-		return note.NotHealthy()
-	case i.RemovalDeadline() != nil:
-		return note.HasDeadline()
-	case i.Warm:
-		return note.WarmStaysOut()
-	case !i.Served:
-		return note.NeverServed()
-	case a == nil:
-		return note.NotLeaving()
-	case a.Kind != autoscaling.ScaleIn && a.Kind != autoscaling.Remove:
-		return note.LeavesBy(a.ID, a.Kind)
-	}
-	return ""
-}
-
-// AwaitsVeto reports whether a program may still answer ROLLBACK. The instance's jobs wait for that, since nothing undoes them.
-func AwaitsVeto(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bool {
-	isForProgram := func(w autoscaling.HookWait) bool { return w.Open() && w.Job == nil }
-	return i.State == autoscaling.TerminatingWait && slices.ContainsFunc(i.Waits, isForProgram) && obstacleToRollBack(r, g, i) == ""
-}
-
 func checkNoJobHasBegun(i *autoscaling.Instance) error {
 	if n := slices.IndexFunc(i.Waits, hasStartedJob); n >= 0 {
 		return autoscaling.Errorf(autoscaling.WrongState,

@@ -6,6 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -28,7 +29,7 @@ func holdingHooks(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) []*
 	}
 	hooks := slices.Collect(tx.HooksWithRetired(g.UID)) // a loop over the iterator would move each caller's i to the heap
 	return slices.DeleteFunc(hooks, func(h *autoscaling.LifecycleHook) bool {
-		return h.Transition != transitionOf(i) || !hookHolds(tx.Reader, g, h, i, tx.Now())
+		return h.Transition != assess.TransitionOf(i) || !hookHolds(tx.Reader, g, h, i, tx.Now())
 	})
 }
 
@@ -63,7 +64,7 @@ func openWaits(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 		}
 	}
 	limitWaits(i)
-	i.Deadline = EarliestWaitDeadline(i)
+	i.Deadline = assess.EarliestWaitDeadline(i)
 }
 
 // announceWaits emits an event for each wait that has just been opened, with all that a
@@ -74,7 +75,7 @@ func announceWaits(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 		return
 	}
 	for n := range i.Waits {
-		w, a := &i.Waits[n], ActionOf(i, n)
+		w, a := &i.Waits[n], assess.ActionOf(i, n)
 		if w.Job != nil { // no program is to end it
 			continue
 		}
@@ -94,30 +95,18 @@ func announceWaits(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 	}
 }
 
-// EarliestWaitDeadline returns the first deadline of the open waits; 0: no wait is
-// open.
-func EarliestWaitDeadline(i *autoscaling.Instance) autoscaling.Time {
-	first := autoscaling.Time(0)
-	for n := range i.Waits {
-		if w := &i.Waits[n]; w.Open() {
-			first = autoscaling.Earliest(first, w.Deadline)
-		}
-	}
-	return first
-}
-
 // PostponeWait moves the deadline of wait n to heartbeat_timeout from now, at most to
 // the wait's last deadline. It returns the action as it is then.
-func PostponeWait(tx *fsm.Tx, i *autoscaling.Instance, n int, by string) PendingAction {
+func PostponeWait(tx *fsm.Tx, i *autoscaling.Instance, n int, by string) assess.PendingAction {
 	c := *i
 	cloneWaits(&c)
 	w := &c.Waits[n]
 	w.Deadline = min(tx.Now().Add(w.HeartbeatTimeout), w.LastDeadline)
-	c.Deadline = EarliestWaitDeadline(&c)
+	c.Deadline = assess.EarliestWaitDeadline(&c)
 	PutInstance(tx, &c)
 	e := InstanceEvent(tx, &c, autoscaling.EventHookHeartbeat, note.HookPostponed(by, w.Hook, w.Deadline))
 	e.Subject = w.Hook
 	e.Details = autoscaling.NewDetails("token", string(w.Token), "hook", w.Hook, "deadline", w.Deadline.String())
 	tx.Emit(e)
-	return ActionOf(&c, n)
+	return assess.ActionOf(&c, n)
 }

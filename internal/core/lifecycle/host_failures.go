@@ -6,6 +6,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/placement"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -98,7 +99,7 @@ func imageServes(r fsm.Reader, machine *autoscaling.Instance) bool {
 		for i := range r.Instances(g.UID) {
 			host := r.Instance(machine.Group, autoscaling.InstanceID(i.Host))
 			hasImage := host != nil && host.Configuration == machine.Configuration && host.Version == machine.Version
-			if hasImage && isWorking(r, i) {
+			if hasImage && assess.IsWorking(r, i) {
 				return true
 			}
 			if seen++; seen == maxWitnesses {

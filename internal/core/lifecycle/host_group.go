@@ -1,7 +1,6 @@
 package lifecycle
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -9,7 +8,8 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/hostplan"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/autoscaling/placement"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -24,23 +24,6 @@ func RegisterHostGroup(tx *fsm.Tx, g *autoscaling.Group) {
 	tx.PutCluster(&c)
 }
 
-// HostOf returns the host that the instance is, or nil.
-func HostOf(r fsm.Reader, i *autoscaling.Instance) *autoscaling.Host {
-	if !i.Joined {
-		return nil
-	}
-	return r.Host(r.Group(i.Group).HostGroup.Provider, string(i.ID))
-}
-
-// AwaitsJoin reports whether the instance's launch waits until its engine has answered.
-func AwaitsJoin(g *autoscaling.Group, i *autoscaling.Instance) bool {
-	return lacksHost(g, i) && i.Step == autoscaling.StepCheck
-}
-
-func lacksHost(g *autoscaling.Group, i *autoscaling.Instance) bool {
-	return g != nil && g.HostGroup != nil && !i.Joined
-}
-
 // SetHostCount sets the desired capacity of a host group, within its bounds. g is the caller's own copy.
 func SetHostCount(tx *fsm.Tx, g *autoscaling.Group, n int32, why note.Note, by autoscaling.ActivityID) {
 	if n = min(max(n, g.Min), g.Max); n != g.Desired {
@@ -50,7 +33,7 @@ func SetHostCount(tx *fsm.Tx, g *autoscaling.Group, n int32, why note.Note, by a
 
 // OpenHostActivity opens an activity in which the host group gains or loses hosts. g is the caller's own copy.
 func OpenHostActivity(tx *fsm.Tx, g *autoscaling.Group, change int, cause note.Note) *autoscaling.Activity {
-	from, kind := StandingCapacity(tx.Reader, g.UID), autoscaling.ScaleOut
+	from, kind := assess.StandingCapacity(tx.Reader, g.UID), autoscaling.ScaleOut
 	if change < 0 {
 		kind = autoscaling.Remove // SCALE_IN is left to a lower max_size, which forces drains
 	}
@@ -66,11 +49,11 @@ func OpenHostActivity(tx *fsm.Tx, g *autoscaling.Group, change int, cause note.N
 func BuyHosts(tx *fsm.Tx, g autoscaling.Group, purchases []hostplan.Purchase) {
 	var reasons []any
 	for _, p := range purchases {
-		if len(reasons) < maxHostsNamed && !slices.Contains(reasons, any(p.Why)) {
+		if len(reasons) < admission.MaxHostsNamed && !slices.Contains(reasons, any(p.Why)) {
 			reasons = append(reasons, p.Why)
 		}
 	}
-	offers := MarketOf(tx.Reader, &g, tx.Now()).all
+	offers := admission.MarketOf(tx.Reader, &g, tx.Now()).All
 	a := OpenHostActivity(tx, &g, len(purchases), note.BuysHosts(append([]any{len(purchases)}, reasons...)...))
 	if l := prepareLaunch(tx, &g, a); l != nil {
 		for _, p := range purchases {
@@ -92,10 +75,10 @@ func BuyHosts(tx *fsm.Tx, g autoscaling.Group, purchases []hostplan.Purchase) {
 func (l *launcher) placeSuccessor(host, plannedZone, plannedType string) (zone, instanceType string) {
 	r, provider := l.tx.Reader, l.group.HostGroup.Provider
 	taken, _ := r.HostUse("", provider, host)
-	offers := MarketOf(r, launchingFor(l.group, l.activity), l.tx.Now()).Offers
+	offers := admission.MarketOf(r, admission.LaunchingFor(l.group, l.activity), l.tx.Now()).Offers
 	for i := range r.InstancesOnHost(provider, host) {
-		if v := ConfigurationOf(r, r.Group(i.Group)); v != nil {
-			all := WorkloadOf(r, l.group.HostGroup, r.Group(i.Group), v)
+		if v := assess.ConfigurationOf(r, r.Group(i.Group)); v != nil {
+			all := admission.WorkloadOf(r, l.group.HostGroup, r.Group(i.Group), v)
 			all.Size = taken
 			offers = slices.DeleteFunc(offers, func(o hostplan.Offer) bool { return !all.Suits(o.Shape) })
 		}
@@ -111,7 +94,7 @@ func (l *launcher) placeSuccessor(host, plannedZone, plannedType string) (zone, 
 // beginHostDrain closes the host of an instance that begins to leave. upkeep.TendHosts ends the step.
 func beginHostDrain(tx *fsm.Tx, i *autoscaling.Instance) {
 	i.Deadline = tx.Now().Add(HostDrainTimeout)
-	h := *HostOf(tx.Reader, i)
+	h := *assess.HostOf(tx.Reader, i)
 	h.BeginLeaving(autoscaling.HostDrain{StartTime: tx.Now(), Deadline: i.Deadline, Reason: "its machine is given back"})
 	h.Bought.Stays = note.HostEmpties()
 	h.UpdateTime = tx.Now()
@@ -134,45 +117,5 @@ func EnforceLowerMax(tx *fsm.Tx, g *autoscaling.Group, oldMax int32) {
 		if h.Bought.Leaving && !h.Drain.Force {
 			ForceHostDrain(tx, *h)
 		}
-	}
-}
-
-// DrainsHost reports whether the instance's removal waits until its host is empty.
-func DrainsHost(i *autoscaling.Instance) bool { return i.Joined && i.Step == autoscaling.StepDrain }
-
-// tierOf returns when instances go to the host.
-func tierOf(h *autoscaling.Host) placement.Tier {
-	switch {
-	case !h.IsBought():
-		return placement.TierFixed
-	case h.Bought.NeedlessSince == 0:
-		return placement.TierBought
-	}
-	return placement.TierNeedless
-}
-
-func needlessHosts(r fsm.Reader, provider string) (found []autoscaling.Placement) {
-	for h := range r.Hosts(provider) {
-		if tierOf(h) == placement.TierNeedless {
-			found = append(found, autoscaling.Placement{Host: h.ID})
-		}
-	}
-	return found
-}
-
-// boughtHostUse returns VictimRules.BoughtUse for the group.
-func boughtHostUse(r fsm.Reader, g *autoscaling.Group) func(*autoscaling.Instance) (int64, bool) {
-	if g.HostGroup == nil && r.HostGroup(ProviderOf(r, g)) == nil {
-		return nil
-	}
-	return func(i *autoscaling.Instance) (int64, bool) {
-		h := cmp.Or(HostOf(r, i), r.Host(i.Provider, i.Host))
-		switch {
-		case !h.IsBought():
-			return 0, false
-		case h.Drain != nil:
-			return 0, true
-		}
-		return r.StayingOnHost(h.Provider, h.ID), true
 	}
 }

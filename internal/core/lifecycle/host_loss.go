@@ -1,11 +1,10 @@
 package lifecycle
 
 import (
-	"slices"
-
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/disruption"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -13,124 +12,6 @@ import (
 func isFenced(r fsm.Reader, i *autoscaling.Instance) bool {
 	h := r.Host(i.Provider, i.Host)
 	return h != nil && h.Fenced
-}
-
-// isGivenUp reports whether nothing can be found out about the instance's machine, and the
-// instance is not waited for.
-func isGivenUp(r fsm.Reader, h *autoscaling.Host, i *autoscaling.Instance) bool {
-	switch {
-	case h == nil || !h.IsSilent():
-		return false
-	case !i.Served && i.State.LeavingForGood():
-		return true
-	}
-	return h.LostSince != 0 && !WaitsForFence(r, h, i) && !NeedsConfirmation(r, h, i)
-}
-
-// NeedsConfirmation reports whether an instance or job is not given up before a health check or a caller confirms the
-// loss of its host. Any job that may run is waited for, but its timeout bounds that.
-func NeedsConfirmation(r fsm.Reader, h *autoscaling.Host, i *autoscaling.Instance) bool {
-	switch {
-	case !h.Unconfirmed, FailsOver(r, i):
-		return false
-	case !i.ID.IsJob() && !IsStaying(i): // its group does not count on it any more
-		return false
-	case i.ID.IsJob() && IsStaying(i) && JobMayHaveStarted(i):
-		return true
-	}
-	return WhyTwoMightHarm(r, i) != ""
-}
-
-// WhyTwoMightHarm returns why it might do harm to replace the instance while its machine still runs, or "".
-func WhyTwoMightHarm(r fsm.Reader, i *autoscaling.Instance) note.Note {
-	g := r.Group(i.Group)
-	volumes := r.ConfigurationVersion(i.Configuration, i.Version).WritableVolumes()
-	switch {
-	case len(volumes) > 0:
-		return note.GroupWritesVolume(volumes[0])
-	case g.FailsOver():
-		return describeData(r, g, i)
-	case g.KeepUnknown:
-		return note.GroupKeepsUnknown()
-	case g.Settings().Max == 1 && !g.Failover:
-		return note.GroupHasMaxOne()
-	}
-	return ""
-}
-
-// AwaitsConfirmation reports whether an instance or job on the host waits for a person, because a second one might do
-// harm. If the host is rented, it is not given back meanwhile.
-func AwaitsConfirmation(r fsm.Reader, h *autoscaling.Host) bool {
-	if !h.Unconfirmed {
-		return false
-	}
-	waits := func(i *autoscaling.Instance) bool { return IsStaying(i) && !i.Warm && WhyTwoMightHarm(r, i) != "" }
-	for i := range r.InstancesOnHost(h.Provider, h.ID) {
-		if waits(i) {
-			return true
-		}
-	}
-	return slices.ContainsFunc(r.JobsOnHost(h.Provider, h.ID), waits)
-}
-
-// MissedStop reports whether the instance has passed the step STOP only because its host was lost. If the host
-// returns, the machine is stopped before it is removed, so that a worker can finish its task.
-func MissedStop(i *autoscaling.Instance) bool {
-	isPastStop := i.Step == autoscaling.StepRevoke || i.Step == autoscaling.StepDelete
-	hadWork := i.Served || i.Finish() != nil
-	mayWork := hadWork && i.MachineRunning && !i.Stopped && !leavesAlive(i)
-	return i.HostLost && i.State == autoscaling.TerminatingProceed && isPastStop && mayWork
-}
-
-// WaitsForFence reports whether an instance on a lost host stays until a caller says that its machine does not run.
-func WaitsForFence(r fsm.Reader, h *autoscaling.Host, i *autoscaling.Instance) bool {
-	g := r.Group(i.Group)
-	return h.LostSince != 0 && !h.Fenced && g != nil && g.KeepUnknown && !FailsOver(r, i)
-}
-
-// isLostLaunch reports whether the launch is given up with its host, also in an exclusive group, and without another
-// host.
-func isLostLaunch(r fsm.Reader, h *autoscaling.Host, i *autoscaling.Instance) bool {
-	if h.Fenced && AwaitsMachine(i) {
-		return true
-	}
-	return h.LostSince != 0 && !i.ID.IsJob() && IsFirstLaunch(i) && FailsOver(r, i)
-}
-
-// isMovable reports whether the instance's machine is being made and can be made on another host.
-func isMovable(r fsm.Reader, i *autoscaling.Instance) bool {
-	if i.ID.IsJob() || r.Group(i.Group).Exclusive || i.Restarts() {
-		return false // it may have started
-	}
-	if i.State != autoscaling.Pending || i.Origin != autoscaling.OriginCreated || i.MachineRunning {
-		return false
-	}
-	d := disruption.NewDecider(r, r.Group(i.Group), autoscaling.Never, nil)
-	if i.RunsProgram() && !d.Decide(i, disruption.Relocation).MayGo() {
-		return false // it waits for its host, like an instance in service
-	}
-	for h := range r.Hosts(i.Provider) {
-		if h.IsOpen() {
-			return true
-		}
-	}
-	return false
-}
-
-// FollowsHost reports whether the record of an instance agrees with the state of its host, which
-// may be nil.
-func FollowsHost(r fsm.Reader, h *autoscaling.Host, i *autoscaling.Instance) bool {
-	switch {
-	case i.HostLost != isGivenUp(r, h, i):
-		return false
-	case h == nil || !h.IsSilent():
-		return true
-	case h.Fenced && (i.MachineID != "" && !i.Stopped || i.Step == autoscaling.StepDelete):
-		return false
-	case isLostLaunch(r, h, i):
-		return false
-	}
-	return !isMovable(r, i)
 }
 
 // FollowHost changes an instance whose host no longer responds, is lost, or is back.
@@ -145,23 +26,23 @@ func FollowHost(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID) {
 	}
 	h := tx.Host(i.Provider, i.Host)
 	switch {
-	case FollowsHost(tx.Reader, h, i):
+	case storage.FollowsHost(tx.Reader, h, i):
 		return
-	case h != nil && h.IsSilent() && isMovable(tx.Reader, i):
+	case h != nil && h.IsSilent() && storage.IsMovable(tx.Reader, i):
 		moveLaunch(tx, i, note.HostIsSilent(h.ID))
 		return
-	case h != nil && isLostLaunch(tx.Reader, h, i):
+	case h != nil && storage.IsLostLaunch(tx.Reader, h, i):
 		moveLaunch(tx, i, note.HostIsLost(h.ID))
 		return
-	case i.HostLost && !isGivenUp(tx.Reader, h, i) && i.Counted():
+	case i.HostLost && !storage.IsGivenUp(tx.Reader, h, i) && i.Counted():
 		KeepReplaced(tx, i)
 	}
 	c := *i
-	c.HostLost = isGivenUp(tx.Reader, h, i)
+	c.HostLost = storage.IsGivenUp(tx.Reader, h, i)
 	if i.HostLost && !c.HostLost {
 		yieldToSuccessor(tx.Reader, &c)
 	}
-	if !c.HostLost && MissedStop(i) {
+	if !c.HostLost && storage.MissedStop(i) {
 		c.RetryTime = 0
 		beginStep(tx, tx.Group(group), &c, autoscaling.StepStop)
 	}
@@ -201,12 +82,12 @@ func moveLaunch(tx *fsm.Tx, i *autoscaling.Instance, why note.Note) {
 	g, a := *tx.Group(i.Group), *running
 	a.LaunchesCancelled++
 	if l := prepareLaunch(tx, &g, &a); l != nil && !i.Warm { // the warm pool is filled within its own bound
-		l.use(startElsewhere(tx.Reader, i, tx.Now()))
-		zones := l.placements.zones
+		l.use(admission.StartElsewhere(tx.Reader, i, tx.Now()))
+		zones := l.placements.Zones
 		if isTiedToZone(tx, i) {
 			zones = []string{i.Zone}
 		}
-		if zone, t, ok := l.placements.find(zones, min(l.room, i.Capacity())); ok {
+		if zone, t, ok := l.placements.Find(zones, min(l.room, i.Capacity())); ok {
 			l.launch(zone, t, i.Replaces)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -23,20 +24,9 @@ func PutInstance(tx *fsm.Tx, i *autoscaling.Instance) {
 	tx.PutInstance(&c)
 }
 
-// ActivityOf returns the activity that moves the instance now, or moved it last.
-func ActivityOf(i *autoscaling.Instance) autoscaling.ActivityID {
-	switch {
-	case i.Leaving != 0:
-		return i.Leaving
-	case i.Moving != 0:
-		return i.Moving
-	}
-	return i.Activity
-}
-
 // InstanceEvent returns an event about the instance in its current state.
 func InstanceEvent(tx *fsm.Tx, i *autoscaling.Instance, t autoscaling.EventType, message note.Note) autoscaling.Event {
-	e := autoscaling.Event{Type: t, Group: i.Group, Instance: i.ID, Activity: ActivityOf(i), State: i.State, Message: message}
+	e := autoscaling.Event{Type: t, Group: i.Group, Instance: i.ID, Activity: assess.ActivityOf(i), State: i.State, Message: message}
 	if g := tx.Group(i.Group); g != nil {
 		e.Namespace, e.GroupID = g.Namespace, g.ID
 	}
@@ -48,7 +38,7 @@ func InstanceEvent(tx *fsm.Tx, i *autoscaling.Instance, t autoscaling.EventType,
 func EmitInstanceEvent(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, t autoscaling.EventType,
 	step autoscaling.Step, message note.Note) {
 	e := autoscaling.Event{
-		Type: t, Group: i.Group, Instance: i.ID, Activity: ActivityOf(i), State: i.State, Step: step, Message: message,
+		Type: t, Group: i.Group, Instance: i.ID, Activity: assess.ActivityOf(i), State: i.State, Step: step, Message: message,
 	}
 	if g != nil {
 		e.Namespace, e.GroupID = g.Namespace, g.ID
@@ -67,24 +57,10 @@ const (
 func AddTimelineEntry(tx *fsm.Tx, i *autoscaling.Instance, step autoscaling.Step, message note.Note) {
 	if i.Timeline.Len() >= maxTimeline {
 		line, drop := i.Timeline.Entries(), keptTimeline
-		if slices.IndexFunc(line, entersService) == drop {
+		if slices.IndexFunc(line, assess.EntersService) == drop {
 			drop++ // the instance's age counts from that entry
 		}
 		i.Timeline = autoscaling.NewTimeline(slices.Delete(line, drop, drop+1)...)
 	}
 	i.Timeline = i.Timeline.With(autoscaling.TimelineEntry{State: i.State, Step: step, Time: tx.Now(), Message: message})
-}
-
-// FirstServed returns when the instance first entered service, if it has.
-func FirstServed(line autoscaling.Timeline) (at autoscaling.Time, ok bool) {
-	for e := range line.All() {
-		if entersService(e) {
-			return e.Time, true
-		}
-	}
-	return 0, false
-}
-
-func entersService(e autoscaling.TimelineEntry) bool {
-	return e.State == autoscaling.InService && e.Step == autoscaling.StepNone
 }

@@ -2,10 +2,11 @@ package lifecycle
 
 import (
 	"cmp"
-	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -13,7 +14,7 @@ import (
 func StartJob(tx *fsm.Tx, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, job autoscaling.Job) autoscaling.InstanceID {
 	keepPinForJob(tx, g.UID, v)
 	spec := newSpec(tx, g, v)
-	spec.Job, spec.InstanceType = &job, typesOf(v)[0].Type
+	spec.Job, spec.InstanceType = &job, assess.TypesOf(v)[0].Type
 	j := autoscaling.Instance{InstanceSpec: spec, ID: autoscaling.JobID(tx.NewInstanceID()), CreateTime: tx.Now()}
 	EnterState(tx, &j, autoscaling.Initial, "")
 	emitJob(tx, &j, autoscaling.EventJobStarted)
@@ -21,59 +22,21 @@ func StartJob(tx *fsm.Tx, g *autoscaling.Group, v *autoscaling.ConfigurationVers
 	return j.ID
 }
 
-// FindJobPlace returns where an INITIAL job can run, with a warning if that host lacks memory. Without a place, why is
-// the reason for which it has to wait.
-func FindJobPlace(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) (place *autoscaling.Placement, why note.Note) {
-	s := StartOfJob(r, j, now)
-	g, v := *s.g, s.v
-	predecessor := DescribePredecessor(r, r.Group(j.Group), j.ID)
-	isBeside := RunsBeside(r, r.Group(j.Group), j)
-	yieldsToInstance := isBeside && !j.Job.PreDeploy && r.Counts(g.UID).Counted < g.Desired
-	isForOtherGroup := j.Job.Hook != nil && j.Job.Hook.Group != g.UID
-	switch {
-	case predecessor != "":
-		return nil, predecessor
-	case isForOtherGroup && g.NeedsPreDeploy(v.Digest):
-		return nil, note.PreDeployLacking(RefOf(r, v).String(), g.PreDeploys.Failure)
-	case !jobFitsQuota(r, &g, lenderOf(r, j)), yieldsToInstance && RoomInQuota(r, &g) == 1:
-		return nil, DescribeInstanceQuota(r, &g)
-	case r.ProviderStore(j.Provider) == nil && len(slices.Collect(r.Hosts(j.Provider))) == 0:
-		return nil, note.ProviderDown() // its hosts are not known yet
-	}
-	p := launchPlacements(r, &g, v, now)
-	p.hosts = s.hosts()
-	zone, _, ok := p.find(p.zones, autoscaling.MaxSize)
-	if !ok {
-		return nil, s.Obstacle().Note()
-	}
-	missing := p.hosts.MissingMiB(zone)
-	host, _ := p.hosts.Take(zone)
-	if missing > 0 {
-		why = note.StartsAnyway(host, missing)
-	}
-	return &autoscaling.Placement{Zone: zone, Host: host}, why
-}
-
-// StartOfJob returns the launch of an INITIAL job.
-func StartOfJob(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) Start {
-	return JobStart(r, *r.Group(j.Group), r.ConfigurationVersion(j.Configuration, j.Version), j, now)
-}
-
 // PlaceJob begins the launch of an INITIAL job, or records why it waits. A job never moves to another host.
 func PlaceJob(tx *fsm.Tx, j *autoscaling.Instance) {
 	c := *j
-	place, why := FindJobPlace(tx.Reader, j, tx.Now())
+	place, why := admission.FindJobPlace(tx.Reader, j, tx.Now())
 	c.StatusReason = why
 	if place == nil {
 		if c.Job.Hook != nil {
 			awaitPlace(tx, &c)
 			return
 		}
-		if AwaitsFreedRoom(&c) && tx.Now() >= c.Deadline {
-			c.Deadline = tx.Now().Add(LaunchTimeout(tx.Group(j.Group)))
+		if admission.AwaitsFreedRoom(&c) && tx.Now() >= c.Deadline {
+			c.Deadline = tx.Now().Add(assess.LaunchTimeout(tx.Group(j.Group)))
 		}
-		if AwaitsHost(&c) {
-			c.Deadline = j.CreateTime.Add(LaunchTimeout(tx.Group(j.Group)) + LaunchTimeout(tx.HostGroup(j.Provider)))
+		if admission.AwaitsHost(&c) {
+			c.Deadline = j.CreateTime.Add(assess.LaunchTimeout(tx.Group(j.Group)) + assess.LaunchTimeout(tx.HostGroup(j.Provider)))
 		}
 		PutInstance(tx, &c)
 		return
@@ -84,17 +47,12 @@ func PlaceJob(tx *fsm.Tx, j *autoscaling.Instance) {
 	EnterState(tx, &c, autoscaling.Pending, why)
 }
 
-// JobMayHaveStarted reports whether the provider may have been asked to start the command of an unfinished job.
-func JobMayHaveStarted(j *autoscaling.Instance) bool {
-	return j.MachineRunning || j.Step == autoscaling.StepStart
-}
-
 // EndJob gives a live job its result, unless it has one, and has its machine stopped and removed.
 func EndJob(tx *fsm.Tx, j *autoscaling.Instance, result autoscaling.JobState, reason note.Note) {
 	c := *j
 	setJobResult(tx, &c, result, reason)
 	switch {
-	case IsStaying(&c):
+	case assess.IsStaying(&c):
 		EnterState(tx, &c, firstStateOfRemoval(c.State), reason)
 	case c.Stopped && c.Step == autoscaling.StepStop:
 		FinishStep(tx, &c, reason)
@@ -155,14 +113,10 @@ func setJobResult(tx *fsm.Tx, j *autoscaling.Instance, result autoscaling.JobSta
 		t := *was
 		t.JobFailure = ""
 		if result == autoscaling.JobFailed || result == autoscaling.JobUnknown {
-			t.JobFailure = describeJob(j)
+			t.JobFailure = assess.DescribeJob(j)
 		}
 		tx.PutScheduledTask(&t)
 	}
-}
-
-func describeJob(j *autoscaling.Instance) note.Note {
-	return note.JobEntered(j.ID, string(j.JobState()), j.Job.Reason)
 }
 
 func emitJob(tx *fsm.Tx, j *autoscaling.Instance, t autoscaling.EventType) {
@@ -170,7 +124,7 @@ func emitJob(tx *fsm.Tx, j *autoscaling.Instance, t autoscaling.EventType) {
 	if j.Job.ExitCode != nil {
 		exitCode = decimal(*j.Job.ExitCode)
 	}
-	e := GroupEvent(tx.Group(j.Group), t, string(j.ID), describeJob(j))
+	e := assess.GroupEvent(tx.Group(j.Group), t, string(j.ID), assess.DescribeJob(j))
 	e.Details = autoscaling.NewDetails("state", string(j.JobState()), "exit_code", exitCode, "task", j.Job.Task)
 	tx.Emit(e)
 }

@@ -1,21 +1,17 @@
 package lifecycle
 
 import (
-	"slices"
-	"time"
-
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/disruption"
 	"github.com/asctl/as/internal/fsm"
 )
-
-// MaxBackupStop is how long a backup may keep its group stopped.
-const MaxBackupStop = 10 * time.Minute
 
 // StartBackup records the job of a backup. It runs from now on, since no provider has to create anything.
 func StartBackup(tx *fsm.Tx, g *autoscaling.Group, job autoscaling.Job) *autoscaling.Instance {
 	RecordHostname(tx, g.UID)
-	j := *tx.Instance(g.UID, StartJobInInstance(tx, g, ConfigurationOf(tx.Reader, g), job))
+	j := *tx.Instance(g.UID, StartJobInInstance(tx, g, assess.ConfigurationOf(tx.Reader, g), job))
 	j.MachineID = string(j.ID)
 	j.MachineCreateTime = tx.Now()
 	j.MachineRunning = true
@@ -23,48 +19,6 @@ func StartBackup(tx *fsm.Tx, g *autoscaling.Group, job autoscaling.Job) *autosca
 	j.StatusReason = note.BackupQueued()
 	FinishStep(tx, &j, "")
 	return tx.Instance(g.UID, j.ID)
-}
-
-// RunningBackup returns the group's unfinished backup, or nil.
-func RunningBackup(r fsm.Reader, g *autoscaling.Group) *autoscaling.Instance {
-	if r.Counts(g.UID).Jobs == 0 {
-		return nil
-	}
-	for j := range r.Jobs(g.UID) {
-		if j.IsBackup() && j.Job.Result == "" {
-			return j
-		}
-	}
-	return nil
-}
-
-// PreemptsBackup reports whether the group has a deploy, a move or a restore. None of them waits for a backup.
-func PreemptsBackup(r fsm.Reader, g *autoscaling.Group) bool {
-	return AwaitsMove(r, g) || g.Refresh.Runs()
-}
-
-// AwaitsMove reports whether a volume of the group is being moved or restored.
-func AwaitsMove(r fsm.Reader, g *autoscaling.Group) bool {
-	return slices.ContainsFunc(slices.Collect(r.RunningActivities(g.UID)), (*autoscaling.Activity).AwaitsMove)
-}
-
-// BackupEnd returns the result with which the service ends a backup now, and why; "": it does not.
-func BackupEnd(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) (autoscaling.JobState, note.Note) {
-	g := r.Group(j.Group)
-	stopDeadline := j.Job.Backup.StopDeadline
-	switch {
-	case j.Job.Result != "": // after a restore of the state
-		return j.Job.Result, j.Job.Reason
-	case g.State == autoscaling.GroupDeleting:
-		return autoscaling.JobCancelled, note.GroupIsDeleted()
-	case PreemptsBackup(r, g):
-		return autoscaling.JobCancelled, note.BackupPreempted()
-	case stopDeadline != 0 && now >= stopDeadline:
-		return autoscaling.JobFailed, note.BackupStopTimedOut(MaxBackupStop)
-	case now >= j.RunningSince.Add(j.Job.Spec.Timeout):
-		return autoscaling.JobFailed, note.JobTimedOut(j.Job.Spec.Timeout, j.StatusReason)
-	}
-	return "", ""
 }
 
 // concludeBackup tells the volumes that the job has not saved. A run that was preempted, or that a restored state has
@@ -89,4 +43,39 @@ func concludeBackup(tx *fsm.Tx, j *autoscaling.Instance) {
 			}
 		})
 	}
+}
+
+// A backup stops an instance by taking it back to PENDING, where it stays counted. It passes the steps DRAIN, HOOKS, PARK and
+// BACKUP, and from START on those of any launch. If one of these fails, it is replaced.
+
+// BeginBackupStop takes an instance in service out of it for the job, which has its StopDeadline.
+func BeginBackupStop(tx *fsm.Tx, i *autoscaling.Instance, job autoscaling.InstanceID) {
+	c := *i
+	c.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.StoppedFor = job })
+	c.Health = autoscaling.HealthInitializing
+	c.ClearUnhealthy()
+	c.Waits = nil
+	EnterState(tx, &c, autoscaling.Pending, note.BackupStops(job))
+}
+
+// EndBackupStop has the machine of an instance at step BACKUP started again.
+func EndBackupStop(tx *fsm.Tx, i *autoscaling.Instance) {
+	c := *i
+	c.LaunchDeadline = tx.Now().Add(assess.LaunchTimeout(tx.Group(i.Group).For(i)))
+	c.StatusReason = ""
+	FinishStep(tx, &c, "")
+}
+
+// AbandonBackupStop fails the backup of an instance whose machine cannot be parked. The machine may or may not run, and
+// its start is harmless in both cases.
+func AbandonBackupStop(tx *fsm.Tx, i *autoscaling.Instance, why note.Note) {
+	if j := LiveInstance(tx, i.Group, i.StoppedFor); j != nil {
+		EndJob(tx, j, autoscaling.JobFailed, why)
+	}
+	c := *i
+	if c.RunningSince == 0 && disruption.MayBeBusy(tx.Group(i.Group), i) { // it may finish if it leaves before that start
+		c.RunningSince = tx.Now()
+	}
+	c.MachineRunning = false
+	FinishStep(tx, &c, why)
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess/replace"
 	"github.com/asctl/as/internal/core/disruption"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -24,33 +25,6 @@ func StartJobInInstance(
 	emitJob(tx, &j, autoscaling.EventJobStarted)
 	EnterState(tx, &j, autoscaling.Pending, "")
 	return j.ID
-}
-
-// InstanceForJob returns the newest instance in service that the job may run in, or nil. The right to run the job was
-// checked for its configuration, and an instance of another one may have other secrets. A hook's job runs only in
-// the instance that waits for it.
-func InstanceForJob(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) *autoscaling.Instance {
-	if j.Job.Hook != nil {
-		return r.Instance(j.Group, j.Job.Hook.Instance)
-	}
-	for i := range r.NewestInstances(j.Group) {
-		if i.Configuration == j.Configuration && i.Provider == j.Provider && takesJob(r, i, now) {
-			return i
-		}
-	}
-	return nil
-}
-
-// takesJob reports whether the instance serves, and a protection could keep it until a job has ended.
-func takesJob(r fsm.Reader, i *autoscaling.Instance, now autoscaling.Time) bool {
-	if i.State != autoscaling.InService || !i.MachineRunning || i.HostLost {
-		return false
-	}
-	if i.HasProtectedTask() {
-		return true
-	}
-	g := r.Group(i.Group)
-	return !IsNextToLeave(r, g, i, now) && !StopsForVolumes(r, g, i) && !ReplacedDespiteProtection(r, g.UID)[i.ID]
 }
 
 // protectForJob protects the instance like a worker with a task. The job ends before the expiry, unless it takes longer than
@@ -85,7 +59,7 @@ func BindJob(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID, in *a
 	}
 	protects := j.Job.Hook == nil
 	current := LiveInstance(tx, group, in.ID)
-	isLeaving := current == nil || !takesJob(tx.Reader, current, tx.Now())
+	isLeaving := current == nil || !replace.TakesJob(tx.Reader, current, tx.Now())
 	if protects && isLeaving {
 		return
 	}

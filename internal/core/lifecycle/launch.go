@@ -3,6 +3,9 @@ package lifecycle
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -37,7 +40,7 @@ func cancelRemovals(tx *fsm.Tx, group autoscaling.UID, n int32) int32 {
 	g := tx.Group(group)
 	return reduce(tx, group, n, func(a *autoscaling.Activity, left int32) int32 {
 		some := min(left, a.ToRemove)
-		count := instancesFor(tx.Reader, g, some)
+		count := assess.InstancesFor(tx.Reader, g, some)
 		a.ToRemove -= some
 		a.ToLower = min(a.ToLower, a.ToRemove)
 		a.Removals += count
@@ -65,9 +68,9 @@ func launchPortion(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, ad
 		l := prepareLaunch(tx, g, a)
 		if l != nil {
 			l.admit = admit
-			launched = l.resumeWarmed(min(a.ToLaunch, Portion))
+			launched = l.resumeWarmed(min(a.ToLaunch, assess.Portion))
 		}
-		for l != nil && launched < min(a.ToLaunch, Portion) {
+		for l != nil && launched < min(a.ToLaunch, assess.Portion) {
 			if why := l.whyExhausted(); why != "" {
 				AddNote(a, why)
 				l = nil
@@ -76,7 +79,7 @@ func launchPortion(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, ad
 			if !l.admitsNext() {
 				break // the rest stays in ToLaunch
 			}
-			zone, t, ok := l.placements.find(l.placements.zones, l.room)
+			zone, t, ok := l.placements.Find(l.placements.Zones, l.room)
 			if !ok && awaitsRoom(tx, g, a) {
 				break // the rest stays in ToLaunch
 			}
@@ -85,8 +88,8 @@ func launchPortion(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, ad
 				l = nil
 				break
 			}
-			owed := owesCapacity(g)
-			if launched += l.launch(zone, t, ""); owed && !owesCapacity(g) && launched < a.ToLaunch {
+			owed := versions.OwesCapacity(g)
+			if launched += l.launch(zone, t, ""); owed && !versions.OwesCapacity(g) && launched < a.ToLaunch {
 				if l = prepareLaunch(tx, g, a); l != nil { // the rest is not part of the wave
 					l.admit = admit
 				}
@@ -104,20 +107,39 @@ func launchPortion(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, ad
 // awaitsRoom reports whether the activity waits for room that is on its way. A wave does not wait for instances that are
 // leaving: the refresh records what it owes.
 func awaitsRoom(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity) bool {
-	o := lackOfHosts(tx.Reader, launchingFor(g, a), tx.Now())
-	return o.Is(ByComingHost) || o.Is(ByFreedRoom) && a.Kind != autoscaling.Refresh
+	o := admission.LackOfHosts(tx.Reader, admission.LaunchingFor(g, a), tx.Now())
+	return o.Is(assess.ByComingHost) || o.Is(assess.ByFreedRoom) && a.Kind != autoscaling.Refresh
 }
 
 // noteLackOfHosts notes on the activity why no host takes the missing capacity, if that is so. It has failed if it has
 // waited for a host in vain.
-func noteLackOfHosts(tx *fsm.Tx, s Start, a *autoscaling.Activity, missing int32) {
+func noteLackOfHosts(tx *fsm.Tx, s admission.Start, a *autoscaling.Activity, missing int32) {
 	full := s.Obstacle().Note()
 	if full == "" {
 		return
 	}
 	AddNote(a, full)
 	if hasWaited := a.StartTime < tx.Now(); hasWaited && full.SameCode(note.NoHostBought("", "", "")) {
-		n := instancesFor(tx.Reader, s.Group(), missing)
+		n := assess.InstancesFor(tx.Reader, s.Group(), missing)
 		a.Launches, a.LaunchesFailed, a.Message = a.Launches+n, a.LaunchesFailed+n, full
 	}
+}
+
+// stopsAtBarrier reports whether a barrier holds or fails what the activity has to launch. a is the caller's own copy.
+func stopsAtBarrier(r fsm.Reader, g *autoscaling.Group, a *autoscaling.Activity) bool {
+	b := admission.BarrierOf(r, admission.LaunchingFor(g, a))
+	if b.Is(assess.ByFailedPreDeploy) {
+		n := assess.InstancesFor(r, g, a.ToLaunch)
+		a.Launches, a.LaunchesFailed, a.ToLaunch, a.Message = a.Launches+n, a.LaunchesFailed+n, 0, b.Why
+	}
+	return b != nil
+}
+
+// logLaunch counts a launch that begins, and reports whether that has changed g, the caller's own copy.
+func logLaunch(g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
+	if g.MaxLaunchesPerHour == 0 || i.Origin == autoscaling.OriginAttached {
+		return false
+	}
+	g.LaunchLog = g.LaunchLog.With(now)
+	return true
 }

@@ -4,6 +4,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/placement"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -31,7 +32,7 @@ func failLaunch(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note, blameVers
 	if !c.Served {
 		c.ChangeTrouble(func(t *autoscaling.Trouble) { t.Failure = reason })
 		switch {
-		case IsInterruption(reason), mayRunElsewhere(tx.Reader, &c):
+		case assess.IsInterruption(reason), mayRunElsewhere(tx.Reader, &c):
 		case c.Warm:
 			countWarmFailure(tx, &c, reason)
 		case c.Origin != autoscaling.OriginAttached && !tx.Host(c.Provider, c.Host).IsBroken():
@@ -72,7 +73,7 @@ func countLaunchFailure(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) {
 	if i.State == autoscaling.Initial {
 		return
 	}
-	if HasFinished(reason) && IsWorker(tx.Group(i.Group), i) {
+	if assess.HasFinished(reason) && assess.IsWorker(tx.Group(i.Group), i) {
 		pauseAfterFinish(tx, i, reason)
 		return
 	}
@@ -89,21 +90,6 @@ func countLaunchFailure(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) {
 		}
 		return true
 	})
-}
-
-// hasStartedNoProgram reports whether a launch has failed with the provider's own error, or for lack of its response.
-func hasStartedNoProgram(reason note.Note) bool {
-	if values, _ := reason.Find(note.StepTimedOut("", "", "")); len(values) > 0 {
-		step := values[0].String()
-		return step == autoscaling.StepCreate.String() || step == autoscaling.StepStart.String()
-	}
-	return reason.Code() == ""
-}
-
-// IsWorker reports whether nothing expects the instance to respond. A server that exits early has failed, whatever its
-// exit status.
-func IsWorker(g *autoscaling.Group, i *autoscaling.Instance) bool {
-	return len(g.Balancers) == 0 && ProbeOf(g, i) == nil && i.Check == autoscaling.CheckNone
 }
 
 // pauseAfterFinish holds the placement of a worker that found nothing to do and exited before its min_uptime. The pause
@@ -143,16 +129,11 @@ func forgetLaunchFailures(tx *fsm.Tx, i *autoscaling.Instance) {
 	})
 }
 
-// HasFailures reports whether ResetLaunchFailures has something to forget.
-func HasFailures(r fsm.Reader, g *autoscaling.Group) bool {
-	return g.LaunchFailures+g.WarmFailures+g.Uses().FutileWaves > 0 || len(g.Backoffs)+len(g.Mismatches) > 0 || HasWaste(r, g)
-}
-
 // ResetLaunchFailures forgets the failed launches of the caller's own copy of a group,
 // because what the group launches from has changed.
 func ResetLaunchFailures(tx *fsm.Tx, g *autoscaling.Group) {
 	g.LaunchFailures, g.LastLaunchError, g.Backoffs = 0, "", nil
-	if countsWaste(tx.Reader, g) {
+	if assess.CountsWaste(tx.Reader, g) {
 		g.WasteResetTime = tx.Now()
 	}
 	g.Mismatches = nil
@@ -160,4 +141,14 @@ func ResetLaunchFailures(tx *fsm.Tx, g *autoscaling.Group) {
 	g.RebalanceTime = 0
 	g.WarmFailures, g.WarmError, g.WarmRetryTime = 0, "", 0
 	ClearCondition(tx, g, autoscaling.ConditionLaunchSuspended)
+}
+
+// backOff counts one more failure in the instance's placement. Failures during a
+// back-off are of the same wave and do not lengthen it.
+func backOff(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, reason note.Note) {
+	if !placement.BackoffHolds(g.Backoffs, i.Provider, i.Zone, i.InstanceType, tx.Now()) {
+		g.Backoffs = placement.FailBackoff(g.Backoffs, i.Group, i.Provider, i.Zone, i.InstanceType, reason, tx.Now())
+		b := placement.FindBackoff(g.Backoffs, i.Provider, i.Zone, i.InstanceType)
+		b.Until = b.Until.Add(assess.PauseAfterWaste(tx.Reader, g, i))
+	}
 }

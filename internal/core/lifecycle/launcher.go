@@ -5,7 +5,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/autoscaling/placement"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -24,9 +25,9 @@ type launcher struct {
 	admit      func(*autoscaling.Instance) bool // whether an instance begins at once; nil: none does
 	room       int32                            // capacity that the runaway bound leaves
 	quota      int32                            // instances that the namespace's quota leaves
-	placements placements
+	placements admission.Placements
 	// start is the row for which the placements were found, and started the capacity that was launched by it.
-	start   Start
+	start   admission.Start
 	started int32
 	// budget is how many more instances may be recorded, and whyNoMore the reason.
 	budget    int32
@@ -38,16 +39,16 @@ type launcher struct {
 // prepareLaunch returns nil, and notes why on the activity, when nothing can be
 // launched.
 func prepareLaunch(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity) *launcher {
-	if Suspends(g, autoscaling.ProcessLaunch) {
+	if assess.Suspends(g, autoscaling.ProcessLaunch) {
 		AddNote(a, note.LaunchSuspended())
 		return nil
 	}
-	launching := launchingFor(g, a)
-	if b := BarrierOf(tx.Reader, launching); b != nil {
+	launching := admission.LaunchingFor(g, a)
+	if b := admission.BarrierOf(tx.Reader, launching); b != nil {
 		AddNote(a, b.Why)
 		return nil
 	}
-	v, problem := ResolveConfiguration(tx.Reader, launching)
+	v, problem := assess.ResolveConfiguration(tx.Reader, launching)
 	if problem != nil {
 		AddNote(a, problem.Note)
 		return nil
@@ -60,22 +61,14 @@ func prepareLaunch(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity) *l
 	if room <= 0 {
 		return nil
 	}
-	l := &launcher{tx: tx, group: g, activity: a, version: v, room: room, quota: RoomInQuota(tx.Reader, g)}
-	l.budget, l.whyNoMore = launchBudget(tx.Reader, g, tx.Now())
+	l := &launcher{tx: tx, group: g, activity: a, version: v, room: room, quota: admission.RoomInQuota(tx.Reader, g)}
+	l.budget, l.whyNoMore = admission.LaunchBudget(tx.Reader, g, tx.Now())
 	l.canaries = launchesCanaries(g, a)
 	l.balancers, l.accessLists = newAttachments(g.ForVersion(v), v)
 	l.findPlacements()
-	l.placements.crowd = crowdOf(tx.Reader, g.UID, nil)
+	l.placements.Crowd = admission.CrowdOf(tx.Reader, g.UID, nil)
 	recordFirstUse(tx, g, v)
 	return l
-}
-
-// launchingFor returns the group as it is to be read for the launches of the activity.
-func launchingFor(g *autoscaling.Group, a *autoscaling.Activity) *autoscaling.Group {
-	if a.Kind == autoscaling.Refresh {
-		return AtRefreshGoal(g)
-	}
-	return g
 }
 
 // newAttachments returns the attachments of a new instance. They are there also
@@ -85,7 +78,7 @@ func newAttachments(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) (
 ) {
 	for _, b := range g.Balancers {
 		balancers = append(balancers, autoscaling.BalancerAttachment{
-			Provider: b.Provider, Pool: b.Pool, Port: targetPort(b, v), Weight: b.Weight, DrainTimeout: b.DrainTimeout,
+			Provider: b.Provider, Pool: b.Pool, Port: assess.TargetPort(b, v), Weight: b.Weight, DrainTimeout: b.DrainTimeout,
 		})
 	}
 	for _, l := range g.AccessLists {
@@ -97,17 +90,17 @@ func newAttachments(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) (
 // findPlacements finds the zones and types of the next launches. They have no hosts before use.
 func (l *launcher) findPlacements() {
 	now := l.tx.Now()
-	if len(openPlacements(l.tx.Reader, l.group, l.version, now).zones) == 0 {
+	if len(admission.OpenPlacements(l.tx.Reader, l.group, l.version, now).Zones) == 0 {
 		AddNote(l.activity, note.LaunchesHeld(l.group.LastLaunchError))
 	}
-	l.placements = launchPlacements(l.tx.Reader, l.group, l.version, now)
+	l.placements = admission.LaunchPlacements(l.tx.Reader, l.group, l.version, now)
 }
 
 // use offers the next launches the hosts that take the start.
-func (l *launcher) use(s Start) {
+func (l *launcher) use(s admission.Start) {
 	l.start = s.OfVersion(l.version)
 	l.started = 0
-	l.placements.hosts = l.start.hosts()
+	l.placements.Hosts = l.start.Hosts()
 }
 
 // admitsNext finds the hosts for the next launch that adds capacity, and reports whether it may be placed now.
@@ -115,99 +108,28 @@ func (l *launcher) admitsNext() bool {
 	if l.start.HasVersion() && !l.hasUsedUpStart() {
 		return true
 	}
-	s := NextStart(l.tx.Reader, l.group, l.tx.Now())
+	s := admission.NextStart(l.tx.Reader, l.group, l.tx.Now())
 	if s.IsGrowth() && l.activity.Kind == autoscaling.Refresh {
 		s = s.InPlaceOfAnother()
 	}
 	l.use(s)
-	return !s.IsGrowth() || firstMeasurement(l.tx.Reader, l.group, l.tx.Now()) == nil
+	return !s.IsGrowth() || admission.FirstMeasurement(l.tx.Reader, l.group, l.tx.Now()) == nil
 }
 
 // hasUsedUpStart reports whether the next launch may have another row, or may start anyway.
 func (l *launcher) hasUsedUpStart() bool {
-	hosts := l.placements.hosts
+	hosts := l.placements.Hosts
 	if l.started == 0 || hosts == nil {
 		return false
 	}
-	return l.started >= l.start.Capacity() || hosts.MayOverfill() || !slices.ContainsFunc(l.placements.zones, hosts.HaveRoom)
-}
-
-// placements are the zones and instance types in which a launch need not wait for
-// a back-off, with the counted capacity of each zone.
-type placements struct {
-	policy autoscaling.ZonePolicy
-	zones  []string                              // in the group's order, each with at least one type
-	types  map[string][]autoscaling.InstanceType // by zone, in the configuration's order
-	crowd  placement.Crowd
-	hosts  *placement.Hosts
-}
-
-// openPlacements returns the placements of the version that no back-off holds. The
-// caller fills in the crowd and the hosts.
-func openPlacements(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time) placements {
-	p := placements{policy: g.ZonePolicy, types: map[string][]autoscaling.InstanceType{}}
-	for _, z := range zonesFor(r, g, v) {
-		for _, t := range typesOf(v) {
-			if !placement.BackoffHolds(g.Backoffs, v.Template.Provider, z.Name, t.Type, now) {
-				p.types[z.Name] = append(p.types[z.Name], t)
-			}
-		}
-		if len(p.types[z.Name]) > 0 {
-			p.zones = append(p.zones, z.Name)
-		}
-	}
-	return p
-}
-
-// launchPlacements returns the placements that launches use: those that no back-off holds,
-// or all when all are held. Then the instances wait.
-func launchPlacements(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time) placements {
-	p := openPlacements(r, g, v, now)
-	if len(p.zones) > 0 {
-		return p
-	}
-	for _, z := range zonesFor(r, g, v) {
-		p.zones = append(p.zones, z.Name)
-		p.types[z.Name] = typesOf(v)
-	}
-	return p
-}
-
-// crowdOf returns the counted capacity of each zone, without the instances that are
-// being replaced.
-func crowdOf(r fsm.Reader, group autoscaling.UID, replaced map[autoscaling.InstanceID]bool) placement.Crowd {
-	crowd := placement.Crowd{}
-	for zone, capacity := range r.ZoneCapacities(group) {
-		crowd[zone] = capacity
-	}
-	for id := range replaced {
-		i := r.Instance(group, id)
-		crowd[i.Zone] -= i.Capacity()
-	}
-	return crowd
-}
-
-// find returns the zone that the group's policy prefers among zones, and its first
-// type of at most the given capacity. A zone without such a type, or without a host that
-// has room, is passed over.
-func (p *placements) find(zones []string, most int32) (zone string, found autoscaling.InstanceType, ok bool) {
-	for len(zones) > 0 {
-		zone = p.hosts.PickZone(p.policy, zones, p.crowd)
-		for _, t := range p.types[zone] {
-			if capacityOf(t) <= most && p.hosts.HaveRoom(zone) {
-				return zone, t, true
-			}
-		}
-		zones = slices.DeleteFunc(slices.Clone(zones), func(z string) bool { return z == zone })
-	}
-	return "", autoscaling.InstanceType{}, false
+	return l.started >= l.start.Capacity() || hosts.MayOverfill() || !slices.ContainsFunc(l.placements.Zones, hosts.HaveRoom)
 }
 
 // whyExhausted returns the quota or the limit that allows no further instance, or "".
 func (l *launcher) whyExhausted() note.Note {
 	switch {
 	case l.quota == 0:
-		return DescribeInstanceQuota(l.tx.Reader, l.group)
+		return admission.DescribeInstanceQuota(l.tx.Reader, l.group)
 	case l.budget == 0:
 		return l.whyNoMore
 	}
@@ -223,15 +145,15 @@ func (l *launcher) launch(zone string, t autoscaling.InstanceType, replaces auto
 	if l.group.HostGroup != nil && replaces != "" {
 		zone, t.Type = l.placeSuccessor(string(replaces), zone, t.Type)
 	}
-	missing := l.placements.hosts.MissingMiB(zone)
-	host, ok := l.placements.hosts.Take(zone)
+	missing := l.placements.Hosts.MissingMiB(zone)
+	host, ok := l.placements.Hosts.Take(zone)
 	if !ok {
 		return 0
 	}
 	if missing > 0 {
 		l.startAnyway(host, missing)
 	}
-	l.started += capacityOf(t)
+	l.started += assess.CapacityOf(t)
 	l.quota--
 	l.budget--
 	tryHost(l.tx, l.version.Template.Provider, host)
@@ -249,7 +171,7 @@ func (l *launcher) launch(zone string, t autoscaling.InstanceType, replaces auto
 		i.Warm, i.Protected, i.Balancers, message = true, false, nil, note.ForWarmPool()
 	}
 	l.room -= i.Capacity()
-	l.placements.crowd[zone] += i.Capacity()
+	l.placements.Crowd[zone] += i.Capacity()
 	l.activity.Launches++
 	if replaces != "" {
 		message = note.TakesPlace(replaces)
@@ -301,9 +223,6 @@ func newSpec(tx *fsm.Tx, g *autoscaling.Group, v *autoscaling.ConfigurationVersi
 	}
 }
 
-// maxFirstUse bounds how many versions a group remembers the first use of.
-const maxFirstUse = 100
-
 // recordFirstUse remembers when the group first launched from the version: the
 // termination policies order instances by it. Versions that were forgotten count
 // as older than all others.
@@ -316,7 +235,7 @@ func recordFirstUse(tx *fsm.Tx, g *autoscaling.Group, v *autoscaling.Configurati
 	inheritPin(tx.Reader, g, v)
 	use := autoscaling.ConfigurationUse{Configuration: v.Configuration, Version: v.Version, Time: tx.Now()}
 	g.FirstUse = append(slices.Clone(g.FirstUse), use)
-	if over := len(g.FirstUse) - maxFirstUse; over > 0 {
+	if over := len(g.FirstUse) - assess.MaxFirstUse; over > 0 {
 		g.FirstUse = slices.Clone(g.FirstUse[over:])
 	}
 }

@@ -3,6 +3,8 @@ package lifecycle
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -41,8 +43,8 @@ func endMachine(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note, remains b
 		EndJob(tx, &c, autoscaling.JobUnknown, reason)
 		return
 	}
-	if !c.State.Launching() && NextJobWait(&c) >= 0 { // a job may have to clean up after the machine
-		endProgramWaits(tx, &c, autoscaling.ResultContinue, endedByMachine)
+	if !c.State.Launching() && assess.NextJobWait(&c) >= 0 { // a job may have to clean up after the machine
+		endProgramWaits(tx, &c, autoscaling.ResultContinue, assess.EndedByMachine)
 		c.StatusReason = reason
 		continueWaits(tx, &c, reason)
 		return
@@ -51,7 +53,7 @@ func endMachine(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note, remains b
 	case autoscaling.Pending, autoscaling.PendingWait, autoscaling.PendingProceed:
 		FailLaunch(tx, &c, reason)
 	case autoscaling.Parking, autoscaling.Warmed:
-		if IsInterruption(reason) && !c.Arriving() {
+		if assess.IsInterruption(reason) && !c.Arriving() {
 			EnterState(tx, &c, autoscaling.Terminating, reason)
 			return
 		}
@@ -73,7 +75,7 @@ func endMachine(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note, remains b
 			c.Deadline = tx.Now().Add(beginDrain(&c))
 		}
 		PutInstance(tx, &c)
-		if !HasCountedFailure(i) {
+		if !versions.HasCountedFailure(i) {
 			countEnd(tx, &c, reason)
 		}
 	}
@@ -83,14 +85,10 @@ func endMachine(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note, remains b
 func countEnd(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) {
 	g := tx.Group(i.Group)
 	mayPredateRestore := tx.Hold() != nil // the service may have removed the machine itself
-	if g != nil && IsStaying(i) && !mayPredateRestore && !HasDoneTask(g, i) {
+	if g != nil && assess.IsStaying(i) && !mayPredateRestore && !assess.HasDoneTask(g, i) {
 		CountRefreshFailure(tx, i, reason)
 	}
 }
-
-// IsInterruption reports whether the reason is a restart of the machine's engine or host, which says nothing about its
-// program.
-func IsInterruption(reason note.Note) bool { return reason.SameCode(note.MachineInterrupted("")) }
 
 // endMachineDetaching continues the detachment of an instance whose machine has
 // ended: it waits neither for hooks nor for open requests.
@@ -105,4 +103,14 @@ func endMachineDetaching(tx *fsm.Tx, c *autoscaling.Instance, reason note.Note) 
 	}
 	c.StatusReason = reason
 	PutInstance(tx, c)
+}
+
+// ExtendComeback adds to that time what of it the provider has been unreachable. g is the caller's own copy, and
+// still has the condition.
+func ExtendComeback(g *autoscaling.Group, now autoscaling.Time) {
+	for _, c := range g.Conditions {
+		if c.Type == autoscaling.ConditionProviderDown && c.Time < assess.ComebackEnd(g) {
+			g.ResumeTime = g.ResumeTime.Add(now.Sub(max(c.Time, g.ResumeTime)))
+		}
+	}
 }

@@ -1,10 +1,9 @@
 package lifecycle
 
 import (
-	"slices"
-
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -37,55 +36,10 @@ func moveNaming(i *autoscaling.Instance, state autoscaling.AttachmentState) {
 	i.SetNaming(&autoscaling.Naming{State: state, OpenPorts: i.OpenPorts()})
 }
 
-// AwaitsOnlyNames reports whether the instance has passed its health checks, and enters service once the relays lead
-// to it.
-func AwaitsOnlyNames(g *autoscaling.Group, i *autoscaling.Instance) bool {
-	return i.Step == autoscaling.StepCheck && i.Naming.Is(autoscaling.AttachmentAdding) && PassedHealthChecks(g, i)
-}
-
-// NamedPorts returns the sorted ports that the names of the instance's group may lead to: those of its configuration
-// and of its endpoints.
-func NamedPorts(r fsm.Reader, i *autoscaling.Instance) (ports []int32) {
-	if v := r.ConfigurationVersion(i.Configuration, i.Version); v != nil {
-		ports = append(ports, v.Template.Ports...)
-	}
-	for _, e := range i.Endpoints() {
-		ports = append(ports, e.Port)
-	}
-	slices.Sort(ports)
-	return slices.DeleteFunc(slices.Compact(ports), func(port int32) bool {
-		_, _, reached := i.Reach(port)
-		return !reached
-	})
-}
-
-// UsualPorts returns the ports that are open on all instances of the group that are in service.
-func UsualPorts(r fsm.Reader, g *autoscaling.Group) (usual []int32) {
-	isFirst := true
-	for i := range r.Instances(g.UID) {
-		switch {
-		case i.State != autoscaling.InService:
-		case isFirst:
-			usual = slices.Clone(i.OpenPorts())
-			isFirst = false
-		default:
-			usual = slices.DeleteFunc(usual, func(port int32) bool { return !slices.Contains(i.OpenPorts(), port) })
-		}
-	}
-	return usual
-}
-
-// MustAccept reports whether the launch fails unless a port opens: the instance is to take the place of others that
-// accept connections. usual are the group's UsualPorts.
-func MustAccept(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, usual []int32) bool {
-	replaces := i.Replaces != "" || g.Refresh.Runs()
-	return replaces && len(usual) > 0 && len(i.OpenPorts()) == 0 && len(NamedPorts(r, i)) > 0
-}
-
 // mayServeUnnamed reports whether a launch that has timed out goes on, because it only waits for ports that it need
 // not open, or for relays.
 func mayServeUnnamed(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bool {
-	return AwaitsOnlyNames(g, i) && !MustAccept(r, g, i, UsualPorts(r, g))
+	return assess.AwaitsOnlyNames(g, i) && !assess.MustAccept(r, g, i, assess.UsualPorts(r, g))
 }
 
 // JoinNames ends step CHECK of an instance that AwaitsOnlyNames. c is the caller's own copy.
@@ -104,10 +58,10 @@ func ClearPortWait(c *autoscaling.Instance) {
 // LeaveNames takes the instance from behind the names, and ends the step that waited only for them. c is the caller's
 // own copy.
 func LeaveNames(tx *fsm.Tx, c *autoscaling.Instance) {
-	isChecked := AwaitsOnlyNames(tx.Group(c.Group), c)
+	isChecked := assess.AwaitsOnlyNames(tx.Group(c.Group), c)
 	c.SetNaming(nil)
 	ClearPortWait(c)
-	isDrained := c.Step == autoscaling.StepDrain && !IsBehindBalancer(c)
+	isDrained := c.Step == autoscaling.StepDrain && !assess.IsBehindBalancer(c)
 	if isChecked || isDrained {
 		FinishStep(tx, c, "")
 		return
@@ -115,8 +69,21 @@ func LeaveNames(tx *fsm.Tx, c *autoscaling.Instance) {
 	PutInstance(tx, c)
 }
 
-// IsBehindBalancer reports whether a pool may still send requests to the instance.
-func IsBehindBalancer(i *autoscaling.Instance) bool {
-	return HasBalancerIn(i, autoscaling.AttachmentAdding, autoscaling.AttachmentActive,
-		autoscaling.AttachmentDraining, autoscaling.AttachmentRemoving)
+// maxFormerPorts bounds the record of an instance that is started again and again while a host is silent.
+const maxFormerPorts = 1000
+
+// Republish gives an instance other endpoints, and remembers the ports to which a relay may still lead. c is the
+// caller's own copy.
+func Republish(tx *fsm.Tx, c *autoscaling.Instance, published *autoscaling.Published) {
+	was := *c
+	c.Published = published
+	losesPorts := was.SharesAddress() && len(was.Endpoints()) > 0 && !was.Published.Equal(published)
+	if !losesPorts || !tx.HasServiceNames("") {
+		return
+	}
+	former := assess.PortsSince(&was, assess.RelaysCurrentAt(tx.Reader, tx.Now()))
+	former = former[max(0, len(former)-maxFormerPorts):]
+	c.ChangeSpec(func(s *autoscaling.InstanceSpec) {
+		s.FormerPorts = &autoscaling.FormerPorts{Ports: former, Until: tx.Now()}
+	})
 }

@@ -6,6 +6,8 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/placement"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -21,8 +23,8 @@ func TryNextPlacement(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) boo
 	}
 	here := autoscaling.Placement{Zone: i.Zone, InstanceType: i.InstanceType, Host: i.Host}
 	tried := append(slices.Clone(i.Tried()), here)
-	hosts := startElsewhere(tx.Reader, i, tx.Now()).avoiding(tried).hosts()
-	next, ok := nextPlacement(WithZones(tx.Reader, g), typesOf(v), here.Zone, tried, hosts,
+	hosts := admission.StartElsewhere(tx.Reader, i, tx.Now()).Avoiding(tried).Hosts()
+	next, ok := nextPlacement(assess.WithZones(tx.Reader, g), assess.TypesOf(v), here.Zone, tried, hosts,
 		heaviestAllowed(tx, g, v, i), isTiedToZone(tx, i))
 	if !ok {
 		return false
@@ -91,7 +93,7 @@ func isTiedToZone(tx *fsm.Tx, i *autoscaling.Instance) bool {
 // heaviestAllowed returns the most that the instance may weigh with another type: its
 // own capacity and what the runaway bound leaves. A replacement never becomes heavier.
 func heaviestAllowed(tx *fsm.Tx, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, i *autoscaling.Instance) int32 {
-	if i.Replacing() || !slices.ContainsFunc(typesOf(v), func(t autoscaling.InstanceType) bool { return t.Weight > i.Capacity() }) {
+	if i.Replacing() || !slices.ContainsFunc(assess.TypesOf(v), func(t autoscaling.InstanceType) bool { return t.Weight > i.Capacity() }) {
 		return i.Capacity()
 	}
 	room, _ := tx.Counts(g.UID).Usage.Room(&g.GroupSpec)

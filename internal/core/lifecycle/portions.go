@@ -7,10 +7,6 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// Portion is how much capacity one function of the writer launches or removes, so that no
-// change delays all others for long.
-const Portion = 100
-
 // CancelPortions cancels everything that running activities of the group have not begun,
 // because the group is deleted.
 func CancelPortions(tx *fsm.Tx, g *autoscaling.Group, by *autoscaling.Activity) {

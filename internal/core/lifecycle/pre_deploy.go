@@ -1,58 +1,20 @@
 package lifecycle
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/storage"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/fsm"
 )
-
-// PendingPreDeploy returns the version that the group is deploying, if its preDeploy job is still to start or to end.
-// A deploy that an alarm holds has not begun.
-func PendingPreDeploy(r fsm.Reader, g *autoscaling.Group) *autoscaling.ConfigurationVersion {
-	goesBack := g.Refresh.Governs() && !g.Refresh.Advances()
-	if g.PreDeploy() == nil || g.PreDeploys.Failure != "" || goesBack || g.Refresh.AwaitsAlarm() {
-		return nil
-	}
-	v := ConfigurationOf(r, AtRefreshGoal(g))
-	isFirstRun := v != nil && g.NeedsPreDeploy(v.Digest)
-	if isFirstRun || RedoesPreDeploy(g) {
-		return v
-	}
-	return nil
-}
-
-// RunningPreDeploy returns the group's preDeploy job if it is under way, whatever its version.
-func RunningPreDeploy(r fsm.Reader, g *autoscaling.Group) *autoscaling.Instance {
-	if r.Counts(g.UID).Jobs == 0 {
-		return nil
-	}
-	if j := r.Instance(g.UID, g.PreDeploys.Job); j != nil && j.JobIsUnderWay() {
-		return j
-	}
-	return nil
-}
-
-// DeployAwaits reports whether the preDeploy job has the version that the group is deploying.
-func DeployAwaits(r fsm.Reader, g *autoscaling.Group, j *autoscaling.Instance) bool {
-	v := PendingPreDeploy(r, g)
-	return v != nil && v.Digest == r.ConfigurationVersion(j.Configuration, j.Version).Digest
-}
-
-// DescribePreDeployWait names the job that a deploy waits for, and what delays its start.
-func DescribePreDeployWait(r fsm.Reader, g *autoscaling.Group) note.Note {
-	if j := RunningPreDeploy(r, g); j != nil {
-		return note.PreDeployAwaited(j.ID, j.StatusReason)
-	}
-	return note.PreDeployAwaited("", cmp.Or(DescribeLaunchHold(g), DescribePredecessor(r, g, "")))
-}
 
 // StartPreDeploy starts the group's preDeploy job with the version.
 func StartPreDeploy(tx *fsm.Tx, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *autoscaling.Instance {
 	c := *g
-	if !RedoesPreDeploy(g) {
+	if !versions.RedoesPreDeploy(g) {
 		renewPin(tx.Reader, &c, v) // the last job may have failed for a fault that a push to the tag has corrected
 	}
 	c.PreDeploys.JobIsUndone = false
@@ -74,7 +36,7 @@ func PassPreDeploy(g *autoscaling.Group, digest string) {
 		return
 	}
 	passed := append(slices.Clone(g.PreDeploys.Passed), digest)
-	if len(passed) > maxFirstUse {
+	if len(passed) > assess.MaxFirstUse {
 		oldest := slices.IndexFunc(passed, func(d string) bool { return g.Refresh == nil || d != g.Refresh.Source.Digest })
 		passed = slices.Delete(passed, oldest, oldest+1)
 	}
@@ -86,7 +48,7 @@ func PassPreDeploy(g *autoscaling.Group, digest string) {
 // copy.
 func RepeatPreDeploy(r fsm.Reader, g *autoscaling.Group, digest string) {
 	g.PreDeploys.Stale = false
-	if !g.RepeatsPreDeploy() || runsContent(r, g, digest) {
+	if !g.RepeatsPreDeploy() || versions.RunsContent(r, g, digest) {
 		return
 	}
 	g.PreDeploys.Passed = withoutDigest(g.PreDeploys.Passed, digest)
@@ -113,7 +75,7 @@ func DoubtPreDeploy(tx *fsm.Tx, group autoscaling.UID) {
 // concludePreDeploy lets the deploy go on, or stops it, when its job gets its result.
 func concludePreDeploy(tx *fsm.Tx, j *autoscaling.Instance) {
 	g := *tx.Group(j.Group)
-	awaited := DeployAwaits(tx.Reader, &g, j)
+	awaited := versions.DeployAwaits(tx.Reader, &g, j)
 	succeeded := j.Job.Result == autoscaling.JobSucceeded
 	switch {
 	case succeeded && g.PreDeploys.JobIsUndone:
@@ -137,7 +99,7 @@ func concludePreDeploy(tx *fsm.Tx, j *autoscaling.Instance) {
 		SetRefresh(tx, &g, f)
 	}
 	tx.PutGroup(&g)
-	RemoveOldLaunches(tx, g.UID, Portion)
+	RemoveOldLaunches(tx, g.UID, assess.Portion)
 }
 
 // refreshAfterPreDeploy returns the refresh as it goes on from CANARY, in which it has waited for its job.
@@ -147,8 +109,8 @@ func refreshAfterPreDeploy(tx *fsm.Tx, g *autoscaling.Group, f autoscaling.Refre
 		failure = note.RefreshLackedConnections(shortage, failure)
 	}
 	hasSource := f.Source.Digest != f.Target.Digest && !g.NeedsPreDeploy(f.Source.Digest)
-	isFirstVersion := !hasSource && !RedoesPreDeploy(g)
-	expectsGap := g.Exclusive || g.ScalesToZero() || IsBetweenInstances(tx.Reader, g) || AwaitsTasks(tx.Reader, g)
+	isFirstVersion := !hasSource && !versions.RedoesPreDeploy(g)
+	expectsGap := g.Exclusive || g.ScalesToZero() || versions.IsBetweenInstances(tx.Reader, g) || versions.AwaitsTasks(tx.Reader, g)
 	nothingServes := tx.Counts(g.UID).Serving == 0
 	switch {
 	case failure != "" && hasSource && g.Rollout.AutoRollback:
@@ -156,10 +118,10 @@ func refreshAfterPreDeploy(tx *fsm.Tx, g *autoscaling.Group, f autoscaling.Refre
 	case failure != "":
 		f.State, f.Cause, f.Progress, f.HoldsBack = autoscaling.RefreshFailed, failure, "", true
 	case nothingServes && !expectsGap && hasSource:
-		return WithoutCanary(g, f)
+		return versions.WithoutCanary(g, f)
 	case nothingServes && isFirstVersion, nothingServes && !expectsGap: // the group has no other version to run
 		f.State, f.Progress = autoscaling.RefreshSuccessful, note.RefreshNothingServes()
-	case onlyRedoesPreDeploy(g) && !StopsToRedoPreDeploy(tx.Reader, g):
+	case versions.OnlyRedoesPreDeploy(g) && !storage.StopsToRedoPreDeploy(tx.Reader, g):
 		f.State = autoscaling.RefreshSuccessful
 		f.Progress = ""
 	case f.Fast:
@@ -168,4 +130,43 @@ func refreshAfterPreDeploy(tx *fsm.Tx, g *autoscaling.Group, f autoscaling.Refre
 		f.Promoted = true // the old version does not start on migrated data, unless the new one fails
 	}
 	return f
+}
+
+// UndoPreDeploys records that a volume of the namespace was restored or emptied, in all its groups but except.
+func UndoPreDeploys(tx *fsm.Tx, namespace string, except autoscaling.UID) {
+	if namespace == "" {
+		return
+	}
+	for _, g := range slices.Collect(tx.Groups(namespace)) {
+		switch {
+		case g.PreDeploy() == nil, g.UID == except:
+		case repeatsAtSizeZero(g) && versions.PendingPreDeploy(tx.Reader, g) == nil:
+			DoubtPreDeploy(tx, g.UID)
+		default:
+			undone := *g
+			j := versions.RunningPreDeploy(tx.Reader, g)
+			undone.PreDeploys.JobIsUndone = j != nil && assess.JobMayHaveStarted(j)
+			if !repeatsAtSizeZero(g) {
+				undone.PreDeploys.Undone = g.PreDeploys.Passed
+			}
+			tx.PutGroup(&undone)
+		}
+	}
+}
+
+// repeatsAtSizeZero differs from IsTask: the job may have any command, and must have EachChange.
+func repeatsAtSizeZero(g *autoscaling.Group) bool { return g.RepeatsPreDeploy() && g.Desired == 0 }
+
+// ReopenPreDeploy makes an undone job due for a refresh to target, and returns that refresh's RedoesPreDeploy. A version
+// that the group has left waits for the job like a new one. Any other stays free to launch, so that a job which fails
+// blocks no repair. g is the caller's own copy, and launch what it has launched until now.
+func ReopenPreDeploy(r fsm.Reader, g *autoscaling.Group, target, launch *autoscaling.ConfigurationVersion) bool {
+	if !versions.IsUndone(g, target) || g.NeedsPreDeploy(target.Digest) {
+		return false
+	}
+	if target.Digest == launch.Digest || versions.RunsContent(r, g, target.Digest) {
+		return true
+	}
+	g.PreDeploys.Passed = withoutDigest(g.PreDeploys.Passed, target.Digest)
+	return false
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/disruption"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -18,7 +19,7 @@ import (
 // calls SettleActivity.
 func BeginRemoval(tx *fsm.Tx, g *autoscaling.Group, v disruption.Verdict, a *autoscaling.Activity, reason note.Note) bool {
 	i := v.Instance()
-	if !v.MayGo() || !IsStaying(i) {
+	if !v.MayGo() || !assess.IsStaying(i) {
 		return false
 	}
 	c := *i
@@ -60,9 +61,6 @@ func reasonForVictim(a *autoscaling.Activity, id autoscaling.InstanceID) note.No
 	}
 	return ""
 }
-
-// IsStaying reports whether the instance has neither left nor begun to leave.
-func IsStaying(i *autoscaling.Instance) bool { return i.State.Staying() }
 
 // awaitingActivity returns the activity that waits for the instance to enter service
 // or standby; 0: none does.

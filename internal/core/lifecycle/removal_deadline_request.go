@@ -5,31 +5,26 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/autoscaling/placement"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/fsm"
 )
 
 // drainMargin is the time that a drain may need to start: for a change of leader, and to reach the balancers.
 const drainMargin = 5 * time.Second
 
-// DeadlineRequest gives instances a removal deadline.
-type DeadlineRequest struct {
-	Within time.Duration
-	Why    note.Note
-	// BySelf is set if the caller is the one instance that the request names.
-	BySelf bool
-}
-
 // SetDeadlines gives the live instances their deadline, removes those that need not wait, and launches the successors.
 // An earlier deadline stays. Instances that had none are counted in the running activity.
-func SetDeadlines(tx *fsm.Tx, activity autoscaling.ActivityID, instances []*autoscaling.Instance, req DeadlineRequest) {
+func SetDeadlines(tx *fsm.Tx, activity autoscaling.ActivityID, instances []*autoscaling.Instance, req assess.DeadlineRequest) {
 	group := instances[0].Group
-	standing := StandingCapacity(tx.Reader, group)
+	standing := assess.StandingCapacity(tx.Reader, group)
 	for _, i := range instances {
 		if i.RemovalDeadline() == nil {
 			addDeadline(tx, activity, *i, req)
 		}
 	}
-	leaving := standing - StandingCapacity(tx.Reader, group)
+	leaving := standing - assess.StandingCapacity(tx.Reader, group)
 	for _, i := range instances {
 		advanceDeadline(tx, *tx.Instance(group, i.ID), tx.Now().Add(req.Within))
 	}
@@ -38,7 +33,7 @@ func SetDeadlines(tx *fsm.Tx, activity autoscaling.ActivityID, instances []*auto
 	}
 	if g := *tx.Group(group); leaving > 0 {
 		a := *tx.Activity(activity)
-		Launch(tx, &g, &a, min(leaving, g.Desired-StandingCapacity(tx.Reader, group)))
+		Launch(tx, &g, &a, min(leaving, g.Desired-assess.StandingCapacity(tx.Reader, group)))
 	}
 	MeetDeadlines(tx, group)
 	for _, i := range instances {
@@ -47,7 +42,7 @@ func SetDeadlines(tx *fsm.Tx, activity autoscaling.ActivityID, instances []*auto
 }
 
 // addDeadline records the request. advanceDeadline finds the time of the drain, once all peers have theirs.
-func addDeadline(tx *fsm.Tx, activity autoscaling.ActivityID, c autoscaling.Instance, req DeadlineRequest) {
+func addDeadline(tx *fsm.Tx, activity autoscaling.ActivityID, c autoscaling.Instance, req assess.DeadlineRequest) {
 	end := tx.Now().Add(req.Within)
 	d := autoscaling.RemovalDeadline{Time: end, DrainTime: end, RequestTime: tx.Now(), Activity: activity, Why: req.Why}
 	if req.BySelf {
@@ -71,7 +66,7 @@ func advanceDeadline(tx *fsm.Tx, c autoscaling.Instance, end autoscaling.Time) {
 	d.Time = end
 	d.DrainTime = min(d.DrainTime, drainTime(tx.Reader, &c, tx.Now(), end))
 	c.ChangeTrouble(func(t *autoscaling.Trouble) { t.RemovalDeadline = &d })
-	if IsStaying(&c) {
+	if assess.IsStaying(&c) {
 		c.StatusReason = note.AwaitsSuccessor(d.Time, d.DrainTime)
 	}
 	if f := c.Finish(); f != nil && f.KillTime() > end {
@@ -86,7 +81,7 @@ func advanceDeadline(tx *fsm.Tx, c autoscaling.Instance, end autoscaling.Time) {
 // such time of the instances on it.
 func drainTime(r fsm.Reader, i *autoscaling.Instance, now, end autoscaling.Time) autoscaling.Time {
 	lead := leadTime(r, i, "", end.Sub(now))
-	if h := HostOf(r, i); h != nil {
+	if h := assess.HostOf(r, i); h != nil {
 		for guest := range r.InstancesOnHost(h.Provider, h.ID) {
 			lead = max(lead, leadTime(r, guest, h.ID, end.Sub(now)))
 		}
@@ -99,12 +94,12 @@ func drainTime(r fsm.Reader, i *autoscaling.Instance, now, end autoscaling.Time)
 func leadTime(r fsm.Reader, i *autoscaling.Instance, host string, within time.Duration) time.Duration {
 	drain := drainMargin
 	for _, b := range i.Balancers {
-		drain = max(drain, DrainTimeout(b)+drainMargin)
+		drain = max(drain, assess.DrainTimeout(b)+drainMargin)
 	}
-	lead := min(drain+StopTimeout(i), within/2)
+	lead := min(drain+assess.StopTimeout(i), within/2)
 	for peer := range r.Instances(i.Group) {
 		goesToo := peer.RemovalDeadline() != nil || host != "" && peer.Host == host
-		if isServing(peer) && !goesToo {
+		if assess.IsServing(peer) && !goesToo {
 			return max(lead, drain)
 		}
 	}
@@ -113,13 +108,81 @@ func leadTime(r fsm.Reader, i *autoscaling.Instance, host string, within time.Du
 
 // forceHostInTime forces the drain of a rented host at its drain time, unless that happens earlier anyway.
 func forceHostInTime(tx *fsm.Tx, i *autoscaling.Instance) {
-	if !DrainsHost(i) {
+	if !assess.DrainsHost(i) {
 		return
 	}
-	h := *HostOf(tx.Reader, i)
+	h := *assess.HostOf(tx.Reader, i)
 	if at := i.RemovalDeadline().DrainTime; !h.Drain.Forces(at) {
 		h.ForceDrain(at)
 		h.UpdateTime = tx.Now()
 		tx.PutHost(&h)
 	}
+}
+
+// selfRequestMemory is how long after an instance's request for its own removal a new instance counts as its successor.
+// It exceeds the longest backoff and a slow launch.
+const selfRequestMemory = 30 * time.Minute
+
+// selfRequestsBefore returns how many instances in a row have asked for their own removal before this one served. The
+// row ends with an instance that has been useful. Instances that get their notices together form no row.
+func selfRequestsBefore(r fsm.Reader, i *autoscaling.Instance, now autoscaling.Time) (row int32) {
+	served, ok := assess.FirstServed(i.Timeline)
+	if !ok || now.Sub(served) >= assess.UsefulService {
+		return 0
+	}
+	oldest := served.Add(-selfRequestMemory)
+	count := func(other *autoscaling.Instance) {
+		if d := other.RemovalDeadline(); d != nil && oldest < d.RequestTime && d.RequestTime < served {
+			row = max(row, d.SelfRequests)
+		}
+	}
+	for other := range r.InstancesWithDeadline(i.Group) {
+		count(other)
+	}
+	for other := range r.FinalInstances(i.Group) { // the newest first
+		if other.EndTime < oldest {
+			break
+		}
+		count(other)
+	}
+	return row
+}
+
+// backOffAfterSelfRequest keeps instances that ask for their own removal from replacing each other without a pause. One
+// that has not served yet is a failed launch.
+func backOffAfterSelfRequest(tx *fsm.Tx, i *autoscaling.Instance) {
+	d := i.RemovalDeadline()
+	switch {
+	case i.State.Launching() && !i.Served:
+		FailLaunch(tx, i, d.Why)
+	case d.SelfRequests > 1:
+		tx.ChangeGroup(i.Group, func(g *autoscaling.Group) bool {
+			holdAllPlacements(tx, g, d.SelfRequests-1, note.RemoveThemselves(d.SelfRequests))
+			return true
+		})
+	}
+}
+
+// holdAllPlacements holds the launches of all zones and types until the same time, so that their order stays.
+// g is the caller's own copy.
+func holdAllPlacements(tx *fsm.Tx, g *autoscaling.Group, failures int32, why note.Note) {
+	v := assess.ConfigurationOf(tx.Reader, g)
+	if v == nil {
+		return
+	}
+	provider := v.Template.Provider
+	until := tx.Now().Add(placement.BackoffDelay(string(g.UID), failures))
+	for _, z := range admission.ZonesFor(tx.Reader, g, v) {
+		for _, t := range assess.TypesOf(v) {
+			if placement.BackoffHolds(g.Backoffs, provider, z.Name, t.Type, until) {
+				continue
+			}
+			g.Backoffs = placement.FailBackoff(g.Backoffs, g.UID, provider, z.Name, t.Type, why, tx.Now())
+			b := placement.FindBackoff(g.Backoffs, provider, z.Name, t.Type)
+			b.Failures = failures
+			b.Until = until
+		}
+	}
+	g.LastLaunchError = why
+	g.WarmRetryTime = max(g.WarmRetryTime, until) // or the warm pool would keep the loop going
 }

@@ -6,6 +6,9 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/replace"
 	"github.com/asctl/as/internal/core/disruption"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -24,36 +27,6 @@ func ReplaceNamed(tx *fsm.Tx, a *autoscaling.Activity, instances []*autoscaling.
 	SettleActivity(tx, a.ID)
 }
 
-// ObstacleToReplace returns why ReplaceNamed could start with none of the instances; "": it can.
-func ObstacleToReplace(r fsm.Reader, g *autoscaling.Group, instances []*autoscaling.Instance, now autoscaling.Time) (why note.Note) {
-	for _, i := range instances {
-		if isDispensable(r, g, i) {
-			return ""
-		}
-	}
-	for _, i := range instances {
-		other := replacementOf(r, i)
-		if other == nil {
-			return describeRefusal(NewReplacer(r, g, now, disruption.Request).Decide(i))
-		}
-		why = note.ReplacementStarts(i.ID, other.ID)
-	}
-	return why
-}
-
-// WaitingVictims returns the instances that a running REMOVE activity names and that have not started to leave.
-func WaitingVictims(r fsm.Reader, a *autoscaling.Activity) (waiting []*autoscaling.Instance) {
-	if a.Kind != autoscaling.Remove || int(a.Removals) >= len(a.Victims) {
-		return nil
-	}
-	for _, v := range a.Victims {
-		if i := r.Instance(a.Group, v.Instance); i != nil && IsStaying(i) {
-			waiting = append(waiting, i)
-		}
-	}
-	return waiting
-}
-
 // continueRemoval takes the next steps of a REMOVE activity. Call it before the activity may end.
 func continueRemoval(tx *fsm.Tx, id autoscaling.ActivityID) {
 	running := tx.Activity(id)
@@ -61,17 +34,17 @@ func continueRemoval(tx *fsm.Tx, id autoscaling.ActivityID) {
 		running.From != running.To || running.LaunchesFailed+running.LaunchesCancelled+running.RemovalsCancelled > 0 {
 		return
 	}
-	g, a, waiting := tx.Group(running.Group), *running, WaitingVictims(tx.Reader, running)
-	if g.State == autoscaling.GroupDeleting || HasCondition(g, autoscaling.ConditionRestored) ||
+	g, a, waiting := tx.Group(running.Group), *running, replace.WaitingVictims(tx.Reader, running)
+	if g.State == autoscaling.GroupDeleting || assess.HasCondition(g, autoscaling.ConditionRestored) ||
 		len(waiting) == 0 && !g.Maintenance.LaunchFirst() {
 		return
 	}
-	if Suspends(g, autoscaling.ProcessTerminate) {
+	if assess.Suspends(g, autoscaling.ProcessTerminate) {
 		a.Message = note.TheProcessIsSuspended(autoscaling.ProcessTerminate)
 	} else {
 		a.Message = removeOrReplace(tx, &a, waiting)
 	}
-	if a.LaunchesDone < a.Launches || a.RemovalsDone < a.Removals || len(WaitingVictims(tx.Reader, &a)) == 0 {
+	if a.LaunchesDone < a.Launches || a.RemovalsDone < a.Removals || len(replace.WaitingVictims(tx.Reader, &a)) == 0 {
 		a.Message = "" // the obstacle matters only if the activity ends because of it
 	}
 	PutActivity(tx, &a)
@@ -91,12 +64,12 @@ func removeOrReplace(tx *fsm.Tx, a *autoscaling.Activity, waiting []*autoscaling
 	// makeUp launches for victims that have left first. Without room, that has to wait until they are gone.
 	makeUp := func() {
 		if g := *tx.Group(a.Group); a.Removals > a.Launches || gone > 0 {
-			Launch(tx, &g, a, min(max(gone, 1), g.Desired-StandingCapacity(tx.Reader, g.UID)))
+			Launch(tx, &g, a, min(max(gone, 1), g.Desired-assess.StandingCapacity(tx.Reader, g.UID)))
 		}
 		gone = 0
 	}
 	waiting = slices.DeleteFunc(waiting, func(i *autoscaling.Instance) bool {
-		dispensable := isDispensable(tx.Reader, tx.Group(a.Group), i)
+		dispensable := replace.IsDispensable(tx.Reader, tx.Group(a.Group), i)
 		if dispensable {
 			remove(i)
 		}
@@ -110,17 +83,17 @@ func removeOrReplace(tx *fsm.Tx, a *autoscaling.Activity, waiting []*autoscaling
 		return broken
 	}
 	for _, i := range waiting {
-		if other := replacementOf(tx.Reader, i); other != nil {
+		if other := replace.ReplacementOf(tx.Reader, i); other != nil {
 			obstacle = note.ReplacementStarts(i.ID, other.ID)
 			continue
 		}
 		g := *tx.Group(a.Group)
-		switch v := NewReplacer(tx.Reader, &g, tx.Now(), disruption.Request).Decide(i); {
-		case v.Order == Wait:
-			return describeRefusal(v)
-		case v.Order == LeaveFirst && a.Removals > 0 && StandingCapacity(tx.Reader, g.UID) < g.Desired:
+		switch v := replace.NewReplacer(tx.Reader, &g, tx.Now(), disruption.Request).Decide(i); {
+		case v.Order == replace.Wait:
+			return replace.DescribeRefusal(v)
+		case v.Order == replace.LeaveFirst && a.Removals > 0 && assess.StandingCapacity(tx.Reader, g.UID) < g.Desired:
 			return v.Obstacle.Why // the one before has not been replaced
-		case v.Order == LeaveFirst:
+		case v.Order == replace.LeaveFirst:
 			NoteLeaveFirst(&g, a, v.Obstacle.Why)
 			remove(i)
 			makeUp()
@@ -132,17 +105,6 @@ func removeOrReplace(tx *fsm.Tx, a *autoscaling.Activity, waiting []*autoscaling
 	return obstacle
 }
 
-// describeRefusal returns why the replacement of a named instance does not start; "": it does.
-func describeRefusal(v Verdict) note.Note {
-	switch {
-	case v.Order != Wait:
-		return ""
-	case v.Obstacle == surgeInUse, v.Obstacle.Is(ByRemovals):
-		return note.SurgeInUse() // it tells the caller what to do
-	}
-	return v.Obstacle.Why
-}
-
 // launchBeside launches the instance's replacement. As for any request, it waits if a backoff holds. g and a are the
 // caller's own copies.
 func launchBeside(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, i *autoscaling.Instance) bool {
@@ -150,39 +112,12 @@ func launchBeside(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, i *
 	if l == nil {
 		return false
 	}
-	l.use(ReplacementStart(tx.Reader, g, tx.Now(), disruption.Request))
+	l.use(admission.ReplacementStart(tx.Reader, g, tx.Now(), disruption.Request))
 	PutGroup(tx, g)
-	l.placements.crowd = crowdOf(tx.Reader, g.UID, BeingReplaced(tx.Reader, g.UID))
-	l.placements.crowd[i.Zone] -= i.Capacity()
-	zone, t, ok := l.placements.find(l.placements.zones, min(surgeLeft(tx.Reader, g), i.Capacity()))
+	l.placements.Crowd = admission.CrowdOf(tx.Reader, g.UID, assess.BeingReplaced(tx.Reader, g.UID))
+	l.placements.Crowd[i.Zone] -= i.Capacity()
+	zone, t, ok := l.placements.Find(l.placements.Zones, min(replace.SurgeLeft(tx.Reader, g), i.Capacity()))
 	return ok && l.launch(zone, t, i.ID) > 0
-}
-
-// isDispensable reports whether the instance can leave without a loss of capacity that serves: it does not serve, it is
-// surplus, it is a canary or has one beside it.
-func isDispensable(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bool {
-	if !isServing(i) || i.Replacing() && BeingReplaced(r, g.UID)[i.Replaces] {
-		return true
-	}
-	if other := replacementOf(r, i); other != nil {
-		return isServing(other)
-	}
-	return StandingCapacity(r, g.UID)-i.Capacity() >= g.Desired
-}
-
-func isServing(i *autoscaling.Instance) bool {
-	return i.State == autoscaling.InService && i.Health != autoscaling.HealthUnhealthy && i.MachineRunning && !i.HostLost &&
-		!i.FailsCheck()
-}
-
-// replacementOf returns the instance that is to take the place of i; nil: there is none.
-func replacementOf(r fsm.Reader, i *autoscaling.Instance) *autoscaling.Instance {
-	for other := range r.ReplacingInstances(i.Group) {
-		if other.Replaces == i.ID {
-			return other
-		}
-	}
-	return nil
 }
 
 // brokenReplacement describes an instance of the activity that has become unhealthy since it entered service; "": none has.
@@ -190,7 +125,7 @@ func brokenReplacement(r fsm.Reader, a *autoscaling.Activity) note.Note {
 	if a.LaunchesDone == 0 {
 		return ""
 	}
-	for _, o := range outcomesOf(a, LaunchCandidates(r, a), r.FinalInstances(a.Group)) {
+	for _, o := range outcomesOf(a, assess.LaunchCandidates(r, a), r.FinalInstances(a.Group)) {
 		if i := r.Instance(a.Group, o.Instance); i.Activity == a.ID && i.Health == autoscaling.HealthUnhealthy {
 			return note.InstanceUnhealthy(i.ID, i.UnhealthySource(), i.UnhealthyReason())
 		}
@@ -200,7 +135,7 @@ func brokenReplacement(r fsm.Reader, a *autoscaling.Activity) note.Note {
 
 // keepVictims records in an activity that ends which of its victims stay, and why. a is the caller's own copy.
 func keepVictims(r fsm.Reader, a *autoscaling.Activity) {
-	waiting := WaitingVictims(r, a)
+	waiting := replace.WaitingVictims(r, a)
 	if len(waiting) == 0 {
 		return
 	}

@@ -5,6 +5,9 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/replace"
 	"github.com/asctl/as/internal/core/disruption"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -15,36 +18,22 @@ import (
 // While it starts, the group deliberately runs above desired: convergence does not
 // take that back, and capacity that is asked for meanwhile is added to it.
 
-// Replacement is an instance that leaves when the one that is launched in its place
-// serves.
-type Replacement struct {
-	Victim       *autoscaling.Instance
-	Why          note.Note
-	cause        disruption.Cause
-	tied         bool   // to the zone
-	zone         string // of the new instance
-	instanceType autoscaling.InstanceType
-}
-
-// MaxReplacementsPerActivity bounds the replacements that one activity launches.
-const MaxReplacementsPerActivity = 20
-
 // LaunchReplacements launches the replacements in one activity, which begins as
 // given, and returns the activity. The victims are fixed here; each leaves when its
 // replacement enters service.
-func LaunchReplacements(tx *fsm.Tx, g *autoscaling.Group, a autoscaling.Activity, all []Replacement) *autoscaling.Activity {
+func LaunchReplacements(tx *fsm.Tx, g *autoscaling.Group, a autoscaling.Activity, all []replace.Replacement) *autoscaling.Activity {
 	group := *g
 	a.From = tx.Counts(g.UID).Capacity
 	a.To = a.From
 	opened := OpenActivity(tx, &group, a)
 	if l := prepareLaunch(tx, &group, opened); l != nil {
-		l.use(ReplacementStart(tx.Reader, launchingFor(&group, opened), tx.Now(), all[0].cause))
-		if slices.ContainsFunc(all, func(r Replacement) bool { return r.Victim.HostLost }) {
-			l.placements.hosts.Limit(RecoveryOf(tx.Reader, g, tx.Now()).room)
+		l.use(admission.ReplacementStart(tx.Reader, admission.LaunchingFor(&group, opened), tx.Now(), all[0].Cause))
+		if slices.ContainsFunc(all, func(r replace.Replacement) bool { return r.Victim.HostLost }) {
+			l.placements.Hosts.Limit(replace.RecoveryOf(tx.Reader, g, tx.Now()).Room)
 		}
 		for _, r := range all {
-			l.placements.discount(g, r.Victim)
-			if l.launch(r.zone, r.instanceType, r.Victim.ID) > 0 {
+			l.placements.Discount(g, r.Victim)
+			if l.launch(r.Zone, r.InstanceType, r.Victim.ID) > 0 {
 				addVictim(opened, r.Victim.ID, r.Why)
 			}
 		}
@@ -55,15 +44,10 @@ func LaunchReplacements(tx *fsm.Tx, g *autoscaling.Group, a autoscaling.Activity
 	return tx.Activity(opened.ID)
 }
 
-// EndsPredecessor reports whether another instance is to leave when this one enters service.
-func EndsPredecessor(i *autoscaling.Instance) bool {
-	return i.Replaces != "" && !i.Canary && i.WithdrawTime() == 0
-}
-
 // removeReplaced begins the removal of the instance that i replaces. Call it in the
 // function in which i enters service, before the activity that launched i may end.
 func removeReplaced(tx *fsm.Tx, i *autoscaling.Instance) {
-	if !EndsPredecessor(i) {
+	if !assess.EndsPredecessor(i) {
 		return
 	}
 	g, replaced, running := tx.Group(i.Group), tx.Instance(i.Group, i.Replaces), tx.Activity(i.Activity)
@@ -73,7 +57,7 @@ func removeReplaced(tx *fsm.Tx, i *autoscaling.Instance) {
 	}
 	a := *running
 	switch v := disruption.Confirm(tx, replaced, causeOfReplacement(tx, g, replaced, &a)); {
-	case Suspends(g, autoscaling.ProcessTerminate):
+	case assess.Suspends(g, autoscaling.ProcessTerminate):
 		AddNote(&a, note.ReplacedStays(replaced.ID))
 	case v.ByProtection():
 		AddNote(&a, note.ReplacedProtected(replaced.ID))
@@ -109,4 +93,12 @@ func causeOfReplacement(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instanc
 		return disruption.Deploy
 	}
 	return disruption.Drain
+}
+
+// NoteLeaveFirst notes why instances do not wait for their replacements although min_healthy_percent is 100. a is the
+// caller's own copy.
+func NoteLeaveFirst(g *autoscaling.Group, a *autoscaling.Activity, why note.Note) {
+	if least, _ := g.Maintenance.Percents(); least >= 100 && why != "" && why != replace.HasNoTraffic.Why {
+		AddNote(a, note.LeaveFirst(why))
+	}
 }

@@ -2,6 +2,8 @@ package lifecycle
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -18,13 +20,13 @@ func RecordStarvedStart(tx *fsm.Tx, i *autoscaling.Instance) {
 	if h == nil || v == nil || i.MemoryMiB > 0 || i.ID.IsJob() || tx.HostMemory(i.Provider, i.Host) == nil {
 		return
 	}
-	if proof := proofTime(tx.Reader, i.Group, v.Digest); proof != autoscaling.Never && proof <= tx.Now() {
+	if proof := versions.ProofTime(tx.Reader, i.Group, v.Digest); proof != autoscaling.Never && proof <= tx.Now() {
 		return
 	}
-	left := memoryLeftFor(tx.Reader, h, i, tx.Now())
+	left := admission.MemoryLeftFor(tx.Reader, h, i, tx.Now())
 	mib := int32(min(left+max(left/4, leastRaiseMiB), h.UsableMemoryMiB()))
 	tx.ChangeGroup(i.Group, func(g *autoscaling.Group) bool {
-		if mib <= starvedNeed(g, v) {
+		if mib <= versions.StarvedNeed(g, v) {
 			return false
 		}
 		g.StarvedStart = &autoscaling.StarvedStart{Digest: v.Digest, MiB: mib}
@@ -32,40 +34,10 @@ func RecordStarvedStart(tx *fsm.Tx, i *autoscaling.Instance) {
 	})
 }
 
-// proofTime returns when the oldest instance of the version in service has lasted; Never if it has none.
-func proofTime(r fsm.Reader, group autoscaling.UID, digest string) (proof autoscaling.Time) {
-	version := MatchVersion(r, digest)
-	for i := range r.Instances(group) {
-		if i.State == autoscaling.InService && !i.Stopped && version.Matches(i) {
-			proof = autoscaling.Earliest(proof, i.StateTime.Add(ShortService))
-		}
-	}
-	return proof
-}
-
-func starvedNeed(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) int32 {
-	if g.StarvedStart == nil || g.StarvedStart.Digest != v.Digest {
-		return 0
-	}
-	return g.StarvedStart.MiB
-}
-
-// StarvedStartIsOver reports whether EndStarvedStart has something to write, and when to check again; 0: when something changes.
-func StarvedStartIsOver(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (bool, autoscaling.Time) {
-	if g.StarvedStart == nil {
-		return false, 0
-	}
-	proof := proofTime(r, g.UID, g.StarvedStart.Digest)
-	if proof != autoscaling.Never && proof <= now || g.Desired == 0 {
-		return true, 0
-	}
-	return false, proof
-}
-
 // EndStarvedStart drops the guess of a version that has lasted.
 func EndStarvedStart(tx *fsm.Tx, group autoscaling.UID) {
 	tx.ChangeGroup(group, func(g *autoscaling.Group) bool {
-		isOver, _ := StarvedStartIsOver(tx.Reader, g, tx.Now())
+		isOver, _ := versions.StarvedStartIsOver(tx.Reader, g, tx.Now())
 		if isOver {
 			g.StarvedStart = nil
 		}

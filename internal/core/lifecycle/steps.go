@@ -5,15 +5,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
-)
-
-// How long a step of a removal may take before the instance goes on or is overdue.
-// The steps of a launch share launch_timeout.
-const (
-	DeregisterPatience = 30 * time.Second
-	StopPatience       = 60 * time.Second // beyond stop_timeout
-	RemovalPatience    = 120 * time.Second
 )
 
 // nextStep returns the first step of the instance's state after done that has something
@@ -52,14 +45,14 @@ func isNeeded(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, s autos
 	case autoscaling.StepCreate:
 		return !i.HasMachine()
 	case autoscaling.StepAllow:
-		return len(i.Addresses) > 0 && HasAccessListIn(i, autoscaling.AttachmentPending, autoscaling.AttachmentAdding)
+		return len(i.Addresses) > 0 && assess.HasAccessListIn(i, autoscaling.AttachmentPending, autoscaling.AttachmentAdding)
 	case autoscaling.StepStart:
 		return !i.MachineRunning
 	case autoscaling.StepRegister:
-		return !Suspends(g, autoscaling.ProcessLoadBalancer) &&
-			HasBalancerIn(i, autoscaling.AttachmentPending, autoscaling.AttachmentAdding, autoscaling.AttachmentRemoved)
+		return !assess.Suspends(g, autoscaling.ProcessLoadBalancer) &&
+			assess.HasBalancerIn(i, autoscaling.AttachmentPending, autoscaling.AttachmentAdding, autoscaling.AttachmentRemoved)
 	case autoscaling.StepCheck:
-		isUnchecked := !i.ID.IsJob() && !PassedHealthChecks(g, i)
+		isUnchecked := !i.ID.IsJob() && !assess.PassedHealthChecks(g, i)
 		return isUnchecked || joinsNames(g, i)
 	case autoscaling.StepHooks:
 		if i.State == autoscaling.Pending {
@@ -70,27 +63,21 @@ func isNeeded(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, s autos
 		if i.State == autoscaling.Pending && !i.Restarts() {
 			return false
 		}
-		return i.Joined || IsBehindBalancer(i) || drainsNames(i)
+		return i.Joined || assess.IsBehindBalancer(i) || drainsNames(i)
 	case autoscaling.StepStop:
-		return i.MachineID != "" && !i.Stopped && !i.HostLost && !leavesAlive(i)
+		return i.MachineID != "" && !i.Stopped && !i.HostLost && !assess.LeavesAlive(i)
 	case autoscaling.StepPark:
-		return i.State == autoscaling.Parking || IsStoppedByBackup(tx.Reader, i) || HasStopJobs(i)
+		return i.State == autoscaling.Parking || assess.IsStoppedByBackup(tx.Reader, i) || assess.HasStopJobs(i)
 	case autoscaling.StepBackup:
 		return i.Restarts() && !i.MachineRunning
 	case autoscaling.StepRevoke:
-		return IsAttached(i)
+		return assess.IsAttached(i)
 	case autoscaling.StepDelete:
-		return !leavesAlive(i) && !isFenced(tx.Reader, i)
+		return !assess.LeavesAlive(i) && !isFenced(tx.Reader, i)
 	case autoscaling.StepRelease:
-		return leavesAlive(i) && !i.Released
+		return assess.LeavesAlive(i) && !i.Released
 	}
 	return false
-}
-
-// leavesAlive reports whether the instance's machine runs on after the instance leaves:
-// it is detached, or it was attached and not entrusted.
-func leavesAlive(i *autoscaling.Instance) bool {
-	return i.State == autoscaling.Detaching || i.Origin == autoscaling.OriginAttached && !i.Entrusted
 }
 
 // beginStep makes s the current step. It sets the step's deadline and the states of the
@@ -116,16 +103,16 @@ func beginStep(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, s auto
 	case autoscaling.StepStop:
 		beginStop(tx, g, i)
 	case autoscaling.StepPark:
-		i.Deadline = now.Add(StopTimeout(i) + StopPatience)
+		i.Deadline = now.Add(assess.StopTimeout(i) + assess.StopPatience)
 	case autoscaling.StepBackup:
-		i.Deadline = now.Add(MaxBackupStop)
+		i.Deadline = now.Add(assess.MaxBackupStop)
 	case autoscaling.StepRevoke:
 		setLists(i, autoscaling.AttachmentRemoving, autoscaling.AttachmentAdding, autoscaling.AttachmentActive)
 		setBalancers(i, autoscaling.AttachmentRemoving, autoscaling.AttachmentAdding, autoscaling.AttachmentActive,
 			autoscaling.AttachmentDraining)
-		i.Deadline = now.Add(RemovalPatience)
+		i.Deadline = now.Add(assess.RemovalPatience)
 	case autoscaling.StepDelete, autoscaling.StepRelease:
-		i.Deadline = now.Add(RemovalPatience)
+		i.Deadline = now.Add(assess.RemovalPatience)
 	case autoscaling.StepHooks:
 		openWaits(tx, g, i)
 	default:
@@ -147,82 +134,11 @@ func beginDrain(i *autoscaling.Instance) time.Duration {
 	longest, draining := time.Duration(0), false
 	for _, b := range i.Balancers {
 		if b.State == autoscaling.AttachmentDraining {
-			longest, draining = max(longest, DrainTimeout(b)), true
+			longest, draining = max(longest, assess.DrainTimeout(b)), true
 		}
 	}
 	if !draining {
-		return DeregisterPatience
+		return assess.DeregisterPatience
 	}
 	return longest
-}
-
-// PassedHealthChecks reports whether the pools that the instance is registered with,
-// the platform, and the group's own probe, found it healthy.
-func PassedHealthChecks(g *autoscaling.Group, i *autoscaling.Instance) bool {
-	if lacksHost(g, i) || i.Unseen() {
-		return false
-	}
-	for _, b := range i.Balancers {
-		if b.State == autoscaling.AttachmentActive && !b.Healthy {
-			return false
-		}
-	}
-	return !i.AwaitsMachineCheck() && (ProbeOf(g, i) == nil || i.ProbeHealthy)
-}
-
-// Probes reports whether the service probes the group's instances by itself.
-func Probes(g *autoscaling.Group) bool {
-	return g != nil && g.HealthCheck.Probe != nil && ChecksBy(g, autoscaling.HealthProbe)
-}
-
-// ChecksBy reports whether checks of the type decide about the health of the group's
-// instances.
-func ChecksBy(g *autoscaling.Group, t autoscaling.HealthType) bool {
-	for _, h := range g.HealthCheck.Types {
-		if h == t {
-			return true
-		}
-	}
-	return false
-}
-
-// LaunchTimeout returns the group's launch_timeout or its default.
-func LaunchTimeout(g *autoscaling.Group) time.Duration {
-	if g == nil || g.LaunchTimeout <= 0 {
-		return autoscaling.DefaultGroupSpec().LaunchTimeout
-	}
-	return g.LaunchTimeout
-}
-
-// MinUptime returns how long a new machine of the group has to run before its instance
-// may enter service. A provider's default leaves at least half of launch_timeout.
-func MinUptime(g *autoscaling.Group, providers time.Duration) time.Duration {
-	if g != nil && g.MinUptime != nil {
-		return *g.MinUptime
-	}
-	return min(providers, LaunchTimeout(g)/2)
-}
-
-// Warmup returns how long a new instance of the group warms up.
-func Warmup(g *autoscaling.Group) time.Duration {
-	if g.DefaultWarmup > 0 {
-		return g.DefaultWarmup
-	}
-	return g.DefaultCooldown
-}
-
-// StopTimeout returns the instance's stop_timeout or its default.
-func StopTimeout(i *autoscaling.Instance) time.Duration {
-	if i.StopTimeout > 0 {
-		return i.StopTimeout
-	}
-	return autoscaling.DefaultStopTimeout
-}
-
-// DrainTimeout returns the balancer's drain_timeout or its default.
-func DrainTimeout(b autoscaling.BalancerAttachment) time.Duration {
-	if b.DrainTimeout > 0 {
-		return b.DrainTimeout
-	}
-	return autoscaling.DefaultDrainTimeout
 }

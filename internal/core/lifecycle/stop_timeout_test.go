@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest/story"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -36,7 +36,7 @@ func TestStopTimeoutIsThatOfTheLaunch(t *testing.T) {
 	now := s.Now
 	for id, want := range map[string]time.Duration{"i1": 5 * time.Minute, "i2": time.Second} {
 		i := s.View().FindInstance(autoscaling.InstanceID(story.Long(id)))
-		if i.Step != autoscaling.StepStop || i.StopTimeout != want || i.Deadline != now.Add(want+lifecycle.StopPatience) {
+		if i.Step != autoscaling.StepStop || i.StopTimeout != want || i.Deadline != now.Add(want+assess.StopPatience) {
 			t.Errorf("%s is at %s with %s until %s", id, i.Step, i.StopTimeout, i.Deadline)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -57,7 +58,7 @@ func passTo(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, s autosca
 		}
 		AddTimelineEntry(tx, i, autoscaling.StepNone, message)
 		if s == autoscaling.Pending || (s == autoscaling.PendingProceed && (i.Served || waited)) {
-			i.LaunchDeadline = tx.Now().Add(LaunchTimeout(g.For(i)))
+			i.LaunchDeadline = tx.Now().Add(assess.LaunchTimeout(g.For(i)))
 		}
 		if s == autoscaling.PendingProceed && i.Served {
 			// The group and the program on the machine may have changed while the
@@ -68,7 +69,7 @@ func passTo(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, s autosca
 		reserveFinish(tx, g, i)
 		beginStep(tx, g, i, nextStep(tx, g, i, autoscaling.StepNone))
 		if s == autoscaling.Initial {
-			i.Deadline = tx.Now().Add(LaunchTimeout(g.For(i))) // INITIAL has no step that sets one
+			i.Deadline = tx.Now().Add(assess.LaunchTimeout(g.For(i))) // INITIAL has no step that sets one
 		}
 		applyState(tx, g, i)
 		EmitInstanceEvent(tx, g, i, autoscaling.EventInstanceState, autoscaling.StepNone, message)
@@ -143,7 +144,7 @@ func nextState(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) (autos
 	case autoscaling.TerminatingWait:
 		return autoscaling.TerminatingProceed, true
 	case autoscaling.TerminatingProceed:
-		if leavesAlive(i) {
+		if assess.LeavesAlive(i) {
 			return autoscaling.Detached, true
 		}
 		return autoscaling.Terminated, true
@@ -165,8 +166,8 @@ func applyState(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 		i.ClearUnhealthy()
 		if g != nil {
 			i.GraceUntil = now.Add(g.For(i).HealthCheck.GracePeriod)
-			i.WarmUntil = now.Add(instanceWarmup(tx.Reader, g.For(i), i))
-			i.LifetimeUntil = LifetimeEnd(g, i)
+			i.WarmUntil = now.Add(assess.InstanceWarmup(tx.Reader, g.For(i), i))
+			i.LifetimeUntil = assess.LifetimeEnd(g, i)
 			FitInstance(tx.Reader, now, g, i)
 			i.Deadline = drainUntil(now, i)
 		}
@@ -176,7 +177,7 @@ func applyState(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
 		i.EndTime = now
 		i.MachineRunning = i.MachineRunning && i.State == autoscaling.Detached
 	}
-	if g != nil && FollowsAccessLists(i.State) {
+	if g != nil && assess.FollowsAccessLists(i.State) {
 		FitAccessLists(g, i) // the group may have changed since the state before
 	}
 }

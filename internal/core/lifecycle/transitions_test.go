@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/core/control/controltest"
 	"github.com/asctl/as/internal/core/control/controltest/story"
 	"github.com/asctl/as/internal/core/lifecycle"
@@ -189,12 +191,12 @@ func TestEveryTransitionOfTheTableCanBeProvoked(t *testing.T) {
 func backUp(t *testing.T, s *story.Story) {
 	g := *s.Group("web")
 	g.Exclusive = true
-	i := lifecycle.LastServed(s.View().Reader, &g)
+	i := storage.LastServed(s.View().Reader, &g)
 	s.Write(func(tx *fsm.Tx) {
 		lifecycle.PutGroup(tx, &g)
 		j := lifecycle.StartBackup(tx, &g, autoscaling.Job{
-			Spec:   autoscaling.JobSpec{Command: []string{"backup"}, Timeout: 2 * lifecycle.MaxBackupStop, InInstance: true},
-			Backup: &autoscaling.BackupRun{StopDeadline: tx.Now().Add(lifecycle.MaxBackupStop)},
+			Spec:   autoscaling.JobSpec{Command: []string{"backup"}, Timeout: 2 * assess.MaxBackupStop, InInstance: true},
+			Backup: &autoscaling.BackupRun{StopDeadline: tx.Now().Add(assess.MaxBackupStop)},
 		})
 		flush := autoscaling.DefaultLifecycleHook()
 		flush.Meta = autoscaling.Meta{Namespace: g.Namespace, ID: "flush", UID: tx.NewUID()}
@@ -207,7 +209,7 @@ func backUp(t *testing.T, s *story.Story) {
 	s.Drive()
 	s.Exec("complete web CONTINUE instance=i1 hook=flush")
 	s.Drive()
-	s.Advance(lifecycle.MaxBackupStop)
+	s.Advance(assess.MaxBackupStop)
 	s.Drive()
 	if state := s.View().Instance(g.UID, i.ID).State; state != autoscaling.InService {
 		t.Errorf("after the stop, the instance is %s", state)

@@ -5,6 +5,9 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -16,11 +19,11 @@ func LeaveOldCopies(tx *fsm.Tx, g *autoscaling.Group) {
 	}
 	for _, i := range slices.Collect(tx.Instances(g.UID)) {
 		v := tx.ConfigurationVersion(i.Configuration, i.Version)
-		for _, home := range NamedHomes(tx.Reader, g, v) {
+		for _, home := range storage.NamedHomes(tx.Reader, g, v) {
 			mounts, _ := v.Mounts(home.Name)
-			isOwn := wasFollowedBy(home, g) && !IsVolumeTaken(tx.Reader, g, home)
-			hasLeft := VolumeState(tx.Reader, home).HasData() && home.Host != i.Host
-			if mounts && isOwn && hasLeft && !IsFirstLaunch(i) {
+			isOwn := storage.WasFollowedBy(home, g) && !storage.IsVolumeTaken(tx.Reader, g, home)
+			hasLeft := admission.VolumeState(tx.Reader, home).HasData() && home.Host != i.Host
+			if mounts && isOwn && hasLeft && !assess.IsFirstLaunch(i) {
 				removeRestored(tx, g.UID, []autoscaling.InstanceID{i.ID}, note.VolumeStays(home.Name, home.Host))
 				break
 			}
@@ -31,24 +34,24 @@ func LeaveOldCopies(tx *fsm.Tx, g *autoscaling.Group) {
 // RecordListedVolumes is RecordVolumes for a machine that is newer than the restored state. Records that are current
 // know better than it. Others are as old as the state: if the machine mounts a shared volume on another host, the
 // group's shared volumes have moved there since.
-func RecordListedVolumes(tx *fsm.Tx, g *autoscaling.Group, m ListedMachine, areCurrent bool) {
-	v := ConfigurationOf(tx.Reader, g)
+func RecordListedVolumes(tx *fsm.Tx, g *autoscaling.Group, m assess.ListedMachine, areCurrent bool) {
+	v := assess.ConfigurationOf(tx.Reader, g)
 	if v == nil || v.Template.Provider != m.Provider {
 		return
 	}
 	hasDataElsewhere := func(home *autoscaling.VolumeHome) bool {
-		return VolumeState(tx.Reader, home).HasData() && home.Host != m.Host
+		return admission.VolumeState(tx.Reader, home).HasData() && home.Host != m.Host
 	}
-	if areCurrent && slices.ContainsFunc(NamedHomes(tx.Reader, g, v), hasDataElsewhere) {
+	if areCurrent && slices.ContainsFunc(storage.NamedHomes(tx.Reader, g, v), hasDataElsewhere) {
 		return
 	}
 	mountsShared := slices.ContainsFunc(g.SharedVolumes, func(name string) bool {
 		mounts, _ := v.Mounts(name)
 		return mounts
 	})
-	for _, home := range NamedHomes(tx.Reader, g, v) {
+	for _, home := range storage.NamedHomes(tx.Reader, g, v) {
 		hasMoved := mountsShared && g.Shares(home.Name) && home.Host != m.Host && home.Move == nil
-		if h := tx.Host(m.Provider, m.Host); h != nil && hasMoved && !IsVolumeTaken(tx.Reader, g, home) {
+		if h := tx.Host(m.Provider, m.Host); h != nil && hasMoved && !storage.IsVolumeTaken(tx.Reader, g, home) {
 			moved := *home
 			moved.Host = h.ID
 			moved.Store = h.Store
@@ -64,8 +67,8 @@ func FailLaunchWithoutVolume(tx *fsm.Tx, g *autoscaling.Group) {
 		return
 	}
 	for _, i := range slices.Collect(tx.Instances(g.UID)) {
-		for _, home := range NamedHomes(tx.Reader, g, tx.ConfigurationVersion(i.Configuration, i.Version)) {
-			if IsFirstLaunch(i) && home.Host != i.Host {
+		for _, home := range storage.NamedHomes(tx.Reader, g, tx.ConfigurationVersion(i.Configuration, i.Version)) {
+			if assess.IsFirstLaunch(i) && home.Host != i.Host {
 				FailBlockedLaunch(tx, i, note.VolumeStays(home.Name, home.Host))
 				break
 			}

@@ -1,83 +1,32 @@
 package lifecycle
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/autoscaling/volumes"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/fsm"
 )
-
-// VolumeHomes returns the records of the volumes that the group follows with the version, which may be nil.
-func VolumeHomes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) []*autoscaling.VolumeHome {
-	return append(NamedHomes(r, g, v), inheritedHomes(r, g, v)...)
-}
-
-// NamedHomes is VolumeHomes without the volumes that the version inherits.
-func NamedHomes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) (homes []*autoscaling.VolumeHome) {
-	if !g.FollowsVolumes() {
-		return nil
-	}
-	for _, name := range g.FollowedVolumes(v) {
-		if home := r.VolumeHome(v.Template.Provider, name); home != nil {
-			homes = append(homes, home)
-		}
-	}
-	return homes
-}
 
 // RecordVolumes records the host of an instance or job under the names of the volumes that its group follows. A new
 // host is only reserved until a machine writes the volume there, or ConfirmVolumes is called.
 func RecordVolumes(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
-	putHomes(tx, changedHomes(tx.Reader, g, i, false))
-	putHomes(tx, renamedHomes(tx.Reader, g, i))
+	putHomes(tx, storage.ChangedHomes(tx.Reader, g, i, false))
+	putHomes(tx, storage.RenamedHomes(tx.Reader, g, i))
 }
 
 // ConfirmVolumes ties the group to the host of its launch, because the engines know of no data elsewhere.
 func ConfirmVolumes(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance) {
-	putHomes(tx, changedHomes(tx.Reader, g, i, true))
-	putHomes(tx, renamedHomes(tx.Reader, g, i))
+	putHomes(tx, storage.ChangedHomes(tx.Reader, g, i, true))
+	putHomes(tx, storage.RenamedHomes(tx.Reader, g, i))
 }
 
 func putHomes(tx *fsm.Tx, homes []*autoscaling.VolumeHome) {
 	for _, home := range homes {
 		tx.PutVolumeHome(home)
 	}
-}
-
-// AreVolumesConfirmed reports whether ConfirmVolumes has nothing to write.
-func AreVolumesConfirmed(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bool {
-	return len(changedHomes(r, g, i, true))+len(renamedHomes(r, g, i)) == 0
-}
-
-func changedHomes(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance,
-	checked bool) (changed []*autoscaling.VolumeHome) {
-	if g == nil || !g.FollowsVolumes() {
-		return nil
-	}
-	h := r.Host(i.Provider, i.Host)
-	v := r.ConfigurationVersion(i.Configuration, i.Version)
-	followed := FollowedVolumes(r, g, v, i.ID)
-	if h == nil || slices.ContainsFunc(followed, func(volume volumes.Volume) bool { return volume.LeadsAway(h) }) {
-		return nil
-	}
-	use := volumes.Use{Host: h, Checked: checked, HasMachine: i.MachineID != "", Serves: i.State == autoscaling.InService}
-	for _, volume := range followed {
-		if !volume.Follows(h) {
-			continue
-		}
-		_, use.Writes = v.Mounts(volume.Name)
-		was := cmp.Or(volume.Home, &autoscaling.VolumeHome{})
-		home := volume.After(use)
-		if !volume.Inherited {
-			nameUser(r, g, &home, was)
-		}
-		if home != *was {
-			changed = append(changed, &home)
-		}
-	}
-	return changed
 }
 
 // RecordRunningVolumes is RecordVolumes for the machines that a group has when it becomes exclusive or lists other
@@ -87,15 +36,15 @@ func RecordRunningVolumes(tx *fsm.Tx, was, g *autoscaling.Group) {
 	if isUnchanged || !g.FollowsVolumes() {
 		return
 	}
-	for _, home := range NamedHomes(tx.Reader, g, ConfigurationOf(tx.Reader, g)) {
-		if IsVolumeTaken(tx.Reader, g, home) || home.Move != nil {
+	for _, home := range storage.NamedHomes(tx.Reader, g, assess.ConfigurationOf(tx.Reader, g)) {
+		if storage.IsVolumeTaken(tx.Reader, g, home) || home.Move != nil {
 			continue
 		}
 		next := *home
-		mounts, _ := ConfigurationOf(tx.Reader, g).Mounts(home.Name)
-		mounts = mounts || len(hostsMounting(tx.Reader, g, home.Provider, home.Name)) > 0
+		mounts, _ := assess.ConfigurationOf(tx.Reader, g).Mounts(home.Name)
+		mounts = mounts || len(storage.HostsMounting(tx.Reader, g, home.Provider, home.Name)) > 0
 		awaitsHeir := home.Mount.Group != "" && !home.Left && !mounts // merely listing it changes nothing about its data
-		if !IsVolumeNamed(tx.Reader, home) && !awaitsHeir {
+		if !storage.IsVolumeNamed(tx.Reader, home) && !awaitsHeir {
 			next.Store = ""
 		}
 		if g.Shares(home.Name) {
@@ -105,30 +54,38 @@ func RecordRunningVolumes(tx *fsm.Tx, was, g *autoscaling.Group) {
 	}
 	for i := range tx.InstancesAndJobs(g.UID) {
 		// A machine that leaves may have one of several copies of a shared volume.
-		if len(g.SharedVolumes) == 0 || IsStaying(i) {
+		if len(g.SharedVolumes) == 0 || assess.IsStaying(i) {
 			RecordVolumes(tx, g, i)
 		}
 	}
 }
 
-// wasFollowedBy reports whether the record names the group, or its namespace as that of the sharers.
-func wasFollowedBy(home *autoscaling.VolumeHome, g *autoscaling.Group) bool {
-	return home.Group == g.UID || home.Namespace == g.Namespace
-}
-
-// VersionsInUse returns the versions that the group launches, is about to, or has machines of. Some may be nil.
-func VersionsInUse(r fsm.Reader, g *autoscaling.Group) []*autoscaling.ConfigurationVersion {
-	versions := []*autoscaling.ConfigurationVersion{ConfigurationOf(r, g), ConfigurationOf(r, AtRefreshGoal(g))}
-	for i := range r.InstancesAndJobs(g.UID) {
-		versions = append(versions, r.ConfigurationVersion(i.Configuration, i.Version))
+// releaseForcedOut makes the release by a forced drain last, before the host and its drain are deleted.
+func releaseForcedOut(tx *fsm.Tx, h *autoscaling.Host) {
+	for home := range tx.VolumeHomes() {
+		if home.Provider == h.Provider && home.IsOn(h) && admission.IsForcedOut(tx.Reader, home) {
+			released := *home
+			released.Released = true
+			tx.PutVolumeHome(&released)
+		}
 	}
-	return versions
 }
 
-// IsVolumeTaken reports whether another group keeps g from the volume; see RivalOf.
-func IsVolumeTaken(r fsm.Reader, g *autoscaling.Group, home *autoscaling.VolumeHome) bool {
-	return RivalOf(r, g, home) != nil
+// LeaveRentedHost records what the image of a launch without a machine declares, so that no host is rented for it again.
+// The launch goes to a fixed host, or is cancelled.
+func LeaveRentedHost(tx *fsm.Tx, i *autoscaling.Instance, paths []string) {
+	image := tx.ConfigurationVersion(i.Configuration, i.Version).Template.Image
+	tx.ChangeGroup(i.Group, func(g *autoscaling.Group) bool {
+		g.DeclaredPaths = &autoscaling.DeclaredPaths{Image: image, Paths: paths}
+		return true
+	})
+	unplaced := *i
+	unplaced.Host = ""
+	PutInstance(tx, &unplaced)
+	AssignHost(tx, i.Group, i.ID)
+	if left := LiveInstance(tx, i.Group, i.ID); left != nil && left.Host == "" {
+		cancelled := *left
+		cancelled.Host = i.Host // which has to confirm that it has no machine
+		PutInstance(tx, &cancelled)
+	}
 }
-
-// IsVolumeNamed reports whether a group follows the record by the volume's name.
-func IsVolumeNamed(r fsm.Reader, home *autoscaling.VolumeHome) bool { return len(usersOf(r, home)) > 0 }

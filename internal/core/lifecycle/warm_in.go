@@ -3,11 +3,12 @@ package lifecycle
 import (
 	"math"
 	"slices"
-	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/placement"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -15,17 +16,17 @@ import (
 // They begin immediately: the caller has checked that launches are not held.
 func FillWarmPool(tx *fsm.Tx, g autoscaling.Group, n int32) int32 {
 	c := tx.Counts(g.UID)
-	a := OpenWarmActivity(tx, &g, note.WarmFills(c.Warm, WarmTarget(tx.Reader, &g, g.Desired)))
+	a := OpenWarmActivity(tx, &g, note.WarmFills(c.Warm, admission.WarmTarget(tx.Reader, &g, g.Desired)))
 	if l := prepareLaunch(tx, &g, a); l != nil {
 		l.admit = func(*autoscaling.Instance) bool { return true }
-		l.use(WarmStart(tx.Reader, &g, tx.Now()))
+		l.use(admission.WarmStart(tx.Reader, &g, tx.Now()))
 		for i := range tx.WarmInstances(g.UID) {
-			if IsStaying(i) {
-				l.placements.crowd[i.Zone] += i.Capacity()
+			if assess.IsStaying(i) {
+				l.placements.Crowd[i.Zone] += i.Capacity()
 			}
 		}
 		for a.Launches < n {
-			zone, t, ok := l.placements.find(l.placements.zones, math.MaxInt32)
+			zone, t, ok := l.placements.Find(l.placements.Zones, math.MaxInt32)
 			if !ok || l.launch(zone, t, "") == 0 {
 				break
 			}
@@ -46,31 +47,16 @@ func OpenWarmActivity(tx *fsm.Tx, g *autoscaling.Group, cause note.Note) *autosc
 	})
 }
 
-// readinessProbe checks the port of the first balancer of a group without a probe, since the balancers do not see an
-// instance that is launched for the warm pool.
-var readinessProbe = autoscaling.Probe{Interval: 100 * time.Millisecond, Timeout: time.Second}
-
-// ProbeOf returns the probe that checks the instance, or nil. The result must not be changed.
-func ProbeOf(g *autoscaling.Group, i *autoscaling.Instance) *autoscaling.Probe {
-	switch g = g.For(i); {
-	case Probes(g):
-		return g.HealthCheck.Probe
-	case g != nil && i.Warm && len(g.Balancers) > 0:
-		return &readinessProbe
-	}
-	return nil
-}
-
 // reuse parks the victim of a scale-in if the pool keeps it, and reports whether it does. It counts the instance in
 // a.Removals; the removal is done when it is WARMED. c and a are the caller's own copies.
 func reuse(tx *fsm.Tx, g *autoscaling.Group, c *autoscaling.Instance, a *autoscaling.Activity, why note.Note) bool {
 	if !g.HasWarmPool() || !g.WarmPool.Reuse || a.Kind != autoscaling.ScaleIn || c.State != autoscaling.InService ||
 		c.Origin == autoscaling.OriginAttached || c.Canary || !c.MachineRunning || c.Health == autoscaling.HealthUnhealthy ||
-		c.FailsCheck() || RoomInWarmPool(tx.Reader, g) == 0 || WarmFitnessOf(tx.Reader, g, tx.Now()).Objection(c) != "" ||
+		c.FailsCheck() || admission.RoomInWarmPool(tx.Reader, g) == 0 || admission.WarmFitnessOf(tx.Reader, g, tx.Now()).Objection(c) != "" ||
 		slices.ContainsFunc(g.Conditions, forbidsParking) {
 		return false
 	}
-	if RunsJobInVictims(tx.Reader, g, autoscaling.CauseScaleIn) {
+	if assess.RunsJobInVictims(tx.Reader, g, autoscaling.CauseScaleIn) {
 		return false
 	}
 	c.Warm, c.Leaving, c.Replaces = true, a.ID, ""
@@ -86,14 +72,11 @@ func reuse(tx *fsm.Tx, g *autoscaling.Group, c *autoscaling.Instance, a *autosca
 // Only the end of its program closes them with every type of balancer.
 func wouldFreezeClients(i *autoscaling.Instance) bool {
 	freezes := i.State == autoscaling.Parking && i.ParkMode != autoscaling.ParkStopped
-	return freezes && HasBalancerIn(i, autoscaling.AttachmentDraining)
+	return freezes && assess.HasBalancerIn(i, autoscaling.AttachmentDraining)
 }
 
-// ReasonModeLacking is the reason of the condition WARM_POOL_SHORT while the provider lacks the pool's mode.
-const ReasonModeLacking = "MODE_UNSUPPORTED"
-
 func forbidsParking(is autoscaling.Condition) bool {
-	return is.Reason == ReasonModeLacking || is.Reason == ReasonReadinessUnknown
+	return is.Reason == assess.ReasonModeLacking || is.Reason == assess.ReasonReadinessUnknown
 }
 
 // arriveInPool puts an instance that has become WARMED, and counts it in the activity that waits for that.
@@ -112,7 +95,7 @@ func arriveInPool(tx *fsm.Tx, c *autoscaling.Instance) {
 // countParked ends the part that an instance has in the activity that launched it for the pool, or scaled it in. The
 // outcome is recorded now, because the instance goes on to other activities.
 func countParked(tx *fsm.Tx, was *autoscaling.Instance, state autoscaling.InstanceState) {
-	id := ActivityOf(was)
+	id := assess.ActivityOf(was)
 	changeRunningActivity(tx, id, func(a *autoscaling.Activity) {
 		o := autoscaling.Outcome{
 			Instance: was.ID, Direction: autoscaling.DirectionLaunch, Status: autoscaling.OutcomeSuccessful,
@@ -124,7 +107,7 @@ func countParked(tx *fsm.Tx, was *autoscaling.Instance, state autoscaling.Instan
 		} else {
 			a.LaunchesDone++
 		}
-		if len(a.Outcomes) < Portion {
+		if len(a.Outcomes) < assess.Portion {
 			a.Outcomes = append(slices.Clip(a.Outcomes), o)
 		}
 	})
@@ -160,14 +143,4 @@ func describeParkingTimeout(i *autoscaling.Instance) note.Note {
 		return note.ParkingTimedOut(i.Step, i.StatusReason)
 	}
 	return note.ParkingTimedOut(i.Step, "")
-}
-
-// firstReady returns when the launch of an instance ended, in service or before it was parked.
-func firstReady(line autoscaling.Timeline) (at autoscaling.Time, ok bool) {
-	for e := range line.All() {
-		if entersService(e) || e.State == autoscaling.Parking {
-			return e.Time, true
-		}
-	}
-	return 0, false
 }

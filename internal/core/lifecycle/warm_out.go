@@ -1,13 +1,13 @@
 package lifecycle
 
 import (
-	"iter"
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/placement"
-	"github.com/asctl/as/internal/fsm"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 )
 
 // resumeWarmed takes instances out of the warm pool until they add up to n of capacity, and returns how much they do.
@@ -16,7 +16,7 @@ func (l *launcher) resumeWarmed(n int32) (resumed int32) {
 	if l.activity.Kind == autoscaling.Refresh {
 		return 0
 	}
-	parked := Resumable(l.tx.Reader, l.group, l.tx.Now())
+	parked := admission.Resumable(l.tx.Reader, l.group, l.tx.Now())
 	for resumed < n && len(parked) > 0 { // each round takes one of parked
 		at := l.pickParked(parked)
 		if i := parked[at]; i.Capacity() <= l.room {
@@ -34,12 +34,12 @@ func (l *launcher) pickParked(parked []*autoscaling.Instance) int {
 		return slices.IndexFunc(parked, func(i *autoscaling.Instance) bool { return i.Zone == zone })
 	}
 	var zones []string
-	for _, z := range WithZones(l.tx.Reader, l.group).Zones {
+	for _, z := range assess.WithZones(l.tx.Reader, l.group).Zones {
 		if firstIn(z.Name) >= 0 {
 			zones = append(zones, z.Name)
 		}
 	}
-	return firstIn(placement.PickZone(l.group.ZonePolicy, zones, l.placements.crowd))
+	return firstIn(placement.PickZone(l.group.ZonePolicy, zones, l.placements.Crowd))
 }
 
 // resume makes a WARMED instance a launch of the activity, which has not served and has the attachments of a new one.
@@ -48,28 +48,16 @@ func (l *launcher) resume(c autoscaling.Instance) {
 	c.Balancers, c.AccessLists = l.balancers, l.accessLists
 	c.Health, c.Trouble = autoscaling.HealthInitializing, nil
 	// A frozen program goes on where it passed the group's probe, and need not wait for the next one.
-	if c.ParkMode == autoscaling.ParkStopped || !Probes(l.group.For(&c)) {
+	if c.ParkMode == autoscaling.ParkStopped || !assess.Probes(l.group.For(&c)) {
 		c.ProbeChecked, c.ProbeHealthy = false, false
 	}
 	l.room -= c.Capacity()
-	l.placements.crowd[c.Zone] += c.Capacity()
+	l.placements.Crowd[c.Zone] += c.Capacity()
 	l.activity.Launches++
 	if len(l.activity.Resumed) < autoscaling.MaxVictims {
 		l.activity.Resumed = append(slices.Clip(l.activity.Resumed), c.ID)
 	}
 	EnterStateUncounted(l.tx, l.group, &c, autoscaling.Pending, note.WarmTaken())
-}
-
-// LaunchCandidates returns live instances, among them those that the activity has launched or lists as resumed.
-func LaunchCandidates(r fsm.Reader, a *autoscaling.Activity) iter.Seq[*autoscaling.Instance] {
-	return func(yield func(*autoscaling.Instance) bool) {
-		for _, id := range a.Resumed {
-			if i := r.Instance(a.Group, id); i != nil && !i.State.Final() && i.CreateTime < a.StartTime && !yield(i) {
-				return
-			}
-		}
-		r.InstancesSince(a.Group, a.StartTime)(yield)
-	}
 }
 
 // ReaddressResumed records the addresses of a resumed machine. If they have changed, the access lists are written again

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/backups"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -90,7 +90,7 @@ func TestTheSuccessorOfAVolumeThatIsReleasedWithoutAListingGetsANewID(t *testing
 			backups.ReleaseGroup(tx, "default", "db")
 		})
 		r := w.View().Reader
-		need := backups.Needs(r, w.Group("db"), lifecycle.ConfigurationOf(r, w.Group("db")))[0]
+		need := backups.Needs(r, w.Group("db"), assess.ConfigurationOf(r, w.Group("db")))[0]
 		w.expect(need.ObstacleToCreate(r, repository) == "", "true")
 		startAnew := need.StartAnew()
 		w.expect(startAnew != nil, "true")

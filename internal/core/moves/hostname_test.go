@@ -4,8 +4,9 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/core/inspect"
-	"github.com/asctl/as/internal/core/lifecycle"
 )
 
 func TestASharedVolumeBringsNoHostnameOfAnotherWriter(t *testing.T) {
@@ -36,7 +37,7 @@ func TestEachWriterOfASharedVolumeKeepsItsHostname(t *testing.T) {
 		r := w.View().Reader
 		names := map[string]string{}
 		for g := range r.Groups(w.volume("logs").Home.Namespace) {
-			names[g.ID] = lifecycle.Hostname(r, g, lifecycle.ConfigurationOf(r, g))
+			names[g.ID] = storage.Hostname(r, g, assess.ConfigurationOf(r, g))
 		}
 		return names["broker"], names["worker"]
 	}

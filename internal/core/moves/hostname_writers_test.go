@@ -7,21 +7,22 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
 
 func (w *saving) hostname(group string) string {
 	r := w.View().Reader
-	return lifecycle.Hostname(r, w.Group(group), lifecycle.ConfigurationOf(r, w.Group(group)))
+	return storage.Hostname(r, w.Group(group), assess.ConfigurationOf(r, w.Group(group)))
 }
 
 const asksForHostname = "set its `hostname`"
 
 func (w *saving) hostnameDoubt(group string) string {
 	r := w.View().Reader
-	return lifecycle.HostnameDoubt(r, w.Group(group), lifecycle.ConfigurationOf(r, w.Group(group))).String()
+	return storage.HostnameDoubt(r, w.Group(group), assess.ConfigurationOf(r, w.Group(group))).String()
 }
 
 func (w *saving) configureHostname(group, name string, volumes ...string) {

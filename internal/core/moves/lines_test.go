@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/backups"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -106,7 +106,7 @@ func TestAnUnsavedVolumeThatStartsEmptyGetsANewID(t *testing.T) {
 	w.setPolicy(&autoscaling.BackupPolicy{Method: autoscaling.BackupNone})
 	startAnew := func() func(*fsm.Tx) {
 		r := w.View().Reader
-		return backups.Needs(r, w.Group("db"), lifecycle.ConfigurationOf(r, w.Group("db")))[0].StartAnew()
+		return backups.Needs(r, w.Group("db"), assess.ConfigurationOf(r, w.Group("db")))[0].StartAnew()
 	}
 	w.Write(startAnew())
 	w.expect(startAnew() == nil, "true")

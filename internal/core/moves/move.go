@@ -14,7 +14,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -137,10 +137,10 @@ func followedBy(r fsm.Reader, g *autoscaling.Group) (homes []*autoscaling.Volume
 	if !g.FollowsVolumes() || g.State == autoscaling.GroupDeleted {
 		return nil
 	}
-	for _, v := range slices.Compact(lifecycle.VersionsInUse(r, g)) {
-		homes = append(homes, lifecycle.VolumeHomes(r, g, v)...)
+	for _, v := range slices.Compact(storage.VersionsInUse(r, g)) {
+		homes = append(homes, storage.VolumeHomes(r, g, v)...)
 	}
-	return slices.DeleteFunc(homes, func(home *autoscaling.VolumeHome) bool { return lifecycle.IsVolumeTaken(r, g, home) })
+	return slices.DeleteFunc(homes, func(home *autoscaling.VolumeHome) bool { return storage.IsVolumeTaken(r, g, home) })
 }
 
 // names lists the volumes for people.

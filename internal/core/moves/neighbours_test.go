@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/core/backups"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/reports"
@@ -49,9 +51,9 @@ func TestAStopMixesNoPortsOfNamespaces(t *testing.T) {
 			t.Errorf("at %s, the instance is %s", address, i.State)
 		}
 		launch := *ended
-		w.expect(lifecycle.TakenPorts(w.View().Reader, &launch), "[40000 40001")
+		w.expect(assess.TakenPorts(w.View().Reader, &launch), "[40000 40001")
 		launch.CreateTime = w.Now.Add(time.Hour)
-		w.expect(len(lifecycle.TakenPorts(w.View().Reader, &launch)), "1")
+		w.expect(len(assess.TakenPorts(w.View().Reader, &launch)), "1")
 	}
 }
 
@@ -65,10 +67,10 @@ func TestARivalIsToldOfAReservation(t *testing.T) {
 	})
 	for namespace, want := range map[string]string{"default": "group: db;", "other": "group;"} {
 		rival := *w.Group("rival")
-		version := *lifecycle.ConfigurationOf(w.View().Reader, &rival)
+		version := *assess.ConfigurationOf(w.View().Reader, &rival)
 		version.Template.MemoryMiB = 100
 		rival.Namespace = namespace
-		why := lifecycle.JobStart(w.View().Reader, rival, &version, nil, w.Now).LackOfRoom().Note()
+		why := admission.JobStart(w.View().Reader, rival, &version, nil, w.Now).LackOfRoom().Note()
 		w.expect(why, "host h2 keeps room for the next instance of an exclusive "+want)
 	}
 }

@@ -6,7 +6,8 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/placement"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -53,11 +54,11 @@ func (m *Move) Obstacle(r fsm.Reader) note.Note {
 	}
 	taken := m.takenOn(r, target)
 	for _, g := range m.Groups(r) {
-		v := lifecycle.ConfigurationOf(r, g)
+		v := assess.ConfigurationOf(r, g)
 		if v == nil {
 			continue
 		}
-		if !lifecycle.Reaches(r, g, v, target) {
+		if !admission.Reaches(r, g, v, target) {
 			return note.MoveExcluded(g.ID, target.ID)
 		}
 		taken = taken.Plus(stillNeeded(r, g, target), 1)
@@ -74,7 +75,7 @@ func (m *Move) takenOn(r fsm.Reader, h *autoscaling.Host) autoscaling.Resources 
 	own := m.Groups(r)
 	for g := range r.Groups("") {
 		if !slices.Contains(own, g) {
-			taken = taken.Plus(lifecycle.UnusedReservation(r, g, h), 1)
+			taken = taken.Plus(admission.UnusedReservation(r, g, h), 1)
 		}
 	}
 	for _, other := range All(r) {
@@ -83,7 +84,7 @@ func (m *Move) takenOn(r fsm.Reader, h *autoscaling.Host) autoscaling.Resources 
 			continue
 		}
 		for _, g := range other.Groups(r) {
-			taken = taken.Plus(stillNeeded(r, g, h), 1).Plus(lifecycle.UnusedReservation(r, g, h), -1)
+			taken = taken.Plus(stillNeeded(r, g, h), 1).Plus(admission.UnusedReservation(r, g, h), -1)
 		}
 	}
 	return taken
@@ -91,7 +92,7 @@ func (m *Move) takenOn(r fsm.Reader, h *autoscaling.Host) autoscaling.Resources 
 
 // stillNeeded returns what the group needs on the host besides what its launches have there.
 func stillNeeded(r fsm.Reader, g *autoscaling.Group, h *autoscaling.Host) (needed autoscaling.Resources) {
-	v := lifecycle.ConfigurationOf(r, g)
+	v := assess.ConfigurationOf(r, g)
 	if v == nil {
 		return needed
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/disruption"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
@@ -86,7 +87,7 @@ func (m *Move) failure(r fsm.Reader, now autoscaling.Time) note.Note {
 	if f := i.Finish(); f != nil && now.Sub(i.StateTime) < f.Limit+stopTimeout { // its task has a limit of its own
 		return ""
 	}
-	staysInService := !i.ID.IsJob() && lifecycle.IsStaying(i) // as after a hook's ROLLBACK
+	staysInService := !i.ID.IsJob() && assess.IsStaying(i) // as after a hook's ROLLBACK
 	if staysInService || m.isOverdue(i, now) {
 		return note.MoveNotStopped(i.ID, r.Group(i.Group).ID)
 	}
@@ -104,7 +105,7 @@ func (m *Move) isOverdue(i *autoscaling.Instance, now autoscaling.Time) bool {
 			since = max(since, w.EndTime)
 		}
 	}
-	return lifecycle.NextJobWait(i) < 0 && now.Sub(since) > stopTimeout
+	return assess.NextJobWait(i) < 0 && now.Sub(since) > stopTimeout
 }
 
 // unstopped returns an instance or a job of the groups that may have a machine with the old data, or nil.
@@ -131,7 +132,7 @@ func (m *Move) awaits(r fsm.Reader, i *autoscaling.Instance) bool {
 // have passed its check already.
 func (m *Move) spares(i *autoscaling.Instance) bool {
 	isHeld := i.ID.IsJob() || !m.isInPlace()
-	return m.IsRestore() && lifecycle.AwaitsMachine(i) && isHeld
+	return m.IsRestore() && assess.AwaitsMachine(i) && isHeld
 }
 
 // stop removes the groups' instances. The groups launch others by themselves once the move has ended.

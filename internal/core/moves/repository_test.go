@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/backups"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -114,7 +114,7 @@ func (w *saving) listings() backups.Listings {
 // awaited returns the volumes that the group does not create empty.
 func (w *saving) awaited(group string) (paths []string) {
 	r := w.View().Reader
-	for _, n := range backups.Needs(r, w.Group(group), lifecycle.ConfigurationOf(r, w.Group(group))) {
+	for _, n := range backups.Needs(r, w.Group(group), assess.ConfigurationOf(r, w.Group(group))) {
 		if n.IsAwaited() {
 			paths = append(paths, n.Path)
 		}

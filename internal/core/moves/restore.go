@@ -6,6 +6,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -40,7 +42,7 @@ func (m *Move) ChooseTarget(r fsm.Reader, hosts []*autoscaling.Host) error {
 // rank puts the host with the old data first, then that which the groups would choose, then the emptiest one.
 func (m *Move) rank(r fsm.Reader, h *autoscaling.Host) []int64 {
 	isChosen := slices.ContainsFunc(m.Groups(r), func(g *autoscaling.Group) bool {
-		return lifecycle.DecideVolumes(r, g, lifecycle.ConfigurationOf(r, g)).Host == h
+		return admission.DecideVolumes(r, g, assess.ConfigurationOf(r, g)).Host == h
 	})
 	switch {
 	case h.Fenced, h.Missing, h.IsSilent():
@@ -58,7 +60,7 @@ func (m *Move) separation(r fsm.Reader) note.Note {
 	for _, g := range m.Groups(r) {
 		for _, home := range followedBy(r, g) {
 			h := r.Host(home.Provider, home.Host)
-			exists := h != nil && !h.Fenced && home.IsOn(h) && lifecycle.VolumeState(r, home).HasData()
+			exists := h != nil && !h.Fenced && home.IsOn(h) && admission.VolumeState(r, home).HasData()
 			isNeeded := !home.Released || m.HasHome(home.Name)
 			if exists && isNeeded && h.ID != m.Target && !m.fills(home.Name) {
 				return note.RestoreSeparates(g.ID, home.Name, h.ID)

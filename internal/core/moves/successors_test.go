@@ -4,9 +4,9 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/backups"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -17,7 +17,7 @@ func (w *saving) setRepository(id string) {
 // startEmpty does what the check of a launch does before it creates the group's first volume.
 func (w *saving) startEmpty(group string) {
 	r := w.View().Reader
-	if change := backups.Needs(r, w.Group(group), lifecycle.ConfigurationOf(r, w.Group(group)))[0].StartAnew(); change != nil {
+	if change := backups.Needs(r, w.Group(group), assess.ConfigurationOf(r, w.Group(group)))[0].StartAnew(); change != nil {
 		w.Write(change)
 	}
 }

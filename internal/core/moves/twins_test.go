@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/backups"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -51,7 +51,7 @@ func (w *saving) waitsAmongTwins(group string) bool {
 	r := w.View().Reader
 	g := w.Group(group)
 	declares := func(string) bool { return true }
-	return backups.ObstacleAmongTwins(r, g, backups.Needs(r, g, lifecycle.ConfigurationOf(r, g)), false, declares) != ""
+	return backups.ObstacleAmongTwins(r, g, backups.Needs(r, g, assess.ConfigurationOf(r, g)), false, declares) != ""
 }
 
 func TestARenamedSharerGetsNoTwinOfAnEarlierRelease(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -37,10 +37,10 @@ func (p Policy) CheckSpending(tx *fsm.Tx, g *autoscaling.Group, action string) e
 	if f := g.Refresh; f.Governs() {
 		source = tx.ConfigurationVersion(f.Source.Configuration, f.Source.Version)
 	}
-	named, _ := lifecycle.NamedVersion(tx.Reader, g)
+	named, _ := assess.NamedVersion(tx.Reader, g)
 	return cmp.Or(
 		p.CheckCloud(tx, g.Namespace, named, action), p.CheckCloud(tx, g.Namespace, source, action),
-		p.CheckCloud(tx, g.Namespace, lifecycle.ConfigurationOf(tx.Reader, g), action),
+		p.CheckCloud(tx, g.Namespace, assess.ConfigurationOf(tx.Reader, g), action),
 	)
 }
 
@@ -48,7 +48,7 @@ func (p Policy) CheckSpending(tx *fsm.Tx, g *autoscaling.Group, action string) e
 // another version may still return to the present one.
 func (p Policy) checkClouds(tx *fsm.Tx, g, was *autoscaling.Group) error {
 	if g.Configuration != was.Configuration {
-		named, _ := lifecycle.NamedVersion(tx.Reader, g)
+		named, _ := assess.NamedVersion(tx.Reader, g)
 		if err := p.CheckCloud(tx, g.Namespace, named, "use configuration "+g.Configuration.ID); err != nil {
 			return err
 		}

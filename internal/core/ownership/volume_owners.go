@@ -5,7 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/volumes"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -17,7 +17,7 @@ func bindsToForeignData(tx *fsm.Tx, groups []*autoscaling.Group, m Mount) bool {
 	owner := tx.VolumeOwner(m.Provider, m.ID, m.Host)
 	home := tx.VolumeHome(m.Provider, m.ID)
 	host := tx.Host(m.Provider, m.Host)
-	if owner == nil || host == nil || lifecycle.VolumeState(tx.Reader, home) != volumes.Bound {
+	if owner == nil || host == nil || admission.VolumeState(tx.Reader, home) != volumes.Bound {
 		return false
 	}
 	follows := func(g *autoscaling.Group) bool {

@@ -7,7 +7,8 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -76,8 +77,8 @@ func (x uses) of(g *autoscaling.Group) *use {
 		return u // without reading its instances
 	}
 	x.policy.eachMount(x.r, []*autoscaling.Group{g}, u.add)
-	named, _ := lifecycle.NamedVersion(x.r, g)
-	for _, v := range []*autoscaling.ConfigurationVersion{named, lifecycle.ConfigurationOf(x.r, lifecycle.AtRefreshGoal(g))} {
+	named, _ := assess.NamedVersion(x.r, g)
+	for _, v := range []*autoscaling.ConfigurationVersion{named, assess.ConfigurationOf(x.r, versions.AtRefreshGoal(g))} {
 		if volumes := x.policy.VolumesOf(v); len(volumes) > 0 {
 			u.choices = append(u.choices, fmt.Sprint(v.Template.Provider, volumes, v.Template.HostSelector, g.Zones))
 		}

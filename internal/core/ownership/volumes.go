@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -77,7 +77,7 @@ func (p Policy) eachListed(r fsm.Reader, g *autoscaling.Group, visit func(Mount)
 	if len(g.SharedVolumes) == 0 {
 		return
 	}
-	v, _ := lifecycle.NamedVersion(r, g)
+	v, _ := assess.NamedVersion(r, g)
 	if v == nil || p.Volumes[v.Template.Provider] == nil {
 		return
 	}
@@ -90,7 +90,7 @@ func (p Policy) eachListed(r fsm.Reader, g *autoscaling.Group, visit func(Mount)
 
 // launchVersions returns the versions that the group may launch. Missing ones are nil.
 func launchVersions(r fsm.Reader, g *autoscaling.Group) []*autoscaling.ConfigurationVersion {
-	named, _ := lifecycle.NamedVersion(r, g)
+	named, _ := assess.NamedVersion(r, g)
 	versions := []*autoscaling.ConfigurationVersion{named}
 	if f := g.Refresh; f.Governs() {
 		for _, ref := range []autoscaling.VersionRef{f.Source, f.Goal()} {
@@ -114,7 +114,7 @@ func launchHosts(r fsm.Reader, g *autoscaling.Group, t *autoscaling.Template) (i
 	inZones := func(h *autoscaling.Host) bool { return h.Zone == "" || g.HasZone(h.Zone) }
 	onlyDefault := len(g.Zones) == 1 && g.HasZone(autoscaling.DefaultZone)
 	hasHome := slices.ContainsFunc(hosts, func(h *autoscaling.Host) bool { return !h.Missing && !h.IsAdded() && inZones(h) })
-	spreads := onlyDefault && !hasHome // see lifecycle.WithZones
+	spreads := onlyDefault && !hasHome // see assess.WithZones
 	for _, h := range hosts {
 		widens := onlyDefault && h.IsAdded()
 		reached := spreads || widens || inZones(h)

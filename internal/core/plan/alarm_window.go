@@ -5,8 +5,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/metrics"
 )
@@ -30,7 +30,7 @@ func readWindow(r fsm.Reader, g *autoscaling.Group, a *autoscaling.AlarmTask, no
 		return alarmWindow{points: read(g, a.Metric)}
 	}
 	for _, input := range a.Metric.Inputs {
-		w.inputs = append(w.inputs, read(lifecycle.InputGroup(r, g, input), input.Metric()))
+		w.inputs = append(w.inputs, read(assess.InputGroup(r, g, input), input.Metric()))
 	}
 	w.points = make([]autoscaling.Datapoint, periods)
 	f, err := a.Metric.Compile(in.Formulas)
@@ -82,7 +82,7 @@ func (w alarmWindow) whyBlind(
 		return control.WhyBlind(r, g, a, now)
 	}
 	for n, input := range a.Metric.Inputs {
-		owner := lifecycle.InputGroup(r, g, input)
+		owner := assess.InputGroup(r, g, input)
 		if owner == nil {
 			return input.Describe(note.InputGroupMissing(input.Group))
 		}

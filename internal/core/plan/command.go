@@ -3,6 +3,8 @@ package plan
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/replace"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
@@ -39,7 +41,7 @@ func CommandOf(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) Comm
 	switch {
 	case j.Step == autoscaling.StepCreate:
 		c.configuration = r.Configuration(j.Configuration).ID
-		c.Instance = lifecycle.InstanceForJob(r, j, now)
+		c.Instance = replace.InstanceForJob(r, j, now)
 		if c.Instance != nil {
 			c.Action = CreateCommand
 		}
@@ -47,7 +49,7 @@ func CommandOf(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) Comm
 		c.Action = StartCommand
 	case j.State == autoscaling.InService:
 		c.Action = InspectCommand
-	case j.Step == autoscaling.StepStop && now < j.StateTime.Add(lifecycle.StopTimeout(j)):
+	case j.Step == autoscaling.StepStop && now < j.StateTime.Add(assess.StopTimeout(j)):
 		c.Action = TerminateCommand
 	case j.Step == autoscaling.StepStop:
 		c.Action = KillCommand
@@ -110,7 +112,7 @@ func (c Command) Outcome(id string, status providers.CommandStatus, err error) F
 func (c Command) comesTooLate(err error) bool {
 	begins := c.Action == CreateCommand || c.Action == StartCommand
 	isRefused := err != nil && providers.ClassOf(err) == providers.Conflict
-	return begins && isRefused && c.Instance != nil && lifecycle.HasStopJobs(c.Instance)
+	return begins && isRefused && c.Instance != nil && assess.HasStopJobs(c.Instance)
 }
 
 func (c Command) created(id string, err error) Fact {

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
@@ -95,7 +95,7 @@ func TestAConflictNamesNothingOfAnotherNamespace(t *testing.T) {
 	twin := *s.InstanceNamed("i1")
 	twin.ID = "i-twin"
 	twin.InstanceSpec = &autoscaling.InstanceSpec{Group: foreign.UID}
-	_, why := lifecycle.EndpointConflict(s.View().Reader, &twin)
+	_, why := assess.EndpointConflict(s.View().Reader, &twin)
 	if want := "172.17.0.2:80 is also where an instance of another namespace is reached"; why.String() != want {
 		t.Errorf("got %q, want %q", why, want)
 	}

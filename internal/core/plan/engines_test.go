@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
@@ -155,7 +155,7 @@ func TestASelectorChoosesHostsAndTypesByArchitecture(t *testing.T) {
 	})
 	w.run("scale web 6; 3m; ? web 6/6, fixed [0 4], machines [a/x86], bought 1")
 	r := w.view().Reader
-	if _, other, isMixed := lifecycle.MixedTypes(r, lifecycle.ConfigurationOf(r, w.named("hosts"))); !isMixed {
+	if _, other, isMixed := assess.MixedTypes(r, assess.ConfigurationOf(r, w.named("hosts"))); !isMixed {
 		t.Errorf("the types are not mixed: %+v", other)
 	}
 }

@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
@@ -9,10 +11,10 @@ import (
 // decideExclusive records what a group, above all an exclusive one, hands from one instance to the next.
 func (l *look) decideExclusive() {
 	group := l.g.UID
-	if lifecycle.ReservationDue(l.r, l.g, l.now) {
+	if admission.ReservationDue(l.r, l.g, l.now) {
 		l.decide("reservation", func(tx *fsm.Tx) { lifecycle.RecordReservation(tx, group) })
 	}
-	if lifecycle.HostnameDue(l.r, l.g) {
+	if storage.HostnameDue(l.r, l.g) {
 		l.decide("hostname", func(tx *fsm.Tx) { lifecycle.RecordHostname(tx, group) })
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/disruption"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
@@ -23,7 +24,7 @@ func KillOf(r fsm.Reader, i *autoscaling.Instance, now autoscaling.Time, answers
 	if now < i.RetryTime {
 		return m, false, i.RetryTime
 	}
-	why, wake := disruption.KillDue(r, i, lifecycle.StopTimeout(i), now, answers)
+	why, wake := disruption.KillDue(r, i, assess.StopTimeout(i), now, answers)
 	return Machine{Action: Kill, Instance: i, why: why}, why != "", wake
 }
 

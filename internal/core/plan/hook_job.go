@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -29,7 +29,7 @@ func (l *look) decideHookJobs() {
 		})
 	}
 	mayWaitForOtherGroup := func(i *autoscaling.Instance) bool {
-		job := i.Waits[lifecycle.NextJobWait(i)].Job
+		job := i.Waits[assess.NextJobWait(i)].Job
 		return job.ID == "" || job.Group != l.g.ID
 	}
 	if slices.ContainsFunc(l.hooked, mayWaitForOtherGroup) {

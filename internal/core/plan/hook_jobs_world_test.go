@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest"
 	"github.com/asctl/as/internal/core/lifecycle"
@@ -96,12 +97,12 @@ func (w *jobWorld) requestBesideHooks(tx *fsm.Tx, verb, arg string) error {
 	case "move":
 		return beginMove(tx, w.ops)
 	case "end-backup":
-		lifecycle.EndJob(tx, lifecycle.RunningBackup(tx.Reader, w.group()), autoscaling.JobCancelled, "")
+		lifecycle.EndJob(tx, assess.RunningBackup(tx.Reader, w.group()), autoscaling.JobCancelled, "")
 		return nil
 	case "fail-start": // after a backup's stop
-		lifecycle.EndJob(tx, lifecycle.RunningBackup(tx.Reader, w.group()), autoscaling.JobCancelled, "")
-		lifecycle.EndBackupStop(tx, lifecycle.ReturningInstance(tx.Reader, w.group()))
-		lifecycle.FailLaunch(tx, new(*lifecycle.ReturningInstance(tx.Reader, w.group())), "")
+		lifecycle.EndJob(tx, assess.RunningBackup(tx.Reader, w.group()), autoscaling.JobCancelled, "")
+		lifecycle.EndBackupStop(tx, assess.ReturningInstance(tx.Reader, w.group()))
+		lifecycle.FailLaunch(tx, new(*assess.ReturningInstance(tx.Reader, w.group())), "")
 		return nil
 	case "skip-hooks":
 		return errorOf(w.ops.DeleteGroup(tx, control.DeleteGroupRequest{Name: theGroup, Force: true, SkipHooks: true}))
@@ -129,7 +130,7 @@ func (r groupRights) Edits(*autoscaling.Group) bool { return r.edits }
 
 // completeAction names the first action, as a person does. An "answer" has the token of the last one, as a program does.
 func (w *jobWorld) completeAction(tx *fsm.Tx, verb string, result autoscaling.HookResult) error {
-	all := slices.Collect(lifecycle.PendingActions(tx.Reader, w.group().UID))
+	all := slices.Collect(assess.PendingActions(tx.Reader, w.group().UID))
 	req := control.CompleteLifecycleActionRequest{Group: theGroup, Instance: string(all[0].Instance), Hook: all[0].Hook, Result: result}
 	if verb == "answer" {
 		req = control.CompleteLifecycleActionRequest{Group: theGroup, Token: string(all[len(all)-1].Token), Result: result}
@@ -237,6 +238,6 @@ func (w *jobWorld) describeHooks() string {
 	if twin := w.view().GroupByID("default", "twin"); twin != nil {
 		details = append(details, "twin exists")
 	}
-	waits := len(slices.Collect(lifecycle.PendingActions(w.view().Reader, w.group().UID)))
+	waits := len(slices.Collect(assess.PendingActions(w.view().Reader, w.group().UID)))
 	return fmt.Sprintf("%d hooks %v, waits %d., failures %v", len(runs), runs, waits, details)
 }

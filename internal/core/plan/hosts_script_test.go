@@ -7,9 +7,10 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
@@ -94,7 +95,7 @@ func (w *hostWorld) request(tx *fsm.Tx, verb, arg string) error {
 		})
 		return nil
 	case "canary-needs":
-		digest := lifecycle.ConfigurationOf(tx.Reader, lifecycle.AtRefreshGoal(w.named(id))).Digest
+		digest := assess.ConfigurationOf(tx.Reader, versions.AtRefreshGoal(w.named(id))).Digest
 		tx.ChangeGroup(w.named(id).UID, func(g *autoscaling.Group) bool {
 			g.EarlierNeeds = []autoscaling.MemoryNeed{{MiB: numberOf(option), Time: tx.Now(), Provider: "sim", Digest: digest}}
 			return true

@@ -9,6 +9,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/replace"
 	"github.com/asctl/as/internal/core/control/controltest"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/plan"
@@ -101,7 +103,7 @@ func (w *hostWorld) observe() {
 	for g := range w.view().Groups("") {
 		counts := w.view().Counts(g.UID)
 		for i := range w.view().ReplacingInstances(g.UID) {
-			if i.State == autoscaling.InService && lifecycle.BeingReplaced(w.view().Reader, g.UID)[i.Replaces] {
+			if i.State == autoscaling.InService && assess.BeingReplaced(w.view().Reader, g.UID)[i.Replaces] {
 				counts.Serving-- // a canary and the instance beside it count as one
 			}
 		}
@@ -109,7 +111,7 @@ func (w *hostWorld) observe() {
 		case g.HostGroup != nil:
 			w.peak = max(w.peak, int(counts.Live))
 		case counts.Serving >= min(w.serving[g.UID], g.Desired):
-		case isGivingWay(w.view(), g.UID) && lifecycle.StandingCapacity(w.view().Reader, g.UID) >= lifecycle.Floor(g):
+		case isGivingWay(w.view(), g.UID) && assess.StandingCapacity(w.view().Reader, g.UID) >= assess.Floor(g):
 			w.gave += int(w.serving[g.UID] - counts.Serving)
 		default:
 			w.dips++
@@ -214,7 +216,7 @@ func imageIn(r fsm.Reader, i *autoscaling.Instance) string {
 func (w *hostWorld) answer(tx *fsm.Tx, i *autoscaling.Instance) {
 	h := tx.Host(i.Provider, i.Host)
 	if i.RunsInInstance() {
-		h = tx.Host(i.Provider, lifecycle.InstanceForJob(tx.Reader, i, tx.Now()).Host)
+		h = tx.Host(i.Provider, replace.InstanceForJob(tx.Reader, i, tx.Now()).Host)
 	}
 	onBrokenHost := h.IsBought() && imageIn(tx.Reader, tx.FindInstance(autoscaling.InstanceID(h.ID))) == "runs-nothing"
 	crashes := onBrokenHost || imageIn(tx.Reader, i) == "crashes" || tx.Group(i.Group).ID == w.failing

@@ -6,7 +6,9 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/storage"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 )
@@ -34,7 +36,7 @@ func SearchForImage(r fsm.Reader, q ImageQuery, open providers.OpenSecret) (Imag
 	if g == nil {
 		g = &autoscaling.Group{Meta: autoscaling.Meta{Namespace: q.Namespace, ID: q.Group}}
 	}
-	v, _ := lifecycle.NamedVersion(r, g)
+	v, _ := assess.NamedVersion(r, g)
 	hasImage := v != nil && v.Template.Provider == t.Provider && v.Template.Image == t.Image
 	hasLogin := hasImage && v.Template.ImagePullSecret == t.ImagePullSecret
 	s := ImageSearch{IsNew: q.NewVersion || !hasLogin}
@@ -42,7 +44,7 @@ func SearchForImage(r fsm.Reader, q ImageQuery, open providers.OpenSecret) (Imag
 		v = &autoscaling.ConfigurationVersion{Template: *t}
 	}
 	s.Spec = PinnedSpec(g, v)
-	s.Spec.ImageDigest = lifecycle.ExpectedDigest(r, g, v)
+	s.Spec.ImageDigest = versions.ExpectedDigest(r, g, v)
 	s.Spec.Namespace = q.Namespace
 	s.Spec.PullSecret = nil
 	if t.ImagePullSecret != "" {
@@ -64,7 +66,7 @@ func SearchForImage(r fsm.Reader, q ImageQuery, open providers.OpenSecret) (Imag
 // chooseHosts returns the responding hosts on which the group may run: first those of its volumes and instances.
 func (s ImageSearch) chooseHosts(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) []string {
 	ofVolumes := map[string]bool{}
-	for _, home := range lifecycle.VolumeHomes(r, g, v) {
+	for _, home := range storage.VolumeHomes(r, g, v) {
 		if r.Host(home.Provider, home.Host) != nil {
 			ofVolumes[home.Host] = true
 		}

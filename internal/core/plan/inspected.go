@@ -3,14 +3,14 @@ package plan
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/providers"
 )
 
 // Inspected converts the result of a provider's Inspect to a status for the operations.
-func Inspected(provider, machineID string, m providers.Machine, err error) lifecycle.MachineStatus {
+func Inspected(provider, machineID string, m providers.Machine, err error) assess.MachineStatus {
 	if err != nil {
-		s := lifecycle.MachineStatus{Reason: autoscaling.DependencyMissing, Problem: note.MachineUnknown(provider, err)}
+		s := assess.MachineStatus{Reason: autoscaling.DependencyMissing, Problem: note.MachineUnknown(provider, err)}
 		switch providers.ClassOf(err) {
 		case providers.NotFound:
 			s.Reason, s.Problem = autoscaling.NotFound, note.MachineMissing(provider, machineID, err)
@@ -21,7 +21,7 @@ func Inspected(provider, machineID string, m providers.Machine, err error) lifec
 		}
 		return s
 	}
-	return lifecycle.MachineStatus{
+	return assess.MachineStatus{
 		ID: m.ID, Zone: m.Zone, Host: m.Host, Addresses: m.Addresses, CreateTime: autoscaling.TimeOf(m.CreateTime),
 		Running: m.State == providers.MachineRunning, Cluster: m.Cluster, Instance: autoscaling.InstanceID(m.Instance),
 		Restricted: m.Restricted, Incarnation: autoscaling.UID(m.Incarnation),

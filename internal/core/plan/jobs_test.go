@@ -7,7 +7,8 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
@@ -91,7 +92,7 @@ func TestNoOldLaunchOutlastsAPreDeploy(t *testing.T) {
 	w := newJobWorld(t, 1, nil)
 	w.play("deploy never-up; create migrating; 1m; last 0s; deploy")
 	w.settle(w.runningRefresh)
-	if old := lifecycle.FirstOutdated(w.view().Reader, w.group()); old != "" {
+	if old := versions.FirstOutdated(w.view().Reader, w.group()); old != "" {
 		t.Errorf("%s can enter service before the next pass", old)
 	}
 }
@@ -209,7 +210,7 @@ func TestTheRemovalOfAHostWaitsForTheVolumeOfAnIdleGroup(t *testing.T) {
 		r := w.view().Reader
 		h := *r.Host("sim", w.host())
 		h.Drain = &autoscaling.HostDrain{Remove: true}
-		if due := lifecycle.HostRemovalDue(r, &h); due == waits {
+		if due := admission.HostRemovalDue(r, &h); due == waits {
 			t.Errorf("after %q: due %v", script, due)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/providers"
 )
 
@@ -107,7 +107,7 @@ func (w *jobWorld) onStart(m *providers.Machine, late bool) {
 	if _, again := w.runs[m.Instance]; again {
 		w.fail("%s starts twice", i.ID)
 	}
-	if _, allowed := w.list.entries[m.Instance]; !allowed && len(g.AccessLists) > 0 && lifecycle.IsStaying(i) {
+	if _, allowed := w.list.entries[m.Instance]; !allowed && len(g.AccessLists) > 0 && assess.IsStaying(i) {
 		w.fail("%s starts outside the access list", i.ID)
 	}
 	w.starts = append(w.starts, "job"+v.Template.Env["BUILD"])

@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
@@ -16,13 +17,13 @@ func seen(v fsm.Reader, i *autoscaling.Instance, m *providers.Machine) Fact {
 	switch {
 	case m.State == providers.MachineBuilding:
 		return nil
-	case ended(i, m) && lifecycle.HasStopJobs(i): // step PARK keeps the machine
+	case ended(i, m) && assess.HasStopJobs(i): // step PARK keeps the machine
 		return nil
 	case ended(i, m) && i.MachineID != "" && !i.Stopped:
 		return exited(i, m.Clean())
 	case i.Origin == autoscaling.OriginAttached && !i.Adopted && m.State == providers.MachineRunning:
 		return adopted(i, m.Clean())
-	case m.State == providers.MachineRunning && !i.Warm && lifecycle.LeavesUnstarted(v, i): // a warm one may be parked by now
+	case m.State == providers.MachineRunning && !i.Warm && assess.LeavesUnstarted(v, i): // a warm one may be parked by now
 		r := machineReport(i, m.Clean())
 		return func(tx *fsm.Tx) { reports.RecordMachineLaunched(tx, r, r) }
 	case m.State == providers.MachineRunning && (reports.HasMoved(i, m.Addresses) ||
@@ -112,7 +113,7 @@ func (l *Listing) predatesResume(i *autoscaling.Instance, m *providers.Machine) 
 		return true
 	}
 	wasStopping := was.Restarts() && was.Step != autoscaling.StepStart
-	showsLostResume := m.State == providers.MachineRunning && lifecycle.LeavesUnstarted(l.Now.Reader, i) // no call repeats it
+	showsLostResume := m.State == providers.MachineRunning && assess.LeavesUnstarted(l.Now.Reader, i) // no call repeats it
 	isUnconfirmed := !was.MachineRunning && !showsLostResume && !isStopped
 	return wasStopping || isUnconfirmed
 }

@@ -3,6 +3,8 @@ package plan
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
@@ -71,7 +73,7 @@ func (m Machine) Next(answer providers.Machine, err error) (next Machine, ok boo
 		return Machine{}, false
 	case m.Action == Ensure && answer.State == providers.MachineCreated && len(i.AccessLists) == 0:
 		next.Action = Start
-	case m.Action == Stop && !lifecycle.IsAttached(i):
+	case m.Action == Stop && !assess.IsAttached(i):
 		next.Action = Remove
 	default:
 		return Machine{}, false
@@ -93,7 +95,7 @@ func (m Machine) RecordPrevious(tx *fsm.Tx) {
 // Placement returns what to write instead of calling the provider, if the instance has no host yet; else nil.
 func (m Machine) Placement(r fsm.Reader) Fact {
 	i := m.Instance
-	if !lifecycle.NeedsHost(r, i) {
+	if !assess.NeedsHost(r, i) {
 		return nil
 	}
 	return func(tx *fsm.Tx) { lifecycle.AssignHost(tx, i.Group, i.ID) }
@@ -133,13 +135,13 @@ func actionOf(i *autoscaling.Instance) Action {
 		return Park
 	case i.State == autoscaling.Pending && i.Step == autoscaling.StepStart && !i.MachineRunning:
 		return Start
-	case lifecycle.NeedsSignal(i):
+	case assess.NeedsSignal(i):
 		return Signal
 	case i.IsFinishing():
 		return 0 // KillOf decides
 	case i.State == autoscaling.TerminatingProceed && i.Step == autoscaling.StepStop:
 		return Stop
-	case lifecycle.MissedStop(i):
+	case storage.MissedStop(i):
 		return 0 // a call that waited for the host would kill the machine
 	case i.State == autoscaling.TerminatingProceed && i.Step == autoscaling.StepDelete:
 		return Remove

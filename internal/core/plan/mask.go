@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/moves"
 	"github.com/asctl/as/internal/core/redact"
 	"github.com/asctl/as/internal/fsm"
@@ -175,7 +175,7 @@ func (e maskedError) Unwrap() error { return e.cause }
 // RestoreFailure is Failure for a restore, which runs the commands of its volumes' writers.
 func (m *Masker) RestoreFailure(restore *moves.Move, err error) error {
 	for _, g := range restore.Groups(m.State) {
-		if v := lifecycle.ConfigurationOf(m.State, g); v != nil {
+		if v := assess.ConfigurationOf(m.State, g); v != nil {
 			job := &autoscaling.Job{Backup: &autoscaling.BackupRun{}}
 			spec := &autoscaling.InstanceSpec{Group: g.UID, Configuration: v.Configuration, Version: v.Version, Job: job}
 			err = m.Failure(&autoscaling.Instance{InstanceSpec: spec}, err)

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
@@ -21,7 +21,7 @@ import (
 func attached(t *testing.T, entrusted bool) (*controltest.World, autoscaling.UID, *autoscaling.Instance) {
 	t.Helper()
 	w := controltest.New()
-	w.Platform.Machines["sim/m-1"] = lifecycle.MachineStatus{Running: true, Addresses: []string{"10.9.0.1"}, CreateTime: w.Now}
+	w.Platform.Machines["sim/m-1"] = assess.MachineStatus{Running: true, Addresses: []string{"10.9.0.1"}, CreateTime: w.Now}
 	var group autoscaling.UID
 	w.MustDo(func(tx *fsm.Tx) error {
 		_, _, err := w.Ops.CreateConfiguration(tx, control.CreateConfigurationRequest{

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
@@ -30,7 +30,7 @@ func (m *month) checkGroup(group autoscaling.UID) {
 		u.Add(i)
 		m.reached[i.State] = true
 		waits = waits || i.Step == autoscaling.StepHooks
-		if !i.State.Resting() && lifecycle.DeadlineOf(g, i) == 0 {
+		if !i.State.Resting() && assess.DeadlineOf(g, i) == 0 {
 			m.fail("%s in %s has no deadline", i.ID, i.State)
 		}
 	}
@@ -127,7 +127,7 @@ func (m *month) checkEverything() {
 	}
 	for g := range v.Groups("") {
 		for i := range v.Instances(g.UID) {
-			if d := lifecycle.DeadlineOf(g, i); d != 0 && m.now > d.Add(time.Minute) {
+			if d := assess.DeadlineOf(g, i); d != 0 && m.now > d.Add(time.Minute) {
 				m.fail("%s is in %s %s past its deadline %s", i.ID, i.State, i.Step, d)
 			}
 		}

@@ -8,9 +8,9 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/scaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 )
@@ -263,7 +263,7 @@ func (m *month) answerHooks(group autoscaling.UID) {
 		return
 	}
 	name := control.GroupName{Namespace: g.Namespace, ID: g.ID}
-	for a := range lifecycle.PendingActions(m.view().Reader, group) {
+	for a := range assess.PendingActions(m.view().Reader, group) {
 		result := []autoscaling.HookResult{
 			autoscaling.ResultContinue, autoscaling.ResultContinue, autoscaling.ResultContinue, autoscaling.ResultContinue,
 			autoscaling.ResultContinue, autoscaling.ResultContinue, autoscaling.ResultAbandon, autoscaling.ResultRollback,
@@ -298,7 +298,7 @@ func (m *month) attach(tx *fsm.Tx, name control.GroupName) (*autoscaling.Activit
 	x := m.outside[id]
 	p := m.ops.Platform.(*controltest.Platform)
 	clear(p.Machines) // what is known is from just now
-	p.Machines["sim/"+id] = lifecycle.MachineStatus{ID: id, Zone: x.Zone, Addresses: x.Addresses, Running: true}
+	p.Machines["sim/"+id] = assess.MachineStatus{ID: id, Zone: x.Zone, Addresses: x.Addresses, Running: true}
 	return m.ops.AttachInstances(tx, control.AttachInstancesRequest{
 		Group: name, MachineIDs: []string{id}, Entrusted: m.rng.IntN(2) == 0, RunHooks: m.rng.IntN(2) == 0,
 	})

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control/controltest"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
@@ -108,8 +108,8 @@ func newMonth(t judge, seed uint64) *month {
 	m.old = 12 * time.Hour
 	p := m.ops.Platform.(*controltest.Platform)
 	for n := range monthSets {
-		p.Pools["edge/"+setName(n)] = lifecycle.PoolStatus{HasHealthCheck: true}
-		p.Lists["files/"+setName(n)] = lifecycle.ListStatus{}
+		p.Pools["edge/"+setName(n)] = assess.PoolStatus{HasHealthCheck: true}
+		p.Lists["files/"+setName(n)] = assess.ListStatus{}
 		m.lists["edge/"+setName(n)], m.lists["files/"+setName(n)] = newGuarded(), newGuarded()
 	}
 	m.cloud.started, m.cloud.stopping = m.starts, m.stops

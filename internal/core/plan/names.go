@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 )
@@ -61,7 +61,7 @@ func targetsOfGroup(r fsm.Reader, g *autoscaling.Group) []providers.NameTarget {
 
 // isReadyForNames reports whether the instance runs, and is in service or waits only for its names.
 func isReadyForNames(g *autoscaling.Group, i *autoscaling.Instance) bool {
-	isReady := i.State == autoscaling.InService || lifecycle.AwaitsOnlyNames(g, i)
+	isReady := i.State == autoscaling.InService || assess.AwaitsOnlyNames(g, i)
 	return isReady && i.MachineRunning
 }
 

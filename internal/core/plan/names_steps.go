@@ -6,6 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
@@ -51,7 +52,7 @@ type DrainingInstance struct {
 // NameWorkOf reads the instances of the namespace's groups with names.
 func NameWorkOf(r fsm.Reader, namespace string) (w NameWork) {
 	for g := range r.NamedGroups(namespace) {
-		usual := lifecycle.UsualPorts(r, g)
+		usual := assess.UsualPorts(r, g)
 		for i := range r.Instances(g.UID) {
 			switch {
 			case i.Naming.Is(autoscaling.AttachmentDraining):
@@ -79,16 +80,16 @@ func drainedNames(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) [
 // have the image of a server. The other instances of the group are the best hint.
 func readyInstance(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, usual []int32) ReadyInstance {
 	isOpen := func(port int32) bool { return slices.Contains(i.OpenPorts(), port) }
-	ready := ReadyInstance{Instance: i, Closed: TargetsOf(i, slices.DeleteFunc(lifecycle.NamedPorts(r, i), isOpen))}
+	ready := ReadyInstance{Instance: i, Closed: TargetsOf(i, slices.DeleteFunc(assess.NamedPorts(r, i), isOpen))}
 	if i.State == autoscaling.InService || len(ready.Closed) == 0 {
 		return ready
 	}
 	isUsual := func(t providers.NameTarget) bool { return slices.Contains(usual, t.Port) }
-	ready.MustAccept = lifecycle.MustAccept(r, g, i, usual)
+	ready.MustAccept = assess.MustAccept(r, g, i, usual)
 	switch {
 	case slices.ContainsFunc(ready.Closed, isUsual):
 		ready.Wait = usualPortsWait
-	case len(i.OpenPorts()) == 0 && !lifecycle.IsWorker(g, i):
+	case len(i.OpenPorts()) == 0 && !assess.IsWorker(g, i):
 		ready.Wait = firstPortWait
 	}
 	return ready
@@ -97,7 +98,7 @@ func readyInstance(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, 
 // decideUnnamed clears what is left from names that the group, or its whole namespace, no longer has.
 func (l *look) decideUnnamed() {
 	group := l.g.UID
-	if len(l.g.ServiceNames) == 0 && lifecycle.HasCondition(l.g, autoscaling.ConditionRelayFailing) {
+	if len(l.g.ServiceNames) == 0 && assess.HasCondition(l.g, autoscaling.ConditionRelayFailing) {
 		l.decide("names", func(tx *fsm.Tx) { reports.RecordRelayProblem(tx, group, autoscaling.Condition{}) })
 	}
 	hasVerdict := !ConnectionVerdict{}.IsRecordedIn(l.g)

@@ -7,7 +7,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/scaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/metrics"
 )
@@ -26,7 +26,7 @@ func AlarmObjection(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, in
 				wantsMore = wantsMore || alarm.State == autoscaling.AlarmAlarm && !stepScalesIn(r, g, rule, alarm, now, in)
 			}
 		}
-		if wantsMore && lifecycle.HasActiveRule(r, g.UID) {
+		if wantsMore && assess.HasActiveRule(r, g.UID) {
 			return note.AlarmWantsMore(alarm.ID)
 		}
 		if !grows {
@@ -75,7 +75,7 @@ func whyUnread(r fsm.Reader, g *autoscaling.Group, alarm *autoscaling.AlarmTask,
 func whyInputUnread(
 	r fsm.Reader, reader *autoscaling.Group, alarm *autoscaling.AlarmTask, input autoscaling.MetricInput, now autoscaling.Time, in AlarmInputs,
 ) note.Note {
-	g := lifecycle.InputGroup(r, reader, input)
+	g := assess.InputGroup(r, reader, input)
 	if g == nil {
 		return note.InputGroupMissing(input.Group)
 	}
@@ -92,7 +92,7 @@ func whyInputUnread(
 	}
 	switch level := in.Samples.Level(g.UID, w); {
 	case !level.Present && w.Metric.Source == autoscaling.MetricSourceProvider &&
-		in.UsageAnswers != nil && in.UsageAnswers(lifecycle.ProviderOf(r, g)):
+		in.UsageAnswers != nil && in.UsageAnswers(assess.ProviderOf(r, g)):
 		return "" // nothing has failed
 	case !level.Present:
 		return note.NoSamples(w.Metric.Source, w.Metric.Series(), level.MaxAge)

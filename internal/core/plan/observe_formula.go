@@ -7,7 +7,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/scaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -48,7 +48,7 @@ func observeFormula(r fsm.Reader, g *autoscaling.Group, rule *autoscaling.Rule, 
 func observeInput(
 	r fsm.Reader, g *autoscaling.Group, rule *autoscaling.Rule, input autoscaling.MetricInput, now autoscaling.Time, in AlarmInputs,
 ) scaling.Observation {
-	owner := lifecycle.InputGroup(r, g, input)
+	owner := assess.InputGroup(r, g, input)
 	switch {
 	case owner == nil:
 		return scaling.Observation{Why: note.InputGroupMissing(input.Group)}

@@ -4,6 +4,9 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/disruption"
 	"github.com/asctl/as/internal/core/lifecycle"
@@ -17,7 +20,7 @@ type Outside struct {
 	// HoldReplacements holds the replacement of instances although it is due. It is set for a
 	// while after a change of leader, when the recorded health may be outdated.
 	HoldReplacements bool
-	// Load returns how busy an instance was last seen; see lifecycle.Platform. It may be nil.
+	// Load returns how busy an instance was last seen; see assess.Platform. It may be nil.
 	Load func(autoscaling.InstanceID) (percent float64, known bool)
 	// Traffic returns what the balancers have lately seen of the Cohorts of a refresh. It may be nil.
 	Traffic func(newer, older string, warmFor time.Duration) upkeep.Traffic
@@ -155,8 +158,8 @@ type look struct {
 }
 
 func (l *look) addInstance(i *autoscaling.Instance) {
-	if deadline := lifecycle.DeadlineOf(l.g, i); deadline != 0 {
-		if l.now >= deadline || lifecycle.SkipsHooks(l.g, i) || lifecycle.MustStopWaiting(l.r, l.g, i) {
+	if deadline := assess.DeadlineOf(l.g, i); deadline != 0 {
+		if l.now >= deadline || assess.SkipsHooks(l.g, i) || admission.MustStopWaiting(l.r, l.g, i) {
 			l.expire = append(l.expire, i.ID)
 			l.decideInstances(maxPerDecision)
 		} else {
@@ -195,7 +198,7 @@ func (l *look) addInstance(i *autoscaling.Instance) {
 	default:
 		l.addMachine(i)
 	}
-	if i.Step == autoscaling.StepHooks && lifecycle.NextJobWait(i) >= 0 {
+	if i.Step == autoscaling.StepHooks && assess.NextJobWait(i) >= 0 {
 		l.hooked = append(l.hooked, i)
 	}
 	if i.Step == autoscaling.StepBackup {
@@ -210,7 +213,7 @@ func (l *look) addInstance(i *autoscaling.Instance) {
 	l.upkeep.Add(i)
 	l.refresh.Add(i)
 	l.shares.add(i)
-	if lifecycle.ProbeOf(l.g, i) != nil && probed(i) {
+	if assess.ProbeOf(l.g, i) != nil && probed(i) {
 		l.pass.Probes = append(l.pass.Probes, i)
 	}
 }
@@ -327,7 +330,7 @@ func (l *look) decideGroup(outside Outside) {
 	if upkeep.ProviderDownIsOver(l.r, l.g) {
 		l.decide("provider", func(tx *fsm.Tx) { upkeep.EndProviderDown(tx, group) })
 	}
-	if isOver, wake := lifecycle.StarvedStartIsOver(l.r, l.g, l.now); isOver {
+	if isOver, wake := versions.StarvedStartIsOver(l.r, l.g, l.now); isOver {
 		l.decide("need", func(tx *fsm.Tx) { lifecycle.EndStarvedStart(tx, group) })
 	} else {
 		l.wakeAt(wake)

@@ -2,7 +2,7 @@ package plan
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 )
@@ -12,7 +12,7 @@ import (
 type deploy struct {
 	r            fsm.Reader
 	refresh      *autoscaling.RefreshStatus
-	goal         lifecycle.VersionMatcher
+	goal         versions.VersionMatcher
 	newer, older string // the cohorts; "" in a rollback, which judges nothing
 }
 
@@ -20,7 +20,7 @@ func newDeploy(r fsm.Reader, g *autoscaling.Group) deploy {
 	if !g.Refresh.Runs() {
 		return deploy{}
 	}
-	d := deploy{r: r, refresh: g.Refresh, goal: lifecycle.MatchRefreshGoal(r, g.Refresh)}
+	d := deploy{r: r, refresh: g.Refresh, goal: versions.MatchRefreshGoal(r, g.Refresh)}
 	if g.Refresh.Advances() {
 		d.newer, d.older = Cohorts(g)
 	}
@@ -31,7 +31,7 @@ func (d *deploy) cohortOf(i *autoscaling.Instance) string {
 	if d.newer != "" && d.goal.Matches(i) {
 		return d.newer
 	}
-	if d.newer != "" && d.refresh.Retries && lifecycle.IsUnproven(d.r, d.refresh, i) {
+	if d.newer != "" && d.refresh.Retries && versions.IsUnproven(d.r, d.refresh, i) {
 		return ""
 	}
 	return d.older

@@ -6,8 +6,8 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/test/tier"
@@ -58,7 +58,7 @@ func TestWhatIsUnderWayCountsOnce(t *testing.T) {
 				s.round()
 				// Where the bound holds launches, one SYSTEM activity after another makes up.
 				now := s.view().Group(g.UID)
-				waits := now.Converging != 0 || lifecycle.HasCondition(now, autoscaling.ConditionWaitingForRemoval)
+				waits := now.Converging != 0 || assess.HasCondition(now, autoscaling.ConditionWaitingForRemoval)
 				if c := s.view().Counts(g.UID); c.Counted != desired && !waits {
 					s.fail("%d are counted, %d are desired", c.Counted, desired)
 				}

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -9,7 +10,7 @@ import (
 // since the machines do not wait.
 func (l *look) decideDeadlines() {
 	group := l.g.UID
-	isDue, wake := lifecycle.DeadlinesDue(l.r, l.g, l.now)
+	isDue, wake := assess.DeadlinesDue(l.r, l.g, l.now)
 	if isDue {
 		l.decide("removal deadline", func(tx *fsm.Tx) { lifecycle.MeetDeadlines(tx, group) })
 	}

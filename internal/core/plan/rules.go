@@ -8,8 +8,8 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/scaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -86,7 +86,7 @@ func (s *Rules) Expected(lead time.Duration) int32 { return s.scaler.Expected(le
 func (s *Rules) Evaluate(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, in RuleInputs) (outcome RuleOutcome) {
 	if s.rules == nil {
 		s.continueDemandSize(g, now, in.Samples)
-		s.slot.recallPeak(lifecycle.HistoryRule(r, g.UID), in.Samples, now)
+		s.slot.recallPeak(assess.HistoryRule(r, g.UID), in.Samples, now)
 	}
 	if s.setRules(r, g, now); len(s.rules) == 0 {
 		return outcome
@@ -107,7 +107,7 @@ func (s *Rules) Evaluate(r fsm.Reader, g *autoscaling.Group, now autoscaling.Tim
 		}
 	}
 	if outcome.Statuses != nil {
-		s.slot.addLoad(lifecycle.HistoryRule(r, g.UID), outcome.Statuses, now)
+		s.slot.addLoad(assess.HistoryRule(r, g.UID), outcome.Statuses, now)
 	}
 	if outcome.WasDue {
 		outcome.Latency = s.latencyStatus(r, g, to)
@@ -198,9 +198,9 @@ func (s *Rules) decide(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 // fleet returns what the rules need to know about the group.
 func (s *Rules) fleet(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, in RuleInputs) scaling.Fleet {
 	if counts := r.Counts(g.UID); s.timedAt == nil || *s.timedAt != counts {
-		s.launchTime, s.timedAt = lifecycle.LaunchTime(r, g), new(counts)
+		s.launchTime, s.timedAt = assess.LaunchTime(r, g), new(counts)
 	}
-	v := lifecycle.ConfigurationOf(r, g)
+	v := assess.ConfigurationOf(r, g)
 	version := ""
 	if v != nil {
 		version = v.Digest
@@ -209,7 +209,7 @@ func (s *Rules) fleet(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, 
 	return scaling.Fleet{
 		MaxErrorPercent: g.RolloutOrDefault().MaxErrorPercent, Shortage: g.UsedUpConnections(),
 		Version: version, Launching: r.Counts(g.UID).Serving < g.Desired, Refreshing: g.Refresh.Runs(),
-		Desired: g.Desired, Min: lifecycle.RuleMin(g), Max: g.Max, LaunchTime: s.launchTime, Asleep: g.IsAsleep(),
+		Desired: g.Desired, Min: assess.RuleMin(g), Max: g.Max, LaunchTime: s.launchTime, Asleep: g.IsAsleep(),
 		IsScaleInCostly: g.IsScaleInCostly(),
 		HasAllotment:    v != nil && v.Template.CPUMillis > 0,
 		FinishTime:      g.Uses().FinishTime,
@@ -234,7 +234,7 @@ func (s *Rules) windowCapacity(r fsm.Reader, g *autoscaling.Group) int32 {
 
 // Floor is the control.Floor of a group whose continuous rules are evaluated by s, which may be nil.
 func Floor(r fsm.Reader, g *autoscaling.Group, s *Rules, now autoscaling.Time, in AlarmInputs) (capacity int32, objection note.Note) {
-	if lifecycle.HasActiveRule(r, g.UID) {
+	if assess.HasActiveRule(r, g.UID) {
 		if s == nil || !control.SameRules(s.rules, control.ContinuousRules(r, g.UID)) {
 			return 0, note.RulesNotEvaluated()
 		}

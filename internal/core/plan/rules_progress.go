@@ -2,7 +2,7 @@ package plan
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -11,7 +11,7 @@ func (s *Rules) Progress() autoscaling.Progress { return s.progress }
 
 // nextProgress adds the newest samples. A source whose last poll has failed has no number, however new its sample is.
 func (s *Rules) nextProgress(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, in AlarmInputs) autoscaling.Progress {
-	if !lifecycle.WatchesWorkers(r, g) {
+	if !assess.WatchesWorkers(r, g) {
 		return autoscaling.Progress{}
 	}
 	load := 0.0

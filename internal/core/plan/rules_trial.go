@@ -6,7 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -22,7 +22,7 @@ func trialObjection(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) no
 	for i := range r.Instances(g.UID) {
 		a := r.Activity(i.Activity)
 		isRequested := a != nil && a.Kind == autoscaling.ScaleOut && a.Trigger.Kind == autoscaling.TriggerManual
-		entry, _ := lifecycle.FirstServed(i.Timeline)
+		entry, _ := assess.FirstServed(i.Timeline)
 		isStarting := !i.Served || now < entry.Add(trialService)
 		if i.Counted() && isRequested && isStarting {
 			return note.Text(fmt.Sprintf("worker %s was requested, and is starting", i.ID))

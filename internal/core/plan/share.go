@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 )
@@ -173,7 +173,7 @@ func isUnhealthy(g *autoscaling.Group, i *autoscaling.Instance) bool {
 		marked = false // the pool knows, and sees a recovery first
 	}
 	return marked || i.HostLost || g.IsFailing(i) || i.AwaitsMachineCheck() ||
-		lifecycle.Probes(g) && !i.ProbeHealthy && (i.ProbeChecked || i.State == autoscaling.PendingProceed)
+		assess.Probes(g) && !i.ProbeHealthy && (i.ProbeChecked || i.State == autoscaling.PendingProceed)
 }
 
 // Shares returns a group's parts of lists and pools. A new leader reads those of all

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 )
@@ -24,7 +24,7 @@ func (s *simulation) checkState() {
 		var u autoscaling.Usage
 		for i := range v.Instances(g.UID) {
 			u.Add(i)
-			if !i.State.Resting() && lifecycle.DeadlineOf(g, i) == 0 {
+			if !i.State.Resting() && assess.DeadlineOf(g, i) == 0 {
 				s.fail("%s in %s has no deadline", i.ID, i.State)
 			}
 		}

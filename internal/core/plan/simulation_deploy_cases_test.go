@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
@@ -124,7 +124,7 @@ func TestFrozenRefreshOwesNothingAfterAScaleIn(t *testing.T) {
 	d.suspend(d.web(), autoscaling.ProcessRefresh)
 	d.setDesired(d.web(), 1)
 	d.run(10)
-	if v := lifecycle.ConfigurationOf(d.view().Reader, d.web()); v.Version != 2 {
+	if v := assess.ConfigurationOf(d.view().Reader, d.web()); v.Version != 2 {
 		d.fail("the group launches version %d, of which no canary has passed", v.Version)
 	}
 }

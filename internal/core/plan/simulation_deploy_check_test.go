@@ -6,7 +6,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
@@ -105,7 +106,7 @@ func (d *deploys) checkSurge(was, is fsm.View, g *autoscaling.Group) {
 		return
 	}
 	limit := g.Desired + g.Surge()
-	if g.Refresh.Is(autoscaling.RefreshCanary) && lifecycle.HasCondition(g, autoscaling.ConditionAboveDesired) {
+	if g.Refresh.Is(autoscaling.RefreshCanary) && assess.HasCondition(g, autoscaling.ConditionAboveDesired) {
 		limit = max(limit, was.Counts(g.UID).Capacity+g.Surge())
 	}
 	if _, most := g.Maintenance.Percents(); most <= 100 {
@@ -167,7 +168,7 @@ func (d *deploys) checkDip(was, is fsm.View, old, g *autoscaling.Group) {
 	least, _ := g.Maintenance.Percents()
 	floor := min(g.Desired, was.Counts(g.UID).Serving) - g.Dip() - (gone.Capacity() - 1)
 	switch serving := is.Counts(g.UID).Serving; {
-	case serving >= g.Desired && lifecycle.HasCondition(old, autoscaling.ConditionAboveDesired): // it was surplus
+	case serving >= g.Desired && assess.HasCondition(old, autoscaling.ConditionAboveDesired): // it was surplus
 	case least >= 100 || d.hasRoom(g):
 		d.fail("%s left in %s before its replacement served", gone.ID, old.Refresh.State)
 	case serving < floor:
@@ -199,7 +200,7 @@ func (d *deploys) checkTransition(was fsm.View, old, g *autoscaling.Group) {
 			d.fail("%s: canaries were promoted whose version is %q", g.ID, target)
 		}
 	case from.Runs() && (f.State == autoscaling.RefreshSuccessful || f.State == autoscaling.RefreshRolledBack):
-		goal := lifecycle.MatchRefreshGoal(was.Reader, from)
+		goal := versions.MatchRefreshGoal(was.Reader, from)
 		for i := range was.Instances(g.UID) {
 			skipped := i.Protected || i.HostLost || i.Origin == autoscaling.OriginAttached || i.Warm
 			if i.State.Counted() && !skipped && !goal.Matches(i) && !d.isLate {
@@ -250,7 +251,7 @@ func (d *deploys) hasBadVersion(g *autoscaling.Group) bool {
 			return true
 		}
 	}
-	return slices.Contains(bad, lifecycle.ConfigurationOf(d.view().Reader, g).Template.Image)
+	return slices.Contains(bad, assess.ConfigurationOf(d.view().Reader, g).Template.Image)
 }
 
 // pending returns what a group still lacks, or has too much of; "": nothing.
@@ -271,7 +272,7 @@ func (d *deploys) pending() string {
 		switch {
 		case c.Serving < g.Desired || c.Serving > g.Desired+spare:
 			return fmt.Sprintf("%s has a capacity of %d in service, and wants %d", g.ID, c.Serving, g.Desired)
-		case lifecycle.HasRunningActivity(v.Reader, g.UID):
+		case assess.HasRunningActivity(v.Reader, g.UID):
 			return g.ID + " has an activity"
 		case d.pendingInPool(g) != "":
 			return d.pendingInPool(g)
@@ -287,13 +288,13 @@ func (d *deploys) pending() string {
 func (d *deploys) checkRolledOut() {
 	for _, g := range d.groups() {
 		r := d.view().Reader
-		named, _ := lifecycle.NamedVersion(r, g)
+		named, _ := assess.NamedVersion(r, g)
 		switch {
 		case g.Refresh != nil && g.Refresh.Target.Digest == named.Digest && !g.Refresh.Is(autoscaling.RefreshSuccessful):
 			d.fail("%s: the refresh to a good version is %s: %s", g.ID, g.Refresh.State, g.Refresh.Message())
-		case lifecycle.OutdatedCount(r, g) > 0:
-			d.fail("%s: %s is outdated after the refresh", g.ID, lifecycle.FirstOutdated(r, g))
-		case lifecycle.ConfigurationOf(r, g) != named || lifecycle.HasCondition(g, autoscaling.ConditionNotRolledOut):
+		case versions.OutdatedCount(r, g) > 0:
+			d.fail("%s: %s is outdated after the refresh", g.ID, versions.FirstOutdated(r, g))
+		case assess.ConfigurationOf(r, g) != named || assess.HasCondition(g, autoscaling.ConditionNotRolledOut):
 			d.fail("%s does not launch the version that it names", g.ID)
 		}
 		d.decideTwice(g)

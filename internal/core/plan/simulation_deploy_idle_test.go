@@ -5,7 +5,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
@@ -104,7 +105,7 @@ func (d *deploys) checkWarmMove(g *autoscaling.Group, old, i *autoscaling.Instan
 		if d.seen["resumed"]++; g.Refresh.Runs() {
 			d.seen["resumed in a refresh"]++
 		}
-		if launch := lifecycle.MatchVersion(d.view().Reader, lifecycle.ConfigurationOf(d.view().Reader, g).Digest); !launch.Matches(i) {
+		if launch := versions.MatchVersion(d.view().Reader, assess.ConfigurationOf(d.view().Reader, g).Digest); !launch.Matches(i) {
 			d.fail("%s was resumed, and lacks the launch version", i.ID)
 		}
 	case i.State == autoscaling.Warmed:
@@ -152,11 +153,11 @@ func (d *deploys) checkWarmHooks(g *autoscaling.Group, old, i *autoscaling.Insta
 // pendingInPool returns how the group's warm pool differs from what it should be; "": it does not.
 func (d *deploys) pendingInPool(g *autoscaling.Group) string {
 	r := d.view().Reader
-	version, want, parked := lifecycle.ConfigurationOf(r, g), int32(0), int32(0)
+	version, want, parked := assess.ConfigurationOf(r, g), int32(0), int32(0)
 	if g.HasWarmPool() {
-		want = min(g.WarmPool.Size, (g.Max-g.Desired)/lifecycle.Lightest(version))
+		want = min(g.WarmPool.Size, (g.Max-g.Desired)/assess.Lightest(version))
 	}
-	launch := lifecycle.MatchVersion(r, version.Digest)
+	launch := versions.MatchVersion(r, version.Digest)
 	for i := range r.WarmInstances(g.UID) {
 		if m := d.cloud.machines[string(i.ID)]; m == nil || m.State != providers.MachineParked || !launch.Matches(i) {
 			return fmt.Sprintf("%s is warm, but is not parked or lacks the launch version", i.ID)

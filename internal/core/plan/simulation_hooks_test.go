@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 )
@@ -46,7 +46,7 @@ func (s *simulation) program() {
 		s.changeHook(g, name)
 		return
 	}
-	waiting := slices.Collect(lifecycle.PendingActions(s.view().Reader, g.UID))
+	waiting := slices.Collect(assess.PendingActions(s.view().Reader, g.UID))
 	if len(waiting) == 0 {
 		return
 	}
@@ -65,7 +65,7 @@ func (s *simulation) program() {
 }
 
 // complete completes an action. That must fail once the action's deadline has passed.
-func (s *simulation) complete(g *autoscaling.Group, a lifecycle.PendingAction, result autoscaling.HookResult) {
+func (s *simulation) complete(g *autoscaling.Group, a assess.PendingAction, result autoscaling.HookResult) {
 	s.do(fmt.Sprintf("%s: %s of %s %s", g.ID, result, a.Instance, a.Hook), func(tx *fsm.Tx) error {
 		_, err := s.ops.CompleteLifecycleAction(tx, control.CompleteLifecycleActionRequest{
 			Group: control.GroupName{Namespace: g.Namespace, ID: g.ID}, Token: string(a.Token), Result: result,
@@ -95,7 +95,7 @@ func (s *simulation) completeAll() {
 		return
 	}
 	for _, g := range s.groups() {
-		for _, a := range slices.Collect(lifecycle.PendingActions(s.view().Reader, g.UID)) {
+		for _, a := range slices.Collect(assess.PendingActions(s.view().Reader, g.UID)) {
 			s.complete(g, a, autoscaling.ResultContinue)
 		}
 	}

@@ -8,7 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/test/tier"
 )
 
@@ -100,7 +101,7 @@ func (w *hostWorld) checkComesToRest() {
 		}
 		moves = w.bought + w.started
 		for _, g := range w.groups() {
-			if rounds == 1 && lifecycle.BarrierOf(w.view().Reader, g).Is(lifecycle.ByFailedPreDeploy) {
+			if rounds == 1 && admission.BarrierOf(w.view().Reader, g).Is(assess.ByFailedPreDeploy) {
 				w.play(g.ID + " image=again") // its preDeploy ran on a broken host, and only a person repeats it
 			}
 		}
@@ -109,7 +110,7 @@ func (w *hostWorld) checkComesToRest() {
 	for _, g := range w.groups() {
 		c := w.view().Counts(g.UID)
 		isComplete := c.Serving == g.Desired && c.InstancesAndJobs() == c.Serving+c.Warm
-		if !isComplete || g.Refresh.Runs() || lifecycle.HasRunningActivity(w.view().Reader, g.UID) {
+		if !isComplete || g.Refresh.Runs() || assess.HasRunningActivity(w.view().Reader, g.UID) {
 			w.fail("%s still waits: %s", g.ID, w.describe())
 		}
 	}

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/test/tier"
 )
@@ -153,7 +153,7 @@ func (w *jobWorld) finish() {
 	if w.wait(time.Hour); w.index != index || w.view().Counts(g.UID).Jobs > 0 {
 		w.fail("does not come to rest")
 	}
-	rolledOut := g.Refresh.Is(autoscaling.RefreshSuccessful) && lifecycle.FirstOutdated(w.view().Reader, g) == ""
+	rolledOut := g.Refresh.Is(autoscaling.RefreshSuccessful) && versions.FirstOutdated(w.view().Reader, g) == ""
 	if g.State != autoscaling.GroupDeleted && !rolledOut {
 		w.fail("the last version does not serve")
 	}

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control/controltest"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
@@ -276,7 +276,7 @@ func (s *simulation) effect(term uint64, m plan.Machine, late bool) (answer prov
 	case plan.Remove:
 		err = s.cloud.remove(term, id)
 	case plan.Park:
-		if ended := s.cloud.machines[id]; ended != nil && ended.State == providers.MachineStopped && lifecycle.HasStopJobs(m.Instance) {
+		if ended := s.cloud.machines[id]; ended != nil && ended.State == providers.MachineStopped && assess.HasStopJobs(m.Instance) {
 			ended.State = providers.MachineParked // as with ParkEnded
 		}
 		answer, err = s.cloud.move(term, id, providers.MachineRunning, providers.MachineParked)

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 )
@@ -141,7 +141,7 @@ func (s *simulation) attachSome(name control.GroupName, act func(string, func(*f
 			continue // what is known is old
 		}
 		m, _ := s.cloud.inspect(id)
-		platform.Machines["sim/"+id] = lifecycle.MachineStatus{
+		platform.Machines["sim/"+id] = assess.MachineStatus{
 			ID: m.ID, Addresses: m.Addresses, Running: m.State == providers.MachineRunning, Cluster: m.Cluster, Instance: autoscaling.InstanceID(m.Instance),
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/test/tier"
@@ -103,7 +103,7 @@ func (w *rentalWorld) followService() {
 
 // isUseful reports whether the machine serves, or was removed before it could fail.
 func (w *rentalWorld) isUseful(i *autoscaling.Instance) bool {
-	isSpared := !lifecycle.IsStaying(i) && i.UnhealthySince() == 0 && i.Failure() == ""
+	isSpared := !assess.IsStaying(i) && i.UnhealthySince() == 0 && i.Failure() == ""
 	image := imageIn(w.view().Reader, i)
 	works := !slices.Contains(uselessImages, image)
 	runsOtherImage := i.Joined && strings.HasPrefix(image, "never-") // a restore takes it to be of the group's version
@@ -188,7 +188,7 @@ func (w *rentalWorld) restoreBackup() {
 // listCloud lists the machines that ran before a restore. Those that the backup lacks are left out, except hosts.
 func (w *rentalWorld) listCloud(running fsm.View) upkeep.Listed {
 	listed := upkeep.Listed{
-		Machines: map[autoscaling.InstanceID]lifecycle.ListedMachine{},
+		Machines: map[autoscaling.InstanceID]assess.ListedMachine{},
 		Complete: map[upkeep.ListedHost]bool{{Provider: "cloud"}: true, {Provider: "sim"}: true},
 	}
 	for g := range running.Groups("") {
@@ -196,8 +196,8 @@ func (w *rentalWorld) listCloud(running fsm.View) upkeep.Listed {
 			if isKept := i.Joined || w.backup.FindInstance(i.ID) != nil; !isKept || !i.MachineRunning {
 				continue
 			}
-			listed.Machines[i.ID] = lifecycle.ListedMachine{
-				MachineStatus: lifecycle.MachineStatus{
+			listed.Machines[i.ID] = assess.ListedMachine{
+				MachineStatus: assess.MachineStatus{
 					ID: i.MachineID, Instance: i.ID, Zone: i.Zone, Host: i.Host, Addresses: i.Addresses,
 					CreateTime: i.MachineCreateTime, Running: true, Incarnation: running.Cluster().Incarnation,
 				},

@@ -5,7 +5,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
@@ -22,7 +23,7 @@ func (l *look) decideSingleUse() {
 		return
 	}
 	hasFindings := l.g.Uses().IsIdle || l.g.Uses().FutileWaves > 0
-	if hasFindings && !lifecycle.HasLoadRule(l.r, group) {
+	if hasFindings && !assess.HasLoadRule(l.r, group) {
 		l.decide("single use", recordBacklog(group, backlogFell, false))
 	}
 	if l.g.State == autoscaling.GroupDeleting {
@@ -36,7 +37,7 @@ func (l *look) decideSingleUse() {
 		}
 		l.wakeAt(wake)
 	}
-	for some := range slices.Chunk(due, lifecycle.MaxReplacements) {
+	for some := range slices.Chunk(due, admission.MaxReplacements) {
 		l.decide("single use", func(tx *fsm.Tx) { upkeep.RemoveUsedUp(tx, group, some) })
 	}
 }
@@ -49,11 +50,11 @@ func forgetUses(g *autoscaling.Group) bool {
 // endReason returns why the machine of a live instance, which may be nil, has ended. ordinary is the reason in a group that
 // is not single-use.
 func endReason(r fsm.Reader, i *autoscaling.Instance, m *providers.Machine, ordinary note.Note) note.Note {
-	isOrderly := m.PoweredOff || lifecycle.HasFinished(ordinary)
+	isOrderly := m.PoweredOff || assess.HasFinished(ordinary)
 	if i == nil || !isOrderly || m.Interrupted || !isSingleUse(r, i) {
 		return ordinary
 	}
-	return lifecycle.SingleUseEnd(i, note.Text(m.Message))
+	return assess.SingleUseEnd(i, note.Text(m.Message))
 }
 
 func isSingleUse(r fsm.Reader, i *autoscaling.Instance) bool {

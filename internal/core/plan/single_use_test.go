@@ -9,8 +9,9 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
@@ -32,7 +33,7 @@ func TestSingleUseLaunchesOneInstanceForEachTask(t *testing.T) {
 			}
 		}
 		w.want(tasks, tasks, 0)
-		if lifecycle.HasFailures(w.View().Reader, w.Group("web")) {
+		if assess.HasFailures(w.View().Reader, w.Group("web")) {
 			t.Error("finished instances count as failed or wasted")
 		}
 	}
@@ -149,7 +150,7 @@ func TestSingleUseDeploysCutNoTask(t *testing.T) {
 			w.pass(130 * time.Second)
 			w.wantRefresh(autoscaling.RefreshSuccessful)
 			r, g := w.View().Reader, w.Group("web")
-			if !lifecycle.HasServed(r, g.UID, lifecycle.MatchVersion(r, g.Refresh.Target.Digest), 0) {
+			if !versions.HasServed(r, g.UID, versions.MatchVersion(r, g.Refresh.Target.Digest), 0) {
 				t.Error("the new version was not tried")
 			}
 			w.wantDoctor()
@@ -294,7 +295,7 @@ func TestSingleUseWarnsOfItsCost(t *testing.T) {
 	w.bill()
 	r, g := w.View().Reader, w.Group("web")
 	want := "with maxLaunchesPerHour 60 and maxSize 10, it can cost 0.7 EUR an hour: each launch is billed for at least 60 minutes"
-	if got := explain.SingleUseWarnings(r, g, lifecycle.ConfigurationOf(r, g)); !slices.Equal(got, []string{want}) {
+	if got := explain.SingleUseWarnings(r, g, assess.ConfigurationOf(r, g)); !slices.Equal(got, []string{want}) {
 		t.Errorf("warnings %q, want %q", got, want)
 	}
 }

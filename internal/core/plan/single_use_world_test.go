@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest"
 	script "github.com/asctl/as/internal/core/control/controltest/story"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
@@ -195,7 +195,7 @@ func (w *runners) wantDoctor(texts ...string) {
 
 func (w *runners) bill() {
 	w.Write(func(tx *fsm.Tx) {
-		tx.PutProviderStore(&autoscaling.ProviderStore{Provider: lifecycle.ProviderOf(tx.Reader, w.Group("web")), Catalog: &autoscaling.Catalog{
+		tx.PutProviderStore(&autoscaling.ProviderStore{Provider: assess.ProviderOf(tx.Reader, w.Group("web")), Catalog: &autoscaling.Catalog{
 			Currency: "EUR", BillingPeriod: time.Hour, Types: []autoscaling.MachineType{{Name: "default", HourlyPrice: 0.01}},
 		}})
 	})

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 )
@@ -44,7 +44,7 @@ func Spec(r fsm.Reader, i *autoscaling.Instance) (providers.MachineSpec, error) 
 		specifyJob(&s, i)
 	} else {
 		s.SingleUse = g.SingleUse
-		s.Hostname = lifecycle.Hostname(r, g, v)
+		s.Hostname = storage.Hostname(r, g, v)
 	}
 	if k := r.InstanceKey(i.TokenKey); k != nil {
 		s.Token = k.Token(i.ID)

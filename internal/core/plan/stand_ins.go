@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
@@ -43,7 +43,7 @@ func (s *shares) addStandIns(g *autoscaling.Group) {
 			ip, port, reached := i.Reach(groupPort)
 			sh := s.share(SetKey{Pool, b.Provider, b.Pool})
 			taken := slices.ContainsFunc(sh.Targets, func(t providers.Target) bool { return t.Address == ip && t.Port == port })
-			if reached && !taken && !lifecycle.Suspends(g, autoscaling.ProcessLoadBalancer) {
+			if reached && !taken && !assess.Suspends(g, autoscaling.ProcessLoadBalancer) {
 				sh.Targets = append(sh.Targets, providers.Target{
 					Instance: string(m.Instance), Address: ip, Port: port, Weight: b.Weight, Drain: m.DrainUntil != 0,
 					Group: string(g.UID), GroupPort: groupPort, CheckPath: b.HealthPath, CheckHost: b.CheckHost(), CheckTimeout: b.HealthTimeout,
@@ -73,9 +73,9 @@ func (l *Listing) EndedStandIns(provider string, g *autoscaling.Group) (ended []
 }
 
 // ListedMachine converts a machine for the comparison with a held state.
-func ListedMachine(provider string, m providers.Machine) lifecycle.ListedMachine {
+func ListedMachine(provider string, m providers.Machine) assess.ListedMachine {
 	m = m.Clean()
-	return lifecycle.ListedMachine{
+	return assess.ListedMachine{
 		MachineStatus: Inspected(provider, m.ID, m, nil), Provider: provider, Group: m.Group,
 		Ended: m.State == providers.MachineStopped, Parked: m.State == providers.MachineParked, Restartable: m.Restartable,
 		Published: publishedOf(&m), Check: machineChecks[m.Check], Type: m.Type, ImageDigest: m.ImageDigest,

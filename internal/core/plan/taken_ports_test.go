@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/test/tier"
@@ -50,7 +50,7 @@ func TestAPortIsNotGivenAwayWhileARelayMayLeadThere(t *testing.T) {
 				tx.PutGroup(&g)
 				return nil
 			})
-			if got := fmt.Sprint(lifecycle.TakenPorts(w.view().Reader, launch)); got != c.want {
+			if got := fmt.Sprint(assess.TakenPorts(w.view().Reader, launch)); got != c.want {
 				t.Errorf("got %s, want %s", got, c.want)
 			}
 		})

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
@@ -15,7 +17,7 @@ func TestADeployWarnsOfAVolumeThatGoesWithTheInstance(t *testing.T) {
 		w.play("default/site keep-image image=" + image)
 		w.do("resolve the tag", func(tx *fsm.Tx) error {
 			g := tx.GroupByID("default", "site")
-			v, _ := lifecycle.NamedVersion(tx.Reader, g)
+			v, _ := assess.NamedVersion(tx.Reader, g)
 			lifecycle.PinImage(tx, g.UID, v, g.PinOf(v.Digest), "")
 			return nil
 		})
@@ -39,7 +41,7 @@ func TestADeployWarnsOfAVolumeThatGoesWithTheInstance(t *testing.T) {
 func TestAGainedVolumeHasTheHostnameOfItsFirstWriter(t *testing.T) {
 	w := newVolumeWorld(t, 1, map[string]int{})
 	w.play("default/db exclusive; 1m; default/db image=pg1; 3m; ? db has kept-1")
-	want := lifecycle.LastServed(w.view().Reader, w.view().GroupByID("default", "db")).MachineID
+	want := storage.LastServed(w.view().Reader, w.view().GroupByID("default", "db")).MachineID
 	if got := w.view().VolumeHome("sim", "kept-1").Hostnames.Of("db"); got != want {
 		t.Errorf("the volume has the host name %q, want %q", got, want)
 	}

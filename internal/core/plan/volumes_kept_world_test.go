@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/inspect"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
@@ -270,7 +270,7 @@ func (w *volumeWorld) describeKept() (lines []string) {
 		}
 	}
 	for _, g := range w.groups() {
-		named, _ := lifecycle.NamedVersion(r, g)
+		named, _ := assess.NamedVersion(r, g)
 		lines = append(lines, explain.VolumeWarnings(r, g, named)...)
 		for i := range r.Instances(g.UID) {
 			lines = append(lines, g.ID+" has "+w.disks.kept.atPath(w.disks.specs[string(i.ID)]))

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
@@ -28,7 +28,7 @@ func TestAFencedHostHoldsNoLaunch(t *testing.T) {
 			w.play("default/db n=1; " + script + "; silence h0")
 			db := func() *autoscaling.Group { return w.view().GroupByID("default", "db") }
 			launches := slices.Collect(w.view().Instances(db().UID))
-			if len(launches) != 1 || !lifecycle.AwaitsMachine(launches[0]) || launches[0].Host != "h0" {
+			if len(launches) != 1 || !assess.AwaitsMachine(launches[0]) || launches[0].Host != "h0" {
 				t.Fatalf("before the fence: %s", w.describe())
 			}
 			if o := upkeep.WhyShort(w.view().Reader, db(), w.now); !strings.Contains(o.Note().String(), "--fenced") {

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/test/tier"
 )
@@ -41,7 +41,7 @@ func (w *volumeWorld) checkIsWithSharers(m *providers.Machine, v hostVolume, gro
 	for _, h := range w.hosts {
 		for _, u := range w.usersOf(hostVolume{h.ID, v.name}) {
 			i := w.view().FindInstance(autoscaling.InstanceID(u.Instance))
-			if i == nil || !u.Running || !lifecycle.IsStaying(i) || h.ID == v.host {
+			if i == nil || !u.Running || !assess.IsStaying(i) || h.ID == v.host {
 				continue
 			}
 			if i.ID.IsJob() && i.Job.Result != "" {

@@ -7,11 +7,11 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess/storage"
 )
 
 func (w *volumeWorld) lastServed(group string) *autoscaling.Instance {
-	return lifecycle.LastServed(w.view().Reader, w.view().GroupByID("default", group))
+	return storage.LastServed(w.view().Reader, w.view().GroupByID("default", group))
 }
 
 func (w *volumeWorld) hostnameOf(group string) string {

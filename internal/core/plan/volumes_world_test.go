@@ -7,8 +7,9 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/explain"
@@ -170,7 +171,7 @@ func (w *volumeWorld) restore(adopt bool) {
 	w.replace(upkeep.Restore(w.saved))
 	listed := upkeep.Listed{
 		Incarnation: w.view().Cluster().Incarnation,
-		Machines:    map[autoscaling.InstanceID]lifecycle.ListedMachine{}, Complete: map[upkeep.ListedHost]bool{},
+		Machines:    map[autoscaling.InstanceID]assess.ListedMachine{}, Complete: map[upkeep.ListedHost]bool{},
 	}
 	for _, h := range w.hosts {
 		machines, err := w.listMachines(h.ID)
@@ -217,7 +218,7 @@ func (w *volumeWorld) describe() string {
 		if len(g.SharedVolumes) > 0 {
 			lines = append(lines, fmt.Sprint(g.ID, " is on ", w.hostsOf(g)), fmt.Sprint(explain.Group(v.Reader, g, w.now)))
 		}
-		if lifecycle.IsPreDeployStale(v.Reader, g) {
+		if versions.IsPreDeployStale(v.Reader, g) {
 			lines = append(lines, g.ID+" is stale")
 		}
 		for _, end := range g.ForcedEnds {

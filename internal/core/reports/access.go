@@ -3,6 +3,7 @@ package reports
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -40,9 +41,9 @@ func RecordAccess(tx *fsm.Tx, r Access) {
 }
 
 func listAdded(tx *fsm.Tx, c *autoscaling.Instance, r Access) {
-	if c.Step == autoscaling.StepAllow && !lifecycle.HasAccessListIn(c, autoscaling.AttachmentPending,
+	if c.Step == autoscaling.StepAllow && !assess.HasAccessListIn(c, autoscaling.AttachmentPending,
 		autoscaling.AttachmentAdding) {
-		lifecycle.FinishStep(tx, c, lifecycle.AccessListNames(c))
+		lifecycle.FinishStep(tx, c, assess.AccessListNames(c))
 		return
 	}
 	noteRefitted(tx, c, autoscaling.StepAllow, r.Provider, r.List)
@@ -50,8 +51,8 @@ func listAdded(tx *fsm.Tx, c *autoscaling.Instance, r Access) {
 }
 
 func listRemoved(tx *fsm.Tx, c *autoscaling.Instance, r Access) {
-	if c.Step == autoscaling.StepRevoke && !lifecycle.IsAttached(c) {
-		lifecycle.FinishStep(tx, c, lifecycle.AccessListNames(c))
+	if c.Step == autoscaling.StepRevoke && !assess.IsAttached(c) {
+		lifecycle.FinishStep(tx, c, assess.AccessListNames(c))
 		return
 	}
 	noteRefitted(tx, c, autoscaling.StepRevoke, r.Provider, r.List)
@@ -61,7 +62,7 @@ func listRemoved(tx *fsm.Tx, c *autoscaling.Instance, r Access) {
 
 // noteRefitted records that an instance joined or left a pool or list because its group did.
 func noteRefitted(tx *fsm.Tx, c *autoscaling.Instance, step autoscaling.Step, provider, name string) {
-	if c.State == autoscaling.InService || lifecycle.FollowsAccessLists(c.State) {
+	if c.State == autoscaling.InService || assess.FollowsAccessLists(c.State) {
 		what := note.Text(provider + "/" + name)
 		lifecycle.AddTimelineEntry(tx, c, step, what)
 		lifecycle.EmitInstanceEvent(tx, tx.Group(c.Group), c, autoscaling.EventInstanceStep, step, what)

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -43,7 +43,7 @@ func ReportAnswer(tx *fsm.Tx, i *autoscaling.Instance, answer autoscaling.Answer
 
 // checksInUse returns the checks of the versions that the group runs, launches or can roll back to.
 func checksInUse(r fsm.Reader, g *autoscaling.Group) map[autoscaling.CheckID]bool {
-	named, _ := lifecycle.NamedVersion(r, g)
+	named, _ := assess.NamedVersion(r, g)
 	versions := map[*autoscaling.ConfigurationVersion]bool{named: true}
 	if f := g.Refresh; f != nil {
 		versions[r.ConfigurationVersion(f.Source.Configuration, f.Source.Version)] = true

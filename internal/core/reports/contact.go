@@ -3,6 +3,7 @@ package reports
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -16,11 +17,11 @@ type Contact struct {
 }
 
 // judge returns whether the instance's launch has to wait for a sighting, and the message that the instance gets.
-func (c Contact) judge(r fsm.Reader, platform lifecycle.Platform, i *autoscaling.Instance) (isUnseen bool, message note.Note) {
+func (c Contact) judge(r fsm.Reader, platform assess.Platform, i *autoscaling.Instance) (isUnseen bool, message note.Note) {
 	isListed := !c.IsLost && c.SeenTime >= i.StateTime
-	isVouchedFor := isListed || lifecycle.IsFoundHealthy(platform, i)
+	isVouchedFor := isListed || assess.IsFoundHealthy(platform, i)
 	isSeen := i.State == autoscaling.PendingProceed && isVouchedFor
-	needsSighting := i.Unseen() || lifecycle.NeedsContact(r, i)
+	needsSighting := i.Unseen() || assess.NeedsContact(r, i)
 	isUnseen = needsSighting && !isSeen
 	isHeldByLoss := isUnseen && c.IsLost
 	message = i.HealthMessage()
@@ -34,14 +35,14 @@ func (c Contact) judge(r fsm.Reader, platform lifecycle.Platform, i *autoscaling
 }
 
 // IsNews reports whether RecordContact has something to write.
-func (c Contact) IsNews(r fsm.Reader, platform lifecycle.Platform, i *autoscaling.Instance) bool {
+func (c Contact) IsNews(r fsm.Reader, platform assess.Platform, i *autoscaling.Instance) bool {
 	isUnseen, message := c.judge(r, platform, i)
 	differs := isUnseen != i.Unseen() || message != i.HealthMessage()
 	return differs && i.State.Launching()
 }
 
 // RecordContact holds the instance's launch, or lets it go on.
-func RecordContact(tx *fsm.Tx, platform lifecycle.Platform, contact Contact) {
+func RecordContact(tx *fsm.Tx, platform assess.Platform, contact Contact) {
 	i := lifecycle.LiveInstance(tx, contact.Group, contact.Instance)
 	if i == nil || !contact.IsNews(tx.Reader, platform, i) {
 		return

@@ -7,7 +7,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -31,7 +31,7 @@ func RecordDrift(tx *fsm.Tx, r Drift) {
 	subject := r.Provider + "/" + r.Name
 	e := autoscaling.Event{Type: autoscaling.EventDriftRepaired, Subject: subject}
 	if g := tx.Group(r.Group); g != nil {
-		e = lifecycle.GroupEvent(g, autoscaling.EventDriftRepaired, subject, "")
+		e = assess.GroupEvent(g, autoscaling.EventDriftRepaired, subject, "")
 	}
 	e.Message = repaired(subject, someOf(r.Missing), someOf(r.Extra))
 	tx.Emit(e)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -31,7 +32,7 @@ func RecordEffectFailed(tx *fsm.Tx, r EffectFailure) {
 	}
 	tx.ChangeInstance(r.Group, r.Instance, func(i *autoscaling.Instance) bool {
 		i.Attempts++
-		i.RetryTime = tx.Now().Add(max(r.RetryAfter, lifecycle.EffectRetryDelay(i)))
+		i.RetryTime = tx.Now().Add(max(r.RetryAfter, assess.EffectRetryDelay(i)))
 		i.StatusReason = r.Message
 		lifecycle.GiveUpSignal(tx, i, r.StopFailsToo)
 		return true
@@ -45,7 +46,7 @@ func RecordLaunchQueued(tx *fsm.Tx, group autoscaling.UID, id autoscaling.Instan
 		if i.State != autoscaling.Pending {
 			return false
 		}
-		i.LaunchDeadline = max(i.RetryTime, tx.Now()).Add(lifecycle.LaunchTimeout(tx.Group(group).For(i)))
+		i.LaunchDeadline = max(i.RetryTime, tx.Now()).Add(assess.LaunchTimeout(tx.Group(group).For(i)))
 		i.Deadline = i.LaunchDeadline
 		return true
 	})

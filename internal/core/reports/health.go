@@ -3,6 +3,7 @@ package reports
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -38,7 +39,7 @@ func (r Health) Confirms(state fsm.Reader, i *autoscaling.Instance, now autoscal
 	if r.Healthy || i.State != autoscaling.InService {
 		return false
 	}
-	return lifecycle.NeedsNewFailure(state.Group(i.Group), i, now)
+	return assess.NeedsNewFailure(state.Group(i.Group), i, now)
 }
 
 // firstFailingPool returns the first pool that finds the instance unhealthy, or "".
@@ -111,7 +112,7 @@ func trackFailure(tx *fsm.Tx, c *autoscaling.Instance, failed bool) {
 // putChecked puts an instance with a new result, which may be the last one that its launch waits for.
 func putChecked(tx *fsm.Tx, c *autoscaling.Instance) {
 	awaitsChecks := isAt(c, autoscaling.PendingProceed, autoscaling.StepCheck) && c.Naming == nil // else the names follow
-	if awaitsChecks && lifecycle.PassedHealthChecks(tx.Group(c.Group), c) {
+	if awaitsChecks && assess.PassedHealthChecks(tx.Group(c.Group), c) {
 		lifecycle.FinishStep(tx, c, "")
 		return
 	}

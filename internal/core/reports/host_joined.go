@@ -5,6 +5,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -25,15 +27,15 @@ type HostJoin struct {
 // RecordHostJoin records the instance's host, or why its launch waits or fails.
 func RecordHostJoin(tx *fsm.Tx, r HostJoin) {
 	g, i := tx.Group(r.Group), lifecycle.LiveInstance(tx, r.Group, r.Instance)
-	if i == nil || !lifecycle.AwaitsJoin(g, i) {
+	if i == nil || !assess.AwaitsJoin(g, i) {
 		return
 	}
 	if r.Final {
 		lifecycle.FailLaunch(tx, i, r.Problem)
 		return
 	}
-	c, h := *i, lifecycle.FutureHost(tx.Reader, i)
-	if !lifecycle.HasKnownSize(h) {
+	c, h := *i, admission.FutureHost(tx.Reader, i)
+	if !admission.HasKnownSize(h) {
 		r.Problem = note.HostSizeUnknown()
 	}
 	if r.Problem != "" && r.Problem == i.HealthMessage() {

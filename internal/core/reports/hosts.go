@@ -6,6 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -43,7 +44,7 @@ func placeOnOnlyHost(tx *fsm.Tx, h *autoscaling.Host) {
 	var placed []autoscaling.Instance
 	for g := range tx.LiveGroups() {
 		for i := range tx.InstancesAndJobs(g.UID) {
-			if i.Provider == h.Provider && i.Host == "" && (all || !lifecycle.AwaitsMachine(i)) {
+			if i.Provider == h.Provider && i.Host == "" && (all || !assess.AwaitsMachine(i)) {
 				placed = append(placed, *i)
 			}
 		}

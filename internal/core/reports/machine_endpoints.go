@@ -6,6 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -26,12 +27,12 @@ func learnRunning(tx *fsm.Tx, c *autoscaling.Instance, r Machine) {
 // admitEndpoints reports whether the launch of a running machine goes on. Otherwise it has failed the launch, or lets
 // it wait. c is the caller's own copy.
 func admitEndpoints(tx *fsm.Tx, c *autoscaling.Instance, r Machine) bool {
-	other, problem := lifecycle.EndpointConflict(tx.Reader, c)
+	other, problem := assess.EndpointConflict(tx.Reader, c)
 	switch {
 	case other == nil:
-		problem = lifecycle.UnreachablePort(tx.Reader, c)
+		problem = assess.UnreachablePort(tx.Reader, c)
 		if hasRunBefore := c.Resumed() || c.Restarts(); hasRunBefore && problem == "" {
-			problem = lifecycle.ForeignPort(tx.Reader, c, tx.Now())
+			problem = assess.ForeignPort(tx.Reader, c, tx.Now())
 		}
 	case other.Provider == c.Provider && other.Host == c.Host && c.Step == autoscaling.StepStart && !c.MachineRunning:
 		if c.RunningSince == 0 {

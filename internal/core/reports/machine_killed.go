@@ -7,6 +7,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -59,7 +60,7 @@ func RecordMemoryKills(tx *fsm.Tx, r MemoryKills) {
 	}
 	c := *i
 	c.ChangeTrouble(func(t *autoscaling.Trouble) { t.MemoryKills = &kills })
-	c.Timeline = autoscaling.NewTimeline(slices.DeleteFunc(c.Timeline.Entries(), lifecycle.CountsKills)...)
+	c.Timeline = autoscaling.NewTimeline(slices.DeleteFunc(c.Timeline.Entries(), assess.CountsKills)...)
 	lifecycle.AddTimelineEntry(tx, &c, autoscaling.StepCheck, end.Message)
 	lifecycle.PutInstance(tx, &c)
 	lifecycle.CountForcedEnd(tx, &c, end)
@@ -98,7 +99,7 @@ func RecordMachineKilled(tx *fsm.Tx, group autoscaling.UID, id autoscaling.Insta
 	if i == nil {
 		return
 	}
-	timeout := lifecycle.StopTimeout(i)
+	timeout := assess.StopTimeout(i)
 	recordKill(tx, i, note.KilledAtStop(timeout), timeout)
 }
 
@@ -109,7 +110,7 @@ func RecordFinishingKilled(tx *fsm.Tx, group autoscaling.UID, id autoscaling.Ins
 	case why.SameCode(note.KilledBusy("")):
 		recordKill(tx, i, why, i.Finish().Limit)
 	case why.SameCode(note.KilledAtStop("")):
-		recordKill(tx, i, why, lifecycle.StopTimeout(i))
+		recordKill(tx, i, why, assess.StopTimeout(i))
 	default:
 		recordKill(tx, i, why, 0)
 	}
@@ -117,7 +118,7 @@ func RecordFinishingKilled(tx *fsm.Tx, group autoscaling.UID, id autoscaling.Ins
 
 // recordKill records a kill. timeout is the limit that may have cut a task; 0: none has.
 func recordKill(tx *fsm.Tx, i *autoscaling.Instance, message note.Note, timeout time.Duration) {
-	if lifecycle.HasTimelineMessage(i, message) {
+	if assess.HasTimelineMessage(i, message) {
 		return
 	}
 	g := tx.Group(i.Group)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -22,7 +23,7 @@ func RecordMachineReleased(tx *fsm.Tx, group autoscaling.UID, id autoscaling.Ins
 	}
 	c := *i
 	c.Released = true
-	if !c.Stopped || lifecycle.Rents(tx.Reader, c.Provider) {
+	if !c.Stopped || assess.Rents(tx.Reader, c.Provider) {
 		rememberReleased(tx, &c)
 	}
 	lifecycle.FinishStep(tx, &c, "")
@@ -58,7 +59,7 @@ func rememberReleased(tx *fsm.Tx, i *autoscaling.Instance) {
 	g := tx.Group(i.Group)
 	tx.PutReleased(&autoscaling.Released{
 		Provider: i.Provider, MachineID: i.MachineID, Instance: i.ID, Namespace: g.Namespace, GroupID: g.ID,
-		Addresses: i.Addresses, Time: tx.Now(), Activity: lifecycle.ActivityOf(i), Host: i.Host,
+		Addresses: i.Addresses, Time: tx.Now(), Activity: assess.ActivityOf(i), Host: i.Host,
 	})
 	tx.Emit(lifecycle.InstanceEvent(tx, i, autoscaling.EventMachineReleased, note.Text(i.MachineID)))
 }

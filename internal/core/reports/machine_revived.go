@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -14,7 +15,7 @@ func MayRevive(r fsm.Reader, i *autoscaling.Instance) bool {
 	if !i.Stopped || !stays || i.ID.IsJob() {
 		return false
 	}
-	return lifecycle.ReusesMachines(r.Group(i.Group))
+	return assess.ReusesMachines(r.Group(i.Group))
 }
 
 // RecordMachineRevived takes back the end of a machine that others have started again, and the verdict that it led to.
@@ -48,7 +49,7 @@ func forgetChecks(tx *fsm.Tx, c *autoscaling.Instance) {
 
 // endUnchecked drops the mark of a machine that runs again, once no check is outstanding.
 func endUnchecked(tx *fsm.Tx, c *autoscaling.Instance) {
-	if c.Revived() && !lifecycle.RunsAgainUnchecked(tx.Group(c.Group), c) {
+	if c.Revived() && !assess.RunsAgainUnchecked(tx.Group(c.Group), c) {
 		c.ChangeTrouble(func(t *autoscaling.Trouble) { t.Revived = false })
 	}
 }

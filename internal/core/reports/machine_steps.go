@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -107,7 +108,7 @@ func isYoung(tx *fsm.Tx, c *autoscaling.Instance, providers time.Duration) bool 
 	if c.RunningSince == 0 {
 		c.RunningSince = tx.Now()
 	}
-	least := lifecycle.MinUptime(tx.Group(c.Group).For(c), providers)
+	least := assess.MinUptime(tx.Group(c.Group).For(c), providers)
 	until := c.RunningSince.Add(least)
 	if tx.Now() >= until {
 		return false

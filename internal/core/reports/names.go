@@ -7,6 +7,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -33,13 +34,13 @@ func RecordOpenPorts(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceI
 	switch {
 	case i.State == autoscaling.InService:
 		c.SetNaming(&autoscaling.Naming{State: autoscaling.AttachmentActive, OpenPorts: ports})
-	case !lifecycle.AwaitsOnlyNames(tx.Group(group), i):
+	case !assess.AwaitsOnlyNames(tx.Group(group), i):
 		return
 	case len(ports) > 0:
 		c.SetNaming(&autoscaling.Naming{State: autoscaling.AttachmentAdding, OpenPorts: ports})
 		lifecycle.ClearPortWait(&c)
 	default:
-		message := note.AwaitsOpenPort(joinPorts(lifecycle.NamedPorts(tx.Reader, i)))
+		message := note.AwaitsOpenPort(joinPorts(assess.NamedPorts(tx.Reader, i)))
 		c.ChangeTrouble(func(t *autoscaling.Trouble) { t.HealthMessage = message })
 	}
 	lifecycle.PutInstance(tx, &c)
@@ -63,7 +64,7 @@ func joinPorts(ports []int32) string {
 // RecordNamesJoined records that the relays lead to the instance, which then enters service.
 func RecordNamesJoined(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID) {
 	i := lifecycle.LiveInstance(tx, group, id)
-	if i != nil && lifecycle.AwaitsOnlyNames(tx.Group(group), i) {
+	if i != nil && assess.AwaitsOnlyNames(tx.Group(group), i) {
 		lifecycle.JoinNames(tx, new(*i))
 	}
 }

@@ -3,6 +3,7 @@ package reports
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -21,6 +22,6 @@ func RecordSetException(tx *fsm.Tx, group autoscaling.UID, id autoscaling.Instan
 	}
 	c := *i
 	lifecycle.AddTimelineEntry(tx, &c, step, message)
-	lifecycle.NoteOnActivity(tx, lifecycle.ActivityOf(&c), message)
+	lifecycle.NoteOnActivity(tx, assess.ActivityOf(&c), message)
 	lifecycle.PutInstance(tx, &c)
 }

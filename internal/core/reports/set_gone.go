@@ -3,6 +3,7 @@ package reports
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -27,7 +28,7 @@ func RecordSetGone(tx *fsm.Tx, r SetGone) {
 	}
 	for _, id := range r.Instances {
 		if i := lifecycle.LiveInstance(tx, r.Group, id); i != nil {
-			lifecycle.NoteOnActivity(tx, lifecycle.ActivityOf(i), gone(r.Provider, r.Name, r.Message))
+			lifecycle.NoteOnActivity(tx, assess.ActivityOf(i), gone(r.Provider, r.Name, r.Message))
 		}
 	}
 	if r.Pool {

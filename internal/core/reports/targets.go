@@ -2,6 +2,7 @@ package reports
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -25,8 +26,8 @@ func RecordTargets(tx *fsm.Tx, r Targets) {
 			continue
 		}
 		if c.Step == autoscaling.StepRegister &&
-			!lifecycle.HasBalancerIn(c, autoscaling.AttachmentPending, autoscaling.AttachmentAdding) {
-			lifecycle.FinishStep(tx, c, lifecycle.PoolNames(c))
+			!assess.HasBalancerIn(c, autoscaling.AttachmentPending, autoscaling.AttachmentAdding) {
+			lifecycle.FinishStep(tx, c, assess.PoolNames(c))
 			continue
 		}
 		noteRefitted(tx, c, autoscaling.StepRegister, r.Provider, r.Pool)
@@ -38,8 +39,8 @@ func RecordTargets(tx *fsm.Tx, r Targets) {
 			continue
 		}
 		if (c.Step == autoscaling.StepDrain && !behindBalancer(c)) ||
-			(c.Step == autoscaling.StepRevoke && !lifecycle.IsAttached(c)) {
-			lifecycle.FinishStep(tx, c, lifecycle.PoolNames(c))
+			(c.Step == autoscaling.StepRevoke && !assess.IsAttached(c)) {
+			lifecycle.FinishStep(tx, c, assess.PoolNames(c))
 			continue
 		}
 		noteRefitted(tx, c, autoscaling.StepDrain, r.Provider, r.Pool)
@@ -63,8 +64,8 @@ func RecordDrained(tx *fsm.Tx, r Drained) {
 		if !ok {
 			continue
 		}
-		if c.Step == autoscaling.StepDrain && !lifecycle.HasBalancerIn(c, autoscaling.AttachmentDraining) {
-			c.Deadline = tx.Now().Add(lifecycle.DeregisterPatience)
+		if c.Step == autoscaling.StepDrain && !assess.HasBalancerIn(c, autoscaling.AttachmentDraining) {
+			c.Deadline = tx.Now().Add(assess.DeregisterPatience)
 		}
 		lifecycle.PutInstance(tx, c)
 	}
@@ -91,5 +92,5 @@ func moveTarget(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID, pr
 
 // behindBalancer reports whether a pool or a relay may still send requests to the instance.
 func behindBalancer(i *autoscaling.Instance) bool {
-	return lifecycle.IsBehindBalancer(i) || i.Naming != nil
+	return assess.IsBehindBalancer(i) || i.Naming != nil
 }

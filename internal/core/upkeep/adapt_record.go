@@ -8,7 +8,8 @@ import (
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/placement"
 	"github.com/asctl/as/internal/autoscaling/scaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/replace"
 )
 
 // The adapt functions return a record with the times that it must have after
@@ -36,7 +37,7 @@ func adaptGroup(c adaptClock, was *autoscaling.Group) *autoscaling.Group {
 	clamped := autoscaling.ClampSince(was, c.now)
 	g, changed := *clamped, clamped != was
 	changed = c.limit(&g.CooldownUntil, c.longestCooldown(was)) || changed
-	changed = c.limit(&g.RebalanceTime, lifecycle.RebalancePause) || changed
+	changed = c.limit(&g.RebalanceTime, replace.RebalancePause) || changed
 	changed = c.limit(&g.WarmRetryTime, placement.BackoffMax) || changed
 	list := make([]autoscaling.Backoff, len(g.Backoffs))
 	for n, b := range g.Backoffs {
@@ -116,14 +117,14 @@ func adaptInstance(c adaptClock, was *autoscaling.Instance) *autoscaling.Instanc
 	if len(waits) > 0 {
 		i.Waits = waits
 	}
-	if i.Step == autoscaling.StepHooks && lifecycle.HasOpenWait(&i) {
-		first := lifecycle.EarliestWaitDeadline(&i)
+	if i.Step == autoscaling.StepHooks && assess.HasOpenWait(&i) {
+		first := assess.EarliestWaitDeadline(&i)
 		changed, i.Deadline = changed || first != i.Deadline, first
 	} else {
 		changed = c.limit(&i.Deadline, longestStep(g, &i)) || changed
 	}
-	changed = c.limit(&i.LaunchDeadline, lifecycle.LaunchTimeout(g.For(&i))) || changed
-	changed = c.limit(&i.RetryTime, lifecycle.MaxEffectRetry) || changed
+	changed = c.limit(&i.LaunchDeadline, assess.LaunchTimeout(g.For(&i))) || changed
+	changed = c.limit(&i.RetryTime, assess.MaxEffectRetry) || changed
 	changed = c.limit(&i.ProtectedUntil, autoscaling.MaxProtection) || changed
 	changed = c.limit(&i.SelfProtectedUntil, autoscaling.MaxProtection) || changed
 	if until := i.JobsUntil(); c.limit(&until, autoscaling.MaxProtection) {
@@ -131,7 +132,7 @@ func adaptInstance(c adaptClock, was *autoscaling.Instance) *autoscaling.Instanc
 		changed = true
 	}
 	if i.InstanceSpec != nil && i.IsBackup() {
-		if run := *i.Job.Backup; c.limit(&run.StopDeadline, lifecycle.MaxBackupStop) {
+		if run := *i.Job.Backup; c.limit(&run.StopDeadline, assess.MaxBackupStop) {
 			i.ChangeJob(func(job *autoscaling.Job) { job.Backup = &run })
 			changed = true
 		}
@@ -144,9 +145,9 @@ func adaptInstance(c adaptClock, was *autoscaling.Instance) *autoscaling.Instanc
 	}
 	if g != nil {
 		changed = c.limit(&i.GraceUntil, g.For(&i).HealthCheck.GracePeriod) || changed
-		changed = c.limit(&i.WarmUntil, lifecycle.LongestWarmup(c.Reader, g.For(&i))) || changed
-		if i.LifetimeUntil != 0 && i.LifetimeUntil > lifecycle.LifetimeEnd(g, &i) {
-			i.LifetimeUntil, changed = lifecycle.LifetimeEnd(g, &i), true
+		changed = c.limit(&i.WarmUntil, assess.LongestWarmup(c.Reader, g.For(&i))) || changed
+		if i.LifetimeUntil != 0 && i.LifetimeUntil > assess.LifetimeEnd(g, &i) {
+			i.LifetimeUntil, changed = assess.LifetimeEnd(g, &i), true
 		}
 	}
 	if !changed {
@@ -157,13 +158,13 @@ func adaptInstance(c adaptClock, was *autoscaling.Instance) *autoscaling.Instanc
 
 // longestStep returns the longest that the instance may take for a step without hooks.
 func longestStep(g *autoscaling.Group, i *autoscaling.Instance) time.Duration {
-	longest := max(lifecycle.LaunchTimeout(g.For(i)), lifecycle.LongestStop(i),
-		lifecycle.RemovalPatience, lifecycle.DeregisterPatience)
+	longest := max(assess.LaunchTimeout(g.For(i)), assess.LongestStop(i),
+		assess.RemovalPatience, assess.DeregisterPatience)
 	if i.Step == autoscaling.StepBackup {
-		return lifecycle.MaxBackupStop
+		return assess.MaxBackupStop
 	}
 	for _, b := range i.Balancers {
-		longest = max(longest, lifecycle.DrainTimeout(b))
+		longest = max(longest, assess.DrainTimeout(b))
 	}
 	return longest
 }

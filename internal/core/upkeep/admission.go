@@ -4,6 +4,8 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/placement"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -16,7 +18,7 @@ type Admission struct {
 	open bool
 	held autoscaling.Time // no launch begins before
 
-	limit *lifecycle.RentalLimit
+	limit *assess.RentalLimit
 	left  int32 // of max_launches_per_hour
 }
 
@@ -26,13 +28,13 @@ type Admission struct {
 // admits one, when its time has come.
 func AdmissionOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, s Survey) Admission {
 	a := Admission{g: g, now: now, room: -1, held: s.heldUntil, open: g.State != autoscaling.GroupDeleted &&
-		!lifecycle.HasCondition(g, autoscaling.ConditionProviderDown)}
-	a.left = lifecycle.LaunchesLeft(g, now)
-	if lifecycle.HasCondition(g, autoscaling.ConditionLaunchSuspended) {
+		!assess.HasCondition(g, autoscaling.ConditionProviderDown)}
+	a.left = admission.LaunchesLeft(g, now)
+	if assess.HasCondition(g, autoscaling.ConditionLaunchSuspended) {
 		by := r.Counts(g.UID).ByState
 		a.room = max(0, 1-by[autoscaling.Pending]-by[autoscaling.PendingWait]-by[autoscaling.PendingProceed])
 	}
-	if limit := lifecycle.RentalLimitOf(r, g, now); limit != nil {
+	if limit := assess.RentalLimitOf(r, g, now); limit != nil {
 		a.limit = limit
 		a.held = max(a.held, limit.Next)
 		if a.room != 0 {
@@ -63,46 +65,46 @@ func (a *Admission) Admit(i *autoscaling.Instance) (bool, autoscaling.Time) {
 
 // check returns what keeps an INITIAL instance from beginning, and until when; 0: nothing. It words no note, since a
 // pass may ask for thousands of instances.
-func (a *Admission) check(i *autoscaling.Instance) (lifecycle.ObstacleKind, autoscaling.Time) {
+func (a *Admission) check(i *autoscaling.Instance) (assess.ObstacleKind, autoscaling.Time) {
 	switch {
 	case !a.open:
-		return lifecycle.ByDeletion | lifecycle.ByProvider, 0
+		return assess.ByDeletion | assess.ByProvider, 0
 	case i.Origin == autoscaling.OriginAttached:
 		return 0, 0 // its machine exists, so that failed launches say nothing about it
-	case lifecycle.DescribeLaunchHold(a.g) != "":
-		return lifecycle.Halts, 0
+	case admission.DescribeLaunchHold(a.g) != "":
+		return assess.Halts, 0
 	case a.left == 0:
-		return lifecycle.ByLaunchLimit, a.now.Add(lifecycle.RoomInterval)
+		return assess.ByLaunchLimit, a.now.Add(assess.RoomInterval)
 	case a.room == 0:
-		return lifecycle.ByTrialLaunch, 0
+		return assess.ByTrialLaunch, 0
 	case a.now < a.held && a.limit != nil && a.limit.Next == a.held:
-		return lifecycle.ByRentalLimit, a.held
+		return assess.ByRentalLimit, a.held
 	case a.now < a.held:
-		return lifecycle.ByCrashLoop, a.held
+		return assess.ByCrashLoop, a.held
 	}
 	if b := placement.FindBackoff(a.g.Backoffs, i.Provider, i.Zone, i.InstanceType); b != nil && a.now < b.Until {
-		return lifecycle.ByBackoff, b.Until
+		return assess.ByBackoff, b.Until
 	}
 	return 0, 0
 }
 
 // WhyNotBegun returns why the launch of an INITIAL instance does not begin now, or nil.
 func WhyNotBegun(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time,
-	s Survey) *lifecycle.Obstacle {
+	s Survey) *assess.Obstacle {
 	a := AdmissionOf(r, g, now, s)
 	kind, until := a.check(i)
 	switch kind {
 	case 0:
 		return nil
-	case lifecycle.ByCrashLoop:
+	case assess.ByCrashLoop:
 		return s.earlyFailures()
-	case lifecycle.ByRentalLimit:
-		return &lifecycle.Obstacle{Kind: kind, Why: note.NextLaunch(until, a.limit.Why), Wake: until}
-	case lifecycle.ByBackoff:
+	case assess.ByRentalLimit:
+		return &assess.Obstacle{Kind: kind, Why: note.NextLaunch(until, a.limit.Why), Wake: until}
+	case assess.ByBackoff:
 		b := placement.FindBackoff(g.Backoffs, i.Provider, i.Zone, i.InstanceType)
-		return &lifecycle.Obstacle{Kind: kind, Why: note.NextLaunch(until, b.Error), Wake: until}
+		return &assess.Obstacle{Kind: kind, Why: note.NextLaunch(until, b.Error), Wake: until}
 	default:
-		return lifecycle.ObstacleOf(r, g, now, ^kind)
+		return admission.ObstacleOf(r, g, now, ^kind)
 	}
 }
 
@@ -130,9 +132,9 @@ func BeginLaunches(tx *fsm.Tx, group autoscaling.UID, instances []autoscaling.In
 // time: if it failed, another one would be launched in its place and wait as well.
 func ExpireDeadline(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID, s Survey) {
 	g, i := tx.Group(group), tx.Instance(group, id)
-	if g != nil && i != nil && i.State == autoscaling.Initial && tx.Now() >= lifecycle.DeadlineOf(g, i) && s.heldUntil != 0 {
+	if g != nil && i != nil && i.State == autoscaling.Initial && tx.Now() >= assess.DeadlineOf(g, i) && s.heldUntil != 0 {
 		tx.ChangeInstance(group, id, func(i *autoscaling.Instance) bool {
-			i.Deadline = s.heldUntil.Add(lifecycle.LaunchTimeout(g.For(i)))
+			i.Deadline = s.heldUntil.Add(assess.LaunchTimeout(g.For(i)))
 			return true
 		})
 		return

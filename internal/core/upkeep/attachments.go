@@ -2,6 +2,7 @@ package upkeep
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -19,10 +20,10 @@ func FitDue(g *autoscaling.Group) bool {
 // In all other states, the instance is fitted when it enters the next one.
 func FitInstance(r fsm.Reader, now autoscaling.Time, g *autoscaling.Group, i *autoscaling.Instance) *autoscaling.Instance {
 	c := *i
-	moved := lifecycle.IsFirstLaunch(i) && lifecycle.FitLaunchPorts(r, g, &c)
+	moved := assess.IsFirstLaunch(i) && lifecycle.FitLaunchPorts(r, g, &c)
 	switch {
 	case i.State == autoscaling.InService && lifecycle.FitInstance(r, now, g, &c):
-	case lifecycle.FollowsAccessLists(i.State) && lifecycle.FitAccessLists(g, &c):
+	case assess.FollowsAccessLists(i.State) && lifecycle.FitAccessLists(g, &c):
 	case !moved:
 		return nil
 	}

@@ -4,6 +4,9 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/disruption"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
@@ -21,7 +24,7 @@ func BackupStopDue(r fsm.Reader, i *autoscaling.Instance, now autoscaling.Time, 
 	}
 	hasImage := false
 	if g := r.Group(i.Group); isRefreshVictim(r, i, now) {
-		hasImage = images.successor(r, lifecycle.AtRefreshGoal(g), i).Present
+		hasImage = images.successor(r, versions.AtRefreshGoal(g), i).Present
 		if !hasImage && now < g.Refresh.StartTime.Add(stoppedImageWait) {
 			return nil, now.Add(ImagePoll)
 		}
@@ -42,7 +45,7 @@ func BackupStopDue(r fsm.Reader, i *autoscaling.Instance, now autoscaling.Time, 
 
 // staysStopped reports whether a backup reads the volumes, or a move or a restore is about to remove the instance.
 func staysStopped(r fsm.Reader, i *autoscaling.Instance) bool {
-	return lifecycle.IsStoppedByBackup(r, i) || lifecycle.AwaitsMove(r, r.Group(i.Group))
+	return assess.IsStoppedByBackup(r, i) || assess.AwaitsMove(r, r.Group(i.Group))
 }
 
 // isRefreshVictim reports whether a wave would remove the instance first, if it were in service, and no hook needs it running.
@@ -51,9 +54,9 @@ func isRefreshVictim(r fsm.Reader, i *autoscaling.Instance, now autoscaling.Time
 	if !g.Exclusive || !g.Refresh.Runs() || describeFreeze(g) != "" || !disruption.Decide(r, g, i, disruption.Deploy, now).MayGo() {
 		return false
 	}
-	if lifecycle.RunsJobInVictims(r, g, autoscaling.CauseDeploy) {
+	if assess.RunsJobInVictims(r, g, autoscaling.CauseDeploy) {
 		return false
 	}
-	goal := lifecycle.MatchRefreshGoal(r, g.Refresh)
-	return !goal.Matches(i) && lifecycle.MakesRoom(r, lifecycle.AtRefreshGoal(g), i, now)
+	goal := versions.MatchRefreshGoal(r, g.Refresh)
+	return !goal.Matches(i) && admission.MakesRoom(r, versions.AtRefreshGoal(g), i, now)
 }

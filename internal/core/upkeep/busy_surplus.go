@@ -5,7 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -15,7 +15,7 @@ const ReasonBusy = "BUSY"
 // busySince returns when the group's wait for idle instances began, or 0 if it is over. The wait outlasts the activities
 // that remove a part of the surplus.
 func busySince(r fsm.Reader, g *autoscaling.Group) autoscaling.Time {
-	if g.AnyBusyCheck() == nil || lifecycle.StandingCapacity(r, g.UID)+r.Counts(g.UID).ToRemove <= g.Desired {
+	if g.AnyBusyCheck() == nil || assess.StandingCapacity(r, g.UID)+r.Counts(g.UID).ToRemove <= g.Desired {
 		return 0
 	}
 	return g.BusySurplusSince

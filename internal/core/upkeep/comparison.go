@@ -6,6 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -13,7 +14,7 @@ import (
 // Listed has the cluster's machines as the providers list them while the state is held.
 type Listed struct {
 	Incarnation autoscaling.UID // of the held state; empty: nothing was listed
-	Machines    map[autoscaling.InstanceID]lifecycle.ListedMachine
+	Machines    map[autoscaling.InstanceID]assess.ListedMachine
 	// Complete has the hosts that were listed. The empty host stands for all hosts of its provider.
 	Complete map[ListedHost]bool
 	Problems []string // why the others were not
@@ -31,12 +32,12 @@ type Comparison struct {
 	Gone             []autoscaling.InstanceID
 	// Unknown are running or parked machines without an instance, the newest first. Ahead are running ones whose
 	// instances the state has as launching: they may serve already.
-	Unknown, Ahead []lifecycle.ListedMachine
+	Unknown, Ahead []assess.ListedMachine
 	// Resumed are the machines that run although the state has them in the warm pool.
-	Resumed []lifecycle.ListedMachine
+	Resumed []assess.ListedMachine
 	// Resting and Off are the machines of Gone that still exist. People may have stopped the former on standby, so adoption
 	// puts them there. It leads to delete the latter.
-	Resting, Off []lifecycle.ListedMachine
+	Resting, Off []assess.ListedMachine
 }
 
 // Compare returns a comparison for each group that has instances or machines.
@@ -95,23 +96,23 @@ func (l *Listed) compareInstance(c *Comparison, i *autoscaling.Instance) {
 	}
 }
 
-func (c *Comparison) addIfStopped(i *autoscaling.Instance, m lifecycle.ListedMachine) {
+func (c *Comparison) addIfStopped(i *autoscaling.Instance, m assess.ListedMachine) {
 	switch {
 	case !m.Ended || !m.Restartable || i.OnlyReleased():
-	case lifecycle.MayHaveEnteredStandby(c.Group, i):
+	case assess.MayHaveEnteredStandby(c.Group, i):
 		c.Resting = append(c.Resting, m)
 	default:
 		c.Off = append(c.Off, m)
 	}
 }
 
-func hasMachineOf(machines []lifecycle.ListedMachine, id autoscaling.InstanceID) bool {
-	return slices.ContainsFunc(machines, func(m lifecycle.ListedMachine) bool { return m.Instance == id })
+func hasMachineOf(machines []assess.ListedMachine, id autoscaling.InstanceID) bool {
+	return slices.ContainsFunc(machines, func(m assess.ListedMachine) bool { return m.Instance == id })
 }
 
 // unknown returns the running and parked machines without an instance that can be adopted, by group.
-func (l *Listed) unknown(r fsm.Reader) map[string][]lifecycle.ListedMachine {
-	byGroup := map[string][]lifecycle.ListedMachine{}
+func (l *Listed) unknown(r fsm.Reader) map[string][]assess.ListedMachine {
+	byGroup := map[string][]assess.ListedMachine{}
 	for _, m := range l.Machines {
 		alive := m.Running || m.Parked
 		if alive && !m.Instance.IsJob() && isAdoptable(r.Cluster(), m.Incarnation) && r.FindInstance(m.Instance) == nil {
@@ -143,7 +144,7 @@ func (l *Listed) accepted(c *autoscaling.Cluster) []autoscaling.UID {
 	return all
 }
 
-func newestFirst(a, b lifecycle.ListedMachine) int {
+func newestFirst(a, b assess.ListedMachine) int {
 	return cmp.Or(cmp.Compare(b.CreateTime, a.CreateTime), cmp.Compare(a.Instance, b.Instance))
 }
 
@@ -163,8 +164,8 @@ func (c *Comparison) adopt(tx *fsm.Tx, hold *autoscaling.Hold) {
 		lifecycle.RemoveGone(tx, group, gone) // they must not count as serving, nor be replaced a second time
 	}
 	lifecycle.RecordResumed(tx, group, c.Resumed, hold.TakeOver)
-	unknown := slices.DeleteFunc(slices.Clone(c.Unknown), func(m lifecycle.ListedMachine) bool { return m.Parked })
-	parked := slices.DeleteFunc(slices.Clone(c.Unknown), func(m lifecycle.ListedMachine) bool { return !m.Parked })
+	unknown := slices.DeleteFunc(slices.Clone(c.Unknown), func(m assess.ListedMachine) bool { return m.Parked })
+	parked := slices.DeleteFunc(slices.Clone(c.Unknown), func(m assess.ListedMachine) bool { return !m.Parked })
 	if hold.TakeOver || c.Group.HostGroup != nil {
 		unknown = lifecycle.RecordInService(tx, group, unknown)
 		lifecycle.RecordWarmed(tx, group, parked)

@@ -6,6 +6,10 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/replace"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -16,9 +20,9 @@ type gap struct {
 	launch, remove int32
 	// conditions that should hold. Those of gapConditions that are not here should not.
 	conditions []autoscaling.Condition
-	wake       autoscaling.Time    // when a wait ends by itself; 0: never
-	obstacle   *lifecycle.Obstacle // why capacity that is missing is not launched now
-	busySince  autoscaling.Time    // what BusySurplusSince should be
+	wake       autoscaling.Time // when a wait ends by itself; 0: never
+	obstacle   *assess.Obstacle // why capacity that is missing is not launched now
+	busySince  autoscaling.Time // what BusySurplusSince should be
 }
 
 // gapConditions are the conditions that a gap sets and clears.
@@ -27,18 +31,18 @@ var gapConditions = []autoscaling.ConditionType{
 	autoscaling.ConditionNoCapacity, autoscaling.ConditionNoConfiguration, autoscaling.ConditionWaitingForRemoval,
 }
 
-const hostsPause = lifecycle.RoomInterval
+const hostsPause = assess.RoomInterval
 
 func (w *gap) add(t autoscaling.ConditionType, reason string, message note.Note) {
 	w.conditions = append(w.conditions, autoscaling.Condition{Type: t, Reason: reason, Message: message})
 }
 
 // hold records why the missing capacity is not launched, and adds the condition that shows it.
-func (w *gap) hold(o *lifecycle.Obstacle, missing int32) {
+func (w *gap) hold(o *assess.Obstacle, missing int32) {
 	w.obstacle = o
 	w.wake = autoscaling.Earliest(w.wake, o.Wake)
 	switch reason := o.Kind.Reason(); {
-	case o.Is(lifecycle.ByFullHosts | lifecycle.ByVolume):
+	case o.Is(assess.ByFullHosts | assess.ByVolume):
 		w.add(autoscaling.ConditionNoCapacity, reason, note.Missing(missing, o.Why))
 	case reason != "":
 		w.add(autoscaling.ConditionBelowDesired, reason, note.Missing(missing, o.Why))
@@ -52,7 +56,7 @@ func wantedCapacity(r fsm.Reader, g *autoscaling.Group) int32 {
 	if g.HostGroup != nil {
 		return g.Min // above it, TendHosts chooses zone and type by what needs the host
 	}
-	if lifecycle.DesiredFollows(r, g) && lifecycle.HasRunningActivity(r, g.UID) {
+	if assess.DesiredFollows(r, g) && assess.HasRunningActivity(r, g.UID) {
 		return min(g.Min, g.Desired)
 	}
 	return g.Desired
@@ -69,11 +73,11 @@ func gapOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, s Survey) g
 		return w
 	}
 	w.busySince = busySince(r, g)
-	counted := lifecycle.StandingCapacity(r, g.UID)
+	counted := assess.StandingCapacity(r, g.UID)
 	toLaunch := r.Counts(g.UID).ToLaunch
-	var barrier *lifecycle.Obstacle
+	var barrier *assess.Obstacle
 	if toLaunch > 0 {
-		barrier = lifecycle.ObstacleOf(r, g, now, ^lifecycle.Queueing)
+		barrier = admission.ObstacleOf(r, g, now, ^assess.Queueing)
 		w.wake = barrier.Until()
 	}
 	switch {
@@ -101,11 +105,11 @@ func hasNoConfiguration(r fsm.Reader, g *autoscaling.Group) bool {
 // findShortage decides how much to launch, or finds the obstacle.
 func (w *gap) findShortage(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, missing int32) {
 	if hasNoConfiguration(r, g) {
-		w.obstacle = &lifecycle.Obstacle{Kind: lifecycle.ByConfiguration, Why: note.NothingToLaunch()}
+		w.obstacle = &assess.Obstacle{Kind: assess.ByConfiguration, Why: note.NothingToLaunch()}
 		return
 	}
 	o := obstacleToConvergence(r, g, now)
-	const ofNewMachines = lifecycle.Delays | lifecycle.ByTurn | ofCapacity
+	const ofNewMachines = assess.Delays | assess.ByTurn | ofCapacity
 	resumable := int32(0)
 	if !o.Is(^ofNewMachines) {
 		resumable = resumableCapacity(r, g, now, missing)
@@ -125,38 +129,38 @@ func (w *gap) findShortage(r fsm.Reader, g *autoscaling.Group, now autoscaling.T
 }
 
 // ofCapacity are the obstacles that matter only once a launch is due.
-const ofCapacity = lifecycle.ByQuota | lifecycle.LackOfHosts | lifecycle.ByTrialLaunch
+const ofCapacity = assess.ByQuota | assess.LackOfHosts | assess.ByTrialLaunch
 
-// obstacleToConvergence is lifecycle.ObstacleOf, but the group looks for no room while it waits for its last activity.
-func obstacleToConvergence(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *lifecycle.Obstacle {
+// obstacleToConvergence is admission.ObstacleOf, but the group looks for no room while it waits for its last activity.
+func obstacleToConvergence(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *assess.Obstacle {
 	waits, until := isConverging(r, g, now)
 	if !waits {
-		return lifecycle.ObstacleOf(r, g, now, 0)
+		return admission.ObstacleOf(r, g, now, 0)
 	}
-	if o := lifecycle.ObstacleOf(r, g, now, ofCapacity); o != nil {
+	if o := admission.ObstacleOf(r, g, now, ofCapacity); o != nil {
 		return o
 	}
 	why := note.AwaitsActivity(g.Converging, g.LastLaunchError)
-	return &lifecycle.Obstacle{Kind: lifecycle.ByTurn, Why: why, Wake: until}
+	return &assess.Obstacle{Kind: assess.ByTurn, Why: why, Wake: until}
 }
 
 // findLaunches is findShortage for a group that may launch. The runaway bound decides how much.
 func (w *gap) findLaunches(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, missing int32) {
-	n := lifecycle.AllowedLaunches(r, g, missing)
-	v := lifecycle.ConfigurationOf(r, g)
+	n := admission.AllowedLaunches(r, g, missing)
+	v := assess.ConfigurationOf(r, g)
 	room, waiting := r.Counts(g.UID).Usage.Room(&g.GroupSpec)
 	if room < n && waiting {
-		w.add(autoscaling.ConditionWaitingForRemoval, "BOUND_REACHED", lifecycle.RemovalsInBound(r, g).Why)
+		w.add(autoscaling.ConditionWaitingForRemoval, "BOUND_REACHED", replace.RemovalsInBound(r, g).Why)
 	}
 	switch {
 	case room <= 0:
-		w.hold(lifecycle.RemovalsInBound(r, g), missing)
-	case room < lifecycle.Lightest(v):
-		why := note.TypesTooHeavy(lifecycle.Lightest(v), room)
-		w.hold(&lifecycle.Obstacle{Kind: lifecycle.ByWeight, Why: why}, missing)
-	case room < lifecycle.LightestOpen(r, g, v, now):
-		end := lifecycle.NextBackoffEnd(g, now)
-		w.hold(&lifecycle.Obstacle{Kind: lifecycle.ByBackoff, Why: note.LightTypesHeld(room, end), Wake: end}, missing)
+		w.hold(replace.RemovalsInBound(r, g), missing)
+	case room < assess.Lightest(v):
+		why := note.TypesTooHeavy(assess.Lightest(v), room)
+		w.hold(&assess.Obstacle{Kind: assess.ByWeight, Why: why}, missing)
+	case room < admission.LightestOpen(r, g, v, now):
+		end := admission.NextBackoffEnd(g, now)
+		w.hold(&assess.Obstacle{Kind: assess.ByBackoff, Why: note.LightTypesHeld(room, end), Wake: end}, missing)
 	default:
 		w.launch = min(n, room)
 	}
@@ -164,7 +168,7 @@ func (w *gap) findLaunches(r fsm.Reader, g *autoscaling.Group, now autoscaling.T
 
 // findSurplus decides how much to remove, and sets a condition for what has to stay.
 func (w *gap) findSurplus(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, excess int32, s Survey) {
-	if lifecycle.Suspends(g, autoscaling.ProcessTerminate) {
+	if assess.Suspends(g, autoscaling.ProcessTerminate) {
 		w.add(autoscaling.ConditionAboveDesired, "TERMINATE_SUSPENDED", note.SurplusHeld(excess))
 		return
 	}
@@ -172,7 +176,7 @@ func (w *gap) findSurplus(r fsm.Reader, g *autoscaling.Group, now autoscaling.Ti
 		w.wake = until
 		return
 	}
-	if len(lifecycle.WarmingUp(r, g)) > 0 {
+	if len(versions.WarmingUp(r, g)) > 0 {
 		return // they may count for more than those that left, but do not serve yet
 	}
 	switch hasBusy := s.occupancy.HasBusy() && g.AnyBusyCheck() != nil; {
@@ -219,7 +223,7 @@ func (w *gap) condition(t autoscaling.ConditionType) *autoscaling.Condition {
 
 // Converge launches missing capacity or removes surplus, in an activity of the system.
 // Conditions say why it cannot.
-func Converge(tx *fsm.Tx, platform lifecycle.Platform, group autoscaling.UID, s Survey) error {
+func Converge(tx *fsm.Tx, platform assess.Platform, group autoscaling.UID, s Survey) error {
 	g := tx.Group(group)
 	if g == nil {
 		return nil
@@ -251,8 +255,8 @@ func (w *gap) show(tx *fsm.Tx, group autoscaling.UID) *autoscaling.Group {
 // ErrNothingChanged undoes a convergence that could launch or remove nothing after all.
 var ErrNothingChanged = errors.New("nothing could be launched or removed")
 
-func converge(tx *fsm.Tx, platform lifecycle.Platform, g autoscaling.Group, kind autoscaling.ActivityKind, n int32) error {
-	counted := lifecycle.StandingCapacity(tx.Reader, g.UID)
+func converge(tx *fsm.Tx, platform assess.Platform, g autoscaling.Group, kind autoscaling.ActivityKind, n int32) error {
+	counted := assess.StandingCapacity(tx.Reader, g.UID)
 	a := autoscaling.Activity{Kind: kind, Trigger: autoscaling.Trigger{Kind: autoscaling.TriggerSystem}, From: counted}
 	if kind == autoscaling.ScaleOut {
 		a.To = counted + n

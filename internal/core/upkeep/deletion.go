@@ -6,6 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -22,7 +23,7 @@ func Deletion(r fsm.Reader, g *autoscaling.Group) (steps []func(*fsm.Tx)) {
 		steps = append(steps, func(tx *fsm.Tx) { showObstacle(tx, group, want) })
 	}
 	if stayingCount(c) > 0 {
-		for some := range slices.Chunk(lifecycle.StayingInstances(r, group, int(c.Live)), lifecycle.Portion) {
+		for some := range slices.Chunk(assess.StayingInstances(r, group, int(c.Live)), assess.Portion) {
 			steps = append(steps, func(tx *fsm.Tx) { removeForDeletion(tx, group, some) })
 		}
 	}
@@ -42,7 +43,7 @@ func deletionObstacle(r fsm.Reader, g *autoscaling.Group) *autoscaling.Condition
 		return nil
 	}
 	var hooks []string
-	for a := range lifecycle.PendingActions(r, g.UID) {
+	for a := range assess.PendingActions(r, g.UID) {
 		if at, found := slices.BinarySearch(hooks, a.Hook); !found {
 			hooks = slices.Insert(hooks, at, a.Hook)
 		}

@@ -5,6 +5,9 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/replace"
 	"github.com/asctl/as/internal/core/disruption"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
@@ -35,11 +38,11 @@ func drainsOf(r fsm.Reader, group autoscaling.UID) (found drains) {
 // instance of a fenced host without a drain.
 func staysWithVolume(r fsm.Reader, g *autoscaling.Group, h *autoscaling.Host) bool {
 	isGone := h.Fenced && !g.Exclusive
-	if isGone || !g.FollowsVolumes() || lifecycle.AwaitsReboot(g, h) {
+	if isGone || !g.FollowsVolumes() || assess.AwaitsReboot(g, h) {
 		return false
 	}
 	return slices.ContainsFunc(slices.Collect(r.Instances(g.UID)), func(i *autoscaling.Instance) bool {
-		return i.Host == h.ID && lifecycle.VolumeHolding(r, g, i) != nil
+		return i.Host == h.ID && admission.VolumeHolding(r, g, i) != nil
 	})
 }
 
@@ -69,16 +72,16 @@ func (d drains) forces(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instan
 		return true
 	}
 	return i.State == autoscaling.Standby || g.State == autoscaling.GroupPaused || g.Refresh.HasCanaries() ||
-		lifecycle.Suspends(g, autoscaling.ProcessLaunch) || lifecycle.Suspends(g, autoscaling.ProcessTerminate)
+		assess.Suspends(g, autoscaling.ProcessLaunch) || assess.Suspends(g, autoscaling.ProcessTerminate)
 }
 
 // StopsForReboot returns the lack of hosts for which a drain for a reboot removes the group's workers without
 // replacements, or nil. If they stayed, they would take tasks until the host goes down.
-func StopsForReboot(r fsm.Reader, g *autoscaling.Group, h *autoscaling.Host, now autoscaling.Time) *lifecycle.Obstacle {
-	if !lifecycle.AwaitsReboot(g, h) || lifecycle.Suspends(g, autoscaling.ProcessTerminate) {
+func StopsForReboot(r fsm.Reader, g *autoscaling.Group, h *autoscaling.Host, now autoscaling.Time) *assess.Obstacle {
+	if !assess.AwaitsReboot(g, h) || assess.Suspends(g, autoscaling.ProcessTerminate) {
 		return nil
 	}
-	if o := lifecycle.ObstacleOf(r, g, now, ^(lifecycle.Halts | lifecycle.LackOfHosts)); o.Is(lifecycle.ByFullHosts | lifecycle.ByVolume) {
+	if o := admission.ObstacleOf(r, g, now, ^(assess.Halts | assess.LackOfHosts)); o.Is(assess.ByFullHosts | assess.ByVolume) {
 		return o
 	}
 	return nil
@@ -100,7 +103,7 @@ func forceOut(tx *fsm.Tx, group autoscaling.UID, ids []autoscaling.InstanceID) {
 	due := dueReplacements{removeFirst: out}
 	runs := func(i *autoscaling.Instance) bool { return i.MachineRunning && i.State.Counted() }
 	if n := slices.IndexFunc(out, runs); n >= 0 {
-		due.whyFirst = lifecycle.WhyForcedOutFirst(tx.Reader, g, out[n], tx.Now())
+		due.whyFirst = replace.WhyForcedOutFirst(tx.Reader, g, out[n], tx.Now())
 	}
 	removeAndLaunch(tx, g, due, w.kind, autoscaling.Activity{
 		Kind: autoscaling.Replace, Trigger: autoscaling.Trigger{Kind: autoscaling.TriggerSystem}, Cause: w.cause(out[0], len(out)),
@@ -118,7 +121,7 @@ func DrainBlockedDue(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) bo
 		return false
 	}
 	instancesStay := !d.Force && taken.Instances > 0
-	return instancesStay || len(lifecycle.VolumesKeeping(r, h)) > 0
+	return instancesStay || len(admission.VolumesKeeping(r, h)) > 0
 }
 
 // BlockDrain records that a host still has instances at the deadline of its drain. What can leave later still does.
@@ -158,7 +161,7 @@ func leaving(r fsm.Reader, h *autoscaling.Host) (n int32) {
 	var replaced map[autoscaling.InstanceID]bool
 	for i := range r.InstancesOnHost(h.Provider, h.ID) {
 		if i.Group != group {
-			group, replaced = i.Group, lifecycle.BeingReplaced(r, i.Group)
+			group, replaced = i.Group, assess.BeingReplaced(r, i.Group)
 		}
 		if i.IsFinishing() && r.Counts(group).Serving >= r.Group(group).Desired { // it has been replaced
 			continue

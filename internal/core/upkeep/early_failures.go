@@ -6,7 +6,9 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/placement"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -40,7 +42,7 @@ func earlyFailureHold(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) 
 
 // holdAfterEarlyFailures is earlyFailureHold, also if no instance waits.
 func holdAfterEarlyFailures(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (until autoscaling.Time, last *autoscaling.Instance) {
-	version := lifecycle.ConfigurationOf(r, g)
+	version := assess.ConfigurationOf(r, g)
 	if version == nil {
 		return 0, nil
 	}
@@ -75,7 +77,7 @@ func holdAfterEarlyFailures(r fsm.Reader, g *autoscaling.Group, now autoscaling.
 	if int32(row) <= allowed || hasProvenSince(r, g, newest, now) {
 		return 0, nil
 	}
-	until = newest.UnhealthySince().Add(placement.BackoffDelay(string(g.UID), lifecycle.FailuresForPause(r, g, waves)))
+	until = newest.UnhealthySince().Add(placement.BackoffDelay(string(g.UID), admission.FailuresForPause(r, g, waves)))
 	if until <= now {
 		return 0, nil
 	}
@@ -84,7 +86,7 @@ func holdAfterEarlyFailures(r fsm.Reader, g *autoscaling.Group, now autoscaling.
 
 // hasFinished reports whether the instance is a worker that exited with status 0.
 func hasFinished(g *autoscaling.Group, i *autoscaling.Instance) bool {
-	return lifecycle.HasFinished(i.UnhealthyReason()) && lifecycle.IsWorker(g, i)
+	return assess.HasFinished(i.UnhealthyReason()) && assess.IsWorker(g, i)
 }
 
 // holdAfterFinishes keeps workers that exit with status 0 from spinning: in each BackoffBase, the group replaces as many
@@ -106,7 +108,7 @@ func holdAfterFinishes(
 // MayHoldLaunches reports whether launches may have to wait because instances fail early. It reads
 // no live instances, so only a Survey tells whether they have to.
 func MayHoldLaunches(r fsm.Reader, g *autoscaling.Group) bool {
-	version := lifecycle.ConfigurationOf(r, g)
+	version := assess.ConfigurationOf(r, g)
 	return version != nil && mayHold(r, g, latestEarlyFailures(r, g, version))
 }
 
@@ -157,10 +159,10 @@ func failedEarly(g *autoscaling.Group, version *autoscaling.ConfigurationVersion
 	if i.UnhealthySince() <= g.VolumeRestoreTime || i.Configuration != version.Configuration || i.Version != version.Version {
 		return false
 	}
-	if lifecycle.IsInterruption(i.UnhealthyReason()) {
+	if assess.IsInterruption(i.UnhealthyReason()) {
 		return false
 	}
-	served, ok := lifecycle.FirstServed(i.Timeline)
+	served, ok := assess.FirstServed(i.Timeline)
 	return ok && i.UnhealthySince() < served.Add(provingTime(g.For(i), i.UnhealthySource()))
 }
 
@@ -168,7 +170,7 @@ func failedEarly(g *autoscaling.Group, version *autoscaling.ConfigurationVersion
 // about launches. Failures of checks count only after the grace period, and the probe
 // finds them only after several attempts.
 func provingTime(g *autoscaling.Group, source autoscaling.HealthSource) time.Duration {
-	proof := lifecycle.ShortService
+	proof := versions.ShortService
 	if source.IsFallible() {
 		proof += g.HealthCheck.GracePeriod
 	}
@@ -182,7 +184,7 @@ func provingTime(g *autoscaling.Group, source autoscaling.HealthSource) time.Dur
 // version that would replace them has failed early, and no newer one has lasted yet. A version that crashes some seconds
 // after it enters service would otherwise replace them all.
 func awaitsProof(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool {
-	version := lifecycle.ConfigurationOf(r, g)
+	version := assess.ConfigurationOf(r, g)
 	if version == nil || !g.Maintenance.LaunchFirst() {
 		return false
 	}

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/disruption"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/outcome"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -33,7 +33,7 @@ func WhyOutlierStays(r fsm.Reader, g *autoscaling.Group, o *outcome.Outlier, now
 		{g.Exclusive || len(g.SharedVolumes) > 0, "the group has volumes"},
 		{o.IsSticky || hasAffinity, "its pool binds clients or paths to it, and those may fail anywhere"},
 		{g.State != autoscaling.GroupActive, "the group is paused"},
-		{lifecycle.Suspends(g, autoscaling.ProcessReplaceUnhealthy), "REPLACE_UNHEALTHY is suspended"},
+		{assess.Suspends(g, autoscaling.ProcessReplaceUnhealthy), "REPLACE_UNHEALTHY is suspended"},
 		{g.Refresh.Runs(), "a refresh judges the instances"},
 		{!disruption.Decide(r, g, i, disruption.Silence, now).MayGo(), "it is protected"},
 		{g.FailingInstance != nil && now.Sub(g.FailingInstance.StartTime) < failingPause, "another one has failed within the hour"},

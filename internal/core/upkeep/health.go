@@ -3,6 +3,8 @@ package upkeep
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -22,7 +24,7 @@ func judgeHealth(g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.
 	is := verdict{i.Health, i.UnhealthySource(), i.UnhealthyReason()}
 	found := judgeReports(g, i, is, now)
 	recovers := is.Health == autoscaling.HealthUnhealthy && found.Health == autoscaling.HealthHealthy
-	if lifecycle.Suspends(g, autoscaling.ProcessHealthCheck) && !recovers {
+	if assess.Suspends(g, autoscaling.ProcessHealthCheck) && !recovers {
 		return is
 	}
 	return found
@@ -32,7 +34,7 @@ func judgeReports(g *autoscaling.Group, i *autoscaling.Instance, is verdict, now
 	switch {
 	case i.State != autoscaling.InService && i.State != autoscaling.Standby:
 		return is
-	case lifecycle.HasDoneTask(g, i):
+	case assess.HasDoneTask(g, i):
 		return is
 	case !i.MachineRunning:
 		return verdict{autoscaling.HealthUnhealthy, autoscaling.SourceProvider, i.HealthMessage()}
@@ -58,10 +60,10 @@ func unhealthySource(g *autoscaling.Group, i *autoscaling.Instance) (autoscaling
 	if i.HeedsCheck && i.Check == autoscaling.CheckFailing {
 		return autoscaling.SourceMachineCheck, true
 	}
-	if lifecycle.ChecksBy(g, autoscaling.HealthBalancer) && i.FailingPool() != nil {
+	if assess.ChecksBy(g, autoscaling.HealthBalancer) && i.FailingPool() != nil {
 		return autoscaling.SourceBalancer, true
 	}
-	if lifecycle.Probes(g) && i.ProbeChecked && !i.ProbeHealthy {
+	if assess.Probes(g) && i.ProbeChecked && !i.ProbeHealthy {
 		return autoscaling.SourceProbe, true
 	}
 	return "", false
@@ -96,7 +98,7 @@ func MarkHealth(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID) {
 		message = note.Unhealthy(v.Source, v.Reason)
 	}
 	// A failed check may be an outage, so it counts for a refresh only when the instance is replaced.
-	if v.Health == autoscaling.HealthUnhealthy && !v.Source.IsFallible() && !lifecycle.HasCountedFailure(i) {
+	if v.Health == autoscaling.HealthUnhealthy && !v.Source.IsFallible() && !versions.HasCountedFailure(i) {
 		lifecycle.CountRefreshFailure(tx, i, v.Reason)
 	}
 	i = tx.ChangeInstance(group, id, func(i *autoscaling.Instance) bool {

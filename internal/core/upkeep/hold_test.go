@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -35,7 +35,7 @@ func TestARecoveredStateIsHeldAsANewIncarnation(t *testing.T) {
 	if c.ID != "c" || !c.Incarnation.Replaces("b") || len(c.AcceptedIncarnations) != 2 || c.Hold == nil || c.Hold.StateTime != w.Now {
 		t.Errorf("%+v", c)
 	}
-	if !lifecycle.HasCondition(v.Group("g"), autoscaling.ConditionRestored) {
+	if !assess.HasCondition(v.Group("g"), autoscaling.ConditionRestored) {
 		t.Error("the group does not say so")
 	}
 	if d := v.Delivery("t", 1); d.State != autoscaling.DeliveryDead || !strings.Contains(d.LastError.String(), "restored") {

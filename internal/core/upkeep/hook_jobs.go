@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -22,15 +24,15 @@ func HookJobsDue(r fsm.Reader, g *autoscaling.Group, waiting []*autoscaling.Inst
 	})
 	turns := hookTurnsOf(r, g, now)
 	for _, i := range waiting {
-		if lifecycle.JudgeJobWait(r, i).Result != "" || turns.take(r, g, i) {
+		if versions.JudgeJobWait(r, i).Result != "" || turns.take(r, g, i) {
 			due = append(due, i.ID)
 		}
 	}
-	return due[:min(len(due), lifecycle.Portion)]
+	return due[:min(len(due), assess.Portion)]
 }
 
 // KeepHookJobs ends the waits of the instances whose jobs have ended, and records the jobs whose turn has come.
-func KeepHookJobs(tx *fsm.Tx, platform lifecycle.Platform, group autoscaling.UID, due []autoscaling.InstanceID) {
+func KeepHookJobs(tx *fsm.Tx, platform assess.Platform, group autoscaling.UID, due []autoscaling.InstanceID) {
 	g := tx.Group(group)
 	if g == nil {
 		return
@@ -38,10 +40,10 @@ func KeepHookJobs(tx *fsm.Tx, platform lifecycle.Platform, group autoscaling.UID
 	turns := hookTurnsOf(tx.Reader, g, tx.Now())
 	for _, id := range due {
 		i := lifecycle.LiveInstance(tx, group, id)
-		if i == nil || lifecycle.NextJobWait(i) < 0 {
+		if i == nil || assess.NextJobWait(i) < 0 {
 			continue
 		}
-		if verdict := lifecycle.JudgeJobWait(tx.Reader, i); verdict.Result != "" {
+		if verdict := versions.JudgeJobWait(tx.Reader, i); verdict.Result != "" {
 			lifecycle.EndJobWait(tx, i, verdict)
 		} else if turns.take(tx.Reader, g, i) {
 			lifecycle.StartHookJob(tx, platform, i)
@@ -66,16 +68,16 @@ func hookTurnsOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) hookT
 }
 
 func outlivesSignals(j *autoscaling.Instance, now autoscaling.Time) bool {
-	return j.Step == autoscaling.StepStop && now >= j.StateTime.Add(lifecycle.LongestStop(j))
+	return j.Step == autoscaling.StepStop && now >= j.StateTime.Add(assess.LongestStop(j))
 }
 
 // take reports whether the instance's next job may be recorded now, and counts it if so.
 func (turns hookTurns) take(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bool {
-	job := i.Waits[lifecycle.NextJobWait(i)].Job
-	if job.Spec == nil || turns[i.ID] || len(turns) >= autoscaling.MaxHookJobs || lifecycle.SkipsHooks(g, i) {
+	job := i.Waits[assess.NextJobWait(i)].Job
+	if job.Spec == nil || turns[i.ID] || len(turns) >= autoscaling.MaxHookJobs || assess.SkipsHooks(g, i) {
 		return false
 	}
-	if lifecycle.AwaitsVeto(r, g, i) {
+	if assess.AwaitsVeto(r, g, i) {
 		return false
 	}
 	if !i.State.Launching() && len(turns) >= autoscaling.MaxHookJobs-launchTurns && hasLaunchJob(r, g) {

@@ -9,8 +9,11 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/hostplan"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/replace"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/disruption"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/moves"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -31,20 +34,20 @@ const drainRetryPause = 24 * time.Hour
 type census struct {
 	hostplan.Input
 	r    fsm.Reader
-	room *lifecycle.Room
+	room *admission.Room
 	byID map[string]*hostplan.Host
 	// pinned are the hosts whose Keeper is an instance that cannot move, unless a refresh is about to move it.
 	pinned []*hostplan.Host
 }
 
 func takeCensus(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, forecast Forecast) census {
-	market := lifecycle.MarketOf(r, g, now)
-	c := census{r: r, room: lifecycle.RoomFor(r, g, now), byID: map[string]*hostplan.Host{}, Input: hostplan.Input{
+	market := admission.MarketOf(r, g, now)
+	c := census{r: r, room: admission.RoomFor(r, g, now), byID: map[string]*hostplan.Host{}, Input: hostplan.Input{
 		Now: now, Settings: g.HostGroup, Offers: market.Offers, Balanced: g.ZonePolicy != autoscaling.ZonePriority,
 		MayBuy: int(market.Room), MayRelease: int(r.Counts(g.UID).Serving - g.Min),
 	}}
 	c.addHosts(g)
-	lead := lifecycle.LaunchTime(r, g)
+	lead := assess.LaunchTime(r, g)
 	for other := range r.Groups("") {
 		expected := int32(0)
 		if forecast != nil && mayLaunch(r, other) && !other.DemandSize.IsYoung(now) {
@@ -55,7 +58,7 @@ func takeCensus(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, foreca
 		}
 		if w := c.addGroup(other); w != nil {
 			w.Expected = c.instancesFor(other, expected-other.Desired)
-			w.ExpectsGrowth = expected > lifecycle.GrowthThreshold(r, other)
+			w.ExpectsGrowth = expected > assess.GrowthThreshold(r, other)
 		}
 	}
 	return c
@@ -64,16 +67,16 @@ func takeCensus(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, foreca
 func (c *census) addHosts(g *autoscaling.Group) {
 	for h := range c.r.Hosts(g.HostGroup.Provider) {
 		if !h.IsBought() {
-			c.Hosts = append(c.Hosts, hostplan.Host{Shape: lifecycle.ShapeOf(h), ID: h.ID, Closed: c.closure(h) != ""})
+			c.Hosts = append(c.Hosts, hostplan.Host{Shape: admission.ShapeOf(h), ID: h.ID, Closed: c.closure(h) != ""})
 		}
 	}
 	for i := range c.r.Instances(g.UID) {
-		switch h := lifecycle.HostOf(c.r, i); {
-		case !lifecycle.IsStaying(i):
+		switch h := assess.HostOf(c.r, i); {
+		case !assess.IsStaying(i):
 		case h != nil:
 			c.Hosts = append(c.Hosts, c.boughtHost(g, i, h))
 		case !i.Replacing(): // the room of a replacement is for the instances of another host
-			c.Hosts = append(c.Hosts, hostplan.Host{Shape: lifecycle.ShapeOf(lifecycle.FutureHost(c.r, i)), Kind: hostplan.Coming})
+			c.Hosts = append(c.Hosts, hostplan.Host{Shape: admission.ShapeOf(admission.FutureHost(c.r, i)), Kind: hostplan.Coming})
 		}
 	}
 	for n := range c.Hosts {
@@ -87,7 +90,7 @@ func (c *census) addHosts(g *autoscaling.Group) {
 func (c *census) boughtHost(g *autoscaling.Group, i *autoscaling.Instance, h *autoscaling.Host) hostplan.Host {
 	closure := c.closure(h)
 	host := hostplan.Host{
-		Shape: lifecycle.ShapeOf(h), ID: h.ID, Kind: hostplan.Bought, Closed: closure != "",
+		Shape: admission.ShapeOf(h), ID: h.ID, Kind: hostplan.Bought, Closed: closure != "",
 		PaidUntil: c.r.Catalog(i.Provider).PaidUntil(i, c.Now), Verdict: verdictOf(h),
 	}
 	isOccupied := c.r.StayingOnHost(h.Provider, h.ID) > 0
@@ -99,11 +102,11 @@ func (c *census) boughtHost(g *autoscaling.Group, i *autoscaling.Instance, h *au
 		host.Keeper = hold.Why()
 	case host.Closed && isOccupied && !h.Rests(c.Now):
 		host.Keeper = closure
-	case lifecycle.FailsLately(h, c.Now) && c.Now.Sub(i.CreateTime) < failingHostAge:
+	case admission.FailsLately(h, c.Now) && c.Now.Sub(i.CreateTime) < failingHostAge:
 		host.Keeper = note.HostDegraded(h.ID, h.LaunchFailures, h.LaunchError)
 	case g.State != autoscaling.GroupActive:
 		host.Keeper = note.GroupPaused(g.ID)
-	case lifecycle.Suspends(g, autoscaling.ProcessTerminate):
+	case assess.Suspends(g, autoscaling.ProcessTerminate):
 		host.Keeper = note.TheProcessIsSuspended(autoscaling.ProcessTerminate)
 	case g.Refresh.Runs() || c.r.Counts(g.UID).Replacing > 0:
 		host.Busy = note.HostsAreReplaced()
@@ -126,20 +129,20 @@ func (c *census) closure(h *autoscaling.Host) note.Note {
 
 // addGroup adds the group's instances and jobs. It returns the workload of its launches; nil: they go to another provider.
 func (c *census) addGroup(g *autoscaling.Group) *hostplan.Workload {
-	w := c.addWorkload(g, lifecycle.ConfigurationOf(c.r, g))
+	w := c.addWorkload(g, assess.ConfigurationOf(c.r, g))
 	isKnown := func(h *autoscaling.Host) bool { return h.Provider == c.Settings.Provider }
 	if w == nil && !g.Refresh.Runs() && !slices.ContainsFunc(slices.Collect(c.r.HostsOfGroup(g.UID)), isKnown) {
 		return nil
 	}
-	replaced := lifecycle.BeingReplaced(c.r, g.UID)
-	immobile := lifecycle.ObstacleToLaunchFirst(c.r, g, c.Now).Note()
+	replaced := assess.BeingReplaced(c.r, g.UID)
+	immobile := replace.ObstacleToLaunchFirst(c.r, g, c.Now).Note()
 	if immobile == "" && g.Refresh.Runs() {
 		immobile = note.IsDeploying()
 	}
 	decider := disruption.NewDecider(c.r, g, c.Now, nil)
 	displaced, expired := 0, 0
 	for i := range c.r.Instances(g.UID) {
-		moves := lifecycle.IsStaying(i) && !i.Warm && !replaced[i.ID]
+		moves := assess.IsStaying(i) && !i.Warm && !replaced[i.ID]
 		if i.Provider == c.Settings.Provider {
 			c.addInstance(g, i, w, moves, immobile)
 		}
@@ -166,7 +169,7 @@ func (c *census) addGroup(g *autoscaling.Group) *hostplan.Workload {
 	}
 	if w != nil && mayLaunch(c.r, g) {
 		c.addMissing(g, w, displaced)
-		c.addExpired(g, w, min(expired, int(lifecycle.SurgeAhead(c.r, g))))
+		c.addExpired(g, w, min(expired, int(replace.SurgeAhead(c.r, g))))
 	}
 	c.addReservation(g, w)
 	return w
@@ -175,20 +178,20 @@ func (c *census) addGroup(g *autoscaling.Group) *hostplan.Workload {
 // addMissing adds the instances that the group lacks, and those that need another host. Those that have kept their room are
 // counted there.
 func (c *census) addMissing(g *autoscaling.Group, w *hostplan.Workload, displaced int) {
-	missing := c.instancesFor(g, rentedCapacity(g, c.Now)-lifecycle.StandingCapacity(c.r, g.UID)+c.r.Counts(g.UID).ToLaunch)
+	missing := c.instancesFor(g, rentedCapacity(g, c.Now)-assess.StandingCapacity(c.r, g.UID)+c.r.Counts(g.UID).ToLaunch)
 	if missing+displaced == 0 {
 		return
 	}
-	beforeGrowth := min(missing+displaced, int(lifecycle.InstancesBeforeGrowth(c.r, g)))
-	w.Repairs = min(beforeGrowth, int(lifecycle.InstancesAtOnce(c.r, g)))
+	beforeGrowth := min(missing+displaced, int(admission.InstancesBeforeGrowth(c.r, g)))
+	w.Repairs = min(beforeGrowth, int(admission.InstancesAtOnce(c.r, g)))
 	w.Pending = beforeGrowth - w.Repairs
 	w.Growth = missing + displaced - beforeGrowth
-	for place, size := range lifecycle.FreedRoom(c.r, g) {
+	for place, size := range admission.FreedRoom(c.r, g) {
 		if h := c.byID[place.Host]; h != nil && beforeGrowth > 0 { // these launches stand for it
 			h.Load.Kept = h.Load.Kept.Plus(size, -1)
 		}
 	}
-	places := lifecycle.UnusedPlaces(c.r, g, c.Settings.Provider)
+	places := admission.UnusedPlaces(c.r, g, c.Settings.Provider)
 	for _, id := range slices.Sorted(maps.Keys(places)) {
 		unused := places[id]
 		h := c.byID[id]
@@ -203,7 +206,7 @@ func (c *census) addMissing(g *autoscaling.Group, w *hostplan.Workload, displace
 }
 
 func (c *census) addExpired(g *autoscaling.Group, w *hostplan.Workload, n int) {
-	if n > 0 && lifecycle.ReplacementStart(c.r, g, c.Now, disruption.Age).IsGrowth() {
+	if n > 0 && admission.ReplacementStart(c.r, g, c.Now, disruption.Age).IsGrowth() {
 		w.Growth += n
 		return
 	}
@@ -217,7 +220,7 @@ func (c *census) addReservation(g *autoscaling.Group, w *hostplan.Workload) {
 		return
 	}
 	h := c.byID[g.Reservation.Host]
-	unused := lifecycle.UnusedReservation(c.r, g, c.r.Host(c.Settings.Provider, h.ID))
+	unused := admission.UnusedReservation(c.r, g, c.r.Host(c.Settings.Provider, h.ID))
 	h.Taken = h.Taken.Plus(unused, 1)
 	w.Repairs = max(0, w.Repairs-int(unused.Instances))
 }
@@ -235,7 +238,7 @@ func (c *census) addWorkload(g *autoscaling.Group, v *autoscaling.ConfigurationV
 	if v == nil || v.Template.Provider != c.Settings.Provider || g.State == autoscaling.GroupDeleted {
 		return nil
 	}
-	w := lifecycle.WorkloadOf(c.r, c.Settings, g, v)
+	w := admission.WorkloadOf(c.r, c.Settings, g, v)
 	c.Workloads = append(c.Workloads, w)
 	return w
 }
@@ -243,7 +246,7 @@ func (c *census) addWorkload(g *autoscaling.Group, v *autoscaling.ConfigurationV
 // addInstance adds an instance to its host. With moves, a drain would launch a replacement of the workload, or nil.
 func (c *census) addInstance(g *autoscaling.Group, i *autoscaling.Instance, w *hostplan.Workload, moves bool, immobile note.Note) {
 	h := c.byID[i.Host]
-	yields := i.Warm && g.State == autoscaling.GroupActive && !lifecycle.Suspends(g, autoscaling.ProcessTerminate)
+	yields := i.Warm && g.State == autoscaling.GroupActive && !assess.Suspends(g, autoscaling.ProcessTerminate)
 	if h == nil {
 		return
 	}
@@ -264,7 +267,7 @@ func (c *census) addInstance(g *autoscaling.Group, i *autoscaling.Instance, w *h
 	} else if c.movedInVain(i) || c.movedBack(i) {
 		h.Keeper = note.HostNeededBy(g.Namespace + "/" + g.ID)
 	}
-	if immobile != "" && h.Keeper == "" && lifecycle.IsStaying(i) {
+	if immobile != "" && h.Keeper == "" && assess.IsStaying(i) {
 		h.Keeper = note.HostKeptBy(i.ID, g.Namespace+"/"+g.ID, immobile)
 		if !g.Refresh.Runs() {
 			c.pinned = append(c.pinned, h)
@@ -316,7 +319,7 @@ func (c *census) freeReplaced(g *autoscaling.Group, replaced map[autoscaling.Ins
 		return
 	}
 	if shouldRebalance(g) {
-		if zones := lifecycle.ZoneBalanceOf(c.r, g); zones.Uneven() != "" {
+		if zones := replace.ZoneBalanceOf(c.r, g); zones.Uneven() != "" {
 			return
 		}
 	}
@@ -356,10 +359,10 @@ func (c *census) addJobs(g *autoscaling.Group) {
 				h.Load = c.room.Without(h.Load, j)
 			}
 		}
-		if j.State != autoscaling.Initial || lifecycle.RoomInQuota(c.r, g) == 0 {
+		if j.State != autoscaling.Initial || admission.RoomInQuota(c.r, g) == 0 {
 			continue
 		}
-		if lifecycle.IsForOwnHosts(c.r, j) {
+		if admission.IsForOwnHosts(c.r, j) {
 			continue
 		}
 		if w := c.addWorkload(g, c.r.ConfigurationVersion(j.Configuration, j.Version)); w != nil {
@@ -373,21 +376,21 @@ func (c *census) addSurge(g *autoscaling.Group) {
 	if !g.Refresh.Runs() || g.Refresh.Is(autoscaling.RefreshBaking) || describeFreeze(g) != "" {
 		return
 	}
-	if w := c.addWorkload(g, lifecycle.ConfigurationOf(c.r, lifecycle.AtRefreshGoal(g))); w != nil {
+	if w := c.addWorkload(g, assess.ConfigurationOf(c.r, versions.AtRefreshGoal(g))); w != nil {
 		left := g.Refresh.Remaining - c.r.Counts(g.UID).Replacing
-		w.Pending = c.instancesFor(g, min(lifecycle.SurgeAhead(c.r, g), left))
+		w.Pending = c.instancesFor(g, min(replace.SurgeAhead(c.r, g), left))
 	}
 }
 
 // instancesFor returns how many instances the group would launch for the capacity.
 func (c *census) instancesFor(g *autoscaling.Group, capacity int32) int {
-	if lifecycle.BarrierOf(c.r, g).Is(lifecycle.ByFailedPreDeploy) {
+	if admission.BarrierOf(c.r, g).Is(assess.ByFailedPreDeploy) {
 		return 0
 	}
-	n := min(lifecycle.InstancesFor(c.r, g, max(0, capacity)), lifecycle.RoomInQuota(c.r, g))
-	return int(lifecycle.AllowedLaunches(c.r, g, n))
+	n := min(admission.InstancesFor(c.r, g, max(0, capacity)), admission.RoomInQuota(c.r, g))
+	return int(admission.AllowedLaunches(c.r, g, n))
 }
 
 func mayLaunch(r fsm.Reader, g *autoscaling.Group) bool {
-	return lifecycle.ObstacleOf(r, g, 0, ^lifecycle.Halts) == nil
+	return admission.ObstacleOf(r, g, 0, ^assess.Halts) == nil
 }

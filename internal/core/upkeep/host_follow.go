@@ -7,6 +7,9 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/core/disruption"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/moves"
@@ -34,7 +37,7 @@ func followInstance(r fsm.Reader, g *autoscaling.Group, h autoscaling.Host, now 
 	taken, _ := r.HostUse("", h.Provider, h.ID)
 	isLive := i != nil && !i.State.Final()
 	hasEnded, isEmpty := !isLive || i.Stopped, taken.Instances == 0
-	if !hasEnded && lifecycle.SilenceDue(g, i, &h) {
+	if !hasEnded && assess.SilenceDue(g, i, &h) {
 		return func(tx *fsm.Tx) { lifecycle.FollowSilence(tx, *i, &h) }
 	}
 	switch {
@@ -44,16 +47,16 @@ func followInstance(r fsm.Reader, g *autoscaling.Group, h autoscaling.Host, now 
 		return func(tx *fsm.Tx) { deleteHost(tx, &h) }
 	case !isLive:
 		return nil
-	case lifecycle.DrainsHost(i):
+	case assess.DrainsHost(i):
 		return followDrain(r, g, *i, h, isEmpty, now)
-	case isAbandoned(r, &h) && lifecycle.IsStaying(i) && mayRemoveLost(r, g, i, now):
+	case isAbandoned(r, &h) && assess.IsStaying(i) && mayRemoveLost(r, g, i, now):
 		return func(tx *fsm.Tx) {
 			why := note.HostIsLost(h.ID)
 			lost := []*autoscaling.Host{&h}
 			removeHosts(tx, *tx.Group(g.UID), lost, disruption.Health, why, func(*autoscaling.Host) note.Note { return why })
 		}
 	case !maps.Equal(h.Settings.Labels, g.HostGroup.Labels) || h.Settings.Reserved != g.HostGroup.Reserved:
-		h.Settings, h.UpdateTime = lifecycle.FutureHost(r, i).Settings, now
+		h.Settings, h.UpdateTime = admission.FutureHost(r, i).Settings, now
 		return func(tx *fsm.Tx) { tx.PutHost(&h) }
 	}
 	return nil
@@ -61,12 +64,12 @@ func followInstance(r fsm.Reader, g *autoscaling.Group, h autoscaling.Host, now 
 
 // isAbandoned reports whether the host is lost, and nothing on it waits for a person to confirm that.
 func isAbandoned(r fsm.Reader, h *autoscaling.Host) bool {
-	return h.LostSince != 0 && !lifecycle.AwaitsConfirmation(r, h)
+	return h.LostSince != 0 && !storage.AwaitsConfirmation(r, h)
 }
 
 func mayRemoveLost(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
 	isKept := !disruption.Decide(r, g, i, disruption.Health, now).MayGo()
-	return g.State == autoscaling.GroupActive && !isKept && !lifecycle.Suspends(g, autoscaling.ProcessTerminate)
+	return g.State == autoscaling.GroupActive && !isKept && !assess.Suspends(g, autoscaling.ProcessTerminate)
 }
 
 // followDrain ends or forces the drain of a host whose instance is leaving.
@@ -80,7 +83,7 @@ func followDrain(r fsm.Reader, g *autoscaling.Group, i autoscaling.Instance, h a
 	case isEmpty && moves.From(r, &h) == nil:
 		i.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.Joined = false })
 		return func(tx *fsm.Tx) { deleteHost(tx, &h); lifecycle.FinishStep(tx, &i, "") }
-	case isAbandoned(r, &h), isOverdue && !lifecycle.HasTasksToFinish(r, &h, now):
+	case isAbandoned(r, &h), isOverdue && !assess.HasTasksToFinish(r, &h, now):
 		return func(tx *fsm.Tx) { lifecycle.FinishStep(tx, &i, note.HostIsLost(h.ID)) }
 	case mustForce && !h.Drain.Force:
 		return func(tx *fsm.Tx) { lifecycle.ForceHostDrain(tx, h) }

@@ -8,13 +8,14 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/hostplan"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/disruption"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
 
 // HostsInterval is how often a host group decides.
-const HostsInterval = lifecycle.HostsInterval
+const HostsInterval = assess.HostsInterval
 
 // TendHosts returns the changes that a host group needs now. They hold only for that state, so the writer calls it again.
 // With hold, no host begins to leave for being needless: a new leader has no forecast yet.
@@ -43,12 +44,12 @@ func TendHosts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, forecas
 			changes = append(changes, func(tx *fsm.Tx) { recordVerdict(tx, *h, v) })
 		}
 	}
-	standing := lifecycle.StandingCapacity(r, g.UID)
+	standing := assess.StandingCapacity(r, g.UID)
 	switch {
 	case len(d.Buy) > 0:
 		changes = append(changes, func(tx *fsm.Tx) { lifecycle.BuyHosts(tx, *g, d.Buy) })
 	case len(needless) > 0:
-		changes = append(changes, func(tx *fsm.Tx) { giveBack(tx, *g, needless[:min(len(needless), lifecycle.Portion)]) })
+		changes = append(changes, func(tx *fsm.Tx) { giveBack(tx, *g, needless[:min(len(needless), assess.Portion)]) })
 	case g.Desired != min(max(standing, g.Min), g.Max):
 		changes = append(changes, func(tx *fsm.Tx) { lifecycle.SetHostCount(tx, new(*g), standing, note.HostsFollowNeed(), 0) })
 	}

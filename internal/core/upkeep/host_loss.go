@@ -5,6 +5,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -38,7 +40,7 @@ type lossVerdict struct {
 
 // HostLossDue reports whether LoseHost has something to write: the host has not responded for the time after which it
 // counts as lost, or a health check confirms its loss only now.
-func HostLossDue(r fsm.Reader, platform lifecycle.Platform, h *autoscaling.Host, now autoscaling.Time, s Silence) bool {
+func HostLossDue(r fsm.Reader, platform assess.Platform, h *autoscaling.Host, now autoscaling.Time, s Silence) bool {
 	if h == nil || h.Missing || h.UnreachableSince == 0 || now < h.UnreachableSince.Add(s.LostAfter) {
 		return false
 	}
@@ -54,7 +56,7 @@ func HostLossDue(r fsm.Reader, platform lifecycle.Platform, h *autoscaling.Host,
 
 // LoseHost records that the host is lost, or why that is doubtful. The passes over the groups then
 // replace its instances.
-func LoseHost(tx *fsm.Tx, platform lifecycle.Platform, provider, id string, s Silence) {
+func LoseHost(tx *fsm.Tx, platform assess.Platform, provider, id string, s Silence) {
 	was := tx.Host(provider, id)
 	if !HostLossDue(tx.Reader, platform, was, tx.Now(), s) {
 		return
@@ -91,7 +93,7 @@ func RecordFenced(tx *fsm.Tx, provider, id string) {
 //
 // A silent engine is no dead host: its machines may go on, or only the leader's way to it is broken. So any sign of
 // life outweighs the silence. Without a health check that confirms the loss, all nodes that run have to agree.
-func judgeLoss(r fsm.Reader, platform lifecycle.Platform, h *autoscaling.Host, now autoscaling.Time,
+func judgeLoss(r fsm.Reader, platform assess.Platform, h *autoscaling.Host, now autoscaling.Time,
 	s Silence) lossVerdict {
 	if s.ReachedBy != "" {
 		return lossVerdict{Doubt: note.NodeReachesHost(s.ReachedBy)}
@@ -143,7 +145,7 @@ func doubtNetwork(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time, after
 }
 
 // countChecked counts the instances on the host that pass their health checks, and those that fail them.
-func countChecked(r fsm.Reader, platform lifecycle.Platform, h *autoscaling.Host) (healthy, unhealthy int) {
+func countChecked(r fsm.Reader, platform assess.Platform, h *autoscaling.Host) (healthy, unhealthy int) {
 	for i := range r.InstancesOnHost(h.Provider, h.ID) {
 		switch is, known := checkedHealth(platform, r.Group(i.Group), i); {
 		case known && is:
@@ -157,7 +159,7 @@ func countChecked(r fsm.Reader, platform lifecycle.Platform, h *autoscaling.Host
 
 // checkedHealth returns what the checks of balancers and of the service itself find about an
 // instance in service, if one checks it.
-func checkedHealth(platform lifecycle.Platform, g *autoscaling.Group, i *autoscaling.Instance) (healthy, known bool) {
+func checkedHealth(platform assess.Platform, g *autoscaling.Group, i *autoscaling.Instance) (healthy, known bool) {
 	if i.State != autoscaling.InService {
 		return false, false
 	}
@@ -166,7 +168,7 @@ func checkedHealth(platform lifecycle.Platform, g *autoscaling.Group, i *autosca
 			healthy, known = healthy || b.Healthy, true
 		}
 	}
-	if lifecycle.Probes(g.For(i)) && i.ProbeChecked {
+	if assess.Probes(g.For(i)) && i.ProbeChecked {
 		healthy, known = healthy || i.ProbeHealthy, true
 	}
 	return healthy, known
@@ -193,5 +195,5 @@ func (s SilentHosts) Due(r fsm.Reader, i *autoscaling.Instance) bool {
 	if s == nil {
 		return i.HostLost
 	}
-	return !lifecycle.FollowsHost(r, s[hostKey{i.Provider, i.Host}], i)
+	return !storage.FollowsHost(r, s[hostKey{i.Provider, i.Host}], i)
 }

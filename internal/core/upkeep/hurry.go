@@ -5,7 +5,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/placement"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -28,8 +29,8 @@ func Hurry(tx *fsm.Tx, group autoscaling.UID) {
 	g := tx.ChangeGroup(group, func(g *autoscaling.Group) (changed bool) {
 		g.Backoffs = slices.Clone(g.Backoffs)
 		for n, b := range g.Backoffs {
-			if isLongAt(now)(b) && !lifecycle.PausesAfterWaste(tx.Reader, g, b) {
-				failed := min(now, b.Until.Add(-lifecycle.PauseOf(tx.Reader, g, b)))
+			if isLongAt(now)(b) && !assess.PausesAfterWaste(tx.Reader, g, b) {
+				failed := min(now, b.Until.Add(-admission.PauseOf(tx.Reader, g, b)))
 				g.Backoffs[n].Until, changed = failed.Add(placement.BackoffBase), true
 			}
 		}

@@ -2,7 +2,7 @@ package upkeep
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -10,14 +10,14 @@ import (
 // delete one that has been unused for a day.
 func ImageChanges(r fsm.Reader, now autoscaling.Time, limit int) (changes []func(*fsm.Tx)) {
 	var namespace string
-	var uses map[string]lifecycle.ImageUse
+	var uses map[string]versions.ImageUse
 	for i := range r.PushedImages("") {
 		if len(changes) == limit {
 			break
 		}
 		if i.Namespace != namespace {
 			namespace = i.Namespace
-			uses = lifecycle.ImageUses(r, namespace)
+			uses = versions.ImageUses(r, namespace)
 		}
 		_, isUsed := uses[i.Name().String()]
 		isMarked := i.UnusedSince != 0

@@ -5,14 +5,14 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
 // shouldRebalance reports whether the service may make the zones even now:
 // zone_rebalance is on, or RebalanceGroup asked for it.
 func shouldRebalance(g *autoscaling.Group) bool {
-	return (g.ZoneRebalance || g.RebalanceAsked) && !lifecycle.Suspends(g, autoscaling.ProcessZoneRebalance)
+	return (g.ZoneRebalance || g.RebalanceAsked) && !assess.Suspends(g, autoscaling.ProcessZoneRebalance)
 }
 
 // defaultRebalanceDelay is the default of rebalance_delay. Maintenance often takes one host after the other, and
@@ -25,8 +25,8 @@ func hostsSettle(r fsm.Reader, g *autoscaling.Group) (at autoscaling.Time) {
 	if g.RebalanceDelay != nil {
 		delay = *g.RebalanceDelay
 	}
-	g = lifecycle.WithZones(r, g)
-	for h := range r.Hosts(lifecycle.ProviderOf(r, g)) {
+	g = assess.WithZones(r, g)
+	for h := range r.Hosts(assess.ProviderOf(r, g)) {
 		if h.OpenSince != 0 && (h.Zone == "" || g.HasZone(h.Zone)) {
 			at = max(at, h.OpenSince.Add(delay))
 		}
@@ -40,7 +40,7 @@ func imbalanceReason(g *autoscaling.Group, now autoscaling.Time, why, held note.
 	switch {
 	case !g.ZoneRebalance && !g.RebalanceAsked:
 		return "NOT_REBALANCED", note.RebalanceOff(held)
-	case lifecycle.Suspends(g, autoscaling.ProcessZoneRebalance):
+	case assess.Suspends(g, autoscaling.ProcessZoneRebalance):
 		return "ZONE_REBALANCE_SUSPENDED", note.TheProcessIsSuspended(autoscaling.ProcessZoneRebalance)
 	case now < g.RebalanceTime:
 		return "BACK_OFF", note.NextRebalance(g.RebalanceTime)

@@ -5,6 +5,10 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/storage"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -17,7 +21,7 @@ func JobDue(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) (bool, 
 	}
 	wake := jobDeadline(j)
 	if j.State == autoscaling.Initial {
-		place, why := lifecycle.FindJobPlace(r, j, now)
+		place, why := admission.FindJobPlace(r, j, now)
 		return place != nil || why != j.StatusReason || now >= wake, min(wake, now.Add(hostsPause))
 	}
 	return now >= wake, wake
@@ -40,7 +44,7 @@ func KeepJob(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID) {
 }
 
 func followsHost(r fsm.Reader, j *autoscaling.Instance) bool {
-	return lifecycle.FollowsHost(r, r.Host(j.Provider, j.Host), j)
+	return storage.FollowsHost(r, r.Host(j.Provider, j.Host), j)
 }
 
 // jobDeadline returns when the job's command times out, or else its present step.
@@ -58,31 +62,31 @@ func jobDeadline(j *autoscaling.Instance) autoscaling.Time {
 // jobEnd returns the result with which the service ends the job now, and why; "": it does not.
 func jobEnd(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) (autoscaling.JobState, note.Note) {
 	g, h := r.Group(j.Group), cmp.Or(r.Host(j.Provider, j.Host), &autoscaling.Host{})
-	late, started := now >= jobDeadline(j), lifecycle.JobMayHaveStarted(j)
-	isUnwanted := j.Job.PreDeploy && !lifecycle.DeployAwaits(r, g, j)
+	late, started := now >= jobDeadline(j), assess.JobMayHaveStarted(j)
+	isUnwanted := j.Job.PreDeploy && !versions.DeployAwaits(r, g, j)
 	isAwaited := j.Job.Hook != nil && !g.SkipHooks
 	switch {
-	case !lifecycle.IsStaying(j):
+	case !assess.IsStaying(j):
 		return "", ""
 	case j.IsBackup():
-		return lifecycle.BackupEnd(r, j, now)
-	case h.LostSince != 0 && !lifecycle.NeedsConfirmation(r, h, j):
+		return assess.BackupEnd(r, j, now)
+	case h.LostSince != 0 && !storage.NeedsConfirmation(r, h, j):
 		return autoscaling.JobUnknown, note.HostIsLost(h.ID)
 	case late && started && h.IsSilent():
 		return autoscaling.JobUnknown, note.HostIsSilent(h.ID)
 	case late && j.Step == autoscaling.StepStart:
-		return autoscaling.JobUnknown, note.StepTimedOut(j.Step, lifecycle.LaunchTimeout(g), j.StatusReason)
+		return autoscaling.JobUnknown, note.StepTimedOut(j.Step, assess.LaunchTimeout(g), j.StatusReason)
 	case late && j.State == autoscaling.InService && j.RunsInInstance(): // the signal may not reach the command
 		return autoscaling.JobUnknown, note.JobTimedOut(j.Job.Spec.TimeoutOrDefault(), j.StatusReason)
 	case late && j.State == autoscaling.InService:
 		return autoscaling.JobFailed, describeJobTimeout(j.Job)
 	case isAwaited && j.State == autoscaling.Initial: // its placement decides
 		return "", ""
-	case late && j.State == autoscaling.Initial && !lifecycle.AwaitsFreedRoom(j), late && j.RunsInInstance():
-		return autoscaling.JobFailed, note.LaunchNotBegun(lifecycle.LaunchTimeout(g), j.StatusReason)
+	case late && j.State == autoscaling.Initial && !admission.AwaitsFreedRoom(j), late && j.RunsInInstance():
+		return autoscaling.JobFailed, note.LaunchNotBegun(assess.LaunchTimeout(g), j.StatusReason)
 	case g.State == autoscaling.GroupDeleting && !isAwaited:
 		return autoscaling.JobCancelled, note.GroupIsDeleted()
-	case h.Drain != nil && h.Drain.Forces(now) && lifecycle.VolumeHolding(r, g, j) == nil:
+	case h.Drain != nil && h.Drain.Forces(now) && admission.VolumeHolding(r, g, j) == nil:
 		return autoscaling.JobCancelled, note.JobDrained(h.ID)
 	case isUnwanted && !started:
 		return autoscaling.JobCancelled, note.PreDeployNotNeeded()

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/replace"
 	"github.com/asctl/as/internal/core/backups"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/lifecycle"
@@ -21,7 +23,7 @@ func (d deployment) startJob() (id autoscaling.InstanceID) {
 			return err
 		}
 		id = j.ID
-		if i := lifecycle.InstanceForJob(tx.Reader, j, tx.Now()); i != nil {
+		if i := replace.InstanceForJob(tx.Reader, j, tx.Now()); i != nil {
 			lifecycle.BindJob(tx, j.Group, j.ID, i, "command")
 			reports.RecordMachineRunning(tx, reports.Machine{Group: j.Group, Instance: j.ID})
 		}
@@ -83,7 +85,7 @@ func TestJobDoesNotStartInAnInstanceThatIsBeingReplaced(t *testing.T) {
 func TestJobIsNoObstacleToABackupThatWaitsForIt(t *testing.T) {
 	d := newWorkers(t, 1, 1)
 	d.startJob()
-	if _, why := lifecycle.ObstacleToRestart(d.View().Reader, d.Group("web")); why != "" {
+	if _, why := admission.ObstacleToRestart(d.View().Reader, d.Group("web")); why != "" {
 		t.Errorf("the backup would fail, since %s", why)
 	}
 	if !(backups.Run{Group: d.Group("web").UID}).HasOtherJob(d.View().Reader) {

@@ -2,6 +2,7 @@ package upkeep
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -18,7 +19,7 @@ func LifetimeDue(g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.
 // lifetimeUntil returns when the instance is due to leave for its age. A new limit makes none due in the past, which
 // would use up the time in which it may renew its protection.
 func lifetimeUntil(g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) autoscaling.Time {
-	end := lifecycle.LifetimeEnd(g, i)
+	end := assess.LifetimeEnd(g, i)
 	if end == autoscaling.Never {
 		return end
 	}

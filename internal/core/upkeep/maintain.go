@@ -9,6 +9,10 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/placement"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/replace"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/disruption"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
@@ -20,11 +24,11 @@ import (
 // wave of launches and never delays scaling.
 type Maintenance struct {
 	dueReplacements
-	kept        Kept                // is nil in a pass
-	obstacle    *lifecycle.Obstacle // of the first instance that has to wait
-	revision    uint64              // of the group
-	crowd       placement.Crowd     // in which the moves make the zones more even
-	moves       []lifecycle.Replacement
+	kept        Kept             // is nil in a pass
+	obstacle    *assess.Obstacle // of the first instance that has to wait
+	revision    uint64           // of the group
+	crowd       placement.Crowd  // in which the moves make the zones more even
+	moves       []replace.Replacement
 	forced      []autoscaling.InstanceID // have to leave their hosts, whatever the group does
 	silent      []autoscaling.InstanceID // see Workers
 	isForAge    bool                     // whether the replacements are of expired instances
@@ -42,7 +46,7 @@ type Tally struct {
 	// Workers tells which are silent.
 	Workers Workers
 	// Obstacle is set by Due: that of the first instance whose replacement has to wait.
-	Obstacle *lifecycle.Obstacle
+	Obstacle *assess.Obstacle
 
 	r          fsm.Reader
 	g          *autoscaling.Group
@@ -62,7 +66,7 @@ type zoneTally struct{ capacity, lightest int32 }
 
 // NewTally begins a tally of the group.
 func NewTally(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) Tally {
-	spread := lifecycle.WithZones(r, g)
+	spread := assess.WithZones(r, g)
 	return Tally{
 		r: r, g: g, spread: spread, now: now, zones: make([]zoneTally, len(spread.Zones)), drains: drainsOf(r, g.UID),
 		ages: disruption.NewDecider(r, g, now, nil),
@@ -81,7 +85,7 @@ func (t *Tally) Add(i *autoscaling.Instance) {
 	if t.drains.move(t.r, t.g, i, t.now) || t.g.IsFailing(i) && i.State == autoscaling.InService {
 		t.isWorn = true
 	}
-	if len(t.forced) < lifecycle.MaxReplacements && t.drains.forces(t.r, t.g, i, t.now) {
+	if len(t.forced) < admission.MaxReplacements && t.drains.forces(t.r, t.g, i, t.now) {
 		t.forced = append(t.forced, i.ID)
 	}
 	if !i.Counted() {
@@ -136,7 +140,7 @@ func (t *Tally) Due(r fsm.Reader, load func(autoscaling.InstanceID) (float64, bo
 	}
 	silent := t.Workers.silent(r, t.g, t.now)
 	isWorn := t.isWorn || len(silent) > 0
-	if !isWorn && !t.maybeUneven() && !lifecycle.HasCondition(t.g, autoscaling.ConditionZoneImbalance) &&
+	if !isWorn && !t.maybeUneven() && !assess.HasCondition(t.g, autoscaling.ConditionZoneImbalance) &&
 		!t.g.RebalanceAsked {
 		return nil, t.wake
 	}
@@ -170,25 +174,25 @@ func isAtRest(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool {
 	if g.State != autoscaling.GroupActive || by.ToLaunch+by.ToRemove > 0 {
 		return false
 	}
-	if launching := lifecycle.LaunchingCount(by); launching > 0 && launching > lifecycle.RestartCount(r, g) {
+	if launching := assess.LaunchingCount(by); launching > 0 && launching > versions.RestartCount(r, g) {
 		return false
 	}
-	standing := lifecycle.StandingCapacity(r, g.UID) // canaries are no surplus
+	standing := assess.StandingCapacity(r, g.UID) // canaries are no surplus
 	if standing < wantedCapacity(r, g) {
-		return lifecycle.IsOutOfRoom(r, g, now)
+		return admission.IsOutOfRoom(r, g, now)
 	}
-	return standing <= g.Desired || lifecycle.HasCondition(g, autoscaling.ConditionAboveDesired)
+	return standing <= g.Desired || assess.HasCondition(g, autoscaling.ConditionAboveDesired)
 }
 
-var groupIsChanging = &lifecycle.Obstacle{Kind: lifecycle.ByTurn, Why: note.GroupIsChanging()}
+var groupIsChanging = &assess.Obstacle{Kind: assess.ByTurn, Why: note.GroupIsChanging()}
 
 // obstacleToMaintenance returns why the group leaves its healthy instances alone for now, or nil.
-func obstacleToMaintenance(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *lifecycle.Obstacle {
+func obstacleToMaintenance(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *assess.Obstacle {
 	if !isAtRest(r, g, now) {
 		return groupIsChanging
 	}
 	if !g.Refresh.Runs() && awaitsProof(r, g, now) { // a refresh judges failures itself
-		return &lifecycle.Obstacle{Kind: lifecycle.ByUnhealthyLoop, Why: note.AwaitsProof(), Wake: now.Add(hostsPause)}
+		return &assess.Obstacle{Kind: assess.ByUnhealthyLoop, Why: note.AwaitsProof(), Wake: now.Add(hostsPause)}
 	}
 	return nil
 }
@@ -240,7 +244,7 @@ func (p *Maintenance) planWorn(r fsm.Reader, g *autoscaling.Group, now autoscali
 	if len(w.instances) == 0 {
 		return
 	}
-	replacer := lifecycle.NewReplacer(r, g, now, w.kind)
+	replacer := replace.NewReplacer(r, g, now, w.kind)
 	for _, i := range w.instances {
 		if p.count() == w.most {
 			break
@@ -265,9 +269,9 @@ const zonesPause = time.Minute
 
 func (p *Maintenance) findMoves(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 	load func(autoscaling.InstanceID) (float64, bool), answers disruption.Answers) {
-	z := lifecycle.ZoneBalanceOf(r, g)
+	z := replace.ZoneBalanceOf(r, g)
 	uneven := z.Uneven()
-	isPacked := g.NamesNoZone() && r.HostGroup(lifecycle.ProviderOf(r, g)) != nil
+	isPacked := g.NamesNoZone() && r.HostGroup(assess.ProviderOf(r, g)) != nil
 	if uneven == "" || isPacked {
 		p.endsRequest = g.RebalanceAsked
 		return
@@ -279,11 +283,11 @@ func (p *Maintenance) findMoves(r fsm.Reader, g *autoscaling.Group, now autoscal
 	}
 	switch opening := disruption.NewDecider(r, g, now, nil).Opening(cause); {
 	case !shouldRebalance(g):
-		p.wakeAt(lifecycle.NextBackoffEnd(g, now))
+		p.wakeAt(admission.NextBackoffEnd(g, now))
 	case now < opening:
 		p.wakeAt(opening)
 		why = note.AwaitsWindow(opening)
-	case lifecycle.HostsAwaited(r, g, now) != nil:
+	case replace.HostsAwaited(r, g, now) != nil:
 		why = note.WaitsForRemovals()
 	case now < g.RebalanceTime:
 		p.wakeAt(g.RebalanceTime)
@@ -301,12 +305,12 @@ func (p *Maintenance) findMoves(r fsm.Reader, g *autoscaling.Group, now autoscal
 			return
 		}
 		p.endsRequest = g.RebalanceAsked && !why.SameCode(note.StaysForTask(""))
-		p.wakeAt(lifecycle.NextBackoffEnd(g, now))
+		p.wakeAt(admission.NextBackoffEnd(g, now))
 	}
-	if shouldRebalance(g) && lifecycle.HasFullZone(r, g, now) {
+	if shouldRebalance(g) && admission.HasFullZone(r, g, now) {
 		p.wakeAt(now.Add(zonesPause))
 	}
-	reason, message := imbalanceReason(g, now, why, lifecycle.DescribeHeldZone(r, g, now))
+	reason, message := imbalanceReason(g, now, why, admission.DescribeHeldZone(r, g, now))
 	p.imbalance = &autoscaling.Condition{Type: autoscaling.ConditionZoneImbalance, Reason: reason, Message: note.UnevenBecause(uneven, message)}
 }
 
@@ -323,7 +327,7 @@ func Maintain(tx *fsm.Tx, group autoscaling.UID, found *Maintenance) {
 		return
 	}
 	if len(found.moves) > 0 {
-		if moves := lifecycle.PlanAgain(tx.Reader, g, tx.Now(), found.moves); len(moves) > 0 {
+		if moves := replace.PlanAgain(tx.Reader, g, tx.Now(), found.moves); len(moves) > 0 {
 			g = found.show(tx, group)
 			lifecycle.Rebalance(tx, g, autoscaling.Trigger{Kind: autoscaling.TriggerSystem}, note.ZonesUneven(), moves)
 		}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -16,7 +17,7 @@ const OverdueSlack = 10 * time.Second
 // overdueFrom returns when the instance becomes overdue if nothing happens before; 0:
 // never.
 func overdueFrom(g *autoscaling.Group, i *autoscaling.Instance) autoscaling.Time {
-	deadline := lifecycle.DeadlineOf(g, i)
+	deadline := assess.DeadlineOf(g, i)
 	if deadline == 0 || i.State.Final() || i.HostLost {
 		return 0
 	}
@@ -38,9 +39,9 @@ func patienceOf(i *autoscaling.Instance) time.Duration {
 	case i.State != autoscaling.TerminatingProceed && i.State != autoscaling.Detaching:
 		return 0
 	case i.Step == autoscaling.StepStop:
-		return lifecycle.LongestStop(i)
+		return assess.LongestStop(i)
 	case i.Step == autoscaling.StepRevoke, i.Step == autoscaling.StepDelete, i.Step == autoscaling.StepRelease:
-		return lifecycle.RemovalPatience
+		return assess.RemovalPatience
 	}
 	return 0
 }

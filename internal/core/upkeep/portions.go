@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/core/disruption"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
@@ -18,7 +20,7 @@ func PortionsDue(r fsm.Reader, group autoscaling.UID, now autoscaling.Time) bool
 // oldestWithPortions returns the oldest activity that can launch or remove more now, or nil.
 func oldestWithPortions(r fsm.Reader, group autoscaling.UID, now autoscaling.Time) (oldest *autoscaling.Activity) {
 	for a := range r.RunningActivities(group) {
-		if a.ToLaunch+a.ToRemove > 0 && !lifecycle.WaitsAtBarrier(r, a, now) {
+		if a.ToLaunch+a.ToRemove > 0 && !admission.WaitsAtBarrier(r, a, now) {
 			oldest = a
 		}
 	}
@@ -30,14 +32,14 @@ func oldestWithPortions(r fsm.Reader, group autoscaling.UID, now autoscaling.Tim
 // begin at once. Victims are picked here, since that takes long in a large group. The caller
 // writes the portions one after another and then calls Portions again, until there are none:
 // other activities may follow, and the state may have changed meanwhile.
-func Portions(r fsm.Reader, platform lifecycle.Platform, group autoscaling.UID, now autoscaling.Time,
+func Portions(r fsm.Reader, platform assess.Platform, group autoscaling.UID, now autoscaling.Time,
 	answers disruption.Answers) (portions []func(*fsm.Tx)) {
 	oldest := oldestWithPortions(r, group, now)
 	if oldest == nil {
 		return nil
 	}
 	id, survey := oldest.ID, SurveyOf(r, r.Group(group), now)
-	for left := oldest.ToLaunch; left > 0; left -= lifecycle.Portion {
+	for left := oldest.ToLaunch; left > 0; left -= assess.Portion {
 		portions = append(portions, func(tx *fsm.Tx) {
 			if g := tx.Group(group); g != nil {
 				admission := AdmissionOf(tx.Reader, g, tx.Now(), survey)
@@ -48,12 +50,12 @@ func Portions(r fsm.Reader, platform lifecycle.Platform, group autoscaling.UID, 
 	if oldest.ToRemove == 0 {
 		return portions
 	}
-	occupancy := lifecycle.OccupancyOf(r, r.Group(group), now, answers)
+	occupancy := admission.OccupancyOf(r, r.Group(group), now, answers)
 	if occupancy.AwaitsAnswers {
 		return portions
 	}
-	victims := lifecycle.PickVictims(r, platform, r.Group(group), oldest, now, occupancy)
-	for some := range slices.Chunk(victims, lifecycle.Portion) {
+	victims := admission.PickVictims(r, platform, r.Group(group), oldest, now, occupancy)
+	for some := range slices.Chunk(victims, assess.Portion) {
 		portions = append(portions, func(tx *fsm.Tx) { lifecycle.RemoveNext(tx, id, some) })
 	}
 	if len(victims) == 0 {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/placement"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control/controltest/story"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/upkeep"
@@ -90,7 +91,7 @@ func (l *large) zones() placement.Crowd {
 // placement rules make it at once.
 func TestPortionsLeadToTheStateOfOneStep(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		size := rapid.SampledFrom([]int32{0, 3, lifecycle.Portion, lifecycle.Portion + 1, 2100}) // victims of the last one are picked beside the writer
+		size := rapid.SampledFrom([]int32{0, 3, assess.Portion, assess.Portion + 1, 2100}) // victims of the last one are picked beside the writer
 		from, to := size.Draw(t, "from"), size.Draw(t, "to")
 		if from == to {
 			return
@@ -144,7 +145,7 @@ func TestRequestsBetweenPortions(t *testing.T) {
 		for range rapid.IntRange(2, 3).Draw(t, "requests") {
 			to := size.Draw(t, "to")
 			l.Exec(fmt.Sprintf("set-desired web %d", to))
-			if planned := lifecycle.PlannedCapacity(l.View().Reader, l.group); planned != to {
+			if planned := assess.PlannedCapacity(l.View().Reader, l.group); planned != to {
 				t.Fatalf("capacity will be %d after a request for %d", planned, to)
 			}
 			at = to
@@ -173,9 +174,9 @@ func TestRequestsBetweenPortions(t *testing.T) {
 func TestPortionsBeginTheirLaunchesUnlessTheyHaveToWait(t *testing.T) {
 	for _, failing := range []bool{false, true} {
 		l := newLarge(0)
-		l.resize(4 * lifecycle.Portion)
+		l.resize(4 * assess.Portion)
 		l.portion() // a single one would have fewer instances than may fail early
-		for l.View().Counts(l.group).ByState[autoscaling.InService] < 2*lifecycle.Portion {
+		for l.View().Counts(l.group).ByState[autoscaling.InService] < 2*assess.Portion {
 			l.StepTogether(l.group)
 		}
 		if failing {
@@ -187,8 +188,8 @@ func TestPortionsBeginTheirLaunchesUnlessTheyHaveToWait(t *testing.T) {
 			})
 		}
 		l.portion()
-		if by := l.View().Counts(l.group).ByState; (by[autoscaling.Initial] == lifecycle.Portion) != failing ||
-			by[autoscaling.Initial]+by[autoscaling.Pending] != lifecycle.Portion {
+		if by := l.View().Counts(l.group).ByState; (by[autoscaling.Initial] == assess.Portion) != failing ||
+			by[autoscaling.Initial]+by[autoscaling.Pending] != assess.Portion {
 			t.Errorf("failing: %t, and %d launches wait, %d have begun", failing, by[autoscaling.Initial], by[autoscaling.Pending])
 		}
 	}

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control/controltest"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
@@ -222,7 +222,7 @@ func TestOldVersionGetsNeitherTheAddedPortNorTheAddedProbe(t *testing.T) {
 	d.Drive()
 	d.wantTargets("v1:80/old v2:80/old v2:90")
 	for i := range d.View().Instances(d.Group("web").UID) {
-		if probed := lifecycle.ProbeOf(d.Group("web"), i) != nil; probed != (i.Version == 2) {
+		if probed := assess.ProbeOf(d.Group("web"), i) != nil; probed != (i.Version == 2) {
 			t.Errorf("version %d is probed: %t\n%s", i.Version, probed, d.Out.String())
 		}
 	}

@@ -3,6 +3,7 @@ package upkeep
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -12,7 +13,7 @@ import (
 func ProtectionDue(i *autoscaling.Instance, now autoscaling.Time) (due bool, wake autoscaling.Time) {
 	at := i.NextProtectionExpiry()
 	switch {
-	case at == 0 || !lifecycle.IsStaying(i):
+	case at == 0 || !assess.IsStaying(i):
 		return false, 0
 	case now < at:
 		return false, at
@@ -49,5 +50,5 @@ func ExpireProtection(tx *fsm.Tx, group autoscaling.UID, id autoscaling.Instance
 // isAwaited reports whether a scale-in or a drain waits for the instance.
 func isAwaited(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bool {
 	h := r.Host(i.Provider, i.Host)
-	return h != nil && h.Drain != nil || lifecycle.HasCondition(g, autoscaling.ConditionAboveDesired)
+	return h != nil && h.Drain != nil || assess.HasCondition(g, autoscaling.ConditionAboveDesired)
 }

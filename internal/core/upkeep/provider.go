@@ -2,6 +2,7 @@ package upkeep
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -12,7 +13,7 @@ import (
 func ProviderDownIsOver(r fsm.Reader, g *autoscaling.Group) bool {
 	for _, c := range g.Conditions {
 		if c.Type == autoscaling.ConditionProviderDown {
-			return c.Reason != lifecycle.ProviderOf(r, g)
+			return c.Reason != assess.ProviderOf(r, g)
 		}
 	}
 	return false

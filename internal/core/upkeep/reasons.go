@@ -6,8 +6,11 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/replace"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/disruption"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -15,10 +18,10 @@ import (
 // their own, so the two cannot disagree.
 
 // Kept has the obstacle of each instance that is to be replaced, and whose replacement does not start now.
-type Kept map[autoscaling.InstanceID]*lifecycle.Obstacle
+type Kept map[autoscaling.InstanceID]*assess.Obstacle
 
 // add does nothing in a pass, which has a nil map.
-func (k Kept) add(i *autoscaling.Instance, o *lifecycle.Obstacle) {
+func (k Kept) add(i *autoscaling.Instance, o *assess.Obstacle) {
 	if k != nil {
 		k[i.ID] = o
 	}
@@ -62,23 +65,23 @@ func WhyWornStay(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) Kept 
 		return kept
 	}
 	p := &Maintenance{kept: kept}
-	stop := cmp.Or(heldByRestore(g), lifecycle.ObstacleOf(r, g, now, ^lifecycle.Halts), obstacleToMaintenance(r, g, now))
+	stop := cmp.Or(heldByRestore(g), admission.ObstacleOf(r, g, now, ^assess.Halts), obstacleToMaintenance(r, g, now))
 	switch stop {
 	case groupIsChanging:
-		if o := WhyShort(r, g, now); o.Is(^(lifecycle.ByTurn | lifecycle.ByStart | lifecycle.ByReplacement)) {
+		if o := WhyShort(r, g, now); o.Is(^(assess.ByTurn | assess.ByStart | assess.ByReplacement)) {
 			stop = o
 		} else if r.Counts(g.UID).Replacing > 0 {
-			stop = lifecycle.OthersGoFirst
+			stop = replace.OthersGoFirst
 		}
 	case nil:
 		p.planReplacements(r, g, now, r.Instances(g.UID))
 	}
-	replaced := lifecycle.BeingReplaced(r, g.UID)
+	replaced := assess.BeingReplaced(r, g.UID)
 	for _, i := range all {
 		if replaced[i.ID] {
-			kept[i.ID] = lifecycle.ReplacementUnderWay
+			kept[i.ID] = replace.ReplacementUnderWay
 		}
-		kept[i.ID] = cmp.Or(kept[i.ID], stop, lifecycle.OthersGoFirst)
+		kept[i.ID] = cmp.Or(kept[i.ID], stop, replace.OthersGoFirst)
 	}
 	for _, i := range p.victims() {
 		delete(kept, i.ID)
@@ -90,10 +93,10 @@ func WhyWornStay(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) Kept 
 }
 
 // heldByRestore is the obstacle of a group for which the leader makes no pass.
-func heldByRestore(g *autoscaling.Group) *lifecycle.Obstacle {
+func heldByRestore(g *autoscaling.Group) *assess.Obstacle {
 	for _, c := range g.Conditions {
 		if c.Type == autoscaling.ConditionRestored {
-			return &lifecycle.Obstacle{Kind: lifecycle.ByRestore, Why: c.Message}
+			return &assess.Obstacle{Kind: assess.ByRestore, Why: c.Message}
 		}
 	}
 	return nil
@@ -101,7 +104,7 @@ func heldByRestore(g *autoscaling.Group) *lifecycle.Obstacle {
 
 // WhyShort returns why the group has less healthy capacity in service than it desires. It returns nil if it has enough,
 // or is being deleted.
-func WhyShort(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *lifecycle.Obstacle {
+func WhyShort(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *assess.Obstacle {
 	counts := r.Counts(g.UID)
 	isDeleted := g.State == autoscaling.GroupDeleting || g.State == autoscaling.GroupDeleted
 	isComplete := counts.Serving >= g.Desired && counts.Unhealthy == 0
@@ -117,30 +120,30 @@ func WhyShort(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *lifecyc
 	}
 	survey := SurveyOf(r, g, now)
 	w := gapOf(r, g, now, survey)
-	lacksRecords := lifecycle.StandingCapacity(r, g.UID)-counts.ToLaunch < wantedCapacity(r, g)
+	lacksRecords := assess.StandingCapacity(r, g.UID)-counts.ToLaunch < wantedCapacity(r, g)
 	switch {
 	case w.launch > 0:
 		return launchIsDue(g)
 	case w.obstacle != nil:
 		return w.obstacle
 	case lacksRecords && g.State == autoscaling.GroupPaused:
-		return lifecycle.ObstacleOf(r, g, now, ^lifecycle.ByPause)
+		return admission.ObstacleOf(r, g, now, ^assess.ByPause)
 	}
 	if o := s.obstacle(r, g, now, survey); o != nil {
 		return o
 	}
 	if counts.ToLaunch > 0 {
 		// A refresh that has removed an instance first launches its own version, which may wait for its job.
-		if o := lifecycle.PreDeployBarrier(r, lifecycle.AtRefreshGoal(g)); o != nil {
+		if o := admission.PreDeployBarrier(r, versions.AtRefreshGoal(g)); o != nil {
 			return o
 		}
 		return launchIsDue(g)
 	}
-	return &lifecycle.Obstacle{Kind: lifecycle.ByTurn, Why: note.DesiredWillFall()}
+	return &assess.Obstacle{Kind: assess.ByTurn, Why: note.DesiredWillFall()}
 }
 
-func launchIsDue(g *autoscaling.Group) *lifecycle.Obstacle {
-	return &lifecycle.Obstacle{Kind: lifecycle.ByTurn, Why: note.LaunchIsDue(g.LastLaunchError)}
+func launchIsDue(g *autoscaling.Group) *assess.Obstacle {
+	return &assess.Obstacle{Kind: assess.ByTurn, Why: note.LaunchIsDue(g.LastLaunchError)}
 }
 
 // shortfall sorts the instances that count for a group's capacity by what keeps them from serving.
@@ -171,10 +174,10 @@ func takeShortfall(r fsm.Reader, g *autoscaling.Group) (s shortfall) {
 // obstacle returns the obstacle of the instance that tells most: one that is held up comes before one that is on its
 // way.
 func (s shortfall) obstacle(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
-	survey Survey) *lifecycle.Obstacle {
+	survey Survey) *assess.Obstacle {
 	kept := WhyUnhealthyStay(r, g, now)
 	for _, i := range s.unhealthy {
-		if o := kept[i.ID]; o.Is(^(lifecycle.ByTurn | lifecycle.ByReplacement)) {
+		if o := kept[i.ID]; o.Is(^(assess.ByTurn | assess.ByReplacement)) {
 			return keptInstance(i, o)
 		}
 	}
@@ -194,25 +197,25 @@ func (s shortfall) obstacle(r fsm.Reader, g *autoscaling.Group, now autoscaling.
 		return keptInstance(i, o)
 	}
 	why := note.ReplacementIsDue(i.ID, i.UnhealthyReason())
-	return &lifecycle.Obstacle{Kind: lifecycle.ByTurn, Why: why, Instance: i.ID}
+	return &assess.Obstacle{Kind: assess.ByTurn, Why: why, Instance: i.ID}
 }
 
 func startingInstance(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance,
-	now autoscaling.Time) *lifecycle.Obstacle {
+	now autoscaling.Time) *assess.Obstacle {
 	problem := startProblem(i)
 	if h := r.Host(i.Provider, i.Host); h != nil && h.IsSilent() {
-		if o := lifecycle.ObstacleOf(r, g, now, ^lifecycle.ByPredecessor); o != nil {
+		if o := admission.ObstacleOf(r, g, now, ^assess.ByPredecessor); o != nil {
 			return o // the launch cannot move to another host
 		}
 		problem = note.HostIsSilent(h.ID)
 	}
 	why := note.InstanceStarts(i.ID, i.State, i.Step, problem)
-	return &lifecycle.Obstacle{Kind: lifecycle.ByStart, Why: why, Instance: i.ID}
+	return &assess.Obstacle{Kind: assess.ByStart, Why: why, Instance: i.ID}
 }
 
-func keptInstance(i *autoscaling.Instance, o *lifecycle.Obstacle) *lifecycle.Obstacle {
+func keptInstance(i *autoscaling.Instance, o *assess.Obstacle) *assess.Obstacle {
 	why := note.InstanceIsKept(i.ID, i.UnhealthyReason(), o.Why)
-	return &lifecycle.Obstacle{Kind: o.Kind, Why: why, Wake: o.Wake, Instance: i.ID}
+	return &assess.Obstacle{Kind: o.Kind, Why: why, Wake: o.Wake, Instance: i.ID}
 }
 
 // startProblem returns the last failure of a check of a starting instance, or else its status.

@@ -6,8 +6,9 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/replace"
 	"github.com/asctl/as/internal/core/control/controltest/story"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/explain/explaintest"
@@ -32,17 +33,17 @@ func driveChecked(t *testing.T, s *story.Story, minutes int) {
 func TestAKeptInstanceHasTheReasonOfTheDecision(t *testing.T) {
 	const sick, old = "; health web i1 unhealthy", "; update web lifetime=30m"
 	for script, want := range map[string]struct {
-		kind lifecycle.ObstacleKind
+		kind assess.ObstacleKind
 		text string
 	}{
-		"break error=crashed" + sick:                     {lifecycle.ByBackoff, "last error: crashed"},
-		"suspend web REPLACE_UNHEALTHY" + sick:           {lifecycle.ByReplaceSuspension, "REPLACE_UNHEALTHY is suspended"},
-		"suspend web TERMINATE" + sick:                   {lifecycle.ByTerminateSuspension, "TERMINATE is suspended"},
-		"pause web" + sick:                               {lifecycle.ByPause, "is paused"},
-		"break error=crashed" + old:                      {lifecycle.ByBackoff, "last error: crashed"},
-		"suspend web LAUNCH" + old:                       {lifecycle.ByLaunchSuspension, "LAUNCH is suspended"},
-		"suspend web TERMINATE" + old:                    {lifecycle.ByTerminateSuspension, "TERMINATE is suspended"},
-		"quotas instances=5; break error=crashed" + sick: {lifecycle.ByBackoff, "last error: crashed"},
+		"break error=crashed" + sick:                     {assess.ByBackoff, "last error: crashed"},
+		"suspend web REPLACE_UNHEALTHY" + sick:           {assess.ByReplaceSuspension, "REPLACE_UNHEALTHY is suspended"},
+		"suspend web TERMINATE" + sick:                   {assess.ByTerminateSuspension, "TERMINATE is suspended"},
+		"pause web" + sick:                               {assess.ByPause, "is paused"},
+		"break error=crashed" + old:                      {assess.ByBackoff, "last error: crashed"},
+		"suspend web LAUNCH" + old:                       {assess.ByLaunchSuspension, "LAUNCH is suspended"},
+		"suspend web TERMINATE" + old:                    {assess.ByTerminateSuspension, "TERMINATE is suspended"},
+		"quotas instances=5; break error=crashed" + sick: {assess.ByBackoff, "last error: crashed"},
 	} {
 		t.Run(script, func(t *testing.T) {
 			s := fourLaunchingFirst(script)
@@ -88,11 +89,11 @@ func TestReplacementsThatTakeTurnsAreNoFinding(t *testing.T) {
 
 func TestAShortGroupHasTheReasonOfTheDecision(t *testing.T) {
 	const grows = "; update web max=8; set-desired web 8"
-	for script, want := range map[string]lifecycle.ObstacleKind{
-		"break error=crashed" + grows:                    lifecycle.ByBackoff,
-		"quotas instances=6" + grows:                     lifecycle.ByQuota,
-		"suspend web LAUNCH; health web i1 unhealthy":    lifecycle.ByLaunchSuspension,
-		"update web max=8; set-desired web 8; pause web": lifecycle.ByPause,
+	for script, want := range map[string]assess.ObstacleKind{
+		"break error=crashed" + grows:                    assess.ByBackoff,
+		"quotas instances=6" + grows:                     assess.ByQuota,
+		"suspend web LAUNCH; health web i1 unhealthy":    assess.ByLaunchSuspension,
+		"update web max=8; set-desired web 8; pause web": assess.ByPause,
 	} {
 		t.Run(script, func(t *testing.T) {
 			s := fourLaunchingFirst(script)
@@ -108,11 +109,11 @@ func TestOldInstancesSayWhoseTurnItIs(t *testing.T) {
 	s := fourLaunchingFirst("update web max-healthy=125 lifetime=30m")
 	for s.View().Counts(s.Group("web").UID).Replacing == 0 && s.Step() {
 	}
-	found := map[*lifecycle.Obstacle]int{}
+	found := map[*assess.Obstacle]int{}
 	for _, o := range upkeep.WhyKept(s.View().Reader, s.Group("web"), s.Now) {
 		found[o]++
 	}
-	if found[lifecycle.ReplacementUnderWay] != 1 || found[lifecycle.OthersGoFirst] != 3 {
+	if found[replace.ReplacementUnderWay] != 1 || found[replace.OthersGoFirst] != 3 {
 		t.Errorf("the obstacles are %v", found)
 	}
 }

@@ -7,7 +7,10 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/replace"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -54,7 +57,7 @@ type refreshDecision struct {
 	requests, tasks evidence
 	awaitsTotals    bool
 	// obstacle is why the wave that is due does not start.
-	obstacle *lifecycle.Obstacle
+	obstacle *assess.Obstacle
 }
 
 func (d *refreshDecision) wakeAt(t autoscaling.Time) { d.wake = autoscaling.Earliest(d.wake, t) }
@@ -69,7 +72,7 @@ func (d *refreshDecision) next() *RefreshStep {
 	if step := d.judgeTasks(); step != nil {
 		return step
 	}
-	if len(d.unwanted) > 0 && !lifecycle.Suspends(d.g, autoscaling.ProcessTerminate) {
+	if len(d.unwanted) > 0 && !assess.Suspends(d.g, autoscaling.ProcessTerminate) {
 		return &RefreshStep{kind: stepRemove, instances: d.unwanted}
 	}
 	if f.Advances() {
@@ -85,7 +88,7 @@ func (d *refreshDecision) next() *RefreshStep {
 	switch {
 	case !f.Runs():
 		return nil
-	case f.Owed > 0 && !awaitsSingleUseCanary(d.g) && lifecycle.StandingCapacity(d.r, d.g.UID) >= d.g.Desired:
+	case f.Owed > 0 && !awaitsSingleUseCanary(d.g) && assess.StandingCapacity(d.r, d.g.UID) >= d.g.Desired:
 		return &RefreshStep{kind: stepOwe, message: f.Progress}
 	case frozen != "":
 		return d.update(&RefreshStep{kind: stepFreeze, message: frozen})
@@ -96,7 +99,7 @@ func (d *refreshDecision) next() *RefreshStep {
 	case d.awaitsPreDeploy() && d.lacksGap():
 		return d.blocked()
 	case d.awaitsPreDeploy():
-		return d.update(&RefreshStep{kind: stepBlock, message: lifecycle.DescribePreDeployWait(d.r, d.g)})
+		return d.update(&RefreshStep{kind: stepBlock, message: admission.DescribePreDeployWait(d.r, d.g)})
 	case RefreshWakes(d.r, d.g):
 		return nil
 	case watchWait != "":
@@ -118,7 +121,7 @@ func (d *refreshDecision) next() *RefreshStep {
 
 // RefreshWakes reports whether the group has to be woken for its canary.
 func RefreshWakes(r fsm.Reader, g *autoscaling.Group) bool {
-	isEmpty := g.IsAsleep() || lifecycle.AwaitsTasks(r, g)
+	isEmpty := g.IsAsleep() || versions.AwaitsTasks(r, g)
 	return g.Refresh.Is(autoscaling.RefreshCanary) && isEmpty && describeFreeze(g) == "" &&
 		!g.NeedsPreDeploy(g.Refresh.Target.Digest) && !g.Refresh.AwaitsAlarm()
 }
@@ -129,7 +132,7 @@ func describeFreeze(g *autoscaling.Group) note.Note {
 		return note.GroupPaused(g.ID)
 	}
 	for _, p := range [...]autoscaling.Process{autoscaling.ProcessRefresh, autoscaling.ProcessLaunch, autoscaling.ProcessTerminate} {
-		if lifecycle.Suspends(g, p) {
+		if assess.Suspends(g, p) {
 			return note.TheProcessIsSuspended(p)
 		}
 	}
@@ -184,14 +187,14 @@ func (d *refreshDecision) launchCanaries() *RefreshStep {
 func (d *refreshDecision) lacksSource() bool {
 	sourceFails := d.g.LaunchFailures > 0 && d.f.LaunchVersion() == d.f.Source
 	stuck := !d.steady && d.f.Owed == 0 && d.launching == nil
-	return sourceFails && stuck && lifecycle.StandingCapacity(d.r, d.g.UID) < d.g.Desired
+	return sourceFails && stuck && assess.StandingCapacity(d.r, d.g.UID) < d.g.Desired
 }
 
 // canTakeRestart reports whether the refresh can launch in place of a finished worker. Without spare room, that may be
 // its only way: each restart waits until its worker is gone, so the group is never steady.
 func (d *refreshDecision) canTakeRestart() bool {
 	launchesSource := d.f.Advances() && !d.f.Promoted && d.f.Owed == 0
-	return d.restarts && launchesSource && lifecycle.StandingCapacity(d.r, d.g.UID) < d.g.Desired
+	return d.restarts && launchesSource && assess.StandingCapacity(d.r, d.g.UID) < d.g.Desired
 }
 
 // replace starts the next wave, on the way to the target or back, or what follows the waves.
@@ -214,7 +217,7 @@ func (d *refreshDecision) replace() *RefreshStep {
 	case awaitsSuccessor && d.firstEntry == 0: // the old workers have finished, and no successor serves yet
 		return d.blocked()
 	case d.f.State == autoscaling.RefreshRollingBack:
-		warning := cmp.Or(DescribeProtected(d.r, d.g, d.now), describeKeptRenewals(d.f), lifecycle.DescribeUnpinnedSource(d.r, d.g))
+		warning := cmp.Or(DescribeProtected(d.r, d.g, d.now), describeKeptRenewals(d.f), versions.DescribeUnpinnedSource(d.r, d.g))
 		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshRolledBack, message: warning}
 	case d.f.Fast:
 		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshSuccessful}
@@ -223,7 +226,7 @@ func (d *refreshDecision) replace() *RefreshStep {
 	default:
 		return d.enterWait(autoscaling.RefreshBaking, d.f.Checkpoint)
 	}
-	most := int32(lifecycle.MaxReplacements)
+	most := int32(admission.MaxReplacements)
 	if next != 0 && len(d.victims) > 0 {
 		weight := d.victims[0].Capacity()
 		most = min(most, (d.capacityAt(next)-d.capacity+weight-1)/weight)
@@ -284,7 +287,7 @@ func (d *refreshDecision) mayExitAtOnce() bool {
 	if d.firstEntry == 0 {
 		return d.launching != nil || !d.steady
 	}
-	proven := d.firstEntry.Add(lifecycle.BriefService)
+	proven := d.firstEntry.Add(versions.BriefService)
 	if d.now >= proven {
 		return false
 	}
@@ -325,7 +328,7 @@ func (d *refreshDecision) blocked() *RefreshStep {
 	why := d.withLingering(d.describeBlock())
 	timeout := stallTimeout + 3*d.f.Warmup
 	if awaitsTasks(why) || awaitsTasks(d.f.Progress) {
-		timeout += lifecycle.LongestTask(d.g)
+		timeout += assess.LongestTask(d.g)
 	}
 	if limit := d.f.ProgressTime.Add(timeout); d.now < limit {
 		d.wakeAt(limit)
@@ -338,9 +341,9 @@ func (d *refreshDecision) blocked() *RefreshStep {
 // awaitsFreedRoom reports whether the next launch waits for instances that are leaving. Their removals have deadlines.
 func (d *refreshDecision) awaitsFreedRoom() bool {
 	if d.steady {
-		return d.obstacle.Is(lifecycle.ByFreedRoom)
+		return d.obstacle.Is(assess.ByFreedRoom)
 	}
-	return lifecycle.NextStart(d.r, d.g, d.now).Obstacle().Is(lifecycle.ByFreedRoom)
+	return admission.NextStart(d.r, d.g, d.now).Obstacle().Is(assess.ByFreedRoom)
 }
 
 // withLingering adds to the reason of a long wait that an instance which ends its work has the room for the next launch.
@@ -352,14 +355,14 @@ func (d *refreshDecision) withLingering(why note.Note) note.Note {
 		d.wakeAt(long)
 		return why
 	}
-	lacksRoom := d.g.Exclusive || lifecycle.NextStart(d.r, d.g, d.now).LackOfRoom() != nil
+	lacksRoom := d.g.Exclusive || admission.NextStart(d.r, d.g, d.now).LackOfRoom() != nil
 	switch {
 	case !lacksRoom:
 		return why
-	case lifecycle.IsStaying(d.lingering):
+	case assess.IsStaying(d.lingering):
 		return note.Because(why, note.RefreshWaitsForProtection(d.lingering.ID))
 	}
-	return note.Because(why, lifecycle.RemovalsInBound(d.r, d.g).Why)
+	return note.Because(why, replace.RemovalsInBound(d.r, d.g).Why)
 }
 
 // taskWaits are the notes of a refresh that waits for old instances to end their work.
@@ -385,7 +388,7 @@ func (d *refreshDecision) fail(cause note.Note) *RefreshStep {
 	} else if d.f.State == autoscaling.RefreshBaking {
 		cause = note.RefreshFailedAlone(cause)
 	}
-	if id := lifecycle.ChangedSecret(d.r, d.g, d.now); id != "" {
+	if id := versions.ChangedSecret(d.r, d.g, d.now); id != "" {
 		cause = note.RefreshKeepsSecret(cause, id)
 	}
 	if d.f.Advances() && d.g.RolloutOrDefault().AutoRollback {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess/versions"
 )
 
 // What an alarm with fails_refresh says about a version depends on when it entered ALARM:
@@ -36,7 +36,7 @@ func (t *RefreshTally) alarmFailure() note.Note {
 
 // holdCanary continues or ends the wait before the canary.
 func (d *refreshDecision) holdCanary() *RefreshStep {
-	a, until := lifecycle.HoldingAlarm(d.r, d.g, d.f.EarlierEndTime, d.now)
+	a, until := versions.HoldingAlarm(d.r, d.g, d.f.EarlierEndTime, d.now)
 	if a == nil {
 		return &RefreshStep{kind: stepStart, message: note.RefreshStarts()}
 	}

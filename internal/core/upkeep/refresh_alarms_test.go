@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -122,11 +122,11 @@ func TestAnAlarmHoldsThePreDeployJobButNoRepair(t *testing.T) {
 		}
 		d.run("drive; advance 1m")
 		d.want("2 CANARY: 1×v1, launches v1", "alarm task faults")
-		if lifecycle.RunningPreDeploy(d.View().Reader, d.Group("web")) != nil {
+		if versions.RunningPreDeploy(d.View().Reader, d.Group("web")) != nil {
 			t.Fatalf("exclusive %t: the job runs during the hold", isExclusive)
 		}
 		d.run("report web/faults 0")
-		if lifecycle.RunningPreDeploy(d.View().Reader, d.Group("web")) == nil {
+		if versions.RunningPreDeploy(d.View().Reader, d.Group("web")) == nil {
 			t.Fatalf("exclusive %t: the job does not run after the hold", isExclusive)
 		}
 	}

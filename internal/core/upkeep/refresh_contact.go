@@ -6,7 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -38,7 +38,7 @@ type Sighting struct {
 
 // PassesCheck reports whether a pool or the probe finds the instance healthy. That shows its machine running, whatever
 // its provider can see. A machine that has ended is no longer checked, so its last result says nothing.
-func PassesCheck(r fsm.Reader, platform lifecycle.Platform, i *autoscaling.Instance) bool {
+func PassesCheck(r fsm.Reader, platform assess.Platform, i *autoscaling.Instance) bool {
 	g := r.Group(i.Group)
 	if g == nil || !i.MachineRunning {
 		return false
@@ -53,7 +53,7 @@ func (t *RefreshTally) addContact(i *autoscaling.Instance) {
 	if t.Contact.Sighting == nil {
 		return
 	}
-	if lifecycle.RunsAgainUnchecked(t.g, i) {
+	if assess.RunsAgainUnchecked(t.g, i) {
 		t.unreachable = append(t.unreachable, i.ID)
 		return
 	}

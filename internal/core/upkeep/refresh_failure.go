@@ -6,7 +6,9 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/versions"
 )
 
 const (
@@ -21,8 +23,8 @@ func (t *RefreshTally) failure() note.Note {
 	if cause := t.describeFailed(t.f.Failures); cause != "" {
 		return cause
 	}
-	for _, h := range lifecycle.FailingHosts(t.r, t.g, t.now) {
-		i, goal := t.r.Instance(t.g.UID, autoscaling.InstanceID(h.ID)), lifecycle.MatchRefreshGoal(t.r, t.f)
+	for _, h := range admission.FailingHosts(t.r, t.g, t.now) {
+		i, goal := t.r.Instance(t.g.UID, autoscaling.InstanceID(h.ID)), versions.MatchRefreshGoal(t.r, t.f)
 		if i != nil && i.CreateTime >= t.f.StartTime && goal.Matches(i) {
 			return note.HostDegraded(h.ID, h.LaunchFailures, h.LaunchError)
 		}
@@ -78,7 +80,7 @@ func (d *refreshDecision) judgeChecks() (*RefreshStep, bool) {
 		return &RefreshStep{kind: stepHold, message: next, failure: d.lastFailure()}, true
 	}
 	timeout := checkSpread
-	if lifecycle.Probes(d.g) {
+	if assess.Probes(d.g) {
 		timeout += d.g.HealthCheck.Probe.Interval
 	}
 	switch {

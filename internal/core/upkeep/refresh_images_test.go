@@ -9,10 +9,10 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest"
 	"github.com/asctl/as/internal/core/control/controltest/story"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/fsm"
@@ -87,7 +87,7 @@ func (d *tagged) wantImages(want string) {
 }
 
 func launchVersion(d deployment) *autoscaling.ConfigurationVersion {
-	return lifecycle.ConfigurationOf(d.View().Reader, d.Group("web"))
+	return assess.ConfigurationOf(d.View().Reader, d.Group("web"))
 }
 
 func (d *tagged) setVariable(value string) {

@@ -6,8 +6,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/disruption"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/outcome"
 )
 
@@ -82,7 +82,7 @@ func (d *refreshDecision) evidenceOf(kind outcome.Kind, stored outcome.Counts) e
 			newer = append(newer, s)
 			e.readTime = max(e.readTime, s.ReadTime)
 			e.isAwaited = e.isAwaited || s.IsAwaited && d.now.Sub(s.ReadTime) < countDelay
-		case d.f.Retries && lifecycle.IsUnproven(d.r, d.f, i):
+		case d.f.Retries && versions.IsUnproven(d.r, d.f, i):
 		case s.ReadTime > d.f.StartTime, d.source.Matches(i): // others may be of a bad version that was rolled back
 			older = append(older, s)
 		}

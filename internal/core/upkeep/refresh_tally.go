@@ -5,8 +5,12 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/replace"
+	"github.com/asctl/as/internal/core/assess/storage"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/disruption"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/outcome"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -32,13 +36,13 @@ type RefreshTally struct {
 	// Unseen are the instances whose machines a listing has to show before the wait can end. Add collects them.
 	Unseen []*autoscaling.Instance
 	// Obstacle is set by Due: why the wave that is due does not start.
-	Obstacle *lifecycle.Obstacle
+	Obstacle *assess.Obstacle
 
 	r            fsm.Reader
 	g            *autoscaling.Group
 	f            *autoscaling.RefreshStatus // nil: the group has had no refresh
 	now          autoscaling.Time
-	goal, source lifecycle.VersionMatcher
+	goal, source versions.VersionMatcher
 	steady       bool // a wave may start
 	restarts     bool // it is not steady, and a finished worker awaits its successor
 
@@ -79,7 +83,7 @@ func NewRefreshTally(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) R
 	t := RefreshTally{r: r, g: g, f: g.Refresh, now: now}
 	switch {
 	case t.f.Runs():
-		t.goal, t.source = lifecycle.MatchRefreshGoal(r, t.f), lifecycle.MatchVersion(r, t.f.Source.Digest)
+		t.goal, t.source = versions.MatchRefreshGoal(r, t.f), versions.MatchVersion(r, t.f.Source.Digest)
 		if t.f.GoesBack() {
 			t.source = t.goal
 		}
@@ -88,9 +92,9 @@ func NewRefreshTally(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) R
 		if g.SingleUse {
 			t.steady = isBetweenWaves(r, g)
 		}
-		t.restarts = !t.steady && lifecycle.AwaitsRestart(r, g)
+		t.restarts = !t.steady && versions.AwaitsRestart(r, g)
 	case t.f.Is(autoscaling.RefreshSuccessful):
-		t.goal = lifecycle.MatchVersion(r, t.f.Target.Digest)
+		t.goal = versions.MatchVersion(r, t.f.Target.Digest)
 	}
 	return t
 }
@@ -99,25 +103,25 @@ func NewRefreshTally(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) R
 func isOutOfRoom(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool {
 	by := r.Counts(g.UID)
 	leaving := by.ByState[autoscaling.Terminating] + by.ByState[autoscaling.TerminatingWait] + by.ByState[autoscaling.TerminatingProceed]
-	if g.State != autoscaling.GroupActive || lifecycle.LaunchingCount(by)+by.ToLaunch+by.ToRemove+leaving > 0 {
+	if g.State != autoscaling.GroupActive || assess.LaunchingCount(by)+by.ToLaunch+by.ToRemove+leaving > 0 {
 		return false
 	}
 	if hasOnlyWithdrawn := by.Counted == 0 && by.ByState[autoscaling.Standby] > 0 && by.Usage.LeavingServed > 0; hasOnlyWithdrawn {
 		return false
 	}
-	return lifecycle.NextStart(r, g, now).Obstacle().Is(^lifecycle.ComingRoom) || lifecycle.RoomInQuota(r, g) == 0
+	return admission.NextStart(r, g, now).Obstacle().Is(^assess.ComingRoom) || admission.RoomInQuota(r, g) == 0
 }
 
 // owesInVain reports whether what a wave has removed is above the floor, and no host has room for it. It then waits like growth.
 func owesInVain(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool {
-	return !lifecycle.NextStart(r, g, now).Displaces() && g.HostGroup == nil && !lifecycle.FreesRoom(r, g) && lifecycle.IsOutOfRoom(r, g, now)
+	return !admission.NextStart(r, g, now).Displaces() && g.HostGroup == nil && !admission.FreesRoom(r, g) && admission.IsOutOfRoom(r, g, now)
 }
 
 // Add counts an instance.
 func (t *RefreshTally) Add(i *autoscaling.Instance) {
 	switch {
 	case t.f == nil || i.Warm:
-	case !lifecycle.IsStaying(i):
+	case !assess.IsStaying(i):
 		t.addLeaving(i)
 	case t.isUnwanted(i):
 		t.addUnwanted(i)
@@ -126,7 +130,7 @@ func (t *RefreshTally) Add(i *autoscaling.Instance) {
 		t.lingering = i
 	case i.WithdrawTime() != 0:
 		t.addOld(i)
-	case t.goal.Matches(i) && !lifecycle.StopsToRedoPreDeploy(t.r, t.g):
+	case t.goal.Matches(i) && !storage.StopsToRedoPreDeploy(t.r, t.g):
 		t.addNew(i)
 		t.addWorker(&t.newWorkers, i)
 		t.addWarmup(i)
@@ -143,7 +147,7 @@ func (t *RefreshTally) decide(i *autoscaling.Instance, cause disruption.Cause) d
 
 // addUnwanted has the instance removed or withdrawn.
 func (t *RefreshTally) addUnwanted(i *autoscaling.Instance) {
-	if len(t.unwanted) < lifecycle.Portion {
+	if len(t.unwanted) < assess.Portion {
 		t.unwanted = append(t.unwanted, i.ID)
 	}
 }
@@ -185,20 +189,20 @@ func (t *RefreshTally) isUnwanted(i *autoscaling.Instance) bool {
 	f := t.f
 	switch v := t.decide(i, disruption.Rollback); {
 	case i.WithdrawTime() != 0:
-		return v.MayGo() || lifecycle.CanStepAside(t.g, i)
+		return v.MayGo() || replace.CanStepAside(t.g, i)
 	case i.Canary:
-		return lifecycle.IsLeftoverCanary(t.g, i) || !t.goal.Matches(i)
+		return replace.IsLeftoverCanary(t.g, i) || !t.goal.Matches(i)
 	case v.By(disruption.SingleUse):
 		return isTakenBack(t.g, v) && !t.goal.Matches(i)
 	case f.Runs() && isSurplusSuccessor(t.r, t.g, v):
 		return !t.goal.Matches(i) && !t.source.Matches(i)
-	case !lifecycle.IsFirstLaunch(i):
+	case !assess.IsFirstLaunch(i):
 		return false
 	case f.State == autoscaling.RefreshSuccessful:
 		return i.CreateTime <= f.OldLaunchesUntil() && !t.goal.Matches(i)
 	case f.AwaitsAlarm():
 		return !t.source.Matches(i)
-	case lifecycle.StopsToRedoPreDeploy(t.r, t.g):
+	case storage.StopsToRedoPreDeploy(t.r, t.g):
 		return true
 	case !f.Runs(), t.goal.Matches(i):
 		return false
@@ -218,7 +222,7 @@ func isSurplusSuccessor(r fsm.Reader, g *autoscaling.Group, v disruption.Verdict
 		return false
 	}
 	predecessor := r.Instance(g.UID, i.Replaces)
-	return predecessor != nil && predecessor.State.Counted() && lifecycle.StandingCapacity(r, g.UID) > g.Desired
+	return predecessor != nil && predecessor.State.Counted() && assess.StandingCapacity(r, g.UID) > g.Desired
 }
 
 func (t *RefreshTally) addNew(i *autoscaling.Instance) {
@@ -255,7 +259,7 @@ func (t *RefreshTally) addNew(i *autoscaling.Instance) {
 	failsPool := i.State == autoscaling.InService && t.now >= i.GraceUntil && i.FailingPool() != nil
 	switch {
 	case i.HostLost, i.Stopped, marked && !i.UnhealthySource().IsFallible():
-	case marked && lifecycle.BeingReplaced(t.r, t.g.UID)[i.ID]:
+	case marked && assess.BeingReplaced(t.r, t.g.UID)[i.ID]:
 	case marked, failsPool && !t.isHostSilent(i):
 		t.failing++
 		t.lastFailing = i

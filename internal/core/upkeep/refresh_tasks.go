@@ -6,7 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess/versions"
 )
 
 // The counters of a load rule do not tell which worker has ended a task, so a refresh compares its group with the past.
@@ -26,7 +26,7 @@ func (t *RefreshTally) judgesTasks() bool {
 // comparesTasks reports whether counters judge the refresh. They do not if the new workers count for themselves.
 func (d *refreshDecision) comparesTasks() bool {
 	countThemselves := d.tasks.readTime != autoscaling.Never
-	return d.Counters != nil && d.judgesTasks() && !countThemselves && lifecycle.CountingRule(d.r, d.g.UID) != nil
+	return d.Counters != nil && d.judgesTasks() && !countThemselves && versions.CountingRule(d.r, d.g.UID) != nil
 }
 
 // judgeTasks returns the step that the newest reading calls for, or nil.

@@ -10,10 +10,11 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest"
 	"github.com/asctl/as/internal/core/control/controltest/story"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
@@ -92,8 +93,8 @@ func (d deployment) want(summary string, message ...string) {
 	for _, image := range slices.Sorted(maps.Keys(images)) {
 		got += fmt.Sprintf(" %d×%s", images[image], image)
 	}
-	got += ", launches " + lifecycle.ConfigurationOf(d.View().Reader, g).Template.Image
-	if lifecycle.HasCondition(g, autoscaling.ConditionNotRolledOut) {
+	got += ", launches " + assess.ConfigurationOf(d.View().Reader, g).Template.Image
+	if assess.HasCondition(g, autoscaling.ConditionNotRolledOut) {
 		got += ", not rolled out"
 	}
 	said := g.Refresh.Message().String()
@@ -141,7 +142,7 @@ func TestFailedCanaryCostsNoOldInstance(t *testing.T) {
 	d.want("1 ROLLED_BACK: 3×v1, launches v1, not rolled out")
 	d.apply("v1") // another version with the same content
 	d.want("1 ROLLED_BACK: 3×v1, launches v1")
-	if n := lifecycle.OutdatedCount(d.View().Reader, d.Group("web")); n != 0 {
+	if n := versions.OutdatedCount(d.View().Reader, d.Group("web")); n != 0 {
 		t.Errorf("%d are outdated", n)
 	}
 }

@@ -6,8 +6,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/disruption"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -18,7 +18,7 @@ func (d *refreshDecision) requireTrial(step *RefreshStep) *RefreshStep {
 		return nil
 	}
 	accepts := step.state == autoscaling.RefreshBaking || step.state == autoscaling.RefreshSuccessful
-	if !accepts || d.f.Finished > 0 || lifecycle.HasServed(d.r, d.g.UID, d.goal, d.f.StartTime) {
+	if !accepts || d.f.Finished > 0 || versions.HasServed(d.r, d.g.UID, d.goal, d.f.StartTime) {
 		return step
 	}
 	switch skipsAll := d.capacity == 0 && d.r.Counts(d.g.UID).Serving >= d.g.Desired; {
@@ -42,7 +42,7 @@ func (d *refreshDecision) onlyTries() bool {
 
 // addCarried counts an instance from before the refresh that it does not replace, if that has the new version.
 func (t *RefreshTally) addCarried(i *autoscaling.Instance) {
-	target := lifecycle.MatchVersion(t.r, t.f.Target.Digest)
+	target := versions.MatchVersion(t.r, t.f.Target.Digest)
 	isJudged := t.f.Advances() && t.f.Source.Digest != t.f.Target.Digest && t.Contact.Sighting != nil
 	if !isJudged || i.State != autoscaling.InService || !target.Matches(i) {
 		return
@@ -76,7 +76,7 @@ func (d *refreshDecision) endWithoutOld() *RefreshStep {
 	if d.f.Source.Digest == d.f.Target.Digest {
 		return success
 	}
-	hasBegun := lifecycle.HasServed(d.r, d.g.UID, d.goal.Since(d.f.StartTime), d.f.StartTime)
+	hasBegun := versions.HasServed(d.r, d.g.UID, d.goal.Since(d.f.StartTime), d.f.StartTime)
 	if hasBegun && d.earlier != nil {
 		if step := d.wave([]*autoscaling.Instance{d.earlier}, 1); step != nil {
 			return step
@@ -118,7 +118,7 @@ func (d *refreshDecision) describeWeakTrial() note.Note {
 
 // DescribeProtected returns the warning of a rollback that skips protected instances of the bad version, or "".
 func DescribeProtected(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) note.Note {
-	left := slices.DeleteFunc(lifecycle.LeftByRollback(r, g), func(i *autoscaling.Instance) bool {
+	left := slices.DeleteFunc(versions.LeftByRollback(r, g), func(i *autoscaling.Instance) bool {
 		return !disruption.Decide(r, g, i, disruption.Deploy, now).ByProtection()
 	})
 	switch len(left) {

@@ -5,6 +5,11 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/replace"
+	"github.com/asctl/as/internal/core/assess/storage"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/disruption"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
@@ -12,7 +17,7 @@ import (
 
 // wave returns the step that replaces at most this many of the old instances; nil: none can be replaced now.
 func (d *refreshDecision) wave(old []*autoscaling.Instance, most int32) *RefreshStep {
-	d.obstacle = lifecycle.JobBeforeGap(d.r, d.g)
+	d.obstacle = storage.JobBeforeGap(d.r, d.g)
 	if d.obstacle != nil {
 		return nil
 	}
@@ -34,7 +39,7 @@ func (d *refreshDecision) wave(old []*autoscaling.Instance, most int32) *Refresh
 
 func planWave(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, old []*autoscaling.Instance, most int32) *Maintenance {
 	p := &Maintenance{}
-	p.planWorn(r, lifecycle.AtRefreshGoal(g), now, worn{g: g, kind: disruption.Deploy, instances: old, most: int(most)})
+	p.planWorn(r, versions.AtRefreshGoal(g), now, worn{g: g, kind: disruption.Deploy, instances: old, most: int(most)})
 	return p
 }
 
@@ -46,9 +51,9 @@ func startWave(tx *fsm.Tx, g *autoscaling.Group, ids []autoscaling.InstanceID) {
 		isKept := isProtected && !g.Refresh.Is(autoscaling.RefreshCanary)
 		return i.State != autoscaling.InService || isKept
 	})
-	p, before := planWave(tx.Reader, g, tx.Now(), old, int32(len(old))), lifecycle.StandingCapacity(tx.Reader, g.UID)
+	p, before := planWave(tx.Reader, g, tx.Now(), old, int32(len(old))), assess.StandingCapacity(tx.Reader, g.UID)
 	worn{g: g, kind: disruption.Deploy}.replace(tx, g, p)
-	if owed := before - lifecycle.StandingCapacity(tx.Reader, g.UID); owed > 0 {
+	if owed := before - assess.StandingCapacity(tx.Reader, g.UID); owed > 0 {
 		owe(tx, g.UID, owed)
 	}
 }
@@ -101,7 +106,7 @@ func removeUnwanted(tx *fsm.Tx, g *autoscaling.Group, ids []autoscaling.Instance
 		v := disruption.Confirm(tx, i, disruption.Rollback)
 		enteredService := i.Served && !i.Canary && i.WithdrawTime() == 0 && !isSurplusSuccessor(tx.Reader, g, v)
 		stays := enteredService && !isTakenBack(g, v)
-		return stays || !lifecycle.IsStaying(i)
+		return stays || !assess.IsStaying(i)
 	})
 	why := note.RefreshTakesBack(g.Refresh.ID, string(g.Refresh.State))
 	lifecycle.RemoveForRefresh(tx, g, still, why, why)
@@ -119,7 +124,7 @@ func describeWave(f *autoscaling.RefreshStatus) note.Note {
 func (d *refreshDecision) awaitedLaunch() *autoscaling.Instance {
 	isWaveDue := d.steady && d.remaining > 0 && d.f.State != autoscaling.RefreshCanary
 	areAllProtected := int(d.remaining) == len(d.protected)
-	isHeldByTasks := areAllProtected || d.obstacle.Is(lifecycle.ByRemovals)
+	isHeldByTasks := areAllProtected || d.obstacle.Is(assess.ByRemovals)
 	if isWaveDue && isHeldByTasks {
 		return nil
 	}
@@ -137,26 +142,26 @@ func (d *refreshDecision) describeBlock() note.Note {
 		return note.RefreshWaitsForLaunch(i.ID, i.State, i.Step, i.StatusReason)
 	case i != nil:
 		return note.RefreshWaitsForLaunch(i.ID, i.State, i.Step, i.HealthMessage())
-	case d.obstacle.Is(lifecycle.ByImage):
+	case d.obstacle.Is(assess.ByImage):
 		return d.obstacle.Why
 	case d.now < d.warmTime:
 		return note.RefreshWarmsUp(f.Warmup)
 	case d.awaitsPreDeploy():
-		return lifecycle.DescribePreDeployWait(d.r, g)
+		return admission.DescribePreDeployWait(d.r, g)
 	case awaitsSingleUseCanary(g):
 		return note.CanaryAwaitsLaunch(d.obstacle.Note())
-	case g.Exclusive && d.r.Counts(g.UID).Counted == 0 && lifecycle.BarrierOf(d.r, g) != nil:
-		return lifecycle.BarrierOf(d.r, g).Why
-	case !d.steady && lifecycle.HasCondition(g, autoscaling.ConditionWaitingForRemoval):
-		return note.RefreshWaitsForRoom(lifecycle.RemovalsInBound(d.r, g).Why)
+	case g.Exclusive && d.r.Counts(g.UID).Counted == 0 && admission.BarrierOf(d.r, g) != nil:
+		return admission.BarrierOf(d.r, g).Why
+	case !d.steady && assess.HasCondition(g, autoscaling.ConditionWaitingForRemoval):
+		return note.RefreshWaitsForRoom(replace.RemovalsInBound(d.r, g).Why)
 	case !d.steady && f.Advances() && !f.Promoted && f.Owed == 0:
 		return note.RefreshWaitsForSource(f.Source.String(), g.LastLaunchError)
 	case !d.steady, d.remaining == 0: // with nothing to replace, maintenance is not in the way
 		return note.RefreshWaitsForDesired(g.LastLaunchError)
-	case len(d.victims) == 0 && len(d.protected) > 0 && !d.obstacle.Is(lifecycle.ByRemovals):
+	case len(d.victims) == 0 && len(d.protected) > 0 && !d.obstacle.Is(assess.ByRemovals):
 		return note.RefreshWaitsForProtection(d.protected[0].ID, d.decide(d.protected[0], disruption.Deploy).Job(d.r))
 	}
-	if d.obstacle.Is(^(lifecycle.BySurge | lifecycle.ByWeight | lifecycle.ByReplacement)) {
+	if d.obstacle.Is(^(assess.BySurge | assess.ByWeight | assess.ByReplacement)) {
 		return note.RefreshWaitsForRoom(d.obstacle.Why)
 	}
 	least, most := g.HealthyPercents()

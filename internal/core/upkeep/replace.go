@@ -7,6 +7,9 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/replace"
 	"github.com/asctl/as/internal/core/disruption"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
@@ -37,14 +40,14 @@ func ReplaceWake(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) autos
 		return 0
 	}
 	wake := nextDoubtEnd(r, g, now)
-	if end := lifecycle.ComebackEnd(g); now < end {
+	if end := assess.ComebackEnd(g); now < end {
 		wake = autoscaling.Earliest(wake, end)
 	}
 	if by.Lost > 0 {
 		wake = autoscaling.Earliest(wake, now.Add(hostsPause))
 	}
 	if by.Lost > 0 || g.Maintenance.LaunchFirst() {
-		wake = autoscaling.Earliest(wake, lifecycle.NextBackoffEnd(g, now))
+		wake = autoscaling.Earliest(wake, admission.NextBackoffEnd(g, now))
 	}
 	return wake
 }
@@ -74,7 +77,7 @@ func ReplaceUnhealthy(tx *fsm.Tx, group autoscaling.UID, victims []autoscaling.I
 		activity.Cause = replaceCause(due.removeFirst)
 		removeAndLaunch(tx, g, due, disruption.Health, activity, unhealthyReason)
 		g = tx.Group(group)
-		due.launchFirst = lifecycle.PlanAgain(tx.Reader, g, tx.Now(), due.launchFirst)
+		due.launchFirst = replace.PlanAgain(tx.Reader, g, tx.Now(), due.launchFirst)
 	}
 	if len(due.launchFirst) > 0 {
 		activity.Cause = replaceCause(victimsOf(due.launchFirst))
@@ -86,7 +89,7 @@ func unhealthyReason(i *autoscaling.Instance) note.Note {
 	return note.Unhealthy(i.UnhealthySource(), i.UnhealthyReason())
 }
 
-func victimsOf(all []lifecycle.Replacement) []*autoscaling.Instance {
+func victimsOf(all []replace.Replacement) []*autoscaling.Instance {
 	victims := make([]*autoscaling.Instance, len(all))
 	for n, r := range all {
 		victims[n] = r.Victim
@@ -111,11 +114,11 @@ func removeAndLaunch(tx *fsm.Tx, g *autoscaling.Group, due dueReplacements, caus
 	}
 	lifecycle.PutActivity(tx, &opened)
 	group = *tx.Group(g.UID)
-	missing := group.Desired - lifecycle.StandingCapacity(tx.Reader, g.UID)
+	missing := group.Desired - assess.StandingCapacity(tx.Reader, g.UID)
 	if g.HostGroup != nil {
 		missing -= group.Desired - group.Min // TendHosts buys what the groups on them need
 	}
-	if n := min(gone, missing); n > 0 && group.State == autoscaling.GroupActive && !lifecycle.Suspends(&group, autoscaling.ProcessLaunch) {
+	if n := min(gone, missing); n > 0 && group.State == autoscaling.GroupActive && !assess.Suspends(&group, autoscaling.ProcessLaunch) {
 		lifecycle.Launch(tx, &group, &opened, n)
 	}
 	lifecycle.SettleActivity(tx, opened.ID)
@@ -132,20 +135,20 @@ func replaceCause(unhealthy []*autoscaling.Instance) note.Note {
 // dueReplacements are the instances whose replacement may begin now.
 type dueReplacements struct {
 	removeFirst []*autoscaling.Instance // others are launched afterwards
-	launchFirst []lifecycle.Replacement // they leave when their replacements serve
-	whyFirst    *lifecycle.Obstacle     // why the first of removeFirst whose machine runs does not wait
+	launchFirst []replace.Replacement   // they leave when their replacements serve
+	whyFirst    *assess.Obstacle        // why the first of removeFirst whose machine runs does not wait
 }
 
 // add follows the verdict about an instance. It reports false if the instance has to wait.
-func (d *dueReplacements) add(i *autoscaling.Instance, v lifecycle.Verdict,
+func (d *dueReplacements) add(i *autoscaling.Instance, v replace.Verdict,
 	why func(*autoscaling.Instance) note.Note) bool {
 	switch v.Order {
-	case lifecycle.Wait:
+	case replace.Wait:
 		return false
-	case lifecycle.LaunchFirst:
+	case replace.LaunchFirst:
 		v.Replacement.Why = why(i)
 		d.launchFirst = append(d.launchFirst, v.Replacement)
-	case lifecycle.LeaveFirst:
+	case replace.LeaveFirst:
 		d.removeFirst = append(d.removeFirst, i)
 		if i.MachineRunning {
 			d.whyFirst = cmp.Or(d.whyFirst, v.Obstacle)
@@ -180,13 +183,13 @@ func named(r fsm.Reader, group autoscaling.UID, ids []autoscaling.InstanceID) it
 // Each unhealthy instance that stays is added to kept, with its obstacle.
 func findReplaceable(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 	instances iter.Seq[*autoscaling.Instance], kept Kept) (found dueReplacements) {
-	replacer := lifecycle.NewReplacer(r, g, now, disruption.Health)
+	replacer := replace.NewReplacer(r, g, now, disruption.Health)
 	if replacer.Stop() != nil && kept == nil {
 		return found
 	}
 	doubt := doubtOfChecks(r, g, now)
 	allowed := g.Dip()
-	if g.Maintenance.LaunchFirst() && !lifecycle.Suspends(g, autoscaling.ProcessLaunch) {
+	if g.Maintenance.LaunchFirst() && !assess.Suspends(g, autoscaling.ProcessLaunch) {
 		allowed = g.Surge()
 	}
 	if triesOneReplacement(g) {
@@ -199,8 +202,8 @@ func findReplaceable(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 			continue
 		}
 		isChecked := i.UnhealthySource().IsFallible()
-		isFull := found.count() == lifecycle.MaxReplacements
-		var v lifecycle.Verdict
+		isFull := found.count() == admission.MaxReplacements
+		var v replace.Verdict
 		hold := disruption.Decide(r, g, i, disruption.Health, now)
 		switch own := obstacleOfInstance(g, i, now); {
 		case isFull && kept == nil:
@@ -214,7 +217,7 @@ func findReplaceable(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 		case isChecked && now < roundEnd(r, g, i):
 			v.Obstacle = cmp.Or(replacer.Stop(), replacer.UnderWay(i), awaitsOtherChecks)
 		case isFull, isChecked && allowed <= 0:
-			v.Obstacle = cmp.Or(replacer.Stop(), replacer.UnderWay(i), lifecycle.OthersGoFirst)
+			v.Obstacle = cmp.Or(replacer.Stop(), replacer.UnderWay(i), replace.OthersGoFirst)
 		default:
 			v = replacer.Decide(i)
 		}
@@ -228,19 +231,19 @@ func findReplaceable(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 }
 
 var (
-	onStandby  = &lifecycle.Obstacle{Kind: lifecycle.ByStandby, Why: note.IsOnStandby()}
-	hostIsBack = &lifecycle.Obstacle{Kind: lifecycle.ByTurn, Why: note.HostIsBack()}
+	onStandby  = &assess.Obstacle{Kind: assess.ByStandby, Why: note.IsOnStandby()}
+	hostIsBack = &assess.Obstacle{Kind: assess.ByTurn, Why: note.HostIsBack()}
 )
 
 // obstacleOfInstance returns why an unhealthy instance stays whatever its group could do, or nil.
-func obstacleOfInstance(g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) *lifecycle.Obstacle {
+func obstacleOfInstance(g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) *assess.Obstacle {
 	switch {
 	case i.State == autoscaling.Standby:
 		return onStandby
 	case i.UnhealthySource() == autoscaling.SourceHost && !i.HostLost: // MarkHealth has not checked it since
 		return hostIsBack
 	}
-	return lifecycle.MayComeBack(g, i, now)
+	return assess.MayComeBack(g, i, now)
 }
 
 // replacementsUnderWay returns how many unhealthy instances have begun to be replaced and are

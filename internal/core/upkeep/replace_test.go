@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control/controltest/story"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/reports"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
@@ -77,7 +77,7 @@ func TestStormHoldsBothKindsOfReplacements(t *testing.T) {
 		if is := s.Members(); is != "desired 20, in service 20, standby 0, unhealthy 12, registered 20" {
 			t.Errorf("max %d: %s", high, is)
 		}
-		if !lifecycle.HasCondition(s.Group("web"), autoscaling.ConditionHealthStorm) {
+		if !assess.HasCondition(s.Group("web"), autoscaling.ConditionHealthStorm) {
 			t.Errorf("max %d: no storm", high)
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -22,8 +24,8 @@ func unjoinRemovedHosts(tx *fsm.Tx, running fsm.View) {
 
 // splitHosts separates the machines that have joined as hosts of the group from the others.
 func (l *Listed) splitHosts(
-	r fsm.Reader, g *autoscaling.Group, all []lifecycle.ListedMachine,
-) (hosts, others []lifecycle.ListedMachine) {
+	r fsm.Reader, g *autoscaling.Group, all []assess.ListedMachine,
+) (hosts, others []assess.ListedMachine) {
 	known := append(slices.Collect(r.Hosts(g.HostGroup.Provider)), l.Joined...)
 	for _, m := range all {
 		isIts := func(h *autoscaling.Host) bool { return h.ID == string(m.Instance) && h.Bought.Group == g.UID }
@@ -49,8 +51,8 @@ func (l *Listed) adoptHosts(tx *fsm.Tx, confirmed fsm.View) {
 		case i == nil:
 			h.Bought = autoscaling.BoughtHost{}
 		case isNew:
-			h.Capacity = lifecycle.FutureHost(confirmed.Reader, i).Capacity
-		case h.Bought.Leaving && !h.Fenced && lifecycle.IsStaying(i): // the group decides again
+			h.Capacity = admission.FutureHost(confirmed.Reader, i).Capacity
+		case h.Bought.Leaving && !h.Fenced && assess.IsStaying(i): // the group decides again
 			h.Bought.Leaving, h.Bought.Emptying = false, true
 		}
 		h.UpdateTime = tx.Now()

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -14,11 +14,11 @@ import (
 func RentedMachines(r fsm.Reader, listed Listed) (machines []autoscaling.Orphan) {
 	for s := range r.ProviderStores() {
 		switch {
-		case !lifecycle.Rents(r, s.Provider):
+		case !assess.Rents(r, s.Provider):
 		case listed.Complete[ListedHost{Provider: s.Provider}]:
 			machines = append(machines, listed.machinesOf(r, s.Provider)...)
 		default:
-			machines = append(machines, lifecycle.RecordedMachines(r, s.Provider)...)
+			machines = append(machines, assess.RecordedMachines(r, s.Provider)...)
 		}
 	}
 	return machines

@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control/controltest"
 	"github.com/asctl/as/internal/core/control/controltest/story"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
@@ -19,11 +19,11 @@ func TestAdoptionTellsAStoppedMachineFromALostOne(t *testing.T) {
 		s := &story.Story{World: controltest.New()}
 		s.ExecAll("configuration web ports=80; group web min=1 max=1 desired=1 configuration=web; drive")
 		saved, group := s.View(), s.Group("web").UID
-		m := lifecycle.ListedMachine{Ended: true, Restartable: isRestartable}
+		m := assess.ListedMachine{Ended: true, Restartable: isRestartable}
 		for i := range saved.Instances(group) {
 			m.Instance, m.ID = i.ID, i.MachineID
 		}
-		listed := upkeep.Listed{Machines: map[autoscaling.InstanceID]lifecycle.ListedMachine{m.Instance: m}}
+		listed := upkeep.Listed{Machines: map[autoscaling.InstanceID]assess.ListedMachine{m.Instance: m}}
 
 		next, finish, err := upkeep.Restore(saved)(saved, s.Now, s.IDs())
 		if err != nil {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -57,9 +58,9 @@ func TestAResumedMachineDoesNotBringBackAnInstanceThatLeaves(t *testing.T) {
 		tx.PutInstance(&autoscaling.Instance{
 			InstanceSpec: &autoscaling.InstanceSpec{Group: "g"}, ID: "i-1", State: autoscaling.Terminating,
 		})
-		var resumed lifecycle.ListedMachine
+		var resumed assess.ListedMachine
 		resumed.Instance = "i-1"
-		lifecycle.RecordResumed(tx, "g", []lifecycle.ListedMachine{resumed}, false)
+		lifecycle.RecordResumed(tx, "g", []assess.ListedMachine{resumed}, false)
 	})
 	if got := w.View().Instance("g", "i-1").State; got != autoscaling.Terminating {
 		t.Errorf("it is %s", got)

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -89,7 +89,7 @@ func isEmpty(tx *fsm.Tx, group autoscaling.UID) bool {
 // DueConfigurations returns the Deleted configurations that nothing needs any more, at most limit.
 func DueConfigurations(r fsm.Reader, limit int) (due []autoscaling.UID) {
 	for _, c := range r.DeletedConfigurations() {
-		if len(due) < limit && !lifecycle.NeedsVersions(r, c) {
+		if len(due) < limit && !versions.NeedsVersions(r, c) {
 			due = append(due, c.UID)
 		}
 	}

@@ -7,6 +7,10 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/replace"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/disruption"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
@@ -14,15 +18,15 @@ import (
 
 // RoomWait is what a pass has found out about the group's replacements of healthy instances.
 type RoomWait struct {
-	obstacle *lifecycle.Obstacle // of one that waits for others to leave
+	obstacle *assess.Obstacle // of one that waits for others to leave
 	isWorn   bool
 }
 
 // RoomWait returns that, after both tallies have run Due.
 func (t *Tally) RoomWait(refresh *RefreshTally) RoomWait {
 	w := RoomWait{isWorn: t.isWorn}
-	for _, o := range []*lifecycle.Obstacle{t.Obstacle, refresh.Obstacle} {
-		if o.Is(lifecycle.ByFreedRoom) {
+	for _, o := range []*assess.Obstacle{t.Obstacle, refresh.Obstacle} {
+		if o.Is(assess.ByFreedRoom) {
 			w.obstacle = cmp.Or(w.obstacle, o)
 		}
 	}
@@ -31,7 +35,7 @@ func (t *Tally) RoomWait(refresh *RefreshTally) RoomWait {
 
 // roomPlan is who gives way to the group's launches, and what its FreedPlaces should be.
 type roomPlan struct {
-	lifecycle.Yield
+	admission.Yield
 	wake autoscaling.Time
 }
 
@@ -66,22 +70,22 @@ func planRoom(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, w RoomWa
 	switch {
 	case n > 0:
 		p.Yield = start.Yield(n, answers)
-		p.Places = lifecycle.FreedPlacesFor(r, g, p.Places)
-		p.wake = now.Add(lifecycle.HostsInterval)
+		p.Places = admission.FreedPlacesFor(r, g, p.Places)
+		p.wake = now.Add(assess.HostsInterval)
 		if !start.Displaces() {
 			p.Places = g.FreedPlaces
 		}
 	case len(g.FreedPlaces) > 0:
-		p.Yield = lifecycle.YieldToStarted(r, g, now, answers)
+		p.Yield = admission.YieldToStarted(r, g, now, answers)
 		p.Places = g.FreedPlaces
 	}
-	isKept := len(p.Places) == 0 || n > 0 && start.Displaces() || hasJob || w.isWorn || lifecycle.KeepsFreedPlaces(r, g, now)
+	isKept := len(p.Places) == 0 || n > 0 && start.Displaces() || hasJob || w.isWorn || admission.KeepsFreedPlaces(r, g, now)
 	switch {
 	case p.AwaitsAnswers:
 		p.Instances = nil
-		p.wake = now.Add(lifecycle.HostsInterval)
+		p.wake = now.Add(assess.HostsInterval)
 	case !isKept && n > 0: // the choice has counted these places as taken, so the next pass chooses again
-		p.Yield = lifecycle.Yield{}
+		p.Yield = admission.Yield{}
 	case !isKept:
 		p.Places = nil
 	}
@@ -90,42 +94,42 @@ func planRoom(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, w RoomWa
 
 // waitingStart returns the group's launch that waits for others to leave, and for how many instances; 0: none waits.
 // hasJob reports whether a job has yet to get its place.
-func waitingStart(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, w RoomWait) (_ lifecycle.Start, n int32, hasJob bool) {
+func waitingStart(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, w RoomWait) (_ admission.Start, n int32, hasJob bool) {
 	for j := range r.Jobs(g.UID) {
 		hasJob = hasJob || j.State == autoscaling.Initial
-		if !lifecycle.AwaitsFreedRoom(j) {
+		if !admission.AwaitsFreedRoom(j) {
 			continue
 		}
-		if s := lifecycle.StartOfJob(r, j, now); s.Obstacle().Is(lifecycle.ByFreedRoom) {
+		if s := admission.StartOfJob(r, j, now); s.Obstacle().Is(assess.ByFreedRoom) {
 			return s, 1, true
 		}
 	}
 	c := r.Counts(g.UID)
-	missing := wantedCapacity(r, g) - lifecycle.StandingCapacity(r, g.UID) + c.ToLaunch
-	if missing > 0 && lifecycle.ObstacleOf(r, g, now, 0).Is(lifecycle.ByFreedRoom) {
+	missing := wantedCapacity(r, g) - assess.StandingCapacity(r, g.UID) + c.ToLaunch
+	if missing > 0 && admission.ObstacleOf(r, g, now, 0).Is(assess.ByFreedRoom) {
 		bound, _ := c.Usage.Room(&g.GroupSpec)
 		missing = min(missing-resumableCapacity(r, g, now, missing), bound)
-		return lifecycle.NextStart(r, g, now), lifecycle.AllowedLaunches(r, g, lifecycle.InstancesFor(r, g, max(0, missing))), hasJob
+		return admission.NextStart(r, g, now), admission.AllowedLaunches(r, g, admission.InstancesFor(r, g, max(0, missing))), hasJob
 	}
-	if c.Lost > c.Replacing && lifecycle.NewReplacer(r, g, now, disruption.Health).AwaitsFreedRoom() {
-		return lifecycle.ReplacementStart(r, g, now, disruption.Health), c.Lost - c.Replacing, hasJob
+	if c.Lost > c.Replacing && replace.NewReplacer(r, g, now, disruption.Health).AwaitsFreedRoom() {
+		return admission.ReplacementStart(r, g, now, disruption.Health), c.Lost - c.Replacing, hasJob
 	}
 	switch {
 	case w.obstacle == nil:
-		return lifecycle.Start{}, 0, hasJob
+		return admission.Start{}, 0, hasJob
 	case w.obstacle.Cause == disruption.Deploy:
-		return lifecycle.ReplacementStart(r, lifecycle.AtRefreshGoal(g), now, disruption.Deploy), 1, hasJob
+		return admission.ReplacementStart(r, versions.AtRefreshGoal(g), now, disruption.Deploy), 1, hasJob
 	}
-	return lifecycle.ReplacementStart(r, g, now, w.obstacle.Cause), max(1, lifecycle.InstancesBeforeGrowth(r, g)), hasJob
+	return admission.ReplacementStart(r, g, now, w.obstacle.Cause), max(1, admission.InstancesBeforeGrowth(r, g)), hasJob
 }
 
 // RelieveDue reports whether Relieve has something to write, and when to check again; 0: when something changes.
 func RelieveDue(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, answers disruption.Answers) (bool, autoscaling.Time) {
-	if !lifecycle.IsUnderPressure(r, g) {
+	if !admission.IsUnderPressure(r, g) {
 		return false, 0
 	}
-	y := lifecycle.YieldToPressure(r, g, now, answers)
-	return len(y.Instances) > 0 && !y.AwaitsAnswers, now.Add(lifecycle.HostsInterval)
+	y := admission.YieldToPressure(r, g, now, answers)
+	return len(y.Instances) > 0 && !y.AwaitsAnswers, now.Add(assess.HostsInterval)
 }
 
 // Relieve removes the group's instances that leave overfull hosts.
@@ -134,7 +138,7 @@ func Relieve(tx *fsm.Tx, group autoscaling.UID, answers disruption.Answers) {
 	if g == nil {
 		return
 	}
-	y := lifecycle.YieldToPressure(tx.Reader, g, tx.Now(), answers)
+	y := admission.YieldToPressure(tx.Reader, g, tx.Now(), answers)
 	giveWay(tx, y.Instances, func(i *autoscaling.Instance) note.Note { return note.LeavesOverfull(i.Host) })
 }
 

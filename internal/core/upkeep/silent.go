@@ -2,8 +2,8 @@ package upkeep
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/disruption"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -32,7 +32,7 @@ const (
 
 // silent returns the instances that are to be replaced because they do not answer, of which one may go at a time.
 func (w Workers) silent(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (ids []autoscaling.InstanceID) {
-	if w.LastAnswer == nil || !lifecycle.WatchesWorkers(r, g) {
+	if w.LastAnswer == nil || !assess.WatchesWorkers(r, g) {
 		return nil
 	}
 	s := silenceJudge{r: r, g: g, progress: w.Progress(g.UID), isAwaiting: awaitsAnswerOfSuccessor(r, g, now)}
@@ -67,7 +67,7 @@ func (s silenceJudge) judge(i *autoscaling.Instance, answer autoscaling.BusyAnsw
 		{i.State != autoscaling.InService || !disruption.MayBeBusy(s.g, i), notServing},
 		{!check.IsAsked() || !check.ReplaceSilent, checkMayBeWrong},
 		{s.g.SingleUse, isSingleUse},
-		{lifecycle.Suspends(s.g, autoscaling.ProcessReplaceUnhealthy), isSuspended},
+		{assess.Suspends(s.g, autoscaling.ProcessReplaceUnhealthy), isSuspended},
 		{s.progress.KnownSince == autoscaling.Never, sourceIsDown},
 		{host.UnreachableSince != autoscaling.Never, hostIsDown},
 		{answer.Check != id || !disruption.IsSilent(answer), notSilentLong},

@@ -3,6 +3,8 @@ package upkeep
 import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/core/disruption"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
@@ -13,15 +15,15 @@ import (
 // backlog is never idle.
 func IsUsedUp(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) (bool, autoscaling.Time) {
 	stays := i.State == autoscaling.InService || i.State == autoscaling.Standby
-	if !g.SingleUse || !stays || lifecycle.Suspends(g, autoscaling.ProcessTerminate) {
+	if !g.SingleUse || !stays || assess.Suspends(g, autoscaling.ProcessTerminate) {
 		return false, 0
 	}
-	if lifecycle.HasDoneTask(g, i) {
+	if assess.HasDoneTask(g, i) {
 		return true, 0
 	}
 	ages := i.State == autoscaling.InService || i.IsSetAside()
-	isKept := !disruption.Decide(r, g, i, disruption.Age, now).MayGo() || lifecycle.DescribeLaunchHold(g) != ""
-	end := lifecycle.LifetimeEnd(g, i)
+	isKept := !disruption.Decide(r, g, i, disruption.Age, now).MayGo() || admission.DescribeLaunchHold(g) != ""
+	end := assess.LifetimeEnd(g, i)
 	switch {
 	case !ages, isKept, end == autoscaling.Never:
 		return false, 0
@@ -41,7 +43,7 @@ func RemoveUsedUp(tx *fsm.Tx, group autoscaling.UID, ids []autoscaling.InstanceI
 	for i := range named(tx.Reader, group, ids) {
 		switch isDue, _ := IsUsedUp(tx.Reader, g, i, tx.Now()); {
 		case !isDue:
-		case lifecycle.HasDoneTask(g, i):
+		case assess.HasDoneTask(g, i):
 			done = append(done, i)
 		default:
 			old = append(old, i)
@@ -60,7 +62,7 @@ func removeDone(tx *fsm.Tx, g autoscaling.Group, done []*autoscaling.Instance) {
 	if len(done) > 1 {
 		cause = note.InstancesDone(len(done))
 	}
-	before := lifecycle.StandingCapacity(tx.Reader, g.UID)
+	before := assess.StandingCapacity(tx.Reader, g.UID)
 	a := lifecycle.OpenActivity(tx, &g, autoscaling.Activity{
 		Kind: autoscaling.Remove, Trigger: autoscaling.Trigger{Kind: autoscaling.TriggerSystem}, Cause: cause, From: before, To: before,
 	})
@@ -77,14 +79,14 @@ func removeDone(tx *fsm.Tx, g autoscaling.Group, done []*autoscaling.Instance) {
 	lifecycle.PutActivity(tx, a)
 
 	g = *tx.Group(g.UID)
-	left := lifecycle.StandingCapacity(tx.Reader, g.UID)
+	left := assess.StandingCapacity(tx.Reader, g.UID)
 	gone := before - left
-	if to := max(g.Desired-gone, left, lifecycle.SingleUseFloor(tx.Reader, &g)); to < g.Desired {
+	if to := max(g.Desired-gone, left, assess.SingleUseFloor(tx.Reader, &g)); to < g.Desired {
 		lifecycle.MoveDesired(tx, &g, to, cause, a.ID)
 	}
 	a.To = left
-	if lifecycle.DescribeLaunchHold(&g) == "" {
-		a.To += lifecycle.Launch(tx, &g, a, min(gone, g.Desired-left, lifecycle.SingleUseFloor(tx.Reader, &g)-left))
+	if admission.DescribeLaunchHold(&g) == "" {
+		a.To += lifecycle.Launch(tx, &g, a, min(gone, g.Desired-left, assess.SingleUseFloor(tx.Reader, &g)-left))
 	}
 	lifecycle.PutActivity(tx, a)
 	lifecycle.SettleActivity(tx, a.ID)

@@ -5,8 +5,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/disruption"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -46,7 +46,7 @@ func (t *RefreshTally) addWorking(i *autoscaling.Instance) {
 
 // awaitsSample reports whether the group may be empty only until its next sample.
 func (d *refreshDecision) awaitsSample() bool {
-	until := lifecycle.EmptyFrom(d.g)
+	until := assess.EmptyFrom(d.g)
 	if d.now >= until {
 		return false
 	}

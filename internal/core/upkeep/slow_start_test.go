@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control/controltest"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -42,6 +42,6 @@ func TestWokenInstanceAndCanaryStartSlowlyFromTheirEntryIntoService(t *testing.T
 
 func TestSlowStartNeedsTheBuiltInBalancer(t *testing.T) {
 	d := newDeployment(t, "desired=0", nil)
-	d.Platform.Pools["edge/web"] = lifecycle.PoolStatus{CannotHold: true}
+	d.Platform.Pools["edge/web"] = assess.PoolStatus{CannotHold: true}
 	d.wantReason(d.setSlowStart(), autoscaling.InvalidArgument)
 }

@@ -5,12 +5,12 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
 // setStandIns makes the machines the group's stand-ins.
-func setStandIns(tx *fsm.Tx, group autoscaling.UID, machines []lifecycle.ListedMachine) {
+func setStandIns(tx *fsm.Tx, group autoscaling.UID, machines []assess.ListedMachine) {
 	tx.ChangeGroup(group, func(g *autoscaling.Group) bool {
 		had := g.StandIns != nil // of an earlier restore
 		g.StandIns = nil
@@ -19,7 +19,7 @@ func setStandIns(tx *fsm.Tx, group autoscaling.UID, machines []lifecycle.ListedM
 			return had
 		}
 		port := int32(0)
-		if v := lifecycle.ConfigurationOf(tx.Reader, g); v != nil && len(v.Template.Ports) > 0 {
+		if v := assess.ConfigurationOf(tx.Reader, g); v != nil && len(v.Template.Ports) > 0 {
 			port = v.Template.Ports[0]
 		}
 		for _, m := range machines[:min(len(machines), autoscaling.MaxStandIns)] {
@@ -60,7 +60,7 @@ func retireStandIns(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (l
 	for _, s := range g.StandIns {
 		i := r.Instance(g.UID, s.Instance)
 		switch {
-		case s.DrainUntil != 0 && now >= s.DrainUntil, i != nil && (i.Served || !lifecycle.IsStaying(i)):
+		case s.DrainUntil != 0 && now >= s.DrainUntil, i != nil && (i.Served || !assess.IsStaying(i)):
 			changed = true
 			continue
 		case s.DrainUntil != 0:
@@ -77,7 +77,7 @@ func retireStandIns(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (l
 func longestDrain(g *autoscaling.Group) time.Duration {
 	longest := time.Duration(0)
 	for _, b := range g.Balancers {
-		longest = max(longest, lifecycle.DrainTimeout(autoscaling.BalancerAttachment{DrainTimeout: b.DrainTimeout}))
+		longest = max(longest, assess.DrainTimeout(autoscaling.BalancerAttachment{DrainTimeout: b.DrainTimeout}))
 	}
 	return longest
 }

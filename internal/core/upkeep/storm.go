@@ -6,6 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -27,9 +28,9 @@ const (
 )
 
 var (
-	stormHolds        = &lifecycle.Obstacle{Kind: lifecycle.ByStorm, Why: note.StormHolds()}
-	allFailChecks     = &lifecycle.Obstacle{Kind: lifecycle.ByStorm, Why: note.AllFailChecks()}
-	awaitsOtherChecks = &lifecycle.Obstacle{Kind: lifecycle.ByTurn, Why: note.AwaitsOtherChecks()}
+	stormHolds        = &assess.Obstacle{Kind: assess.ByStorm, Why: note.StormHolds()}
+	allFailChecks     = &assess.Obstacle{Kind: assess.ByStorm, Why: note.AllFailChecks()}
+	awaitsOtherChecks = &assess.Obstacle{Kind: assess.ByTurn, Why: note.AwaitsOtherChecks()}
 )
 
 // isStorm reports whether so many of the group's instances are unhealthy by balancer,
@@ -99,15 +100,15 @@ func guardStorm(tx *fsm.Tx, g *autoscaling.Group) *autoscaling.Group {
 }
 
 // doubtOfChecks returns why the group does not act on checks that may be wrong about many instances, or nil.
-func doubtOfChecks(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *lifecycle.Obstacle {
+func doubtOfChecks(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *assess.Obstacle {
 	counts := r.Counts(g.UID)
 	launchesFail := g.LaunchFailures > 0 && counts.Serving < g.Desired
-	awaitsSuccessor := launchesFail || lifecycle.LaunchingCount(counts) > 0 || counts.ByState[autoscaling.InService] < 2
+	awaitsSuccessor := launchesFail || assess.LaunchingCount(counts) > 0 || counts.ByState[autoscaling.InService] < 2
 	switch {
 	case g.StormHeld:
 		return stormHolds
 	case comparesChecks(g.Refresh):
-		return &lifecycle.Obstacle{Kind: lifecycle.ByRefresh, Why: note.ChecksCompared(g.Refresh.ID)}
+		return &assess.Obstacle{Kind: assess.ByRefresh, Why: note.ChecksCompared(g.Refresh.ID)}
 	case g.AllFailSince != 0 && now < g.AllFailSince.Add(briefTrouble):
 		return allFailChecks
 	case triesOneReplacement(g) && awaitsSuccessor:

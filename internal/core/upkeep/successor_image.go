@@ -6,7 +6,9 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -30,11 +32,11 @@ func (f Images) successor(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Ins
 	if f == nil {
 		return ImageStatus{Present: true}
 	}
-	v, h := lifecycle.ConfigurationOf(r, g), r.Host(i.Provider, i.Host)
+	v, h := assess.ConfigurationOf(r, g), r.Host(i.Provider, i.Host)
 	if v == nil || h == nil || h.IsSilent() || v.Template.Provider != i.Provider {
 		return ImageStatus{Present: true}
 	}
-	if !lifecycle.Reaches(r, g, v, h) { // the successor runs elsewhere, and this host may never get its image
+	if !admission.Reaches(r, g, v, h) { // the successor runs elsewhere, and this host may never get its image
 		return ImageStatus{Present: true}
 	}
 	return f(i, v)
@@ -43,12 +45,12 @@ func (f Images) successor(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Ins
 // Awaited returns the image as the obstacle to the maintenance, which may be nil, if that would replace the instance
 // of an exclusive group by another version too early. A drain is not held up: its successor runs on another host.
 func (f Images) Awaited(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
-	due *Maintenance) *lifecycle.Obstacle {
+	due *Maintenance) *assess.Obstacle {
 	if !g.Exclusive || due == nil || len(due.removeFirst) == 0 {
 		return nil
 	}
 	i := due.removeFirst[0]
-	v := lifecycle.ConfigurationOf(r, g)
+	v := assess.ConfigurationOf(r, g)
 	h := r.Host(i.Provider, i.Host)
 	if v == nil || h == nil || h.Drain != nil || v.Digest == r.ConfigurationVersion(i.Configuration, i.Version).Digest {
 		return nil
@@ -60,13 +62,13 @@ func (f Images) Awaited(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time
 	return imageWait(i, status, now.Add(time.Second))
 }
 
-func imageWait(i *autoscaling.Instance, status ImageStatus, wake autoscaling.Time) *lifecycle.Obstacle {
+func imageWait(i *autoscaling.Instance, status ImageStatus, wake autoscaling.Time) *assess.Obstacle {
 	why := note.ImageAwaited(i.Host, status.Problem)
-	return &lifecycle.Obstacle{Kind: lifecycle.ByImage, Why: why, Wake: wake, Instance: i.ID}
+	return &assess.Obstacle{Kind: assess.ByImage, Why: why, Wake: wake, Instance: i.ID}
 }
 
 // ImageWaitDue reports whether RecordImageWait has something to write.
-func ImageWaitDue(r fsm.Reader, g *autoscaling.Group, awaited *lifecycle.Obstacle) bool {
+func ImageWaitDue(r fsm.Reader, g *autoscaling.Group, awaited *assess.Obstacle) bool {
 	if !g.Exclusive {
 		return false
 	}
@@ -80,7 +82,7 @@ func ImageWaitDue(r fsm.Reader, g *autoscaling.Group, awaited *lifecycle.Obstacl
 
 // RecordImageWait makes what Awaited has returned the status of the instance. Only the leader asks the hosts for
 // images, and any node may have to explain the wait.
-func RecordImageWait(tx *fsm.Tx, group autoscaling.UID, awaited *lifecycle.Obstacle) {
+func RecordImageWait(tx *fsm.Tx, group autoscaling.UID, awaited *assess.Obstacle) {
 	for _, i := range slices.Collect(tx.Instances(group)) {
 		isAnother := awaited != nil && awaited.Instance != i.ID
 		if i.State != autoscaling.InService || isAnother || recordedImageWait(i).Note() == awaited.Note() {
@@ -93,11 +95,11 @@ func RecordImageWait(tx *fsm.Tx, group autoscaling.UID, awaited *lifecycle.Obsta
 	}
 }
 
-func recordedImageWait(i *autoscaling.Instance) *lifecycle.Obstacle {
+func recordedImageWait(i *autoscaling.Instance) *assess.Obstacle {
 	if i.StatusReason == "" || !i.StatusReason.SameCode(note.ImageAwaited("")) {
 		return nil
 	}
-	return &lifecycle.Obstacle{Kind: lifecycle.ByImage, Why: i.StatusReason, Instance: i.ID}
+	return &assess.Obstacle{Kind: assess.ByImage, Why: i.StatusReason, Instance: i.ID}
 }
 
 // awaitImage reports whether the wave waits for an image, as it does if it stops all instances first. If the image of an
@@ -108,7 +110,7 @@ func (d *refreshDecision) awaitImage(wave *Maintenance) (step *RefreshStep, wait
 		return nil, false
 	}
 	victim := wave.victims()[0]
-	status := d.Images.successor(d.r, lifecycle.AtRefreshGoal(d.g), victim)
+	status := d.Images.successor(d.r, versions.AtRefreshGoal(d.g), victim)
 	switch {
 	case status.Present, status.Refused && !d.g.Exclusive: // another host may have it
 		return nil, false

@@ -6,6 +6,8 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/placement"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/core/disruption"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
@@ -13,7 +15,7 @@ import (
 
 // Parking tells how compute providers park machines.
 type Parking struct {
-	// Modes returns the provider's modes; see lifecycle.Platform. If it is nil, every provider has all.
+	// Modes returns the provider's modes; see assess.Platform. If it is nil, every provider has all.
 	Modes func(provider string) []autoscaling.ParkMode
 	// NeedsReadiness reports whether the provider must not park a new machine as soon as it runs. If it is nil, all may.
 	NeedsReadiness func(provider string) bool
@@ -56,19 +58,19 @@ func planWarm(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, parking 
 		return p
 	}
 	p.findUseless(r, g, now)
-	provider := lifecycle.ProviderOf(r, g)
+	provider := assess.ProviderOf(r, g)
 	if g.State != autoscaling.GroupActive || provider == "" {
 		return p
 	}
 	if parking.Modes != nil {
-		if why := lifecycle.DescribeLackingMode(g, provider, parking.Modes(provider)); why != "" {
-			p.hold(lifecycle.ReasonModeLacking, why, now.Add(hostsPause)) // a plug-in names its modes once it responds
+		if why := admission.DescribeLackingMode(g, provider, parking.Modes(provider)); why != "" {
+			p.hold(assess.ReasonModeLacking, why, now.Add(hostsPause)) // a plug-in names its modes once it responds
 			return p
 		}
 	}
 	needsReadiness := parking.NeedsReadiness != nil && parking.NeedsReadiness(provider)
-	if needsReadiness && lifecycle.LacksReadiness(r, g.ForVersion(lifecycle.ConfigurationOf(r, g))) {
-		p.hold(lifecycle.ReasonReadinessUnknown, note.WarmLacksReadiness(provider), now.Add(hostsPause))
+	if needsReadiness && assess.LacksReadiness(r, g.ForVersion(assess.ConfigurationOf(r, g))) {
+		p.hold(assess.ReasonReadinessUnknown, note.WarmLacksReadiness(provider), now.Add(hostsPause))
 		return p
 	}
 	p.findMissing(r, g, now)
@@ -88,13 +90,13 @@ func (p *warmPlan) wakeAt(t autoscaling.Time) { p.wake = autoscaling.Earliest(p.
 
 // findUseless finds the instances to remove. A group that removes nothing gives up only those that a drain forces out.
 func (p *warmPlan) findUseless(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) {
-	removes := g.State == autoscaling.GroupActive && !lifecycle.Suspends(g, autoscaling.ProcessTerminate)
-	fitness := lifecycle.WarmFitnessOf(r, g, now)
+	removes := g.State == autoscaling.GroupActive && !assess.Suspends(g, autoscaling.ProcessTerminate)
+	fitness := admission.WarmFitnessOf(r, g, now)
 	var unready, ready []*autoscaling.Instance
 	for i := range r.WarmInstances(g.UID) {
 		h := r.Host(i.Provider, i.Host)
 		forced := h != nil && h.Drain != nil && h.Drain.Forces(now)
-		if removable := removes || forced; !removable || !lifecycle.IsStaying(i) {
+		if removable := removes || forced; !removable || !assess.IsStaying(i) {
 			continue
 		}
 		switch why := fitness.Objection(i); {
@@ -109,41 +111,41 @@ func (p *warmPlan) findUseless(r fsm.Reader, g *autoscaling.Group, now autoscali
 		}
 	}
 	// A group below desired is about to resume instances, so these are no surplus.
-	keep := lifecycle.WarmTarget(r, g, min(g.Desired, r.Counts(g.UID).Capacity))
+	keep := admission.WarmTarget(r, g, min(g.Desired, r.Counts(g.UID).Capacity))
 	useful := slices.Concat(unready, ready)
 	for _, i := range useful[:max(0, len(useful)-int(keep))] {
 		p.remove = append(p.remove, placement.Choice{Instance: i, Why: note.WarmSurplus(keep)})
 	}
-	p.remove = p.remove[:min(len(p.remove), lifecycle.Portion)]
+	p.remove = p.remove[:min(len(p.remove), assess.Portion)]
 }
 
 // findMissing decides how many instances to launch for the pool. It comes after everything else that the group launches.
 func (p *warmPlan) findMissing(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) {
-	c, n := r.Counts(g.UID), lifecycle.RoomInWarmPool(r, g)
-	if g.WarmFailures > 0 && c.ByState[autoscaling.Warmed] < lifecycle.WarmTarget(r, g, g.Desired) {
+	c, n := r.Counts(g.UID), admission.RoomInWarmPool(r, g)
+	if g.WarmFailures > 0 && c.ByState[autoscaling.Warmed] < admission.WarmTarget(r, g, g.Desired) {
 		p.hold("LAUNCHES_FAIL", note.WarmFailed(g.WarmError), 0)
 		n = min(n, 1-c.Warming-c.ByState[autoscaling.Parking]) // one at a time, until one is parked
 	}
 	room, _ := c.Usage.Room(&g.GroupSpec)
 	full := n <= 0 || room <= 0
-	if full || !isAtRest(r, g, now) || isReplacing(g) || lifecycle.CompletesWave(g) {
+	if full || !isAtRest(r, g, now) || isReplacing(g) || assess.CompletesWave(g) {
 		return
 	}
-	const toldHere = lifecycle.Delays | lifecycle.ByQuota | lifecycle.LackOfHosts
-	if lifecycle.ObstacleOf(r, g, now, toldHere) != nil {
+	const toldHere = assess.Delays | assess.ByQuota | assess.LackOfHosts
+	if admission.ObstacleOf(r, g, now, toldHere) != nil {
 		return
 	}
-	if o := lifecycle.WarmStart(r, g, now).LackOfRoom(); o != nil {
+	if o := admission.WarmStart(r, g, now).LackOfRoom(); o != nil {
 		p.hold(o.Kind.Reason(), o.Why, o.Wake)
 		return
 	}
-	backoff := lifecycle.ObstacleOf(r, g, now, ^lifecycle.Delays).Until()
+	backoff := admission.ObstacleOf(r, g, now, ^assess.Delays).Until()
 	crashLoop, _ := holdAfterEarlyFailures(r, g, now) // resumed instances would pass this hold
 	if until := max(g.WarmRetryTime, backoff, crashLoop); now < until {
 		p.wakeAt(until)
 		return
 	}
-	p.fill = min(n, lifecycle.Portion)
+	p.fill = min(n, assess.Portion)
 }
 
 // isReplacing reports whether the group's refresh is about to launch a wave, or has one under way.
@@ -169,7 +171,7 @@ func removeWarm(tx *fsm.Tx, group autoscaling.UID, victims []placement.Choice) {
 // full hosts keep the group from taking it.
 func resumableCapacity(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, missing int32) (found int32) {
 	room, _ := r.Counts(g.UID).Usage.Room(&g.GroupSpec)
-	for _, i := range lifecycle.Resumable(r, g, now) {
+	for _, i := range admission.Resumable(r, g, now) {
 		if found+i.Capacity() <= room {
 			found += i.Capacity()
 		}

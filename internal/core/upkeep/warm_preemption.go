@@ -8,8 +8,10 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/placement"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/disruption"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -21,7 +23,7 @@ const preemptionPause = time.Minute
 // launch, or can start a job. replaces is what NeedsSurge returns.
 func PreemptionVictims(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 	replaces bool) []*autoscaling.Instance {
-	if !r.HasWarmGroups() || lifecycle.RoomInQuota(r, g) > 0 {
+	if !r.HasWarmGroups() || admission.RoomInQuota(r, g) > 0 {
 		return nil
 	}
 	if victims := victimsOfJobs(r, g, now); len(victims) > 0 {
@@ -31,34 +33,34 @@ func PreemptionVictims(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 		return nil
 	}
 	c := r.Counts(g.UID)
-	n := wantedCapacity(r, g) - lifecycle.StandingCapacity(r, g.UID)
-	start := lifecycle.NextStart(r, g, now)
+	n := wantedCapacity(r, g) - assess.StandingCapacity(r, g.UID)
+	start := admission.NextStart(r, g, now)
 	switch room, _ := c.Usage.Room(&g.GroupSpec); {
 	case n > 0:
 		n = min(n-resumableCapacity(r, g, now, n), room)
 	case c.Lost > c.Replacing:
 		n = c.Lost - c.Replacing
-		start = lifecycle.ReplacementStart(r, g, now, disruption.Health)
-	case replaces && isAtRest(r, g, now) && !lifecycle.Suspends(g, autoscaling.ProcessTerminate):
+		start = admission.ReplacementStart(r, g, now, disruption.Health)
+	case replaces && isAtRest(r, g, now) && !assess.Suspends(g, autoscaling.ProcessTerminate):
 		n = 1
-		start = lifecycle.ReplacementStart(r, g, now, disruption.Age)
+		start = admission.ReplacementStart(r, g, now, disruption.Age)
 		if isReplacing(g) {
-			start = lifecycle.ReplacementStart(r, lifecycle.AtRefreshGoal(g), now, disruption.Deploy)
+			start = admission.ReplacementStart(r, versions.AtRefreshGoal(g), now, disruption.Deploy)
 		}
 	}
 	if n <= 0 {
 		return nil
 	}
-	return staying(start.WarmToPreempt(min(n, lifecycle.Portion)))
+	return staying(start.WarmToPreempt(min(n, assess.Portion)))
 }
 
 // victimsOfJobs returns the warm instances that hold the quota that one of the group's jobs waits for.
 func victimsOfJobs(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) []*autoscaling.Instance {
 	for j := range r.Jobs(g.UID) {
-		if j.State != autoscaling.Initial || lifecycle.DescribePredecessor(r, g, j.ID) != "" {
+		if j.State != autoscaling.Initial || admission.DescribePredecessor(r, g, j.ID) != "" {
 			continue
 		}
-		if victims := staying(lifecycle.StartOfJob(r, j, now).WarmToPreempt(1)); len(victims) > 0 {
+		if victims := staying(admission.StartOfJob(r, j, now).WarmToPreempt(1)); len(victims) > 0 {
 			return victims
 		}
 	}
@@ -66,7 +68,7 @@ func victimsOfJobs(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) []*
 }
 
 func staying(all []*autoscaling.Instance) []*autoscaling.Instance {
-	return slices.DeleteFunc(all, func(i *autoscaling.Instance) bool { return !lifecycle.IsStaying(i) })
+	return slices.DeleteFunc(all, func(i *autoscaling.Instance) bool { return !assess.IsStaying(i) })
 }
 
 // Preempt removes the instances that PreemptionVictims returns.
@@ -83,7 +85,7 @@ func preemptWarm(tx *fsm.Tx, all []*autoscaling.Instance) {
 	victims, pauses := map[autoscaling.UID][]placement.Choice{}, map[autoscaling.UID]time.Duration{}
 	for _, i := range all {
 		victims[i.Group] = append(victims[i.Group], placement.Choice{Instance: i, Why: note.WarmGivesWay()})
-		pauses[i.Group] = preemptionPause + lifecycle.StopTimeout(i)
+		pauses[i.Group] = preemptionPause + assess.StopTimeout(i)
 	}
 	for _, owner := range slices.Sorted(maps.Keys(victims)) {
 		removeWarm(tx, owner, victims[owner])

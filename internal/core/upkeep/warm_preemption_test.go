@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -47,7 +47,7 @@ func TestRollbackWithoutQuotaSaysWhyDespiteAWarmPool(t *testing.T) {
 	d.run("quotas instances=3; hook web/save TERMINATING")
 	d.wantPool("2 serve, 1 warmed, 4 ever")
 	d.wantReason(d.call(d.Ops.RollbackGroup), "")
-	if g := d.Group("web"); d.View().Counts(g.UID).Serving < 2 && !lifecycle.HasCondition(g, autoscaling.ConditionBelowDesired) {
+	if g := d.Group("web"); d.View().Counts(g.UID).Serving < 2 && !assess.HasCondition(g, autoscaling.ConditionBelowDesired) {
 		t.Errorf("an instance is missing, and the conditions are %v", g.Conditions)
 	}
 }

@@ -7,8 +7,9 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/control/controltest/story"
-	"github.com/asctl/as/internal/core/lifecycle"
 )
 
 func withWarmPool(t *testing.T, group string) deployment {
@@ -68,7 +69,7 @@ func TestActivitiesListResumedAndReusedInstancesOnce(t *testing.T) {
 			}
 		}
 	}
-	if took := lifecycle.LaunchTime(d.View().Reader, d.Group("web")); took > time.Minute {
+	if took := assess.LaunchTime(d.View().Reader, d.Group("web")); took > time.Minute {
 		t.Errorf("the launch time %s includes the time in the pool", took)
 	}
 }
@@ -155,7 +156,7 @@ func TestRefreshReplacesThePoolAndGetsItsQuota(t *testing.T) {
 	d.run("quotas instances=4")
 	d.apply("v2")
 	d.want("1 CANARY: 2×v1 1×v2, launches v1")
-	if n := lifecycle.OutdatedCount(d.View().Reader, d.Group("web")); n != 2 {
+	if n := versions.OutdatedCount(d.View().Reader, d.Group("web")); n != 2 {
 		t.Errorf("%d are outdated, with the pool", n)
 	}
 	d.run("advance 30s")

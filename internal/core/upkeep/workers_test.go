@@ -6,6 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -208,7 +209,7 @@ func TestVersionIsTriedIfAWorkerRestartsDuringItsPreDeploy(t *testing.T) {
 	d.run("advance 2m;" + slowStart)
 	d.apply("v2")
 	d.finish("i1")
-	job := lifecycle.RunningPreDeploy(d.View().Reader, d.Group("web"))
+	job := versions.RunningPreDeploy(d.View().Reader, d.Group("web"))
 	d.Write(func(tx *fsm.Tx) { lifecycle.EndJob(tx, job, autoscaling.JobSucceeded, "") })
 	d.workUntil(autoscaling.RefreshRolledBack, time.Hour, time.Second)
 }

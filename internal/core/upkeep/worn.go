@@ -6,6 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess/replace"
 	"github.com/asctl/as/internal/core/disruption"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
@@ -40,7 +41,7 @@ func wornOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, all iter.S
 		}
 	}
 	allowed := d.limit(r, moving)
-	const most = lifecycle.MaxReplacementsPerActivity
+	const most = replace.MaxReplacementsPerActivity
 	return []worn{
 		{g: g, kind: disruption.Silence, instances: silent, most: 1},
 		{g: g, kind: disruption.Drain, drains: d, instances: allowed, most: most, waits: len(allowed) < len(moving)},

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/disruption"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -37,7 +37,7 @@ func Advance(tx *fsm.Tx, ops control.Operations, group autoscaling.UID, stage St
 	if g == nil || g.State == autoscaling.GroupDeleted || tx.Hold() != nil || stage == Abandon {
 		return "", nil
 	}
-	if lifecycle.AwaitsMove(tx.Reader, g) {
+	if assess.AwaitsMove(tx.Reader, g) {
 		return "its volumes are being moved or restored", nil
 	}
 	caller := control.Caller{Principal: "the ending node"}
@@ -58,7 +58,7 @@ func Advance(tx *fsm.Tx, ops control.Operations, group autoscaling.UID, stage St
 func describeTask(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) string {
 	for j := range r.Jobs(g.UID) {
 		switch {
-		case !lifecycle.IsStaying(j), isStuck(r, g, j, now):
+		case !assess.IsStaying(j), isStuck(r, g, j, now):
 		case j.State == autoscaling.InService:
 			return fmt.Sprintf("job %s has %s to end", j.ID, j.Job.Spec.TimeoutOrDefault())
 		case j.State != autoscaling.Initial || now.Sub(j.CreateTime) < placementTime:
@@ -67,7 +67,7 @@ func describeTask(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) stri
 	}
 	for i := range r.Instances(g.UID) {
 		switch v := disruption.Decide(r, g, i, disruption.NodeEnd, now); {
-		case v.MayGo(), !lifecycle.IsStaying(i), i.OnlyReleased(), isStuck(r, g, i, now):
+		case v.MayGo(), !assess.IsStaying(i), i.OnlyReleased(), isStuck(r, g, i, now):
 		case v.ByProtection():
 			return fmt.Sprintf("instance %s is protected until %s", i.ID, v.End)
 		default:
@@ -79,7 +79,7 @@ func describeTask(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) stri
 
 // describeRemoval returns what the first machine that still leaves waits for, or "".
 func describeRemoval(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) string {
-	for a := range lifecycle.PendingActions(r, g.UID) {
+	for a := range assess.PendingActions(r, g.UID) {
 		if !isStuck(r, g, r.Instance(g.UID, a.Instance), now) {
 			return fmt.Sprintf("instance %s waits for hook %s", a.Instance, a.Hook)
 		}
@@ -90,7 +90,7 @@ func describeRemoval(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) s
 		case i.IsFinishing() && !g.SkipHooks:
 			return fmt.Sprintf("instance %s has %s to end its task", i.ID, i.Finish().Limit)
 		case i.Step == autoscaling.StepStop:
-			return fmt.Sprintf("instance %s has %s to stop", i.ID, lifecycle.StopTimeout(i))
+			return fmt.Sprintf("instance %s has %s to stop", i.ID, assess.StopTimeout(i))
 		case i.Step == autoscaling.StepDrain:
 			return fmt.Sprintf("instance %s ends its requests", i.ID)
 		default:

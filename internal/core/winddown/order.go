@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -68,7 +68,7 @@ func acceptsConnections(r fsm.Reader, g *autoscaling.Group) bool {
 	for i := range r.Instances(g.UID) {
 		ports := i.OpenPorts()
 		if i.Naming == nil { // nothing has tried them
-			ports = lifecycle.NamedPorts(r, i)
+			ports = assess.NamedPorts(r, i)
 		}
 		if len(ports) > 0 {
 			return true

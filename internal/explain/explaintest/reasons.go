@@ -10,7 +10,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
@@ -33,7 +33,7 @@ type groupState struct {
 type subject struct {
 	group    autoscaling.UID
 	instance autoscaling.InstanceID
-	kind     lifecycle.ObstacleKind
+	kind     assess.ObstacleKind
 }
 
 // Check returns an error if the group is below its desired capacity, or keeps an unhealthy instance, and `explain` does
@@ -83,9 +83,9 @@ func (c *Reasons) checkShortage(r fsm.Reader, g *autoscaling.Group, now autoscal
 }
 
 // agreesWithConvergence compares the obstacle with what the pass is about to write, or has recorded.
-func agreesWithConvergence(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, o *lifecycle.Obstacle) error {
+func agreesWithConvergence(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, o *assess.Obstacle) error {
 	err := agreesWithRecord(r, g, now, o)
-	if err == nil || o.Is(lifecycle.ByRestore) {
+	if err == nil || o.Is(assess.ByRestore) {
 		return nil
 	}
 	if isDue, _ := upkeep.ConvergeDue(r, g, now, upkeep.SurveyOf(r, g, now)); isDue {
@@ -94,8 +94,8 @@ func agreesWithConvergence(r fsm.Reader, g *autoscaling.Group, now autoscaling.T
 	return err
 }
 
-func agreesWithRecord(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, o *lifecycle.Obstacle) error {
-	desiredFollows := g.HostGroup != nil || lifecycle.DesiredFollows(r, g)
+func agreesWithRecord(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, o *assess.Obstacle) error {
+	desiredFollows := g.HostGroup != nil || assess.DesiredFollows(r, g)
 	switch {
 	case o.Why == note.LaunchIsDue(g.LastLaunchError) && !upkeep.PortionsDue(r, g.UID, now):
 		return errors.New("the pass launches nothing")
@@ -122,7 +122,7 @@ func (c *Reasons) checkKept(r fsm.Reader, g *autoscaling.Group, now autoscaling.
 		o := kept[i.ID]
 		isReplaced := slices.Contains(victims, i.ID)
 		switch {
-		case o.Is(lifecycle.ByRestore):
+		case o.Is(assess.ByRestore):
 		case isReplaced && o != nil:
 			return fmt.Errorf("%s is replaced, but is said to stay because %q", i.ID, o.Why.String())
 		case isReplaced:

@@ -7,7 +7,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/metrics"
 )
 
@@ -23,23 +23,23 @@ func (platform) ValidateTemplate(t *autoscaling.Template) error {
 	return nil
 }
 
-func (platform) Pool(provider, pool string) lifecycle.PoolStatus {
+func (platform) Pool(provider, pool string) assess.PoolStatus {
 	if provider == "edge" && pool == "web" {
-		return lifecycle.PoolStatus{HasHealthCheck: true}
+		return assess.PoolStatus{HasHealthCheck: true}
 	}
-	return lifecycle.PoolStatus{Problem: note.Text("there is no pool " + provider + "/" + pool)}
+	return assess.PoolStatus{Problem: note.Text("there is no pool " + provider + "/" + pool)}
 }
 
-func (platform) AccessList(provider, list string) lifecycle.ListStatus {
+func (platform) AccessList(provider, list string) assess.ListStatus {
 	if provider == "files" && list == "web" {
-		return lifecycle.ListStatus{}
+		return assess.ListStatus{}
 	}
-	return lifecycle.ListStatus{Problem: note.Text("list " + provider + "/" + list + " cannot be written")}
+	return assess.ListStatus{Problem: note.Text("list " + provider + "/" + list + " cannot be written")}
 }
 
 // Machine returns m-1 to m-3, one that does not run and one of another cluster.
-func (platform) Machine(provider, machineID string) lifecycle.MachineStatus {
-	m := lifecycle.MachineStatus{ID: machineID, CreateTime: 1, Running: true}
+func (platform) Machine(provider, machineID string) assess.MachineStatus {
+	m := assess.MachineStatus{ID: machineID, CreateTime: 1, Running: true}
 	switch machineID {
 	case "m-1", "m-2", "m-3":
 		m.Addresses = []string{"10.1.0." + machineID[2:]}
@@ -51,14 +51,14 @@ func (platform) Machine(provider, machineID string) lifecycle.MachineStatus {
 		m.Cluster = "other"
 		return m
 	}
-	return lifecycle.MachineStatus{Reason: autoscaling.NotFound, Problem: note.Text("provider " + provider + " has no machine " + machineID)}
+	return assess.MachineStatus{Reason: autoscaling.NotFound, Problem: note.Text("provider " + provider + " has no machine " + machineID)}
 }
 
 func (platform) UnusedField(*autoscaling.Template) (string, bool) { return "", false }
 
 func (platform) HasCompute(provider string) bool { return provider == "sim" }
 
-func (platform) MetricSource(string) lifecycle.MetricSource { return lifecycle.MetricSource{} }
+func (platform) MetricSource(string) assess.MetricSource { return assess.MetricSource{} }
 
 func (platform) Load(autoscaling.InstanceID) (float64, bool) { return 0, false }
 

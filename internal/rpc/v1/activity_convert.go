@@ -7,7 +7,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/moves"
 	"github.com/asctl/as/internal/fsm"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -170,7 +170,7 @@ func liveParticipants(r fsm.Reader, a *autoscaling.Activity) iter.Seq[*autoscali
 				return
 			}
 		}
-		for i := range lifecycle.LaunchCandidates(r, a) {
+		for i := range assess.LaunchCandidates(r, a) {
 			if i.Leaving != a.ID && !yield(i) {
 				return
 			}
@@ -192,7 +192,7 @@ func outcomeSoFar(a *autoscaling.Activity, i *autoscaling.Instance) (autoscaling
 			o.Direction = autoscaling.DirectionAttach
 		}
 	case i.Leaving:
-		o.Direction, o.StartTime, o.Cause = autoscaling.DirectionTerminate, lifecycle.LeftAt(i), i.StatusReason
+		o.Direction, o.StartTime, o.Cause = autoscaling.DirectionTerminate, assess.LeftAt(i), i.StatusReason
 		if i.State == autoscaling.Detaching || i.State == autoscaling.Detached || i.OnlyReleased() {
 			o.Direction = autoscaling.DirectionDetach
 		}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc/rpctest"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -20,7 +20,7 @@ func TestAWaitFailsForAnInheritedHealthCheckOnceTheWorkerAnswers(t *testing.T) {
 		g := *tx.GroupByID("default", "web")
 		g.BusyCheck = &autoscaling.BusyCheck{Command: []string{"busy"}, MaxBusyTime: time.Hour}
 		tx.PutGroup(&g)
-		v := lifecycle.ConfigurationOf(tx.Reader, &g)
+		v := assess.ConfigurationOf(tx.Reader, &g)
 		tx.PutInstance(&autoscaling.Instance{
 			InstanceSpec: &autoscaling.InstanceSpec{
 				Group: g.UID, Provider: "sim", Configuration: v.Configuration, Version: v.Version, HeedsCheck: true,

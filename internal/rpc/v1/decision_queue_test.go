@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/metrics"
 	"github.com/asctl/as/internal/rpc/rpctest"
@@ -48,13 +48,13 @@ func TestTheExplanationHasTheQueue(t *testing.T) {
 
 // channels has pools in mode tcp, long connections on one instance, and this many short ones in a minute.
 type channels struct {
-	lifecycle.Platform
+	assess.Platform
 	v1.Samples
 	full  autoscaling.InstanceID
 	short float64
 }
 
-func (c *channels) Pool(provider, pool string) lifecycle.PoolStatus {
+func (c *channels) Pool(provider, pool string) assess.PoolStatus {
 	status := c.Platform.Pool(provider, pool)
 	status.TCP = true
 	return status

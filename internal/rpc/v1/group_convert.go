@@ -9,7 +9,9 @@ import (
 	"google.golang.org/protobuf/types/known/structpb"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc/convert"
@@ -39,10 +41,10 @@ type shownGroup struct {
 
 func showGroup(r fsm.Reader, now autoscaling.Time, g *autoscaling.Group) shownGroup {
 	return shownGroup{
-		record: g, cluster: r.ClusterName(), counts: r.Counts(g.UID), outdated: lifecycle.OutdatedCount(r, g),
-		launch: lifecycle.RefOf(r, lifecycle.ConfigurationOf(r, g)), coolsDown: g.CooldownUntil > now,
+		record: g, cluster: r.ClusterName(), counts: r.Counts(g.UID), outdated: versions.OutdatedCount(r, g),
+		launch: assess.RefOf(r, assess.ConfigurationOf(r, g)), coolsDown: g.CooldownUntil > now,
 		preDeploy: preDeployMessage(r, g), volumes: volumeHosts(r, g), cost: costOf(r, g),
-		need:  lifecycle.MeasuredNeed(g, lifecycle.ConfigurationOf(r, g)),
+		need:  admission.MeasuredNeed(g, assess.ConfigurationOf(r, g)),
 		users: strings.Join(convertAll(explain.UsersOf(r, g), func(user *autoscaling.Group) string { return user.ID }), " "),
 	}
 }
@@ -250,7 +252,7 @@ func groupCounts(c fsm.Counts, outdated int32) *pb.Group_Counts {
 }
 
 func volumeHosts(r fsm.Reader, g *autoscaling.Group) (hosts *map[string]string) {
-	for _, home := range lifecycle.DecideVolumes(r, g, lifecycle.ConfigurationOf(r, g)).Holding {
+	for _, home := range admission.DecideVolumes(r, g, assess.ConfigurationOf(r, g)).Holding {
 		hosts = cmp.Or(hosts, &map[string]string{})
 		(*hosts)[home.Name] = home.Host
 	}

@@ -6,7 +6,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc"
@@ -20,13 +21,13 @@ type TagLookup func(ctx context.Context, r fsm.Reader, g *autoscaling.Group, v *
 
 // warnOfMovedTag tells the caller if the tag of the version that the group names has another image by now.
 func (s groupService) warnOfMovedTag(ctx context.Context, r fsm.Reader, g *autoscaling.Group) {
-	named, _ := lifecycle.NamedVersion(r, g)
+	named, _ := assess.NamedVersion(r, g)
 	if s.tagHasMoved == nil || named == nil || named.Template.Image == "" {
 		return
 	}
 	asking, cancel := context.WithTimeout(ctx, tagLookupTimeout)
 	defer cancel()
-	g = lifecycle.WithKeptImage(r, g, named)
+	g = versions.WithKeptImage(r, g, named)
 	if move := s.tagHasMoved(asking, r, g, named); move != explain.TagStays {
 		rpc.Warn(ctx, explain.MovedTagWarning(g, named, move))
 	}
@@ -42,7 +43,7 @@ func (a *api) warnOfUnpinnedSource(ctx context.Context, g *autoscaling.Group) {
 	asking, cancel := context.WithTimeout(ctx, tagLookupTimeout)
 	defer cancel()
 	hasMoved := a.tagHasMoved != nil && a.tagHasMoved(asking, r, g, source) != explain.TagStays
-	if hasMoved || lifecycle.DescribeUnpinnedSource(r, g) != "" {
+	if hasMoved || versions.DescribeUnpinnedSource(r, g) != "" {
 		rpc.Warn(ctx, note.RollbackFollowsTag(source.Template.Image).String())
 	}
 }

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/disruption"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc"
@@ -183,11 +183,11 @@ func hostMessage(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time, answer
 		Schedulable: h.IsOpen(), Capacity: resourcesMessage(h.Capacity), Allocatable: resourcesMessage(h.Allocatable()),
 		Allocated:  resourcesMessage(taken),
 		UpdateTime: timestamp(h.UpdateTime), UnreachableTime: timestamp(h.UnreachableSince), Problem: explain.HostProblem(h),
-		Conditions: convertAll(lifecycle.HostConditions(r, h), conditionMessage), Etag: h.Etag(), Bought: boughtMessage(r, h),
+		Conditions: convertAll(admission.HostConditions(r, h), conditionMessage), Etag: h.Etag(), Bought: boughtMessage(r, h),
 		Architecture: h.Architecture, PortsAddress: h.Address(), Public: h.IsPublic(),
 	}
 	m.UsedMemoryMib = int32(min(r.HostMemory(h.Provider, h.ID).TotalMiB(), math.MaxInt32))
-	m.NeededMemoryMib = int32(min(lifecycle.NeededOnHost(r, h), math.MaxInt32))
+	m.NeededMemoryMib = int32(min(admission.NeededOnHost(r, h), math.MaxInt32))
 	showHostSettings(h.Settings, m)
 	if a := h.Added; h.IsAdded() {
 		m.Address, m.Ssh = a.Address, &pb.Host_Ssh{Address: a.SSHAddress, User: a.User, HostKey: a.HostKey}

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc/rpctest"
 )
@@ -25,7 +25,7 @@ func startHostGroup(t *testing.T) (c *rpctest.Cluster, expect func(string, strin
 	c.Do(func(tx *fsm.Tx) error {
 		for i := range tx.Instances(tx.HostGroup("box").UID) {
 			id = string(i.ID)
-			tx.PutHost(lifecycle.FutureHost(tx.Reader, i))
+			tx.PutHost(admission.FutureHost(tx.Reader, i))
 		}
 		return nil
 	})

@@ -8,8 +8,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/cluster/layers"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -35,7 +35,7 @@ func (s imageService) GetImage(ctx context.Context, req *pb.GetImageRequest) (*p
 	if err != nil {
 		return nil, err
 	}
-	return imageMessage(i, lifecycle.ImageUses(v.Reader, i.Namespace)), nil
+	return imageMessage(i, versions.ImageUses(v.Reader, i.Namespace)), nil
 }
 
 func (s imageService) ListImages(ctx context.Context, req *pb.ListImagesRequest) (*pb.ListImagesResponse, error) {
@@ -47,7 +47,7 @@ func (s imageService) ListImages(ctx context.Context, req *pb.ListImagesRequest)
 	if err != nil {
 		return nil, err
 	}
-	uses := map[string]map[string]lifecycle.ImageUse{} // by namespace
+	uses := map[string]map[string]versions.ImageUse{} // by namespace
 	page, err := rpc.List(req, rpc.Lister[*autoscaling.PushedImage, *pb.Image]{
 		Records: fsm.ListOf(slices.Collect(v.PushedImages(namespace))),
 		Visible: rpc.Visible(ctx, func(i *autoscaling.PushedImage) string { return autoscaling.NamespaceResource(i.Namespace) }),
@@ -56,7 +56,7 @@ func (s imageService) ListImages(ctx context.Context, req *pb.ListImagesRequest)
 		},
 		Message: func(i *autoscaling.PushedImage) *pb.Image {
 			if uses[i.Namespace] == nil {
-				uses[i.Namespace] = lifecycle.ImageUses(v.Reader, i.Namespace)
+				uses[i.Namespace] = versions.ImageUses(v.Reader, i.Namespace)
 			}
 			return imageMessage(i, uses[i.Namespace])
 		},
@@ -68,7 +68,7 @@ func (s imageService) DeleteImage(ctx context.Context, req *pb.DeleteImageReques
 	return remove(ctx, s.api, req, s.operations.DeleteImage, imageID(req.GetName()))
 }
 
-func imageMessage(i *autoscaling.PushedImage, uses map[string]lifecycle.ImageUse) *pb.Image {
+func imageMessage(i *autoscaling.PushedImage, uses map[string]versions.ImageUse) *pb.Image {
 	use, isUsed := uses[i.Name().String()]
 	m := &pb.Image{
 		Name: i.Name().Resource(), Reference: i.Name().String(), ConfigDigest: i.Config.Digest, Architecture: i.Architecture,

@@ -10,8 +10,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/cluster/layers"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc"
 	"github.com/asctl/as/internal/sys/heap"
@@ -117,7 +117,7 @@ func (s imageService) recordImage(ctx context.Context, push *layers.Push) (m *pb
 	if err != nil {
 		return nil, err
 	}
-	return imageMessage(recorded, lifecycle.ImageUses(s.node.View().Reader, recorded.Namespace)), nil
+	return imageMessage(recorded, versions.ImageUses(s.node.View().Reader, recorded.Namespace)), nil
 }
 
 // layerReceiver reads the requests of one layer, as long as the image fits into its quota.

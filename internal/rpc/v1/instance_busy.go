@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/outcome"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc"
@@ -124,7 +124,7 @@ func (a *api) withAnswer(m *pb.Instance, g *autoscaling.Group, i *autoscaling.In
 
 // warnOfSignal warns if the group's instances cannot be told to stop taking tasks.
 func (a *api) warnOfSignal(ctx context.Context, g *autoscaling.Group) {
-	v, _ := lifecycle.NamedVersion(a.node.View().Reader, g)
+	v, _ := assess.NamedVersion(a.node.View().Reader, g)
 	if g.BusyCheck == nil || v == nil || a.busy == nil || a.busy.Signals(v.Template.Provider) {
 		return
 	}

@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -46,7 +46,7 @@ func instanceMessage(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance
 		ImageDigest:       i.ImageDigest,
 		LifetimeEndTime:   timestamp(i.LifetimeUntil),
 	}
-	if lifecycle.IsStaying(i) {
+	if assess.IsStaying(i) {
 		m.ProtectionExpireTime = timestamp(i.ProtectionEnd())
 		m.HasProtectedTask = i.HasProtectedTask()
 	}
@@ -72,7 +72,7 @@ func instanceMessage(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance
 	}
 	m.StatusReason = reason.String()
 	m.StatusCode = reason.Code()
-	if activity := lifecycle.ActivityOf(i); activity != 0 {
+	if activity := assess.ActivityOf(i); activity != 0 {
 		m.Activity = autoscaling.ActivityResource(g.Namespace, g.ID, activity)
 	}
 	if len(i.Balancers) > 0 || len(i.AccessLists) > 0 {

@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/rpc"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -41,7 +41,7 @@ func (s instanceService) neededToAttach(
 		return Dependencies{}, nil
 	}
 	d := Dependencies{Balancers: g.Balancers, AccessLists: g.AccessLists}
-	if provider := lifecycle.ProviderOf(v.Reader, g); provider != "" {
+	if provider := assess.ProviderOf(v.Reader, g); provider != "" {
 		d.Machines = convertAll(ids, func(id string) MachineRef { return MachineRef{Provider: provider, MachineID: id} })
 	}
 	return d, nil

@@ -9,8 +9,10 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -153,11 +155,11 @@ func jobMessage(r fsm.Reader, j *autoscaling.Instance) *pb.Job {
 		PreDeploy: job.PreDeploy, ScheduledTask: job.Task, Principal: job.Caller,
 		InInstance: job.Spec.InInstance && !j.IsBackup(), Instance: string(job.Instance), Backup: j.IsBackup(),
 		CreateTime: timestamp(j.CreateTime), StartTime: timestamp(j.RunningSince),
-		Configuration: versionReference(lifecycle.RefOf(r, r.ConfigurationVersion(j.Configuration, j.Version))),
+		Configuration: versionReference(assess.RefOf(r, r.ConfigurationVersion(j.Configuration, j.Version))),
 	}
 	addHookRun(m, r, job.Hook)
 	if job.Result != "" {
-		m.Reason, m.EndTime = job.Reason.String(), timestamp(lifecycle.LeftAt(j))
+		m.Reason, m.EndTime = job.Reason.String(), timestamp(assess.LeftAt(j))
 	}
 	return m
 }
@@ -181,10 +183,10 @@ func preDeployMessage(r fsm.Reader, g *autoscaling.Group) *pb.Group_PreDeploySta
 		return nil
 	}
 	m := &pb.Group_PreDeployStatus{Job: string(g.PreDeploys.Job), Failure: g.PreDeploys.Failure.String()}
-	m.Stale = lifecycle.IsPreDeployStale(r, g)
-	m.BlocksLaunches = m.Failure != "" && lifecycle.PreDeployBarrier(r, g) != nil
-	if lifecycle.PendingPreDeploy(r, g) != nil && lifecycle.DescribeLaunchHold(g) == "" {
-		m.WaitReason = lifecycle.DescribePreDeployWait(r, g).String()
+	m.Stale = versions.IsPreDeployStale(r, g)
+	m.BlocksLaunches = m.Failure != "" && admission.PreDeployBarrier(r, g) != nil
+	if versions.PendingPreDeploy(r, g) != nil && admission.DescribeLaunchHold(g) == "" {
+		m.WaitReason = admission.DescribePreDeployWait(r, g).String()
 	}
 	return m
 }

@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -22,13 +22,13 @@ func (s lifecycleHookService) ListLifecycleActions(
 	if err != nil {
 		return nil, err
 	}
-	key := func(a lifecycle.PendingAction) rpc.Key {
+	key := func(a assess.PendingAction) rpc.Key {
 		return rpc.Key{Number: uint64(a.StartTime), Text: string(a.Token)}
 	}
-	page, err := rpc.List(req, rpc.Lister[lifecycle.PendingAction, *pb.LifecycleAction]{
-		Records: rpc.SortedByKey(lifecycle.PendingActions(v.Reader, g.UID), key),
+	page, err := rpc.List(req, rpc.Lister[assess.PendingAction, *pb.LifecycleAction]{
+		Records: rpc.SortedByKey(assess.PendingActions(v.Reader, g.UID), key),
 		Key:     key,
-		Message: func(a lifecycle.PendingAction) *pb.LifecycleAction { return lifecycleActionMessage(g, a) },
+		Message: func(a assess.PendingAction) *pb.LifecycleAction { return lifecycleActionMessage(g, a) },
 	})
 	return &pb.ListLifecycleActionsResponse{LifecycleActions: page.Rows, NextPageToken: page.Next, TotalSize: page.Total}, err
 }
@@ -86,14 +86,14 @@ func (s lifecycleHookService) completeLifecycleAction(
 	if err != nil {
 		return w, err
 	}
-	show := func(tx *fsm.Tx, ended []lifecycle.PendingAction) (*pb.CompleteLifecycleActionResponse, error) {
+	show := func(tx *fsm.Tx, ended []assess.PendingAction) (*pb.CompleteLifecycleActionResponse, error) {
 		return &pb.CompleteLifecycleActionResponse{LifecycleActions: lifecycleActions(tx, named.group, ended)}, nil
 	}
 	return write(req, s.operations.CompleteLifecycleAction, control.CompleteLifecycleActionRequest{
 		Caller: caller(ctx, req), Group: named.group,
 		Token: req.GetToken(), Instance: named.instance, Hook: named.hook, Activity: named.activity,
 		Result: enumName[pb.LifecycleHook_Result, autoscaling.HookResult](req.GetResult()),
-	}, answer[[]lifecycle.PendingAction, *pb.CompleteLifecycleActionResponse]{
+	}, answer[[]assess.PendingAction, *pb.CompleteLifecycleActionResponse]{
 		of: show,
 		again: func(tx *fsm.Tx, _ string) (*pb.CompleteLifecycleActionResponse, error) {
 			ended, err := findActions(tx, named, false)
@@ -112,13 +112,13 @@ func (s lifecycleHookService) RecordLifecycleActionHeartbeat(
 	if err != nil {
 		return nil, err
 	}
-	show := func(tx *fsm.Tx, waiting []lifecycle.PendingAction) (*pb.RecordLifecycleActionHeartbeatResponse, error) {
+	show := func(tx *fsm.Tx, waiting []assess.PendingAction) (*pb.RecordLifecycleActionHeartbeatResponse, error) {
 		return &pb.RecordLifecycleActionHeartbeatResponse{LifecycleActions: lifecycleActions(tx, named.group, waiting)}, nil
 	}
 	return change(ctx, s.api, req, s.operations.RecordLifecycleActionHeartbeat, control.RecordLifecycleActionHeartbeatRequest{
 		Caller: caller(ctx, req), Group: named.group,
 		Token: req.GetToken(), Instance: named.instance, Hook: named.hook, Activity: named.activity,
-	}, answer[[]lifecycle.PendingAction, *pb.RecordLifecycleActionHeartbeatResponse]{
+	}, answer[[]assess.PendingAction, *pb.RecordLifecycleActionHeartbeatResponse]{
 		of: show,
 		again: func(tx *fsm.Tx, _ string) (*pb.RecordLifecycleActionHeartbeatResponse, error) {
 			waiting, err := findActions(tx, named, true)
@@ -132,7 +132,7 @@ func (s lifecycleHookService) RecordLifecycleActionHeartbeat(
 
 // findActions returns the actions of an activity as they are: those that wait, or those
 // that ended. A repeated request gets them if its first response was too long to be kept.
-func findActions(tx *fsm.Tx, named actionNames, waiting bool) ([]lifecycle.PendingAction, error) {
+func findActions(tx *fsm.Tx, named actionNames, waiting bool) ([]assess.PendingAction, error) {
 	g, activity, err := control.FindActivity(tx.Reader, control.ChildName{
 		Namespace: named.group.Namespace, Group: named.group.ID, ID: named.activity,
 	})
@@ -143,14 +143,14 @@ func findActions(tx *fsm.Tx, named actionNames, waiting bool) ([]lifecycle.Pendi
 	if _, h, err := control.FindLifecycleHook(tx.Reader, control.ChildName{Namespace: g.Namespace, Group: g.ID, ID: hook}); err == nil {
 		hook = h.ID
 	}
-	var found []lifecycle.PendingAction
+	var found []assess.PendingAction
 	for i := range tx.AllInstanceList(g.UID).From(0) {
 		if i.Activity != activity.ID && i.Leaving != activity.ID && i.Moving != activity.ID {
 			continue
 		}
 		for _, w := range i.Waits {
 			if w.Hook == hook && w.Open() == waiting {
-				found = append(found, lifecycle.PendingAction{
+				found = append(found, assess.PendingAction{
 					Instance: i.ID, Activity: activity.ID, Transition: transitionOf(activity, i), HookWait: w,
 				})
 			}
@@ -168,16 +168,16 @@ func transitionOf(a *autoscaling.Activity, i *autoscaling.Instance) autoscaling.
 }
 
 // lifecycleActions shows actions of a group that existed when the request came.
-func lifecycleActions(tx *fsm.Tx, group control.GroupName, actions []lifecycle.PendingAction) []*pb.LifecycleAction {
+func lifecycleActions(tx *fsm.Tx, group control.GroupName, actions []assess.PendingAction) []*pb.LifecycleAction {
 	g, err := control.FindGroup(tx.Reader, group)
 	if err != nil { // its last instance ended with the action, and the group with it
 		g = &autoscaling.Group{Meta: autoscaling.Meta{Namespace: group.Namespace, ID: group.ID}}
 	}
-	return convertAll(actions, func(a lifecycle.PendingAction) *pb.LifecycleAction { return lifecycleActionMessage(g, a) })
+	return convertAll(actions, func(a assess.PendingAction) *pb.LifecycleAction { return lifecycleActionMessage(g, a) })
 }
 
 // lifecycleActionMessage shows a hook's hold on an instance of the group.
-func lifecycleActionMessage(g *autoscaling.Group, a lifecycle.PendingAction) *pb.LifecycleAction {
+func lifecycleActionMessage(g *autoscaling.Group, a assess.PendingAction) *pb.LifecycleAction {
 	m := &pb.LifecycleAction{
 		Token:            string(a.Token),
 		Instance:         autoscaling.InstanceResource(g.Namespace, g.ID, a.Instance),

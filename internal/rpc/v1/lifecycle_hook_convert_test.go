@@ -11,7 +11,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -98,7 +98,7 @@ func TestHooksOfAGroupAreReadByIDOrName(t *testing.T) {
 }
 
 func TestActionsShowWhatTheNoticeSaid(t *testing.T) {
-	a := lifecycle.PendingAction{
+	a := assess.PendingAction{
 		Instance: "i-1", Activity: 7, Transition: autoscaling.TransitionTerminating,
 		HookWait: autoscaling.HookWait{
 			Token: "t", Hook: "drain", HeartbeatTimeout: time.Minute, DefaultResult: autoscaling.ResultAbandon, StartTime: 1, Deadline: 2,

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc"
 	"github.com/asctl/as/internal/rpc/convert"
@@ -70,7 +70,7 @@ func (a *api) warnOfPrunedJobs(ctx context.Context, group string) {
 	if err != nil {
 		return
 	}
-	v := lifecycle.ConfigurationOf(r, g)
+	v := assess.ConfigurationOf(r, g)
 	if v == nil {
 		return
 	}
@@ -119,7 +119,7 @@ func describeFormerJobsIn(r fsm.Reader, name control.GroupName) string {
 
 // versionWithJobIn returns the version that the group launches, or that of its rollback, if its job is in the runner; else 0.
 func versionWithJobIn(r fsm.Reader, g *autoscaling.Group, h *autoscaling.LifecycleHook, runner string) int32 {
-	versions := []*autoscaling.ConfigurationVersion{lifecycle.ConfigurationOf(r, g)}
+	versions := []*autoscaling.ConfigurationVersion{assess.ConfigurationOf(r, g)}
 	if f := g.Refresh; f != nil {
 		versions = append(versions, r.ConfigurationVersion(f.Source.Configuration, f.Source.Version))
 	}

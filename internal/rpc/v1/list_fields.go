@@ -2,7 +2,7 @@ package v1
 
 import (
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -48,7 +48,7 @@ func groupFields(r fsm.Reader) rpc.Fields[*autoscaling.Group, *pb.Group] {
 		"desired_capacity": func(g *autoscaling.Group, m *pb.Group) { m.DesiredCapacity = new(g.Desired) },
 		"configuration":    func(g *autoscaling.Group, m *pb.Group) { m.Configuration = configurationReference(g.Configuration) },
 		"counts": func(g *autoscaling.Group, m *pb.Group) {
-			m.Counts = groupCounts(r.Counts(g.UID), lifecycle.OutdatedCount(r, g))
+			m.Counts = groupCounts(r.Counts(g.UID), versions.OutdatedCount(r, g))
 		},
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/metrics"
 	"github.com/asctl/as/internal/rpc"
@@ -94,7 +94,7 @@ func (s metricService) formulaPoints(ctx context.Context, v fsm.View, g *autosca
 func (s metricService) inputPoints(
 	ctx context.Context, v fsm.View, g *autoscaling.Group, input autoscaling.MetricInput, q metrics.Query, endsNow bool,
 ) ([]metrics.Point, error) {
-	owner := lifecycle.InputGroup(v.Reader, g, input)
+	owner := assess.InputGroup(v.Reader, g, input)
 	if owner == nil {
 		return nil, autoscaling.FieldErrorf("inputs["+input.ID+"].group", "group %s does not exist", input.Group)
 	}

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/metrics"
 )
@@ -140,7 +140,7 @@ func (s metricService) rulePoints(v fsm.View, g *autoscaling.Group, q metrics.Qu
 // the largest recommendation, which is a rule's own only if it has no competitor.
 func ruleSpans(r fsm.Reader, rule *autoscaling.Rule, metric string, statistic autoscaling.Statistic, from, to autoscaling.Time,
 ) (all []span) {
-	inHistory := lifecycle.HistoryRule(r, rule.Group)
+	inHistory := assess.HistoryRule(r, rule.Group)
 	isInHistory := metric == autoscaling.MetricLoad && inHistory != nil && inHistory.UID == rule.UID
 	switch {
 	case isInHistory && statistic == autoscaling.StatisticMaximum:

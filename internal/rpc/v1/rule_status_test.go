@@ -14,12 +14,12 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/metrics"
 	"github.com/asctl/as/internal/rpc/rpctest"
-	"github.com/asctl/as/internal/rpc/v1"
+	v1 "github.com/asctl/as/internal/rpc/v1"
 	"github.com/asctl/as/internal/sys/bubble"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -207,10 +207,10 @@ func (s samplesFrom) Query(group autoscaling.UID, q metrics.Query) ([]metrics.Po
 }
 
 // everySource is a platform on which every metric source is configured.
-type everySource struct{ lifecycle.Platform }
+type everySource struct{ assess.Platform }
 
-func (everySource) MetricSource(string) lifecycle.MetricSource {
-	return lifecycle.MetricSource{Exists: true}
+func (everySource) MetricSource(string) assess.MetricSource {
+	return assess.MetricSource{Exists: true}
 }
 
 func TestAConfiguredSourceNamedGroupOrRuleWins(t *testing.T) {

@@ -93,7 +93,7 @@ type Dependencies struct {
 	Balancers   []autoscaling.BalancerRef
 	AccessLists []autoscaling.AccessListRef
 	// Machines are those to be attached; their provider is the one of the group's
-	// configuration, see lifecycle.ProviderOf.
+	// configuration, see assess.ProviderOf.
 	Machines []MachineRef
 }
 

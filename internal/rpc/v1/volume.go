@@ -7,7 +7,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -99,7 +100,7 @@ type providerVolume struct{ provider, name string }
 func groupsByVolume(r fsm.Reader) map[providerVolume][]string {
 	groups := map[providerVolume][]string{}
 	for g := range r.Groups("") {
-		v := lifecycle.ConfigurationOf(r, g)
+		v := assess.ConfigurationOf(r, g)
 		if v == nil {
 			continue
 		}
@@ -184,7 +185,7 @@ func (v volumeView) visibleGroups(h *autoscaling.Host, volume HostVolume) []stri
 
 // isHome reports whether an exclusive group has mounted the volume on the host, and was not only placed there.
 func (v volumeView) isHome(h *autoscaling.Host, home *autoscaling.VolumeHome) bool {
-	return home.Provider == h.Provider && home.IsOn(h) && lifecycle.VolumeState(v.Reader, home).HasData()
+	return home.Provider == h.Provider && home.IsOn(h) && admission.VolumeState(v.Reader, home).HasData()
 }
 
 func (v volumeView) user(u VolumeUser, seesHost bool) *pb.Volume_User {

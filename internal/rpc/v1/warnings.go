@@ -8,9 +8,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/disruption"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc"
@@ -90,7 +91,7 @@ func drainWarnings(r fsm.Reader, h control.HostName, now autoscaling.Time) (warn
 		if _, own := r.HostUse(g.UID, h.Provider, h.ID); own.Instances == 0 {
 			continue
 		}
-		if o := lifecycle.ReplacementStart(r, g, now, disruption.Drain).Obstacle(); o.Is(lifecycle.ByFullHosts) {
+		if o := admission.ReplacementStart(r, g, now, disruption.Drain).Obstacle(); o.Is(assess.ByFullHosts) {
 			warnings = append(warnings, fmt.Sprintf("group %s may shrink, because no other host has room for it: %s", g.ID, o.Why))
 		}
 	}
@@ -105,7 +106,7 @@ func warnAll(ctx context.Context, warnings []string) {
 
 // warnOfVersion warns if the group gets no suitable hosts, or writes a volume that it does not follow.
 func warnOfVersion(ctx context.Context, r fsm.Reader, g *autoscaling.Group) {
-	v, _ := lifecycle.NamedVersion(r, g)
+	v, _ := assess.NamedVersion(r, g)
 	visible := rpc.CallOf(ctx).Sees(autoscaling.GroupResource(g.Namespace, g.ID))
 	if warning := explain.HostWarning(r, g); warning != "" && visible {
 		rpc.Warn(ctx, "group "+g.ID+": "+warning)

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/rpc"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -14,7 +14,7 @@ import (
 // warnOfProvider warns of the group's settings that only clouds heed, or that they cannot serve.
 func (a *api) warnOfProvider(ctx context.Context, g *autoscaling.Group) {
 	hasNetworks := slices.ContainsFunc(g.Zones, func(z autoscaling.Zone) bool { return z.Network != "" })
-	v, _ := lifecycle.NamedVersion(a.node.View().Reader, g) // nil in the dry run of a first apply
+	v, _ := assess.NamedVersion(a.node.View().Reader, g) // nil in the dry run of a first apply
 	if hasNetworks && v != nil && a.cloudOf(g) == "" {
 		rpc.Warn(ctx, "group "+g.ID+": the network of a zone has no effect unless the provider is a cloud")
 	}
@@ -32,11 +32,11 @@ func (a *api) warnOfProvider(ctx context.Context, g *autoscaling.Group) {
 // warnOfMixedTypes warns of a host group that may rent hosts of several architectures.
 func (a *api) warnOfMixedTypes(ctx context.Context, g *autoscaling.Group) {
 	r := a.node.View().Reader
-	v, _ := lifecycle.NamedVersion(r, g)
+	v, _ := assess.NamedVersion(r, g)
 	if g.HostGroup == nil || v == nil {
 		return
 	}
-	if first, other, isMixed := lifecycle.MixedTypes(r, v); isMixed {
+	if first, other, isMixed := assess.MixedTypes(r, v); isMixed {
 		rpc.Warn(ctx, fmt.Sprintf("group %s: type %s is %s, but %s is %s: build your images for both, "+
 			"set %s in the hostSelector of their configurations, or remove a type",
 			g.ID, first.Name, first.Architecture, other.Name, other.Architecture, autoscaling.ArchitectureLabel))
@@ -45,7 +45,7 @@ func (a *api) warnOfMixedTypes(ctx context.Context, g *autoscaling.Group) {
 
 // cloudOf returns the provider that the group names, or "" if that is no cloud.
 func (a *api) cloudOf(g *autoscaling.Group) string {
-	v, _ := lifecycle.NamedVersion(a.node.View().Reader, g)
+	v, _ := assess.NamedVersion(a.node.View().Reader, g)
 	if v == nil || !a.operations.Ownership.IsCloud(v.Template.Provider) {
 		return ""
 	}
@@ -71,8 +71,8 @@ func (a *api) warnOfStoredUsage(ctx context.Context, g *autoscaling.Group, cloud
 		return false
 	}
 	r := a.node.View().Reader
-	readings := slices.DeleteFunc(slices.Collect(lifecycle.Readings(r, g.UID)), func(r lifecycle.Reading) bool { return !r.IsOf(g) })
-	for _, reading := range lifecycle.ReadersOf(r, g) {
+	readings := slices.DeleteFunc(slices.Collect(assess.Readings(r, g.UID)), func(r assess.Reading) bool { return !r.IsOf(g) })
+	for _, reading := range assess.ReadersOf(r, g) {
 		readings = append(readings, reading)
 	}
 	for _, reading := range readings {

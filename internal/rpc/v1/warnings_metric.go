@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc"
 	"github.com/asctl/as/internal/rpc/convert"
@@ -42,7 +42,7 @@ func (a *api) warnOfInputs(ctx context.Context, kind string, reader childMessage
 	}
 	warn := func(problem string) { rpc.Warn(ctx, fmt.Sprintf("%s %s/%s: %s", kind, name.Group, name.ID, problem)) }
 	for _, input := range convert.InputsOf(reader) {
-		g := lifecycle.InputGroup(view.Reader, own, input)
+		g := assess.InputGroup(view.Reader, own, input)
 		switch {
 		case input.Group != "" && rpc.CallOf(ctx).CheckSeesGroup(input.Group) != nil:
 		case g == nil:
@@ -66,7 +66,7 @@ func describeReaders(r fsm.Reader, name control.GroupName) string {
 	if err != nil {
 		return ""
 	}
-	for reader, reading := range lifecycle.ReadersOf(r, g) {
+	for reader, reading := range assess.ReadersOf(r, g) {
 		return fmt.Sprintf("group %s is an input of %s of group %s, which has no data until the group exists again",
 			g.ID, reading.Reader(), reader.ID)
 	}

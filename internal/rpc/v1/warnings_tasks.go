@@ -6,8 +6,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/rpc"
@@ -41,7 +41,7 @@ func (a *api) taskObstacle(r fsm.Reader, g *autoscaling.Group, t *autoscaling.Sc
 	if why, advice := explain.TaskObstacle(r, g, t); why != "" {
 		return why + "; " + advice
 	}
-	v, _ := lifecycle.NamedVersion(r, g)
+	v, _ := assess.NamedVersion(r, g)
 	switch platform := a.operations.Platform; {
 	case v == nil, t.Job == nil, t.NextRun == 0:
 	case t.Job.InInstance && !platform.RunsJobsInInstances(v.Template.Provider):

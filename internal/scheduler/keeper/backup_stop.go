@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/backups"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 )
@@ -70,7 +70,7 @@ func (b *backupJob) stop(ctx context.Context, volumes []backups.Volume) error {
 			return fmt.Errorf("the group could not start again: %w", err)
 		}
 	}
-	waiting, cancel := context.WithTimeout(ctx, lifecycle.MaxBackupStop)
+	waiting, cancel := context.WithTimeout(ctx, assess.MaxBackupStop)
 	defer cancel()
 	_ = b.await(waiting, func(r fsm.Reader) bool { return !b.AwaitsInstance(r) }) // Stop has the error
 	if b.await(waiting, func(r fsm.Reader) bool { return !b.HasOtherJob(r) }) != nil {

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"sync"
 
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/inspect"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/moves"
 	"github.com/asctl/as/internal/providers"
 )
@@ -64,8 +64,8 @@ func (s *moveStep) askHosts(ctx context.Context) (inspect.MoveCheck, error) {
 func (s *moveStep) fetchImages(ctx context.Context) error {
 	r := s.t.State.View().Reader
 	for _, g := range s.m.Groups(r) {
-		v := lifecycle.ConfigurationOf(r, g)
-		running := lifecycle.StayingInstances(r, g.UID, 1)
+		v := assess.ConfigurationOf(r, g)
+		running := assess.StayingInstances(r, g.UID, 1)
 		if v == nil || len(running) == 0 {
 			continue
 		}

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/test/tier"
@@ -61,7 +61,7 @@ func (w *World) answered(err error) {
 
 // checkHeld looks at what is so while hooks hold: the machine runs and is let in,
 // and gets no traffic.
-func (w *World) checkHeld(a lifecycle.PendingAction) {
+func (w *World) checkHeld(a assess.PendingAction) {
 	w.t.Helper()
 	v := w.Leader().View()
 	if i := v.FindInstance(a.Instance); i == nil || !slices.ContainsFunc(i.Waits, func(x autoscaling.HookWait) bool { return x.Token == a.Token && x.Open() }) {

@@ -7,19 +7,19 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/cluster/clustertest"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/test/tier"
 )
 
 // held makes one instance of group "web" wait in launch hooks, and returns their
 // actions.
-func (w *World) held() []lifecycle.PendingAction {
+func (w *World) held() []assess.PendingAction {
 	w.t.Helper()
 	w.SetDesired("web", w.GroupRecord("web").Desired+1)
-	var actions []lifecycle.PendingAction
+	var actions []assess.PendingAction
 	w.Within(time.Minute, "an instance waits", func() bool { actions = w.Actions("web"); return len(actions) > 0 })
 	return actions
 }

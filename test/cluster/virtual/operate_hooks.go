@@ -5,8 +5,8 @@ import (
 	"strconv"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -28,14 +28,14 @@ func (w *World) Hook(group, id string, transition autoscaling.Transition, change
 
 // Actions returns the lifecycle actions that instances of a group wait for, from the leader's
 // state.
-func (w *World) Actions(group string) []lifecycle.PendingAction {
+func (w *World) Actions(group string) []assess.PendingAction {
 	w.t.Helper()
 	v := w.Leader().View()
 	g := v.GroupByID("default", group)
 	if g == nil {
 		return nil
 	}
-	return slices.Collect(lifecycle.PendingActions(v.Reader, g.UID))
+	return slices.Collect(assess.PendingActions(v.Reader, g.UID))
 }
 
 // Complete completes a lifecycle action by token. It returns an error if that is refused.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/plan"
 )
 
@@ -23,23 +23,23 @@ func (p platform) ValidateTemplate(t *autoscaling.Template) error {
 	return p.w.Cloud.ValidateSpec(plan.TemplateSpec(t))
 }
 
-func (p platform) Pool(provider, pool string) lifecycle.PoolStatus {
+func (p platform) Pool(provider, pool string) assess.PoolStatus {
 	if provider != BalancerName {
-		return lifecycle.PoolStatus{Problem: note.BalancerMissing(provider)}
+		return assess.PoolStatus{Problem: note.BalancerMissing(provider)}
 	}
 	found, err := p.w.Pools.CheckPool(context.Background(), pool)
-	return lifecycle.PoolStatus{HasHealthCheck: found.HasHealthCheck, Problem: sentence(err)}
+	return assess.PoolStatus{HasHealthCheck: found.HasHealthCheck, Problem: sentence(err)}
 }
 
-func (p platform) AccessList(provider, list string) lifecycle.ListStatus {
+func (p platform) AccessList(provider, list string) assess.ListStatus {
 	if provider != ListsName {
-		return lifecycle.ListStatus{Problem: note.ListProviderMissing(provider)}
+		return assess.ListStatus{Problem: note.ListProviderMissing(provider)}
 	}
-	return lifecycle.ListStatus{Problem: sentence(p.w.Lists.CheckList(context.Background(), list))}
+	return assess.ListStatus{Problem: sentence(p.w.Lists.CheckList(context.Background(), list))}
 }
 
 // Machine reads the machine directly from the cloud.
-func (p platform) Machine(provider, machineID string) lifecycle.MachineStatus {
+func (p platform) Machine(provider, machineID string) assess.MachineStatus {
 	m, err := p.w.Cloud.Inspect(context.Background(), "", machineID)
 	return plan.Inspected(provider, machineID, m, err)
 }
@@ -52,7 +52,7 @@ func (p platform) ParkModes(string) []autoscaling.ParkMode {
 	return []autoscaling.ParkMode{autoscaling.ParkPaused, autoscaling.ParkStopped, autoscaling.ParkSaved}
 }
 
-func (p platform) MetricSource(string) lifecycle.MetricSource { return lifecycle.MetricSource{} }
+func (p platform) MetricSource(string) assess.MetricSource { return assess.MetricSource{} }
 
 func (p platform) Load(autoscaling.InstanceID) (float64, bool) { return 0, false }
 
@@ -60,11 +60,11 @@ func (p platform) Clients(autoscaling.InstanceID) autoscaling.Clients { return a
 
 // CheckPool and CheckList have nothing to refresh.
 
-func (p platform) CheckPool(_ context.Context, provider, pool string) lifecycle.PoolStatus {
+func (p platform) CheckPool(_ context.Context, provider, pool string) assess.PoolStatus {
 	return p.Pool(provider, pool)
 }
 
-func (p platform) CheckList(_ context.Context, provider, list string) lifecycle.ListStatus {
+func (p platform) CheckList(_ context.Context, provider, list string) assess.ListStatus {
 	return p.AccessList(provider, list)
 }
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/compute/sim"
 	"github.com/asctl/as/test/tier"
@@ -35,7 +35,7 @@ func (w *World) Outage(on bool) {
 }
 
 func (w *World) holds(group string, c autoscaling.ConditionType) func() bool {
-	return func() bool { return lifecycle.HasCondition(w.GroupRecord(group), c) }
+	return func() bool { return assess.HasCondition(w.GroupRecord(group), c) }
 }
 
 func TestAProviderOutageOfHalfAnHourIsWaitedFor(t *testing.T) {

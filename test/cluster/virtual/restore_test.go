@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
@@ -38,7 +38,7 @@ func (w *World) serves(group string, n int32) bool {
 	g := v.GroupByID("default", group)
 	counts := v.Counts(g.UID)
 	return counts.Live == n && counts.ByState[autoscaling.InService] == n && counts.Unhealthy == 0 &&
-		!lifecycle.HasCondition(g, autoscaling.ConditionRestored)
+		!assess.HasCondition(g, autoscaling.ConditionRestored)
 }
 
 // A leader that dies during a restore leaves the old state, and nothing that it has staged.
@@ -87,7 +87,7 @@ func TestARestoredStateHasNoEffectUntilItIsConfirmed(t *testing.T) {
 		w.Kill(w.Leader())
 		w.RestartAll()
 		w.Advance(time.Minute)
-		if v := w.Leader().View(); v.Hold() == nil || !lifecycle.HasCondition(v.GroupByID("default", "web"), autoscaling.ConditionRestored) {
+		if v := w.Leader().View(); v.Hold() == nil || !assess.HasCondition(v.GroupByID("default", "web"), autoscaling.ConditionRestored) {
 			t.Error("the state is not held")
 		}
 		if now := w.Books.Lines(); now != effects {

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -81,7 +81,7 @@ type address struct{ how, token, instance, hook, activity string }
 
 // action returns a pending action and one of the ways to address it. It prefers the named
 // group, and returns nil if no instance waits.
-func (s *soaking) action(group string, die int) (*lifecycle.PendingAction, address) {
+func (s *soaking) action(group string, die int) (*assess.PendingAction, address) {
 	all := s.w.Actions(group)
 	if len(all) == 0 {
 		return nil, address{}

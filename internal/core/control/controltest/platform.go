@@ -5,7 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 )
 
 // Platform knows the compute provider "sim", the pool "web" of balancer "edge" with a
@@ -13,9 +13,9 @@ import (
 // what it knows.
 type Platform struct {
 	Compute map[string]error // by provider: why its templates are refused; nil: they are accepted
-	Pools   map[string]lifecycle.PoolStatus
-	Lists   map[string]lifecycle.ListStatus
-	Sources map[string]lifecycle.MetricSource
+	Pools   map[string]assess.PoolStatus
+	Lists   map[string]assess.ListStatus
+	Sources map[string]assess.MetricSource
 	Unused  string // the field that no configuration may set; "": none
 	Loads   map[autoscaling.InstanceID]float64
 	// Parks has the modes in which providers park machines.
@@ -26,7 +26,7 @@ type Platform struct {
 	Endpoints bool
 	// Machines may be attached, by provider and machine: "sim/m-1". All others are
 	// NOT_FOUND.
-	Machines map[string]lifecycle.MachineStatus
+	Machines map[string]assess.MachineStatus
 }
 
 // NewPlatform returns a platform with the contents above.
@@ -34,12 +34,12 @@ func NewPlatform() *Platform {
 	return &Platform{
 		Compute: map[string]error{"sim": nil},
 		Parks:   map[string][]autoscaling.ParkMode{"sim": {autoscaling.ParkPaused, autoscaling.ParkStopped, autoscaling.ParkSaved}},
-		Pools:   map[string]lifecycle.PoolStatus{"edge/web": {HasHealthCheck: true}},
-		Lists:   map[string]lifecycle.ListStatus{"files/db": {}},
-		Sources: map[string]lifecycle.MetricSource{"prom": {Exists: true, TakesQueries: true}, "queue": {Exists: true}},
+		Pools:   map[string]assess.PoolStatus{"edge/web": {HasHealthCheck: true}},
+		Lists:   map[string]assess.ListStatus{"files/db": {}},
+		Sources: map[string]assess.MetricSource{"prom": {Exists: true, TakesQueries: true}, "queue": {Exists: true}},
 		Loads:   map[autoscaling.InstanceID]float64{},
 
-		Machines: map[string]lifecycle.MachineStatus{},
+		Machines: map[string]assess.MachineStatus{},
 	}
 }
 
@@ -76,31 +76,31 @@ func (p *Platform) IsUnreachable(i *autoscaling.Instance) bool {
 // KeepsNames is false for the providers "vms" and "local".
 func (p *Platform) KeepsNames(provider string) bool { return p.RunsJobsInInstances(provider) }
 
-// ParkModes implements lifecycle.Platform.
+// ParkModes implements assess.Platform.
 func (p *Platform) ParkModes(provider string) []autoscaling.ParkMode { return p.Parks[provider] }
 
-func (p *Platform) Pool(provider, pool string) lifecycle.PoolStatus {
+func (p *Platform) Pool(provider, pool string) assess.PoolStatus {
 	if s, known := p.Pools[provider+"/"+pool]; known {
 		return s
 	}
-	return lifecycle.PoolStatus{Problem: "it does not exist"}
+	return assess.PoolStatus{Problem: "it does not exist"}
 }
 
-func (p *Platform) AccessList(provider, list string) lifecycle.ListStatus {
+func (p *Platform) AccessList(provider, list string) assess.ListStatus {
 	if s, known := p.Lists[provider+"/"+list]; known {
 		return s
 	}
-	return lifecycle.ListStatus{Problem: "it does not exist"}
+	return assess.ListStatus{Problem: "it does not exist"}
 }
 
-func (p *Platform) Machine(provider, machineID string) lifecycle.MachineStatus {
+func (p *Platform) Machine(provider, machineID string) assess.MachineStatus {
 	if m, known := p.Machines[provider+"/"+machineID]; known {
 		return m
 	}
-	return lifecycle.MachineStatus{Reason: autoscaling.NotFound, Problem: note.Text("provider " + provider + " has no machine " + machineID)}
+	return assess.MachineStatus{Reason: autoscaling.NotFound, Problem: note.Text("provider " + provider + " has no machine " + machineID)}
 }
 
-func (p *Platform) MetricSource(name string) lifecycle.MetricSource { return p.Sources[name] }
+func (p *Platform) MetricSource(name string) assess.MetricSource { return p.Sources[name] }
 
 func (p *Platform) Clients(autoscaling.InstanceID) autoscaling.Clients { return autoscaling.Clients{} }
 

@@ -4,15 +4,15 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/ownership"
 	"github.com/asctl/as/internal/rpc/rpctest"
 )
 
 // externalBalancer makes all pools those of HAProxy.
-type externalBalancer struct{ lifecycle.Platform }
+type externalBalancer struct{ assess.Platform }
 
-func (p externalBalancer) Pool(provider, pool string) lifecycle.PoolStatus {
+func (p externalBalancer) Pool(provider, pool string) assess.PoolStatus {
 	status := p.Platform.Pool(provider, pool)
 	status.CannotHold = true
 	return status

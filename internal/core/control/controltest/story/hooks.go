@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -94,7 +94,7 @@ func hookState(h *autoscaling.LifecycleHook, err error) (string, error) {
 	return fmt.Sprintf("hook %s: %s within %s, else %s etag %s", h.ID, h.Transition, h.HeartbeatTimeout, h.DefaultResult, h.Etag()), nil
 }
 
-func actions(all []lifecycle.PendingAction, err error) (string, error) {
+func actions(all []assess.PendingAction, err error) (string, error) {
 	if err != nil {
 		return "", err
 	}
@@ -106,7 +106,7 @@ func actions(all []lifecycle.PendingAction, err error) (string, error) {
 }
 
 // ActionText describes a pending action.
-func ActionText(p lifecycle.PendingAction) string {
+func ActionText(p assess.PendingAction) string {
 	text := fmt.Sprintf("%s %s/%s #%d", p.Transition, Short(p.Instance), p.Hook, p.Activity)
 	if p.Open() {
 		return text + fmt.Sprintf(" until %s, at most %s, else %s", p.Deadline, p.LastDeadline.Sub(p.StartTime).Round(time.Second), p.DefaultResult)
@@ -116,7 +116,7 @@ func ActionText(p lifecycle.PendingAction) string {
 
 func (s *Story) actions(id string) {
 	n := 0
-	for p := range lifecycle.PendingActions(s.View().Reader, s.Group(id).UID) {
+	for p := range assess.PendingActions(s.View().Reader, s.Group(id).UID) {
 		fmt.Fprintf(&s.Out, "= %s\n", ActionText(p))
 		n++
 	}

@@ -7,8 +7,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -59,7 +59,7 @@ func batchAnswer(a *autoscaling.Activity, err error) (string, error) {
 func (s *Story) member(a args) {
 	switch a.Word(0) {
 	case "machine": // exists at the provider
-		m := lifecycle.MachineStatus{
+		m := assess.MachineStatus{
 			Zone: a.named["zone"], Addresses: a.list("address"), Running: !a.has("stopped"), CreateTime: s.Now,
 			Instance: autoscaling.InstanceID(a.named["instance"]), Cluster: a.named["cluster"],
 		}
@@ -68,7 +68,7 @@ func (s *Story) member(a args) {
 		}
 		s.Platform.Machines["sim/"+a.Word(1)] = m
 	case "list": // exists, and takes addresses
-		s.Platform.Lists[a.Word(1)] = lifecycle.ListStatus{Problem: note.Text(a.named["problem"])}
+		s.Platform.Lists[a.Word(1)] = assess.ListStatus{Problem: note.Text(a.named["problem"])}
 	case "released":
 		for r := range s.View().AllReleased() {
 			fmt.Fprintf(&s.Out, "= %s/%s was %s of %s\n", r.Provider, r.MachineID, Short(r.Instance), r.GroupID)

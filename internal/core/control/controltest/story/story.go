@@ -12,9 +12,9 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest"
-	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -156,7 +156,7 @@ func (s *Story) exec(a args) {
 		s.LaunchFails = nil
 		return
 	case "pool":
-		s.Platform.Pools[a.Word(1)] = lifecycle.PoolStatus{Problem: note.Text(a.named["problem"]), HasHealthCheck: !a.has("unchecked")}
+		s.Platform.Pools[a.Word(1)] = assess.PoolStatus{Problem: note.Text(a.named["problem"]), HasHealthCheck: !a.has("unchecked")}
 		return
 	case "instances":
 		s.instances(a.Word(1))

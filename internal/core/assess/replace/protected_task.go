@@ -1,0 +1,97 @@
+package replace
+
+import (
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/versions"
+	"github.com/asctl/as/internal/core/disruption"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// A protection with an expiry guards a task, and the service never breaks one by itself. An instance that has to go is
+// refused its next protection instead. This file decides when, and keeps a withdrawn instance out of the group's way.
+
+// IsNextToLeave reports whether only a protection could keep the instance from being replaced now. A worker with a
+// backlog is unprotected for a moment between two tasks, which a pass would miss.
+func IsNextToLeave(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
+	if i.WithdrawTime() != 0 || i.RemovalDeadline() != nil || IsLeftoverCanary(g, i) {
+		return true
+	}
+	if i.State != autoscaling.InService {
+		return false
+	}
+	isSkipped := disruption.Decide(r, g, i, disruption.Deploy, now).By(disruption.Protection)
+	if f := g.Refresh; f.Runs() && !isSkipped && f.Progress.SameCode(note.RefreshWaitsForProtection("")) {
+		goal := versions.MatchRefreshGoal(r, f)
+		return i.Origin != autoscaling.OriginAttached && !goal.Matches(i)
+	}
+	if !disruption.NewDecider(r, g, now, nil).IsExpired(i) {
+		return false
+	}
+	isSettled := assess.LaunchingCount(r.Counts(g.UID)) == 0 && assess.StandingCapacity(r, g.UID) >= g.Desired
+	return isSettled && NewReplacer(r, g, now, disruption.Age).Decide(i).Order != Wait
+}
+
+// ReplacedDespiteProtection returns the instances that leave when their replacements serve, even if they get a
+// protection with an expiry meanwhile. A worker must not start a job on the promise of such a protection.
+func ReplacedDespiteProtection(r fsm.Reader, group autoscaling.UID) map[autoscaling.InstanceID]bool {
+	replaced := map[autoscaling.InstanceID]bool{}
+	for i := range r.ReplacingInstances(group) {
+		if a := r.Activity(i.Activity); a != nil && a.Kind != autoscaling.Rebalance && assess.EndsPredecessor(i) {
+			replaced[i.Replaces] = true
+		}
+	}
+	for a := range r.RunningActivities(group) {
+		for _, i := range WaitingVictims(r, a) {
+			replaced[i.ID] = true
+		}
+	}
+	return replaced
+}
+
+// IsLeftoverCanary reports whether the instance is a canary of a refresh that has ended or turned back.
+func IsLeftoverCanary(g *autoscaling.Group, i *autoscaling.Instance) bool {
+	if !i.Canary {
+		return false
+	}
+	f := g.Refresh
+	return !f.HasCanaries() || i.CreateTime < max(f.StartTime, f.RollbackTime)
+}
+
+// StopsForVolumes reports whether a backup, a move or a restore has found the instance unprotected, and goes on to stop it.
+func StopsForVolumes(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bool {
+	return assess.IsStoppedByBackup(r, i) || assess.AwaitsMove(r, g)
+}
+
+// CanStepAside reports whether the instance can enter standby. In an exclusive group, nothing could serve meanwhile.
+func CanStepAside(g *autoscaling.Group, i *autoscaling.Instance) bool {
+	return i.State == autoscaling.InService && !g.Exclusive
+}
+
+// InstanceForJob returns the newest instance in service that the job may run in, or nil. The right to run the job was
+// checked for its configuration, and an instance of another one may have other secrets. A hook's job runs only in
+// the instance that waits for it.
+func InstanceForJob(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) *autoscaling.Instance {
+	if j.Job.Hook != nil {
+		return r.Instance(j.Group, j.Job.Hook.Instance)
+	}
+	for i := range r.NewestInstances(j.Group) {
+		if i.Configuration == j.Configuration && i.Provider == j.Provider && TakesJob(r, i, now) {
+			return i
+		}
+	}
+	return nil
+}
+
+// TakesJob reports whether the instance serves, and a protection could keep it until a job has ended.
+func TakesJob(r fsm.Reader, i *autoscaling.Instance, now autoscaling.Time) bool {
+	if i.State != autoscaling.InService || !i.MachineRunning || i.HostLost {
+		return false
+	}
+	if i.HasProtectedTask() {
+		return true
+	}
+	g := r.Group(i.Group)
+	return !IsNextToLeave(r, g, i, now) && !StopsForVolumes(r, g, i) && !ReplacedDespiteProtection(r, g.UID)[i.ID]
+}

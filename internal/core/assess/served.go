@@ -1,0 +1,72 @@
+package assess
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// DueServed returns what Group.Served should be: the present record, if that is right. It follows only instances on hosts.
+func DueServed(r fsm.Reader, g *autoscaling.Group) *autoscaling.Served {
+	if g.HostGroup != nil || !IsOnHosts(r, g) {
+		return g.Served
+	}
+	was := cmp.Or(g.Served, &autoscaling.Served{})
+	due := autoscaling.Served{Capacity: ServedCapacity(r, g), Places: duePlaces(r, g, was.Places)}
+	if due.Capacity == was.Capacity && slices.Equal(due.Places, was.Places) {
+		return g.Served
+	}
+	return &due
+}
+
+// ServedCapacity returns the most that the group has had in service since desired last fell. A group without that record may
+// have had all of it.
+func ServedCapacity(r fsm.Reader, g *autoscaling.Group) int32 {
+	if g.Served == nil {
+		return g.Desired
+	}
+	serving := min(r.Counts(g.UID).Serving, RecordedCapacity(r, g.UID)) // a canary and its instance count once
+	return min(g.Desired, max(g.Served.Capacity, serving))
+}
+
+func IsOnHosts(r fsm.Reader, g *autoscaling.Group) bool {
+	for range r.HostsOfGroup(g.UID) {
+		return true
+	}
+	return false
+}
+
+// duePlaces returns places for the instances in service: all behind a pool, and otherwise those of the floor. While fewer
+// serve than have a place, the places stay.
+func duePlaces(r fsm.Reader, g *autoscaling.Group, were []autoscaling.Reservation) (places []autoscaling.Reservation) {
+	kept := int64(0)
+	for _, p := range were {
+		kept += p.Size().Instances
+	}
+	most := int64(InstancesFor(r, g, Floor(g)))
+	if HasPool(g) {
+		most = int64(InstancesFor(r, g, g.Desired))
+	}
+	left := min(most, int64(r.Counts(g.UID).ByState[autoscaling.InService]))
+	if left < kept && kept <= most {
+		return were
+	}
+	for h := range r.HostsOfGroup(g.UID) {
+		if left == 0 {
+			break
+		}
+		_, own := r.HostUse(g.UID, h.Provider, h.ID)
+		if own.Instances == 0 || !h.IsOpen() {
+			continue
+		}
+		n := min(left, own.Instances)
+		left -= n
+		places = append(places, autoscaling.Reservation{
+			Provider: h.Provider, Host: h.ID, Further: int32(n - 1),
+			CPUMillis: int32(own.CPUMillis / own.Instances), MemoryMiB: int32(own.MemoryMiB / own.Instances),
+		})
+	}
+	return places
+}

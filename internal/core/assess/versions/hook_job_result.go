@@ -1,0 +1,73 @@
+package versions
+
+import (
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// JobVerdict is how the wait for a job ends.
+type JobVerdict struct {
+	Result    autoscaling.HookResult // empty: it goes on
+	Why       note.Note
+	Succeeded bool
+	// IsAccident is set if the cluster has lost or displaced the job, which says nothing about the instance's version.
+	IsAccident bool
+}
+
+// JudgeJobWait returns the verdict on the instance's next wait for a job.
+func JudgeJobWait(r fsm.Reader, i *autoscaling.Instance) JobVerdict {
+	w := &i.Waits[assess.NextJobWait(i)]
+	j := assess.JobOfWait(r, w)
+	switch {
+	case j != nil && j.Job.Result != "" && j.State != autoscaling.InService: // after a restore, the command runs on
+		verdict := judgeEndedJob(w, j)
+		if !verdict.IsAccident && isRepairedWithout(r, i, w.Hook) {
+			verdict.Result = autoscaling.ResultContinue
+		}
+		return verdict
+	case j != nil && assess.JobMayHaveStarted(j) && i.Stopped: // the command may have stopped the machine, with success
+	case w.Job.InInstance && !assess.IsReachable(i):
+		return JobVerdict{Result: w.DefaultResult, Why: note.HookMachineIsDown(), IsAccident: true}
+	case j == nil && w.Job.Spec == nil:
+		return JobVerdict{Result: w.DefaultResult, Why: note.HookJobUnrecorded(), IsAccident: true}
+	}
+	return JobVerdict{}
+}
+
+func judgeEndedJob(w *autoscaling.HookWait, j *autoscaling.Instance) JobVerdict {
+	verdict := JobVerdict{Result: w.DefaultResult, Why: assess.DescribeJob(j), Succeeded: j.Job.Result == autoscaling.JobSucceeded}
+	ranAndFailed := j.Job.Result == autoscaling.JobFailed && j.RunningSince != 0
+	switch {
+	case ranAndFailed && j.Job.Hook.Transition == autoscaling.TransitionLaunching && w.Job.Cause != autoscaling.CauseBackup:
+		verdict.Result = autoscaling.ResultAbandon
+	case ranAndFailed, verdict.Succeeded:
+		verdict.Result = autoscaling.ResultContinue
+	case j.Job.Result == autoscaling.JobUnknown:
+		verdict.IsAccident = !j.Job.Reason.SameCode(note.JobTimedOut("", ""))
+	case j.Job.Reason.SameCode(note.JobDrained("")):
+		verdict.IsAccident = true
+	}
+	return verdict
+}
+
+// isRepairedWithout reports whether the instance may serve although the hook's job has failed. Its group has no other
+// instance, and a job that works only once would keep it down.
+func isRepairedWithout(r fsm.Reader, i *autoscaling.Instance, hook string) bool {
+	g := r.Group(i.Group)
+	v := r.ConfigurationVersion(i.Configuration, i.Version)
+	if !g.Exclusive || v == nil {
+		return false
+	}
+	if isDeployed := g.Refresh.Advances() && g.Refresh.Target.Digest == v.Digest; isDeployed {
+		return false
+	}
+	for h := range r.HooksWithRetired(g.UID) {
+		if h.ID == hook && h.OptionalInRepair {
+			hasRestoredData := g.VolumeRestoreTime != 0 // which may have served in a cluster that is lost
+			return hasRestoredData || HasServed(r, g.UID, MatchVersion(r, v.Digest), 0)
+		}
+	}
+	return false
+}

@@ -1,0 +1,105 @@
+package versions
+
+import (
+	"slices"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// maxPins bounds the pins of a group, apart from those that it still needs.
+const maxPins = 20
+
+// SetPin gives the caller's own copy of a group the pin as its newest, and forgets the oldest that it can spare.
+func SetPin(r fsm.Reader, g *autoscaling.Group, pin autoscaling.ImagePin) {
+	DropPin(g, pin.Version.Digest)
+	if len(g.Images) >= maxPins {
+		isSpare := func(p autoscaling.ImagePin) bool {
+			isSource := g.Refresh != nil && g.Refresh.Source.Digest == p.Version.Digest
+			return !isSource && !RunsContent(r, g, p.Version.Digest)
+		}
+		if n := slices.IndexFunc(g.Images, isSpare); n >= 0 {
+			g.Images = slices.Delete(g.Images, n, n+1)
+		}
+	}
+	g.Images = append(g.Images, pin)
+}
+
+// DropPin leaves the caller's own copy of a group with its own copy of the other pins.
+func DropPin(g *autoscaling.Group, content string) {
+	var others []autoscaling.ImagePin
+	for _, p := range g.Images {
+		if p.Version.Digest != content {
+			others = append(others, p)
+		}
+	}
+	g.Images = others
+}
+
+// RunsContent reports whether the group has an instance of a version with this content.
+func RunsContent(r fsm.Reader, g *autoscaling.Group, content string) bool {
+	for v, n := range r.VersionCounts(g.UID) {
+		if n > 0 && v.Digest == content {
+			return true
+		}
+	}
+	return false
+}
+
+// DescribeUnpinnedSource returns the warning of a rollback between two versions of one tag without a digest, or "".
+func DescribeUnpinnedSource(r fsm.Reader, g *autoscaling.Group) note.Note {
+	f := g.Refresh
+	source := r.ConfigurationVersion(f.Source.Configuration, f.Source.Version)
+	target := r.ConfigurationVersion(f.Target.Configuration, f.Target.Version)
+	if target == nil || !g.FollowsTag(source) || source.Template.Image != target.Template.Image {
+		return ""
+	}
+	return note.RollbackFollowsTag(source.Template.Image)
+}
+
+// ChangesImageByRollback reports whether a rollback of the group's refresh has another image to return to.
+func ChangesImageByRollback(r fsm.Reader, g *autoscaling.Group) bool {
+	f := g.Refresh
+	earlier := f.EarlierImage
+	if earlier.ImageDigest == "" {
+		return false
+	}
+	if g.PinOf(earlier.Version.Digest).ImageDigest != earlier.ImageDigest {
+		return true
+	}
+	for i := range r.Instances(g.UID) {
+		v := r.ConfigurationVersion(i.Configuration, i.Version)
+		if v != nil && assess.IsStaying(i) && f.Withdraws(i, v.Digest) {
+			return true
+		}
+	}
+	return false
+}
+
+// HasRunTask reports whether the group is a task that has run with the version's content, and so does not run again for
+// another image under its tag.
+func HasRunTask(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) bool {
+	return g.IsTask() && !g.NeedsPreDeploy(v.Digest)
+}
+
+// ImageOfTask returns the image with which a task has run the version's content, or nil.
+func ImageOfTask(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *autoscaling.JobImage {
+	if image := g.PreDeploys.Image; image != nil && image.Content == v.Digest && HasRunTask(g, v) {
+		return image
+	}
+	return nil
+}
+
+// WithImageOfTask returns the group with the pin that its task has run with. A refresh of all instances renews the pin,
+// and runs nothing.
+func WithImageOfTask(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *autoscaling.Group {
+	c := *g
+	pin := g.PinOf(v.Digest)
+	if image := ImageOfTask(g, v); image != nil && pin.Refresh != 0 {
+		pin.ImageDigest = image.Digest
+		SetPin(r, &c, pin)
+	}
+	return &c
+}

@@ -1,0 +1,36 @@
+package versions
+
+import (
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// ProofTime returns when the oldest instance of the version in service has lasted; Never if it has none.
+func ProofTime(r fsm.Reader, group autoscaling.UID, digest string) (proof autoscaling.Time) {
+	version := MatchVersion(r, digest)
+	for i := range r.Instances(group) {
+		if i.State == autoscaling.InService && !i.Stopped && version.Matches(i) {
+			proof = autoscaling.Earliest(proof, i.StateTime.Add(ShortService))
+		}
+	}
+	return proof
+}
+
+func StarvedNeed(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) int32 {
+	if g.StarvedStart == nil || g.StarvedStart.Digest != v.Digest {
+		return 0
+	}
+	return g.StarvedStart.MiB
+}
+
+// StarvedStartIsOver reports whether EndStarvedStart has something to write, and when to check again; 0: when something changes.
+func StarvedStartIsOver(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (bool, autoscaling.Time) {
+	if g.StarvedStart == nil {
+		return false, 0
+	}
+	proof := ProofTime(r, g.UID, g.StarvedStart.Digest)
+	if proof != autoscaling.Never && proof <= now || g.Desired == 0 {
+		return true, 0
+	}
+	return false, proof
+}
