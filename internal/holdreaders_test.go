@@ -20,7 +20,7 @@ var holdReaders = map[string][]string{
 	"they set, store or end a protection": {
 		"autoscaling/instance_protection.go", "autoscaling/instance_trouble.go JobsUntil", "core/control/instance_protection.go",
 		"core/upkeep/protection.go", "core/upkeep/adapt_record.go", "core/upkeep/downtime.go", "fsm/warm.go",
-		"core/lifecycle/protected_task.go RecordLateTask",
+		"core/lifecycle/protected_task.go RecordLateTask", "core/assess/replace/protected_task.go TakesJob",
 		"core/lifecycle/job_in_instance.go", "core/lifecycle/adoption.go", "core/lifecycle/launcher.go", "core/lifecycle/warm_out.go",
 	},
 	"they run the busy check, or delay the parking of a machine by it": {
@@ -28,12 +28,12 @@ var holdReaders = map[string][]string{
 		"scheduler/busy_watch.go",
 	},
 	"they record a start or a stop, so that an instance that leaves anyway may finish": {
-		"core/lifecycle/backup_stop.go AbandonBackupStop", "core/lifecycle/unanswered_start.go presumeStart",
-		"core/lifecycle/finishing.go LeavesUnstarted", "core/lifecycle/finishing.go yieldToSuccessor",
-		"core/lifecycle/finishing.go HasTasksToFinish",
+		"core/lifecycle/job_backup.go AbandonBackupStop", "core/lifecycle/deadline.go presumeStart",
+		"core/assess/finishing.go LeavesUnstarted", "core/lifecycle/finishing.go yieldToSuccessor",
+		"core/assess/finishing.go HasTasksToFinish",
 	},
 	"they count capacity, or judge a version or a change of the group": {
-		"core/lifecycle/comeback.go staysForOthers", "core/plan/demand_size.go", "core/upkeep/host_demand.go leavesSoon",
+		"core/assess/comeback.go StaysForOthers", "core/plan/demand_size.go", "core/upkeep/host_demand.go leavesSoon",
 		"core/upkeep/refresh_busy.go", "core/upkeep/refresh_outcomes.go", "core/control/busy_check.go", "core/control/single_use.go hidesTasks",
 		"explain/doubts_inherited.go",
 	},
@@ -41,7 +41,7 @@ var holdReaders = map[string][]string{
 		"core/upkeep/silent.go judge",
 	},
 	"they show the state": {
-		"rpc/v1/instance_convert.go", "rpc/v1/list_fields.go", "core/lifecycle/busy_victims.go pick",
+		"rpc/v1/instance_convert.go", "rpc/v1/list_fields.go", "core/assess/admission/busy_victims.go pick",
 		"explain/busy.go describeBusy", "explain/busy.go failingBusyCheck", "explain/state.go", "explain/single_use.go",
 		"explain/findings_service.go", "explain/host_reboot.go RebootDrainOf", "core/control/controltest/story/story.go",
 		"explain/findings_workers.go longestFailing",

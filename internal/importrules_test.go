@@ -17,7 +17,7 @@ const module = "github.com/asctl/as/"
 
 // A rule says which packages of this module a package may import, besides those
 // below itself. It holds for everything below pkg that has no rule of its own.
-// Within the tree of volumes, each package is admitted only by its own name.
+// A package that is listed admits those below it, unless they are apart.
 // Imports point downward only, so that each part can be read, tested and replaced
 // knowing only what is below it.
 type rule struct {
@@ -28,10 +28,18 @@ type rule struct {
 
 // The layers of pure functions over the state, and what everything above may use.
 var (
-	state     = []string{"internal/autoscaling", "internal/autoscaling/volumes", "internal/fsm"}
-	engine    = with(state, "internal/core/disruption")
-	decisions = append([]string{"internal/core/outcome", "internal/core/disruption", "internal/core/lifecycle", "internal/core/moves", "internal/core/backups", "internal/autoscaling/dumps", "internal/core/upkeep", "internal/core/reports", "internal/core/ownership", "internal/core/control", "internal/core/redact"}, state...)
+	state    = []string{"internal/autoscaling", "internal/fsm"}
+	holds    = with(state, "internal/core/disruption")
+	readers  = with(holds, "internal/core/assess", assessed+"versions", assessed+"storage", assessed+"admission", assessed+"replace")
+	engine   = with(readers, "internal/core/lifecycle")
+	deciders = []string{
+		"internal/core/outcome", "internal/core/moves", "internal/core/backups", "internal/core/upkeep",
+		"internal/core/ownership", "internal/core/control",
+	}
+	decisions = slices.Concat(engine, deciders, []string{"internal/core/reports", "internal/core/redact"})
 )
+
+const assessed = "internal/core/assess/"
 
 // client is what the parts of asctl that call the API stand on.
 var client = []string{"cmd/asctl/app", "cmd/asctl/client", "cmd/asctl/manifest", "cmd/asctl/output", "cmd/asctl/resource", "internal/autoscaling", "proto"}
@@ -42,14 +50,19 @@ var rules = []rule{
 	{"internal/autoscaling/dumps", nil, "asctl puts the commands into policies, and the leader runs them"},
 	{"internal/fsm", []string{"internal/autoscaling"}, "the state knows records, not their writers"},
 	{"internal/core/disruption", []string{"internal/autoscaling", "internal/fsm"}, "whether an instance may go follows from records and answers"},
+	{"internal/core/assess", holds, "questions about groups and instances follow from the state"},
+	{assessed + "versions", with(holds, "internal/core/assess"), "what a group runs does not depend on where"},
+	{assessed + "storage", with(holds, "internal/core/assess", assessed+"versions"), "who has the data does not depend on who has room"},
+	{assessed + "admission", with(holds, "internal/core/assess", assessed+"versions", assessed+"storage"), "a launch fits whatever it replaces"},
+	{assessed + "replace", readers, "the order of a replacement follows from what fits"},
 	{"internal/core/lifecycle", engine, "the engine moves instances and activities; it does not know why"},
-	{"internal/core/moves", with(engine, "internal/core/lifecycle"), "a volume's move is decided on the state; the keeper calls the hosts"},
-	{"internal/core/backups", with(engine, "internal/core/lifecycle", "internal/core/moves", "internal/autoscaling/dumps"), "backups are decided on the state and a listing; the keeper runs restic"},
+	{"internal/core/moves", engine, "a volume's move is decided on the state; the keeper calls the hosts"},
+	{"internal/core/backups", with(engine, "internal/core/moves"), "backups are decided on the state and a listing; the keeper runs restic"},
 	{"internal/core/outcome", []string{"internal/autoscaling"}, "a verdict follows from counts alone"},
-	{"internal/core/upkeep", with(engine, "internal/core/outcome", "internal/core/lifecycle", "internal/core/moves"), "what the service decides by itself needs no caller and no report"},
-	{"internal/core/reports", with(engine, "internal/core/lifecycle"), "a report records what happened outside; it decides nothing"},
-	{"internal/core/ownership", with(engine, "internal/core/lifecycle"), "who uses what follows from the state; requests and findings ask it"},
-	{"internal/core/control", with(engine, "internal/core/lifecycle", "internal/core/moves", "internal/core/backups", "internal/core/ownership"), "requests are functions over the state; every API and the scheduler call them"},
+	{"internal/core/upkeep", with(engine, "internal/core/outcome", "internal/core/moves"), "what the service decides by itself needs no caller and no report"},
+	{"internal/core/reports", engine, "a report records what happened outside; it decides nothing"},
+	{"internal/core/ownership", readers, "who uses what follows from the state; requests and findings ask it"},
+	{"internal/core/control", with(engine, "internal/core/moves", "internal/core/backups", "internal/core/ownership"), "requests are functions over the state; every API and the scheduler call them"},
 	{"internal/core/redact", state, "the leader and the API hide the same values"},
 	{"internal/core/plan", with(decisions, "internal/providers", "internal/metrics"), "the leader and the tests share one path to every decision"},
 	{"internal/core/inspect", with(decisions, "internal/core/plan", "internal/providers"), "it judges what engines report, and calls none"},
@@ -57,7 +70,8 @@ var rules = []rule{
 	{"internal/simulate", []string{"internal/autoscaling"}, "it runs the leader's decisions in a model, without a server"},
 	{"internal/core/control/controltest", with(decisions, "internal/core/plan"), "it drives all decisions in tests, by the leader's path"},
 	{"internal/explain/readiness", []string{"internal/autoscaling"}, "the table judges facts, and reads no state"},
-	{"internal/explain", decisions, "explanations follow from the state, by the functions that decide"},
+	{"internal/explain", slices.Concat(readers, deciders), "explanations follow from the state, by the functions that decide; they write nothing"},
+	{"internal/explain/explaintest", with(decisions, "internal/explain"), "it checks explanations against what the engine does"},
 	{"internal/core/winddown", decisions, "it orders the deletions of an ending cluster; the scheduler carries them out"},
 	{"internal/explain/alerting", with(state, "internal/explain"), "it decides which findings are told; it neither finds nor sends them"},
 	{"internal/scheduler/lookout", with(state, "internal/explain/alerting"), "the leader's loop around those decisions"},
@@ -95,14 +109,14 @@ var rules = []rule{
 	{"internal/providers/lxdtest", []string{"internal/providers", "test/tier"}, "it runs LXD for the tests that may have it"},
 	{"internal/providers/compute/plugin", []string{"internal/providers", "internal/trust/secret", "proto/provider"}, "it translates calls into those of another program"},
 	{"internal/scheduler", with(decisions, "internal/core/plan", "internal/core/inspect", "internal/scheduler/keeper", "internal/providers", "internal/metrics"), "the scheduler and the API meet in the state, not in each other"},
-	{"internal/rpc", with(decisions, "internal/rpc/access", "internal/explain/alerting", "internal/rpc/audit", "internal/sys/beat", "internal/trust/certs", "internal/rpc/console", "internal/trust/pki", "internal/cluster/backup", "internal/explain", "internal/sys/heap", "internal/sys/intake", "internal/cluster/layers", "internal/metrics", "internal/rpc/oidc", "internal/sys/requestlog", "internal/trust/secret", "internal/rpc/violation", "proto"), "the API and the scheduler meet in the state, not in each other"},
+	{"internal/rpc", with(decisions, "internal/explain", "internal/explain/alerting", "internal/sys", "internal/trust", "internal/cluster/backup", "internal/cluster/layers", "internal/metrics", "proto"), "the API and the scheduler meet in the state, not in each other"},
 	{"internal/rpc/dialects", []string{"internal/autoscaling", "internal/sys/intake", "internal/rpc", "proto"}, "a dialect translates to v1, and reads no state by itself"},
 	{"internal/rpc/convert", []string{"internal/autoscaling", "proto"}, "the server and the simulator read a message in the same way"},
 	{"internal/server", []string{"internal", "proto"}, "only the composition root knows all parts"},
 	{"proto", nil, "the API's messages stand on nothing"},
 	{"plugin", []string{"internal/trust/certs", "proto/provider"}, "authors of plug-ins import it; they need nothing else of ours"},
 	{"cmd/asserver", []string{"internal/fsm", "internal/sys/units", "internal/providers/configfile", "internal/server/webapp", "internal/sys/heap", "internal/server", "internal/trust/secret", "internal/sys/version", "internal/providers/compute/process"}, "flags, environment, file and signals; nothing else (process: the starter is asserver itself)"},
-	{"cmd/asctl", []string{"deploy", "internal/trust/secret", "internal/trust/certs", "examples", "internal/autoscaling", "internal/autoscaling/volumes", "internal/autoscaling/dumps", "internal/simulate", "internal/rpc/convert", "internal/cluster/backup/archive", "internal/trust/pki", "internal/sys/units", "internal/sys/version", "internal/rpc/violation", "proto", "internal/providers", "internal/providers/compute/plugin"}, "the CLI is a pure client of the API, and of plug-ins and files of commands that it tests; certificates and their grants are made without a server"},
+	{"cmd/asctl", []string{"deploy", "internal/trust/secret", "internal/trust/certs", "examples", "internal/autoscaling", "internal/simulate", "internal/rpc/convert", "internal/cluster/backup/archive", "internal/trust/pki", "internal/sys/units", "internal/sys/version", "internal/rpc/violation", "proto", "internal/providers", "internal/providers/compute/plugin"}, "the CLI is a pure client of the API, and of plug-ins and files of commands that it tests; certificates and their grants are made without a server"},
 	{"cmd/asctl/changeset", with(client, "cmd/asctl/compose/apply", "cmd/asctl/compose/data", "internal/rpc/convert", "internal/simulate"), "it takes the steps of documents; it knows no command, and no order of services"},
 	{"cmd/asctl/compose/driver", with(client, "cmd/asctl/changeset", "cmd/asctl/compose", "cmd/asctl/image", "internal/providers"), "it carries out a project's plan; it knows no command"},
 	{"deploy", nil, "it embeds files of the package"},
@@ -140,22 +154,26 @@ var rules = []rule{
 
 func with(packages []string, more ...string) []string { return slices.Concat(packages, more) }
 
-// volumesTree has packages of several layers, so its root admits none of them.
-const volumesTree = "internal/autoscaling/volumes"
+// apart are the packages that stand on the one above them, or beside it. Only their own name admits them.
+var apart = []string{
+	assessed + "versions", assessed + "storage", assessed + "admission", assessed + "replace",
+	"internal/cluster/backup", "internal/cluster/layers", "internal/explain/alerting",
+	"internal/scheduler/acme", "internal/scheduler/diskwatch", "internal/scheduler/keeper", "internal/scheduler/lookout",
+}
 
 func (r rule) admits(pkg string) bool {
 	return slices.ContainsFunc(with(r.imports, r.pkg), func(listed string) bool {
-		if listed == volumesTree {
-			return pkg == listed
-		}
-		return within(pkg, listed)
+		isApart := func(root string) bool { return within(pkg, root) && !within(listed, root) }
+		return within(pkg, listed) && (listed == "internal" || !slices.ContainsFunc(apart, isApart))
 	})
 }
 
-func TestTheRootOfATreeAdmitsNoPackageOfIt(t *testing.T) {
-	for _, importer := range []string{volumesTree, "internal/core/lifecycle", "internal/core/control"} {
-		if r, ok := ruleOf(importer); !ok || r.admits(volumesTree+"/keeper") {
-			t.Errorf("%s has no rule, or may import the keeper", importer)
+func TestAPackageThatIsApartIsAdmittedOnlyByName(t *testing.T) {
+	for importer, want := range map[string]bool{
+		"internal/core/assess": false, assessed + "storage": false, assessed + "replace": true, "internal/server": true,
+	} {
+		if r, _ := ruleOf(importer); r.admits(assessed+"admission") != want {
+			t.Errorf("%s may import admission: %t, want %t", importer, !want, want)
 		}
 	}
 }
@@ -176,6 +194,7 @@ var pure = []string{
 	"internal/autoscaling", "internal/autoscaling/text", "internal/autoscaling/note", "internal/autoscaling/scaling", "internal/autoscaling/placement",
 	"internal/autoscaling/hostplan", "internal/autoscaling/overload", "internal/autoscaling/phrase", "internal/autoscaling/formula", "internal/autoscaling/volumes",
 	"internal/core/outcome", "internal/fsm", "internal/core/disruption", "internal/core/lifecycle", "internal/core/moves", "internal/core/backups", "internal/core/upkeep", "internal/core/reports", "internal/core/ownership",
+	"internal/core/assess", assessed + "versions", assessed + "storage", assessed + "admission", assessed + "replace",
 	"internal/core/control", "internal/explain", "internal/explain/readiness", "internal/core/plan",
 	"internal/core/redact", "internal/rpc/access", "internal/simulate", "internal/scheduler/acme/renewal", "internal/core/winddown",
 	"internal/core/inspect", "internal/autoscaling/dumps", "internal/explain/alerting", "cmd/asctl/compose/translate", "cmd/asctl/compose/data", "cmd/asctl/compose/apply",

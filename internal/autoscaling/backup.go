@@ -83,7 +83,7 @@ type BackupRecord struct {
 	// Warning is what the newest dump has said that it lacks.
 	Warning note.Note   `cbor:"11,keyasint,omitempty"`
 	Trial   BackupTrial `cbor:"12,keyasint,omitempty"`
-	// DeleteTime is when a namespace was deleted, in the records that volumes/backups/deletion.go describes.
+	// DeleteTime is when a namespace was deleted, in the records that backups/deletion.go describes.
 	DeleteTime Time `cbor:"13,keyasint,omitempty" time:"history"`
 	// RestoreObstacle is why the volume's host would have refused a restore into it, at the newest backup.
 	RestoreObstacle note.Note `cbor:"14,keyasint,omitempty"`

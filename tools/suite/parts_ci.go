@@ -18,8 +18,9 @@ var (
 	slowestFirst = words(`internal/rpc internal/providers/compute/process internal/server internal/providers/balancer/builtin
 		internal/scheduler internal/fsm internal/core/control internal/core/upkeep ...`)
 	// The tests of these packages run on one goroutine, or on one thread.
-	serial = words(`internal internal/rpc/access internal/autoscaling/... internal/core/control/... internal/explain internal/core/lifecycle
-		internal/core/plan internal/core/reports internal/simulate internal/core/upkeep cmd/asctl/command cmd/asctl/manifest cmd/asctl/resource
+	serial = words(`internal internal/rpc/access internal/autoscaling/... internal/core/control/... internal/explain
+		internal/core/assess/... internal/core/lifecycle internal/core/plan internal/core/reports internal/core/upkeep internal/simulate
+		cmd/asctl/command cmd/asctl/manifest cmd/asctl/resource
 		cmd/asctl/compose/driver cmd/asctl/compose/load proto/... test/days test/removals tools/...`)
 	// The tests of these packages run in virtual time, or without any.
 	virtual = words("test/cluster/virtual test/days internal/core/plan internal/scheduler internal/fsm bench/quality")

@@ -12,15 +12,16 @@ import (
 const (
 	dockerProvider = "internal/providers/compute/docker"
 	balancerCode   = "internal/providers/balancer/builtin internal/autoscaling/overload"
-	backupCode     = "internal/autoscaling/volumes internal/autoscaling/dumps internal/core/moves " +
-		"internal/core/backups internal/core/inspect internal/scheduler/keeper"
-	buildCode    = "internal/cluster/layers cmd/asctl/image"
-	commandsCode = "internal/providers/compute/cli examples/commands"
-	cloudCode    = "internal/providers/compute/cloud docs/providers"
-	composeCode  = "cmd/asctl/compose"
-	decisionCode = "internal/core/lifecycle internal/core/upkeep internal/core/reports internal/core/control"
-	raftCode     = "internal/cluster"
-	setupCode    = "cmd/asctl/setup internal/providers/hostinit"
+	backupCode     = volumeRecords + " internal/core/moves internal/core/backups internal/core/inspect internal/scheduler/keeper"
+	volumeRecords  = "internal/autoscaling/volumes internal/autoscaling/dumps"
+	buildCode      = "internal/cluster/layers cmd/asctl/image"
+	commandsCode   = "internal/providers/compute/cli examples/commands"
+	cloudCode      = "internal/providers/compute/cloud docs/providers"
+	composeCode    = "cmd/asctl/compose"
+	engineCode     = "internal/core/assess internal/core/lifecycle"
+	decisionCode   = engineCode + " internal/core/upkeep internal/core/reports internal/core/control"
+	raftCode       = "internal/cluster"
+	setupCode      = "cmd/asctl/setup internal/providers/hostinit"
 )
 
 // soakParts returns the parts in the order in which a budget runs those that are equally urgent.
@@ -101,7 +102,7 @@ func nodeParts() []part {
 		marked("upgrades").atATime(6).watching("internal/fsm internal/cluster/backup proto"),
 		marked("wiped-node").watching(raftCode),
 		marked("floods").watching("internal/sys/intake internal/rpc", balancerCode),
-		marked("crashes", besideNodes, queues, guests, "mariadbd").atATime(4).watching("internal/scheduler internal/core/lifecycle"),
+		marked("crashes", besideNodes, queues, guests, "mariadbd").atATime(4).watching("internal/scheduler", engineCode),
 		// The detector makes whole nodes many times slower, so their tests take turns.
 		{name: "raced-nodes", programs: programs(besideNodes, queues, guests, "gcc mariadbd"), paths: words("internal/server"), steps: []step{
 			{name: "processes", race: true, period: 8, tiers: words("unit real crashes"), packages: words("test/cluster"), flags: twoAtATime},
@@ -167,7 +168,8 @@ func hostParts() []part {
 	const stack = rig + " " + django + " " + queues + " nginx mmdebstrap"
 	return []part{
 		marked("setup", stack).inHalves().watching(setupCode, "docs/guide/production.md"),
-		marked("lost-hosts", stack, "python3-aiosmtpd").inHalves().watching(setupCode, "internal/explain/alerting docs/operate/host-failures.md"),
+		marked("lost-hosts", stack, "python3-aiosmtpd").inHalves().
+			watching(setupCode, "internal/explain/alerting docs/operate/host-failures.md"),
 		marked("recipes", stack, lxd).inHalves().watching("examples docs/guide"),
 		marked("compose", stack, lxd, "mariadbd").inHalves().watching(composeCode, commandsCode, "docs/guide/compose.md"),
 		marked("proxied", stack).watching("internal/core/upkeep"),

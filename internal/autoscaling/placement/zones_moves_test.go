@@ -129,7 +129,7 @@ func spreadOf(g *autoscaling.Group, all []*autoscaling.Instance) *Spread {
 	return s
 }
 
-// Instances are removed in the order of internal/core/lifecycle/DESIGN.md: no instance that stays comes
+// Instances are removed in the order of admission/DESIGN.md: no instance that stays comes
 // before a removed one in that order.
 func TestVictimsComeFirstInTheOrderOfRemoval(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
