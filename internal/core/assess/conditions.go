@@ -7,6 +7,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 )
 
+// CompareCondition orders conditions by their type, as a group keeps them.
 func CompareCondition(c autoscaling.Condition, t autoscaling.ConditionType) int {
 	return strings.Compare(string(c.Type), string(t))
 }

@@ -23,6 +23,7 @@ func GrowthThreshold(r fsm.Reader, g *autoscaling.Group) int32 {
 	return max(g.Min, 1)
 }
 
+// HasPool reports whether the group is behind a balancer.
 func HasPool(g *autoscaling.Group) bool { return len(g.Balancers) > 0 }
 
 // WantsToGrow reports whether the group lacks capacity, and its next launch is growth.
@@ -78,6 +79,7 @@ func IsBeingEmptied(h *autoscaling.Host) bool {
 	return h != nil && h.Bought.Emptying && !h.Bought.Leaving
 }
 
+// HasInstanceOn reports whether the group has an instance on a host that matches.
 func HasInstanceOn(r fsm.Reader, g *autoscaling.Group, matches func(*autoscaling.Host) bool) bool {
 	return slices.ContainsFunc(slices.Collect(r.HostsOfGroup(g.UID)), matches)
 }

@@ -18,6 +18,7 @@ const (
 	EndedByJob       = "its job"
 )
 
+// EndedBecause has the wording for each end of a wait but its deadline.
 var EndedBecause = map[string]func(...any) note.Note{
 	EndedByMachine:   note.MachineEnded,
 	EndedByRemoval:   note.InstanceRemoved,

@@ -39,6 +39,7 @@ func TierOf(h *autoscaling.Host) placement.Tier {
 	return placement.TierNeedless
 }
 
+// NeedlessHosts returns the rented hosts of the provider that their group could give back.
 func NeedlessHosts(r fsm.Reader, provider string) (found []autoscaling.Placement) {
 	for h := range r.Hosts(provider) {
 		if TierOf(h) == placement.TierNeedless {

@@ -29,6 +29,7 @@ func FirstServed(line autoscaling.Timeline) (at autoscaling.Time, ok bool) {
 	return 0, false
 }
 
+// EntersService reports whether the entry is one with which an instance entered service.
 func EntersService(e autoscaling.TimelineEntry) bool {
 	return e.State == autoscaling.InService && e.Step == autoscaling.StepNone
 }

@@ -14,6 +14,7 @@ func JobMayHaveStarted(j *autoscaling.Instance) bool {
 	return j.MachineRunning || j.Step == autoscaling.StepStart
 }
 
+// DescribeJob returns the state of the job and its reason.
 func DescribeJob(j *autoscaling.Instance) note.Note {
 	return note.JobEntered(j.ID, string(j.JobState()), j.Job.Reason)
 }

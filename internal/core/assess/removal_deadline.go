@@ -43,6 +43,8 @@ func ServingSurplus(r fsm.Reader, g *autoscaling.Group) int32 {
 	return surplus
 }
 
+// IsDueToLeave reports whether an instance with a removal deadline starts to leave now: its time has come, or it needs no
+// successor.
 func IsDueToLeave(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, surplus int32, now autoscaling.Time) bool {
 	if !IsStaying(i) || !disruption.Decide(r, g, i, disruption.Request, now).MayGo() {
 		return false
@@ -87,6 +89,7 @@ type DeadlineRequest struct {
 	BySelf bool
 }
 
+// IsServing reports whether the instance is in service, runs, and has no sign of trouble.
 func IsServing(i *autoscaling.Instance) bool {
 	return i.State == autoscaling.InService && i.Health != autoscaling.HealthUnhealthy && i.MachineRunning && !i.HostLost &&
 		!i.FailsCheck()

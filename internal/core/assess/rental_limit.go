@@ -59,6 +59,7 @@ func RentalLimitOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *Re
 // Holds reports whether the limit, which may be nil, allows no rental now.
 func (l *RentalLimit) Holds(now autoscaling.Time) bool { return l != nil && now < l.Next }
 
+// IsWorking reports whether a rented machine is in service, runs, and is neither unhealthy nor silent.
 func IsWorking(r fsm.Reader, i *autoscaling.Instance) bool {
 	runs := i.State == autoscaling.InService && i.MachineRunning
 	return runs && i.Health != autoscaling.HealthUnhealthy && silentSince(r, i) == 0

@@ -31,6 +31,7 @@ func ServedCapacity(r fsm.Reader, g *autoscaling.Group) int32 {
 	return min(g.Desired, max(g.Served.Capacity, serving))
 }
 
+// IsOnHosts reports whether the group has an instance on any host.
 func IsOnHosts(r fsm.Reader, g *autoscaling.Group) bool {
 	for range r.HostsOfGroup(g.UID) {
 		return true

@@ -7,7 +7,7 @@ import (
 	"github.com/asctl/as/internal/core/assess"
 )
 
-// The functions of this file read and change how far an instance is into its access
+// The functions of this file change how far an instance is into its access
 // lists and pools. They replace the slices, which are shared with the old record.
 
 // setLists moves the access lists that are in one of the from states to another state.

@@ -38,7 +38,8 @@ func describeHosts(r fsm.Reader, v *autoscaling.ConfigurationVersion, zones []st
 }
 
 // obstacleOnHost returns why the host takes no instance of the group.
-func obstacleOnHost(r fsm.Reader, h *autoscaling.Host, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time) note.Note {
+func obstacleOnHost(r fsm.Reader, h *autoscaling.Host, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time,
+) note.Note {
 	taken, own := limitsOn(r, g, h)
 	need, limit := placement.DemandOf(&g.GroupSpec, &v.Template), h.Allocatable()
 	used, _ := r.HostUse(g.UID, h.Provider, h.ID)

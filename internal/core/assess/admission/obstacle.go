@@ -54,10 +54,12 @@ func pause(_ fsm.Reader, g *autoscaling.Group, _ autoscaling.Time) *assess.Obsta
 	return &assess.Obstacle{Kind: assess.ByPause, Why: note.GroupPaused(g.ID)}
 }
 
+// LaunchSuspension returns the obstacle of a group whose process LAUNCH is suspended, or nil.
 func LaunchSuspension(_ fsm.Reader, g *autoscaling.Group, _ autoscaling.Time) *assess.Obstacle {
 	return Suspension(g, autoscaling.ProcessLaunch, assess.ByLaunchSuspension)
 }
 
+// Suspension returns an obstacle of the kind if the process is suspended, or nil.
 func Suspension(g *autoscaling.Group, p autoscaling.Process, kind assess.ObstacleKind) *assess.Obstacle {
 	if !assess.Suspends(g, p) {
 		return nil
@@ -79,6 +81,7 @@ func unreachableProvider(_ fsm.Reader, g *autoscaling.Group, _ autoscaling.Time)
 	return &assess.Obstacle{Kind: assess.ByProvider, Why: note.ProviderDown()}
 }
 
+// Predecessor returns the obstacle of an exclusive group whose last machine is not gone yet, or nil.
 func Predecessor(r fsm.Reader, g *autoscaling.Group, _ autoscaling.Time) *assess.Obstacle {
 	if why := DescribePredecessor(r, g, ""); why != "" {
 		return &assess.Obstacle{Kind: assess.ByPredecessor, Why: why}

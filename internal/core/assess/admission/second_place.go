@@ -127,6 +127,7 @@ func compareSizes(a, b placement.Size) int {
 		cmp.Compare(a.Limits.Instances, b.Limits.Instances))
 }
 
+// HasSurge reports whether the group may run above its desired capacity while it replaces instances.
 func HasSurge(g *autoscaling.Group) bool {
 	_, most := g.HealthyPercents()
 	return most > 100

@@ -34,6 +34,7 @@ func AreVolumesConfirmed(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Inst
 	return len(ChangedHomes(r, g, i, true))+len(RenamedHomes(r, g, i)) == 0
 }
 
+// ChangedHomes returns the records of the group's volumes that the instance's use of them changes.
 func ChangedHomes(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance,
 	checked bool) (changed []*autoscaling.VolumeHome) {
 	if g == nil || !g.FollowsVolumes() {

@@ -43,6 +43,7 @@ func DeployAwaits(r fsm.Reader, g *autoscaling.Group, j *autoscaling.Instance) b
 // A preDeploy job leaves its result in data, mostly in that of another group. When the data is replaced, the job has to
 // run again. Only a refresh does that: a person may have restored the data in order to undo the job.
 
+// IsUndone reports whether replaced data has undone the result of the version's preDeploy job.
 func IsUndone(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) bool {
 	return v != nil && g.PreDeploy() != nil && slices.Contains(g.PreDeploys.Undone, v.Digest)
 }

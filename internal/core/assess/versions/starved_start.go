@@ -16,6 +16,7 @@ func ProofTime(r fsm.Reader, group autoscaling.UID, digest string) (proof autosc
 	return proof
 }
 
+// StarvedNeed returns the memory in MiB that the version needs because a start was killed for lack of it, or 0.
 func StarvedNeed(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) int32 {
 	if g.StarvedStart == nil || g.StarvedStart.Digest != v.Digest {
 		return 0
