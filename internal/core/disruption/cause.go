@@ -5,7 +5,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// Cause is why an instance is to go. The comments are those of the manual's table.
+// Cause is why an instance is to go.
 type Cause uint8
 
 // The causes. Callers name the exported ones, and narrow finds the others.

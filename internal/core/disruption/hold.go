@@ -5,7 +5,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// Hold is something that keeps an instance, or a set of such things. The comments are those of the manual's table.
+// Hold is something that keeps an instance, or a set of such things.
 type Hold uint8
 
 // The holds, in the order of the table's columns.

@@ -1,6 +1,6 @@
 package disruption
 
-// Action is what a cause does about an instance. The comments are those of the manual's table.
+// Action is what a cause does about an instance.
 type Action uint8
 
 // The actions, from the mildest to the strictest.
