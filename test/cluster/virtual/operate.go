@@ -168,14 +168,6 @@ func (w *World) ExecuteRule(group, rule string, trigger autoscaling.TriggerKind)
 	})
 }
 
-// RemoveInstance removes one instance. It is replaced unless decrement is set.
-func (w *World) RemoveInstance(group string, id autoscaling.InstanceID, decrement bool) *autoscaling.Activity {
-	w.t.Helper()
-	return w.activity("remove instance", func(tx *fsm.Tx) (*autoscaling.Activity, error) {
-		return w.Ops.RemoveInstances(tx, control.RemoveInstancesRequest{Group: groupName(group), Instances: []string{string(id)}, Decrement: decrement})
-	})
-}
-
 // DeleteGroup deletes a group by force.
 func (w *World) DeleteGroup(group string) *autoscaling.Activity {
 	w.t.Helper()
