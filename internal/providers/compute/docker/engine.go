@@ -49,6 +49,7 @@ type engine struct {
 	clockAhead atomic.Int64 // of the host, in nanoseconds
 	diskChecks singleflight.Group
 	recordings sync.Map // of running commands: *recording by job
+	starting   sync.Map // has the ids of the containers whose start is under way
 	sizeChecks singleflight.Group
 	probes     singleflight.Group
 	loads      singleflight.Group // by namespace

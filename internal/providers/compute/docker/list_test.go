@@ -1,14 +1,18 @@
 package docker
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/moby/moby/api/types/container"
 
+	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/providers"
 )
 
@@ -74,4 +78,30 @@ func TestPassingStatesOfContainers(t *testing.T) {
 		}
 		server.Close()
 	}
+}
+
+// The engine responds to an inspection of a container only when its start has ended.
+func TestListingDoesNotWaitForAStart(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		s := &stubborn{suffix: "/start"}
+		e := s.engine(t)
+		starting, endStart := context.WithCancel(t.Context())
+		go func() { _ = e.startPublished(starting, "c1") }()
+		synctest.Wait()
+		listed := ownedContainer{Summary: container.Summary{ID: "c1", State: container.StateCreated}, owner: entry{instance: "i-1"}}
+
+		s.suffix = "/json"
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if m, err := e.summarize(ctx, listed); err != nil || m.State != providers.MachineCreated {
+			t.Errorf("during its start: %s, error %v", m.State, err)
+		}
+
+		s.suffix = "/none"
+		endStart()
+		synctest.Wait()
+		if m, err := e.summarize(t.Context(), listed); err != nil || m.State != providers.MachineStopped {
+			t.Errorf("after a start without a response: %s, error %v", m.State, err)
+		}
+	})
 }

@@ -91,6 +91,8 @@ const sparePorts = 16
 // startPublished starts a container that may have published ports. The engine gives up on a range at the first port that
 // one of the host's own connections has, and goes on with the next port when it is asked again.
 func (e *engine) startPublished(ctx context.Context, id string) (err error) {
+	e.starting.Store(id, true)
+	defer e.starting.Delete(id)
 	for range sparePorts {
 		_, err = e.client().ContainerStart(ctx, id, client.ContainerStartOptions{})
 		if err == nil || !strings.Contains(err.Error(), syscall.EADDRINUSE.Error()) { // the engine has no code for it

@@ -28,6 +28,12 @@ func (e *engine) isPlain(c container.Summary) bool {
 	return c.State == container.StateRunning && check != providers.CheckFailing && !mayNeverRun && !isJob(c.Labels)
 }
 
+// isBeingStarted reports whether this node waits for the container's first start. An inspection would wait for it too.
+func (e *engine) isBeingStarted(c container.Summary) bool {
+	_, isStarting := e.starting.Load(c.ID)
+	return isStarting && c.State == container.StateCreated
+}
+
 // holds reports whether the inspection is still valid. A container that is listed as created may run: the engine has
 // started it while its disk was full.
 func (i inspection) holds(c ownedContainer) bool {
@@ -44,7 +50,7 @@ func (i inspection) holds(c ownedContainer) bool {
 
 // summarize returns a listed container as a machine.
 func (e *engine) summarize(ctx context.Context, c ownedContainer) (providers.Machine, error) {
-	if e.isPlain(c.Summary) {
+	if e.isPlain(c.Summary) || e.isBeingStarted(c.Summary) {
 		return e.listed(c, c.State), nil
 	}
 	e.mu.Lock()
