@@ -10,7 +10,6 @@ import (
 
 	"github.com/asctl/as/cmd/asctl/app"
 	"github.com/asctl/as/cmd/asctl/changeset"
-	"github.com/asctl/as/cmd/asctl/client"
 	"github.com/asctl/as/cmd/asctl/compose/apply"
 	"github.com/asctl/as/cmd/asctl/compose/translate"
 	"github.com/asctl/as/cmd/asctl/manifest"
@@ -145,7 +144,7 @@ func (q *sequence) follow(ctx context.Context) error {
 			return errors.Join(q.tolerated...)
 		}
 		if err == nil {
-			err = client.Sleep(ctx, 2*app.PollInterval)
+			err = q.PauseChecks(ctx, q.followed())
 		}
 		if lost := q.checkMark(ctx); lost != nil {
 			return lost
@@ -155,6 +154,15 @@ func (q *sequence) follow(ctx context.Context) error {
 			return errors.Join(append(q.tolerated, err)...)
 		}
 	}
+}
+
+func (q *sequence) followed() (groups []*app.Readiness) {
+	for _, t := range q.turns {
+		if t.isFollowed() {
+			groups = append(groups, t.readiness)
+		}
+	}
+	return groups
 }
 
 // advance checks the services that are awaited, and performs the operations that are due.
