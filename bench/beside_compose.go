@@ -14,10 +14,12 @@ import (
 const besideComposeGoal = "BESIDE-COMPOSE"
 
 // checkedProject takes its name, the image, and the number of web containers. Its programs listen and stop immediately.
+// It declares its port, as the images of servers do, so that AS has to lead the service names there.
 const checkedProject = `name: %s
 x-server: &server
   image: %s
   command: [sh, -c, "trap exit TERM; httpd -p 8080 -h /etc; sleep 86400 & wait"]
+  expose: ["8080"]
   healthcheck: {test: [CMD, wget, -qO, /dev/null, "http://127.0.0.1:8080/group"], interval: 1s}
 services:
   db: *server
@@ -87,7 +89,7 @@ func measureBesideCompose(ctx context.Context, o options, dir string, r *report)
 }
 
 // take brings the project to that many web containers. They must be healthy when the command ends. Its time lasts until all
-// others have stopped, since an apply does not wait for those that leave.
+// others are removed, since AS does that after its command has ended.
 func (t projectTool) take(ctx context.Context, s *singleNode, project string, web int) (usage, error) {
 	if err := s.write("compose.yaml", fmt.Sprintf(checkedProject, project, appImage, web)); err != nil {
 		return usage{}, err
@@ -113,29 +115,39 @@ func (t projectTool) take(ctx context.Context, s *singleNode, project string, we
 	return u, err
 }
 
-// awaitOnly returns when no more containers run than are wanted, or an error as soon as too few are healthy.
+// awaitOnly returns when the project has nothing left to remove, or an error as soon as too few containers are healthy.
 func (t projectTool) awaitOnly(ctx context.Context, engine *client.Client, want int) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
 	for { // ends with the context
-		list, err := engine.ContainerList(ctx, client.ContainerListOptions{Filters: client.Filters{}.Add("label", t.label)})
-		if err != nil {
+		surplus, err := t.surplus(ctx, engine, want)
+		if err != nil || surplus == 0 {
 			return err
 		}
-		healthy := 0
-		for _, c := range list.Items {
-			if strings.Contains(c.Status, "(healthy)") {
-				healthy++
-			}
-		}
-		if healthy < want {
-			return fmt.Errorf("%s has left %d healthy containers in place of %d", t.name, healthy, want)
-		}
-		if len(list.Items) == want {
-			return nil
-		}
 		if err := providers.Pause(ctx, 50*time.Millisecond); err != nil {
-			return fmt.Errorf("%s still runs %d containers in place of %d: %w", t.name, len(list.Items), want, err)
+			return fmt.Errorf("%s has left %d containers or networks too many: %w", t.name, surplus, err)
 		}
 	}
+}
+
+// surplus counts what is still to be removed. After the last container, that is the network, which outlasts AS's relays.
+func (t projectTool) surplus(ctx context.Context, engine *client.Client, want int) (int, error) {
+	list, err := engine.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: client.Filters{}.Add("label", t.label)})
+	if err != nil {
+		return 0, err
+	}
+	healthy := 0
+	for _, c := range list.Items {
+		if strings.Contains(c.Status, "(healthy)") {
+			healthy++
+		}
+	}
+	if healthy < want {
+		return 0, fmt.Errorf("%s has left %d healthy containers in place of %d", t.name, healthy, want)
+	}
+	if len(list.Items) > 0 {
+		return len(list.Items) - want, nil
+	}
+	networks, err := engine.NetworkList(ctx, client.NetworkListOptions{Filters: client.Filters{}.Add("type", "custom")})
+	return len(networks.Items), err
 }
