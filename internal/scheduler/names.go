@@ -45,7 +45,8 @@ type namespaceNames struct {
 	dirty    bool
 	wake     time.Time // zero: only a change leads to more work
 
-	connections connectionWatch
+	firstTriesEnd time.Time // when writes stop waiting for the first tries of ports; zero: none is under way
+	connections   connectionWatch
 }
 
 func newNameKeeper(t *term) *nameKeeper {
@@ -172,7 +173,7 @@ func (k *nameKeeper) reconcile(ctx context.Context, ns *namespaceNames) (err err
 	view := k.t.State.View()
 	work := plan.NameWorkOf(view.Reader, ns.id)
 	k.probePorts(ctx, ns, work.Ready)
-	if work.IsIncomplete {
+	if work.IsIncomplete || ns.awaitsFirstTries() {
 		return nil // a probe is under way
 	}
 	if names := plan.ServiceNames(view.Reader, ns.id); ns.version == 0 || !plan.SameNames(names, ns.names) {

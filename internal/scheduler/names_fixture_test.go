@@ -39,6 +39,7 @@ type relayCloud struct {
 	listens     func(address string) bool
 	accepted    map[string]int // by address
 	dials       int
+	dialTimes   []time.Duration // of the next dials
 	// attempts has the counters of each host's relays, which are the same for all targets.
 	attempts map[string]providers.NameAttempts
 }
@@ -129,6 +130,14 @@ func (c *relayCloud) EnsureAll(ctx context.Context, f providers.Fence, specs []p
 }
 
 func (c *relayCloud) accepts(_ context.Context, address string, _ time.Duration) error {
+	var takes time.Duration
+	c.with(func() {
+		if len(c.dialTimes) > 0 {
+			takes = c.dialTimes[0]
+			c.dialTimes = c.dialTimes[1:]
+		}
+	})
+	time.Sleep(takes)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.dials++

@@ -14,6 +14,8 @@ import (
 
 const (
 	portTimeout = time.Second
+	// firstTriesTime is how long a write waits for first tries. Only a host that is silent or far away needs longer.
+	firstTriesTime = 50 * time.Millisecond
 	// The pause between two tries of a closed port is a twentieth of the time that the instance has been in its state,
 	// within these bounds. While its launch waits, launchPortPause is the longest.
 	shortestPortPause = 100 * time.Millisecond
@@ -50,6 +52,22 @@ func (k *nameKeeper) probePorts(ctx context.Context, ns *namespaceNames, ready [
 		}
 	}
 	ns.probes = probes
+}
+
+// awaitsFirstTries lets instances that became ready together join the relays in one write. A site takes one write at a
+// time, so the first result would otherwise hold up all others.
+func (ns *namespaceNames) awaitsFirstTries() bool {
+	for _, p := range ns.probes {
+		if p.tried {
+			continue
+		}
+		if ns.firstTriesEnd.IsZero() {
+			ns.firstTriesEnd = time.Now().Add(firstTriesTime)
+		}
+		return !ns.isDue(ns.firstTriesEnd)
+	}
+	ns.firstTriesEnd = time.Time{}
+	return false
 }
 
 func (k *nameKeeper) probe(ctx context.Context, ns *namespaceNames, i plan.ReadyInstance, p *portProbe) {

@@ -68,6 +68,27 @@ func TestPortIsATargetOnlyAfterItHasAccepted(t *testing.T) {
 	})
 }
 
+func TestInstancesThatAreReadyTogetherJoinInOneWrite(t *testing.T) {
+	tier.Long(t)
+	for lastDial, want := range map[time.Duration][]int{30 * time.Millisecond: {3}, portTimeout: {2, 3}} {
+		testNames(t, func(t *testing.T, f namesFixture) {
+			db, _ := f.withClients(0, nil)
+			f.relays.with(func() { f.relays.dialTimes = []time.Duration{10 * time.Millisecond, 20 * time.Millisecond, lastDial} })
+			changes := f.changesDuring(func() {
+				f.setDesired("db", 3)
+				f.serving(5*time.Second, db, 3)
+			})
+			var targets []int
+			for _, names := range changes["h1"] {
+				targets = append(targets, strings.Count(names, ":5432"))
+			}
+			if !slices.Equal(targets, want) {
+				t.Errorf("with a dial of %s, the writes have %v targets, want %v", lastDial, targets, want)
+			}
+		})
+	}
+}
+
 func TestPortThatNeverOpensIsTriedRarelyAndReported(t *testing.T) {
 	tier.Long(t)
 	testNames(t, func(t *testing.T, f namesFixture) {
