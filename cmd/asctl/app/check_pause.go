@@ -12,8 +12,9 @@ import (
 const (
 	// checkPause is the time between two checks of several groups, each of which takes several calls.
 	checkPause = 2 * PollInterval
-	// capacityPause is the time between two reads of one group's counts.
-	capacityPause = 25 * time.Millisecond
+	// The time between two reads of one group's counts is a fiftieth of the wait so far, so a long wait makes few.
+	capacityPauseShare = 50
+	minCapacityPause   = 25 * time.Millisecond
 	// capacityTimeout ends those reads in an outage, for which the checks have their own rules.
 	capacityTimeout = time.Second
 )
@@ -25,11 +26,16 @@ func (a *App) PauseChecks(ctx context.Context, groups []*Readiness) error {
 	if len(groups) == 0 || slices.ContainsFunc(groups, hasInstances) {
 		return client.Sleep(ctx, checkPause)
 	}
-	return pauseUntilCapacity(ctx, pb.NewGroupServiceClient(a.conn), groups[0].group)
+	first := groups[0]
+	return pauseUntilCapacity(ctx, pb.NewGroupServiceClient(a.conn), first.group, a.Now().Sub(first.start))
 }
 
 // pauseUntilCapacity returns after checkPause, or when it sees the group reach its desired capacity.
-func pauseUntilCapacity(ctx context.Context, groups pb.GroupServiceClient, name string) error {
+func pauseUntilCapacity(ctx context.Context, groups pb.GroupServiceClient, name string, waited time.Duration) error {
+	step := max(waited/capacityPauseShare, minCapacityPause)
+	if step >= checkPause {
+		return client.Sleep(ctx, checkPause)
+	}
 	end := time.Now().Add(checkPause)
 	reading, cancel := context.WithTimeout(ctx, capacityTimeout)
 	defer cancel()
@@ -44,7 +50,7 @@ func pauseUntilCapacity(ctx context.Context, groups pb.GroupServiceClient, name 
 		if hasCapacity(g) { // the server may doubt its counts for long
 			break
 		}
-		if err := client.Sleep(ctx, capacityPause); err != nil {
+		if err := client.Sleep(ctx, min(step, time.Until(end))); err != nil {
 			return err
 		}
 	}

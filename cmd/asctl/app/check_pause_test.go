@@ -30,17 +30,20 @@ func (f fillingGroup) GetGroup(context.Context, *pb.GetGroupRequest, ...grpc.Cal
 func TestPauseEndsWhenTheGroupGetsItsCapacity(t *testing.T) {
 	for _, test := range []struct {
 		name       string
+		waited     time.Duration
 		full, want time.Duration
 		err        error
 	}{
 		{name: "during the pause", full: 90 * time.Millisecond, want: 100 * time.Millisecond},
+		{name: "after some seconds", waited: 4 * time.Second, full: 90 * time.Millisecond, want: 160 * time.Millisecond},
+		{name: "after a long wait", waited: time.Minute, full: 90 * time.Millisecond, want: checkPause},
 		{name: "later", full: time.Minute, want: checkPause},
 		{name: "before, by counts that the server doubts", want: checkPause},
 		{name: "in an outage", full: 90 * time.Millisecond, err: errors.New("no leader"), want: checkPause},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			start := time.Now()
-			err := pauseUntilCapacity(t.Context(), fillingGroup{full: start.Add(test.full), err: test.err}, "web")
+			err := pauseUntilCapacity(t.Context(), fillingGroup{full: start.Add(test.full), err: test.err}, "web", test.waited)
 			if took := time.Since(start); err != nil || took != test.want {
 				t.Errorf("%s: the pause took %s and returned %v, want %s", test.name, took, err, test.want)
 			}
