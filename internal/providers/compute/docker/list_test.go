@@ -12,8 +12,8 @@ import (
 
 	"github.com/moby/moby/api/types/container"
 
-	"github.com/asctl/as/internal/bubble"
 	"github.com/asctl/as/internal/providers"
+	"github.com/asctl/as/internal/sys/bubble"
 )
 
 // An engine whose disk is full lists a container as created after it has started it.
