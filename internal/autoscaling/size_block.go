@@ -42,7 +42,7 @@ func (s Sizes) StepAt(start Time) SizeStep {
 	return step
 }
 
-// SizeBlock has consecutive steps of a group's sizes.
+// SizeBlock is a stored part of the history of a group's sizes: consecutive steps, in a compact encoding.
 type SizeBlock struct {
 	Group GroupPath `cbor:"1,keyasint,omitempty"`
 	// Start is that of the first step. If time is set back, the steps that are then in the future are dropped.
@@ -52,7 +52,7 @@ type SizeBlock struct {
 	Data []byte `cbor:"3,keyasint,omitempty"`
 }
 
-// NewSizeBlock returns the block of the steps, of which there must be one.
+// NewSizeBlock encodes the steps as a block. There must be at least one.
 func NewSizeBlock(group GroupPath, steps []SizeStep) *SizeBlock {
 	const usualStepBytes = 10
 	b := &SizeBlock{Group: group, Start: steps[0].Start, Data: make([]byte, 0, usualStepBytes*len(steps))}

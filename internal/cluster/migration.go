@@ -13,6 +13,9 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
+// This file migrates the replicated state to a new level (format version) in a rolling upgrade. Nodes of the older version
+// cannot follow a migrated state, so an upgraded node that is elected hands leadership back while an older voter can lead.
+
 const (
 	// olderVoterTimeout is how long a node tries to hand an older state over before it migrates the state instead.
 	olderVoterTimeout = 10 * time.Second
@@ -26,7 +29,7 @@ type upgrade struct {
 	hasMajority bool
 	// older is the best older voter that takes part and stays a voter, or "".
 	older string
-	// isOlderWorse is set if that voter has a greater handicap than this node.
+	// isOlderWorse is set if that voter would be a worse leader than this node: it has a greater handicap.
 	isOlderWorse bool
 	// waited is the time since the first handover that has not led to a working leader.
 	waited time.Duration
@@ -39,8 +42,8 @@ type upgradeStep struct {
 	why      string
 }
 
-// next never migrates without a majority, because older voters stop at the migration. Until then, even a worse leader is
-// better than none.
+// next decides whether to migrate, hand over or wait. It never migrates until the upgraded voters are a majority, because
+// older voters stop at the migration. Until then, even a worse leader is better than none.
 func (u upgrade) next(timeout time.Duration) upgradeStep {
 	switch {
 	case !u.hasMajority && u.older == "":
@@ -62,7 +65,7 @@ func (n *Node) observeUpgrade() upgrade {
 	voters := n.voters()
 	staying := n.staying()
 	stateLevel := n.machine.View().StateLevel().Level
-	upgraded := 1
+	upgraded := 1 // this node
 	var older []peer.Peer
 	for _, p := range n.peers.Peers() {
 		switch level := p.Record.KnownLevel(); {

@@ -62,7 +62,9 @@ func (n *Node) trust(id string, certificate *x509.Certificate) (peer.Trust, erro
 	return peer.Stranger, err
 }
 
-// mayHaveMissed reports whether the node with the id may have been added while this one was away, and be needed now.
+// mayHaveMissed reports whether to trust a node that is not a member as far as this one knows, since it may have been
+// added while this one was away. That holds for the current leader, and for any node after leaderlessTrust without a
+// leader.
 func (n *Node) mayHaveMissed(id string) bool {
 	if leader := n.leaderID(); leader != "" {
 		return leader == id

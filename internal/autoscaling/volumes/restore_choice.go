@@ -39,9 +39,10 @@ func (all Backups) DescribeClusters() string {
 	return strings.Join(described, ", ")
 }
 
-// ChooseCluster returns the cluster whose backup a volume gets. ofVolume is not empty, and ofNamespace includes the last
-// of them. A drill looks like a real restore, so a person names one of several clusters. That one may have been lost
-// before it had saved each volume of its predecessor.
+// ChooseCluster returns the cluster from whose backups a volume is restored. ofVolume is not empty, and ofNamespace
+// includes its last backup. If several clusters have saved the namespace, a person has to name one, because the backups of
+// a restore drill look like those of a real successor. The named cluster may have been lost before it saved this volume.
+// The volume then comes from its predecessor, if all its backups are of one cluster and precede those of the named one.
 func ChooseCluster(volume fmt.Stringer, ofVolume, ofNamespace Backups, named string) (string, error) {
 	newest := ofVolume[len(ofVolume)-1]
 	ofNamed := ofNamespace.by(named)
@@ -73,7 +74,7 @@ func (all Backups) BeforeEmptied() (before Backup, isEmptied bool) {
 	largest := newest.SizeBytes
 	for _, b := range slices.Backward(all[:len(all)-1]) {
 		switch {
-		case b.Method != newest.Method, b.Shrank && newest.Shrank:
+		case b.Method != newest.Method, b.Shrank && newest.Shrank: // not comparable, or possibly emptied as well
 		case b.SizeBytes >= max(minEmptiedSize, emptiedRatio*largest):
 			return b, true
 		case b.Shrank: // a person has accepted that since

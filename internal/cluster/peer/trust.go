@@ -2,7 +2,7 @@ package peer
 
 import "crypto/x509"
 
-// Trust is how far a node is heard whose certificate is valid.
+// Trust says what a node with a valid certificate may do on its connections to this one.
 type Trust int
 
 // The levels of trust, from the highest.
@@ -43,7 +43,8 @@ func (c *Conn) isTrusted() bool {
 	return trust == Trusted
 }
 
-// answerOutsider takes no report and no request. A node learns of its removal only from a pong.
+// answerOutsider answers a caller that is not a member. It refuses everything but a ping, which it has to answer because a
+// node learns of its removal only from a pong.
 func (s *Service) answerOutsider(req *request, from hello) response {
 	if req.Ping == nil {
 		return response{Refused: "the caller is not a member of the cluster"}

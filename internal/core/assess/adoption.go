@@ -2,6 +2,8 @@ package assess
 
 import "github.com/asctl/as/internal/autoscaling"
 
+// A state that was restored from a backup may not know all machines. This file helps to compare it with those that exist.
+
 // ListedMachine is a machine with the cluster's tag, as its provider lists it while the state is held.
 type ListedMachine struct {
 	MachineStatus

@@ -9,7 +9,10 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// LeavesUnstarted reports whether the instance leaves without a recorded start, and may finish if its machine runs.
+// This file is about workers that finish their task before they stop: which instances may, and for how long.
+
+// LeavesUnstarted reports whether the instance leaves before the start of its program was recorded, and could be busy with
+// a task if its machine turns out to run.
 func LeavesUnstarted(r fsm.Reader, i *autoscaling.Instance) bool {
 	if !i.State.LeavingForGood() || i.RunsProgram() || i.Stopped || LeavesAlive(i) {
 		return false
@@ -62,7 +65,8 @@ func NeedsSignal(i *autoscaling.Instance) bool {
 // RunsTasks reports whether the group has told AS that its instances work on tasks.
 func RunsTasks(g *autoscaling.Group) bool { return g.BusyCheck != nil || g.SingleUse }
 
-// AwaitsReboot reports whether the group's workers keep off the host, even if their volume is there.
+// AwaitsReboot reports whether the host is drained for a reboot and the group runs workers (a busy check and no balancer).
+// Such workers do not start on the host, even if their volume is there.
 func AwaitsReboot(g *autoscaling.Group, h *autoscaling.Host) bool {
 	isWorker := g.BusyCheck != nil && len(g.Balancers) == 0
 	return isWorker && h.Drain != nil && h.Drain.ForReboot

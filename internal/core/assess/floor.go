@@ -8,11 +8,14 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
+// This file divides a group's capacity into its floor, which it keeps when hosts are full, and growth, which needs spare
+// room.
+
 // Floor returns the group's min_size, and at least 1 if it wants any instance.
 func Floor(g *autoscaling.Group) int32 { return min(g.Desired, max(g.Min, 1)) }
 
-// GrowthThreshold returns the capacity from which a further launch of the group is growth. Behind a pool, a replacement is
-// none. A host group has no growth.
+// GrowthThreshold returns the capacity from which a further launch of the group is growth. Behind a balancer, regaining
+// the capacity that has served is not growth. No launch of a host group is.
 func GrowthThreshold(r fsm.Reader, g *autoscaling.Group) int32 {
 	switch {
 	case g.HostGroup != nil:
@@ -84,5 +87,5 @@ func HasInstanceOn(r fsm.Reader, g *autoscaling.Group, matches func(*autoscaling
 	return slices.ContainsFunc(slices.Collect(r.HostsOfGroup(g.UID)), matches)
 }
 
-// GivesWay reports whether the group's instances above its floor give way.
+// GivesWay reports whether the group's instances above its floor may be removed to make room for more urgent launches.
 func GivesWay(g *autoscaling.Group) bool { return !HasPool(g) && !g.Exclusive && g.HostGroup == nil }

@@ -8,6 +8,8 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
+// This file is about how an instance's wait in a lifecycle hook ends, and whether its removal can still be rolled back.
+
 // What ended a wait that no caller completed.
 const (
 	EndedByDeadline  = "deadline"

@@ -8,6 +8,8 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
+// A host group is a group whose instances are rented machines that join a provider as hosts for other groups' instances.
+
 // HostOf returns the host that the instance is, or nil.
 func HostOf(r fsm.Reader, i *autoscaling.Instance) *autoscaling.Host {
 	if !i.Joined {
@@ -28,7 +30,7 @@ func lacksHost(g *autoscaling.Group, i *autoscaling.Instance) bool {
 // DrainsHost reports whether the instance's removal waits until its host is empty.
 func DrainsHost(i *autoscaling.Instance) bool { return i.Joined && i.Step == autoscaling.StepDrain }
 
-// TierOf returns when instances go to the host.
+// TierOf returns the host's tier for placement: fixed, rented, or rented and no longer needed.
 func TierOf(h *autoscaling.Host) placement.Tier {
 	switch {
 	case !h.IsBought():
@@ -49,7 +51,9 @@ func NeedlessHosts(r fsm.Reader, provider string) (found []autoscaling.Placement
 	return found
 }
 
-// BoughtHostUse returns VictimRules.BoughtUse for the group.
+// BoughtHostUse returns a function that tells whether an instance is, or runs on, a rented host, and how many instances
+// stay on that host (0 if it is drained). It returns nil if the group neither is a host group nor uses the provider of
+// one.
 func BoughtHostUse(r fsm.Reader, g *autoscaling.Group) func(*autoscaling.Instance) (int64, bool) {
 	if g.HostGroup == nil && r.HostGroup(ProviderOf(r, g)) == nil {
 		return nil

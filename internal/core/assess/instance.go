@@ -73,7 +73,7 @@ func HasTimelineMessage(i *autoscaling.Instance, message note.Note) bool {
 // HasFinished reports whether the reason is an exit with status 0, as that of a worker that has done its share.
 func HasFinished(reason note.Note) bool { return reason.SameCode(note.MachineFinished("")) }
 
-// CountsKills reports whether the entry is the one that has an instance's count of kills.
+// CountsKills reports whether the timeline entry counts the kills of an instance's processes, at its limit or by its host.
 func CountsKills(e autoscaling.TimelineEntry) bool {
 	return e.Message.SameCode(note.KilledAtLimit(0, "")) || e.Message.SameCode(note.KilledByHost("", ""))
 }

@@ -8,8 +8,9 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// An instance that enters service removes the one that it replaces. Its machine may have frozen since its start, as during
-// a hook. So it is held from its start on, until a listing or a check after its hooks shows the machine running.
+// This file judges a launch: whether it has succeeded, and how it has failed. A new instance that enters service removes
+// the one that it replaces, but its machine may have frozen since its start, as during a hook. So it waits for contact: a
+// listing by the provider, or a check, that shows the machine running after its hooks.
 
 // NeedsContact reports whether the instance is launching, has started, and will end another one. A host has to join instead.
 func NeedsContact(r fsm.Reader, i *autoscaling.Instance) bool {
@@ -26,7 +27,7 @@ func IsFoundHealthy(platform Platform, i *autoscaling.Instance) bool {
 	return passesProbe || slices.ContainsFunc(i.Balancers, passes)
 }
 
-// AwaitsContact reports whether the launch has come to its last step, and nothing but the missing sighting is known against it.
+// AwaitsContact reports whether the launch is at its last step, fails no check, and has yet to be seen running again.
 func AwaitsContact(i *autoscaling.Instance) bool {
 	return i.Unseen() && i.Step == autoscaling.StepCheck && !i.FailsCheck()
 }

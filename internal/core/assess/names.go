@@ -7,6 +7,9 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
+// Service names let other programs reach a group's instances through relays. This file says which ports of an instance
+// they lead to, and when a launch waits for them.
+
 // AwaitsOnlyNames reports whether the instance has passed its health checks, and enters service once the relays lead
 // to it.
 func AwaitsOnlyNames(g *autoscaling.Group, i *autoscaling.Instance) bool {

@@ -10,8 +10,9 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// An instance with a removal deadline serves on, but is no standing capacity. So its successor is an ordinary launch, which
-// convergence repeats if it fails. This file decides when the instance leaves, and ends what holds it at the deadline.
+// An instance with a removal deadline serves on, but no longer counts as capacity that stays. So its successor is an
+// ordinary launch, which is repeated if it fails. This file decides when the instance leaves, and finds what would hold it
+// past the deadline.
 
 // DeadlinesDue reports whether MeetDeadlines has something to write. Otherwise it returns when to check again.
 func DeadlinesDue(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (isDue bool, wake autoscaling.Time) {

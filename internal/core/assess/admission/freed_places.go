@@ -11,6 +11,9 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
+// A freed place is room on a host that other instances have given up for a group's launch. The group records it in
+// FreedPlaces, so that no other group's growth takes it first.
+
 // KeepsFreedPlaces reports whether the launch or the deploy for which others have given way is still under way. A launch that
 // fails keeps its place, or others would return and give way again for each attempt.
 func KeepsFreedPlaces(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool {

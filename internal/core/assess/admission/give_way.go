@@ -13,14 +13,15 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// This file decides who gives way to a launch. Nobody does unless the launch then fits, and no more than it needs.
+// This file decides which instances give way to a launch: they are removed so that it gets their room on a host. None does
+// unless the launch then fits, and no more than it needs.
 
 // Yield is the instances that give way.
 type Yield struct {
 	// Places are where the launches fit once these instances, and those that are leaving already, are gone.
 	Places    []autoscaling.Reservation
 	Instances []*autoscaling.Instance
-	// AwaitsAnswers is set for the moment in which the choice lacks first answers to busy checks.
+	// AwaitsAnswers is set while a candidate has not yet answered its first busy check, which tells whether it is idle.
 	AwaitsAnswers bool
 }
 
@@ -45,7 +46,7 @@ func (s Start) Yield(n int32, answers disruption.Answers) Yield {
 	return s.yieldBeside(n, nil) // the idle ones have used up what their groups can spare
 }
 
-// yieldBeside is Yield for the fit of the start's row.
+// yieldBeside returns who gives way so that up to n launches fit by the start's rule, which it does not relax.
 func (s Start) yieldBeside(n int32, answers disruption.Answers) (found Yield) {
 	y := s.newYielders(answers)
 	if len(y.byHost) == 0 {
@@ -118,7 +119,7 @@ type yielder struct {
 	*autoscaling.Instance
 	share share
 	loss  loss
-	spent int32 // of the capacity that its group can spare
+	spent int32 // what its removal takes from the capacity that its group can spare
 }
 
 // yielders are such instances on the hosts of one provider.
@@ -206,7 +207,8 @@ func compareLosses(a, b []yielder) int {
 	return cmp.Or(cmp.Compare(a[len(a)-1].loss, b[len(b)-1].loss), len(a)-len(b))
 }
 
-// choose returns who has to be gone from the host so that it fits, by rising loss. If all are not enough, it returns all.
+// choose returns who has to leave the host for fits to hold, by rising loss, and within what each group can spare. If that
+// is not enough, it returns all that could leave.
 func (y *yielders) choose(host placement.Host, fits func(*placement.Host) bool) (chosen []yielder, isEnough bool) {
 	slices.SortStableFunc(y.byHost[host.ID], func(a, b yielder) int {
 		return cmp.Or(cmp.Compare(a.loss, b.loss), cmp.Compare(b.share.useMiB, a.share.useMiB), cmp.Compare(b.ID, a.ID))

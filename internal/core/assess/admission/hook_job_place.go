@@ -11,7 +11,8 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// The instances that wait for jobs may hold all the capacity that these need. This file breaks that circle.
+// An instance that waits for the job of a lifecycle hook may hold the very quota or room on a host that the job needs.
+// This file detects that deadlock, and lets a job borrow the place of a waiting instance whose machine has ended.
 
 // NeedsPlaceOfKept reports whether a launch job that has found no place lacks what an instance kept for inspection would take.
 func NeedsPlaceOfKept(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) bool {

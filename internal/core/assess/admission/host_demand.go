@@ -6,9 +6,10 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// This file tells a host group by which rows of the table the next launches of a group are placed.
+// This file tells a host group, which rents hosts, under which rules (see startRule) a group's next launches are placed.
 
-// InstancesBeforeGrowth returns how many of the group's next launches and replacements are no growth.
+// InstancesBeforeGrowth returns how many instances the group can launch before a launch counts as growth: those that bring
+// it to its growth threshold, or that a refresh has removed and not yet replaced.
 func InstancesBeforeGrowth(r fsm.Reader, g *autoscaling.Group) int32 {
 	short := max(0, assess.GrowthThreshold(r, g)-assess.StayingCapacity(r, g))
 	if assess.CompletesWave(g) {

@@ -11,6 +11,8 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
+// This file answers questions about hosts: why one takes no instance, whether it would have room, and its conditions.
+
 // MaxHostsNamed bounds the hosts that an obstacle names.
 const MaxHostsNamed = 3
 
@@ -141,7 +143,8 @@ func HostConditions(r fsm.Reader, h *autoscaling.Host) (all []autoscaling.Condit
 	return all
 }
 
-// HostRemovalDue reports whether FinishHostRemoval has something to write. A held state may not know all machines.
+// HostRemovalDue reports whether FinishHostRemoval has something to write. It has nothing while the cluster's state
+// is on hold, since that state may not know all machines on the host.
 func HostRemovalDue(r fsm.Reader, h *autoscaling.Host) bool {
 	if h == nil || !h.IsBeingRemoved() || r.Hold() != nil {
 		return false

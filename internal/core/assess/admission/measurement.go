@@ -12,8 +12,9 @@ import (
 // measurementWait is the longest that growth waits from Group.MeasuringSince on.
 const measurementWait = 15 * time.Second
 
-// FirstMeasurement holds a group's first growth until an instance has been measured with the work that asked for it: an idle
-// worker says nothing about a busy one. A group whose launches fail may never be measured, and does not wait.
+// FirstMeasurement returns the obstacle that delays a group's first growth until the memory use of an instance has been
+// measured under load, or nil. An idle worker says nothing about the need of a busy one. A group whose launches fail may
+// never be measured, and does not wait.
 func FirstMeasurement(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *assess.Obstacle {
 	if g.LaunchFailures > 0 || !growsUnmeasured(r, g) {
 		return nil
@@ -40,7 +41,8 @@ func DueMeasuring(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) auto
 	return g.MeasuringSince
 }
 
-// growsUnmeasured reports whether the group wants to grow with a need that only a measurement gives, and has had none for that.
+// growsUnmeasured reports whether the group wants to grow while its need for memory is unknown: it sets neither a
+// reservation nor a limit, and has not been measured for its growth, although its provider can measure.
 func growsUnmeasured(r fsm.Reader, g *autoscaling.Group) bool {
 	if g.GrowthMeasured || g.MemoryReservationMiB > 0 {
 		return false

@@ -93,7 +93,8 @@ func preDeploy(r fsm.Reader, g *autoscaling.Group, _ autoscaling.Time) *assess.O
 	return PreDeployBarrier(r, g)
 }
 
-// rentalLimit leaves it to a backoff that lasts longer.
+// rentalLimit returns the obstacle of a group that may not rent another host yet, or nil. It also returns nil if a backoff
+// lasts longer, so that the backoff is reported.
 func rentalLimit(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *assess.Obstacle {
 	limit := assess.RentalLimitOf(r, g, now)
 	if !limit.Holds(now) {

@@ -10,15 +10,16 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// This file decides who leaves a host that has too much already.
+// This file decides which instances leave an overfull host: one whose containers already use more memory than it can give.
 
 // IsUnderPressure reports whether one of the group's hosts is short of memory.
 func IsUnderPressure(r fsm.Reader, g *autoscaling.Group) bool {
 	return assess.HasInstanceOn(r, g, func(h *autoscaling.Host) bool { return h.MemoryPressure })
 }
 
-// YieldToPressure returns the group's instances that leave overfull hosts. A group leaves until its needs fit beside the use
-// of the others, so that one leak does not evict everybody.
+// YieldToPressure returns the group's instances that leave hosts under memory pressure. The group's own instances count
+// with their estimated need, and those of other groups with their actual use. Instances leave until that sum fits, so that
+// one memory leak does not evict everybody.
 func YieldToPressure(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, answers disruption.Answers) (found Yield) {
 	room := RoomFor(r, g, now)
 	y := newYielders(room, answers)
@@ -42,7 +43,7 @@ func YieldToPressure(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, a
 		y.add(g, func(i *autoscaling.Instance) bool {
 			return i.Provider == h.Provider && i.Host == h.ID && assess.IsStaying(i)
 		})
-		if isKnown { // others have left an earlier host
+		if isKnown { // add has reset the spare capacity, part of which was spent on an earlier host
 			y.spare[g.UID] = spare
 		}
 		for n := range y.byHost[h.ID] {
@@ -56,7 +57,8 @@ func YieldToPressure(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, a
 	return found
 }
 
-// holdsItsUse ignores limits that exceed a host which has shrunk.
+// holdsItsUse reports whether the host has the memory that its containers use. A shortage that their limits alone cause,
+// as on a host that has shrunk, does not count.
 func holdsItsUse(h *placement.Host) bool {
 	return h.Load.MissingMiB(h.Capacity, h.Taken, placement.BesideUse) <= h.Load.MissingMiB(h.Capacity, h.Taken, placement.BesideLimits)
 }

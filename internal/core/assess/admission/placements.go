@@ -89,8 +89,9 @@ func (p *Placements) Find(zones []string, most int32) (zone string, found autosc
 	return "", autoscaling.InstanceType{}, false
 }
 
-// Discount lets a refresh keep the distribution over hosts. Other replacements avoid the victim's host, which may be
-// the cause.
+// Discount adjusts the ranking of hosts for the launch that replaces victim, whose memory counts as about to be free. In a
+// refresh, a victim that is not unhealthy also counts as gone, which keeps the distribution over hosts. Other replacements
+// avoid the victim's host, which may be the cause of its trouble.
 func (p *Placements) Discount(g *autoscaling.Group, victim *autoscaling.Instance) {
 	if g.Refresh.Runs() && victim.Health != autoscaling.HealthUnhealthy {
 		p.Hosts.Replace(victim)

@@ -12,10 +12,13 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// This file decides who may start on a host: each launch has one row of the table below. Limits bind all of them.
+// This file decides how much free room a launch needs on a host. Each launch gets one row of the table of startRules
+// below: the more urgent it is, the less it has to leave for others. Under every rule, the instances' resource limits must
+// fit. A group's floor is its min_size, and at least 1. Growth is a launch beyond assess.GrowthThreshold.
 
 // startRule is a row of the table.
 type startRule struct {
+	// beside is what the launch has to leave room for: the others' limits, their use, their needs, or also a deploy.
 	beside placement.Fit
 	// displaces: instances above their groups' floors give way to it. Warm ones give way to any launch.
 	displaces bool
@@ -58,7 +61,7 @@ func newStart(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, rule sta
 	return Start{startRule: rule, r: r, g: g, v: assess.ConfigurationOf(r, g), now: now, capacity: autoscaling.MaxSize}
 }
 
-// upTo returns the start with another row, which holds for the capacity.
+// upTo returns the start with another rule, under which the group may launch at most the given capacity.
 func (s Start) upTo(capacity int32, rule startRule) Start {
 	s.startRule = rule
 	s.capacity = capacity
@@ -189,7 +192,8 @@ func onlyEmptiesHosts(r fsm.Reader, g *autoscaling.Group) bool {
 	return assess.HasInstanceOn(r, g, assess.IsBeingEmptied) && !assess.HasInstanceOn(r, g, isDrained)
 }
 
-// relaxed returns the start on which only limits bind, if it may start anyway now.
+// relaxed returns the start with only the resource limits left to fit, and whether its rule lets it start now on a host
+// that lacks the memory.
 func (s Start) relaxed() (_ Start, mayStart bool) {
 	switch s.anyway {
 	case never:
@@ -204,14 +208,14 @@ func (s Start) relaxed() (_ Start, mayStart bool) {
 	case inOwnPlace:
 		places := unusedPlaces(s.r, s.g)
 		s.accepts = func(h *autoscaling.Host) bool { return places[hostKey{h.Provider, h.ID}].Instances > 0 }
-	case atOnce:
+	case atOnce: // on any host
 	}
 	s.beside = placement.BesideLimits
 	return s, true
 }
 
-// finishingHosts returns the hosts on which a deploy of workers lets an old one finish before it starts anyway. Otherwise the
-// kernel would cut that task.
+// finishingHosts returns the hosts on which an old worker of the group is still leaving. A last-resort launch waits for it
+// there, since starting without the memory could make the kernel kill the worker's task.
 func (s Start) finishingHosts() []*autoscaling.Host {
 	if s.anyway != asLastResort || s.job != nil || assess.HasPool(s.g) {
 		return nil

@@ -11,7 +11,7 @@ import (
 )
 
 // Hosts returns the hosts that take the launch; nil if the provider reports no hosts, and so chooses the places itself.
-// Hosts that may be overfilled are for one launch.
+// If none has room and the launch may start anyway, it returns hosts that lack memory. Use those for one launch only.
 func (s Start) Hosts() *placement.Hosts {
 	found := s.hostsBeside()
 	if s.anyway == never || s.hasRoomOn(found) {
@@ -52,7 +52,7 @@ func (s Start) demand() placement.Demand {
 	return demand
 }
 
-// hostsBeside returns the hosts on which the launch fits by its row, or nil as hosts does.
+// hostsBeside returns the hosts on which the launch fits without relaxing its rule, or nil if the provider has no hosts.
 func (s Start) hostsBeside() *placement.Hosts {
 	if !s.hasHosts() {
 		return nil

@@ -119,7 +119,8 @@ func (s Start) describeShortHost(room *Room, h *autoscaling.Host, host placement
 	}
 }
 
-// nameFor returns the id of another group, or "" if the readers of g must not learn it.
+// nameFor returns the id of the other group for a message about g. It returns "" for a group of another namespace, whose
+// name the users of g must not learn.
 func nameFor(g, other *autoscaling.Group) string {
 	if other == nil || other.Namespace != g.Namespace {
 		return ""

@@ -12,9 +12,12 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
+// This file chooses the victims of a scale-in: the instances that are removed.
+
 // StayingCanaries returns the canaries that a scale-in does not take, each with the instance that it replaces. The two
-// count as one, or only the untried version might be left. A canary stays for its task, and for its wait while the desired
-// capacity has room: that wait would never end in a group that often shrinks.
+// count as one, or only the untried version might be left. A canary stays while it is protected. It also stays while the
+// refresh watches it, as far as the desired capacity allows: in a group that often shrinks, that watch would otherwise
+// never end.
 func StayingCanaries(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 ) iter.Seq2[*autoscaling.Instance, *autoscaling.Instance] {
 	return func(yield func(canary, old *autoscaling.Instance) bool) {
@@ -67,7 +70,8 @@ func PickVictims(r fsm.Reader, platform assess.Platform, g *autoscaling.Group,
 	return o.pick(rules, slices.Collect(r.Instances(g.UID)), a.ToRemove-paired)
 }
 
-// outlastsScaleIn returns a test for the instances that are held whatever they answer, or that leave anyway.
+// outlastsScaleIn returns a test for the instances that a scale-in does not pick, whether their busy check says busy or
+// idle: those that may not be disrupted now, and those that have done their task and leave anyway.
 func outlastsScaleIn(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) func(*autoscaling.Instance) bool {
 	return func(i *autoscaling.Instance) bool {
 		return assess.HasDoneTask(g, i) || !disruption.Decide(r, g, i, disruption.ScaleIn, now).MayGo()

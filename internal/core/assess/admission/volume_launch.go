@@ -8,6 +8,8 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
+// This file has the checks for a launch that is tied to a host by its volume.
+
 // Reaches reports whether the group's zones and the version's selector and image allow the host.
 func Reaches(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, h *autoscaling.Host) bool {
 	return isInZones(r, g, h) && g.MayRunOn(v, h)

@@ -6,6 +6,8 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
+// Instances in warm pools count against a namespace's quota. This file picks those that are removed so that a launch fits.
+
 // WarmInQuota returns warm instances of the namespace whose removal lets the group launch up to n instances, if the quota
 // allows none now. Those that are leaving already are used first, and are among them.
 func WarmInQuota(r fsm.Reader, g *autoscaling.Group, n int32) []*autoscaling.Instance {

@@ -9,8 +9,9 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// A protection with an expiry guards a task, and the service never breaks one by itself. An instance that has to go is
-// refused its next protection instead. This file decides when, and keeps a withdrawn instance out of the group's way.
+// A worker guards a task by asking for a protection with an expiry, which AS never breaks by itself. An instance that has
+// to go is refused its next protection instead. This file decides when, and which instances can still take a job, which
+// needs such a protection too.
 
 // IsNextToLeave reports whether only a protection could keep the instance from being replaced now. A worker with a
 // backlog is unprotected for a moment between two tasks, which a pass would miss.

@@ -8,6 +8,8 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
+// This file decides about requests to replace particular instances, which the caller names.
+
 // ObstacleToReplace returns why ReplaceNamed could start with none of the instances; "": it can.
 func ObstacleToReplace(r fsm.Reader, g *autoscaling.Group, instances []*autoscaling.Instance, now autoscaling.Time) (why note.Note) {
 	for _, i := range instances {
