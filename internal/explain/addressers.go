@@ -9,7 +9,8 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// addressers has the groups of a namespace by the hosts that their configurations name, in lower case.
+// addressers maps each host name in the configurations of a namespace, in lower case, to the groups that mention it. It shows
+// whether other groups expect to connect to a group.
 type addressers map[string][]autoscaling.UID
 
 func addressersOf(r fsm.Reader, namespace string) addressers {
@@ -22,7 +23,7 @@ func addressersOf(r fsm.Reader, namespace string) addressers {
 	return a
 }
 
-// address reports whether the configuration of another group has a name of the group as a host.
+// address reports whether the configuration of another group uses one of g's service names as a host name.
 func (a addressers) address(g *autoscaling.Group) bool {
 	isOther := func(uid autoscaling.UID) bool { return uid != g.UID }
 	return slices.ContainsFunc(g.ServiceNames, func(name string) bool { return slices.ContainsFunc(a[strings.ToLower(name)], isOther) })
@@ -39,7 +40,7 @@ func (f *finder) addressersIn(namespace string) addressers {
 	return f.addressers[namespace]
 }
 
-// hostsIn returns the hosts in the environment and the command of the version, which may be nil, in lower case.
+// hostsIn returns the host names in the environment and the command of the version, which may be nil, in lower case.
 func hostsIn(v *autoscaling.ConfigurationVersion) (hosts []string) {
 	if v == nil {
 		return nil

@@ -6,6 +6,8 @@ import (
 	"github.com/asctl/as/internal/explain/readiness"
 )
 
+// This file explains hosts on which launches fail. A host that cannot publish ports has lost Docker's firewall rules.
+
 func cannotPublish(h *autoscaling.Host) bool {
 	return h.IsBroken() && mentions(h.LaunchError, note.CannotPublish(""))
 }

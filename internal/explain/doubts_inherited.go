@@ -12,8 +12,9 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// InheritedCheckDoubts returns a doubt if a worker of the group's version answers its busy check, and fails the health check
-// of its image. That check is usually the one of a site that shares the image. ask is called for at most one instance.
+// InheritedCheckDoubts returns a doubt (a reason not to call the group ready) if a worker answers its busy check, but fails the
+// health check that it inherits from its image. That check is usually meant for a web server that shares the image. ask is called
+// for at most one instance.
 func InheritedCheckDoubts(r fsm.Reader, g *autoscaling.Group, ask disruption.Answers) []Doubt {
 	i := failingInheritedCheck(r, g)
 	if i == nil {

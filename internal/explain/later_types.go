@@ -11,8 +11,8 @@ import (
 	"github.com/asctl/as/internal/core/assess"
 )
 
-// describeLaterTypes says which machines do not have the configuration's first type, why, and what that costs. It returns ""
-// if there are none, or if neither the cause nor the cost is known. A host group chooses its types by their size.
+// describeLaterTypes says which machines have a fallback instance type in place of the configuration's first, why, and at what
+// cost. It returns "" if there are none, if neither cause nor cost is known, and for a host group, which chooses types by size.
 func (t *explainer) describeLaterTypes() string {
 	v := assess.ConfigurationOf(t.Reader, t.group)
 	if v == nil || len(v.Template.InstanceTypes) < 2 || t.group.HostGroup != nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling/note"
 )
 
-// orders describes the override and the timed pause.
+// orders describes the group's orders, the changes that end by themselves: an override of its bounds, and a timed pause.
 func (t *explainer) orders() {
 	g := t.group
 	if isGoing(g) {

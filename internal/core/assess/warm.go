@@ -8,6 +8,9 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
+// A warm pool holds instances that are launched in advance and parked until the group resumes them. This file tells when such an
+// instance is ready to be parked, and which launches use the pool.
+
 // CompletesWave reports whether the group's next launch belongs to a wave of its refresh. It neither takes from the warm
 // pool nor fills it.
 func CompletesWave(g *autoscaling.Group) bool { return g.Refresh != nil && g.Refresh.Owed > 0 }

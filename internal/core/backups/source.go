@@ -9,6 +9,9 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
+// This file chooses the backup that a restore reads. Several clusters may have saved a namespace, and the newest backup may come
+// from a drill (a practice restore in another cluster). A kept volume may lie inside another volume.
+
 // choose returns the backup that a restore takes from those of one volume.
 func (p Restorer) choose(r fsm.Reader, candidates Catalog, volume fmt.Stringer) (Snapshot, error) {
 	choice := p.Choice
@@ -56,8 +59,8 @@ func (p Restorer) isLeftOut(r fsm.Reader, inner Catalog, v Volume) bool {
 	return err != nil
 }
 
-// beforeEmptied returns the backup before the chosen one if that is nearly empty, and nobody has asked for it by its
-// time; or nil.
+// beforeEmptied returns the preceding backup if the chosen one is nearly empty. It returns nil otherwise, and whenever the caller
+// has chosen by time.
 func (p Restorer) beforeEmptied(candidates Catalog, chosen Snapshot) *volumes.Backup {
 	if p.Choice.NotAfter != 0 {
 		return nil

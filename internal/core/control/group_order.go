@@ -8,7 +8,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// OrderRequest asks for something that ends by itself, after Duration or at EndTime.
+// OrderRequest asks for an order: an override of a group's bounds or a pause that ends by itself, after Duration or at EndTime.
 type OrderRequest struct {
 	GroupRequest
 	Duration *time.Duration

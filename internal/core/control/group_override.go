@@ -8,6 +8,9 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
+// An override replaces a group's min and max size for a limited time. It remembers the desired capacity that the group would have
+// without it (Wanted), and what its bounds have made of that (Held).
+
 // OverrideGroupRequest asks for other bounds for a time. One of them may be nil.
 type OverrideGroupRequest struct {
 	OrderRequest
@@ -79,7 +82,8 @@ func (o Operations) endOverride(tx *fsm.Tx, was *autoscaling.Group, a *capacityR
 	return tx.Group(g.UID)
 }
 
-// sizeToReturnTo returns the size that a new override remembers. What a window has added ends with that window.
+// sizeToReturnTo returns the desired capacity that a new override remembers for its end. Capacity that a scheduled window has
+// added is left out, since it ends with that window.
 func sizeToReturnTo(tx *fsm.Tx, g *autoscaling.Group) int32 {
 	if g.Override != nil {
 		return g.DesiredWithoutOverride()
@@ -133,8 +137,9 @@ func sizesOfOverriddenRule(g *autoscaling.Group, rule *autoscaling.Rule) *autosc
 	return &autoscaling.Capacity{Desired: &size}
 }
 
-// chooseDesired makes a size that somebody names the one that outlasts the override of g, the caller's own copy. It
-// returns the size to have until then. One that neither the override nor the settings allow is returned as it is.
+// chooseDesired records a requested size as the one to have after the override, and returns it clamped to the override's bounds.
+// Without an override, or if neither it nor the settings allow the size, the size is returned as it is. g is the caller's own
+// copy.
 func chooseDesired(g *autoscaling.Group, size int32) int32 {
 	isAllowed := g.Clamp(size) == size || g.Settings().Clamp(size) == size
 	if g.Override == nil || !isAllowed {

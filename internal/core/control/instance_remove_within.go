@@ -10,8 +10,8 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// removeWithin gives instances a deadline. Their machines go whatever the group does, so it needs no successor, heeds no
-// cooldown and starts none. A repeated request returns the activity of the first.
+// removeWithin gives instances a deadline by which they must be gone. Their machines end then whatever the group does, so the
+// request needs no successor, heeds no cooldown and starts none. A repeated request returns the activity of the first.
 func (o Operations) removeWithin(tx *fsm.Tx, req RemoveInstancesRequest) (*autoscaling.Activity, error) {
 	if err := autoscaling.ValidateRemovalWithin(*req.Within); err != nil {
 		return nil, err

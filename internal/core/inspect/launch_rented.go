@@ -8,8 +8,8 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// leaveRentedHost keeps a launch from creating a kept volume on a rented host. Before a group's first start, only a host
-// with its image knows that it will have one.
+// leaveRentedHost takes a launch off a rented host if it would create a kept volume there: one that the image declares, and whose
+// data outlasts the machine. Before a group's first start, only a host that has the image can tell which volumes it declares.
 func (l *launchCheck) leaveRentedHost() plan.Fact {
 	mayCreateOne := l.group.Exclusive && l.KeepsVolumes && l.m.Action == plan.Ensure
 	if !mayCreateOne || !l.Reader.Host(l.i.Provider, l.i.Host).IsBought() {

@@ -10,6 +10,9 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
+// An instance with a removal deadline must be gone by that time. It may serve while it waits for a successor, but only until its
+// drain time. This file starts such removals, and shortens hook waits and stop timeouts to fit the deadline.
+
 // MeetDeadlines takes the steps that are due for the group's instances with a deadline, the most urgent first.
 func MeetDeadlines(tx *fsm.Tx, group autoscaling.UID) {
 	if tx.Counts(group).WithDeadline == 0 {
@@ -64,8 +67,8 @@ func limitWaits(i *autoscaling.Instance) {
 	}
 }
 
-// limitStop shortens a long stop timeout to the time until the removal deadline. A machine that has outlived that still
-// gets the default one. i is the caller's own copy.
+// limitStop shortens the stop timeout to the time left until the removal deadline, but not below DefaultStopTimeout. i is the
+// caller's own copy.
 func limitStop(i *autoscaling.Instance, now autoscaling.Time) {
 	limit := max(i.RemovalDeadline().Limit(now, assess.StopTimeout(i)), autoscaling.DefaultStopTimeout)
 	if limit < assess.StopTimeout(i) {

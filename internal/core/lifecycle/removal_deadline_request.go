@@ -57,7 +57,7 @@ func addDeadline(tx *fsm.Tx, activity autoscaling.ActivityID, c autoscaling.Inst
 	PutInstance(tx, &c)
 }
 
-// advanceDeadline has the instance gone by end, unless its deadline is earlier.
+// advanceDeadline moves the deadline forward to end, and the drain and kill times with it. An earlier deadline stays.
 func advanceDeadline(tx *fsm.Tx, c autoscaling.Instance, end autoscaling.Time) {
 	d := *c.RemovalDeadline()
 	if d.Time < end {
@@ -89,8 +89,9 @@ func drainTime(r fsm.Reader, i *autoscaling.Instance, now, end autoscaling.Time)
 	return max(now, end.Add(-lead))
 }
 
-// leadTime returns how long before its end the instance's drain starts. The successor gets at least half of the time,
-// unless open requests need more and a peer can take the new ones. No peer on the host counts.
+// leadTime returns how long before the deadline the instance's drain starts. It leaves at least half of within for the
+// successor's launch, unless open requests need longer and a serving peer can take the new ones. Peers that have a deadline
+// themselves, or are on the given host, do not count.
 func leadTime(r fsm.Reader, i *autoscaling.Instance, host string, within time.Duration) time.Duration {
 	drain := drainMargin
 	for _, b := range i.Balancers {
@@ -123,8 +124,8 @@ func forceHostInTime(tx *fsm.Tx, i *autoscaling.Instance) {
 // It exceeds the longest backoff and a slow launch.
 const selfRequestMemory = 30 * time.Minute
 
-// selfRequestsBefore returns how many instances in a row have asked for their own removal before this one served. The
-// row ends with an instance that has been useful. Instances that get their notices together form no row.
+// selfRequestsBefore returns how many instances in a row asked for their own removal before this one entered service. It is 0
+// once this one has served for UsefulService. Instances that served side by side and ask together do not count for each other.
 func selfRequestsBefore(r fsm.Reader, i *autoscaling.Instance, now autoscaling.Time) (row int32) {
 	served, ok := assess.FirstServed(i.Timeline)
 	if !ok || now.Sub(served) >= assess.UsefulService {

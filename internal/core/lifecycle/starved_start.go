@@ -7,13 +7,15 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// No reading shows what an instance wanted that the kernel has killed at its start. Its successors would be killed in the same
-// place, and nobody would give way. So its version counts with a guess, but only until one of its instances has lasted.
+// A start is starved if the kernel kills the instance because its host is out of memory. No measurement shows how much it needed,
+// so its successors would be killed on the same host, and no other instance would make room. The group therefore records a guess
+// of the version's need, until one of its instances has served for versions.ShortService.
 
-// leastRaiseMiB is the least by which a killed instance needs more than its host had left.
+// leastRaiseMiB is the least by which the guess exceeds the memory that the host had left.
 const leastRaiseMiB = 32
 
-// RecordStarvedStart follows a kill for the memory of the instance's host.
+// RecordStarvedStart raises the guess after such a kill to a quarter more than the host had left, at most to the host's memory.
+// It ignores jobs, instances with a memory limit, and versions that have served long enough.
 func RecordStarvedStart(tx *fsm.Tx, i *autoscaling.Instance) {
 	h := tx.Host(i.Provider, i.Host)
 	v := tx.ConfigurationVersion(i.Configuration, i.Version)
@@ -34,7 +36,7 @@ func RecordStarvedStart(tx *fsm.Tx, i *autoscaling.Instance) {
 	})
 }
 
-// EndStarvedStart drops the guess of a version that has lasted.
+// EndStarvedStart drops the guess once its version has served long enough, or the group's desired capacity is 0.
 func EndStarvedStart(tx *fsm.Tx, group autoscaling.UID) {
 	tx.ChangeGroup(group, func(g *autoscaling.Group) bool {
 		isOver, _ := versions.StarvedStartIsOver(tx.Reader, g, tx.Now())

@@ -21,7 +21,8 @@ func EndRestartableMachine(tx *fsm.Tx, group autoscaling.UID, id autoscaling.Ins
 	endMachine(tx, i, reason, assess.ReusesMachines(tx.Group(group)))
 }
 
-// ReviveMachine takes back the end of a machine that runs again, and the verdict that it led to. c is the caller's own copy.
+// ReviveMachine records that a stopped machine runs again, and clears an unhealthy verdict that came from the provider. c is the
+// caller's own copy.
 func ReviveMachine(tx *fsm.Tx, c *autoscaling.Instance) {
 	c.MachineRunning = true
 	c.Stopped = false
@@ -37,7 +38,8 @@ func ReviveMachine(tx *fsm.Tx, c *autoscaling.Instance) {
 	}
 }
 
-// StopWaitsWhileOff ends all such waits of a group, whose provider has no capacity for a successor.
+// StopWaitsWhileOff ends the hook waits of the group's terminating instances whose machines are off, so that those are deleted.
+// It is called when a launch has failed for lack of capacity or quota.
 func StopWaitsWhileOff(tx *fsm.Tx, group autoscaling.UID) {
 	if tx.Counts(group).ByState[autoscaling.TerminatingWait] == 0 {
 		return

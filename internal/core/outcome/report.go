@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// soundShare is the highest share of failures of peers that still work.
+	// soundShare is the highest share of failures at which an outlier's peers still count as working.
 	soundShare = 0.1
 	// TaskWindow is how long the failed tasks of a group count. Workers are asked only once a minute.
 	TaskWindow = 5 * time.Minute
@@ -17,7 +17,7 @@ const (
 
 // Report is what the outcomes of a group's instances in service say outside of a deploy.
 type Report struct {
-	// Tasks are the recent ones, if at least half of them have failed, and not by chance.
+	// Tasks counts those of the last TaskWindow. It is zero unless at least half of them, and at least minFailures, have failed.
 	Tasks Counts
 	// Outlier may be nil.
 	Outlier *Outlier

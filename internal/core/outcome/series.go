@@ -22,7 +22,7 @@ type Counts = autoscaling.TaskCounts
 
 func shareOf(c Counts) float64 { return float64(c.Failed) / float64(max(c.Ended, 1)) }
 
-// Kind is what an instance ends. It is a plural noun.
+// Kind says whether the outcomes are of requests or of tasks. Its value is a plural noun for messages.
 type Kind string
 
 // The kinds of outcomes.
@@ -31,7 +31,7 @@ const (
 	Tasks    Kind = "tasks"
 )
 
-// Series is what the leader has read from one instance. An instance that cannot count has none.
+// Series is the recent history of one instance's outcomes, as the leader has read them. An instance without counters has none.
 type Series struct {
 	// Instance is the record at the last reading. The instance may have left since.
 	Instance *autoscaling.Instance
@@ -48,8 +48,8 @@ type Series struct {
 // Source returns the series of a group's instances in any order, also of those that have lately left.
 type Source func(group autoscaling.UID, kind Kind) []Series
 
-// With returns the series after a reading. A first one has all that the instance has ended. With only appends, so earlier
-// copies stay valid if one writer owns the newest.
+// With returns the series after a reading. The increase of a first reading covers the instance's whole life. With only appends,
+// so earlier copies stay valid if one writer owns the newest.
 func (s Series) With(i *autoscaling.Instance, increase Counts, at autoscaling.Time) Series {
 	since := cmp.Or(s.ReadTime, i.CreateTime)
 	s.Instance = i

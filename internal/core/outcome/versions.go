@@ -2,16 +2,18 @@ package outcome
 
 import "github.com/asctl/as/internal/autoscaling"
 
+// This file decides whether the new instances of a deploy fail more requests or tasks than the old ones.
+
 const (
 	// minFailures is the number below which failures may be one client's bad luck.
 	minFailures = 5
-	// minAwaitedFailures replaces it when no success has come in a long wait.
+	// minAwaitedFailures replaces minFailures when no success has come in a long wait.
 	minAwaitedFailures = 3
-	// enough is the number of outcomes from which their share of failures is taken by itself.
+	// enough is the number of outcomes from which their share of failures is trusted.
 	enough = 20
-	// nearlyAll is the share of failures of what is broken.
+	// nearlyAll is the share of failures from which instances count as broken.
 	nearlyAll = 0.9
-	// significance is small because a deploy repeats its comparison many times.
+	// significance is the p-value below which a difference is not chance. It is small because a deploy compares many times.
 	significance = 1e-4
 )
 
@@ -39,8 +41,8 @@ func Compare(newer, older []Series, start, now autoscaling.Time) Comparison {
 	return c
 }
 
-// expectedShare sets each new sample against the last old outcomes of its moment. Work moves to the new instances over time,
-// so a common outage weighs more in their sum.
+// expectedShare returns the share of the new samples (is) that would have failed at the rate which the old ones (was) had at each
+// moment. Work moves to the new instances over time, so plain sums would blame them for an outage that hits both.
 func expectedShare(is, was samples) float64 {
 	var failures float64
 	var known int
@@ -61,7 +63,7 @@ func latestShare(all samples) float64 {
 	return shareOf(all.last(enough).sum())
 }
 
-// OrAgainst returns the comparison with other old outcomes, if it has hardly any.
+// OrAgainst substitutes old for c.Old if c.Old has fewer than minFailures outcomes and old has more than c.Old.
 func (c Comparison) OrAgainst(old Counts) Comparison {
 	if c.Old.Ended >= minFailures || old.Ended <= c.Old.Ended {
 		return c
@@ -81,7 +83,7 @@ func (c Comparison) IsWorse(maxPercent float64) bool {
 	return c.isBroken() || chanceOf(c.New, allowed) < significance
 }
 
-// IsWorseAtLast is IsWorse after a long wait for a first success.
+// IsWorseAtLast reports whether the new instances are worse after a long wait without any success. Fewer failures suffice then.
 func (c Comparison) IsWorseAtLast(maxPercent float64) bool {
 	return c.OnlyFails() && c.New.Failed >= minAwaitedFailures && c.exceeds(maxPercent) && c.isBroken()
 }

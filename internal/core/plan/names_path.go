@@ -7,7 +7,11 @@ import (
 	"github.com/asctl/as/internal/providers"
 )
 
-// PathMemory is how long a failed attempt speaks against a path. Without clients, nothing could show that it works again.
+// A relay on a host forwards the connections for a service name to its targets, the instances of a group. This file decides from
+// the relay's counters of connection attempts whether its network path to one target is broken.
+
+// PathMemory is how long a failed attempt counts against a path. It expires because a path without clients cannot show a
+// recovery.
 const PathMemory = 2 * time.Minute
 
 // maxExcuses bounds how often in a row an attempt with an unknown end counts as a success. Its client may have given up.
@@ -15,7 +19,8 @@ const maxExcuses = 3
 
 type pathState int
 
-// A relay also fails while its target restarts. So a path is broken only if it fails between two connections of the leader.
+// A relay also fails while its target restarts. So a path is broken only if the leader connects to the target (pathReached), a
+// later reading passes (pathSuspect), the relay fails again, and the leader connects once more (pathBroken).
 const (
 	pathWorks   pathState = iota
 	pathReached           // by the leader; the next reading may still count failures from before that
@@ -67,7 +72,7 @@ func (p Path) After(reading providers.NameAttempts, now autoscaling.Time) (next 
 	return next, needsProbe
 }
 
-// Probed returns the path after the leader has tried the target.
+// Probed returns the path after the leader has tried the target. If the target refuses the leader too, the path is not to blame.
 func (p Path) Probed(accepts bool) Path {
 	switch {
 	case !accepts:

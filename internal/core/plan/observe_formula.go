@@ -11,8 +11,8 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// observeFormula returns the result of a rule's formula. It is unknown if any input is, even one that the formula skips.
-// An incomplete input makes it a LowerBound: that may be untrue after a subtraction, but it holds every scale-in.
+// observeFormula returns the result of a rule's formula. It is unknown if any input is, even one that the formula skips. An
+// incomplete input marks it as a LowerBound. After a subtraction it may not be one, but the mark prevents every scale-in.
 func observeFormula(r fsm.Reader, g *autoscaling.Group, rule *autoscaling.Rule, now autoscaling.Time, in AlarmInputs) scaling.Observation {
 	metric, _ := rule.Measures()
 	o := scaling.Observation{Known: true, Time: now, Inputs: make([]float64, len(metric.Inputs))}

@@ -5,7 +5,8 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// decideRoom adds the decisions about instances that give way to the group's launches, and about its own on overfull hosts.
+// decideRoom adds two decisions: to remove instances so that the group's launches fit on the hosts, and to remove the group's own
+// instances from overfull hosts.
 func (l *look) decideRoom(outside Outside) {
 	group, answers := l.g.UID, outside.Answers
 	wait := l.upkeep.RoomWait(&l.refresh)

@@ -15,8 +15,8 @@ func (s *Rules) endOverruledOutages(r fsm.Reader, g *autoscaling.Group) {
 	}
 }
 
-// wasSizedByHand reads the activities, since they outlast the leader. Schedules, alarms and the removal of a single
-// instance say nothing about an outage.
+// wasSizedByHand reports whether a person has changed the desired capacity since a time. It reads the activities, which survive a
+// change of leader. Schedules, alarms and the removal of a single instance say nothing about an outage.
 func wasSizedByHand(r fsm.Reader, g *autoscaling.Group, since autoscaling.Time) bool {
 	for a := range r.Activities(g.UID) { // newest first
 		if a.StartTime < since {

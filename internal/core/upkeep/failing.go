@@ -11,7 +11,9 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// failingPause follows the replacement of a failing instance. If the next one fails too, the cause is not in the instance.
+// This file decides whether to replace an outlier: an instance that fails nearly all its requests while its peers work.
+
+// failingPause is the least time between two such replacements. If the next instance fails too, the cause is not in the instance.
 const failingPause = time.Hour
 
 // WhyOutlierStays returns why an instance that fails more than its peers is only reported; "": it is replaced.
@@ -50,7 +52,7 @@ func FailingDue(r fsm.Reader, g *autoscaling.Group, o *outcome.Outlier, now auto
 	return o != nil && WhyOutlierStays(r, g, o, now) == ""
 }
 
-// RecordFailing takes the instance out of its pools' choice, and has it replaced.
+// RecordFailing marks the outlier as the group's failing instance, which gets no more requests and is replaced.
 func RecordFailing(tx *fsm.Tx, group autoscaling.UID, o *outcome.Outlier) {
 	if g := tx.Group(group); g == nil || !FailingDue(tx.Reader, g, o, tx.Now()) {
 		return

@@ -11,6 +11,9 @@ import (
 	"github.com/asctl/as/internal/core/outcome"
 )
 
+// This file judges a refresh by outcomes: the requests and tasks that its new and old instances have completed or failed.
+// Balancers count requests. A worker prints its totals of tasks when the leader runs its busy check, which is called asking it.
+
 const (
 	// successTimeout is how much longer a wait lasts while the new instances have only failed.
 	successTimeout = 5 * time.Minute
@@ -18,7 +21,7 @@ const (
 	maxAsked = 8
 )
 
-// poorSite stands in for old instances that have had no requests.
+// poorSite is the baseline if the old instances have had hardly any requests: a site that fails one request in five.
 var poorSite = outcome.Counts{Ended: 100, Failed: 20}
 
 // evidence is what the new and the old instances of a refresh have ended, of one kind.
@@ -44,7 +47,8 @@ func (t *RefreshTally) addWorker(asked *[]*autoscaling.Instance, i *autoscaling.
 	}
 }
 
-// gatherOutcomes reads the answers before the totals, since the leader records them in the other order.
+// gatherOutcomes fills d.requests and d.tasks. The leader records a busy check's totals before its answer, so they are read here
+// in the opposite order. Otherwise a worker could be seen to have answered while its totals are still missing.
 func (d *refreshDecision) gatherOutcomes() {
 	if d.Outcomes == nil || !d.f.Advances() {
 		return
@@ -59,7 +63,7 @@ func (d *refreshDecision) gatherOutcomes() {
 	}
 }
 
-// askWorkers keeps the leader asking. It reports whether a new worker has answered, or is unlikely to.
+// askWorkers requests further busy checks of the chosen workers. It reports whether a new worker has answered, or is unlikely to.
 func (d *refreshDecision) askWorkers() (isKnown bool) {
 	for _, i := range d.oldWorkers {
 		d.AskForTasks(i)
@@ -72,7 +76,8 @@ func (d *refreshDecision) askWorkers() (isKnown bool) {
 	return isKnown || d.f.Finished > 0
 }
 
-// evidenceOf compares the instances. stored has the old outcomes for a leader that has seen none.
+// evidenceOf compares the new instances with the old ones. Those left by an earlier, unsuccessful refresh count as neither.
+// stored is the refresh's record of old outcomes, for a leader that has seen hardly any.
 func (d *refreshDecision) evidenceOf(kind outcome.Kind, stored outcome.Counts) evidence {
 	e := evidence{kind: kind}
 	var newer, older []outcome.Series

@@ -16,13 +16,16 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
+// This file makes room on full hosts. Instances give way, that is, they are removed so that a waiting launch fits. The group's
+// FreedPlaces then reserve that room, so that the growth of other groups does not take it.
+
 // RoomWait is what a pass has found out about the group's replacements of healthy instances.
 type RoomWait struct {
 	obstacle *assess.Obstacle // of one that waits for others to leave
 	isWorn   bool
 }
 
-// RoomWait returns that, after both tallies have run Due.
+// RoomWait returns what the group's replacements wait for. Call it after Due has run on both tallies.
 func (t *Tally) RoomWait(refresh *RefreshTally) RoomWait {
 	w := RoomWait{isWorn: t.isWorn}
 	for _, o := range []*assess.Obstacle{t.Obstacle, refresh.Obstacle} {
@@ -45,7 +48,7 @@ func RoomDue(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, w RoomWai
 	return len(p.Instances) > 0 || !slices.Equal(p.Places, g.FreedPlaces), p.wake
 }
 
-// MakeRoom lets instances of any groups give way to the group's launches, and keeps their room from growth.
+// MakeRoom removes instances of any groups so that the group's launches fit, and reserves the room that they free.
 func MakeRoom(tx *fsm.Tx, group autoscaling.UID, w RoomWait, answers disruption.Answers) {
 	g := tx.Group(group)
 	if g == nil {
@@ -132,7 +135,7 @@ func RelieveDue(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, answer
 	return len(y.Instances) > 0 && !y.AwaitsAnswers, now.Add(assess.HostsInterval)
 }
 
-// Relieve removes the group's instances that leave overfull hosts.
+// Relieve removes those of the group's instances that have to leave overfull hosts.
 func Relieve(tx *fsm.Tx, group autoscaling.UID, answers disruption.Answers) {
 	g := tx.Group(group)
 	if g == nil {

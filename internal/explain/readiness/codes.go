@@ -1,6 +1,6 @@
 package readiness
 
-// Code is the kind of a doubt. The message Readiness of the API describes the values.
+// Code is the kind of a doubt, which is a reason not to call a group ready. The API's message Readiness describes the values.
 type Code string
 
 // The codes. Each has a row in effects.

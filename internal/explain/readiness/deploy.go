@@ -47,7 +47,7 @@ func (g Group) deployDoubts(q Request) []Doubt {
 	return []Doubt{*d}
 }
 
-// rollback is for a group that has gone back to an earlier version, and does not try again.
+// rollback returns a doubt if the group has gone back to an earlier version and does not try again, or nil.
 func (g Group) rollback() *Doubt {
 	c := g.condition(func(c autoscaling.Condition) bool { return c.Type == autoscaling.ConditionNotRolledOut })
 	if c == nil || g.Deploy.runs() {
@@ -56,7 +56,7 @@ func (g Group) rollback() *Doubt {
 	return &Doubt{Code: RolledBack, Reason: c.Message.String()}
 }
 
-// pause is for a paused group that has work left.
+// pause returns a doubt if the group is paused and has work left, or nil.
 func (g Group) pause() *Doubt {
 	hasWork := len(g.Deploy.Needs) > 0 || g.Shortage != nil
 	if g.State != autoscaling.GroupPaused || !hasWork {
@@ -65,7 +65,7 @@ func (g Group) pause() *Doubt {
 	return g.halt("its group is paused: " + g.Command("group resume"))
 }
 
-// suspension is for a deploy that needs a suspended process.
+// suspension returns a doubt if the deploy needs a suspended process, or nil.
 func (g Group) suspension() *Doubt {
 	for _, p := range g.Suspended {
 		if slices.Contains(g.Deploy.Needs, p) {

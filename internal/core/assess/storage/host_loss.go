@@ -10,6 +10,10 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
+// This file decides what happens to the instances of a host that is silent (unreachable or lost). An instance that is given up is
+// no longer waited for, although its machine may still run. A lost host is fenced once a caller says that none of its machines
+// runs.
+
 // IsGivenUp reports whether nothing can be found out about the instance's machine, and the
 // instance is not waited for.
 func IsGivenUp(r fsm.Reader, h *autoscaling.Host, i *autoscaling.Instance) bool {
@@ -85,8 +89,7 @@ func WaitsForFence(r fsm.Reader, h *autoscaling.Host, i *autoscaling.Instance) b
 	return h.LostSince != 0 && !h.Fenced && g != nil && g.KeepUnknown && !FailsOver(r, i)
 }
 
-// IsLostLaunch reports whether the launch is given up with its host, also in an exclusive group, and without another
-// host.
+// IsLostLaunch reports whether a launch is given up with its host, even if the group is exclusive or no other host is open.
 func IsLostLaunch(r fsm.Reader, h *autoscaling.Host, i *autoscaling.Instance) bool {
 	if h.Fenced && assess.AwaitsMachine(i) {
 		return true
@@ -114,7 +117,7 @@ func IsMovable(r fsm.Reader, i *autoscaling.Instance) bool {
 	return false
 }
 
-// FollowsHost reports whether the record of an instance agrees with the state of its host, which
+// FollowsHost reports whether the instance's record already reflects the state of its host, so that nothing has to be written. h
 // may be nil.
 func FollowsHost(r fsm.Reader, h *autoscaling.Host, i *autoscaling.Instance) bool {
 	switch {

@@ -11,6 +11,9 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
+// A volume's home is the record of the host that has its data. A group follows a volume by launching on that host. An inherited
+// volume is one that a version gets without naming it. This file reads the homes of a group's volumes.
+
 // VolumeHomes returns the records of the volumes that the group follows with the version, which may be nil.
 func VolumeHomes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) []*autoscaling.VolumeHome {
 	return append(NamedHomes(r, g, v), InheritedHomes(r, g, v)...)
@@ -29,7 +32,7 @@ func NamedHomes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configuration
 	return homes
 }
 
-// AreVolumesConfirmed reports whether ConfirmVolumes has nothing to write.
+// AreVolumesConfirmed reports whether the homes already record that the instance's host has the group's volumes.
 func AreVolumesConfirmed(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bool {
 	return len(ChangedHomes(r, g, i, true))+len(RenamedHomes(r, g, i)) == 0
 }
@@ -86,8 +89,8 @@ func IsVolumeTaken(r fsm.Reader, g *autoscaling.Group, home *autoscaling.VolumeH
 // IsVolumeNamed reports whether a group follows the record by the volume's name.
 func IsVolumeNamed(r fsm.Reader, home *autoscaling.VolumeHome) bool { return len(UsersOf(r, home)) > 0 }
 
-// IsLentTo reports whether the volume's move or restore waits for an instance on its host, which in turn waits for the job.
-// Nothing is copied before that instance and the job's machine are gone.
+// IsLentTo reports whether a hook's job may use the volume although a move or restore has begun. The move waits for an instance
+// on the volume's host, and that instance waits for the job. Nothing is copied before both are gone.
 func IsLentTo(r fsm.Reader, home *autoscaling.VolumeHome, job autoscaling.InstanceID) bool {
 	if home == nil || home.Move == nil || home.Move.Phase != autoscaling.MoveStopping || job == "" {
 		return false

@@ -9,6 +9,8 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
+// A worker has finished when it exits with status 0 after its share of the work. Its successor's launch counts as a restart.
+
 const (
 	// ShortService is how long an instance has to serve before its failure says nothing about launches.
 	ShortService = time.Minute

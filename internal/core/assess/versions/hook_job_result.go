@@ -7,7 +7,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// JobVerdict is how the wait for a job ends.
+// JobVerdict is how an instance's wait for the job of a lifecycle hook ends.
 type JobVerdict struct {
 	Result    autoscaling.HookResult // empty: it goes on
 	Why       note.Note
@@ -52,8 +52,9 @@ func judgeEndedJob(w *autoscaling.HookWait, j *autoscaling.Instance) JobVerdict 
 	return verdict
 }
 
-// isRepairedWithout reports whether the instance may serve although the hook's job has failed. Its group has no other
-// instance, and a job that works only once would keep it down.
+// isRepairedWithout reports whether the instance may serve although the hook's job has failed. That takes an exclusive group, a
+// hook with OptionalInRepair, and a version that is not being deployed and has served before or has restored data. Such a group
+// has no other instance, so a job that succeeds only once would keep it down.
 func isRepairedWithout(r fsm.Reader, i *autoscaling.Instance, hook string) bool {
 	g := r.Group(i.Group)
 	v := r.ConfigurationVersion(i.Configuration, i.Version)

@@ -9,10 +9,14 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
+// A pin records the image digest that a tag resolved to, so that a group keeps launching that image when the tag moves. Pins are
+// kept by "content": the digest of a configuration version, not of an image. A task is a group that only runs a preDeploy job.
+
 // maxPins bounds the pins of a group, apart from those that it still needs.
 const maxPins = 20
 
-// SetPin gives the caller's own copy of a group the pin as its newest, and forgets the oldest that it can spare.
+// SetPin adds the pin as the group's newest. At maxPins it drops the oldest pin that neither an instance nor the source of the
+// refresh uses. g must be the caller's own copy.
 func SetPin(r fsm.Reader, g *autoscaling.Group, pin autoscaling.ImagePin) {
 	DropPin(g, pin.Version.Digest)
 	if len(g.Images) >= maxPins {
@@ -27,7 +31,7 @@ func SetPin(r fsm.Reader, g *autoscaling.Group, pin autoscaling.ImagePin) {
 	g.Images = append(g.Images, pin)
 }
 
-// DropPin leaves the caller's own copy of a group with its own copy of the other pins.
+// DropPin removes the pin of the content. g must be the caller's own copy; it gets a new slice, since the old one is shared.
 func DropPin(g *autoscaling.Group, content string) {
 	var others []autoscaling.ImagePin
 	for _, p := range g.Images {

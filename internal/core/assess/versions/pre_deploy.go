@@ -60,12 +60,14 @@ func RedoesPreDeploy(g *autoscaling.Group) bool {
 	return g.PreDeploy() != nil && g.Refresh.Advances() && g.Refresh.RedoesPreDeploy
 }
 
-// OnlyRedoesPreDeploy reports whether that refresh has no other reason to replace an instance.
+// OnlyRedoesPreDeploy reports whether the group's refresh repeats the preDeploy job, and has no other reason to replace an
+// instance.
 func OnlyRedoesPreDeploy(g *autoscaling.Group) bool {
 	return RedoesPreDeploy(g) && !g.Refresh.All && g.Refresh.Source.Digest == g.Refresh.Target.Digest
 }
 
-// EarlierSource returns that field for the refresh f, which runs a preDeploy job and follows before.
+// EarlierSource returns the value for f.EarlierSource; before is the previous refresh. If f only repeats a preDeploy job, that is
+// the version from which f's target was deployed, so that a rollback can still return to it. Otherwise it is empty.
 func EarlierSource(before, f *autoscaling.RefreshStatus) autoscaling.VersionRef {
 	onlyRepeats := !f.All && f.Source.Digest == f.Target.Digest && before.Target.Digest == f.Target.Digest
 	switch {
@@ -77,8 +79,8 @@ func EarlierSource(before, f *autoscaling.RefreshStatus) autoscaling.VersionRef 
 	return before.EarlierSource
 }
 
-// WithEarlierSource returns an ended refresh that has only repeated a job as the deploy that a rollback takes back.
-// It returns any other unchanged.
+// WithEarlierSource returns f as a rollback should see it. If f has ended and only repeated a preDeploy job, its Source becomes
+// that of the deploy before it. Any other refresh is returned unchanged.
 func WithEarlierSource(f autoscaling.RefreshStatus) autoscaling.RefreshStatus {
 	if f.EarlierSource.Digest != "" && !f.Runs() {
 		f.Source = f.EarlierSource

@@ -8,6 +8,9 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
+// A refresh replaces a group's instances of a source version with those of a target version: first canaries, then waves. This
+// file tells which version and which instances belong to a refresh.
+
 // ChangedSecret returns the newest secret of the refresh's source that was last set before a time, but after the launch of an
 // instance in service; "": there is none.
 func ChangedSecret(r fsm.Reader, g *autoscaling.Group, before autoscaling.Time) (found string) {
@@ -29,7 +32,7 @@ func ChangedSecret(r fsm.Reader, g *autoscaling.Group, before autoscaling.Time) 
 	return found
 }
 
-// AtRefreshGoal returns a copy of the group that launches what the waves of its refresh do. It is only for reading.
+// AtRefreshGoal returns the group as if its refresh were promoted, so that it launches the version of the waves. It is read-only.
 func AtRefreshGoal(g *autoscaling.Group) *autoscaling.Group {
 	if g.Refresh == nil {
 		return g
@@ -77,7 +80,7 @@ func (m *VersionMatcher) Since(t autoscaling.Time) VersionMatcher {
 	return VersionMatcher{r: m.r, digest: m.digest, since: max(m.since, t), back: m.back}
 }
 
-// Matches reports whether the instance was launched from such a version.
+// Matches reports whether the instance was launched from a version with the matcher's digest, and is not excluded.
 func (m *VersionMatcher) Matches(i *autoscaling.Instance) bool {
 	if i.CreateTime < m.since || i.Origin == autoscaling.OriginAttached || m.back.Withdraws(i, m.digest) {
 		return false
@@ -113,7 +116,7 @@ func WarmingUp(r fsm.Reader, g *autoscaling.Group) (found []*autoscaling.Instanc
 	return found
 }
 
-// OwesCapacity reports whether the group's next launch completes a wave, and so differs from its other launches.
+// OwesCapacity reports whether a wave has removed instances to make room, and the group's next launch has to replace them.
 func OwesCapacity(g *autoscaling.Group) bool {
 	return g.Refresh.Advances() && g.Refresh.Owed > 0 && !g.Refresh.Promoted
 }

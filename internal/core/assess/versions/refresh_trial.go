@@ -9,6 +9,8 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
+// This file has the questions that decide how a refresh tries out its target version, and what that trial has proved.
+
 // WithoutCanary returns the refresh of a group that has nothing in service to protect. If the group wants capacity, all
 // of it is launched from the target at once, and judged like a last wave.
 func WithoutCanary(g *autoscaling.Group, f autoscaling.RefreshStatus) autoscaling.RefreshStatus {
@@ -62,7 +64,8 @@ func HoldingAlarm(r fsm.Reader, g *autoscaling.Group, earlierEnd, now autoscalin
 	return holding, until
 }
 
-// IsUnproven reports whether an earlier refresh that has not succeeded has left the instance, which has the target of f.
+// IsUnproven reports whether the instance has the target version of f, but was launched since an earlier refresh that did not
+// succeed, and before f. Such an instance does not show that the version works.
 func IsUnproven(r fsm.Reader, f *autoscaling.RefreshStatus, i *autoscaling.Instance) bool {
 	target := MatchVersion(r, f.Target.Digest)
 	isLeft := f.UnprovenTime != 0 && i.CreateTime >= f.UnprovenTime && i.CreateTime < f.StartTime

@@ -5,7 +5,10 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// ProofTime returns when the oldest instance of the version in service has lasted; Never if it has none.
+// A start is starved if the kernel kills the instance because its host is out of memory. Group.StarvedStart then holds a guess of
+// the version's need, until an instance of that version has served for ShortService.
+
+// ProofTime returns when the first instance of the version in service has served for ShortService; Never if there is none.
 func ProofTime(r fsm.Reader, group autoscaling.UID, digest string) (proof autoscaling.Time) {
 	version := MatchVersion(r, digest)
 	for i := range r.Instances(group) {
@@ -24,7 +27,7 @@ func StarvedNeed(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) int3
 	return g.StarvedStart.MiB
 }
 
-// StarvedStartIsOver reports whether EndStarvedStart has something to write, and when to check again; 0: when something changes.
+// StarvedStartIsOver reports whether the group's guess can be dropped, and when to check again; 0: when something changes.
 func StarvedStartIsOver(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (bool, autoscaling.Time) {
 	if g.StarvedStart == nil {
 		return false, 0
