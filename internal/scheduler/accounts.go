@@ -7,7 +7,8 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// updateAccounts brings the records of all groups' sizes and costs up to date. The hourly sweep is its retry.
+// updateAccounts brings every group's account, the record of its sizes and costs, up to date, in batches. A batch that fails is
+// not retried here: the hourly sweep does the same work again.
 func (t *term) updateAccounts(ctx context.Context) {
 	for some := range slices.Chunk(t.State.View().Accounts(), sweepAtOnce) {
 		t.sweepSome(ctx, func(tx *fsm.Tx) int {

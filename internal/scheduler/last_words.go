@@ -16,8 +16,8 @@ import (
 // consoleTimeout is for how long a console may delay the deletion of its machine.
 const consoleTimeout = 5 * time.Second
 
-// keepLastWords reports what the console of a failed launch says, since the console ends with the machine.
-// If it cannot be read, the deletion goes on without it.
+// keepLastWords stores the console line that best explains a failed launch (its "last words") with the instance, because
+// deleting the machine also deletes its console. If the console cannot be read, the deletion goes on without the line.
 func (l *lane) keepLastWords(ctx context.Context, i *autoscaling.Instance) {
 	reader, ok := l.compute.(providers.ConsoleReader)
 	hasFailed := i.Failure() != "" && i.MachineID != "" && i.Origin != autoscaling.OriginAttached

@@ -13,6 +13,10 @@ import (
 	"github.com/asctl/as/internal/providers"
 )
 
+// This file detects hosts that cannot connect to a service on other hosts. A site is the relays of one namespace on one
+// host, a relay forwards the connections for a service name, and a path leads from a relay to one target. The leader reads
+// the relays' counters of attempts. A path is broken if the relay fails to reach a target that the leader can reach.
+
 // The pauses between two readings of a site's counters. A reading costs an exec for each name that leads to another host.
 const (
 	pathsPause        = 15 * time.Second

@@ -13,7 +13,8 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// outcomes turns the totals that balancers and busy checks report into a series for each instance.
+// outcomes counts how many requests or tasks each instance has ended and how many of them failed, to find an outlier: an
+// instance that fails more than its peers. Balancers and busy checks report running totals, and outcomes keeps the increases.
 type outcomes struct {
 	// requestTotals has the last reading of each process that was not silent. measureTraffic owns it.
 	requestTotals map[poolProcess]map[string]outcome.Counts
@@ -45,7 +46,7 @@ func newOutcomes() *outcomes {
 	}
 }
 
-// endedBetween returns what was ended between two totals. Those that have gone down have started from 0 again.
+// endedBetween returns the increase between two totals. If it is impossible, the counters were reset, and it returns is.
 func endedBetween(was, is outcome.Counts) outcome.Counts {
 	more := outcome.Counts{Ended: is.Ended - was.Ended, Failed: is.Failed - was.Failed}
 	if more.Failed < 0 || more.Ended < more.Failed {
@@ -54,7 +55,9 @@ func endedBetween(was, is outcome.Counts) outcome.Counts {
 	return more
 }
 
-// addRequests takes a reading of all pools. It leaves out instances that leave, since their stop cuts what is still open.
+// addRequests records the increases in a reading of all pools. It skips instances that are leaving, since stopping them fails
+// their open requests. The first totals of a balancer process are of unknown age, so they count only for an instance that has
+// no series yet.
 func (o *outcomes) addRequests(r fsm.Reader, pools map[poolKey]reading, now autoscaling.Time) {
 	type increases struct {
 		known, first outcome.Counts // by whether the process had been read before
@@ -196,7 +199,7 @@ func (o *outcomes) read(group autoscaling.UID, kind outcome.Kind) groupOutcomes 
 	return groupOutcomes{}
 }
 
-// isTCP reports whether the pool was last seen to pass connections on.
+// isTCP reports whether the pool was in TCP mode at the last reading.
 func (o *outcomes) isTCP(b autoscaling.BalancerRef) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -10,7 +10,8 @@ import (
 // hostHistories has what the term has measured of the hosts, by provider and host.
 type hostHistories map[string]map[string]*autoscaling.HostHistory
 
-// follow adds a provider's reading, and returns the facts for the hosts whose use or pressure changes.
+// follow adds a provider's memory readings to the histories of its hosts. It returns the state changes to commit for the hosts
+// whose memory use or memory pressure differs from what is stored.
 func (all hostHistories) follow(v fsm.View, usages *usageReading, now autoscaling.Time) (facts []plan.Fact) {
 	if !v.MeasuresMemory(usages.provider) {
 		return nil
@@ -37,7 +38,9 @@ func (all hostHistories) follow(v fsm.View, usages *usageReading, now autoscalin
 	return facts
 }
 
-// readHost returns the reading of a host. answer is nil if it has given none in this round.
+// readHost turns a host's answer to the usage call into a memory reading. answer is nil if it gave none in this round. Machines
+// without a live instance count as OtherBytes. Stored machines that were not measured but may still run are listed with 0
+// bytes.
 func readHost(v fsm.View, stored *autoscaling.HostMemory, answer *usageCall, now autoscaling.Time) autoscaling.HostReading {
 	r := autoscaling.HostReading{Time: now}
 	isRead := map[autoscaling.InstanceID]bool{}

@@ -14,8 +14,9 @@ type usageRead struct {
 	byRules []string
 }
 
-// usageReaders knows whose usage is read. It remembers the groups whose formulas name a group, since they need have no
-// instance themselves, and a look at all idle groups would be too slow.
+// usageReaders finds the provider metrics, such as CPU, that rules and alarms read of each group. A formula in a group without
+// instances can read another group's metrics. Scanning all such idle groups would be too slow, so naming remembers the groups
+// whose formulas name a group.
 type usageReaders struct {
 	naming sync.Map // by autoscaling.UID
 }
@@ -24,7 +25,7 @@ func readsUsage(r assess.Reading) bool {
 	return r.Source == autoscaling.MetricSourceProvider && r.IsEnabled()
 }
 
-// note is called when the group has changed.
+// note updates the group's entry in naming. It must be called whenever the group has changed.
 func (u *usageReaders) note(v fsm.View, group autoscaling.UID) {
 	for reading := range assess.Readings(v.Reader, group) {
 		if readsUsage(reading) && reading.Group != "" {

@@ -11,7 +11,8 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// alarmIndexAge is how long an alarmIndex is used. A full store asks with each sample, and the index reads all groups.
+// alarmIndexAge is how long an alarmIndex is used before it is rebuilt. A metric store that is full consults the index for
+// every sample, and a rebuild reads all groups.
 const alarmIndexAge = time.Second
 
 // alarmIndex finds the alarms whose formulas read another group.

@@ -7,7 +7,8 @@ import (
 	"github.com/asctl/as/internal/providers/compute/openstack"
 )
 
-// providerMetrics returns the metrics of the compute providers that know theirs.
+// providerMetrics returns, by provider name, the metrics of each compute provider that lists them. For OpenStack, a rule or an
+// alarm on CPU is not refused even where CPU is not measured: the manual promises only a warning.
 func (n *Node) providerMetrics() map[string]control.ProviderMetrics {
 	all := map[string]control.ProviderMetrics{}
 	for name, compute := range n.outside.compute {

@@ -6,6 +6,8 @@ import (
 	"github.com/asctl/as/internal/providers"
 )
 
+// nodesParkInTurns checks that a machine can be parked (stopped, but kept for later use) and resumed repeatedly, and that a
+// second node of AS can repeat each call and gets the same machine.
 func nodesParkInTurns(t T, c computeCase) {
 	if len(c.Provider.(providers.Parker).ParkModes()) == 0 {
 		c.refusesToPark(t, providers.ParkStopped)
@@ -57,6 +59,7 @@ func (c computeCase) wantParked(t T, instance string) {
 	}
 }
 
+// onlyParkedIsResumed checks that Resume starts no machine that has ended, is gone or belongs to another cluster.
 func onlyParkedIsResumed(t T, c computeCase) {
 	parker := c.Provider.(providers.Parker)
 	if len(parker.ParkModes()) == 0 {

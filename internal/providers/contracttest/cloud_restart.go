@@ -6,6 +6,8 @@ import (
 	"github.com/asctl/as/internal/providers"
 )
 
+// stoppedIsStartedByOthers checks that a machine which crashes and is powered on outside AS is listed under the same id, first
+// as off and then as running. A node that missed the crash must not list the stopped machine as certainly running.
 func stoppedIsStartedByOthers(t T, c computeCase) {
 	c.ensure(t, 1, machineA)
 	id := c.start(t, 1, machineA).ID

@@ -11,6 +11,9 @@ import (
 	"github.com/asctl/as/internal/providers"
 )
 
+// This file tests the optional features of a cloud provider: console output, metrics, and groups that spread machines over
+// physical hosts. A provider must either deliver each feature or declare that it lacks it.
+
 func (c computeCase) readLog(t T, instance string, options providers.LogOptions) (string, error) {
 	log, err := c.Provider.(providers.LogReader).ReadLog(t.Context(), c.host(), instance, options)
 	if err != nil {

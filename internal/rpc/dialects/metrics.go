@@ -7,7 +7,7 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// MetricsEqual reports whether a translated metric is a native one.
+// MetricsEqual reports whether two metrics have the same series, formula and inputs. An unset statistic counts as AVERAGE.
 func MetricsEqual(a, b *pb.Metric) bool {
 	return sameSeries(a, b) && a.GetFormula() == b.GetFormula() && maps.EqualFunc(a.GetInputs(), b.GetInputs(),
 		func(a, b *pb.Metric_Input) bool { return sameSeries(a, b) && a.GetGroup() == b.GetGroup() })

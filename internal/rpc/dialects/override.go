@@ -2,8 +2,8 @@ package dialects
 
 import pb "github.com/asctl/as/proto/autoscaling/v1"
 
-// OnlyOverrideAllows reports whether a desired capacity, which may be nil, is within the bounds of the group's override but
-// not within its settings. Clients see the settings and the present capacity, and may send both back.
+// OnlyOverrideAllows reports whether desired, which may be nil, is within the group's override (temporary size bounds) but
+// outside its configured bounds. Clients read the configured bounds with the present capacity, and may send both back.
 func OnlyOverrideAllows(g *pb.Group, desired *int32) bool {
 	o := g.GetOverride()
 	if o == nil || desired == nil {

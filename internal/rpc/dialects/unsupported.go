@@ -12,7 +12,8 @@ import (
 // maxNamed bounds the members that one refusal names.
 const maxNamed = 50
 
-// supports reports whether a value of the member passes the tags only and keep.
+// supports reports whether a request may give this member (parameter) the value. A member with the struct tag "only" or "keep"
+// must be empty, have a value that "only" lists, or have its "keep" name in keep, the members stored without effect.
 func (f field) supports(value any, keep []string) bool {
 	if f.keep == "" && len(f.only) == 0 {
 		return true

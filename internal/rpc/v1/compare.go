@@ -11,8 +11,8 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// Compare is control.Operations.Compare. It compares the records as the API shows them, so that an event names the
-// fields that callers know, and a new field needs no code here.
+// Compare lists the fields that differ between two versions of a record, for control.Operations.Compare. It compares them as
+// the API shows them, so that an event names the fields that callers know, and a new field needs no code here.
 func Compare(was, is any) []control.FieldChange {
 	a, b := specOf(was).ProtoReflect(), specOf(is).ProtoReflect()
 	return changedFields("", a.Descriptor(), protoreflect.ValueOfMessage(a), protoreflect.ValueOfMessage(b))

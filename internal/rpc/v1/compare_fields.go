@@ -19,8 +19,8 @@ import (
 
 // In this file, an invalid protoreflect.Value stands for a value that is not set.
 
-// idFields are the text fields that refer to something in the cluster or at a provider. A text that callers choose freely may
-// be a password, even if it is a name, and events go to webhooks and chats.
+// idFields are the text fields whose values an event may show, since they only refer to something in the cluster or at a
+// provider. Text that callers choose freely, even a name, may be a password, and events go to webhooks and chats.
 var idFields = []protoreflect.Name{
 	"concurrency", "job_group", "list", "notification_target", "pool", "provider", "rule", "rules", "source", "target", "type",
 	"version", "zone",

@@ -95,7 +95,8 @@ func monthStart(t autoscaling.Time, after time.Month) autoscaling.Time {
 	return autoscaling.TimeOf(time.Date(year, month+after, 1, 0, 0, 0, 0, time.UTC))
 }
 
-// costRows returns the periods in which a group had machines of one currency.
+// costRows returns a row for each period in which a group had costs. All days are of one group and one currency. The current
+// period includes the rest of the billing periods that its machines have begun.
 func costRows(r fsm.Reader, days []*autoscaling.CostDay, bounds []autoscaling.Time, now autoscaling.Time) (rows []*pb.PeriodCost) {
 	namespace, id := days[0].Group.Split()
 	name := autoscaling.GroupResource(namespace, id)

@@ -14,7 +14,8 @@ import (
 
 const defaultEventLimit = 100
 
-// QueryEvents reads backwards until it has one event more than the limit. It shows what a watch would.
+// QueryEvents returns past events, newest first, filtered and redacted as for a watch. It looks for one event more than the
+// limit, to learn whether there is a next page.
 func (s eventService) QueryEvents(ctx context.Context, req *pb.QueryEventsRequest) (*pb.QueryEventsResponse, error) {
 	v, err := s.server.View(ctx, req.GetConsistency())
 	if err != nil {

@@ -14,6 +14,9 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
+// This file serves a group's orders. An order is an override of the size bounds, or a pause, that ends by itself at a set time.
+// It records who gave it and why.
+
 func (s groupService) OverrideGroup(ctx context.Context, req *pb.OverrideGroupRequest) (*pb.Group, error) {
 	return changeGroup(ctx, s.api, req, s.operations.OverrideGroup, control.OverrideGroupRequest{
 		OrderRequest: orderRequest(caller(ctx, req), req), Min: convert.Copied(req.MinSize), Max: convert.Copied(req.MaxSize),

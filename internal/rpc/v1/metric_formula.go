@@ -89,8 +89,9 @@ func (s metricService) formulaPoints(ctx context.Context, v fsm.View, g *autosca
 	return points, nil
 }
 
-// inputPoints returns the points of one input, and warns if it has none. Nothing polls for a formula that is only tried,
-// so a query that endsNow asks the source itself, if the caller could do that with TestMetricSource.
+// inputPoints returns the points of one input, and warns if it has none. A formula that is only being tried out may have no
+// stored samples. So if the query ends now, the metric source is polled once, provided that the caller may edit that source, as
+// TestMetricSource requires.
 func (s metricService) inputPoints(
 	ctx context.Context, v fsm.View, g *autoscaling.Group, input autoscaling.MetricInput, q metrics.Query, endsNow bool,
 ) ([]metrics.Point, error) {

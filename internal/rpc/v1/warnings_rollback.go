@@ -9,7 +9,7 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// applyLead is how long before the start of a deploy its apply may have written a rule or a source.
+// applyLead is how long before a refresh starts a change of a rule or metric source still counts as part of that deploy.
 const applyLead = time.Minute
 
 // rollbackWarnings returns what the group's rollback does not take back.
@@ -29,7 +29,8 @@ func rollbackWarnings(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) 
 	return warnings
 }
 
-// cameWithDeploy reports whether a load rule may count the tasks of the version that is rolled back.
+// cameWithDeploy reports whether a load rule was created, or it or its metric source edited, with the deploy that is rolled
+// back. Such a rule may count the tasks of the new version only, and the rollback does not restore it.
 func cameWithDeploy(r fsm.Reader, g *autoscaling.Group, rule *autoscaling.Rule) bool {
 	start := g.Refresh.StartTime
 	isEdited := func(m *autoscaling.Meta) bool { return m.UpdateTime > max(m.CreateTime, start.Add(-applyLead)) }

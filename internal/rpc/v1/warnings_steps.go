@@ -12,7 +12,7 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// warnOfAlarmWithoutStep warns of the alarm's step rules that none of its breaches can make act.
+// warnOfAlarmWithoutStep warns of each step rule of the alarm that has no step for the values that make the alarm fire.
 func (a *api) warnOfAlarmWithoutStep(ctx context.Context, m *pb.AlarmTask) {
 	if len(m.GetRules()) == 0 {
 		return

@@ -10,6 +10,7 @@ import (
 	"github.com/asctl/as/internal/providers"
 )
 
+// spreadKey is the key of provider_config that names a Nova server group, which can keep servers on different hosts.
 const spreadKey = "serverGroup"
 
 var groupIsFull = regexp.MustCompile(`too many servers in group`)
@@ -34,8 +35,8 @@ func (p *platform) serverGroups(ctx context.Context) ([]resource, error) {
 	return response.Groups, err
 }
 
-// blameGroup names the server's group in a lack of capacity, if that keeps it off the hosts of other servers. Nova says
-// "No valid host" for both causes, and another zone may help against either.
+// blameGroup returns noHost with the name of the server's anti-affinity group, if that group has other members. Nova says "No
+// valid host" both when the hosts are full and when the group excludes them. Another zone may help in either case.
 func (p *platform) blameGroup(ctx context.Context, id string, noHost error) error {
 	groups, _ := p.serverGroups(ctx) // otherwise Nova's words are all that is known
 	for _, g := range groups {

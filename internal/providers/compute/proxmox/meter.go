@@ -10,10 +10,11 @@ import (
 	"github.com/asctl/as/internal/providers/compute/cloud"
 )
 
-// statisticsAge bounds the start of the averages in an overview. Each covers ten seconds, and is kept for as long.
+// statisticsAge is how long ago the averages in an overview of the cluster may have begun. Proxmox averages over ten seconds,
+// and then shows that value for ten more.
 const statisticsAge = 20 * time.Second
 
-// maxAverageAge is the age of its start from which an average no longer stands for the present.
+// maxAverageAge limits how long ago an average may have begun and still be reported as a current reading.
 const maxAverageAge = time.Minute
 
 // maxTrafficInterval is the longest average of the network. The smallest budget allows a read every 90 s.
@@ -53,7 +54,8 @@ func (p *platform) Measure(ctx context.Context, _ cloud.Server, _ []string) (map
 	return all, nil
 }
 
-// addTraffic adds the rates of the network. Statistics are renewed at times of their own, so their uptimes tell the interval.
+// addTraffic adds network rates to the readings, from the last two byte counts of each machine. Proxmox renews the counts on
+// its own schedule, so the interval is the difference of the machine's uptimes, not of the times of our requests.
 func (p *platform) addTraffic(seen map[int]sighting, all map[string]providers.Readings) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

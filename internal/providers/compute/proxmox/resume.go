@@ -26,7 +26,7 @@ func (p *platform) Resume(ctx context.Context, s cloud.Server) error {
 	return p.noteFailure(v.Node, v.mark, err)
 }
 
-// reserveMemory has a parked machine count on its node, if it fits there.
+// reserveMemory counts a parked machine's memory as used on its node. With CheckMemory, it fails if too little is free.
 func (p *platform) reserveMemory(s *overview, v vm) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -43,7 +43,8 @@ func ec2SubnetIDs(ctx context.Context, c *call) (ids []string, _ error) {
 	return ids, dialects.Unless(err, autoscaling.PermissionDenied)
 }
 
-// ec2DescribeSubnets finds every id that it is asked for: to a group, an id without an alias is the name of a zone.
+// ec2DescribeSubnets reports every requested id as existing, because a group accepts any subnet id: it takes one without a
+// configured alias as the name of a zone.
 func ec2DescribeSubnets(ctx context.Context, c *call, in struct {
 	ec2Query
 	SubnetIds []string `in:"SubnetId"`

@@ -17,7 +17,8 @@ type instanceProfile struct {
 	Roles                                             []emptyResult
 }
 
-// getInstanceProfile finds every profile, without a role: templates keep any, and clients ask only to learn its ARN.
+// getInstanceProfile makes up a profile without roles for any valid name. Launch templates accept any profile, and clients call
+// this only to learn its ARN.
 func getInstanceProfile(_ context.Context, _ *call, in struct {
 	InstanceProfileName string `as:"required"`
 }) (out struct{ InstanceProfile instanceProfile }, _ error) {

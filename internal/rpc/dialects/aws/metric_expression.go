@@ -15,8 +15,8 @@ import (
 	"github.com/asctl/as/internal/rpc/dialects"
 )
 
-// An expression of metric math has the syntax of a formula, apart from AND and OR. So the parser of formulas reads it, and
-// each node is written again, in parentheses.
+// This file translates an expression of CloudWatch metric math into a formula of AS. The syntax is the same apart from AND and
+// OR, so the parser of formulas reads it, and each node of the tree is printed again, in parentheses.
 
 // mathMaxBytes is the limit of CloudWatch for an expression.
 const mathMaxBytes = 2048

@@ -10,8 +10,9 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// metricGroup returns the group that reads metrics: the given one, else the first that their dimensions name, else the one that
-// has their target group. The source balancer measures that group's pools, so it refuses the target group of another.
+// metricGroup returns the scaling group that the metrics belong to: the given group, else the first that a dimension names,
+// else the only one attached to their target group. AS measures the pools of the returned group, whatever the dimension
+// TargetGroup says, so a target group that only other groups use is refused.
 func metricGroup(ctx context.Context, c *call, group string, selectors []metricSelector) (string, error) {
 	for _, s := range selectors {
 		named, _ := metricSplit(s.Dimensions)

@@ -11,6 +11,9 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
+// This file translates the queries of CloudWatch metric math into one native metric, that is, a metric of AS's own API. Each
+// MetricStat becomes an input, and the expressions become one formula over those inputs.
+
 // mathMaxQueries is the limit of CloudWatch: ten metrics and ten expressions.
 const mathMaxQueries = 20
 

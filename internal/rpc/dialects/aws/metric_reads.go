@@ -14,6 +14,8 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
+// This file serves CloudWatch's ListMetrics and GetMetricStatistics.
+
 const (
 	metricsPerPage = 500
 	sizesNamespace = "AWS/AutoScaling"

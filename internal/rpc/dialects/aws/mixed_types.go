@@ -47,7 +47,7 @@ type mixedDistribution struct {
 	OnDemandBaseCapacity, OnDemandPercentageAboveBaseCapacity, SpotInstancePools *int32
 }
 
-// mixedSent is what a copy remembers.
+// mixedSent is the policy as the client sent it. It is stored with the copy, so that responses can return it.
 type mixedSent struct {
 	MixedInstancesPolicy *mixedPolicy `as:"spelling"`
 }
@@ -167,8 +167,9 @@ func mixedFollow(ctx context.Context, c *call, template *pb.Configuration) error
 	return err
 }
 
-// mixedSweep deletes the copies of a group that nothing uses. Those of a deleted group end with its last instance. It returns
-// the outcome of the request before it. A request that its client will repeat keeps its copy, since a repeated write does nothing.
+// mixedSweep runs after a request and deletes the group's unused copies. Those of a deleted group go with its last instance.
+// outcome is the request's error, and is returned in preference to the sweep's own. After a server error nothing is deleted:
+// the client will retry, and the repeated write would not create the copy again.
 func mixedSweep(ctx context.Context, c *call, group string, outcome error) error {
 	if outcome != nil && dialects.AsError(outcome).Status() >= http.StatusInternalServerError {
 		return outcome

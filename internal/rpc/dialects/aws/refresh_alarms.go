@@ -11,7 +11,8 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// alarmBorrowed is the note of an alarm whose fails_refresh a refresh has set. The next one that does not name it clears that.
+// In AWS a refresh lists the alarms that fail it, while in AS each alarm has the flag fails_refresh. alarmBorrowed is the note
+// that marks an alarm whose flag was set for such a list. The next refresh that does not list the alarm clears the flag.
 const alarmBorrowed = "fails_refresh"
 
 type refreshAlarms struct{ Alarms []string }
@@ -47,7 +48,7 @@ func (p *refreshPreferences) checkAlarms(ctx context.Context, c *call, g *pb.Gro
 	return nil
 }
 
-// borrowAlarms lets the alarms of the refresh fail it. Those that asctl has given fails_refresh keep it.
+// borrowAlarms sets fails_refresh on the listed alarms, and clears it where only an earlier list had set it.
 func (p *refreshPreferences) borrowAlarms(ctx context.Context, c *call, g *pb.Group) error {
 	ids := dialects.Map(p.alarms(), dialects.ID)
 	isNamed := func(a *pb.AlarmTask) bool { return slices.Contains(ids, dialects.LastID(a.GetName())) }

@@ -14,8 +14,9 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// In AWS a group takes on the DesiredConfiguration of a refresh only when that succeeds. Natively a refresh leads to what the
-// group names, so the group names it on trial, and its own configuration is noted until then.
+// In AWS a group takes on the DesiredConfiguration of a refresh only when the refresh succeeds. In AS a refresh always rolls
+// out the configuration that the group names. So the group names the desired configuration at once, "on trial". Until the
+// refresh succeeds, a note on the group keeps the earlier configuration, its "own", which responses go on showing.
 
 // The notes of a group about the trial. Each is a referenceText.
 const (
@@ -71,8 +72,8 @@ func noteTrial(c *call, g *pb.Group, own string) {
 	}
 }
 
-// makeOwn gives the group the source as its own configuration. A running trial goes on if that has not changed: responses
-// show the own one, so programs send it back.
+// makeOwn makes s the group's own configuration, which ends a trial. If s is the own one already, a running trial goes on:
+// clients send back what they have read, and that must not change the target of the refresh.
 func (s launchSource) makeOwn(ctx context.Context, c *call, g *pb.Group) error {
 	named := g.GetConfiguration()
 	endTrial(c, g)

@@ -48,7 +48,8 @@ func archiveRefresh(c *call, g *pb.Group) {
 	c.SetNote(g, refreshHistory, string(note))
 }
 
-// refreshOf describes the newest refresh. Its id is empty if there is none.
+// refreshOf describes the newest refresh. Its id is empty if there is none. If the last StartInstanceRefresh had nothing to
+// replace, AS has started no refresh, and a successful one is made up from the time in the note refreshUnused.
 func refreshOf(c *call, g *pb.Group) refreshDescription {
 	f, after := g.GetRefresh(), c.Note(g, refreshAfter)
 	d := refreshDescription{AutoScalingGroupName: c.NameOf(g), refreshSettings: refreshSettings{Strategy: "Rolling"}}

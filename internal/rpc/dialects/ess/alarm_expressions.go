@@ -39,7 +39,8 @@ func (s conditions) native(group string) (*pb.Metric, error) {
 	return m, only("ExpressionsLogicOperator", s.ExpressionsLogicOperator, "&&", "||")
 }
 
-// conditionsOf returns what was sent while the alarm still has its formula, and otherwise the zero value.
+// conditionsOf returns the expressions as the client sent them. It returns the zero value if there are fewer than two, or if
+// the alarm's formula, comparison or threshold no longer matches them.
 func conditionsOf(c *call, a *pb.AlarmTask) (s conditions) {
 	c.Recall(a, &s)
 	m, err := s.native(groupID(a.GetName()))
