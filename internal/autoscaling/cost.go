@@ -60,8 +60,8 @@ func (c Catalog) Prepaid(i *Instance, now Time) Cost {
 	return Cost{Amount: c.HourlyPrice(i)}.Over(now, c.PaidUntil(i, now-1))
 }
 
-// Settlement returns what to add for a machine that was deleted or released at a time, and has been counted until now. It is
-// negative if that was too long, but takes back nothing from before the day of now.
+// Settlement returns the correction for a machine that was deleted or released at the time deleted, but counted until now. It
+// takes back the time since then, and adds the rest of the last billing period. Days before that of now stay as they are.
 func (c Catalog) Settlement(i *Instance, deleted, now Time) Cost {
 	end := max(deleted, now.Truncate(CostDayLength))
 	cost := c.Type(i.InstanceType, i.Zone).HourlyCost(-1).Over(end, now)

@@ -9,7 +9,8 @@ type FailingInstance struct {
 	Reason    note.Note  `cbor:"3,keyasint,omitempty"`
 }
 
-// IsFailing reports whether the instance gets no more requests for that reason, and is to be replaced.
+// IsFailing reports whether i is the group's FailingInstance, and so gets no more requests and is to be replaced. It is always
+// false if the health check has KeepFailing.
 func (g *Group) IsFailing(i *Instance) bool {
 	return g.FailingInstance != nil && g.FailingInstance.Instance == i.ID && !g.HealthCheck.KeepFailing
 }

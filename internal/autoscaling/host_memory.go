@@ -9,8 +9,8 @@ import (
 // usePeriod is how long a reading counts.
 const usePeriod = time.Minute
 
-// HostMemory is the use of the containers of a host: for each, its highest reading of the last minute, rounded up. A host
-// has none before its first reading. The methods accept nil.
+// HostMemory is the stored memory use of a host's containers: for each, its highest reading of the last minute, rounded up. A
+// host has no record before its first reading. The methods accept nil.
 type HostMemory struct {
 	Provider string `cbor:"1,keyasint,omitempty"`
 	Host     string `cbor:"2,keyasint,omitempty"`
@@ -54,7 +54,7 @@ func (m *HostMemory) HighestOf(group UID) (mib int32) {
 	return mib
 }
 
-// TotalMiB returns the sum of the stored uses, without any need.
+// TotalMiB returns the sum of the stored uses. Unlike UseMiB, it counts only what was measured.
 func (m *HostMemory) TotalMiB() int64 {
 	if m == nil {
 		return 0
@@ -66,7 +66,8 @@ func (m *HostMemory) TotalMiB() int64 {
 	return total
 }
 
-// UseMiB returns what the machine counts with. That is at least its need in its first minute, and without a reading.
+// UseMiB returns the memory to count for the machine. needMiB is what it is expected to use. That is the lower limit during its
+// first minute of readings, and while it has no current reading.
 func (u MachineUse) UseMiB(needMiB int64, now Time) int64 {
 	if u.Since != 0 && now >= u.Since.Add(usePeriod) {
 		return int64(u.MiB)

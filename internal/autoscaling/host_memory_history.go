@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// leastUseStepMiB is the least that a stored use has on top of its reading. It falls by at least twice as much.
+// leastUseStepMiB is the smallest margin that is added to a reading. A stored use falls by at least twice as much.
 const leastUseStepMiB = 4
 
 // HostReading is one round of measurements of a host.
@@ -26,8 +26,8 @@ type MachineReading struct {
 	Bytes    int64 // 0: it has no reading in this round
 }
 
-// HostHistory is what one leader has measured of a host. It is not stored. A new leader begins with the zero value, and so
-// lowers a use, or ends a pressure, only after it has seen a whole minute itself.
+// HostHistory smooths the memory readings of a host into its HostMemory, so that small changes cause no write. It is not stored.
+// A new leader begins with the zero value, and so lowers a use, or ends a pressure, only after a whole minute.
 type HostHistory struct {
 	machines     map[InstanceID]useHistory
 	other        useHistory
@@ -74,8 +74,9 @@ func (h *HostHistory) Next(host *Host, stored *HostMemory, r HostReading) *HostM
 	return &next
 }
 
-// HasPressure returns Host.MemoryPressure, after Next has got the reading. A pressure lasts while the readings stay above
-// seven eighths, or a host at nine tenths would write with each jitter.
+// HasPressure returns the new value of Host.MemoryPressure. Call it after Next, with the same reading. Pressure begins above 9/10
+// of the usable memory, or when the kernel kills a process for memory, and ends a minute after its last sign. While it lasts, the
+// threshold is 7/8, so that a host near 9/10 does not cause a write with each reading.
 func (h *HostHistory) HasPressure(host *Host, r HostReading) bool {
 	usedMiB := int64(h.other.lastMiB)
 	for _, history := range h.machines {
@@ -97,7 +98,7 @@ func (h *HostHistory) HasPressure(host *Host, r HostReading) bool {
 type useHistory struct {
 	lastMiB  int32
 	readTime Time
-	// lowMiB is the highest step since lowSince, from when on all readings have been low enough for a fall.
+	// lowSince is since when all readings have allowed the stored use to fall. lowMiB is the highest of them, with its margin.
 	lowMiB   int32
 	lowSince Time
 }

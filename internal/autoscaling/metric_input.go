@@ -25,7 +25,8 @@ func (in MetricInput) Metric() Metric {
 	return Metric{Source: in.Source, Name: in.Name, Query: in.Query, Statistic: in.Statistic}
 }
 
-// IsSize reports whether the input is one of SizeMetrics. A configured source that is called "group" has no names.
+// IsSize reports whether the input is one of SizeMetrics. An input of a configured source that is also called "group" has no
+// Name, which tells the two apart.
 func (in MetricInput) IsSize() bool { return in.Source == MetricSourceGroup && in.Name != "" }
 
 // IsPolled reports whether the leader asks a metric source for the input.

@@ -12,12 +12,12 @@ type Override struct {
 	// MinSetting and MaxSetting are the group's min_size and max_size.
 	MinSetting int32 `cbor:"4,keyasint,omitempty"`
 	MaxSetting int32 `cbor:"5,keyasint,omitempty"`
-	// Wanted is the desired capacity without the override, and Held is what the override has made of it.
+	// Wanted is the desired capacity that the group would have without the override, and Held the one that it got instead.
 	Wanted int32 `cbor:"6,keyasint,omitempty"`
 	Held   int32 `cbor:"7,keyasint,omitempty"`
 }
 
-// Bounds returns the bounds that hold. One that was not ordered is the setting, as far as the other one allows.
+// Bounds returns the bounds in effect. A bound that the override omits is the group's setting, moved if it would cross the other.
 func (o *Override) Bounds() (low, high int32) {
 	switch {
 	case o.Max == nil:
@@ -52,8 +52,8 @@ func (g *Group) SetSettings(settings GroupSpec, override *Override) {
 	g.Min, g.Max = g.Override.Bounds()
 }
 
-// DesiredWithoutOverride returns the size that the group had before its override, unless desired has moved since. A
-// scale-in that the override's minimum has stopped, as at the end of a window, is no such move.
+// DesiredWithoutOverride returns the desired capacity that the group would have without its override. That is Wanted while
+// Desired is still Held, or while the minimum keeps Desired above Wanted. After any other change, it is Desired.
 func (g *Group) DesiredWithoutOverride() int32 {
 	if g.Override == nil {
 		return g.Desired

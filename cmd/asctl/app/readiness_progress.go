@@ -12,7 +12,7 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// Progress is the result of a check of a Readiness.
+// Progress is the result of one check during a wait for a group to become ready. "It" in the fields is the group.
 type Progress struct {
 	Ready bool
 	// Version is the one that a ready group launches.
@@ -61,6 +61,7 @@ func (r *Readiness) Check(ctx context.Context) (Progress, error) {
 	return p, nil
 }
 
+// describe returns the progress of a group that has not failed, and prints the server's warnings about it.
 func (r *Readiness) describe(ctx context.Context, v verdict) Progress {
 	g := v.group
 	if v.holds("DEPLOYING", "PRE_DEPLOY") {

@@ -11,7 +11,8 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// verdict is the server's answer, with its doubts sorted by what a wait prints of them.
+// verdict is the server's answer to whether a group is ready. The answer lists doubts, each a reason against readiness with a
+// code (see Readiness.Doubt in the API). The fields sort them by what a waiting command prints.
 type verdict struct {
 	*pb.Readiness
 	// group is nil while the cluster does not respond.
@@ -19,7 +20,7 @@ type verdict struct {
 	ready bool
 	// isLate reports that the wait has used up its time.
 	isLate bool
-	// hasGrace reports a doubt that has a grace time, and isTroubled one that ends in a failure if it lasts.
+	// hasGrace reports that a doubt has a time limit. isTroubled reports that one becomes a failure at its limit.
 	hasGrace, isTroubled bool
 	// reason is what the group waits for, apart from launches. It may be empty.
 	reason string
@@ -95,7 +96,8 @@ func hasCapacity(g *pb.Group) bool {
 	return c.GetCounted() >= g.GetDesiredCapacity() && c.GetInitial()+c.GetPending()+c.GetWaiting() == 0 && healthy(c) == c.GetInService()
 }
 
-// healthy returns the number of instances in service, less the unhealthy ones that cannot be in another state.
+// healthy returns the number of instances in service, less those of them that must be unhealthy. The count of unhealthy instances
+// covers all states, so as many as possible are assumed to be out of service.
 func healthy(c *pb.Group_Counts) int32 {
 	return c.GetInService() - min(c.GetInService(), max(0, c.GetUnhealthy()-(c.GetTotal()-c.GetInService())))
 }

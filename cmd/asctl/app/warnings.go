@@ -70,8 +70,8 @@ func (w *warnings) readActivities(ctx context.Context) []*pb.Activity {
 	return activities
 }
 
-// printEarlierJobs prints the failed hook jobs of a wave that has ended before the wait for its refresh began, as while the
-// command waited for another group.
+// printEarlierJobs prints the failed hook jobs of an activity that belongs to the awaited refresh, but had ended before this wait
+// began. That happens while the command waits for another group.
 func (w *warnings) printEarlierJobs(a *pb.Activity) {
 	if w.refresh == nil || a.Kind != pb.Activity_REFRESH || a.StartTime.AsTime().Before(w.refresh.StartTime.AsTime()) {
 		return

@@ -29,7 +29,7 @@ type deletion struct {
 
 func (b *deletions) isRunning() bool { return len(b.unprinted) > 0 }
 
-// start requests a deletion, and prints its result if no earlier one is missing.
+// start requests a deletion. It prints the result at once if neither this deletion nor an earlier one has to be waited for.
 func (b *deletions) start(ctx context.Context, d *manifest.Document, how resource.Deletion, wait bool) error {
 	started, err := requestDeletion(ctx, b.App, d, how, wait)
 	switch {

@@ -5,7 +5,8 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// earlierChanges sums up the changes that precede a step, and that its dry run does not see.
+// earlierChanges sums up what the earlier steps of an apply will change. The server's dry run of a step sees none of that, so it
+// may refuse a step that will succeed in its turn.
 type earlierChanges struct {
 	// steps are by name.
 	steps map[string]*Step
@@ -19,7 +20,7 @@ func newEarlierChanges() *earlierChanges {
 	return &earlierChanges{steps: map[string]*Step{}, changesIn: map[string]bool{}, prunesIn: map[string]bool{}}
 }
 
-// add follows the step's dry run.
+// add records a step after its dry run. A step without a document prunes its resource.
 func (e *earlierChanges) add(s *Step) {
 	group, _ := resource.SplitName(s.Name)
 	e.steps[s.Name] = s

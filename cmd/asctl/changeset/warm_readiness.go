@@ -9,8 +9,9 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// getsReadiness reports whether a step is refused because a warm pool would have no probe, balancer or launch hook, and
-// another step may give it one.
+// getsReadiness reports whether another step of the apply may resolve err, the server's refusal of s. That applies to one
+// refusal: a group with a warm pool would have no probe, balancer or launch hook to tell when an instance is ready. For a hook's
+// step, a change of its group may add one. For a group's step, a launch hook in the manifests does.
 func (a *Applier) getsReadiness(s *Step, err error) bool {
 	if client.Info(err).GetMetadata()["lacks"] != "readiness" {
 		return false

@@ -21,7 +21,7 @@ import (
 // ErrOlderNodes is the cause of a refusal that an upgrade of the cluster ends.
 var ErrOlderNodes = errors.New("the cluster is older than this asctl")
 
-// admission is whether the cluster gets changes.
+// admission caches whether asctl may send changes to the cluster. It may not while a node of an older release leads.
 type admission struct {
 	mu        sync.Mutex
 	isDecided bool
@@ -32,7 +32,7 @@ type admission struct {
 // the cluster's status, so each question would be a denied call in the audit log. And their reports must go on during an upgrade.
 var withoutStatus = []pb.Permission{pb.Permission_REPORT_INSTANCE, pb.Permission_EXECUTE, pb.Permission_WRITE_METRICS}
 
-// admit comes before each change.
+// admit is called before each change. It applies AdmitChanges, except to the methods of withoutStatus.
 func (c *Cluster) admit(ctx context.Context, method string) error {
 	if d := methods()[path.Base(method)]; d != nil {
 		permission, _ := proto.GetExtension(d.Options(), pb.E_Permission).(pb.Permission)
@@ -74,8 +74,9 @@ func (c *Cluster) AdmitChanges(ctx context.Context) error {
 	return a.refusal
 }
 
-// conclusive is the option of a call for a status that tells who would make a change. Another status counts as the
-// response of a node without a leader: the node may be cut off or new, or the state is about to be migrated.
+// conclusive is a call option for GetClusterStatus. It accepts only a status that shows a migrated state or an older leader. Any
+// other is treated like the response of a node without a leader: the node may be cut off or new, or the state is about to be
+// migrated.
 type conclusive struct{ grpc.EmptyCallOption }
 
 func checkConclusive(reply any, opts []grpc.CallOption) error {

@@ -5,11 +5,12 @@ import (
 	"time"
 )
 
-// lateCallTimeout is the time of a call after an outage has used up Options.Timeout. It suffices to find the cluster back.
+// lateCallTimeout is how long a call may take after an outage has used up Options.Timeout: enough to notice a recovery.
 const lateCallTimeout = time.Second
 
-// timeLimit returns how long the next call may take. A command goes on after the failure of many calls, such as those for a
-// hint, so each gets only what the outage has left.
+// timeLimit returns how long the next call may take. An outage lasts from the first call that the cluster fails to serve until it
+// serves one. All calls in an outage share one Options.Timeout. Otherwise a command that goes on after failed calls, such as
+// those for a hint, would wait the whole timeout for each.
 func (c *Cluster) timeLimit(method string) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()

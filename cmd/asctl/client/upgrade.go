@@ -9,7 +9,8 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// StateLevel is that of this release. A test keeps it equal to the server's, which would link Raft into asctl.
+// StateLevel is the version of the format of the cluster's state in this release. It is a copy of the server's constant, since
+// importing that would link Raft into asctl. A test keeps the two equal.
 const StateLevel = 8
 
 // HowToUpgrade is the advice for a cluster that is older than asctl.
@@ -21,7 +22,7 @@ func IsMigrated(s *pb.ClusterStatus) bool { return s.GetStateLevel() >= StateLev
 // IsUpgraded reports whether the node knows the state level of this release.
 func IsUpgraded(n *pb.ClusterStatus_Node) bool { return n.StateLevel >= StateLevel }
 
-// isOlder is false for a node of which the one that was asked has not heard yet.
+// isOlder reports whether the node is known to run an older release. Version is empty until the node has been heard from.
 func isOlder(n *pb.ClusterStatus_Node) bool { return n.Version != "" && !IsUpgraded(n) }
 
 // OlderNodeLeads reports whether the leader is older than asctl. One is until the last older voter stops.
@@ -45,7 +46,7 @@ func OlderNodes(s *pb.ClusterStatus) string {
 	return strings.Join(names, ", ")
 }
 
-// WayBack says what an upgrade to this release ends.
+// WayBack returns the warning that says until when, and how, an upgrade to this release can be undone.
 func WayBack() string {
 	return fmt.Sprintf("the way back to the earlier version ends at the latest when the last older node stops; "+
 		"after that it is the file before-level-%d.snapshot in the data directory of the node that migrates the state: "+

@@ -11,7 +11,7 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// orderFlags are those of an order that ends by itself.
+// orderFlags are the flags that pause and override share. An order is a pause or an override that ends at a set time.
 var orderFlags = []resource.Field{
 	{Flag: "for", Path: "duration", Usage: "end it after this time, at most 31d"},
 	{Flag: "until", Path: "end_time", Usage: "end it at this time, such as 2030-11-29T18:00:00+01:00"},

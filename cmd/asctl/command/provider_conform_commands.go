@@ -15,12 +15,12 @@ import (
 const (
 	// conformServers is the default of --machines for a file of commands, whose machines cost money.
 	conformServers = 3
-	// conformRequests is the budget of an hour. The tests do not repeat a call that it refuses.
+	// conformRequests is the provider's limit of requests per hour. The tests do not retry a call that exceeds it.
 	conformRequests = 7200
 )
 
-// conformCommands tests a file of commands. The variables of the specification are those of the program, and secrets names
-// further ones that asctl passes on.
+// conformCommands runs the provider conformance tests on a file of commands, which drives a cloud's command-line program.
+// spec.Env goes to that program, not to the machines. secrets names further variables that it gets from asctl's environment.
 func (c *call) conformCommands(ctx context.Context, file string, secrets []string, spec providers.MachineSpec, many int) error {
 	settings := &cli.Settings{Commands: file, Env: spec.Env, Secrets: map[string]secret.Source{}}
 	settings.SetDefaults()

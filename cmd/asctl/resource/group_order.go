@@ -9,7 +9,7 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// Bounds returns the bounds that hold for the group now.
+// Bounds returns the group's minimum and maximum size: those of its override while it has one, and otherwise its settings.
 func Bounds(g *pb.Group) (low, high int32) {
 	if o := g.GetOverride(); o != nil {
 		return o.GetMinSize(), o.GetMaxSize()
@@ -25,7 +25,7 @@ func maxCell(g *pb.Group) string {
 	return count(cmp.Or(g.Override, &pb.Group_Override{MaxSize: g.MaxSize}).MaxSize)
 }
 
-// orderCell says who gave an order, which may be nil, and when it ends.
+// orderCell returns the table cell that says when an order (an override or a timed pause) ends, and who gave it. o may be nil.
 func orderCell(o *pb.Group_Order) string {
 	if o.GetPrincipal() == "" {
 		return output.Time(o.GetEndTime())

@@ -10,8 +10,9 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// An older node leads until the last one stops, and then the cluster migrates its state. So a run moves no leadership, and
-// changes nothing through the API before the restarts have ended.
+// This file has the checks and messages of "asctl cluster up" for an upgrade. A state level is a version of the format of the
+// cluster's state. An older node leads until the last one stops, and then the cluster migrates its state. So a run moves no
+// leadership, and changes nothing through the API before the restarts have ended.
 
 // levelIn reads what an asserver has said of its state level. The first releases do not tell theirs.
 func levelIn(fact string) int {
@@ -31,7 +32,7 @@ func (u *up) checkLevel(b binary, fact string) error {
 	return nil
 }
 
-// hasOlderState goes by the installed binaries if no node has responded.
+// hasOlderState reports whether the state is below this release's level. If no node has responded, the installed binaries tell.
 func (u *up) hasOlderState() bool {
 	if u.status != nil {
 		return !client.IsMigrated(u.status)
@@ -59,7 +60,8 @@ func (u *up) checkRepositoryIsKnown() error {
 	return nil
 }
 
-// checkMigrated lets an older leader pass, which is not on the command line. The summary names it.
+// checkMigrated returns an error while an upgraded leader has yet to migrate the state. An older leader is no error: it was not
+// on the command line, and the summary names it.
 func checkMigrated(status *pb.ClusterStatus) error {
 	if client.AwaitsMigration(status) {
 		return errors.New("the leader has yet to migrate it; see asctl cluster status")

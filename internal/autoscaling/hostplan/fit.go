@@ -5,7 +5,8 @@ import (
 	"github.com/asctl/as/internal/autoscaling/placement"
 )
 
-// WithNeed returns the workload that a host is rented for, unless only limits bind its instances.
+// WithNeed returns a copy of the workload whose Size includes its need: the memory that an instance without a memory limit is
+// expected to use. It is the size for which a host is rented, except where WithNeedWithin applies.
 func (w *Workload) WithNeed() *Workload {
 	whole := *w
 	whole.Size.MemoryMiB += w.NeedMiB
@@ -20,7 +21,8 @@ func (h *Host) Readmits(w *Workload, kept autoscaling.Resources) bool {
 	return isOpen && isSameSize && w.Suits(h.Shape) && h.Capacity.Hold(h.Taken.Plus(kept, 1))
 }
 
-// WithNeedWithin is WithNeed for an instance that starts wherever its limits fit. A need above all offers gets the largest.
+// WithNeedWithin is for an instance that may start wherever its limits fit. It adds the need to Size, but only up to the memory
+// of the largest suitable offer, so that a need which no offer meets does not prevent renting a host.
 func (w *Workload) WithNeedWithin(offers []Offer) *Workload {
 	largest := w.Size.MemoryMiB
 	for _, o := range offers {
@@ -41,12 +43,13 @@ func (i instance) forRenting(offers []Offer) *Workload {
 	return i.WithNeed()
 }
 
-// holds reports whether the bin has the capacity for the instance.
+// holds reports whether the bin, a host with what the decision has put there so far, has room for the instance.
 func (b *bin) holds(i instance) bool {
 	return b.Capacity.Hold(b.load.With(i.NeedMiB).Total(b.taken.Plus(i.Size, 1), i.beside))
 }
 
-// movingInstance returns a present instance of the workload that moves to empty its host.
+// movingInstance returns an existing instance of the workload that has to move so that its host can be emptied. If the group has
+// grown above its floor, the instance must leave as much room on its new host as growth must.
 func movingInstance(w *Workload) instance {
 	if w.HasGrown {
 		return instance{Workload: w, beside: placement.BesideAll}
@@ -54,8 +57,9 @@ func movingInstance(w *Workload) instance {
 	return instance{Workload: w, beside: placement.BesideNeeds}
 }
 
-// passSecondPlace gives the second place of a bin that leaves to the first one that can hold it, and returns that one.
-// It returns nil if there is nothing to pass, or no room: a second place alone keeps no host.
+// passSecondPlace moves the second place from a host that is being emptied to the first host with room, and returns that host.
+// The second place is room that is reserved so that a deploy can start a new instance before it stops the old one. The result is
+// nil if from has none, or no host has room. That is no failure, or a host rented for a deploy would stay forever.
 func (p *packing) passSecondPlace(from *bin) *bin {
 	size := from.load.SecondPlace
 	if size == (placement.Size{}) {

@@ -2,7 +2,8 @@ package placement
 
 import "github.com/asctl/as/internal/autoscaling"
 
-// Fit is what an instance has to fit beside. Each one includes those before it.
+// Fit says what counts as taken on a host when a new instance is tested for room. Each value includes those before it. A
+// container's use is its measured memory, and its need is the memory that it is expected to use.
 type Fit uint8
 
 // The fits.
@@ -13,7 +14,7 @@ const (
 	BesideAll        // the second place, too
 )
 
-// Size is what instances count with.
+// Size is the room that one or more instances take on a host.
 type Size struct {
 	Limits  autoscaling.Resources
 	NeedMiB int64 // of those without a memory limit
@@ -30,9 +31,9 @@ type Load struct {
 	UseMiB int64
 	// NeedMiB is the same for the higher of need and use.
 	NeedMiB int64
-	// Kept are the places that groups keep, and do not use now.
+	// Kept is the room that groups have reserved for their instances, and do not use now.
 	Kept Size
-	// SecondPlace is kept for a deploy. One host of a provider has it.
+	// SecondPlace is room reserved so that a deploy can start a new instance first. One host of each provider has it.
 	SecondPlace Size
 	// Overcommit is how many MiB of limits the host admits for each MiB that it has; 0: one. It applies to nothing else.
 	Overcommit float64

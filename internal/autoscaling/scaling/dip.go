@@ -8,7 +8,8 @@ import (
 )
 
 const (
-	// A load below dipShare of its average of five minutes is a dip. Below deepShare it teaches nothing.
+	// A load below dipShare of its five-minute average is a dip. The forecaster skips samples below deepShare of the earlier
+	// load.
 	dipShare  = 0.7
 	deepShare = 0.25
 	// dipHold covers a dip of three minutes and the samples at its edges.
@@ -19,7 +20,8 @@ const (
 	outageHold = time.Hour
 )
 
-// dip is a sudden fall of the load, as when a balancer or a dependency fails.
+// dip tracks a sudden fall of the load, as when a balancer or a dependency fails. The load is likely to return, so the rule holds
+// the capacity for the earlier load: for dipHold, or for up to outageHold if the dip is an outage.
 type dip struct {
 	isLow    bool
 	isOutage bool             // it was one at some time
@@ -28,7 +30,8 @@ type dip struct {
 	until    autoscaling.Time // the rule keeps the capacity for that load
 }
 
-// see starts the hold when the load falls, and prolongs it in an outage. It reports whether the sample teaches nothing.
+// see takes the next sample. It starts the hold when the load falls, and prolongs it in an outage if mayProlong is set. It
+// reports whether the forecaster should skip the sample, so that it does not learn the dip as normal load.
 func (d *dip) see(s sample, f *forecaster, mayProlong bool) (isIgnored bool) {
 	if s.end < d.since { // it was restored from before time was set back
 		*d = dip{}
@@ -62,8 +65,8 @@ func (d *dip) showsOutage(s sample, days *Profile) bool {
 	return isKnown && s.load < outageShare*min(d.from, usual)
 }
 
-// outage returns what a successor needs. It lasts beyond the hold until the averages have followed the load, or the
-// successor would see the same fall again.
+// outage returns what another Scaler, as on a new leader, needs to continue the hold. It is still returned after the hold, until
+// the averages have followed the load. Otherwise that Scaler would take the same fall for a new dip.
 func (d *dip) outage() autoscaling.Outage {
 	if !d.isOutage {
 		return autoscaling.Outage{}

@@ -8,7 +8,9 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// chooseBackup adds the backup that the server gives a missing volume, or why it gives none.
+// chooseBackup predicts which backup the server will restore into a missing volume, and adds it to the plan. That is the newest
+// one of the cluster that volumes.ChooseCluster picks, since several clusters may have written to the repository. If it picks
+// none, the plan is refused. With --from-cluster, a volume inside another restored one only gets a warning.
 func (c BackupCheck) chooseBackup(p *BackupPlan, missing *pb.Backup) {
 	v := volumeOf(missing)
 	named := c.Restore.FromCluster

@@ -9,8 +9,8 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// A service's files may have had read_only, cap_drop or no-new-privileges for long while it ran without them. So its
-// first confinement is no reason for a deploy, and comes with the next one.
+// Confinement is what read_only, cap_drop and no-new-privileges take from a container. A service may have run without it for a
+// long time although its Compose files ask for it. So its first confinement causes no deploy, and comes with the next one.
 
 // withoutFirstConfinement returns the wanted configuration, or a copy without its confinement if the stored one has none.
 func withoutFirstConfinement(wanted, stored *pb.Configuration) *pb.Configuration {

@@ -6,8 +6,9 @@ import (
 	"github.com/asctl/as/internal/autoscaling/dumps"
 )
 
-// recognizeRedis gives the Redis of a queue its directory and its dump if its image fits. Without the image's facts, it
-// stays as it is.
+// recognizeRedis handles a service that holds a queue, but whose image has no known name. If the image is built like the official
+// Redis, the service gets that one's data directory and backup dump. If the image could not be inspected, the service counts as
+// Redis only if it already has dataPaths or a Redis dump.
 func (p *planner) recognizeRedis(t *Turn) {
 	if t.AsRedis == nil {
 		return
@@ -27,8 +28,8 @@ func (p *planner) recognizeRedis(t *Turn) {
 	}
 }
 
-// deferDataDirectory leaves dataPaths to the next deploy of a database that runs, so that it restarts nothing. A Redis
-// without a volume cannot wait.
+// deferDataDirectory keeps a database's directory out of dataPaths until its next deploy, since adding it causes a restart.
+// It stays in if the stored configuration has dataPaths already, or if the service is a Redis without a volume for its data.
 func (p *planner) deferDataDirectory(t *Turn) {
 	isUrgent := t.IsRedis && !p.factsOf(t).HasVolumeFor(t.DataDirectory)
 	t.KeepDataDirectory(isUrgent || len(data.DataPaths(t.ran)) > 0)

@@ -9,7 +9,8 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// refuseEmptyStart takes a text whose first line has the reason, and whose others say how to keep the data.
+// refuseEmptyStart refuses a service whose next container would start without its data, unless --skip-data-check names it. The
+// first line of text is the reason, and the others say how to keep the data.
 func (p *planner) refuseEmptyStart(t *Turn, text string) {
 	if slices.ContainsFunc(p.SkipDataCheck, t.isCalled) {
 		reason, _, _ := strings.Cut(text, "\n")
@@ -29,7 +30,7 @@ func (p *planner) checkSkippedServices() {
 	}
 }
 
-// checkExternalVolumes refuses a service for which the engine would create an external volume, as Compose does.
+// checkExternalVolumes refuses a service whose external volume is missing, as Compose does. Docker would create an empty one.
 func (p *planner) checkExternalVolumes(t *Turn) {
 	for _, name := range t.ExternalVolumes {
 		isMounted := slices.ContainsFunc(data.Mounts(t.ran), func(m data.Mount) bool { return m.Volume == name })
@@ -39,7 +40,7 @@ func (p *planner) checkExternalVolumes(t *Turn) {
 		})
 		isRestored := p.Restore.IsWanted && slices.ContainsFunc(p.Backups.Status.GetNewest(), dataVolume{name: name}.has)
 		switch {
-		case isInUse, isOnHost, isRestored, t.Overlap == translate.NoContainer:
+		case isInUse, isOnHost, isRestored, t.Overlap == translate.NoContainer: // it exists, will exist, or is not needed
 		case data.MayStartEmpty(t.Service):
 			p.warn("service %s: its external volume %s was not found, so it may start with an empty one", t.Name, name)
 		default:

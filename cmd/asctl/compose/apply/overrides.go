@@ -2,8 +2,9 @@ package apply
 
 import "github.com/asctl/as/cmd/asctl/resource"
 
-// checkOverride refuses to change the kind of a service while an override, which no apply undoes, holds other sizes.
-// The server's dry run cannot: it does not see a group as exclusive before that has shrunk.
+// checkOverride refuses a service that conflicts with its group's override, the temporary bounds that no apply undoes. A service
+// that runs once needs a minimum of 0, and an exclusive one a maximum of 1. The server's dry run cannot check this: it does not
+// see a group as exclusive before the group has shrunk.
 func (p *planner) checkOverride(t *Turn) {
 	o := t.had.GetOverride()
 	if o == nil {

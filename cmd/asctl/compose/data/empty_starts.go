@@ -12,13 +12,14 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// MayStartEmpty reports whether the files accept containers without the data of earlier ones.
+// MayStartEmpty reports whether the Compose files accept that a new container lacks the data of the one before it.
 func MayStartEmpty(s *translate.Service) bool {
 	savesNothing := s.IsRedis && translate.RedisSavesNothing(s.Configuration)
 	return s.Overlap == translate.AnyOverlap || runsSeveral(s.Group) || savesNothing
 }
 
-// emptyStarts returns why the next container would lack the data of this one, although the files give up nothing.
+// emptyStarts finds the ways in which a deploy would start the service without its data, although the Compose files do not accept
+// that. Each check below returns a text for each finding: the reason, and in further lines how to keep the data.
 func (c change) emptyStarts() []string {
 	if MayStartEmpty(c.service) || runsSeveral(c.Group) {
 		return nil
@@ -30,7 +31,7 @@ func (c change) emptyStarts() []string {
 	return slices.Concat(c.vanishedVolumes(), c.movedVolumes(), c.movedDirectory(), c.dataInContainer(), c.ignoredFile())
 }
 
-// vanishedVolumes is about the volumes that the service has only because its image declares them.
+// vanishedVolumes finds the volumes that the service has only through a VOLUME of its image, which the next image lacks.
 func (c change) vanishedVolumes() (texts []string) {
 	for _, v := range c.held() {
 		isOfImage := v.kept || v.ephemeral || c.Configuration.GetImage() != c.service.Configuration.Image
@@ -42,7 +43,8 @@ func (c change) vanishedVolumes() (texts []string) {
 	return texts
 }
 
-// movedVolumes is about the named volumes that stay at a VOLUME of the former image, while the next one has another.
+// movedVolumes finds the named volumes that stay mounted at a VOLUME of the former image, while the next has its VOLUME
+// elsewhere.
 func (c change) movedVolumes() (texts []string) {
 	former := c.FormerImage.GetVolumes()
 	gained := slices.DeleteFunc(c.declared(), func(target string) bool { return slices.Contains(former, target) })
@@ -61,7 +63,7 @@ func (c change) movedVolumes() (texts []string) {
 	return texts
 }
 
-// movedDirectory is about a PostgreSQL whose PGDATA begins to name another place than that of its data.
+// movedDirectory finds a PostgreSQL whose new PGDATA points away from its data.
 func (c change) movedDirectory() []string {
 	next := c.service.Configuration
 	if !c.service.IsPostgres || c.Configuration == nil || len(c.Written()) == 0 || c.Configuration.Env["PGDATA"] == next.Env["PGDATA"] {
@@ -97,7 +99,7 @@ func (c change) hasSavingRedis() bool {
 	return c.service.IsRedis && c.Configuration != nil && !isGivenUp && !translate.RedisSavesNothing(c.Configuration)
 }
 
-// dataInContainer is about a Redis that runs without a volume. An external volume counts as a copy of its data.
+// dataInContainer finds a running Redis whose data is in no volume. An external volume in the new files counts as a copy of it.
 func (c change) dataInContainer() []string {
 	directory := c.service.DataDirectory
 	runs := directory != "" && c.hasSavingRedis() && c.Group.GetCounts().GetInService() > 0
@@ -119,7 +121,8 @@ func (c change) dataInContainer() []string {
 		"  and then %[4]s", directory, c.GroupName, m.Volume, mountByName(m), earlier, translate.RedisClient(c.Configuration))}
 }
 
-// ignoredFile is about a Redis that would load another file: it reads either its append-only file or its snapshot, by their names.
+// ignoredFile finds a Redis whose new options make it load another file than the one with its data. Redis loads either its
+// append-only file or its snapshot, and finds each by its configured name.
 func (c change) ignoredFile() []string {
 	hasData := len(c.Written()) > 0 || c.Group.GetCounts().GetInService() > 0
 	isGivenUp := c.service.DataDirectory == "" && len(disposablePaths(c.service.Configuration)) > 0

@@ -14,7 +14,8 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// inWaves cuts the order of deletion before each service that has to outlast one of those just before it.
+// inWaves splits the services, given in their order of deletion, into waves. The services of a wave are deleted concurrently. A
+// service starts a new wave if it has to outlast one in the current wave.
 func (p *project) inWaves(order []*translate.Service) (waves [][]*translate.Service) {
 	for _, s := range order {
 		last := len(waves) - 1
@@ -37,7 +38,8 @@ func (p *project) outlasts(s, other *translate.Service) bool {
 	return isDependency || isJobGroup || servesTasks || hasData
 }
 
-// deleteTogether waits until the groups are gone. A refusal ends it after the deletions that have started.
+// deleteTogether deletes the groups of a wave and their configurations, and waits until they are gone. If the server refuses a
+// deletion, it requests no more, and waits for those that have started.
 func (p *project) deleteTogether(ctx context.Context, wave []*translate.Service, how resource.Deletion) error {
 	var finishes []func() error
 	var refusal error

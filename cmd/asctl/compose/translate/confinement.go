@@ -16,7 +16,8 @@ import (
 // ConfinementKeys are the keys of providerConfig that translateConfinement sets.
 var ConfinementKeys = []string{"readOnly", "tmpfs", "capDrop", "capAdd", "noNewPrivileges"}
 
-// translateConfinement sets what takes privileges from the container. Its mounts and files must be translated.
+// translateConfinement translates the Compose keys that restrict a container: cap_drop, cap_add, security_opt, read_only and
+// tmpfs. It must run after the service's mounts and files have been translated.
 func (s *service) translateConfinement() {
 	s.translateCapabilities()
 	s.translateSecurityOptions()
@@ -54,7 +55,8 @@ func (s *service) translateCapabilities() {
 	}
 }
 
-// allowRedisDump keeps the capability with which root uses the files of a server that has changed to its own user.
+// allowRedisDump exempts DAC_OVERRIDE from cap_drop for a Redis that starts as root and is backed up by a dump. The dump and the
+// restore run as root, and need that capability for the files of the server, which has switched to its own user.
 func (s *service) allowRedisDump() {
 	const needed = "DAC_OVERRIDE"
 	policy := cmp.Or(s.AsRedis, &s.Database).dumpBackup

@@ -19,7 +19,7 @@ type databaseImage struct {
 	database dumps.Database
 	// servers are the commands for which its entry point initializes an empty volume.
 	servers []string
-	// logins are variables of which it needs one to do so. With one of obstacles, the scripts cannot work.
+	// logins are the variables of which the image needs one for that. With any of obstacles, the dump scripts cannot work.
 	logins, obstacles []string
 	// dataPath has the data, unless the variable dataVariable moves it.
 	dataPath, dataVariable string
@@ -78,7 +78,7 @@ func imageName(image string) string {
 type Database struct {
 	// DataDirectory has the data of a single server that saves some. It is "" if the files give that data up.
 	DataDirectory string
-	// GivesUpData reports that they do.
+	// GivesUpData reports that the Compose files accept the loss of the data, as with a tmpfs or x-as.disposablePaths.
 	GivesUpData bool
 	// IsPostgres reports that the service is a server of PostgreSQL.
 	IsPostgres bool
@@ -91,8 +91,8 @@ type Database struct {
 	needsVolume bool
 }
 
-// translateDatabase gives a known database its data directory and its dump. It follows finish, and the queues of all
-// services.
+// translateDatabase gives a service with a known database image its data directory, and a dump as its backup method. It must run
+// after finish, and after the queues of all services have been translated.
 func (s *service) translateDatabase() {
 	s.givenBackup = s.Group.Backup
 	image, isKnown := databaseImages[imageName(s.Configuration.Image)]
@@ -131,8 +131,8 @@ func (s *service) databaseIn(usual, moved string) Database {
 	return Database{DataDirectory: usual, needsVolume: !isMounted}
 }
 
-// KeepDataDirectory says whether the configuration has the directory in dataPaths, if it needs a volume. A change is a
-// deploy.
+// KeepDataDirectory sets or removes dataPaths, the setting that gives DataDirectory a volume. It is set only if keep is true and
+// no mount covers the directory. Changing it causes a deploy.
 func (s *Service) KeepDataDirectory(keep bool) {
 	settings := s.Configuration.GetProviderConfig().GetFields()
 	delete(settings, "dataPaths")

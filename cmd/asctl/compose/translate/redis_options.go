@@ -13,7 +13,7 @@ import (
 
 var (
 	redisServer = regexp.MustCompile(`^(\S*/)?(redis|valkey)-server$`)
-	// redisObstacle matches the options that may keep the scripts from logging in, or from replicating.
+	// redisObstacle matches the options that may keep the backup's dump and restore scripts from logging in or replicating.
 	redisObstacle = regexp.MustCompile(`^--(include|aclfile|user|rename-command|tls-port|(replica|slave)of|cluster-enabled|sentinel)$`)
 	// variableInCommand matches $NAME, ${NAME} and ${NAME:-FALLBACK}.
 	variableInCommand = regexp.MustCompile(`\$\{?(\w+)(?::-([^}]*))?\}?`)
@@ -141,7 +141,8 @@ func findRedisOption(c *pb.Configuration, option string) string {
 	return found[len(found)-1][1]
 }
 
-// redisArguments returns the words behind the server's name. It reports false unless the dump's script reads the same.
+// redisArguments returns the arguments of the Redis server, also from within "sh -c". isPlain is false if the command is more
+// than one call of the server, since the dump script would then not read the same arguments.
 func redisArguments(c *pb.Configuration) (_ []string, isPlain bool) {
 	words := slices.Concat(c.Command, c.Args)
 	if len(words) == 3 && words[1] == "-c" {
@@ -158,7 +159,8 @@ func redisArguments(c *pb.Configuration) (_ []string, isPlain bool) {
 	return words[1:], redisServer.MatchString(words[0])
 }
 
-// savesNothing reports whether the server writes no file. A variable of its shell may have further options.
+// savesNothing reports whether snapshots and the append-only file are both off. It is false if a shell variable appears outside
+// the password, since that may expand to further options.
 func (o redisOptions) savesNothing() bool {
 	hasVariable := strings.Count(fmt.Sprint(o), "$") > strings.Count(fmt.Sprint(o["--requirepass"]), "$")
 	appends := slices.ContainsFunc(o["--appendonly"], func(value string) bool { return value != "no" })
