@@ -36,7 +36,8 @@ func (r Reader) Accounts() (all []autoscaling.GroupPath) {
 // prices, or the end of a retention. It writes nothing if the account is up to date.
 func (tx *Tx) UpdateAccount(group autoscaling.GroupPath) { tx.updateAccount(group, nil) }
 
-// updateAccount leaves a held state alone: its groups are not what runs.
+// updateAccount records the group's present sizes and hourly costs, and adds the one-time charges. It does nothing while the
+// state is on hold, since the groups of such a state do not describe what is running.
 func (tx *Tx) updateAccount(group autoscaling.GroupPath, charges Costs) {
 	if tx.Hold() != nil {
 		return
@@ -46,13 +47,13 @@ func (tx *Tx) updateAccount(group autoscaling.GroupPath, charges Costs) {
 	tx.recordCosts(group, g, charges)
 }
 
-// updateAccounts updates the accounts of the groups that the batch has changed. Its functions share one instant, so
-// only the states before and after all of them count.
+// updateAccounts updates the accounts of the groups that the batch has changed. All changes of a batch have the same time,
+// so only the states before and after the whole batch count.
 func (b *Batch) updateAccounts() {
 	tx := &Tx{Reader: Reader{b.st}, b: b}
 	before := Reader{b.base}
 	charges := map[autoscaling.UID]Costs{}
-	isCharged := map[autoscaling.InstanceID]bool{} // a barrier can repeat a record
+	isCharged := map[autoscaling.InstanceID]bool{} // the changes can list an instance more than once
 	for _, c := range b.changes {
 		if byNumber[c.key.kind].topic != topicGroup {
 			continue

@@ -9,6 +9,8 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 )
 
+// costDays stores what groups have spent, as one series of daily records for each group and currency. A record has the day's
+// spending up to its time, and the hourly cost that applies from then on.
 var costDays = seriesKind[autoscaling.CostDay]{
 	in:  func(st *state) *table[string, series[autoscaling.CostDay]] { return &st.costs },
 	key: func(d *autoscaling.CostDay) key { return key{a: string(d.Group), b: d.Currency, n: uint64(d.Start())} },
@@ -28,8 +30,8 @@ func (r Reader) CostDays(prefix string, first autoscaling.GroupPath) iter.Seq[[]
 	}
 }
 
-// recordCosts makes the group's records go on at its present hourly costs, and adds the charges to the present day.
-// g is nil if the group is gone.
+// recordCosts writes today's record for each currency in which the group's hourly cost has changed or a one-time charge is
+// due. The hourly cost becomes zero in a currency in which the group has no machines left. g is nil if the group is gone.
 func (tx *Tx) recordCosts(group autoscaling.GroupPath, g *autoscaling.Group, charges Costs) {
 	hourly := Costs{}
 	if g != nil {
@@ -86,8 +88,9 @@ func (b *Batch) charge(catalog autoscaling.Catalog, before, after *autoscaling.I
 	return cost
 }
 
-// deletionTime returns when the machine of an instance that ends now was deleted. A deletion that an earlier leader
-// had begun, and that has never failed, has not waited for the next leader.
+// deletionTime returns the time at which the machine of an instance that ends now counts as deleted. That is normally now.
+// If an earlier leader began the deletion and no attempt has failed, it is the time of that leader's last entry: the cloud went
+// on deleting, however late the new leader records the result.
 func (b *Batch) deletionTime(i *autoscaling.Instance) autoscaling.Time {
 	if i == nil || i.Step != autoscaling.StepDelete || i.Attempts > 0 {
 		return b.now
@@ -98,8 +101,8 @@ func (b *Batch) deletionTime(i *autoscaling.Instance) autoscaling.Time {
 	return min(b.handover, b.now)
 }
 
-// KeepPrepaid makes each group's cost the same as in the state that the draft replaces. A cost includes the running
-// billing periods of the group's machines, and those of the draft may be others.
+// KeepPrepaid keeps each group's total cost unchanged when the draft replaces a state. The total includes the prepaid rest
+// of its machines' billing periods, and the draft may have other machines, so the difference is added to today's spending.
 func (d *Draft) KeepPrepaid(replaced View) {
 	d.Do(func(tx *Tx) {
 		now := tx.Now()

@@ -12,7 +12,8 @@ import (
 // MaxGroupEvents is the number of events that each group keeps beside the log.
 const MaxGroupEvents = 50
 
-// groupEvent is the copy of an event that outlasts the log, which busy groups can fill within minutes.
+// groupEvent is a copy of an event, kept with its group. Busy groups can fill the shared event log within minutes, which
+// would otherwise erase the history of a quiet group.
 type groupEvent autoscaling.Event
 
 var groupEvents = flat(

@@ -6,7 +6,8 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 )
 
-// indexDeadline keeps the index of removal deadlines for a live instance that replaced another record, if any.
+// indexDeadline updates the index of the live instances that have a removal deadline. next is an instance's new record, and
+// replaced is its previous one, or nil.
 func (s *shard) indexDeadline(replaced, next *autoscaling.Instance) {
 	if next.RemovalDeadline() != nil {
 		edit(&s.deadlines, s.owner).set(next.ID, struct{}{})

@@ -7,7 +7,8 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 )
 
-// machineCount is how many of a group's instances and jobs have machines of one price, never 0.
+// machineCount is the number of a group's machines with the same provider, type and zone, and so the same price. The counts
+// give the group's hourly cost without a pass over its instances. A count that reaches 0 is removed.
 type machineCount struct {
 	provider, instanceType, zone string
 	count                        int32
@@ -44,8 +45,8 @@ func (r Reader) HourlyCosts(group autoscaling.UID) Costs {
 	return costs
 }
 
-// Prepaid returns what the rest of the running billing periods costs, for the group's machines of one currency. The
-// group's CostDays get that only when a machine leaves.
+// Prepaid returns the cost of the unused rest of the current billing periods, for the group's machines of one currency. The
+// group's CostDays include that rest only once a machine has left.
 func (r Reader) Prepaid(group autoscaling.UID, currency string, now autoscaling.Time) (sum autoscaling.Cost) {
 	hasPeriods := func(m machineCount) bool { return r.Catalog(m.provider).BillingPeriod > 0 }
 	if !slices.ContainsFunc(r.shard(group).machines, hasPeriods) {

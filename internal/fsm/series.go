@@ -5,17 +5,18 @@ import (
 	"slices"
 )
 
-// series has the records whose keys differ only in their numbers, in that order. It is never empty.
+// series is a history of records, such as the daily costs of one group. Their keys have the same two names and differ in
+// their number, a time, by which they are sorted. A stored series is never empty.
 type series[T any] struct {
 	owner   *epoch // of the state that may write the slice in place
 	records []*T
 }
 
-// seriesKind is how the state keeps the records T of a kind that has many in a row for each owner.
+// seriesKind describes how records of type T are stored as series: in which table, and under which key.
 type seriesKind[T any] struct {
 	in  func(*state) *table[string, series[T]] // by the two names of the key
 	key func(*T) key
-	// share gives a new record the strings of another one of its series.
+	// share makes a new record use the equal strings of another one of its series, so that memory holds them once.
 	share func(record, other *T)
 }
 
@@ -50,7 +51,8 @@ func (k seriesKind[T]) set(st *state, id key, next *T) (was *T) {
 	return was
 }
 
-// outside returns the records that say nothing about the numbers from first to last, if each holds until the next.
+// outside returns the records that are not needed to describe the range from first to last. A record applies until the next
+// one begins, so the newest record at or before first is still needed.
 func (k seriesKind[T]) outside(all []*T, first, last uint64) []*T {
 	from, _ := search(all, first+1, k.number)
 	to, _ := search(all, last+1, k.number)

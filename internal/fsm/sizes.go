@@ -7,13 +7,15 @@ import (
 )
 
 const (
-	// blockSteps is when a block is full. Each change writes its block again, so a longer one costs log, and a shorter
-	// one memory.
+	// blockSteps is the number of steps in a full block. Each change writes the newest block again, so longer blocks make
+	// the log larger, while shorter ones take more memory.
 	blockSteps = 20
 	// exactBlocks is how many of a group's newest full blocks are not summarized.
 	exactBlocks = 50
 )
 
+// sizeBlocks stores the history of each group's sizes. A step has the sizes from one change to the next, and a block is a
+// record of consecutive steps. Old blocks are summarized to save space.
 var sizeBlocks = seriesKind[autoscaling.SizeBlock]{
 	in:    func(st *state) *table[string, series[autoscaling.SizeBlock]] { return &st.sizes },
 	key:   func(b *autoscaling.SizeBlock) key { return key{a: string(b.Group), n: uint64(b.Start)} },

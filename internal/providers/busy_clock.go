@@ -9,8 +9,8 @@ import (
 // LongestWork is how long an instance with open requests may go without a good response, and still count as busy.
 const LongestWork = time.Minute
 
-// GoodResponses are those of an instance, by the balancer's process. They are kept apart, because their sum would also
-// change when a process comes or goes.
+// GoodResponses counts the successful responses of one instance, by balancer process. The counts are kept apart, because
+// their sum would also change when a process comes or goes.
 type GoodResponses map[string]uint64
 
 // exceed reports whether a count has risen.
@@ -23,7 +23,8 @@ func (c GoodResponses) exceed(before GoodResponses) bool {
 	return false
 }
 
-// BusyClock limits the excuse of a pool's instances whose checks time out. It is safe for concurrent use.
+// BusyClock limits how long an instance whose health checks time out counts as busy rather than unhealthy: it must keep
+// producing successful responses. One clock serves one pool. It is safe for concurrent use.
 type BusyClock struct {
 	mu   sync.Mutex
 	last map[string]progressMark
@@ -34,8 +35,8 @@ type progressMark struct {
 	changed, asked time.Time
 }
 
-// Excuses reports whether a count has risen within LongestWork. That time begins with the first question, since an instance
-// that was idle has no recent response.
+// Excuses reports whether one of the instance's counts has risen within LongestWork. The first call for an instance starts
+// that time, since one that was idle has no recent response. An instance is forgotten after 5*LongestWork without a call.
 func (c *BusyClock) Excuses(instance string, good GoodResponses, now time.Time) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -11,11 +11,11 @@ import (
 type Shortage struct {
 	// IsLaunching reports that some are on their way.
 	IsLaunching bool
-	// Failure has the reason, the instance and the start of failed launches. It is nil if the last launch has succeeded.
+	// Failure says why launches fail, for which instance, and since when. It is nil if the last launch has succeeded.
 	Failure *Doubt
 }
 
-// launchDoubts says why missing instances do not come.
+// launchDoubts returns the reason why an active group's missing instances do not come, or nil if they launch normally.
 func (g Group) launchDoubts(q Request) []Doubt {
 	if g.Shortage == nil || g.State != autoscaling.GroupActive {
 		return nil

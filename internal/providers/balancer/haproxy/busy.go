@@ -13,8 +13,8 @@ import (
 // until the next one has ended.
 const recheckTime = 15 * time.Second
 
-// work remembers the instances that have lately had an open request. A connection in mode tcp is none, since it shows no
-// responses.
+// work remembers which instances of a pool have recently had an open request, to tell an instance that is too busy to answer
+// a health check from one that hangs. Connections in mode tcp do not count, since HAProxy sees no responses in them.
 type work struct {
 	clock providers.BusyClock
 
@@ -27,7 +27,7 @@ type workingInstance struct {
 	good     providers.GoodResponses
 }
 
-// see takes a reading of the process.
+// see records the open requests and the successful responses in the statistics of one HAProxy process.
 func (w *work) see(process string, r reading, now time.Time) {
 	if r.isTCP() {
 		return
@@ -55,7 +55,8 @@ func (w *work) see(process string, r reading, now time.Time) {
 	}
 }
 
-// isBusy reports whether a check of the instance that times out has waited behind requests.
+// isBusy reports whether a health check that times out can be put down to load: the instance has had an open request within
+// recheckTime, and has not gone without a successful response for providers.LongestWork.
 func (w *work) isBusy(instance string, now time.Time) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()

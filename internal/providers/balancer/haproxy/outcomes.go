@@ -7,7 +7,8 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 )
 
-// outcomes returns what the servers of each instance have ended since the process began.
+// outcomes returns, by instance, how many requests have ended and failed since the HAProxy process started. Failures are 5xx
+// responses, response errors, connection errors and redispatches. In mode tcp it counts connections.
 func (r reading) outcomes() map[string]autoscaling.TaskCounts {
 	all := make(map[string]autoscaling.TaskCounts, len(r.rows))
 	for _, row := range r.rows {

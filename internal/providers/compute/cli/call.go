@@ -20,7 +20,8 @@ import (
 // maxQuote is the number of bytes that an error quotes from the end of the program's message.
 const maxQuote = 600
 
-// call is one call of the platform. All its runs have the same credentials.
+// call is one operation of the Platform, such as Create, which may run the cloud's program several times. All its runs have
+// the same credentials. slots is a semaphore that limits how many runs are in progress.
 type call struct {
 	*Platform
 	env   *environment

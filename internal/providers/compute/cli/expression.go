@@ -39,6 +39,7 @@ func compile(place, text string, offered []string, env map[string]string) (*expr
 	})
 	e := &expression{place: place}
 	for n, name := range offered {
+		// The expression uses a variable if it does not compile without it.
 		others := slices.Concat(offered[:n], offered[n+1:])
 		if _, err := gojq.Compile(query, gojq.WithVariables(others)); err != nil {
 			e.variables = append(e.variables, name)

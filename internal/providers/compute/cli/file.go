@@ -16,7 +16,8 @@ import (
 	"github.com/asctl/as/internal/providers/configfile"
 )
 
-// file is a file of commands.
+// file is a parsed file of commands: YAML that names a cloud's command-line program, and has jq expressions that build the
+// arguments of each operation and read its output.
 type file struct {
 	program  string
 	id       *regexp.Regexp // matches each id of a server

@@ -6,8 +6,8 @@ import (
 	"github.com/asctl/as/internal/providers/compute/cloud"
 )
 
-// Relabel implements cloud.Platform. Some programs change one label in a run, so the cluster's label goes first and comes
-// last: in between, the server is nobody's.
+// Relabel implements cloud.Platform. Some programs change only one label per run, so a change can stop halfway. The old
+// cluster label is removed first and the new one is added last, so that a half-labelled server belongs to no cluster.
 func (p *Platform) Relabel(ctx context.Context, s cloud.Server, labels map[string]string) error {
 	removedCluster, removed := ownLabelsMissingFrom(labels, s.Labels)
 	addedCluster, added := ownLabelsMissingFrom(s.Labels, labels)

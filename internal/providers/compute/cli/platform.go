@@ -16,7 +16,7 @@ import (
 // maxRuns is the number of programs that run at a time.
 const maxRuns = 4
 
-// Platform implements cloud.Platform.
+// Platform implements cloud.Platform by running the cloud's program as the file of commands describes.
 type Platform struct {
 	settings      *Settings
 	file          *file
@@ -76,7 +76,8 @@ func (c call) named(ctx context.Context, name string) ([]cloud.Server, error) {
 	return slices.DeleteFunc(servers, func(s cloud.Server) bool { return s.Name != name }), err
 }
 
-// Get implements cloud.Platform. Only the cluster's own account can say that a server is gone.
+// Get implements cloud.Platform. Before it reports that the cloud lacks a server, it checks that the credentials belong to
+// the cluster's account, since in any other account every server would seem to be gone.
 func (p *Platform) Get(ctx context.Context, id string) (cloud.Server, error) {
 	if !p.file.isID(id) {
 		return cloud.Server{}, providers.Errorf(providers.NotFound, "%q is not the id of a server", id)
@@ -165,7 +166,7 @@ func (p *Platform) Start(ctx context.Context, s cloud.Server) error {
 // Stop implements cloud.Platform.
 func (p *Platform) Stop(ctx context.Context, s cloud.Server, force bool) error {
 	v := variables{"$id": s.ID, "$type": nil, "$force": force}
-	if plainValue.MatchString(s.Type) { // the cloud has named it, and a refusal would keep the server permanently
+	if plainValue.MatchString(s.Type) { // an unsafe type is left null: an error would make the server unstoppable
 		v["$type"] = s.Type
 	}
 	return p.changeServer(ctx, "stop", v)

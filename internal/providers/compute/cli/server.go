@@ -122,7 +122,8 @@ func (raw server) complete(s *cloud.Server) (err error) {
 // isID reports whether the text can be the id of a server.
 func (f *file) isID(text string) bool { return plainValue.MatchString(text) && f.id.MatchString(text) }
 
-// idOf returns the id in a value of the output. So a pattern that is too narrow fails here, and never hides a server.
+// idOf returns the server id in a value of the output. An id that does not match the file's pattern is an error, so that a
+// pattern that is too narrow is noticed, and never hides a server.
 func (f *file) idOf(value any) (string, error) {
 	id, _ := word(value)
 	if !f.isID(id) {

@@ -1,5 +1,5 @@
 // Package cli rents servers by running a cloud's own command-line program, as a file of commands describes it. It never
-// runs a shell, and never takes a failure for an answer.
+// runs a shell, and never reads a failed run or unusable output as an empty result.
 package cli
 
 import (

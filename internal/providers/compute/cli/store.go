@@ -15,7 +15,9 @@ import (
 	"github.com/asctl/as/internal/providers/compute/cloud"
 )
 
-// knownStore saves a run for each listing. Two listings that share a server of an instance come from the same account.
+// knownStore caches the store, which is the identity of the cloud account that the credentials belong to. That saves a run
+// of the command "store" for each listing. The cache is valid while consecutive listings have one of the cluster's servers
+// in common (a witness), since they then come from the same account.
 type knownStore struct {
 	mu        sync.Mutex
 	store     string // "": it has to be read
@@ -65,7 +67,7 @@ func (p *Platform) Store(ctx context.Context) (string, error) {
 		return "", err
 	}
 	store, err := c.readStore(ctx)
-	if recorded := p.recordedStore(); recorded == "" || recorded == store { // a wrong one may be right again next time
+	if recorded := p.recordedStore(); recorded == "" || recorded == store { // a mismatch is not cached, so a repair is noticed
 		p.known.set(store)
 	}
 	return store, err

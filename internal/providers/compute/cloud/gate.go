@@ -7,7 +7,8 @@ import (
 	"github.com/asctl/as/internal/providers"
 )
 
-// Gate keeps the budget of a platform whose requests are not HTTP. The zero value has no budget.
+// Gate applies the provider's request budget (its rate limit) to a platform that does not use the provider's HTTP client,
+// such as one that runs a program. The zero value allows every request.
 type Gate struct{ transport *transport }
 
 // Do charges one request to the budget, and makes it unless the budget refuses. If the request is Throttled, all others

@@ -28,7 +28,8 @@ func (p *Provider) ParkModes() []providers.ParkMode {
 // boot does not finish what a shutdown has cut off.
 func (*Provider) NeedsReadiness() {}
 
-// Park implements providers.Parker. The label comes first, so that no listing shows the server as ended.
+// Park implements providers.Parker: it stops a server and keeps it for the warm pool. It sets the parked label before the
+// stop, since a listing would show a stopped server without that label as ended.
 func (p *Provider) Park(
 	ctx context.Context, fence providers.Fence, _, instance string, mode providers.ParkMode, timeout time.Duration,
 ) (providers.Machine, error) {

@@ -13,7 +13,8 @@ func (p *Provider) SpreadKey() string {
 	return ""
 }
 
-// SpreadIsFull returns the error for a group that has as many servers as the platform allows. No other type or zone helps.
+// SpreadIsFull returns the error for a placement group, which keeps servers on separate hardware, that has as many servers
+// as the cloud allows. Its class is QuotaExceeded, since no other type or zone would help.
 func SpreadIsFull(key, group string, refusal error) error {
 	return providers.Errorf(providers.QuotaExceeded, "the "+phrase.SpreadIsFull+": %w", key, group, refusal)
 }

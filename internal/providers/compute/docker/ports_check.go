@@ -25,7 +25,8 @@ const maxOtherAddresses = 32
 // containerBridge matches the interfaces that Docker and AS create. No packet leaves the host with their addresses.
 var containerBridge = regexp.MustCompile(`^(docker0|(br-|` + bridgePrefix + `)[0-9a-f]{12})$`)
 
-// CheckNetwork implements providers.PortCloser.
+// CheckNetwork implements providers.PortCloser. It returns the host's addresses besides the known one. If Docker's firewall
+// chains have been flushed, it first checks that the host can still publish ports.
 func (p *Provider) CheckNetwork(ctx context.Context, host string) ([]string, error) {
 	return call(p, host, func(e *engine) ([]string, error) {
 		report, complaint, err := e.runInRelay(ctx, loaderOfTable, checkNetworkScript)

@@ -24,7 +24,9 @@ func (p *Provider) CheckPublishing(ctx context.Context, host string) error {
 	return p.change(host, func(e *engine) error { return e.checkPublishing(ctx) })
 }
 
-// checkPublishing gives an engine that refuses the check the benefit of the doubt, or no deploy could ever pass it.
+// checkPublishing returns ErrCannotPublish if the host's firewall keeps Docker from publishing ports, and another error if
+// the engine does not answer. Any other failure of the check passes, or an engine that refuses the test container would
+// block every deploy.
 func (e *engine) checkPublishing(ctx context.Context) error {
 	if !e.address.IsValid() { // the host publishes nothing
 		return nil

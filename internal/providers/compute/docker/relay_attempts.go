@@ -14,7 +14,9 @@ import (
 
 const relayStatsScript = `echo "show stat" | nc -w 5 ` + relayAPIHost + " " + relayAPIPort
 
-// NameAttempts implements providers.NameKeeper. It knows only the targets that are reached at their endpoints.
+// NameAttempts implements providers.NameKeeper. It returns, for each target of a service name, the connection attempts of
+// the host's relay, the HAProxy that forwards that name. A target that the relay does not reach at its own address has zero
+// counts.
 func (p *Provider) NameAttempts(
 	ctx context.Context, host, cluster, namespace string, name providers.ServiceName,
 ) ([]providers.NameAttempts, error) {

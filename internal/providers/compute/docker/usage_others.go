@@ -19,7 +19,7 @@ const othersPause = 10 * time.Second
 
 var _ providers.MemoryReporter = (*Provider)(nil)
 
-// otherUse is a measurement of the containers that Usage leaves out.
+// otherUse is a cached measurement of the memory of a host's other containers: those that are not machines of the cluster.
 type otherUse struct {
 	bytes int64
 	until time.Time // when the next one is due

@@ -11,7 +11,8 @@ import (
 
 const spreadKey = "placementGroup"
 
-// groupIsFull goes by the words, since the refusal has had several codes.
+// groupIsFull matches Hetzner's error for a full placement group. It matches the text, since the error has had several
+// codes.
 var groupIsFull = regexp.MustCompile(`contains already \d+ servers|placement_group_member_limit_reached`)
 
 // extras are the provider_config of a configuration.

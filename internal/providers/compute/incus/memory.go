@@ -16,8 +16,9 @@ const metricsAge = 15 * time.Second
 
 var memoryMetric = regexp.MustCompile(`(?m)^(?:lxd|incus)_memory_Mem(Total|Available)_bytes\{.*\bname="([^"]+)".*\} (\S+)$`)
 
-// addMemory reads the metrics of each member that runs a machine. The usage in a machine's state includes cached files, so
-// it would only rise. The machines of a member that fails have no reading, and keep their others.
+// addMemory adds memory use to the readings, from the /metrics of each cluster member that runs a machine. The usage in a
+// machine's state is no substitute: it includes cached files, so it would only rise. If a member fails, its machines lack
+// only the memory reading.
 func (p *platform) addMemory(ctx context.Context, all []instance, readings map[string]providers.Readings) {
 	members := map[string]bool{}
 	for _, i := range all {

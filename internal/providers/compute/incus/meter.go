@@ -72,7 +72,8 @@ func (c counters) since(earlier counters, cores float64) providers.Readings {
 	return readings
 }
 
-// traffic returns the sum over the machine's NICs, or nil if none is shown. Bridges inside would count it twice.
+// traffic returns the bytes of the machine's NICs, or nil if none is shown. It skips other interfaces, such as bridges
+// inside the machine, which would count the same traffic twice.
 func (i instance) traffic() (sum *providers.NetworkBytes) {
 	for name, n := range i.State.Network {
 		if !i.isNIC(name) {

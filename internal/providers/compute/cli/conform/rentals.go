@@ -20,8 +20,8 @@ const (
 	deletePause   = time.Second
 )
 
-// rentals are the servers that one test has asked for. They are deleted by id, so that a file whose listings are wrong
-// leaves none.
+// rentals records the servers that one test has asked for, so that all are deleted after it. They are deleted by id where it
+// is known, so that none is left behind even if the listing commands under test are wrong.
 type rentals struct {
 	mu  sync.Mutex
 	all []rental
