@@ -20,7 +20,7 @@ var holdReaders = map[string][]string{
 	"they set, store or end a protection": {
 		"autoscaling/instance_protection.go", "autoscaling/instance_trouble.go JobsUntil", "core/control/instance_protection.go",
 		"core/upkeep/protection.go", "core/upkeep/adapt_record.go", "core/upkeep/downtime.go", "fsm/warm.go",
-		"core/lifecycle/protected_task.go RecordLateTask", "core/assess/replace/protected_task.go TakesJob",
+		"core/lifecycle/protected_task.go RecordLateTask", "core/assess/replace/job_in_instance.go TakesJob",
 		"core/lifecycle/job_in_instance.go", "core/lifecycle/adoption.go", "core/lifecycle/launcher.go", "core/lifecycle/warm_out.go",
 	},
 	"they run the busy check, or delay the parking of a machine by it": {

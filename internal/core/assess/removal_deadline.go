@@ -89,9 +89,3 @@ type DeadlineRequest struct {
 	// BySelf is set if the caller is the one instance that the request names.
 	BySelf bool
 }
-
-// IsServing reports whether the instance is in service, runs, and has no sign of trouble.
-func IsServing(i *autoscaling.Instance) bool {
-	return i.State == autoscaling.InService && i.Health != autoscaling.HealthUnhealthy && i.MachineRunning && !i.HostLost &&
-		!i.FailsCheck()
-}

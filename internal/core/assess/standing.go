@@ -53,3 +53,13 @@ func BeingReplaced(r fsm.Reader, group autoscaling.UID) map[autoscaling.Instance
 	}
 	return found
 }
+
+// HasLeftService reports whether all instances of a scale-in or a detachment have left service.
+func HasLeftService(a *autoscaling.Activity) bool {
+	onlyRemoves := a.Removals > 0 && a.Launches+a.ToLaunch == 0
+	return onlyRemoves && a.LastServed != 0 && a.ToRemove+a.Draining == 0
+}
+
+// Portion is how much capacity one function of the writer launches or removes, so that no
+// change delays all others for long.
+const Portion = 100

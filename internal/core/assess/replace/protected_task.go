@@ -10,8 +10,7 @@ import (
 )
 
 // A worker guards a task by asking for a protection with an expiry, which AS never breaks by itself. An instance that has
-// to go is refused its next protection instead. This file decides when, and which instances can still take a job, which
-// needs such a protection too.
+// to go is refused its next protection instead. This file decides when.
 
 // IsNextToLeave reports whether only a protection could keep the instance from being replaced now. A worker with a
 // backlog is unprotected for a moment between two tasks, which a pass would miss.
@@ -68,31 +67,4 @@ func StopsForVolumes(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance
 // CanStepAside reports whether the instance can enter standby. In an exclusive group, nothing could serve meanwhile.
 func CanStepAside(g *autoscaling.Group, i *autoscaling.Instance) bool {
 	return i.State == autoscaling.InService && !g.Exclusive
-}
-
-// InstanceForJob returns the newest instance in service that the job may run in, or nil. The right to run the job was
-// checked for its configuration, and an instance of another one may have other secrets. A hook's job runs only in
-// the instance that waits for it.
-func InstanceForJob(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) *autoscaling.Instance {
-	if j.Job.Hook != nil {
-		return r.Instance(j.Group, j.Job.Hook.Instance)
-	}
-	for i := range r.NewestInstances(j.Group) {
-		if i.Configuration == j.Configuration && i.Provider == j.Provider && TakesJob(r, i, now) {
-			return i
-		}
-	}
-	return nil
-}
-
-// TakesJob reports whether the instance serves, and a protection could keep it until a job has ended.
-func TakesJob(r fsm.Reader, i *autoscaling.Instance, now autoscaling.Time) bool {
-	if i.State != autoscaling.InService || !i.MachineRunning || i.HostLost {
-		return false
-	}
-	if i.HasProtectedTask() {
-		return true
-	}
-	g := r.Group(i.Group)
-	return !IsNextToLeave(r, g, i, now) && !StopsForVolumes(r, g, i) && !ReplacedDespiteProtection(r, g.UID)[i.ID]
 }

@@ -1,8 +1,6 @@
 package versions
 
 import (
-	"strings"
-
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/core/assess"
@@ -46,67 +44,4 @@ func HasServed(r fsm.Reader, group autoscaling.UID, version VersionMatcher, sinc
 		}
 	}
 	return false
-}
-
-// HoldingAlarm returns the alarm that holds a refresh longest, and until when; nil: none does. earlierEnd is the end of the
-// refresh before it.
-func HoldingAlarm(r fsm.Reader, g *autoscaling.Group, earlierEnd, now autoscaling.Time,
-) (holding *autoscaling.AlarmTask, until autoscaling.Time) {
-	for a := range r.AlarmTasks(g.UID) {
-		if !a.FailsRefresh || a.Disabled || !a.BlamesRefresh(now) {
-			continue
-		}
-		if settled := earlierEnd.Add(a.SettleTime()); settled > max(now, until) {
-			holding = a
-			until = settled
-		}
-	}
-	return holding, until
-}
-
-// IsUnproven reports whether the instance has the target version of f, but was launched since an earlier refresh that did not
-// succeed, and before f. Such an instance does not show that the version works.
-func IsUnproven(r fsm.Reader, f *autoscaling.RefreshStatus, i *autoscaling.Instance) bool {
-	target := MatchVersion(r, f.Target.Digest)
-	isLeft := f.UnprovenTime != 0 && i.CreateTime >= f.UnprovenTime && i.CreateTime < f.StartTime
-	return isLeft && target.Matches(i)
-}
-
-// LeftByRollback returns the instances in service that still have the version which the group's rollback takes back.
-func LeftByRollback(r fsm.Reader, g *autoscaling.Group) (left []*autoscaling.Instance) {
-	good := MatchRefreshGoal(r, g.Refresh)
-	bad := MatchVersion(r, g.Refresh.Target.Digest)
-	for i := range r.Instances(g.UID) {
-		if i.State == autoscaling.InService && bad.Matches(i) && !good.Matches(i) {
-			left = append(left, i)
-		}
-	}
-	return left
-}
-
-// WatchWarning returns why the group's refresh has succeeded without a verdict of the watched groups; "": it has not.
-func WatchWarning(g *autoscaling.Group) note.Note {
-	watch := g.Refresh.Watch
-	groups := strings.Join(g.WatchedGroups(), ", ")
-	switch {
-	case groups == "", !g.Refresh.Is(autoscaling.RefreshSuccessful):
-		return ""
-	case watch == nil:
-		return note.WatchNotCompared(groups, note.WatchHadNoWait())
-	case len(watch.Baselines) == 0:
-		return note.WatchNotCompared(groups, note.WatchLacksGroups())
-	case !watch.Compared:
-		return note.WatchNotCompared(groups, note.WatchLacksRequests())
-	}
-	return ""
-}
-
-// CountingRule returns the group's first active load rule that has counters of tasks, or nil.
-func CountingRule(r fsm.Reader, group autoscaling.UID) *autoscaling.LoadRule {
-	for rule := range r.Rules(group) {
-		if rule.Load != nil && rule.Load.Failed != "" && rule.IsActive() {
-			return rule.Load
-		}
-	}
-	return nil
 }
