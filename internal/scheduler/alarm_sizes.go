@@ -9,7 +9,9 @@ import (
 	"github.com/asctl/as/internal/metrics"
 )
 
-// sampleSizes stores one sample of each size that a formula of an alarm reads, since an alarm looks at past periods.
+// sampleSizes stores one sample of each size (desired, in_service, pending, min or max of a group) that the formula of an
+// enabled alarm reads. An alarm compares past periods, and reads them from the store of samples, so the present value in the
+// state is not enough. The loop of the alarms calls it on each tick.
 func (a *alarms) sampleSizes() {
 	type series struct {
 		group autoscaling.UID

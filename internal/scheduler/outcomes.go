@@ -13,10 +13,14 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// outcomes counts how many requests or tasks each instance has ended and how many of them failed, to find an outlier: an
-// instance that fails more than its peers. Balancers and busy checks report running totals, and outcomes keeps the increases.
+// An instance may pass its health checks and still fail its work. This file keeps, in the leader's memory, how many requests or
+// tasks each instance has ended and how many of them failed: its "series" of outcomes. Package outcome uses the series to find
+// an outlier, an instance that fails more than its peers, and to compare a refresh's new instances with the old ones. Requests
+// are counted by each process of a load balancer, and tasks by the instance, which tells them in its answer to the busy check.
+
+// outcomes has the series of all groups. Its sources report running totals, and it keeps the increases between two readings.
 type outcomes struct {
-	// requestTotals has the last reading of each process that was not silent. measureTraffic owns it.
+	// requestTotals has the last totals that each balancer process has reported, by instance. Only measureTraffic uses it.
 	requestTotals map[poolProcess]map[string]outcome.Counts
 
 	mu         sync.Mutex
@@ -46,7 +50,8 @@ func newOutcomes() *outcomes {
 	}
 }
 
-// endedBetween returns the increase between two totals. If it is impossible, the counters were reset, and it returns is.
+// endedBetween returns the increase from the totals was to the totals is. If a count has fallen, or more have failed than ended,
+// the counters were reset in between, and all of the new totals are the increase.
 func endedBetween(was, is outcome.Counts) outcome.Counts {
 	more := outcome.Counts{Ended: is.Ended - was.Ended, Failed: is.Failed - was.Failed}
 	if more.Failed < 0 || more.Ended < more.Failed {
@@ -56,8 +61,8 @@ func endedBetween(was, is outcome.Counts) outcome.Counts {
 }
 
 // addRequests records the increases in a reading of all pools. It skips instances that are leaving, since stopping them fails
-// their open requests. The first totals of a balancer process are of unknown age, so they count only for an instance that has
-// no series yet.
+// their open requests. The first totals of a balancer process may include old failures. They count only in an instance's first
+// reading, which stands for its whole life; in a later one they would pass for recent.
 func (o *outcomes) addRequests(r fsm.Reader, pools map[poolKey]reading, now autoscaling.Time) {
 	type increases struct {
 		known, first outcome.Counts // by whether the process had been read before
@@ -100,7 +105,7 @@ func (o *outcomes) addRequests(r fsm.Reader, pools map[poolKey]reading, now auto
 			continue
 		}
 		g := o.of(i.Group, outcome.Requests)
-		if _, wasRead := g.series[i.ID]; !wasRead { // later, the first totals of a process would pass for recent ones
+		if _, wasRead := g.series[i.ID]; !wasRead {
 			sum.known = sum.known.Plus(sum.first)
 		}
 		s := g.add(i, sum.known, now)
@@ -162,7 +167,8 @@ func (o *outcomes) judge(r fsm.Reader, now autoscaling.Time) (withOutlier []auto
 	return withOutlier
 }
 
-// sweep drops the series of instances that have ended, unless a refresh compares with them. The caller holds mu.
+// sweep drops the series of instances that have ended, except during a refresh of their group, which compares the new instances
+// with those that it has replaced. The caller holds mu.
 func (o *outcomes) sweep(r fsm.Reader, now autoscaling.Time) {
 	if now.Sub(o.sweepTime).Abs() < outcome.Window {
 		return

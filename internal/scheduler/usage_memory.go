@@ -7,7 +7,11 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// hostHistories has what the term has measured of the hosts, by provider and host.
+// Whether a launch fits on a host may depend on the memory that is really in use there, so the state has that use for each host
+// and machine, and whether the host is nearly full ("memory pressure"). Storing every reading would flood the log. So the leader
+// passes the readings through a HostHistory in its memory, which smooths them, and commits only the results that have changed.
+
+// hostHistories has what this leader has measured of the hosts, by provider and host.
 type hostHistories map[string]map[string]*autoscaling.HostHistory
 
 // follow adds a provider's memory readings to the histories of its hosts. It returns the state changes to commit for the hosts
@@ -39,8 +43,8 @@ func (all hostHistories) follow(v fsm.View, usages *usageReading, now autoscalin
 }
 
 // readHost turns a host's answer to the usage call into a memory reading. answer is nil if it gave none in this round. Machines
-// without a live instance count as OtherBytes. Stored machines that were not measured but may still run are listed with 0
-// bytes.
+// without a live instance count as OtherBytes. A machine in stored that was not measured but may still run is listed with 0
+// bytes, which means "no reading": it keeps its stored use, whereas a machine that is left out loses it.
 func readHost(v fsm.View, stored *autoscaling.HostMemory, answer *usageCall, now autoscaling.Time) autoscaling.HostReading {
 	r := autoscaling.HostReading{Time: now}
 	isRead := map[autoscaling.InstanceID]bool{}

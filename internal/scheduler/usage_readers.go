@@ -8,15 +8,18 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// usageRead has the names of the provider's metrics that enabled rules and alarms read of one group.
+// Usage is what a compute provider measures of machines, such as CPU. Measuring takes calls to the provider, so the leader needs
+// to know of which groups an enabled rule or alarm reads it. That rule or alarm may belong to another group, since a formula can
+// name the group of each input.
+
+// usageRead has the names of the usage metrics that are read of one group: by rules and alarms, and by rules alone.
 type usageRead struct {
 	all     []string
 	byRules []string
 }
 
-// usageReaders finds the provider metrics, such as CPU, that rules and alarms read of each group. A formula in a group without
-// instances can read another group's metrics. Scanning all such idle groups would be too slow, so naming remembers the groups
-// whose formulas name a group.
+// usageReaders finds what is read of each group. It scans the groups that have instances. A group without any can still read
+// another group's usage, but scanning all idle groups would be too slow, so naming has the groups whose formulas name a group.
 type usageReaders struct {
 	naming sync.Map // by autoscaling.UID
 }

@@ -11,11 +11,15 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
+// When the store of samples is full it drops old ones, but never those that an alarm still compares. So it asks which alarms
+// read a group's samples. The state lists only the group's own alarms, while the formula of another group's alarm may read them
+// too.
+
 // alarmIndexAge is how long an alarmIndex is used before it is rebuilt. A metric store that is full consults the index for
 // every sample, and a rebuild reads all groups.
 const alarmIndexAge = time.Second
 
-// alarmIndex finds the alarms whose formulas read another group.
+// alarmIndex has the alarms whose formulas read another group, by the group that they read.
 type alarmIndex struct {
 	mu      sync.Mutex
 	built   time.Time

@@ -7,8 +7,9 @@ import (
 	"github.com/asctl/as/internal/providers/compute/openstack"
 )
 
-// providerMetrics returns, by provider name, the metrics of each compute provider that lists them. For OpenStack, a rule or an
-// alarm on CPU is not refused even where CPU is not measured: the manual promises only a warning.
+// providerMetrics returns, by provider name, the metrics that each compute provider says it measures. A rule or an alarm on any
+// other metric of the provider would never get data, so it is refused. The exception is CPU on OpenStack, which is accepted even
+// where it is not measured: the manual promises only a warning.
 func (n *Node) providerMetrics() map[string]control.ProviderMetrics {
 	all := map[string]control.ProviderMetrics{}
 	for name, compute := range n.outside.compute {

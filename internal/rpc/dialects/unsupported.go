@@ -9,11 +9,15 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 )
 
+// Clients of a cloud's API send members (request parameters) that AS cannot act on, such as CpuOptions. Ignoring them could hide
+// that a disk is not encrypted, so the request is refused, with all such members named at once. Two struct tags make exceptions:
+// "only" lists the values that AS supports, and "keep" gives the member a name that an operator may put into the setting
+// dialects.keep-without-effect. AS then stores and returns the member without acting on it.
+
 // maxNamed bounds the members that one refusal names.
 const maxNamed = 50
 
-// supports reports whether a request may give this member (parameter) the value. A member with the struct tag "only" or "keep"
-// must be empty, have a value that "only" lists, or have its "keep" name in keep, the members stored without effect.
+// supports reports whether a request may give this member the value. keep has the names in dialects.keep-without-effect.
 func (f field) supports(value any, keep []string) bool {
 	if f.keep == "" && len(f.only) == 0 {
 		return true

@@ -12,6 +12,10 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
+// This file serves QueryCosts: what the machines of each group have cost, in one row for each currency and period. A period is a
+// day or a month in UTC. The range is widened to whole days, and by default is the current month. A page ends only between two
+// groups, so its token is the path of the next group.
+
 // fullCostPage is the number of rows after which a page takes no further group.
 const fullCostPage = 10_000
 
@@ -95,8 +99,8 @@ func monthStart(t autoscaling.Time, after time.Month) autoscaling.Time {
 	return autoscaling.TimeOf(time.Date(year, month+after, 1, 0, 0, 0, 0, time.UTC))
 }
 
-// costRows returns a row for each period in which a group had costs. All days are of one group and one currency. The current
-// period includes the rest of the billing periods that its machines have begun.
+// costRows returns a row for each period in which a group had costs. All days are of one group and one currency. If a provider
+// bills in whole units of time, such as hours, the current period also includes the rest of each unit that a machine has begun.
 func costRows(r fsm.Reader, days []*autoscaling.CostDay, bounds []autoscaling.Time, now autoscaling.Time) (rows []*pb.PeriodCost) {
 	namespace, id := days[0].Group.Split()
 	name := autoscaling.GroupResource(namespace, id)

@@ -15,7 +15,12 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// checkSeesInputs refuses a new or changed metric that names a group which the caller may not view. m and was may be nil.
+// QueryMetrics can evaluate a formula, such as "queue / workers", so that a user can try it before a rule or an alarm uses it.
+// Its variables are its inputs: series of this group or of another, which the caller must be allowed to view. Each input is
+// queried by itself, and the formula has a point for each period in which all inputs have one and the result is finite.
+
+// checkSeesInputs refuses a new or changed metric that names a group which the caller may not view. was is the metric before the
+// change. Both may be nil.
 func checkSeesInputs(ctx context.Context, m, was *autoscaling.Metric) error {
 	if reflect.DeepEqual(m, was) {
 		return nil
@@ -58,7 +63,9 @@ func (s metricService) formulaPoints(ctx context.Context, v fsm.View, g *autosca
 	if err != nil {
 		return nil, err
 	}
-	if q.Period >= time.Minute { // the running minute of samples is a point of its own, and those of sizes have to meet it
+	// Inputs are matched by the times of their points. Stored samples may be rounded to whole minutes, while the points of a
+	// group's sizes begin at q.From, so that has to be a whole minute too.
+	if q.Period >= time.Minute {
 		q.From = autoscaling.TimeOf(q.From.Std().Truncate(time.Minute))
 	}
 	values := map[autoscaling.Time][]float64{}

@@ -9,6 +9,11 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
+// A rollback returns a group's instances to the old version, but leaves its rules and metric sources as they are. That matters
+// to a group of workers (one with a busy check or single-use instances) whose load rule sizes it by the length of a queue: if
+// the deploy has also pointed the rule at a new queue, the old version's tasks start no worker. The caller of the rollback is
+// warned of that.
+
 // applyLead is how long before a refresh starts a change of a rule or metric source still counts as part of that deploy.
 const applyLead = time.Minute
 
@@ -30,7 +35,7 @@ func rollbackWarnings(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) 
 }
 
 // cameWithDeploy reports whether a load rule was created, or it or its metric source edited, with the deploy that is rolled
-// back. Such a rule may count the tasks of the new version only, and the rollback does not restore it.
+// back.
 func cameWithDeploy(r fsm.Reader, g *autoscaling.Group, rule *autoscaling.Rule) bool {
 	start := g.Refresh.StartTime
 	isEdited := func(m *autoscaling.Meta) bool { return m.UpdateTime > max(m.CreateTime, start.Add(-applyLead)) }
@@ -38,7 +43,8 @@ func cameWithDeploy(r fsm.Reader, g *autoscaling.Group, rule *autoscaling.Rule) 
 		source := r.MetricSource(g.Namespace, input.Source)
 		return source != nil && isEdited(&source.Meta)
 	})
-	// An apply sends its rules ahead, so in a young group a rule belongs to what is nearer: the group's creation or the deploy.
+	// asctl apply sends rules shortly before the change that starts the refresh. In a young group the first rules are that
+	// recent too, so a rule is new only if it was created nearer to the deploy than to the group's creation.
 	isNew := rule.CreateTime > start.Add(-min(applyLead, start.Sub(g.CreateTime)/2))
 	return isNew || isEdited(&rule.Meta) || readsEdited
 }

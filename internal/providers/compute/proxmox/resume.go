@@ -8,7 +8,10 @@ import (
 	"github.com/asctl/as/internal/providers/compute/cloud"
 )
 
-// Resume implements cloud.Resumer. A parked machine holds no memory, so its node may have filled up since.
+// A warm pool parks VMs: it shuts them down and keeps them for a later scale-out. A parked VM holds no memory, so its Proxmox
+// node may have filled up since. Its memory is therefore reserved before it is powered on, so that no other launch counts on it.
+
+// Resume implements cloud.Resumer.
 func (p *platform) Resume(ctx context.Context, s cloud.Server) error {
 	v, overview, err := p.locate(ctx, s.ID)
 	if err != nil {
@@ -48,7 +51,8 @@ func (p *platform) endResume(v vm) {
 	p.known[v.VMID] = v
 }
 
-// holdsMemory is false for a machine that has ended or is parked. The state of the latter is unknown after each read.
+// holdsMemory is false for a machine that has ended or is parked. Reading a VM's configuration clears its known state until the
+// state is read too. Meanwhile the parked label decides.
 func (v vm) holdsMemory() bool {
 	mayBeParked := v.server.State == "" && cloud.HasParkedLabel(v.mark.Labels)
 	return v.server.State != cloud.Stopped && !mayBeParked

@@ -11,10 +11,14 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// ec2Subnet is another name of a zone. It has no VPC and no addresses.
+// This file serves EC2's DescribeSubnets. AS has no subnets, and takes a subnet id as another name of a zone: of the zone that
+// the setting dialects.aliases maps the id to, or else of the zone whose name is the id. The descriptions are made up from that.
+
+// ec2Subnet has no VPC and no addresses.
 type ec2Subnet struct{ SubnetId, SubnetArn, OwnerId, State, AvailabilityZone, AvailabilityZoneId string }
 
-// ec2SubnetOf names the subnet's zone as DescribeAvailabilityZones does.
+// ec2SubnetOf describes a subnet. Its zone goes by the first alias that begins with the region, if it has one, since
+// DescribeAvailabilityZones lists those.
 func ec2SubnetOf(c *call, id string) ec2Subnet {
 	s := ec2Subnet{
 		SubnetId: id, SubnetArn: arn(c, "ec2", "subnet/"+id), OwnerId: dialects.Account, State: "available",
@@ -43,8 +47,7 @@ func ec2SubnetIDs(ctx context.Context, c *call) (ids []string, _ error) {
 	return ids, dialects.Unless(err, autoscaling.PermissionDenied)
 }
 
-// ec2DescribeSubnets reports every requested id as existing, because a group accepts any subnet id: it takes one without a
-// configured alias as the name of a zone.
+// ec2DescribeSubnets reports every requested id as existing, because a group accepts any subnet id.
 func ec2DescribeSubnets(ctx context.Context, c *call, in struct {
 	ec2Query
 	SubnetIds []string `in:"SubnetId"`

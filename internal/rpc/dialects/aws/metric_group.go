@@ -10,9 +10,13 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// metricGroup returns the scaling group that the metrics belong to: the given group, else the first that a dimension names,
-// else the only one attached to their target group. AS measures the pools of the returned group, whatever the dimension
-// TargetGroup says, so a target group that only other groups use is refused.
+// In CloudWatch, a load balancer's metric belongs to a target group, which AS calls a pool, and its dimensions (labels) say to
+// which. In AS every metric belongs to a scaling group, and covers all pools of that group. This file finds that scaling group.
+
+// metricGroup returns the scaling group of the metrics, or "" if nothing names one. That is group, which an alarm's actions or a
+// policy have named, else the first that a dimension names, else the only one attached to the dimension TargetGroup. A target
+// group that only other scaling groups use is refused, since AS would measure other traffic than the client has asked for.
+// RequestCountPerTarget is exempt from that check once the group is known.
 func metricGroup(ctx context.Context, c *call, group string, selectors []metricSelector) (string, error) {
 	for _, s := range selectors {
 		named, _ := metricSplit(s.Dimensions)

@@ -10,17 +10,20 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
+// CloudWatch's TargetResponseTime is a latency, which AS measures only in pools of its built-in balancer in mode http. A policy
+// or an alarm on it would never get data in a group without such a pool. This file detects that, so that it can be refused.
+
 // latencyLack says why a group has no latencies.
 const latencyLack = "only the built-in balancer measures TargetResponseTime, and the group has no pool of it in mode http"
 
-// latencyIsMissing reports whether a metric needs latencies of the group that none of its pools measures. It is false
-// for a key that may not list the pools.
+// latencyIsMissing reports whether a metric needs latencies of the group that none of its pools measures. It is false if the
+// caller's API key may not list the pools.
 func latencyIsMissing(ctx context.Context, c *call, g *pb.Group, m *pb.Metric) (bool, error) {
 	if !latencyIsRead(m) {
 		return false, nil
 	}
 	used := dialects.Map(g.GetBalancers(), poolOfBalancer)
-	measures := func(p *pb.Pool) bool { // the same pools route host names
+	measures := func(p *pb.Pool) bool { // RoutesHostnames marks the built-in pools in mode http
 		return p.GetRoutesHostnames() && slices.Contains(used, poolKey{p.GetBalancer(), p.GetPool()})
 	}
 	for request := (&pb.ListPoolsRequest{Parent: c.Namespace()}); ; {

@@ -14,7 +14,10 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// This file serves CloudWatch's ListMetrics and GetMetricStatistics.
+// This file serves CloudWatch's ListMetrics and GetMetricStatistics. Every metric belongs to a group, and the listing is put
+// together from the groups, their alarms and their rules. So a pushed metric, one that a client sends to AS, is listed only once
+// an alarm or a policy reads it. A size is a count such as GroupDesiredCapacity, and "native" means in the terms of AS's own
+// API.
 
 const (
 	metricsPerPage = 500
@@ -44,7 +47,8 @@ func (q metricQuery) selects(m listedMetric) bool {
 	return dialects.Passes(m.Namespace, q.Namespace) && dialects.Passes(m.MetricName, q.MetricName)
 }
 
-// metricsOfGroup returns the enabled sizes, what providers measure, and the pushed ones among the metrics in use.
+// metricsOfGroup returns what is listed for a group: the sizes that EnableMetricsCollection has named, the metrics of compute
+// providers, such as CPU, and the pushed metrics in inUse.
 func metricsOfGroup(c *call, g *pb.Group, inUse []*pb.Metric) (listed []listedMetric) {
 	ofGroup := []metricDimension{{metricGroupDimension, c.NameOf(g)}}
 	for _, enabled := range groupMetricsOf(c, g) {
@@ -66,8 +70,7 @@ func metricsOfGroup(c *call, g *pb.Group, inUse []*pb.Metric) (listed []listedMe
 	return listed
 }
 
-// metricsInUse returns the metrics of alarms and tracking rules, by the full names of their groups. No call lists the
-// pushed metrics that nothing reads.
+// metricsInUse returns the metrics that alarms and tracking rules read, by the full name of the group that is measured.
 func metricsInUse(ctx context.Context, c *call) (map[string][]*pb.Metric, error) {
 	alarms, alarmsErr := dialects.All[*pb.AlarmTask](ctx, c, c.Group("-"), "")
 	rules, rulesErr := dialects.All[*pb.Rule](ctx, c, c.Group("-"), "")

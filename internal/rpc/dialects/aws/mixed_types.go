@@ -16,10 +16,13 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// A group with a MixedInstancesPolicy launches a configuration of its own: a copy of the template's version, with the
-// overrides as instance types. Each policy has its own copy, so a refused request changes nothing that a group launches.
+// A MixedInstancesPolicy lets an AWS group launch one launch template with several instance types, its "overrides". In AS,
+// instance types belong to the configuration (the template), which other groups may share. So a group with a policy launches a
+// configuration of its own, the "copy": the template's version with the overrides as instance types. The copy's id has a hash of
+// the group and the policy, so a changed policy gets a new copy, and a request that is refused halfway changes nothing that is
+// launched.
 
-// The notes of such a copy.
+// The notes of a copy. A note is a text that the dialect stores with a resource.
 const (
 	mixedOwner   = "mixed_owner"   // the id of its group
 	mixedVersion = "mixed_version" // the number of the template's version
@@ -62,7 +65,7 @@ func mixedPolicyOf(c *call, m *pb.Configuration) *mixedPolicy {
 	return nil
 }
 
-// mixedPolicyOfGroup returns nil if the group has none, or the key may not read it.
+// mixedPolicyOfGroup returns nil if the group has none, or the caller's API key may not read it.
 func mixedPolicyOfGroup(ctx context.Context, c *call, g *pb.Group) (*mixedPolicy, error) {
 	id := dialects.LastID(ownConfiguration(c, g).GetName())
 	m, err := dialects.Get[*pb.Configuration](ctx, c, dialects.FullName[*pb.Configuration](c.Namespace(), id))
@@ -147,7 +150,7 @@ func (p mixedPolicy) write(c *call, m, source *pb.Configuration, owner string) e
 	return c.SetInstanceTypes(m, member+".*", types)
 }
 
-// mixedFollow brings the copies of a template up to date with its $Latest and $Default.
+// mixedFollow rewrites the copies of a template that has changed, since a policy may name its version as $Latest or $Default.
 func mixedFollow(ctx context.Context, c *call, template *pb.Configuration) error {
 	page, err := dialects.List(ctx, c, dialects.Query[*pb.Configuration]{Parent: c.Namespace(), Keep: func(m *pb.Configuration) bool {
 		p := mixedPolicyOf(c, m)

@@ -18,7 +18,7 @@ import (
 // out the configuration that the group names. So the group names the desired configuration at once, "on trial". Until the
 // refresh succeeds, a note on the group keeps the earlier configuration, its "own", which responses go on showing.
 
-// The notes of a group about the trial. Each is a referenceText.
+// The notes (texts that the dialect stores with the group) about the trial. Each is a referenceText.
 const (
 	trialOwn     = "trial_own"
 	trialDesired = "trial_desired"
@@ -42,6 +42,8 @@ func isOnTrial(c *call, g *pb.Group) bool {
 	if c.Note(g, trialDesired) != referenceText(g.GetConfiguration()) || c.Note(g, refreshUnused) != "" {
 		return false
 	}
+	// after is the group's newest refresh before the last StartInstanceRefresh, and ids count up by one. So either the trial's
+	// refresh has not started yet, or it is the newest one.
 	return after == refreshID(g, f.GetId()) || after == refreshID(g, f.GetId()-1) && f.GetState() != pb.Refresh_SUCCESSFUL
 }
 
@@ -86,8 +88,8 @@ func (s launchSource) makeOwn(ctx context.Context, c *call, g *pb.Group) error {
 	return err
 }
 
-// releaseTrial ends a failed trial in a write of its own. Natively a group holds back a rejected version until it names
-// another, so without this, an update to that very version would have no effect.
+// releaseTrial ends a trial whose refresh has failed, in a write of its own before UpdateAutoScalingGroup. AS does not launch a
+// rejected version again until the group has named another. Without this write, an update to that version would have no effect.
 func releaseTrial(ctx context.Context, c *call, group groupRequest) error {
 	_, err := groupEdit(ctx, c, group, func(g *pb.Group) error {
 		if isOnTrial(c, g) && !refreshRuns(g) {
@@ -102,7 +104,7 @@ func releaseTrial(ctx context.Context, c *call, group groupRequest) error {
 func (d desiredConfiguration) begin(ctx context.Context, c *call, g *pb.Group) (err error) {
 	endTrial(c, g)
 	own := referenceText(g.GetConfiguration())
-	if d == (desiredConfiguration{}) { // asctl may have changed the template of a copy
+	if d == (desiredConfiguration{}) { // renews a mixed policy's copy of the template, which asctl may have changed
 		d.MixedInstancesPolicy, err = mixedPolicyOfGroup(ctx, c, g)
 		if err != nil {
 			return err

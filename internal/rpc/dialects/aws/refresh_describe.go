@@ -12,7 +12,11 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// Natively a group has only its newest refresh, so StartInstanceRefresh notes how the earlier ones have ended.
+// This file serves DescribeInstanceRefreshes. AWS lists a group's past refreshes, while AS keeps only the newest. So each
+// StartInstanceRefresh saves how the previous one has ended in a note, a text that the dialect stores with the group. The
+// settings that a client has sent are shown only for the newest refresh, and only if that client's call has started it.
+
+// The note with the outcomes of earlier refreshes, and how many it keeps.
 const (
 	refreshHistory    = "refresh_history"
 	refreshMaxHistory = 10
@@ -51,6 +55,7 @@ func archiveRefresh(c *call, g *pb.Group) {
 // refreshOf describes the newest refresh. Its id is empty if there is none. If the last StartInstanceRefresh had nothing to
 // replace, AS has started no refresh, and a successful one is made up from the time in the note refreshUnused.
 func refreshOf(c *call, g *pb.Group) refreshDescription {
+	// after is the id of the refresh that was the newest before the last StartInstanceRefresh. Ids count up by one.
 	f, after := g.GetRefresh(), c.Note(g, refreshAfter)
 	d := refreshDescription{AutoScalingGroupName: c.NameOf(g), refreshSettings: refreshSettings{Strategy: "Rolling"}}
 	d.PercentageComplete = 100

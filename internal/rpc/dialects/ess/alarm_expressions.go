@@ -9,7 +9,11 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// conditions are those of an alarm with several expressions. Natively they are one formula, which is 1 while they hold.
+// An alarm of Alibaba's ESS may have several expressions, each a metric with a threshold, joined by && or ||. An alarm of AS has
+// one metric and one threshold. So the expressions become one formula, such as "m1 >= 80 && m2 > 5", which is 1 while it holds,
+// and the alarm fires above 0. The expressions are also stored as they were sent (the tag "spelling"), for responses to return.
+
+// conditions are the parameters of an alarm with several expressions.
 type conditions struct {
 	Expressions              []expression `as:"spelling"`
 	ExpressionsLogicOperator string       `as:"spelling"`
@@ -17,7 +21,7 @@ type conditions struct {
 	Dimensions               []dimension  `as:"spelling"`
 }
 
-// native returns the formula for the group with an id.
+// native returns the metric of AS that stands for the conditions. group is the id of the alarm's group.
 func (s conditions) native(group string) (*pb.Metric, error) {
 	m := &pb.Metric{Inputs: map[string]*pb.Metric_Input{}}
 	var parts []string
