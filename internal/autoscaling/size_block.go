@@ -5,6 +5,9 @@ import (
 	"strings"
 )
 
+// This file stores the history of a group's sizes: its desired, in-service and pending capacity, and its minimum and maximum.
+// A step lasts from one change to the next. SummarizeSteps shortens a history to at most one step per Slot (five minutes).
+
 // GroupPath is "namespace/id". The sizes and costs of a group are kept under it, so that they need no record of the
 // group.
 type GroupPath string

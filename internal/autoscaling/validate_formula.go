@@ -53,7 +53,8 @@ func checkInput(in MetricInput) error {
 	return first(checkMetric(m), validateMetricScope(m), CheckMeasured("metric.name", m.Source, m.Name))
 }
 
-// checkRuleFormula checks the formula of a rule. Whether its result is a total is for its author to know.
+// checkRuleFormula checks the formula of a rule. Unlike for a plain metric, nothing checks whether the value is a total of the
+// group or a value for each instance: only the formula's author knows that.
 func checkRuleFormula(m Metric) error {
 	for _, in := range m.Inputs {
 		if err := checkRuleStatistic(in.Statistic); err != nil {

@@ -162,8 +162,8 @@ func (n *Node) retireOthers(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// saveOlderState writes the file that is the way back, and returns the outcome for the migration's event. A cluster that is
-// being bootstrapped has nothing to save.
+// saveOlderState backs the state up, so that a person can return to the older version, and returns the outcome for the
+// migration's event. A cluster that is being bootstrapped has nothing to save.
 func (n *Node) saveOlderState(log hclog.Logger) note.Note {
 	view := n.machine.View()
 	if view.Cluster() == nil {

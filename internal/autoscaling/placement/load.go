@@ -2,8 +2,12 @@ package placement
 
 import "github.com/asctl/as/internal/autoscaling"
 
-// Fit says what counts as taken on a host when a new instance is tested for room. Each value includes those before it. A
-// container's use is its measured memory, and its need is the memory that it is expected to use.
+// The resource limits of its instances do not tell how full a host is: a container may have no memory limit, and groups keep
+// room for instances that they are about to launch. This file adds those amounts to the limits. A container's use is its
+// measured memory, and its need is the memory that it is expected to use.
+
+// Fit says what counts as taken on a host when a new instance is tested for room. Each value includes those before it. The
+// more urgent a launch is, the lower its Fit.
 type Fit uint8
 
 // The fits.
@@ -11,13 +15,13 @@ const (
 	BesideLimits Fit = iota
 	BesideUse        // what the containers of the host use
 	BesideNeeds      // the higher of need and use for each container, and the places that groups keep
-	BesideAll        // the second place, too
+	BesideAll        // Load.SecondPlace, too
 )
 
 // Size is the room that one or more instances take on a host.
 type Size struct {
 	Limits  autoscaling.Resources
-	NeedMiB int64 // of those without a memory limit
+	NeedMiB int64 // the need of the instances that have no memory limit
 }
 
 // Plus returns the sum of s and n times other.
@@ -27,19 +31,21 @@ func (s Size) Plus(other Size, n int64) Size {
 
 // Load is what is taken of a host beyond the limits of its instances. With the zero value, each counts with its limits.
 type Load struct {
-	// UseMiB is by how much the use exceeds the memory limits. It is negative if those are not used up.
+	// UseMiB is the use of all containers minus their memory limits. It is negative if they use less than their limits.
 	UseMiB int64
 	// NeedMiB is the same for the higher of need and use.
 	NeedMiB int64
 	// Kept is the room that groups have reserved for their instances, and do not use now.
 	Kept Size
-	// SecondPlace is room reserved so that a deploy can start a new instance first. One host of each provider has it.
+	// SecondPlace is room for a second instance of a group that has a balancer and only one, so that a deploy can start the new
+	// instance before it stops the old one. All such groups of a provider share it, on one host.
 	SecondPlace Size
-	// Overcommit is how many MiB of limits the host admits for each MiB that it has; 0: one. It applies to nothing else.
+	// Overcommit is how many MiB of limits the host admits for each MiB that it has; 0: one. The host's capacity includes this
+	// factor. Use and need must fit in real memory, so Total multiplies them by it, and MissingMiB divides its result.
 	Overcommit float64
 }
 
-// With returns the load with a new instance, which counts with its need in both sums.
+// With returns the load with a new instance, whose need counts in both UseMiB and NeedMiB.
 func (l Load) With(needMiB int64) Load {
 	l.UseMiB += needMiB
 	l.NeedMiB += needMiB

@@ -7,6 +7,11 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 )
 
+// When a balancer or a dependency fails, a group's load falls suddenly, and is likely to return as suddenly. A target tracking
+// rule that scaled in meanwhile would then be short of instances. So a cautious rule (see isCautious) holds the capacity for
+// the earlier load during dipHold after such a fall, which is called a dip. A dip that is also far below the usual load, the
+// mean at that time of day in the last week, is an outage, and is held for up to outageHold.
+
 const (
 	// A load below dipShare of its five-minute average is a dip. The forecaster skips samples below deepShare of the earlier
 	// load.
@@ -20,14 +25,13 @@ const (
 	outageHold = time.Hour
 )
 
-// dip tracks a sudden fall of the load, as when a balancer or a dependency fails. The load is likely to return, so the rule holds
-// the capacity for the earlier load: for dipHold, or for up to outageHold if the dip is an outage.
+// dip is the state of one rule's latest dip.
 type dip struct {
 	isLow    bool
-	isOutage bool             // it was one at some time
+	isOutage bool             // the dip has been an outage at some sample
 	from     float64          // the load before it
 	since    autoscaling.Time // its start
-	until    autoscaling.Time // the rule keeps the capacity for that load
+	until    autoscaling.Time // the end of the hold
 }
 
 // see takes the next sample. It starts the hold when the load falls, and prolongs it in an outage if mayProlong is set. It
@@ -37,7 +41,7 @@ func (d *dip) see(s sample, f *forecaster, mayProlong bool) (isIgnored bool) {
 		*d = dip{}
 	}
 	wasLow, average := d.isLow, f.a5
-	if f.surge.since != autoscaling.Never { // the end of an incident is no dip
+	if f.surge.since != autoscaling.Never { // compare with the load before the spike, whose end is no dip
 		average = f.surge.before.a5
 	}
 	d.isLow = s.load < dipShare*average && average-s.load > marginCapacity*s.unit
@@ -58,8 +62,8 @@ func (d *dip) see(s sample, f *forecaster, mayProlong bool) (isIgnored bool) {
 	return s.load < deepShare*d.from
 }
 
-// showsOutage takes the usual load from dipHold ahead, so that a fall which comes each day is no outage even if its slot
-// began before it.
+// showsOutage reports whether the sample is low enough for an outage. The profile has one mean for every five minutes, which
+// may still include the load before a fall. So the usual load is read dipHold ahead, and a daily fall is no outage.
 func (d *dip) showsOutage(s sample, days *Profile) bool {
 	usual, isKnown := days.meanLoad(slotOf(s.end.Add(dipHold)))
 	return isKnown && s.load < outageShare*min(d.from, usual)

@@ -8,13 +8,19 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 )
 
-// Backup is what a restore chooses by. The leader makes the choice, and asctl predicts it before an apply.
+// A restore normally takes a volume's newest backup. This file finds the two cases in which that may be the wrong data, so that
+// a person has to choose. First, several clusters have saved the namespace: one may have been a drill, a copy that was restored
+// only as a test, and its backups look like those of the cluster that replaced a lost one. Second, the newest backup is nearly
+// empty: it may have been taken after the data was lost.
+
+// Backup has the facts about one backup that these rules read. The leader applies the rules, and asctl predicts the result
+// before an apply.
 type Backup struct {
 	Cluster   string
 	Time      autoscaling.Time
 	Method    autoscaling.BackupMethod
 	SizeBytes int64
-	Shrank    bool
+	Shrank    bool // it was marked as less than half the size of the last accepted backup
 }
 
 // Backups is a list with the oldest first.
@@ -39,10 +45,11 @@ func (all Backups) DescribeClusters() string {
 	return strings.Join(described, ", ")
 }
 
-// ChooseCluster returns the cluster from whose backups a volume is restored. ofVolume is not empty, and ofNamespace
-// includes its last backup. If several clusters have saved the namespace, a person has to name one, because the backups of
-// a restore drill look like those of a real successor. The named cluster may have been lost before it saved this volume.
-// The volume then comes from its predecessor, if all its backups are of one cluster and precede those of the named one.
+// ChooseCluster returns the cluster from whose backups a volume is restored. ofVolume is not empty, and ofNamespace includes
+// its last backup. named is the value of --from-cluster, which is required if several clusters have saved the namespace.
+//
+// The named cluster may have been lost before it saved this volume. The volume then comes from that cluster's predecessor, if
+// all backups of the volume are of one cluster, and are older than the named cluster's first backup.
 func ChooseCluster(volume fmt.Stringer, ofVolume, ofNamespace Backups, named string) (string, error) {
 	newest := ofVolume[len(ofVolume)-1]
 	ofNamed := ofNamespace.by(named)
@@ -61,14 +68,15 @@ func ChooseCluster(volume fmt.Stringer, ofVolume, ofNamespace Backups, named str
 		"--from-cluster: %s", named, volume, ofVolume.DescribeClusters())
 }
 
-// A backup is nearly empty if an earlier one is emptiedRatio times as large as each since, and has at least minEmptiedSize.
+// The newest backup is nearly empty if an earlier one has at least minEmptiedSize bytes, and is at least emptiedRatio times as
+// large as each comparable backup after it.
 const (
 	emptiedRatio   = 10
 	minEmptiedSize = 64 << 10
 )
 
-// BeforeEmptied returns the last sound backup of a volume if the newest one is nearly empty. It ignores whether the
-// volume may shrink: an emptied Redis looks like a queue that has been worked off.
+// BeforeEmptied returns that earlier backup if the volume's newest one is nearly empty. It does so even for a volume that is
+// allowed to shrink, since a Redis that has lost its data looks like a queue that has been worked off.
 func (all Backups) BeforeEmptied() (before Backup, isEmptied bool) {
 	newest := all[len(all)-1]
 	largest := newest.SizeBytes
@@ -77,7 +85,7 @@ func (all Backups) BeforeEmptied() (before Backup, isEmptied bool) {
 		case b.Method != newest.Method, b.Shrank && newest.Shrank: // not comparable, or possibly emptied as well
 		case b.SizeBytes >= max(minEmptiedSize, emptiedRatio*largest):
 			return b, true
-		case b.Shrank: // a person has accepted that since
+		case b.Shrank: // the newest one is not marked, so a person has accepted the smaller size
 			return Backup{}, false
 		default:
 			largest = max(largest, b.SizeBytes)

@@ -11,11 +11,14 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// A freed place is room on a host that other instances have given up for a group's launch. The group records it in
-// FreedPlaces, so that no other group's growth takes it first.
+// When an urgent launch fits on no host, other instances give way: AS removes them to make room (see give_way.go). Their groups
+// keep their desired capacity, and would launch into that room again. So the waiting group records the room in FreedPlaces, one
+// place for each launch, and no group's growth may take it. A place counts as used while an instance of the group is launching,
+// or replacing another, on its host. The group keeps its places until its launch or its whole deploy has ended or paused.
 
-// KeepsFreedPlaces reports whether the launch or the deploy for which others have given way is still under way. A launch that
-// fails keeps its place, or others would return and give way again for each attempt.
+// KeepsFreedPlaces reports whether the group still needs its freed places: a deploy runs and waits for no person, the group is
+// short of capacity that is not growth, or a replacement is under way. A group whose launches a user or a failed preDeploy job
+// has stopped needs none. A launch that fails keeps its place, or others would return and give way again for each attempt.
 func KeepsFreedPlaces(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool {
 	if ObstacleOf(r, g, now, ^(assess.Halts|assess.ByFailedPreDeploy)) != nil {
 		return false
@@ -49,7 +52,8 @@ func placeTakenBy(i *autoscaling.Instance, places []autoscaling.Reservation) int
 	return slices.IndexFunc(places, func(p autoscaling.Reservation) bool { return p.Provider == i.Provider && p.Host == i.Host })
 }
 
-// FreedPlacesFor returns what the group has to store so that the places of launches that still wait count as unused.
+// FreedPlacesFor returns the value of Group.FreedPlaces that reserves the places of the waiting launches. An instance that is
+// already launching on one of their hosts would count as having used a place, so each such instance gets an extra one.
 func FreedPlacesFor(r fsm.Reader, g *autoscaling.Group, waiting []autoscaling.Reservation) []autoscaling.Reservation {
 	places := slices.Clone(waiting)
 	for i := range r.Instances(g.UID) {

@@ -13,8 +13,11 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// This file decides which instances give way to a launch: they are removed so that it gets their room on a host. None does
-// unless the launch then fits, and no more than it needs.
+// This file decides which instances give way to a launch that fits on no host: they are removed so that it gets their room.
+// None does unless the launch then fits, and no more than it needs. Instances of a warm pool give way to any launch. Others do
+// so only for an urgent launch (startRule.displaces), if their group has no balancer and is neither exclusive nor a host group,
+// and only from its spare capacity: what it has above its floor (min_size, and at least 1). The host with the smallest loss is
+// chosen. Instances that are leaving anyway cost least, so the next pass chooses the same host and removes nobody else.
 
 // Yield is the instances that give way.
 type Yield struct {
@@ -30,7 +33,8 @@ func (y Yield) isFound() bool { return len(y.Places) > 0 }
 // Displaces reports whether instances in service give way to the launch, and the room that they free is kept for it.
 func (s Start) Displaces() bool { return s.displaces }
 
-// Yield returns who gives way so that up to n of the launches fit. With answers, idle instances go first.
+// Yield returns who gives way so that up to n of the launches fit. answers are the results of busy checks, by which idle
+// instances go before busy ones; nil: all count as idle.
 func (s Start) Yield(n int32, answers disruption.Answers) Yield {
 	n = min(n, assess.InstancesFor(s.r, s.g, s.capacity), MaxReplacements)
 	if !s.yieldBeside(1, nil).isFound() {
@@ -91,7 +95,8 @@ func (s Start) newYielders(answers disruption.Answers) *yielders {
 	return y
 }
 
-// isOfItsDeploy reports whether the instance stays, and has the version that the launch is to bring.
+// isOfItsDeploy reports whether the instance is of the launching group, stays, and already has the version that the group's
+// running refresh deploys.
 func (s Start) isOfItsDeploy(i *autoscaling.Instance) bool {
 	if i.Group != s.g.UID || !s.g.Refresh.Runs() || !assess.IsStaying(i) {
 		return false
@@ -100,7 +105,7 @@ func (s Start) isOfItsDeploy(i *autoscaling.Instance) bool {
 	return goal.Matches(i)
 }
 
-// loss orders instances by what it costs if a launch counts on their room.
+// loss orders instances by what it costs if a launch counts on their room, from the cheapest.
 type loss uint8
 
 const (
@@ -122,12 +127,12 @@ type yielder struct {
 	spent int32 // what its removal takes from the capacity that its group can spare
 }
 
-// yielders are such instances on the hosts of one provider.
+// yielders are the candidates for giving way on the hosts of one provider.
 type yielders struct {
 	room          *Room
 	answers       disruption.Answers
 	byHost        map[string][]yielder
-	spare         map[autoscaling.UID]int32
+	spare         map[autoscaling.UID]int32 // by group, the spare capacity that is left
 	awaitsAnswers bool
 }
 
@@ -135,7 +140,7 @@ func newYielders(room *Room, answers disruption.Answers) *yielders {
 	return &yielders{room: room, answers: answers, byHost: map[string][]yielder{}, spare: map[autoscaling.UID]int32{}}
 }
 
-// add adds the accepted instances and jobs of the group.
+// add adds those of the group's accepted instances and jobs that are leaving or may give way, and resets its spare capacity.
 func (y *yielders) add(g *autoscaling.Group, accepts func(*autoscaling.Instance) bool) {
 	r, now := y.room.r, y.room.now
 	mayRemove := g.State == autoscaling.GroupActive && !assess.Suspends(g, autoscaling.ProcessTerminate)

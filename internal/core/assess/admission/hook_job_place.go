@@ -11,10 +11,14 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// An instance that waits for the job of a lifecycle hook may hold the very quota or room on a host that the job needs.
-// This file detects that deadlock, and lets a job borrow the place of a waiting instance whose machine has ended.
+// A lifecycle hook can run a job, a one-off machine, for which a launching or terminating instance waits. The job needs quota and
+// room on a host like any instance, and the waiting instance may hold the last of either, so that neither can continue. This
+// file has the rules against that deadlock: a job borrows the quota and room of its waiting instance once that instance's machine
+// has stopped, and callers ask beforehand whether a replacement would leave its own job no room.
 
-// NeedsPlaceOfKept reports whether a launch job that has found no place lacks what an instance kept for inspection would take.
+// NeedsPlaceOfKept reports whether j, the unplaced job of a launching hook, lacks quota or room that its group could free. The
+// caller then releases the failed instances that the group's hooks keep for a person to inspect. It reports false if removing
+// a warm instance would do.
 func NeedsPlaceOfKept(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Time) bool {
 	waiting := r.Instance(j.Job.Hook.Group, j.Job.Hook.Instance)
 	if waiting == nil || waiting.State != autoscaling.PendingWait {
@@ -28,8 +32,8 @@ func NeedsPlaceOfKept(r fsm.Reader, j *autoscaling.Instance, now autoscaling.Tim
 	return sharesFullHosts || RoomInQuota(r, s.g) == 0
 }
 
-// IsForOwnHosts reports whether a hook of the host group on whose hosts the job runs has started it. No host is rented for such
-// a job, since that host would start the next one.
+// IsForOwnHosts reports whether the job runs on the hosts of the same host group whose hook has started it. No host is rented
+// for such a job, since the new host would pass the hook too, and start another job.
 func IsForOwnHosts(r fsm.Reader, j *autoscaling.Instance) bool {
 	hosts := r.HostGroup(j.Provider)
 	return j.Job.Hook != nil && hosts != nil && hosts.UID == j.Job.Hook.Group
@@ -64,8 +68,9 @@ func jobFitsQuota(r fsm.Reader, g *autoscaling.Group, lender *autoscaling.Instan
 	return lender != nil && UsedQuota(r, g) == limit
 }
 
-// LaunchJobLacksRoom reports whether a successor that takes the instance's place would fail, since its launch job needs a
-// second place. A rollback may then fail in the same way.
+// LaunchJobLacksRoom reports whether it would fail to remove the instance first and launch its successor in the freed room: the
+// successor has to pass a launching hook whose default result is ABANDON, and no room or quota would be left for that hook's
+// job. A rollback may then fail in the same way.
 func LaunchJobLacksRoom(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
 	v := assess.ConfigurationOf(r, g)
 	if v == nil {
@@ -90,7 +95,8 @@ func LaunchJobLacksRoom(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Insta
 	return false
 }
 
-// jobLacksRoomBeside reports whether a job of the runner can get no place once a successor of the size has replaced the instance.
+// jobLacksRoomBeside reports whether a job can get no place once a successor of the size has replaced the instance. runner is
+// the group in which the job runs.
 func jobLacksRoomBeside(r fsm.Reader, runner autoscaling.Group, i *autoscaling.Instance, size autoscaling.Resources, now autoscaling.Time,
 ) bool {
 	v := assess.ConfigurationOf(r, &runner)

@@ -6,7 +6,11 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// This file tells a host group, which rents hosts, under which rules (see startRule) a group's next launches are placed.
+// A host group rents hosts for the instances that other groups lack, so it has to predict whether those will fit on the present
+// hosts. That depends on how urgent each launch is (see startRule), and this file counts the launches of each kind. The first
+// instance of a group, and one that restarts in a place that its group has kept, need only room for their limits. Others up to
+// the group's growth threshold (its floor or, behind a balancer, the capacity that has served) must also fit beside the memory
+// in use. The rest is growth, which must leave room for all that groups need and keep.
 
 // InstancesBeforeGrowth returns how many instances the group can launch before a launch counts as growth: those that bring
 // it to its growth threshold, or that a refresh has removed and not yet replaced.
@@ -18,8 +22,9 @@ func InstancesBeforeGrowth(r fsm.Reader, g *autoscaling.Group) int32 {
 	return assess.InstancesFor(r, g, short)
 }
 
-// InstancesAtOnce returns how many of the group's next launches start wherever their limits fit, at the latest when the
-// instances that are leaving are gone.
+// InstancesAtOnce returns how many of the group's next launches need only room for their limits, at the latest when the
+// instances that are leaving are gone: one for each place that it keeps on an open host, less the instances that it has. Its
+// first instance needs no such place, unless a drain has stopped the group for a reboot.
 func InstancesAtOnce(r fsm.Reader, g *autoscaling.Group) int32 {
 	places := int32(0)
 	for _, place := range keptPlaces(g) {

@@ -9,8 +9,10 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// A rented host takes its volumes with it, and they get no backups. So an exclusive group with a kept volume starts on
-// one only if its selector asks for that, or its data is there already.
+// A kept volume is one that an image declares and no configuration names. An exclusive group mounts it again in each new
+// instance, so it may hold a database. A rented host is a machine of a host group. When AS deletes it, its volumes are
+// lost, and they have no backups. So a group with a kept volume starts on a rented host only if the user asks for that, by a
+// host selector that matches none of the user's own hosts, or if the volume's data is on a rented host already.
 
 // whyKeptOffRented returns why the version's kept volumes rule out rented hosts, or "".
 func whyKeptOffRented(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) note.Note {
@@ -41,7 +43,8 @@ func selectsOnlyRented(r fsm.Reader, v *autoscaling.ConfigurationVersion) bool {
 	return len(v.Template.HostSelector) > 0
 }
 
-// MustLeaveRentedHost reports whether a launch of the version may not use a rented host, given what its image declares.
+// MustLeaveRentedHost reports whether a launch that was placed on a rented host may not start there after all. paths are the
+// volumes that the version's image declares, which may be unknown until the host's engine has been asked.
 func MustLeaveRentedHost(r fsm.Reader, g autoscaling.Group, v *autoscaling.ConfigurationVersion, paths []string) bool {
 	g.DeclaredPaths = &autoscaling.DeclaredPaths{Image: v.Template.Image, Paths: paths}
 	return whyKeptOffRented(r, &g, v) != ""

@@ -10,7 +10,10 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// This file decides which instances leave an overfull host: one whose containers already use more memory than it can give.
+// Containers without a memory limit can outgrow their host, and the kernel then kills processes. This file chooses instances to
+// remove from such an overfull host, among those that may give way (see give_way.go). There are two occasions: the host reports
+// memory pressure, or an urgent launch has started on it without waiting for room. A container's use is its measured memory, and
+// its need is the memory that it is expected to use.
 
 // IsUnderPressure reports whether one of the group's hosts is short of memory.
 func IsUnderPressure(r fsm.Reader, g *autoscaling.Group) bool {
@@ -43,9 +46,10 @@ func YieldToPressure(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, a
 		y.add(g, func(i *autoscaling.Instance) bool {
 			return i.Provider == h.Provider && i.Host == h.ID && assess.IsStaying(i)
 		})
-		if isKnown { // add has reset the spare capacity, part of which was spent on an earlier host
+		if isKnown { // add has reset what the group can spare above its floor, but an earlier host has taken part of that
 			y.spare[g.UID] = spare
 		}
+		// The host counts these instances with their need, so removing one has to free that much.
 		for n := range y.byHost[h.ID] {
 			c := &y.byHost[h.ID][n]
 			c.share.useMiB = c.share.needMiB
@@ -57,13 +61,16 @@ func YieldToPressure(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, a
 	return found
 }
 
-// holdsItsUse reports whether the host has the memory that its containers use. A shortage that their limits alone cause,
-// as on a host that has shrunk, does not count.
+// holdsItsUse reports whether the host has the memory that its containers use. Their limits alone may exceed its capacity, as
+// when the host has shrunk, and nobody is removed for that. So the host fails only if it lacks more with the use counted than
+// with the limits alone.
 func holdsItsUse(h *placement.Host) bool {
 	return h.Load.MissingMiB(h.Capacity, h.Taken, placement.BesideUse) <= h.Load.MissingMiB(h.Capacity, h.Taken, placement.BesideLimits)
 }
 
-// YieldToStarted returns who gives way in the group's freed places, to instances that have started there without waiting.
+// YieldToStarted returns who has to give way after the group's instances have started. A repair or a first instance starts at
+// once, before others have left the room that the group has reserved in FreedPlaces. If the host of such a place lacks the
+// memory in use, instances leave it, but only if that ends the shortage.
 func YieldToStarted(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, answers disruption.Answers) (found Yield) {
 	s := newStart(r, g, now, withinFloor)
 	room := RoomFor(r, g, now)
@@ -89,8 +96,8 @@ func YieldToStarted(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, an
 	return found
 }
 
-// OverfullMiB returns the memory that an overfull host lacks for the higher of need and use of its containers, if nobody on it
-// is leaving or could give way; else 0.
+// OverfullMiB returns the memory that a host under pressure lacks, with each container at the higher of its need and its use.
+// It returns 0 if an instance there is leaving or could give way: doctor reports only a shortage that AS cannot relieve.
 func OverfullMiB(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) int64 {
 	if !h.MemoryPressure || h.IsSilent() {
 		return 0
@@ -104,6 +111,6 @@ func OverfullMiB(r fsm.Reader, h *autoscaling.Host, now autoscaling.Time) int64 
 		return 0
 	}
 	host := room.host(h)
-	host.Load.Kept = placement.Size{}
+	host.Load.Kept = placement.Size{} // room that groups have only reserved takes no memory
 	return host.Load.MissingMiB(host.Capacity, host.Taken, placement.BesideNeeds)
 }

@@ -10,7 +10,12 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// LaunchingFor returns the group as it is to be read for the launches of the activity.
+// This file chooses the zone and the instance type of a launch. A pair of zone and type in which launches have failed is in
+// backoff for a while, and is skipped. Among the other zones, the group's zone policy chooses by the capacity that each has
+// already. The launch gets the first of the configuration's types that is neither in backoff there nor too large.
+
+// LaunchingFor returns the group from which to read the version that the activity launches. A refresh launches the version that
+// it deploys, even while the group's other launches still use the old one.
 func LaunchingFor(g *autoscaling.Group, a *autoscaling.Activity) *autoscaling.Group {
 	if a.Kind == autoscaling.Refresh {
 		return versions.AtRefreshGoal(g)
@@ -18,18 +23,16 @@ func LaunchingFor(g *autoscaling.Group, a *autoscaling.Activity) *autoscaling.Gr
 	return g
 }
 
-// Placements are the zones and instance types in which a launch need not wait for
-// a back-off, with the counted capacity of each zone.
+// Placements are the zones and instance types among which a launch chooses.
 type Placements struct {
 	policy autoscaling.ZonePolicy
 	Zones  []string                              // in the group's order, each with at least one type
 	types  map[string][]autoscaling.InstanceType // by zone, in the configuration's order
-	Crowd  placement.Crowd
+	Crowd  placement.Crowd                       // the group's capacity in each zone
 	Hosts  *placement.Hosts
 }
 
-// OpenPlacements returns the placements of the version that no back-off holds. The
-// caller fills in the crowd and the hosts.
+// OpenPlacements returns the version's placements that are not in backoff. The caller fills in Crowd and Hosts.
 func OpenPlacements(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time) Placements {
 	p := Placements{policy: g.ZonePolicy, types: map[string][]autoscaling.InstanceType{}}
 	for _, z := range ZonesFor(r, g, v) {
@@ -45,8 +48,8 @@ func OpenPlacements(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configura
 	return p
 }
 
-// LaunchPlacements returns the placements that launches use: those that no back-off holds,
-// or all when all are held. Then the instances wait.
+// LaunchPlacements returns the placements that are not in backoff. If there are none, it returns all, and the instances wait
+// for the backoff to end.
 func LaunchPlacements(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time) Placements {
 	p := OpenPlacements(r, g, v, now)
 	if len(p.Zones) > 0 {
@@ -89,9 +92,9 @@ func (p *Placements) Find(zones []string, most int32) (zone string, found autosc
 	return "", autoscaling.InstanceType{}, false
 }
 
-// Discount adjusts the ranking of hosts for the launch that replaces victim, whose memory counts as about to be free. In a
-// refresh, a victim that is not unhealthy also counts as gone, which keeps the distribution over hosts. Other replacements
-// avoid the victim's host, which may be the cause of its trouble.
+// Discount adjusts the ranking of hosts for the launch that replaces the instance victim, whose memory counts as about to be
+// free. In a refresh, a victim that is not unhealthy also counts as gone, which keeps the distribution over hosts. Other
+// replacements avoid the victim's host, which may be the cause of its trouble.
 func (p *Placements) Discount(g *autoscaling.Group, victim *autoscaling.Instance) {
 	if g.Refresh.Runs() && victim.Health != autoscaling.HealthUnhealthy {
 		p.Hosts.Replace(victim)

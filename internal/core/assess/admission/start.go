@@ -12,15 +12,17 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// This file decides how much free room a launch needs on a host. Each launch gets one row of the table of startRules
-// below: the more urgent it is, the less it has to leave for others. Under every rule, the instances' resource limits must
-// fit. A group's floor is its min_size, and at least 1. Growth is a launch beyond assess.GrowthThreshold.
+// Groups compete for the memory of shared hosts. This file decides how much free room a launch needs there. Each launch gets one
+// row of the table of startRules below: the more urgent it is, the less it has to leave for others. Under every rule, the
+// instances' resource limits must fit. A container's use is its measured memory, and its need is what it is expected to use.
+// A group's floor is its min_size, and at least 1. Growth is a launch above the floor and, in a group with a pool (a balancer),
+// also above the capacity that has served (assess.GrowthThreshold).
 
 // startRule is a row of the table.
 type startRule struct {
 	// beside is what the launch has to leave room for: the others' limits, their use, their needs, or also a deploy.
 	beside placement.Fit
-	// displaces: instances above their groups' floors give way to it. Warm ones give way to any launch.
+	// displaces is set if instances above their groups' floors are removed to make room. Any launch may remove warm ones.
 	displaces bool
 	anyway    anyway
 }
@@ -35,6 +37,15 @@ const (
 	atOnce
 )
 
+// The rows, from the least urgent, and the launches that they are for:
+//   - growth: a scale-out, a warm instance, or a replacement, outside a deploy, above the floor of a group without a pool.
+//   - optionalMove: a move that can be left undone, to balance zones or to give a rented host back.
+//   - amongEquals: a launch that adds nothing for good, but has no priority over other groups, such as the successor of an
+//     instance that has left first. The hosts that a host group launches normally have this row too.
+//   - withinFloor: a launch that is not growth, or a replacement in a group that has a pool or is not above its floor.
+//   - mustStart: a job, or the launch without which a deploy cannot continue.
+//   - repair: a launch that is not growth, of a group that keeps an unused place where it has served.
+//   - firstInstance: a launch of a group that has no instance, or has them only on lost hosts.
 var (
 	growth        = startRule{beside: placement.BesideAll}
 	optionalMove  = startRule{beside: placement.BesideNeeds}
@@ -53,7 +64,7 @@ type Start struct {
 	v        *autoscaling.ConfigurationVersion // nil: the group cannot launch
 	now      autoscaling.Time
 	capacity int32
-	job      *autoscaling.Instance        // it may use what its lender takes, and the volumes that are lent to it
+	job      *autoscaling.Instance        // the job to launch, or nil; it may borrow room (see lenderOf) and volumes
 	accepts  func(*autoscaling.Host) bool // nil: any host
 }
 
@@ -165,8 +176,8 @@ func StartElsewhere(r fsm.Reader, i *autoscaling.Instance, now autoscaling.Time)
 	return s
 }
 
-// isEmpty reports whether the group has no instance that is on a host which is not lost, and counts or is still leaving.
-// Workers that a drain has stopped for a reboot count until that ends: a drain starts nothing anyway.
+// isEmpty reports whether the group has no instance, outside lost hosts, that counts as capacity or still runs while it leaves.
+// Workers that a drain has stopped for a reboot count until the drain ends: a drain must not lead to a start without memory.
 func isEmpty(r fsm.Reader, g *autoscaling.Group) bool {
 	for i := range r.Instances(g.UID) {
 		isLeaving := i.State.LeavingForGood() && i.MachineRunning
@@ -186,7 +197,8 @@ func wasStoppedForReboot(r fsm.Reader, g *autoscaling.Group) bool {
 	return h != nil && h.LostSince == 0 && assess.AwaitsReboot(g, h) && last.EndTime >= h.Drain.StartTime
 }
 
-// onlyEmptiesHosts reports whether all drains of the group's hosts could be cancelled.
+// onlyEmptiesHosts reports whether the group's hosts are drained only because their host group could do without them. Such a
+// drain can be cancelled.
 func onlyEmptiesHosts(r fsm.Reader, g *autoscaling.Group) bool {
 	isDrained := func(h *autoscaling.Host) bool { return h.Drain != nil && !assess.IsBeingEmptied(h) }
 	return assess.HasInstanceOn(r, g, assess.IsBeingEmptied) && !assess.HasInstanceOn(r, g, isDrained)
