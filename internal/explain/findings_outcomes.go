@@ -52,8 +52,8 @@ func (f *finder) failingTasks(g *autoscaling.Group, tasks outcome.Counts) {
 	})
 }
 
-// rollbackAdvice names the rollback of a young version. Failures of the one before it do not clear it: they may have been an
-// outage that hid its own.
+// rollbackAdvice suggests a rollback if the group's version was deployed within youngVersion; else "". It does so even if the
+// previous version failed too: that may have been an outage, which hid the new version's own failures.
 func rollbackAdvice(g *autoscaling.Group, now autoscaling.Time) string {
 	f := g.Refresh
 	if !f.Is(autoscaling.RefreshSuccessful) || f.Source.Digest == f.Target.Digest || now.Sub(f.EndTime) > youngVersion {

@@ -55,7 +55,8 @@ func endsOverride(a *autoscaling.Activity) bool {
 	return mentions(a.Cause, note.OverrideEnded(""), note.OverrideCleared("", ""))
 }
 
-// raiseMaxCommand returns the command that lets the group grow to the size. A higher max_size does not pass an ordered one.
+// raiseMaxCommand returns the command that lets the group grow to the size. While an override sets the maximum, raising max_size
+// has no effect, so the command repeats the override with a higher maximum.
 func raiseMaxCommand(g *autoscaling.Group, size int32) string {
 	o := g.Override
 	if o == nil || o.Max == nil {

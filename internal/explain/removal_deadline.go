@@ -8,6 +8,10 @@ import (
 	"github.com/asctl/as/internal/core/disruption"
 )
 
+// This file has what `explain` says about an instance that must be gone by a deadline, as after `asctl instance remove --within`.
+// Such an instance serves on until its successor does, but at most until the deadline's DrainTime, which leaves time to drain and
+// stop it. The explanation gives both times, and what the instance is waiting for.
+
 // maxNamedDeadlines bounds the instances with a deadline that the explanation of a group names.
 const maxNamedDeadlines = 10
 

@@ -81,7 +81,7 @@ func (b *Batch) updateAccounts() {
 	b.undo = b.undo[:0]
 }
 
-// KeepAccounts gives the draft the accounts of the running cluster in place of its own.
+// KeepAccounts gives the draft, a saved state that is being restored, the accounts of the running cluster in place of its own.
 func (d *Draft) KeepAccounts(running View) {
 	d.Do(func(tx *Tx) { tx.st.accountTables = running.st.accountTables })
 }

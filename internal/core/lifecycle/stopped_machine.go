@@ -9,10 +9,12 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// A cloud keeps a machine that is off, with its disk. Its instance is Stopped like one whose container has ended, and also has
-// MachineRemains. That lasts until the machine runs again or is lost.
+// This file handles a cloud machine that has been switched off. The cloud keeps it with its disk, so a person may start it again.
+// Its instance is Stopped, like one whose container has ended, and also has MachineRemains until the machine runs again or is
+// lost. A termination hook may still wait for such a machine, but not at the cost of a successor.
 
-// EndRestartableMachine is EndMachineFor for a machine that still exists, and that people may start again.
+// EndRestartableMachine records that the instance's machine is off, but still exists. A single-use group and a host group never
+// use a machine again, so their instances do not get MachineRemains.
 func EndRestartableMachine(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID, reason note.Note) {
 	i := LiveInstance(tx, group, id)
 	if i == nil || i.MachineID == "" || i.Stopped {
@@ -39,7 +41,7 @@ func ReviveMachine(tx *fsm.Tx, c *autoscaling.Instance) {
 }
 
 // StopWaitsWhileOff ends the hook waits of the group's terminating instances whose machines are off, so that those are deleted.
-// It is called when a launch has failed for lack of capacity or quota.
+// It is called when a launch has failed for lack of capacity or quota, which these machines may be taking up.
 func StopWaitsWhileOff(tx *fsm.Tx, group autoscaling.UID) {
 	if tx.Counts(group).ByState[autoscaling.TerminatingWait] == 0 {
 		return

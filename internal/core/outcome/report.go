@@ -8,6 +8,10 @@ import (
 	"github.com/asctl/as/internal/autoscaling/note"
 )
 
+// This file finds two kinds of trouble outside of a deploy, from outcomes: the requests or tasks that instances have completed or
+// failed. One is a group in which at least half of the tasks fail. The other is an outlier, an instance that fails while the rest
+// of its group works, so that the fault is probably its own. `doctor` reports both, and upkeep may replace an outlier.
+
 const (
 	// soundShare is the highest share of failures at which an outlier's peers still count as working.
 	soundShare = 0.1
@@ -48,8 +52,9 @@ func ReportOf(all []Series, kind Kind, now autoscaling.Time) Report {
 	return report
 }
 
-// outlierOf judges the broken instance with the most failures against those that are not broken. These have to be at least
-// half of all: one accident may hit several instances, but one that hits most is an outage.
+// outlierOf returns the broken instance with the most failures if it is an outlier, or nil. An instance is broken if nearly all
+// its recent outcomes have failed, and the instances that are not broken are its peers. The peers have to be at least half of
+// all: one accident may hit several instances, but one that hits most is an outage of something that they share.
 func outlierOf(all []Series, kind Kind, now autoscaling.Time) *Outlier {
 	var worst Series
 	var own samples

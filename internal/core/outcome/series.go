@@ -31,7 +31,8 @@ const (
 	Tasks    Kind = "tasks"
 )
 
-// Series is the recent history of one instance's outcomes, as the leader has read them. An instance without counters has none.
+// Series is the recent history of one instance's outcomes: the requests or tasks that it has completed or failed. The leader
+// builds it from readings of the instance's counters. An instance without counters has no series.
 type Series struct {
 	// Instance is the record at the last reading. The instance may have left since.
 	Instance *autoscaling.Instance
@@ -39,7 +40,7 @@ type Series struct {
 	ReadTime autoscaling.Time
 	// IsSticky is set if a pool's own settings send the same clients or paths to the same instance.
 	IsSticky bool
-	// IsAwaited is set if it had an open request at the last reading, and its balancer cannot tell a hang.
+	// IsAwaited is set if the instance had an open request at the last reading, and its balancer cannot tell whether that hangs.
 	IsAwaited bool
 
 	samples samples

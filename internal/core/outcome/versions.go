@@ -2,7 +2,10 @@ package outcome
 
 import "github.com/asctl/as/internal/autoscaling"
 
-// This file decides whether the new instances of a deploy fail more requests or tasks than the old ones.
+// This file decides whether the new instances of a deploy fail more of their outcomes (requests or tasks) than the old ones.
+// They are worse if their share of failures exceeds the usual share by more than the user's limit, and chance does not explain
+// it: either nearly all their outcomes fail, or Fisher's test finds the excess significant. The usual share is the highest of
+// several estimates from the old instances, so that an outage that hits both versions is not blamed on the new one.
 
 const (
 	// minFailures is the number below which failures may be one client's bad luck.
@@ -63,7 +66,7 @@ func latestShare(all samples) float64 {
 	return shareOf(all.last(enough).sum())
 }
 
-// OrAgainst substitutes old for c.Old if c.Old has fewer than minFailures outcomes and old has more than c.Old.
+// OrAgainst falls back on another baseline, old, if the old instances have too few outcomes to compare with and old has more.
 func (c Comparison) OrAgainst(old Counts) Comparison {
 	if c.Old.Ended >= minFailures || old.Ended <= c.Old.Ended {
 		return c
@@ -83,7 +86,8 @@ func (c Comparison) IsWorse(maxPercent float64) bool {
 	return c.isBroken() || chanceOf(c.New, allowed) < significance
 }
 
-// IsWorseAtLast reports whether the new instances are worse after a long wait without any success. Fewer failures suffice then.
+// IsWorseAtLast is the test for a deploy that has waited in vain for a first success of its new instances. It needs fewer
+// failures than IsWorse.
 func (c Comparison) IsWorseAtLast(maxPercent float64) bool {
 	return c.OnlyFails() && c.New.Failed >= minAwaitedFailures && c.exceeds(maxPercent) && c.isBroken()
 }

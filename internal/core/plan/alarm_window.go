@@ -11,7 +11,8 @@ import (
 	"github.com/asctl/as/internal/metrics"
 )
 
-// alarmWindow has the datapoints that an alarm compares, oldest first.
+// alarmWindow has the datapoints that an alarm compares with its threshold: one for each evaluation period, oldest first. If the
+// alarm's metric is a formula over other metrics, its inputs, a period has a value only if every input has one.
 type alarmWindow struct {
 	points []autoscaling.Datapoint
 	inputs [][]autoscaling.Datapoint // those of each input of a formula

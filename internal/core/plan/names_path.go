@@ -7,14 +7,17 @@ import (
 	"github.com/asctl/as/internal/providers"
 )
 
-// A relay on a host forwards the connections for a service name to its targets, the instances of a group. This file decides from
-// the relay's counters of connection attempts whether its network path to one target is broken.
+// A relay is a proxy on a host that forwards the connections for a service name to its targets, the instances of a group. This
+// file decides whether the network path from a relay to one target is broken, as by a firewall between their hosts. It is broken
+// if the relay's connection attempts keep failing although the leader can connect to the target. The leader learns of the
+// attempts from periodic readings of the relay's counters, which count begun and failed attempts, but no successes.
 
 // PathMemory is how long a failed attempt counts against a path. It expires because a path without clients cannot show a
 // recovery.
 const PathMemory = 2 * time.Minute
 
-// maxExcuses bounds how often in a row an attempt with an unknown end counts as a success. Its client may have given up.
+// maxExcuses bounds how often in a row a suspect path is cleared by an attempt that has merely not failed. That attempt may be a
+// client's lasting connection, but its client may also have given up.
 const maxExcuses = 3
 
 type pathState int
@@ -33,9 +36,10 @@ type Path struct {
 	state       pathState
 	last        *providers.NameAttempts
 	failureTime autoscaling.Time
-	// wasClean is set if the last reading had new attempts, and no failure. They may have been under way.
+	// wasClean is set if the last reading had new attempts, and no failure. Those attempts may still have been under way, so they
+	// count as successes only if the next reading has no failure either.
 	wasClean bool
-	// unfailed is how many attempts had not failed before the present trouble.
+	// unfailed is Begun minus Failed from before the present failures. A rise above it shows an attempt that may have connected.
 	unfailed int64
 	excuses  int
 }

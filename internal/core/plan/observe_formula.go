@@ -11,8 +11,12 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// observeFormula returns the result of a rule's formula. It is unknown if any input is, even one that the formula skips. An
-// incomplete input marks it as a LowerBound. After a subtraction it may not be one, but the mark prevents every scale-in.
+// observeFormula returns the present value of a scaling rule's metric that is a formula, such as "max(cpu, lag * 10)". The names
+// in a formula are its inputs: metrics or sizes of this group or of another.
+//
+// The result is unknown if any input is, even one in a branch that the formula does not take. If an input is known but in doubt,
+// as when a host has sent no samples, the result is marked LowerBound, so that the rule may scale out but not in. The mark is set
+// for that effect, even where the formula subtracts the input and the true result could be lower.
 func observeFormula(r fsm.Reader, g *autoscaling.Group, rule *autoscaling.Rule, now autoscaling.Time, in AlarmInputs) scaling.Observation {
 	metric, _ := rule.Measures()
 	o := scaling.Observation{Known: true, Time: now, Inputs: make([]float64, len(metric.Inputs))}

@@ -11,8 +11,14 @@ import (
 	"github.com/asctl/as/internal/core/outcome"
 )
 
-// This file judges a refresh by outcomes: the requests and tasks that its new and old instances have completed or failed.
-// Balancers count requests. A worker prints its totals of tasks when the leader runs its busy check, which is called asking it.
+// This file judges a refresh, which replaces a group's instances for a deploy, by outcomes: the requests and tasks that instances
+// have completed or failed. The refresh fails if its new instances fail clearly more of them than the old ones
+// (outcome.Comparison). Balancers count requests. A worker prints its totals of tasks when the leader runs its busy check, which
+// is called asking it.
+//
+// A refresh has waits, in which it only watches its new instances: after the canary, at checkpoints, and at the end. A few
+// failures prove nothing, so a bad version with little work could outlast a wait. A wait is therefore prolonged, by up to
+// successTimeout, while the new instances have had work but no success.
 
 const (
 	// successTimeout is how much longer a wait lasts while the new instances have only failed.
@@ -24,7 +30,7 @@ const (
 // poorSite is the baseline if the old instances have had hardly any requests: a site that fails one request in five.
 var poorSite = outcome.Counts{Ended: 100, Failed: 20}
 
-// evidence is what the new and the old instances of a refresh have ended, of one kind.
+// evidence compares the outcomes of one kind, requests or tasks, of the new and the old instances of a refresh.
 type evidence struct {
 	outcome.Comparison
 	kind outcome.Kind
@@ -40,7 +46,7 @@ func (t *RefreshTally) asksForTasks() bool {
 	return hasCommand && !t.g.SingleUse && t.AskForTasks != nil && t.Outcomes != nil && t.judgesTasks()
 }
 
-// addWorker adds the instance to those that are asked, if they are few.
+// addWorker adds the instance to the workers that are asked, up to maxAsked, if it may be busy and its check can be asked.
 func (t *RefreshTally) addWorker(asked *[]*autoscaling.Instance, i *autoscaling.Instance) {
 	if len(*asked) < maxAsked && disruption.MayBeBusy(t.g, i) && t.g.BusyCheckOf(i).IsAsked() {
 		*asked = append(*asked, i)
@@ -125,7 +131,7 @@ func (d *refreshDecision) withoutSuccess() *evidence {
 	return nil
 }
 
-// awaitsSuccess reports whether a wait that is over goes on, because the new instances have had no success.
+// awaitsSuccess reports whether the wait that was due to stop at end goes on, because the new instances have had no success.
 func (d *refreshDecision) awaitsSuccess(end autoscaling.Time) bool {
 	return d.withoutSuccess() != nil && !d.g.NeedsApproval() && d.now < end.Add(successTimeout)
 }

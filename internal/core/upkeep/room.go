@@ -16,16 +16,21 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// This file makes room on full hosts. Instances give way, that is, they are removed so that a waiting launch fits. The group's
-// FreedPlaces then reserve that room, so that the growth of other groups does not take it.
+// This file makes room on full hosts by removing instances, which is called giving way. Package admission chooses them: warm
+// instances for any launch, and instances above their group's floor (min_size, at least 1) for an urgent launch, such as a job or
+// one that brings a group up to its own floor. Instances also give way on an overfull host, one that is running out of memory.
+//
+// The launching group reserves the room in its FreedPlaces, or the groups that gave way would grow back into it. It keeps these
+// places until its job has a place, or its launch, replacement or deploy is over. Otherwise the same instances would return and
+// give way again for each attempt.
 
 // RoomWait is what a pass has found out about the group's replacements of healthy instances.
 type RoomWait struct {
-	obstacle *assess.Obstacle // of one that waits for others to leave
-	isWorn   bool
+	obstacle *assess.Obstacle // of a replacement that waits for other instances to give way; may be nil
+	isWorn   bool             // a healthy instance is due for replacement, as for its age or a drain
 }
 
-// RoomWait returns what the group's replacements wait for. Call it after Due has run on both tallies.
+// RoomWait returns what the group's replacements wait for. Call it after Due has run on both t and refresh.
 func (t *Tally) RoomWait(refresh *RefreshTally) RoomWait {
 	w := RoomWait{isWorn: t.isWorn}
 	for _, o := range []*assess.Obstacle{t.Obstacle, refresh.Obstacle} {
@@ -75,16 +80,17 @@ func planRoom(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, w RoomWa
 		p.Yield = start.Yield(n, answers)
 		p.Places = admission.FreedPlacesFor(r, g, p.Places)
 		p.wake = now.Add(assess.HostsInterval)
-		if !start.Displaces() {
+		if !start.Displaces() { // only warm instances give way to it, and their room is not reserved
 			p.Places = g.FreedPlaces
 		}
-	case len(g.FreedPlaces) > 0:
+	case len(g.FreedPlaces) > 0: // a launch may have started without waiting, and still need others to leave
 		p.Yield = admission.YieldToStarted(r, g, now, answers)
 		p.Places = g.FreedPlaces
 	}
+	// isKept is false if the group has reserved places, and nothing needs them any more.
 	isKept := len(p.Places) == 0 || n > 0 && start.Displaces() || hasJob || w.isWorn || admission.KeepsFreedPlaces(r, g, now)
 	switch {
-	case p.AwaitsAnswers:
+	case p.AwaitsAnswers: // idle instances go first, and busy checks have yet to tell which those are
 		p.Instances = nil
 		p.wake = now.Add(assess.HostsInterval)
 	case !isKept && n > 0: // the choice has counted these places as taken, so the next pass chooses again

@@ -8,6 +8,10 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 )
 
+// This file finds the doubt (a reason not to call a group ready) that comes from the group's deploy, as for `asctl apply --wait`.
+// A caller follows the deploy if it has applied the group itself, or demands the group's version. It is told of a deploy that
+// runs, has failed, or is halted by a pause or a suspended process. Other callers only need the group to serve, in any version.
+
 // Deploy is how far a group is on its way to a version.
 type Deploy struct {
 	// Stage is Deploying during a refresh, PreDeploy while only a preDeploy job is awaited, and PreDeployFailed once that job
@@ -31,8 +35,8 @@ func (d Deploy) at(stage Code) *Doubt {
 	return &Doubt{Code: stage, Reason: d.Reason}
 }
 
-// deployDoubts returns the first doubt that applies. A caller that does not follow the deploy learns only what keeps instances
-// from starting.
+// deployDoubts returns at most one doubt: a failure before a halt, and a halt before a deploy that merely runs. A caller that
+// does not follow the deploy learns only of a deletion, a pause or a preDeploy job, which keep instances from starting.
 func (g Group) deployDoubts(q Request) []Doubt {
 	if g.State == autoscaling.GroupDeleting {
 		return []Doubt{{Code: Deleting, Reason: "its group is being deleted"}}
@@ -76,7 +80,8 @@ func (g Group) suspension() *Doubt {
 	return nil
 }
 
-// halt returns the doubt for work that a caller has stopped. A group that has its instances still serves.
+// halt returns the doubt for work that a pause or a suspension has stopped. It is the milder DeployHalted if only a deploy is
+// held up: a group that has all its instances still serves.
 func (g Group) halt(reason string) *Doubt {
 	if g.Shortage != nil || g.Deploy.IsTask {
 		return &Doubt{Code: Halted, Reason: reason}

@@ -7,6 +7,11 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 )
 
+// This file tells a caller who waits for a group why the group's missing instances do not come. The answer is one doubt (a reason
+// not to call the group ready), whose code decides how long the caller goes on waiting. A failed launch is reported first. Then
+// come a wait that ends by itself, launches that are slowed because instances keep failing, and a condition that prevents
+// launches. If nothing is launched for any other reason, as on full hosts, the group is Stalled.
+
 // Shortage is what a group does about the instances that it lacks.
 type Shortage struct {
 	// IsLaunching reports that some are on their way.
@@ -62,7 +67,8 @@ var blockers = []autoscaling.ConditionType{
 	autoscaling.ConditionRestored,
 }
 
-// IsBlocked reports whether something other than a wait, the free space or the quota prevents launches.
+// IsBlocked reports whether a condition of the group prevents launches. A wait that ends by itself does not count. Nor does a
+// lack of capacity or quota, since a group that rules scale may be ready below its desired capacity.
 func IsBlocked(conditions []autoscaling.Condition) bool {
 	return slices.ContainsFunc(conditions, func(c autoscaling.Condition) bool {
 		lacksSpace := c.Type == autoscaling.ConditionNoCapacity || c.Reason == "QUOTA_REACHED"
