@@ -6,8 +6,10 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 )
 
-// indexDeadline updates the index of the live instances that have a removal deadline. next is an instance's new record, and
-// replaced is its previous one, or nil.
+// A removal deadline is a caller's request that an instance be gone by a given time, as after a cloud's spot notice. Each
+// group's shard indexes the live instances that have one, so that finding them takes no pass over all its instances.
+
+// indexDeadline updates the index. next is an instance's new record, and replaced is its previous one, or nil.
 func (s *shard) indexDeadline(replaced, next *autoscaling.Instance) {
 	if next.RemovalDeadline() != nil {
 		edit(&s.deadlines, s.owner).set(next.ID, struct{}{})
@@ -16,7 +18,7 @@ func (s *shard) indexDeadline(replaced, next *autoscaling.Instance) {
 	}
 }
 
-// InstancesWithDeadline returns the live instances of the group that have to be gone by a time, by id.
+// InstancesWithDeadline returns the live instances of the group that have a removal deadline, ordered by id.
 func (r Reader) InstancesWithDeadline(group autoscaling.UID) iter.Seq[*autoscaling.Instance] {
 	s := r.shard(group)
 	return func(yield func(*autoscaling.Instance) bool) {

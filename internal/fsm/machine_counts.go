@@ -45,8 +45,8 @@ func (r Reader) HourlyCosts(group autoscaling.UID) Costs {
 	return costs
 }
 
-// Prepaid returns the cost of the unused rest of the current billing periods, for the group's machines of one currency. The
-// group's CostDays include that rest only once a machine has left.
+// Prepaid returns what the group's machines of one currency will cost from now to the end of their billing periods: a cloud
+// that bills by periods charges each begun one in full. The stored CostDays include that rest only once a machine has left.
 func (r Reader) Prepaid(group autoscaling.UID, currency string, now autoscaling.Time) (sum autoscaling.Cost) {
 	hasPeriods := func(m machineCount) bool { return r.Catalog(m.provider).BillingPeriod > 0 }
 	if !slices.ContainsFunc(r.shard(group).machines, hasPeriods) {

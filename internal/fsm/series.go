@@ -5,8 +5,9 @@ import (
 	"slices"
 )
 
-// series is a history of records, such as the daily costs of one group. Their keys have the same two names and differ in
-// their number, a time, by which they are sorted. A stored series is never empty.
+// series is a history of records, such as the daily costs of one group in one currency. The keys of its records share a and b
+// (there the group and the currency) and differ in n, the time at which a record begins. The records are sorted by n, and a
+// stored series is never empty. Views of the state share the slice, so any state but the owner copies it before a write.
 type series[T any] struct {
 	owner   *epoch // of the state that may write the slice in place
 	records []*T
@@ -14,7 +15,7 @@ type series[T any] struct {
 
 // seriesKind describes how records of type T are stored as series: in which table, and under which key.
 type seriesKind[T any] struct {
-	in  func(*state) *table[string, series[T]] // by the two names of the key
+	in  func(*state) *table[string, series[T]] // by a and b of the key
 	key func(*T) key
 	// share makes a new record use the equal strings of another one of its series, so that memory holds them once.
 	share func(record, other *T)
@@ -51,8 +52,8 @@ func (k seriesKind[T]) set(st *state, id key, next *T) (was *T) {
 	return was
 }
 
-// outside returns the records that are not needed to describe the range from first to last. A record applies until the next
-// one begins, so the newest record at or before first is still needed.
+// outside returns the records that may be deleted if only the times from first to last are retained. A record applies until the
+// next one begins, so the newest record at or before first stays.
 func (k seriesKind[T]) outside(all []*T, first, last uint64) []*T {
 	from, _ := search(all, first+1, k.number)
 	to, _ := search(all, last+1, k.number)

@@ -6,6 +6,11 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 )
 
+// A user can query how a group's sizes (desired, in service, pending, min and max) have changed within HistoryRetention. Only
+// changes are stored, so a steady group writes nothing. A step has the sizes from one change to the next, and a block is one
+// record of consecutive steps. To bound a busy group's memory, old blocks are summarized: the steps of each five minutes
+// become one step with their lowest, mean and highest values.
+
 const (
 	// blockSteps is the number of steps in a full block. Each change writes the newest block again, so longer blocks make
 	// the log larger, while shorter ones take more memory.
@@ -14,8 +19,7 @@ const (
 	exactBlocks = 50
 )
 
-// sizeBlocks stores the history of each group's sizes. A step has the sizes from one change to the next, and a block is a
-// record of consecutive steps. Old blocks are summarized to save space.
+// sizeBlocks stores one series of blocks for each group.
 var sizeBlocks = seriesKind[autoscaling.SizeBlock]{
 	in:    func(st *state) *table[string, series[autoscaling.SizeBlock]] { return &st.sizes },
 	key:   func(b *autoscaling.SizeBlock) key { return key{a: string(b.Group), n: uint64(b.Start)} },
@@ -28,7 +32,7 @@ func (r Reader) Sizes(g *autoscaling.Group) autoscaling.Sizes {
 	return autoscaling.Sizes{g.Desired, c.Serving, c.Launching(), g.Min, g.Max}
 }
 
-// SizeSteps returns the sizes of the last HistoryRetention, or of longer, oldest first. The last step still holds.
+// SizeSteps returns the group's steps, oldest first. The first may be older than HistoryRetention, and the last still holds.
 func (r Reader) SizeSteps(group autoscaling.GroupPath) (steps []autoscaling.SizeStep) {
 	for _, b := range r.sizeBlocks(group) {
 		steps = b.AppendSteps(steps)
@@ -41,6 +45,7 @@ func (r Reader) sizeBlocks(group autoscaling.GroupPath) []*autoscaling.SizeBlock
 }
 
 // recordSizes makes the group's present sizes its last step. g is nil if the group is gone, and then its steps go too.
+// The new step replaces any that begin now or later, so the steps stay in order even if the clock has gone back.
 func (tx *Tx) recordSizes(group autoscaling.GroupPath, g *autoscaling.Group) {
 	if g == nil {
 		tx.deleteSizes(slices.Clone(tx.sizeBlocks(group)))
@@ -67,8 +72,8 @@ func (tx *Tx) recordSizes(group autoscaling.GroupPath, g *autoscaling.Group) {
 	tx.put(kindSizes, autoscaling.NewSizeBlock(group, append(steps, next)))
 }
 
-// summarizeSizes summarizes the block that no longer is among the exact ones. It joins the block before, unless that
-// one is full.
+// summarizeSizes summarizes the block before the newest exactBlocks. The summary is merged into the preceding block, which is
+// a summary too, unless that has 2*blockSteps steps or more.
 func (tx *Tx) summarizeSizes(group autoscaling.GroupPath) {
 	blocks := tx.sizeBlocks(group)
 	n := len(blocks) - exactBlocks - 1

@@ -25,7 +25,7 @@ func (p *Platform) Relabel(ctx context.Context, s cloud.Server, labels map[strin
 	return nil
 }
 
-// ownLabelsMissingFrom returns those of the service's labels that base lacks: the cluster's, and the others.
+// ownLabelsMissingFrom returns the labels of AS that base lacks or has with another value: the cluster label, and the rest.
 func ownLabelsMissingFrom(base, labels map[string]string) (cluster, others map[string]any) {
 	cluster = map[string]any{}
 	others = map[string]any{}

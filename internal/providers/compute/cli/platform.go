@@ -21,9 +21,10 @@ type Platform struct {
 	settings      *Settings
 	file          *file
 	gate          cloud.Gate
-	recordedStore func() string // "": the cluster has none yet
+	recordedStore func() string // the id of the cloud account that has the cluster's servers; "": none is recorded yet
 	known         knownStore
-	// Listings have a slot of their own, since all calls that wait depend on them.
+	// These semaphores share maxRuns. Listings have a slot of their own, since a call that waits for a server's state learns it
+	// from them.
 	listSlot, otherSlots chan struct{}
 }
 

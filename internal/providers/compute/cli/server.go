@@ -19,10 +19,15 @@ import (
 	"github.com/asctl/as/internal/providers/compute/cloud"
 )
 
+// Each cloud's program prints a server in its own JSON. The jq expression "server" in the user's file of commands turns that
+// into the struct server, and this file checks the result and converts it to a cloud.Server. Output that does not fit is an
+// error and is never skipped, since a server that is missing from a listing would seem to be gone.
+
 // deleted is the state of a server that the cloud still shows for a while after its deletion.
 const deleted cloud.State = "deleted"
 
-// states are the states of servers, by their names in a file.
+// states are the states of servers, by their names in a file of commands. An "off" server may never have run, while a "stopped"
+// one has. An "unknown" one reboots, shuts down or may still run, so it counts as running, with InDoubt set.
 var states = map[string]cloud.State{
 	"building": cloud.Building, "failed": cloud.Failed, "off": cloud.Off, "starting": cloud.Starting,
 	"running": cloud.Running, "unknown": cloud.Running,
@@ -90,7 +95,7 @@ func (c call) convert(ctx context.Context, item any) (cloud.Server, error) {
 	}
 	s.InDoubt = raw.State == "unknown"
 	s.PoweredOff = s.State == cloud.Off || s.State == cloud.Stopped && message == ""
-	if s.Labels[cloud.ClusterLabel] == "" { // a change of its labels has ended halfway; see Relabel
+	if s.Labels[cloud.ClusterLabel] == "" { // Relabel has stopped halfway, so the server is no instance's
 		delete(s.Labels, cloud.InstanceLabel)
 	}
 	return s, nil

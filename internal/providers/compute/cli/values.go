@@ -11,6 +11,11 @@ import (
 	"github.com/asctl/as/internal/providers/compute/cloud"
 )
 
+// The fields of a group's configuration, such as the image and the zone, reach the cloud's program as jq variables of the
+// command create. Programs interpret their arguments even without a shell, and each escapes differently, so a value with a
+// special character is refused. So is a zone, network or provider_config whose variable create does not use: it would be
+// ignored without a word.
+
 // plainValue matches the values that may become a part of an argument. No program takes one for an option, for a file to
 // read, or for its own syntax of lists.
 var plainValue = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._/-]*$`)
@@ -79,7 +84,8 @@ func (p *Platform) UsedFields() []string {
 	return fields
 }
 
-// ValidateSpec implements cloud.Platform. It evaluates the expressions of create, so that a file can refuse more.
+// ValidateSpec implements cloud.Platform. It evaluates the expressions of create, so that the file of commands can
+// refuse a specification by raising a jq error.
 func (p *Platform) ValidateSpec(spec providers.MachineSpec) error {
 	const placeholder = "example"
 	spec.Labels = cloud.Server{Labels: spec.Labels}.LabelsWith(map[string]string{cloud.ClusterLabel: placeholder})
@@ -95,7 +101,8 @@ func (p *Platform) ValidateSpec(spec providers.MachineSpec) error {
 	return err
 }
 
-// variablesOf returns the variables of create, or refuses the specification. What it does not set is null.
+// variablesOf returns the variables of create, or refuses the specification. An unset type, zone, network, size or
+// user data is null.
 func (p *Platform) variablesOf(name string, spec providers.MachineSpec) (variables, error) {
 	config := map[string]any{}
 	if err := spec.DecodeConfig(&config, "cli", "what the file of commands reads"); err != nil {

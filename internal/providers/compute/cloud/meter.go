@@ -8,6 +8,10 @@ import (
 	"github.com/asctl/as/internal/providers"
 )
 
+// Scaling rules need metrics of a cloud's servers, such as their CPU use, and some clouds report those through their API. Each
+// read (a call of Sample) spends from the provider's budget, the setting requests-per-hour, which launches and deletions need
+// too. So reads are paced to a third of the budget, and have the lowest priority when it runs low.
+
 // minSamplePause allows six reads a minute.
 const minSamplePause = 10 * time.Second
 
@@ -31,12 +35,12 @@ func (p *Provider) Metrics() []string {
 type metered struct {
 	*Provider
 	meter    Meter
-	requests *atomic.Int64 // of the last read
+	requests *atomic.Int64 // how many the last read took
 }
 
 func newMetered(p *Provider, meter Meter) metered { return metered{p, meter, new(atomic.Int64)} }
 
-// SamplePause implements providers.Sampler. Like listings, reads take at most a third of the budget.
+// SamplePause implements providers.Sampler. ListPause is the pause at which single requests take a third of the budget.
 func (p metered) SamplePause() time.Duration {
 	return max(minSamplePause, p.budget.ListPause()*time.Duration(max(1, p.requests.Load())))
 }

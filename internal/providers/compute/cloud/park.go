@@ -8,6 +8,11 @@ import (
 	"github.com/asctl/as/internal/providers"
 )
 
+// A warm pool keeps servers that are set up and then stopped ("parked"), so that a scale-out only has to start ("resume") them.
+// A cloud shows a parked server just like one that has ended by a crash or a shutdown, and that must never run again. Only
+// the parked label tells them apart. So the label is set before the stop and removed after the start: no listing in between
+// shows the server as ended, and any leader can repeat either call.
+
 // Resumer is implemented by platforms that can have a warm pool. They tell a server that has run from one that has not,
 // and set Server.IsResumable.
 type Resumer interface {
@@ -24,12 +29,11 @@ func (p *Provider) ParkModes() []providers.ParkMode {
 	return []providers.ParkMode{providers.ParkStopped}
 }
 
-// NeedsReadiness implements providers.ReadinessNeeder. A machine runs long before cloud-init has set it up, and a later
-// boot does not finish what a shutdown has cut off.
+// NeedsReadiness implements providers.ReadinessNeeder: a new machine is parked only once it is known to be ready. It runs long
+// before cloud-init has set it up, and a later boot does not finish what a shutdown has cut off.
 func (*Provider) NeedsReadiness() {}
 
-// Park implements providers.Parker: it stops a server and keeps it for the warm pool. It sets the parked label before the
-// stop, since a listing would show a stopped server without that label as ended.
+// Park implements providers.Parker. It kills a server that has not shut down within the timeout.
 func (p *Provider) Park(
 	ctx context.Context, fence providers.Fence, _, instance string, mode providers.ParkMode, timeout time.Duration,
 ) (providers.Machine, error) {
@@ -58,8 +62,7 @@ func (p *Provider) Park(
 	return m, err
 }
 
-// Resume implements providers.Parker. It waits for the machine's address, which may be a new one. The label goes last, so
-// that any leader can repeat the call.
+// Resume implements providers.Parker. It waits for the machine's address, which may be a new one.
 func (p *Provider) Resume(ctx context.Context, fence providers.Fence, _, instance string) (providers.Machine, error) {
 	resumer, ok := p.platform.(Resumer)
 	if !ok {
@@ -82,7 +85,8 @@ func (p *Provider) Resume(ctx context.Context, fence providers.Fence, _, instanc
 	return p.unpark(ctx, fence, s.ID, instance)
 }
 
-// unpark takes the label off a server whose start is over. One that is down again has then ended, and is not started twice.
+// unpark takes the label off a server whose start is over. A server that is down again then counts as ended, and a new
+// one replaces it: repeating its start would delay the scale-out.
 func (p *Provider) unpark(ctx context.Context, fence providers.Fence, id, instance string) (providers.Machine, error) {
 	s, err := p.get(ctx, fence, id, instance)
 	switch {
@@ -102,7 +106,7 @@ func (p *Provider) unpark(ctx context.Context, fence providers.Fence, id, instan
 	return s.machine(), nil
 }
 
-// HasParkedLabel reports whether the service is about to park the server, has parked it, or has not finished resuming it.
+// HasParkedLabel reports whether AS is about to park the server, has parked it, or has not finished resuming it.
 func HasParkedLabel(labels map[string]string) bool { return labels[parkedLabel] != "" }
 
 func (s Server) isParked() bool {

@@ -11,8 +11,8 @@ import (
 	"github.com/asctl/as/internal/providers"
 )
 
-// confinement has the keys of provider_config that take something from a container. None gives it more than the
-// engine's defaults.
+// confinement has the keys of provider_config with which a user hardens a container: a read-only root file system, fewer
+// Linux capabilities, no new privileges. None grants more than the engine's defaults, so CapAdd accepts only those.
 type confinement struct {
 	ReadOnly        bool     `json:"readOnly"`
 	Tmpfs           []string `json:"tmpfs"`
@@ -47,7 +47,9 @@ func (c confinement) checkConfinement(spec providers.MachineSpec) error {
 	return nil
 }
 
-// confine restricts a container whose volumes are chosen. A volume wins over a tmpfs at its path, since it may have data.
+// confine applies the confinement to options, which must already have their mounts. A volume wins over a tmpfs at its path,
+// since it may have data. AS copies its own files, such as the instance's token, to ownPath. In a read-only container the
+// engine copies only into volumes, so ownPath then becomes a volume that is removed with the container.
 func confine(options client.ContainerCreateOptions, spec providers.MachineSpec) {
 	x, _ := extrasOf(spec) // was validated
 	host := options.HostConfig
@@ -65,7 +67,7 @@ func confine(options client.ContainerCreateOptions, spec providers.MachineSpec) 
 		}
 	}
 	hasOwnFiles := spec.Token != "" || spec.Warm
-	if x.ReadOnly && hasOwnFiles { // the engine still copies into a volume
+	if x.ReadOnly && hasOwnFiles {
 		append(x.DisposablePaths, ownPath).configure(options.Config)
 	}
 }

@@ -9,6 +9,11 @@ import (
 	"strings"
 )
 
+// With private ports, each host has an nftables table that keeps strangers from its published ports. The loader is the
+// container that installs the table. The leader regularly runs a script in it, to learn two things. The first is the host's
+// further addresses: its connections may come from any of them, so the other hosts' tables must admit them. The second is
+// whether Docker's own firewall chains were flushed, after which no container with a published port starts.
+
 // checkNetworkScript prints "flushed" if nftables has had Docker's chains since the loader started, and has lost them.
 // An engine with legacy iptables never has them there. Then it prints the host's addresses.
 const checkNetworkScript = `if chains=$(` + hostNft + ` list chains); then
@@ -25,8 +30,9 @@ const maxOtherAddresses = 32
 // containerBridge matches the interfaces that Docker and AS create. No packet leaves the host with their addresses.
 var containerBridge = regexp.MustCompile(`^(docker0|(br-|` + bridgePrefix + `)[0-9a-f]{12})$`)
 
-// CheckNetwork implements providers.PortCloser. It returns the host's addresses besides the known one. If Docker's firewall
-// chains have been flushed, it first checks that the host can still publish ports.
+// CheckNetwork implements providers.PortCloser. It returns the host's addresses besides the one that AS has for it.
+// A flush alone is no error: checkPublishing decides. That check also declares a broken host repaired, so with any other
+// test here the host could alternate between broken and repaired.
 func (p *Provider) CheckNetwork(ctx context.Context, host string) ([]string, error) {
 	return call(p, host, func(e *engine) ([]string, error) {
 		report, complaint, err := e.runInRelay(ctx, loaderOfTable, checkNetworkScript)
@@ -34,7 +40,7 @@ func (p *Provider) CheckNetwork(ctx context.Context, host string) ([]string, err
 			return nil, err
 		}
 		listing, isFlushed := strings.CutPrefix(report, "flushed\n")
-		if isFlushed { // only the check that ends the fault may begin it, or the host could alternate
+		if isFlushed {
 			if err := e.checkPublishing(ctx); err != nil {
 				return nil, err
 			}

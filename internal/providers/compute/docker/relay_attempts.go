@@ -12,11 +12,14 @@ import (
 	"github.com/asctl/as/internal/providers"
 )
 
+// Containers reach a service name through a relay: an HAProxy on their own host, which forwards to the service's instances
+// (its targets). A firewall between two hosts can break that path while the leader still reaches the target. Relays make no
+// health checks, so the leader finds a broken path from their counters of connection attempts, which this file reads.
+
 const relayStatsScript = `echo "show stat" | nc -w 5 ` + relayAPIHost + " " + relayAPIPort
 
-// NameAttempts implements providers.NameKeeper. It returns, for each target of a service name, the connection attempts of
-// the host's relay, the HAProxy that forwards that name. A target that the relay does not reach at its own address has zero
-// counts.
+// NameAttempts implements providers.NameKeeper. It returns the counters of the host's relay in the order of name.Targets.
+// They are zero for a target that the relay leaves out, or reaches at another address than Target.Address.
 func (p *Provider) NameAttempts(
 	ctx context.Context, host, cluster, namespace string, name providers.ServiceName,
 ) ([]providers.NameAttempts, error) {

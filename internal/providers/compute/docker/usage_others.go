@@ -14,18 +14,23 @@ import (
 	"github.com/asctl/as/internal/providers/compute/process/cgroup"
 )
 
-// othersPause is the least time between two measurements of the containers that are no machines.
+// To know how much memory a host has left, AS must also count its "other" containers: all that are not the cluster's machines,
+// such as the owner's own and the helpers of AS. This file adds up their anonymous and shared memory, without cached files.
+// Measuring each container is work for the engine, so the sum is cached, and for longer on a host with many of them.
+
+// othersPause is the least time between two measurements of the other containers.
 const othersPause = 10 * time.Second
 
 var _ providers.MemoryReporter = (*Provider)(nil)
 
-// otherUse is a cached measurement of the memory of a host's other containers: those that are not machines of the cluster.
+// otherUse is a cached measurement of the memory of a host's other containers.
 type otherUse struct {
 	bytes int64
 	until time.Time // when the next one is due
 }
 
-// HostMemory implements providers.MemoryReporter.
+// HostMemory implements providers.MemoryReporter. hostKill, the last kill for lack of host memory, is by the host's clock,
+// and is converted to this node's.
 func (p *Provider) HostMemory(ctx context.Context, host, cluster string) (providers.HostMemory, error) {
 	return call(p, host, func(e *engine) (memory providers.HostMemory, err error) {
 		if mark := e.hostKill.Load(); mark != 0 {
@@ -61,8 +66,8 @@ func (e *engine) otherBytes(ctx context.Context, cluster string) (int64, error) 
 	return sum.Load(), nil
 }
 
-// listOthers returns the containers that hold memory, and are no machines of the cluster. A young container of an instance
-// counts as a machine, since the last listing may be older than it is.
+// listOthers returns the other containers that run. The cached list of machines (owned) may lack a new one, so a container
+// with an instance's labels also counts as a machine if it was created within twice ownedMemory.
 func (e *engine) listOthers(ctx context.Context, cluster string) ([]container.Summary, error) {
 	owned, err := e.lastOwned(ctx, cluster)
 	if err != nil {

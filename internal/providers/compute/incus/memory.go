@@ -11,7 +11,7 @@ import (
 	"github.com/asctl/as/internal/providers"
 )
 
-// metricsAge is for how long the server repeats its metrics.
+// metricsAge is how old the values in /metrics may be, since the Incus server caches them.
 const metricsAge = 15 * time.Second
 
 var memoryMetric = regexp.MustCompile(`(?m)^(?:lxd|incus)_memory_Mem(Total|Available)_bytes\{.*\bname="([^"]+)".*\} (\S+)$`)
@@ -29,7 +29,7 @@ func (p *platform) addMemory(ctx context.Context, all []instance, readings map[s
 	since := time.Now().Add(-metricsAge)
 	for member := range members {
 		path := "/metrics"
-		if member != "none" { // that of a server without a cluster
+		if member != "none" { // "none" is the location on a server without a cluster
 			path += "?target=" + url.QueryEscape(member)
 		}
 		text, _ := p.text(ctx, path) // empty after an error

@@ -13,7 +13,12 @@ import (
 	"github.com/asctl/as/internal/providers/compute/cloud"
 )
 
-// maxInterval is the longest average that stands for the present. The smallest budget allows a read with memory every 3 minutes.
+// Scaling rules need rates, but Incus reports only totals since a machine's start: CPU time and network bytes. So a reading is
+// the difference between two calls of Measure. There is none on the first call, across a restart of the machine, or if the calls
+// are more than maxInterval apart. CPU is a percentage of the machine's CPU limit.
+
+// maxInterval is the longest time over which an average still counts as current. The lowest requests-per-hour allows a call
+// of Measure that includes memory only every 3 minutes.
 const maxInterval = 4 * time.Minute
 
 // counters are what a machine has used since it was started.
@@ -88,7 +93,7 @@ func (i instance) traffic() (sum *providers.NetworkBytes) {
 	return sum
 }
 
-// cores returns the cpu_millis that configOf has written, or one core. The limits of profiles do not count.
+// cores returns the CPU limit that AS has set from cpu_millis, in cores, or else 1. Limits in Incus profiles do not count.
 func (i instance) cores() float64 {
 	var percent int
 	_, err := fmt.Sscanf(i.Config["limits.cpu.allowance"], allowanceFormat, &percent)

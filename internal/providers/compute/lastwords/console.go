@@ -6,6 +6,10 @@ import (
 	"strings"
 )
 
+// When a cloud machine fails to launch, AS quotes one line of its console as the likely cause. The last line would not do,
+// since the messages of the shutdown follow the cause. So routine lines are dropped, and the rest is searched for the most
+// telling kind of line (consoleCauses). Of several lines of that kind, the last is quoted.
+
 // routine matches what a Linux system prints at each boot and each shutdown.
 var routine = regexp.MustCompile(strings.Join([]string{
 	// systemd and getty
@@ -23,7 +27,8 @@ var (
 	stage = regexp.MustCompile(`Cloud-init v\. `)
 )
 
-// consoleCauses are tried in this order. The first group is the line to quote.
+// consoleCauses are tried in this order, and the last one matches any line that is not the kernel's or a status in brackets.
+// The first submatch is the text to quote.
 var consoleCauses = []*regexp.Regexp{
 	regexp.MustCompile(`(Kernel panic.*)`),
 	regexp.MustCompile(`(.*cloud-init\[\d+\]: .*)\n.*Failed to run module scripts.user`), // the failed script's last line
@@ -32,7 +37,7 @@ var consoleCauses = []*regexp.Regexp{
 	regexp.MustCompile(`(?m)^(.*cloud-init\[\d+\]: .*|[^\[\n].*)$`),
 }
 
-// OfConsole is Of for the console of a machine, on which the cause stands among the messages of a boot and a shutdown.
+// OfConsole returns the line of a machine's console that best explains its failure, or "" if there is none.
 func OfConsole(console string) string {
 	text := strings.Join(slices.DeleteFunc(strings.Split(console, "\n"), routine.MatchString), "\n")
 	for _, cause := range consoleCauses {

@@ -10,6 +10,11 @@ import (
 	"github.com/asctl/as/internal/providers/compute/cloud"
 )
 
+// Scaling rules get the CPU use and network rates of Proxmox machines from an overview: one response with the statistics of all
+// machines. It does not say when they were taken, and repeats old ones for minutes if a node falls silent. Only a changed
+// uptime proves that they are new. So readings are dated by the machine's sighting, which has the earliest time that its
+// statistics can be from, and old ones are left out.
+
 // statisticsAge is how long ago the averages in an overview of the cluster may have begun. Proxmox averages over ten seconds,
 // and then shows that value for ten more.
 const statisticsAge = 20 * time.Second
@@ -17,7 +22,8 @@ const statisticsAge = 20 * time.Second
 // maxAverageAge limits how long ago an average may have begun and still be reported as a current reading.
 const maxAverageAge = time.Minute
 
-// maxTrafficInterval is the longest average of the network. The smallest budget allows a read every 90 s.
+// maxTrafficInterval is the longest time over which a network rate is averaged. The lowest requests-per-hour allows a call
+// of Measure only every 90 s.
 const maxTrafficInterval = 4 * time.Minute
 
 // traffic has the last two different statistics of a machine that Measure has seen.
@@ -28,7 +34,8 @@ func (*platform) Metrics() []string {
 	return []string{autoscaling.MetricCPU, autoscaling.MetricNetworkIn, autoscaling.MetricNetworkOut}
 }
 
-// Measure implements cloud.Meter. One request has all machines.
+// Measure implements cloud.Meter. One request has all machines. Proxmox reports CPU as a fraction of all the machine's
+// cores (MaxCPU). The reading is a percentage of what it may use, which is less if it has a cpulimit.
 func (p *platform) Measure(ctx context.Context, _ cloud.Server, _ []string) (map[string]providers.Readings, error) {
 	s, err := p.overview(ctx)
 	if err != nil {
@@ -42,7 +49,7 @@ func (p *platform) Measure(ctx context.Context, _ cloud.Server, _ []string) (map
 		}
 		all[v.server.ID] = providers.Readings{}
 		r := s.vms[vmid]
-		hasAverage := r.runs() && r.Uptime >= statisticsAge.Seconds() && s.isOnline(r.Node) // the first one is always 0
+		hasAverage := r.runs() && r.Uptime >= statisticsAge.Seconds() && s.isOnline(r.Node) // the first average is always 0
 		since := p.lastSighting(vmid).time
 		if hasAverage && s.time.Sub(since) < maxAverageAge {
 			allotted := cmp.Or(min(v.config["cpulimit"].number(), r.MaxCPU), r.MaxCPU, 1)

@@ -1,5 +1,7 @@
-// Package conform runs the tests of the contract of clouds through a file of commands. It rents servers and deletes them,
-// and leaves all others alone.
+// Package conform implements "asctl provider conform --commands". A file of commands tells a provider of type cli how to call
+// a cloud's command-line program. A user who has written one checks it here, with the tests that every cloud provider must
+// pass. They rent real servers, which cost money, so each test's servers are deleted after it, even if it fails or is
+// interrupted. All other servers of the account are left alone.
 package conform
 
 import (
@@ -25,7 +27,8 @@ type Suite struct {
 	platform *cli.Platform // looks at servers without a provider
 }
 
-// New returns an error if the file or the specification cannot work. It runs nothing. In one test, many servers run at once.
+// New returns an error if the file or the specification cannot work. It runs nothing. many is the number of servers
+// that run at once in the test of many machines.
 func New(s *cli.Settings, spec providers.MachineSpec, many int) (*Suite, error) {
 	if err := errors.Join(s.Validate(1)...); err != nil {
 		return nil, err
