@@ -8,8 +8,10 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// An override replaces a group's min and max size for a limited time. It remembers the desired capacity that the group would have
-// without it (Wanted), and what its bounds have made of that (Held).
+// `asctl group override web --min 6 --for 2h` replaces a group's min and max size for a limited time, and leaves its settings as
+// they are. Afterwards the group returns to its earlier size, unless somebody has set another or the load needs more. For that,
+// the override remembers the desired capacity that the group would have without it (Wanted), and what its bounds have made of
+// that (Held). If desired has moved away from Held, the new size counts instead of Wanted.
 
 // OverrideGroupRequest asks for other bounds for a time. One of them may be nil.
 type OverrideGroupRequest struct {
@@ -94,12 +96,15 @@ func sizeToReturnTo(tx *fsm.Tx, g *autoscaling.Group) int32 {
 	return g.Desired
 }
 
-// sizeWithin returns the desired capacity for the new bounds of g, once the override of was, if any, no longer holds.
+// sizeWithin returns the desired capacity for the new bounds of g, once the override of was, if any, no longer holds. The
+// remembered size returns, with three limits. Rules that follow the load keep the present size, unless they cannot see the load
+// and the override has capped the group. A group that alarms size does not shrink here. No group shrinks below what its rules
+// and open scheduled windows need.
 func (o Operations) sizeWithin(tx *fsm.Tx, was, g *autoscaling.Group) int32 {
 	if was.Override == nil || was.HostGroup != nil {
 		return g.Clamp(was.Desired)
 	}
-	floor, objection := int32(0), note.RulesNotEvaluated()
+	floor, objection := int32(0), note.RulesNotEvaluated() // what the rules need, and why they cannot tell
 	if o.Floor != nil {
 		floor, objection = o.Floor(tx.Reader, was, tx.Now())
 	}
@@ -122,7 +127,7 @@ func isSizedByAlarms(r fsm.Reader, g *autoscaling.Group) bool {
 	return handoverToAlarms(r, g).IsTaken || GrowingAlarm(r, g) != nil
 }
 
-// sizesOfOverriddenRule returns what a task's simple rule makes of the size without the override, so that the schedule
+// sizesOfOverriddenRule returns what a scheduled task's simple rule makes of the size without the override, so that the schedule
 // holds afterwards. It returns nil unless the group has an override and the rule, which may be nil, can be executed.
 func sizesOfOverriddenRule(g *autoscaling.Group, rule *autoscaling.Rule) *autoscaling.Capacity {
 	if g.Override == nil || rule == nil || rule.Simple == nil || rule.Disabled || g.IsAsleep() {

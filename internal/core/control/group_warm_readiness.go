@@ -7,8 +7,13 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// checkReadiness refuses a change after which the group's warm pool would park machines during their first boot. was is nil
-// for a new group. As with the pool's mode, a group whose provider changes later gets a condition instead.
+// A warm pool launches machines in advance, and parks them (stops them, for example) once they are ready. Only a probe, a load
+// balancer's port or a launch hook shows that. Without any, a machine is parked as soon as it runs, which may cut its first boot
+// short. For a provider whose machines need that boot (NeedsReadiness), this file refuses the changes that would lead there.
+
+// checkReadiness refuses a change after which the group's warm pool would park machines during their first boot. was is nil for
+// a new group. A group that lacked readiness before may still be changed. If only its provider changes later, nothing is
+// refused, and the group gets the condition WARM_POOL_SHORT.
 func (o Operations) checkReadiness(r fsm.Reader, g, was *autoscaling.Group) error {
 	lackedBefore := was != nil && assess.LacksReadiness(r, was)
 	if lackedBefore || !assess.LacksReadiness(r, g) {

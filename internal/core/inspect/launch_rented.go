@@ -8,6 +8,10 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
+// AS gives a rented host back when it is no longer needed. Its volumes go with it, and they get no backups. So an exclusive
+// group, such as a database, must not put its data there unasked. Placement avoids that where it knows the image; this file is
+// the check for an image that it did not know.
+
 // leaveRentedHost takes a launch off a rented host if it would create a kept volume there: one that the image declares, and whose
 // data outlasts the machine. Before a group's first start, only a host that has the image can tell which volumes it declares.
 func (l *launchCheck) leaveRentedHost() plan.Fact {

@@ -11,6 +11,13 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
+// `asctl instance remove --within 2m` says that a machine ends soon, as after a spot notice. This file records that deadline,
+// and launches a successor at once: the instance no longer counts as capacity that stays (standing capacity). It serves on until
+// the successor does, but at most until its drain time, which is early enough to end its requests and to stop.
+//
+// An instance may ask for its own removal. If its successors soon do so too, launches pause, or they would follow each other
+// forever.
+
 // drainMargin is the time that a drain may need to start: for a change of leader, and to reach the balancers.
 const drainMargin = 5 * time.Second
 
@@ -28,6 +35,7 @@ func SetDeadlines(tx *fsm.Tx, activity autoscaling.ActivityID, instances []*auto
 	for _, i := range instances {
 		advanceDeadline(tx, *tx.Instance(group, i.ID), tx.Now().Add(req.Within))
 	}
+	// instances has the records from before this request, so a repeated request does not back off again.
 	if i := instances[0]; req.BySelf && i.RemovalDeadline() == nil {
 		backOffAfterSelfRequest(tx, tx.Instance(group, i.ID))
 	}
@@ -41,7 +49,8 @@ func SetDeadlines(tx *fsm.Tx, activity autoscaling.ActivityID, instances []*auto
 	}
 }
 
-// addDeadline records the request. advanceDeadline finds the time of the drain, once all peers have theirs.
+// addDeadline records the request. advanceDeadline finds the drain time later, since that depends on which peers have a
+// deadline.
 func addDeadline(tx *fsm.Tx, activity autoscaling.ActivityID, c autoscaling.Instance, req assess.DeadlineRequest) {
 	end := tx.Now().Add(req.Within)
 	d := autoscaling.RemovalDeadline{Time: end, DrainTime: end, RequestTime: tx.Now(), Activity: activity, Why: req.Why}
@@ -57,7 +66,7 @@ func addDeadline(tx *fsm.Tx, activity autoscaling.ActivityID, c autoscaling.Inst
 	PutInstance(tx, &c)
 }
 
-// advanceDeadline moves the deadline forward to end, and the drain and kill times with it. An earlier deadline stays.
+// advanceDeadline brings the deadline forward to end, and the drain and kill times with it. An earlier deadline stays.
 func advanceDeadline(tx *fsm.Tx, c autoscaling.Instance, end autoscaling.Time) {
 	d := *c.RemovalDeadline()
 	if d.Time < end {
@@ -89,9 +98,9 @@ func drainTime(r fsm.Reader, i *autoscaling.Instance, now, end autoscaling.Time)
 	return max(now, end.Add(-lead))
 }
 
-// leadTime returns how long before the deadline the instance's drain starts. It leaves at least half of within for the
-// successor's launch, unless open requests need longer and a serving peer can take the new ones. Peers that have a deadline
-// themselves, or are on the given host, do not count.
+// leadTime returns how long before the deadline the instance's drain starts. within is the time left until the deadline. At
+// least half of it is kept for the successor's launch, unless open requests need longer and a serving peer can take the new
+// ones. Peers that have a deadline themselves, or are on the given host, do not count.
 func leadTime(r fsm.Reader, i *autoscaling.Instance, host string, within time.Duration) time.Duration {
 	drain := drainMargin
 	for _, b := range i.Balancers {

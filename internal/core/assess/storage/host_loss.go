@@ -10,9 +10,14 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// This file decides what happens to the instances of a host that is silent (unreachable or lost). An instance that is given up is
-// no longer waited for, although its machine may still run. A lost host is fenced once a caller says that none of its machines
-// runs.
+// When a host stops responding (is silent), its machines may be dead or only cut off. To give an instance up is to wait for it
+// no longer, although its machine may still run. The more harm a second copy could do, the more evidence that takes.
+//
+// While the host is merely unreachable, AS gives up only instances that are leaving and never served, and moves launches that
+// can be made elsewhere. Once the host counts as lost, the others are given up too, with two exceptions. Where two copies might
+// do harm, a health check or a caller has to confirm the loss first. A group with KeepUnknown waits until the host is fenced: a
+// caller says that none of its machines runs. Neither exception holds for an instance that fails over: it has no data, and its
+// exclusive group has asked for that with `failover`.
 
 // IsGivenUp reports whether nothing can be found out about the instance's machine, and the
 // instance is not waited for.

@@ -11,8 +11,11 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// A volume's home is the record of the host that has its data. A group follows a volume by launching on that host. An inherited
-// volume is one that a version gets without naming it. This file reads the homes of a group's volumes.
+// A volume's data is on one host, and the volume's home is the record that says which. A group that launched elsewhere would
+// start without its data, so it follows the volume: it launches on that host. A group follows the volumes that it lists in
+// shared_volumes (it is one of their sharers). An exclusive group also follows those that it writes, and those that it inherits:
+// it had them at a path where its present version names no volume. This file reads the homes of a group's volumes, and what a
+// launch changes in them.
 
 // VolumeHomes returns the records of the volumes that the group follows with the version, which may be nil.
 func VolumeHomes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) []*autoscaling.VolumeHome {
@@ -37,7 +40,9 @@ func AreVolumesConfirmed(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Inst
 	return len(ChangedHomes(r, g, i, true))+len(RenamedHomes(r, g, i)) == 0
 }
 
-// ChangedHomes returns the records of the group's volumes that the instance's use of them changes.
+// ChangedHomes returns the homes that change because the instance uses the group's volumes on its host, with their new values.
+// checked means that the container engines know of no data elsewhere. A launch that has to leave its host for a volume changes
+// none.
 func ChangedHomes(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance,
 	checked bool) (changed []*autoscaling.VolumeHome) {
 	if g == nil || !g.FollowsVolumes() {
@@ -67,7 +72,7 @@ func ChangedHomes(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance,
 	return changed
 }
 
-// WasFollowedBy reports whether the record names the group, or its namespace as that of the sharers.
+// WasFollowedBy reports whether the home names the group as its user, or is shared in the group's namespace.
 func WasFollowedBy(home *autoscaling.VolumeHome, g *autoscaling.Group) bool {
 	return home.Group == g.UID || home.Namespace == g.Namespace
 }
@@ -81,12 +86,12 @@ func VersionsInUse(r fsm.Reader, g *autoscaling.Group) []*autoscaling.Configurat
 	return versions
 }
 
-// IsVolumeTaken reports whether another group keeps g from the volume; see RivalOf.
+// IsVolumeTaken reports whether another group (a rival) has the volume, so that g must not use it.
 func IsVolumeTaken(r fsm.Reader, g *autoscaling.Group, home *autoscaling.VolumeHome) bool {
 	return RivalOf(r, g, home) != nil
 }
 
-// IsVolumeNamed reports whether a group follows the record by the volume's name.
+// IsVolumeNamed reports whether a group names the volume and follows it. To inherit it does not count.
 func IsVolumeNamed(r fsm.Reader, home *autoscaling.VolumeHome) bool { return len(UsersOf(r, home)) > 0 }
 
 // IsLentTo reports whether a hook's job may use the volume although a move or restore has begun. The move waits for an instance
@@ -107,8 +112,8 @@ func IsLentTo(r fsm.Reader, home *autoscaling.VolumeHome, job autoscaling.Instan
 	return slices.ContainsFunc(home.Move.Activities, isOfItsGroup)
 }
 
-// FollowedVolumes describes the volumes that the group follows with the version, which may be nil. The launch except
-// does not count as running.
+// FollowedVolumes describes the volumes that the group follows with the version, which may be nil. except is the instance or job
+// for whose launch the caller asks, or "". It does not count among those that run on a volume's host.
 func FollowedVolumes(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion,
 	except autoscaling.InstanceID) (followed []volumes.Volume) {
 	for _, name := range g.FollowedVolumes(v) {

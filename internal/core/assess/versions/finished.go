@@ -9,7 +9,10 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// A worker has finished when it exits with status 0 after its share of the work. Its successor's launch counts as a restart.
+// Some workers exit with status 0 after their share of the work, and AS launches a successor. Such a worker has finished, and
+// the launch is a restart. Both are routine, so they must neither fail a refresh nor keep the group from counting as steady. A
+// broken version may exit with 0 too, but right after its start: that is a quick exit. A group behind a load balancer has no
+// such workers. This file finds the restarts, and has the limits by which a refresh tells a finish from a quick exit.
 
 const (
 	// ShortService is how long an instance has to serve before its failure says nothing about launches.
@@ -18,7 +21,7 @@ const (
 	BriefService = 5 * time.Second
 	// MaxQuickExits is the number of quick exits that fails a refresh. Each instance that has finished allows as many more.
 	MaxQuickExits = 3
-	// ProvingFinishes show that a version works. A single one may be a quick exit that was noticed late.
+	// ProvingFinishes is how many finishes show that a version works. A single one may be a quick exit that was noticed late.
 	ProvingFinishes = 3
 	// MaxCompared bounds the ended instances that a quick exit is compared with.
 	MaxCompared = 100

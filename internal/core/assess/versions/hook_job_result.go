@@ -7,9 +7,14 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
+// A lifecycle hook can run a command (a job) while an instance waits to enter service or to leave. This file turns the job's end
+// into the hook's result. After a success, the instance continues. A launch hook whose command ran and failed abandons the
+// launch, except after a stop for a backup, or in the repair of an exclusive group (isRepairedWithout). Any other hook continues
+// after a failed command. If the command never ran, or its outcome is unknown, the hook's default result applies.
+
 // JobVerdict is how an instance's wait for the job of a lifecycle hook ends.
 type JobVerdict struct {
-	Result    autoscaling.HookResult // empty: it goes on
+	Result    autoscaling.HookResult // empty: the wait goes on
 	Why       note.Note
 	Succeeded bool
 	// IsAccident is set if the cluster has lost or displaced the job, which says nothing about the instance's version.
@@ -27,7 +32,7 @@ func JudgeJobWait(r fsm.Reader, i *autoscaling.Instance) JobVerdict {
 			verdict.Result = autoscaling.ResultContinue
 		}
 		return verdict
-	case j != nil && assess.JobMayHaveStarted(j) && i.Stopped: // the command may have stopped the machine, with success
+	case j != nil && assess.JobMayHaveStarted(j) && i.Stopped: // wait: the command may have stopped the machine, and succeed
 	case w.Job.InInstance && !assess.IsReachable(i):
 		return JobVerdict{Result: w.DefaultResult, Why: note.HookMachineIsDown(), IsAccident: true}
 	case j == nil && w.Job.Spec == nil:

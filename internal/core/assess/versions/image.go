@@ -9,8 +9,11 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// A pin records the image digest that a tag resolved to, so that a group keeps launching that image when the tag moves. Pins are
-// kept by "content": the digest of a configuration version, not of an image. A task is a group that only runs a preDeploy job.
+// An image tag such as app:latest can move. A pin records the image digest that the tag resolved to, so that all launches of a
+// version get the same image, and a rollback gets the old one. A refresh of all instances resolves the tag again, and keeps the
+// old pin as its EarlierImage. Pins are kept by "content": the digest of a configuration version, not of an image.
+//
+// A task is here a group without instances, which only runs a job during deploys (preDeploy), such as a migration.
 
 // maxPins bounds the pins of a group, apart from those that it still needs.
 const maxPins = 20
@@ -52,7 +55,8 @@ func RunsContent(r fsm.Reader, g *autoscaling.Group, content string) bool {
 	return false
 }
 
-// DescribeUnpinnedSource returns the warning of a rollback between two versions of one tag without a digest, or "".
+// DescribeUnpinnedSource returns a warning if a rollback cannot bring the old image back, or "". That is so if the refresh's
+// source and target name the same tag, and the source's pin has no image digest.
 func DescribeUnpinnedSource(r fsm.Reader, g *autoscaling.Group) note.Note {
 	f := g.Refresh
 	source := r.ConfigurationVersion(f.Source.Configuration, f.Source.Version)
@@ -63,7 +67,8 @@ func DescribeUnpinnedSource(r fsm.Reader, g *autoscaling.Group) note.Note {
 	return note.RollbackFollowsTag(source.Template.Image)
 }
 
-// ChangesImageByRollback reports whether a rollback of the group's refresh has another image to return to.
+// ChangesImageByRollback reports whether a rollback of the group's refresh has another image to return to: the pin differs from
+// EarlierImage, or an instance still runs the image that the refresh brought.
 func ChangesImageByRollback(r fsm.Reader, g *autoscaling.Group) bool {
 	f := g.Refresh
 	earlier := f.EarlierImage
@@ -96,8 +101,8 @@ func ImageOfTask(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *aut
 	return nil
 }
 
-// WithImageOfTask returns the group with the pin that its task has run with. A refresh of all instances renews the pin,
-// and runs nothing.
+// WithImageOfTask returns a copy of the group whose pin has the image that its task has really run with, to check whether the
+// tag has moved since. The stored pin may be newer: a refresh of all instances renews it without running the task again.
 func WithImageOfTask(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion) *autoscaling.Group {
 	c := *g
 	pin := g.PinOf(v.Digest)

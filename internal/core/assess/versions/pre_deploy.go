@@ -8,8 +8,13 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
+// A group may have a preDeploy job, such as a database migration. It runs with the new version, and no instance of that version
+// starts before it has succeeded. The version has then passed, and needs no further run. A rollback runs no job, and after a
+// failure none starts before the next refresh. This file tells whether a deploy waits for the job, and when the job has to run
+// again.
+
 // PendingPreDeploy returns the version that the group is deploying, if its preDeploy job is still to start or to end.
-// A deploy that an alarm holds has not begun.
+// It returns nil while the deploy waits for the end of an alarm that an earlier refresh has raised.
 func PendingPreDeploy(r fsm.Reader, g *autoscaling.Group) *autoscaling.ConfigurationVersion {
 	goesBack := g.Refresh.Governs() && !g.Refresh.Advances()
 	if g.PreDeploy() == nil || g.PreDeploys.Failure != "" || goesBack || g.Refresh.AwaitsAlarm() {
@@ -40,22 +45,23 @@ func DeployAwaits(r fsm.Reader, g *autoscaling.Group, j *autoscaling.Instance) b
 	return v != nil && v.Digest == r.ConfigurationVersion(j.Configuration, j.Version).Digest
 }
 
-// A preDeploy job leaves its result in data, mostly in that of another group. When the data is replaced, the job has to
-// run again. Only a refresh does that: a person may have restored the data in order to undo the job.
+// A preDeploy job leaves its result in data, mostly in that of another group, such as a database. When a volume of the namespace
+// is restored or emptied, the job has to run again. Only a refresh does that: a person may have restored the data in order to
+// undo the job. The version may launch meanwhile.
 
 // IsUndone reports whether replaced data has undone the result of the version's preDeploy job.
 func IsUndone(g *autoscaling.Group, v *autoscaling.ConfigurationVersion) bool {
 	return v != nil && g.PreDeploy() != nil && slices.Contains(g.PreDeploys.Undone, v.Digest)
 }
 
-// IsPreDeployStale reports whether a refresh would run the job again for the version that the group names.
+// IsPreDeployStale reports whether a refresh would run the job again for the version that the group's settings name.
 func IsPreDeployStale(r fsm.Reader, g *autoscaling.Group) bool {
 	named, _ := assess.NamedVersion(r, g)
 	awaitsRefresh := IsUndone(g, named) && PendingPreDeploy(r, g) == nil
 	return g.PreDeploys.Stale || awaitsRefresh
 }
 
-// RedoesPreDeploy reports whether the group's refresh waits for another run of the job of a version that may launch.
+// RedoesPreDeploy reports whether the group's refresh waits for another run of the job of a version that has passed before.
 func RedoesPreDeploy(g *autoscaling.Group) bool {
 	return g.PreDeploy() != nil && g.Refresh.Advances() && g.Refresh.RedoesPreDeploy
 }

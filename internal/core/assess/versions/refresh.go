@@ -8,11 +8,17 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// A refresh replaces a group's instances of a source version with those of a target version: first canaries, then waves. This
-// file tells which version and which instances belong to a refresh.
+// A refresh deploys a version. It replaces the instances of the version that the group ran (the source) with those of the new
+// one (the target): first a few on trial (canaries), then the rest in batches (waves). Its goal is the version that the waves
+// launch: the target while it advances, and else the source, as in a rollback. Other launches, as for growth, keep to the source
+// until the refresh is promoted, usually once the target has passed its checkpoints.
+//
+// This file tells which instances have the goal already, and so may stay. Versions are compared by the digest of their content,
+// so two with the same content count as one.
 
-// ChangedSecret returns the newest secret of the refresh's source that was last set before a time, but after the launch of an
-// instance in service; "": there is none.
+// ChangedSecret returns a secret whose new value may have made the refresh fail, or "". A rollback does not restore that value,
+// so the user is told. before is the time of the failure. The result is the source's secret that was set last by then, if an
+// instance in service was launched before that change.
 func ChangedSecret(r fsm.Reader, g *autoscaling.Group, before autoscaling.Time) (found string) {
 	v := r.ConfigurationVersion(g.Refresh.Source.Configuration, g.Refresh.Source.Version)
 	if v == nil || len(v.Template.Secrets()) == 0 {
@@ -32,7 +38,8 @@ func ChangedSecret(r fsm.Reader, g *autoscaling.Group, before autoscaling.Time) 
 	return found
 }
 
-// AtRefreshGoal returns the group as if its refresh were promoted, so that it launches the version of the waves. It is read-only.
+// AtRefreshGoal returns the group as if its refresh were promoted, so that all its launches have the goal. The result must not
+// be changed.
 func AtRefreshGoal(g *autoscaling.Group) *autoscaling.Group {
 	if g.Refresh == nil {
 		return g
@@ -48,7 +55,7 @@ type VersionMatcher struct {
 	r      fsm.Reader
 	digest string
 	since  autoscaling.Time           // older instances do not match
-	back   *autoscaling.RefreshStatus // nor do those that it withdraws; may be nil
+	back   *autoscaling.RefreshStatus // nor do those with the new image that this refresh takes back; may be nil
 	seen   []seenVersion
 }
 
@@ -63,7 +70,9 @@ func MatchVersion(r fsm.Reader, digest string) VersionMatcher {
 	return VersionMatcher{r: r, digest: digest}
 }
 
-// MatchRefreshGoal returns a matcher for the instances that the refresh does not replace.
+// MatchRefreshGoal returns a matcher for the instances that the refresh does not replace. The digest alone does not always tell.
+// A refresh of all instances, as for a moved image tag, also replaces the target's instances from before its start. Its rollback
+// replaces (withdraws) those that got the new image, although their version is the same.
 func MatchRefreshGoal(r fsm.Reader, f *autoscaling.RefreshStatus) VersionMatcher {
 	m := MatchVersion(r, f.Goal().Digest)
 	if f.ReplacesAll() && f.Advances() {
@@ -75,7 +84,7 @@ func MatchRefreshGoal(r fsm.Reader, f *autoscaling.RefreshStatus) VersionMatcher
 	return m
 }
 
-// Since returns the matcher without the instances from before a time.
+// Since returns a copy of the matcher that also excludes the instances created before t.
 func (m *VersionMatcher) Since(t autoscaling.Time) VersionMatcher {
 	return VersionMatcher{r: m.r, digest: m.digest, since: max(m.since, t), back: m.back}
 }
@@ -96,8 +105,8 @@ func (m *VersionMatcher) Matches(i *autoscaling.Instance) bool {
 	return matches
 }
 
-// HasCountedFailure reports whether CountRefreshFailure has had the instance: at its machine's end, or when it became
-// unhealthy for certain.
+// HasCountedFailure reports whether lifecycle.CountRefreshFailure has seen the instance already, so that it must not count
+// again. That happens when its machine ends, or when it becomes unhealthy for certain.
 func HasCountedFailure(i *autoscaling.Instance) bool {
 	isCertainlyUnhealthy := i.Health == autoscaling.HealthUnhealthy && !i.UnhealthySource().IsFallible()
 	return i.Stopped || isCertainlyUnhealthy

@@ -5,10 +5,13 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// This file reads what a failed or cancelled refresh has left for the next one: alarms that still fire, and instances.
+// When a user deploys a fix right after a failed or cancelled refresh, the remains of that refresh must not decide the new one.
+// An alarm that the bad version raised may still fire, and would fail the fix. So the new refresh is held: it starts nothing
+// until the alarm ends, or has had the time to forget the bad instances (SettleTime). Instances that the earlier refresh left
+// have passed no trial, so they are no evidence for their version.
 
-// HoldingAlarm returns the alarm that holds a refresh longest, and until when; nil: none does. earlierEnd is the end of the
-// refresh before it.
+// HoldingAlarm returns the alarm that holds the new refresh longest, and until when; nil: none does. earlierEnd is when the
+// earlier refresh ended.
 func HoldingAlarm(r fsm.Reader, g *autoscaling.Group, earlierEnd, now autoscaling.Time,
 ) (holding *autoscaling.AlarmTask, until autoscaling.Time) {
 	for a := range r.AlarmTasks(g.UID) {

@@ -5,8 +5,9 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// A start is starved if the kernel kills the instance because its host is out of memory. Group.StarvedStart then holds a guess of
-// the version's need, until an instance of that version has served for ShortService.
+// A start is starved if the kernel kills the instance because its host is out of memory. Group.StarvedStart then holds a guess
+// of the memory that the version needs, so that the next launch looks for a host with that much room. The guess is dropped once
+// an instance of the version has served for ShortService, which is the proof that it can start.
 
 // ProofTime returns when the first instance of the version in service has served for ShortService; Never if there is none.
 func ProofTime(r fsm.Reader, group autoscaling.UID, digest string) (proof autoscaling.Time) {
