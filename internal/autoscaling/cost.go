@@ -5,6 +5,13 @@ import (
 	"time"
 )
 
+// This file has the arithmetic behind "asctl cost": what each group's machines have cost, by day. Nothing is written as time
+// passes. A CostDay is stored only when a group's machines or their prices change, and its hourly cost gives all later amounts.
+//
+// A machine counts by the second while it exists. But a cloud may charge in whole billing periods, such as each hour that has
+// begun. The unused rest of a period (Prepaid) is added when costs are queried, and is stored only when the machine leaves
+// (Settlement).
+
 // Costs are kept by days of UTC.
 const (
 	CostDayLength = 24 * time.Hour
@@ -44,8 +51,8 @@ func (i *Instance) HasOwnMachine() bool {
 	return i.HasMachine() && !i.RunsInInstance() && !i.IsBackup()
 }
 
-// CostSoFar returns what the instance's machine has cost by the second, since it has belonged to the instance. The
-// billing period in which a machine is attached was paid before, so its rest is taken off.
+// CostSoFar returns what the instance's machine has cost by the second, since it has belonged to the instance. If a user has
+// attached an existing machine to the group, the billing period of that moment was paid before, so its rest is taken off.
 func (c Catalog) CostSoFar(i *Instance, now Time) Cost {
 	since := max(i.CreateTime, i.MachineCreateTime)
 	cost := c.Type(i.InstanceType, i.Zone).HourlyCost(1).Over(since, now)
@@ -60,8 +67,9 @@ func (c Catalog) Prepaid(i *Instance, now Time) Cost {
 	return Cost{Amount: c.HourlyPrice(i)}.Over(now, c.PaidUntil(i, now-1))
 }
 
-// Settlement returns the correction for a machine that was deleted or released at the time deleted, but counted until now. It
-// takes back the time since then, and adds the rest of the last billing period. Days before that of now stay as they are.
+// Settlement returns the correction for a machine that was deleted or released at the time deleted, but has been counted until
+// now, as after a change of leader. It takes back the time in between, and adds the rest of the last billing period. It takes
+// back nothing from before today, so that the costs of past days never change.
 func (c Catalog) Settlement(i *Instance, deleted, now Time) Cost {
 	end := max(deleted, now.Truncate(CostDayLength))
 	cost := c.Type(i.InstanceType, i.Zone).HourlyCost(-1).Over(end, now)
@@ -69,8 +77,8 @@ func (c Catalog) Settlement(i *Instance, deleted, now Time) Cost {
 	return cost
 }
 
-// CostDay is the record of a day on which the machines of a group, or their prices, have changed. The days until the
-// next record follow from it.
+// CostDay is the record of a day on which the machines of a group, or their prices, have changed. The days from then until the
+// next record have none: they cost Hourly for each hour.
 type CostDay struct {
 	Group    GroupPath `cbor:"1,keyasint,omitempty"`
 	Currency string    `cbor:"2,keyasint,omitempty"`

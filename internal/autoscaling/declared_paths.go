@@ -2,8 +2,11 @@ package autoscaling
 
 import "encoding/json"
 
-// DeclaredPaths are those that an image declares as VOLUME. They tell that an exclusive group will have kept volumes
-// before it has any.
+// An exclusive group keeps a volume for each VOLUME of its image. Such a group should not start on a rented host, which takes
+// its volumes with it when it is given back. But a launch may learn what the image declares only after it was placed on such a
+// host. The group then remembers the paths, so that no host is rented for that image again.
+
+// DeclaredPaths are the paths that Image declares as VOLUME. They say nothing about a version with another image.
 type DeclaredPaths struct {
 	Image string   `cbor:"1,keyasint,omitempty"`
 	Paths []string `cbor:"2,keyasint,omitempty" text:"verbatim"`

@@ -6,6 +6,11 @@ import (
 	"time"
 )
 
+// Containers need not have a memory limit, so limits alone do not tell whether a host has room for another. The leader
+// therefore measures the containers, and stores the result as a HostMemory, which decides where launches fit. A reading is one
+// measurement. A container's use is the smoothed value that is stored. Its need is the estimate of what an instance of its
+// version will use.
+
 // usePeriod is how long a reading counts.
 const usePeriod = time.Minute
 
@@ -16,7 +21,7 @@ type HostMemory struct {
 	Host     string `cbor:"2,keyasint,omitempty"`
 	// Machines are the running instances and jobs that have had a reading, by id.
 	Machines []MachineUse `cbor:"3,keyasint,omitempty"`
-	// OtherMiB is the use of all other containers together: trials, helpers and those of the host's owner.
+	// OtherMiB is the use of all other containers together: those that AS runs for its own work, and those of the host's owner.
 	OtherMiB int32 `cbor:"4,keyasint,omitempty"`
 }
 
@@ -66,8 +71,8 @@ func (m *HostMemory) TotalMiB() int64 {
 	return total
 }
 
-// UseMiB returns the memory to count for the machine. needMiB is what it is expected to use. That is the lower limit during its
-// first minute of readings, and while it has no current reading.
+// UseMiB returns the memory to count for the machine: its use, once it has been measured for a minute. Before that it may still
+// be starting, so it counts with at least needMiB, its need. So does a machine without a current reading.
 func (u MachineUse) UseMiB(needMiB int64, now Time) int64 {
 	if u.Since != 0 && now >= u.Since.Add(usePeriod) {
 		return int64(u.MiB)
@@ -75,8 +80,8 @@ func (u MachineUse) UseMiB(needMiB int64, now Time) int64 {
 	return max(int64(u.MiB), needMiB)
 }
 
-// UsableMemoryMiB returns the memory that the host's use is compared with: no setting creates memory, so overcommitment
-// does not count. 0 is no limit.
+// UsableMemoryMiB returns the memory that the containers of the host may really use, or 0 for no limit. An overcommit factor
+// above 1 is ignored: it lets the host accept more limits, but creates no memory.
 func (h *Host) UsableMemoryMiB() int64 {
 	if h.Settings == nil {
 		return h.Capacity.MemoryMiB

@@ -5,6 +5,11 @@ import (
 	"slices"
 )
 
+// The leader measures the memory of each host's containers again and again, and nearly every reading differs from the last.
+// Storing each would mean a write to the replicated log. So the stored value, a container's use, has a margin above the
+// reading: it rises at once, and falls only after a minute of clearly lower readings. The same readings tell whether the host
+// is under pressure, which means so short of memory that instances may have to leave it.
+
 // leastUseStepMiB is the smallest margin that is added to a reading. A stored use falls by at least twice as much.
 const leastUseStepMiB = 4
 
@@ -26,15 +31,16 @@ type MachineReading struct {
 	Bytes    int64 // 0: it has no reading in this round
 }
 
-// HostHistory smooths the memory readings of a host into its HostMemory, so that small changes cause no write. It is not stored.
-// A new leader begins with the zero value, and so lowers a use, or ends a pressure, only after a whole minute.
+// HostHistory has the recent readings of one host, from which its next HostMemory follows. It is not stored. A new leader
+// begins with the zero value, and so lowers a use, or ends a pressure, only after a whole minute.
 type HostHistory struct {
 	machines     map[InstanceID]useHistory
 	other        useHistory
 	pressureTime Time // of the last sign of pressure
 }
 
-// Next adds the reading, and returns the record that follows. That is stored itself if nothing is to be written.
+// Next adds the reading, and returns the host's new record. If nothing has changed, it returns the pointer stored, and the
+// caller need not write.
 func (h *HostHistory) Next(host *Host, stored *HostMemory, r HostReading) *HostMemory {
 	if stored == nil && !r.HasAnswered {
 		return nil

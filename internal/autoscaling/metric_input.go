@@ -7,12 +7,17 @@ import (
 	"github.com/asctl/as/internal/autoscaling/note"
 )
 
-// SizeMetrics are the metrics of the source "group".
+// A rule or an alarm watches a Metric. That is either one series of samples, or a formula over several, such as "jobs /
+// max(workers, 1)", whose inputs may belong to other groups. This file presents both as a list of MetricInput, so that callers
+// need not tell them apart. An input's source is where its samples come from, such as the group's provider or a configured
+// metric source. Its reader is the group that has the rule or the alarm.
+
+// SizeMetrics are the metrics of the built-in source "group": the sizes of a group.
 var SizeMetrics = []string{"desired", "in_service", "pending", "min", "max"}
 
 // MetricInput is one series that a metric reads.
 type MetricInput struct {
-	ID        string    `cbor:"1,keyasint,omitempty"` // its name in the formula; "": the metric has none
+	ID        string    `cbor:"1,keyasint,omitempty"` // its name in the formula; "": the metric has no formula
 	Group     string    `cbor:"2,keyasint,omitempty"` // an id in the namespace; "": the reader's own group
 	Source    string    `cbor:"3,keyasint,omitempty"`
 	Name      string    `cbor:"4,keyasint,omitempty"`
@@ -88,7 +93,7 @@ func (m *Metric) Compile(cache *formula.Cache) (*formula.Formula, error) {
 	return cache.Compile(m.Formula, ids)
 }
 
-// Arithmetic returns the formula with the values of its inputs and its result.
+// Arithmetic returns a note for people that shows the formula with the values of its inputs and its result.
 func (m *Metric) Arithmetic(values []float64, result float64) note.Note {
 	parts := []any{m.Formula, result}
 	for n, value := range values {

@@ -9,18 +9,22 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
+// While an apply of a Compose project waits for its services, it checks their groups in rounds, with a pause in between. A full
+// pause would delay each level of depends_on. So while every awaited group still lacks instances, asctl reads the instance
+// counts of one group during the pause, and ends the pause as soon as that group has its desired capacity.
+
 const (
 	// checkPause is the time between two checks of several groups, each of which takes several calls.
 	checkPause = 2 * PollInterval
-	// The time between two reads of one group's counts is a fiftieth of the wait so far, so a long wait makes few.
+	// The counts are read at intervals of a fiftieth of the wait so far, so that a long wait makes few reads.
 	capacityPauseShare = 50
 	minCapacityPause   = 25 * time.Millisecond
 	// capacityTimeout ends those reads in an outage, for which the checks have their own rules.
 	capacityTimeout = time.Second
 )
 
-// PauseChecks returns when the groups are to be checked again. If they all lack instances, that is as soon as the first
-// has got them. Any other wait keeps its full pause, in which the relays get a port that has just opened.
+// PauseChecks sleeps until the next round of checks. It watches the counts of groups[0]. If any group has its instances, the
+// pause is not shortened: the relays, which forward connections to service names, need it to learn a newly opened port.
 func (a *App) PauseChecks(ctx context.Context, groups []*Readiness) error {
 	hasInstances := func(r *Readiness) bool { return !r.last.holds("SHORT") }
 	if len(groups) == 0 || slices.ContainsFunc(groups, hasInstances) {
@@ -47,7 +51,7 @@ func pauseUntilCapacity(ctx context.Context, groups pb.GroupServiceClient, name 
 		if hasCapacity(g) && wasShort {
 			return nil
 		}
-		if hasCapacity(g) { // the server may doubt its counts for long
+		if hasCapacity(g) { // already at the first read: the server may call such a group short for long, so do not hurry
 			break
 		}
 		if err := client.Sleep(ctx, min(step, time.Until(end))); err != nil {

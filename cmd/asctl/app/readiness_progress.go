@@ -12,6 +12,10 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
+// A command that waits for several groups, such as the apply of a Compose project, calls Check for each of them in turn. The
+// server decides whether a group is ready, still waits, or has failed. This file turns that verdict into what the user sees,
+// and adds details from the group's instances, activities and preDeploy job, which runs before a new version is deployed.
+
 // Progress is the result of one check during a wait for a group to become ready. "It" in the fields is the group.
 type Progress struct {
 	Ready bool
@@ -21,7 +25,8 @@ type Progress struct {
 	Usable bool
 	// Failing reports that the deploy has failed, and its rollback is still to end.
 	Failing bool
-	// Untried reports that it has no worker that could answer its busy check, and Unanswered that it has failed for
+	// Untried and Unanswered are about a group of workers with a load rule, which waits for a worker to answer its busy check
+	// ("are you working on a task?"). Untried reports that no worker is in service, and Unanswered that the wait has failed for
 	// lack of an answer.
 	Untried, Unanswered bool
 	// Reason is what the group waits for. It may be empty.
@@ -42,7 +47,9 @@ func (r *Readiness) Check(ctx context.Context) (Progress, error) {
 	if err != nil || v.group == nil {
 		return Progress{Reason: v.reason}, err
 	}
-	if r.warnings.old == nil { // after the first check, the caller may start other services, and could not excuse this one meanwhile
+	// Trouble that the first check sees does not start the time limit for trouble. The caller may go on to start other
+	// services, which this one may need, and cannot call Excuse meanwhile.
+	if r.warnings.old == nil {
 		r.troubled = nil
 	}
 	if resource.RefreshRuns(v.group.Refresh) {

@@ -20,7 +20,8 @@ type verdict struct {
 	ready bool
 	// isLate reports that the wait has used up its time.
 	isLate bool
-	// hasGrace reports that a doubt has a time limit. isTroubled reports that one becomes a failure at its limit.
+	// hasGrace reports that a doubt may last only for a grace time. isTroubled reports that such a doubt then becomes a
+	// failure. All do but HOST_LATE, a host's overdue confirmation that its instances run, which becomes a warning.
 	hasGrace, isTroubled bool
 	// reason is what the group waits for, apart from launches. It may be empty.
 	reason string
@@ -38,7 +39,8 @@ func (v verdict) holds(codes ...string) bool {
 
 var launchCodes = []string{"LAUNCH_WAITS", "LAUNCH_FAILED", "LAUNCH_BLOCKED", "LAUNCH_DELAYED", "STALLED"}
 
-// verdictOf sorts the doubts. A failed launch of the instance excused, which may be empty, is no failure of the group.
+// verdictOf sorts the doubts into the fields of a verdict. excused is the id of an instance, or "". Its failed launch does not
+// fail the group, since a service that it may need was still starting: the wait goes on until another launch has been tried.
 func verdictOf(answer *pb.Readiness, excused string) verdict {
 	v := verdict{Readiness: answer, ready: answer.State == pb.Readiness_READY}
 	for _, d := range v.Doubts {
@@ -73,6 +75,8 @@ func errorOfLines(lines ...string) error {
 	return errors.New(strings.Join(slices.DeleteFunc(lines, func(line string) bool { return line == "" }), "\n  "))
 }
 
+// describeUnready returns the first line of the error of a group that is not ready. The code SHORT means that capacity is
+// missing.
 func describeUnready(v verdict) string {
 	g := v.group
 	switch {

@@ -9,9 +9,12 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// getsReadiness reports whether another step of the apply may resolve err, the server's refusal of s. That applies to one
-// refusal: a group with a warm pool would have no probe, balancer or launch hook to tell when an instance is ready. For a hook's
-// step, a change of its group may add one. For a group's step, a launch hook in the manifests does.
+// A warm pool holds instances that a group has prepared ahead of need. The server refuses a warm pool if nothing tells when
+// such an instance is ready: a probe, a balancer or a launch hook. An apply sends the group and each hook as separate steps, so
+// one step may be refused although the manifests as a whole are valid. That refusal must not stop the apply.
+
+// getsReadiness reports whether err is that refusal of step s, and another step may supply what is missing. If s is a hook,
+// that is any change of its group, which may add a probe or a balancer. If s is a group, it is a launch hook in the manifests.
 func (a *Applier) getsReadiness(s *Step, err error) bool {
 	if client.Info(err).GetMetadata()["lacks"] != "readiness" {
 		return false

@@ -10,17 +10,21 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// This file has the checks and messages of "asctl cluster up" for an upgrade. A state level is a version of the format of the
-// cluster's state. An older node leads until the last one stops, and then the cluster migrates its state. So a run moves no
-// leadership, and changes nothing through the API before the restarts have ended.
+// This file has the checks and messages of "asctl cluster up" for an upgrade, which restarts the nodes named on the command
+// line with a newer asserver. A state level is a version of the format of the cluster's state. A node of the older release
+// leads until the last older voter stops, and only then does the cluster migrate its state to the new level. So the command
+// moves no leadership, and changes nothing through the API before the restarts have ended: an older leader could ignore part of
+// a change.
 
-// levelIn reads what an asserver has said of its state level. The first releases do not tell theirs.
+// levelIn parses the state level that an asserver binary has printed on a host. It is 0 for the first releases, which print
+// none.
 func levelIn(fact string) int {
 	level, _ := strconv.Atoi(fact)
 	return level
 }
 
-// checkLevel refuses an asserver that cannot read the cluster's state, or may not know the settings that asctl writes.
+// checkLevel refuses an asserver that cannot read the cluster's state, or may not know the settings that asctl writes. fact is
+// the level that it has printed. It may be older than asctl if it is the build that the nodes already have (keepsBuild).
 func (u *up) checkLevel(b binary, fact string) error {
 	switch level, needed := levelIn(fact), int(u.status.GetStateLevel()); {
 	case level < needed:
@@ -48,7 +52,8 @@ func (u *up) announceMigration() {
 	}
 }
 
-// checkRepositoryIsKnown refuses a first repository if an older node, which may ignore it, would still lead after the run.
+// checkRepositoryIsKnown refuses to give the cluster its first backup repository (--backup-to) if an older voter is not on the
+// command line. An older node would then go on leading, and may ignore the repository.
 func (u *up) checkRepositoryIsKnown() error {
 	isAdded := u.repository.location != "" && u.repository.saved.Location == ""
 	stays := first(u.status.GetNodes(), func(m *pb.ClusterStatus_Node) bool {

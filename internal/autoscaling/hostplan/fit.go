@@ -5,8 +5,16 @@ import (
 	"github.com/asctl/as/internal/autoscaling/placement"
 )
 
-// WithNeed returns a copy of the workload whose Size includes its need: the memory that an instance without a memory limit is
-// expected to use. It is the size for which a host is rented, except where WithNeedWithin applies.
+// A host group rents hosts for instances that fit nowhere, and gives back a host whose instances fit on the others. It must
+// judge room as launches do, or it would give a host back and rent it again. This file has those tests of room.
+//
+// A Workload is a group's instances of one size. Their Size is their limits, and their need is the memory that an instance
+// without a memory limit is expected to use. An instance's field beside says what counts as taken on a host. For the
+// replacement of a failed instance, that is only the limits of the others. For growth, which takes a group above its floor
+// (min_size, and at least 1), it is also their needs, and all room that is reserved.
+
+// WithNeed returns a copy of the workload whose Size includes its need. A host is rented for that size, except where
+// WithNeedWithin applies.
 func (w *Workload) WithNeed() *Workload {
 	whole := *w
 	whole.Size.MemoryMiB += w.NeedMiB
@@ -14,15 +22,16 @@ func (w *Workload) WithNeed() *Workload {
 	return &whole
 }
 
-// Readmits reports whether the workload's instances could start again in the room that they have kept on the host.
+// Readmits reports whether the workload's instances could start again on the host, in the room that their group has reserved
+// there and does not use now. kept is the sum of the limits of that room, and must match the workload's present size.
 func (h *Host) Readmits(w *Workload, kept autoscaling.Resources) bool {
 	isOpen := !h.Closed && !h.Emptying && (h.Kind == Fixed || !w.FixedOnly)
 	isSameSize := kept == autoscaling.Resources{}.Plus(w.Size, kept.Instances)
 	return isOpen && isSameSize && w.Suits(h.Shape) && h.Capacity.Hold(h.Taken.Plus(kept, 1))
 }
 
-// WithNeedWithin is for an instance that may start wherever its limits fit. It adds the need to Size, but only up to the memory
-// of the largest suitable offer, so that a need which no offer meets does not prevent renting a host.
+// WithNeedWithin is WithNeed for an instance that may start wherever its limits fit. It adds the need only up to the memory of
+// the largest suitable offer (a type of host for rent), so that a need which no offer meets does not prevent renting a host.
 func (w *Workload) WithNeedWithin(offers []Offer) *Workload {
 	largest := w.Size.MemoryMiB
 	for _, o := range offers {
@@ -48,8 +57,9 @@ func (b *bin) holds(i instance) bool {
 	return b.Capacity.Hold(b.load.With(i.NeedMiB).Total(b.taken.Plus(i.Size, 1), i.beside))
 }
 
-// movingInstance returns an existing instance of the workload that has to move so that its host can be emptied. If the group has
-// grown above its floor, the instance must leave as much room on its new host as growth must.
+// movingInstance returns an existing instance of the workload that has to move so that its host can be emptied. If the group
+// has grown above its floor, the instance is tested like growth: it must also leave the second place (see passSecondPlace)
+// free.
 func movingInstance(w *Workload) instance {
 	if w.HasGrown {
 		return instance{Workload: w, beside: placement.BesideAll}

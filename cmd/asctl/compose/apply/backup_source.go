@@ -8,12 +8,19 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// chooseBackup predicts which backup the server will restore into a missing volume, and adds it to the plan. That is the newest
-// one of the cluster that volumes.ChooseCluster picks, since several clusters may have written to the repository. If it picks
-// none, the plan is refused. With --from-cluster, a volume inside another restored one only gets a warning.
+// "apply --restore" fills each volume that no host has from a backup. The server picks the backup. This file predicts its pick,
+// so that the plan can name it, or refuse before anything changes.
+//
+// Several clusters may have written to one repository, such as a lost cluster and another that only rehearsed a restore. If so,
+// the user must name one with --from-cluster. A volume gets the newest backup of the named cluster. If that cluster never saved
+// the volume, it gets the newest backup of the only cluster that did, provided that this precedes all backups of the named one.
+
+// chooseBackup adds to the plan the backup that a missing volume will get, or a refusal if there is none to pick. missing is a
+// backup that identifies the volume.
 func (c BackupCheck) chooseBackup(p *BackupPlan, missing *pb.Backup) {
 	v := volumeOf(missing)
 	named := c.Restore.FromCluster
+	// Former marks the backups from before the namespace was deleted. They are never compared with those made since.
 	ofNamespace := backupsWhere(c.Found, func(b *pb.Backup) bool { return b.Former == missing.Former })
 	ofVolume := backupsWhere(ofNamespace, func(b *pb.Backup) bool { return isOfSameVolume(missing, b) })
 	if len(ofVolume) == 0 {
@@ -21,6 +28,9 @@ func (c BackupCheck) chooseBackup(p *BackupPlan, missing *pb.Backup) {
 		return
 	}
 	cluster, err := volumes.ChooseCluster(v, summariesOf(ofVolume), summariesOf(ofNamespace), named)
+	// An inner volume is one that AS keeps for a VOLUME of the image, at a path within a named volume that is restored too. The
+	// server restores the named volume even if it must leave out the inner one. So once the user has chosen a cluster, a
+	// problem with the inner volume is only a warning.
 	switch isInner := named != "" && c.liesInRestored(missing); {
 	case err != nil && isInner:
 		p.warn("the groups of %s wait for another apply --restore: %v", v, err)

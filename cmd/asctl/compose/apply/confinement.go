@@ -9,8 +9,9 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// Confinement is what read_only, cap_drop and no-new-privileges take from a container. A service may have run without it for a
-// long time although its Compose files ask for it. So its first confinement causes no deploy, and comes with the next one.
+// A container is confined if read_only, cap_drop or no-new-privileges restricts it. Earlier releases ignored these keys, so a
+// service may run unconfined although its Compose files have them. Such a service is not redeployed only to confine it: the
+// apply warns, and the confinement takes effect with the next deploy that has another cause.
 
 // withoutFirstConfinement returns the wanted configuration, or a copy without its confinement if the stored one has none.
 func withoutFirstConfinement(wanted, stored *pb.Configuration) *pb.Configuration {
@@ -30,6 +31,7 @@ func isConfined(c *pb.Configuration) bool {
 	})
 }
 
+// planConfinement removes a service's first confinement from its planned configuration, unless the service is deployed anyway.
 func (p *planner) planConfinement(t *Turn) {
 	const keys = "its read_only, cap_drop or no-new-privileges"
 	runs := p.running(t)
@@ -44,8 +46,9 @@ func (p *planner) planConfinement(t *Turn) {
 	}
 }
 
-// running returns the version that the service launches. The dataPaths that came with a failed deploy stay, and do not
-// count as a change.
+// running returns the version that the service launches, or nil for a new service. After a rollback, that is older than the
+// stored configuration, t.ran. The result has the stored dataPaths (the data directories that get a volume) all the same: later
+// applies keep that setting, and it must not count as a cause for a deploy.
 func (p *planner) running(t *Turn) *pb.Configuration {
 	launched := proto.CloneOf(p.Launched[t.ID])
 	if launched.GetProviderConfig().GetFields() == nil {

@@ -6,9 +6,13 @@ import (
 	"github.com/asctl/as/internal/autoscaling/dumps"
 )
 
-// recognizeRedis handles a service that holds a queue, but whose image has no known name. If the image is built like the official
-// Redis, the service gets that one's data directory and backup dump. If the image could not be inspected, the service counts as
-// Redis only if it already has dataPaths or a Redis dump.
+// AS gives a database a volume for its data directory even if the Compose files mount none, by listing the directory in the
+// setting dataPaths. The translation decides that from the files alone. This file corrects it with what only the cluster knows:
+// how the image is built, and what the service runs with now.
+
+// recognizeRedis handles a service that workers use as the Redis of their task queue, but whose image has no known name. If the
+// image is built like the official Redis, the service gets the same data directory, and is backed up by the same dump command.
+// If the image could not be inspected, an earlier apply's decision stands, which shows in dataPaths or in a Redis dump.
 func (p *planner) recognizeRedis(t *Turn) {
 	if t.AsRedis == nil {
 		return
@@ -28,8 +32,9 @@ func (p *planner) recognizeRedis(t *Turn) {
 	}
 }
 
-// deferDataDirectory keeps a database's directory out of dataPaths until its next deploy, since adding it causes a restart.
-// It stays in if the stored configuration has dataPaths already, or if the service is a Redis without a volume for its data.
+// deferDataDirectory takes a database's directory out of dataPaths until the service is deployed for another reason, since
+// adding it restarts the database. There are two exceptions. A stored configuration that has dataPaths keeps them. And a Redis
+// whose data is in no volume cannot wait, since it loses the data with its container.
 func (p *planner) deferDataDirectory(t *Turn) {
 	isUrgent := t.IsRedis && !p.factsOf(t).HasVolumeFor(t.DataDirectory)
 	t.KeepDataDirectory(isUrgent || len(data.DataPaths(t.ran)) > 0)

@@ -12,18 +12,26 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// MayStartEmpty reports whether the Compose files accept that a new container lacks the data of the one before it.
+// An edit that looks harmless, such as a newer image or another Redis option, can make a service start without its data. This
+// file finds such edits by comparing what runs (c.Configuration, c.FormerImage) with what the Compose files ask for (c.service,
+// c.Image). The apply refuses each finding, unless --skip-data-check names the service.
+//
+// A named volume is one that the files mount. For any other VOLUME of its image, a container gets an unnamed volume, which is
+// either kept (mounted again in the next container) or ephemeral (removed with its container).
+
+// MayStartEmpty reports whether the Compose files accept that a new container lacks the data of the one before it. They do if
+// the service says "exclusive: false", may run several containers, or is a Redis that saves nothing.
 func MayStartEmpty(s *translate.Service) bool {
 	savesNothing := s.IsRedis && translate.RedisSavesNothing(s.Configuration)
 	return s.Overlap == translate.AnyOverlap || runsSeveral(s.Group) || savesNothing
 }
 
-// emptyStarts finds the ways in which a deploy would start the service without its data, although the Compose files do not accept
-// that. Each check below returns a text for each finding: the reason, and in further lines how to keep the data.
+// emptyStarts returns a text for each finding, as each check below does: the reason, and in further lines how to keep the data.
 func (c change) emptyStarts() []string {
 	if MayStartEmpty(c.service) || runsSeveral(c.Group) {
 		return nil
 	}
+	// Both sides are compared with the values of their secrets, since a Redis option or PGDATA may be in one.
 	next := *c.service
 	next.Configuration = next.Reveal(next.Configuration, func(s translate.Secret) string { return s.ID })
 	c.service = &next
@@ -31,7 +39,8 @@ func (c change) emptyStarts() []string {
 	return slices.Concat(c.vanishedVolumes(), c.movedVolumes(), c.movedDirectory(), c.dataInContainer(), c.ignoredFile())
 }
 
-// vanishedVolumes finds the volumes that the service has only through a VOLUME of its image, which the next image lacks.
+// vanishedVolumes finds the volumes that the service has only through a VOLUME of its image, which the next image lacks. A
+// volume that lies within a named one is safe (isCarried), since it is mounted along with that.
 func (c change) vanishedVolumes() (texts []string) {
 	for _, v := range c.held() {
 		isOfImage := v.kept || v.ephemeral || c.Configuration.GetImage() != c.service.Configuration.Image

@@ -13,7 +13,11 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
-// readHostVolumes reads the volumes among which the external ones must be. One that no group has used is in no namespace.
+// An apply refuses to start a service without its data. The planner that decides this makes no calls, so this file reads two of
+// its inputs beforehand, each only if a service needs it. If the caller may not see one of them, the apply goes on without it.
+
+// readHostVolumes lists the hosts' volumes, so that the planner can tell whether a volume with "external: true" exists. It asks
+// for all namespaces, because a volume that no group has used yet belongs to none.
 func (p *project) readHostVolumes(ctx context.Context) error {
 	if !slices.ContainsFunc(p.model.Services, func(s *translate.Service) bool { return len(s.ExternalVolumes) > 0 }) {
 		return nil
@@ -28,7 +32,9 @@ func (p *project) readHostVolumes(ctx context.Context) error {
 	return nil
 }
 
-// readFormerImages asks for the facts of each image that a service with named volumes gives up for one with a VOLUME.
+// readFormerImages inspects the image that a service runs now, if the service writes a named volume and changes to an image
+// with a VOLUME. The planner compares the two: if the VOLUME has moved, the named volume would stay mounted at a path no longer
+// used.
 func (p *project) readFormerImages(ctx context.Context) error {
 	c := &p.cluster
 	c.FormerImages = map[string]*pb.ImageFacts{}

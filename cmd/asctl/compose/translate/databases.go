@@ -14,12 +14,18 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
+// A service that runs a well-known image of PostgreSQL, MySQL, MariaDB, Redis or Valkey gets two defaults that its Compose
+// files need not state. Its data directory gets a volume if no mount covers it, so that the data outlives the container. And it
+// is backed up by a dump: scripts that export the data from the running server, and load it again. The dump is the default only
+// if the files show that the scripts can log in. What the files set under x-as, their key for settings of AS, takes precedence.
+
 // databaseImage describes the image of a database.
 type databaseImage struct {
 	database dumps.Database
 	// servers are the commands for which its entry point initializes an empty volume.
 	servers []string
-	// logins are the variables of which the image needs one for that. With any of obstacles, the dump scripts cannot work.
+	// logins are the environment variables of which the image needs one to initialize a volume. If any variable of obstacles is
+	// set, the dump scripts cannot work.
 	logins, obstacles []string
 	// dataPath has the data, unless the variable dataVariable moves it.
 	dataPath, dataVariable string
@@ -64,7 +70,8 @@ var databaseImages = map[string]databaseImage{
 	},
 }
 
-// imageName returns the publisher and the name of an image, which a mirror keeps. It is "" for a pushed one.
+// imageName returns the publisher and the name of an image, such as "library/redis". It omits the registry, so that the image
+// is also recognized on a mirror. It is "" for an image that was pushed to the cluster.
 func imageName(image string) string {
 	named, err := reference.ParseNormalizedNamed(image)
 	if err != nil || strings.HasPrefix(image, autoscaling.PushedImageDomain) {
@@ -76,7 +83,8 @@ func imageName(image string) string {
 
 // Database has what follows from the image of a database. It is empty for any other.
 type Database struct {
-	// DataDirectory has the data of a single server that saves some. It is "" if the files give that data up.
+	// DataDirectory is where the server saves its data. It is "" if the files give that data up, or move it out of the image's
+	// usual directory.
 	DataDirectory string
 	// GivesUpData reports that the Compose files accept the loss of the data, as with a tmpfs or x-as.disposablePaths.
 	GivesUpData bool
@@ -107,6 +115,7 @@ func (s *service) translateDatabase() {
 		s.IsPostgres = image.database == dumps.Postgres
 	case s.IsRedis:
 		s.dumpBackup, s.DumpObstacle = s.redisDump(nil, "its image is not the official one")
+		// Workers use it as their Redis. The planner applies these defaults if it finds the image built like the official one.
 		if len(s.queueURLs) > 0 {
 			s.AsRedis = new(s.redisDefaults(s.hiddenLogin()))
 		}
@@ -116,7 +125,8 @@ func (s *service) translateDatabase() {
 	s.KeepDataDirectory(true)
 }
 
-// databaseIn returns a database without a dump. usual is the image's directory, and moved another one or "".
+// databaseIn returns the Database, still without a dump, of an image whose data directory is usual. moved is the directory that
+// the service's settings name instead, or "".
 func (s *service) databaseIn(usual, moved string) Database {
 	hasUsual := func(outer string) bool {
 		outer = path.Clean(outer)

@@ -11,6 +11,13 @@ import (
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
+// This file reads the options of a Redis or Valkey server from its service's command and files. They tell whether the scripts
+// that back it up and restore it can log in, whether it saves data at all, and whether an edit would make it load another file.
+//
+// There are two readers. readRedisOptions is strict: it gives up with a reason if a script or an unknown file could add
+// options. findRedisOption searches any text for a single option, so it also works for a server that a script starts, but its
+// result is a best guess.
+
 var (
 	redisServer = regexp.MustCompile(`^(\S*/)?(redis|valkey)-server$`)
 	// redisObstacle matches the options that may keep the backup's dump and restore scripts from logging in or replicating.
@@ -89,7 +96,7 @@ func RedisSavesNothing(c *pb.Configuration) bool {
 	return options.savesNothing()
 }
 
-// RedisSavesSnapshots reports whether the configuration shows that its Redis saves snapshots, and so one at its stop.
+// RedisSavesSnapshots reports whether the configuration shows that its Redis saves snapshots. It then saves one when it stops.
 func RedisSavesSnapshots(c *pb.Configuration) bool {
 	options, obstacle := readRedisOptions(c, nil)
 	_, isSet := options["--save"]
