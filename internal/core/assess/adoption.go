@@ -2,7 +2,8 @@ package assess
 
 import "github.com/asctl/as/internal/autoscaling"
 
-// A state that was restored from a backup may not know all machines. This file helps to compare it with those that exist.
+// A cluster's state that was restored from a backup is older than the machines that exist. So it is held at first: AS does not
+// act on it, and compares it with what the providers list. Adoption then brings the records in line with those machines.
 
 // ListedMachine is a machine with the cluster's tag, as its provider lists it while the state is held.
 type ListedMachine struct {
@@ -16,7 +17,9 @@ type ListedMachine struct {
 	ImageDigest    string
 }
 
-// MayHaveEnteredStandby reports whether the instance of a restored state could have been put on standby since that was saved.
+// MayHaveEnteredStandby reports whether the instance could have been put on standby since the backup was taken. People may stop a
+// machine on standby and want it back, so adoption puts such an instance on standby if its machine is off, and does not delete
+// it.
 func MayHaveEnteredStandby(g *autoscaling.Group, i *autoscaling.Instance) bool {
 	hasStandby := ReusesMachines(g) && !g.Exclusive && g.State != autoscaling.GroupDeleting
 	return hasStandby && i.State == autoscaling.InService && i.RemovalDeadline() == nil

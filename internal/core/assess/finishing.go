@@ -9,7 +9,10 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// This file is about workers that finish their task before they stop: which instances may, and for how long.
+// A worker may be in the middle of a task when its instance is removed. So that the task is not lost, an instance that may be
+// busy is not stopped at step STOP: it gets only its stop signal, and is then "finishing" until its program exits or Finish.Limit
+// has passed. A forced removal does not wait. A busy check is the group's way to ask an instance whether it has a task. This file
+// has the bounds of that wait, and the questions about workers that depend on it.
 
 // LeavesUnstarted reports whether the instance leaves before the start of its program was recorded, and could be busy with
 // a task if its machine turns out to run.
@@ -22,7 +25,7 @@ func LeavesUnstarted(r fsm.Reader, i *autoscaling.Instance) bool {
 	return disruption.MayBeBusy(r.Group(i.Group), &running)
 }
 
-// LongestStop returns how long the instance may be at step STOP, or at the part of it before or after its signal.
+// LongestStop returns the time limit of step STOP. A finishing instance gets a new one at its signal, with the time for its task.
 func LongestStop(i *autoscaling.Instance) time.Duration {
 	if f := i.Finish(); f != nil && f.SignalTime != 0 {
 		return f.Limit + StopTimeout(i) + StopPatience
@@ -30,7 +33,8 @@ func LongestStop(i *autoscaling.Instance) time.Duration {
 	return StopTimeout(i) + StopPatience
 }
 
-// LongestTask returns how long an instance of the group may stay for its task.
+// LongestTask returns how long an instance of the group may stay for its task: the longest protection, and then the longest
+// max_busy_time of the group or of a version that has kept its own settings.
 func LongestTask(g *autoscaling.Group) time.Duration {
 	var longest time.Duration
 	if g.BusyCheck != nil {
@@ -66,7 +70,7 @@ func NeedsSignal(i *autoscaling.Instance) bool {
 func RunsTasks(g *autoscaling.Group) bool { return g.BusyCheck != nil || g.SingleUse }
 
 // AwaitsReboot reports whether the host is drained for a reboot and the group runs workers (a busy check and no balancer).
-// Such workers do not start on the host, even if their volume is there.
+// Such workers do not start on the host, even if their volume is there: they would take tasks until the host goes down.
 func AwaitsReboot(g *autoscaling.Group, h *autoscaling.Host) bool {
 	isWorker := g.BusyCheck != nil && len(g.Balancers) == 0
 	return isWorker && h.Drain != nil && h.Drain.ForReboot

@@ -7,6 +7,10 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
+// A lifecycle hook holds an instance before it enters service, or before it is stopped. The instance has one wait for each such
+// hook. A hook may name a job, a command whose end ends the wait. The job runs in a machine of its own, or with InInstance inside
+// the waiting instance, whose machine must then keep running. This file answers questions about those jobs.
+
 // NextJobWait returns the index of the wait whose job runs now or next, or -1. The jobs of an instance run in the order of
 // their hooks' ids.
 func NextJobWait(i *autoscaling.Instance) int {
@@ -40,7 +44,8 @@ func JobOfWait(r fsm.Reader, w *autoscaling.HookWait) *autoscaling.Instance {
 	return r.FindInstance(w.Job.ID)
 }
 
-// NewerLaunchHook returns the id of a hook whose job the instance may not have run, or "".
+// NewerLaunchHook returns the id of a launch hook with a job that was created or changed after the instance, or "". The instance
+// may not have run that job, and so must not enter service from the warm pool.
 func NewerLaunchHook(r fsm.Reader, i *autoscaling.Instance) string {
 	for h := range r.LifecycleHooks(i.Group) {
 		job, _ := h.JobFor(i.Configuration, i.Version)
@@ -54,7 +59,8 @@ func NewerLaunchHook(r fsm.Reader, i *autoscaling.Instance) string {
 // IsReachable reports whether a command can run in the instance.
 func IsReachable(i *autoscaling.Instance) bool { return i.MachineRunning && !i.Stopped && !i.HostLost }
 
-// RunsJobInVictims reports whether a hook runs a job in the instances that leave for the cause. None can run in a parked one.
+// RunsJobInVictims reports whether a hook runs a job inside the instances that leave for the cause. Those cannot return to the
+// warm pool, since no job can run in a machine that is parked there.
 func RunsJobInVictims(r fsm.Reader, g *autoscaling.Group, cause autoscaling.HookCause) bool {
 	for h := range r.LifecycleHooks(g.UID) {
 		isForCause := len(h.Causes) == 0 || slices.Contains(h.Causes, cause)
@@ -65,8 +71,9 @@ func RunsJobInVictims(r fsm.Reader, g *autoscaling.Group, cause autoscaling.Hook
 	return false
 }
 
-// HasStopJobs reports whether jobs prepare the instance for a backup's stop, or have done so. They may end its program.
-// It is false from step START on, although their waits stay until the program runs: see stopJobOf.
+// HasStopJobs reports whether the jobs of terminating hooks run, or have run, because a backup stops the instance and then starts
+// it again. They may end its program, which is no failure. It is false from step START on. The waits stay until the program
+// runs, so that a removal can take their jobs over.
 func HasStopJobs(i *autoscaling.Instance) bool {
 	return i.Restarts() && len(i.Waits) > 0 && i.Step != autoscaling.StepStart
 }

@@ -32,7 +32,8 @@ func AwaitsContact(i *autoscaling.Instance) bool {
 	return i.Unseen() && i.Step == autoscaling.StepCheck && !i.FailsCheck()
 }
 
-// HasStartedNoProgram reports whether a launch has failed with the provider's own error, or for lack of its response.
+// HasStartedNoProgram reports whether a launch has failed before its program ran, so that the host may be at fault: creating or
+// starting the machine timed out, or the provider returned an error, which is a reason without a code.
 func HasStartedNoProgram(reason note.Note) bool {
 	if values, _ := reason.Find(note.StepTimedOut("", "", "")); len(values) > 0 {
 		step := values[0].String()
@@ -47,7 +48,7 @@ func IsWorker(g *autoscaling.Group, i *autoscaling.Instance) bool {
 	return len(g.Balancers) == 0 && ProbeOf(g, i) == nil && i.Check == autoscaling.CheckNone
 }
 
-// HasFailures reports whether ResetLaunchFailures has something to forget.
+// HasFailures reports whether the group remembers failed launches, which lifecycle.ResetLaunchFailures would forget.
 func HasFailures(r fsm.Reader, g *autoscaling.Group) bool {
 	return g.LaunchFailures+g.WarmFailures+g.Uses().FutileWaves > 0 || len(g.Backoffs)+len(g.Mismatches) > 0 || HasWaste(r, g)
 }

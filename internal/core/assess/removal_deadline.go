@@ -14,7 +14,7 @@ import (
 // ordinary launch, which is repeated if it fails. This file decides when the instance leaves, and finds what would hold it
 // past the deadline.
 
-// DeadlinesDue reports whether MeetDeadlines has something to write. Otherwise it returns when to check again.
+// DeadlinesDue reports whether a removal deadline in the group calls for a step now. Otherwise it returns when to check again.
 func DeadlinesDue(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (isDue bool, wake autoscaling.Time) {
 	if r.Counts(g.UID).WithDeadline == 0 {
 		return false, autoscaling.Never

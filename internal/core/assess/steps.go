@@ -35,7 +35,7 @@ func PassedHealthChecks(g *autoscaling.Group, i *autoscaling.Instance) bool {
 	return !i.AwaitsMachineCheck() && (ProbeOf(g, i) == nil || i.ProbeHealthy)
 }
 
-// Probes reports whether the service probes the group's instances by itself.
+// Probes reports whether AS probes the group's instances by itself.
 func Probes(g *autoscaling.Group) bool {
 	return g != nil && g.HealthCheck.Probe != nil && ChecksBy(g, autoscaling.HealthProbe)
 }

@@ -10,8 +10,14 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
+// This file finds the hosts on which a launch (a Start) may place its instance. A host must be allowed by the version and the
+// group's volumes, and have room for two things: the instance's resource limits, and its need, the memory that AS expects it to
+// use. Start.beside says how much memory counts as taken by others. A need is only an estimate, so some urgent launches
+// (Start.anyway) start where only the limits fit, if no host has the memory.
+
 // Hosts returns the hosts that take the launch; nil if the provider reports no hosts, and so chooses the places itself.
-// If none has room and the launch may start anyway, it returns hosts that lack memory. Use those for one launch only.
+// If none has room and the launch may start anyway, it returns hosts that lack memory. Use those for one launch only: they
+// check only limits, so a lack of memory would not stop further launches.
 func (s Start) Hosts() *placement.Hosts {
 	found := s.hostsBeside()
 	if s.anyway == never || s.hasRoomOn(found) {
@@ -21,7 +27,7 @@ func (s Start) Hosts() *placement.Hosts {
 	if !mayStart || len(s.finishingHosts()) > 0 {
 		return found
 	}
-	if y := s.yieldBeside(1, nil); y.isFound() && s.anyway == atOnce { // it goes where others can give way
+	if y := s.yieldBeside(1, nil); y.isFound() && s.anyway == atOnce { // prefer a host on which others can leave for it
 		there := relaxed
 		there.accepts = func(h *autoscaling.Host) bool { return h.ID == y.Places[0].Host }
 		if found = there.hostsBeside(); s.hasRoomOn(found) {
@@ -37,7 +43,7 @@ func (s Start) hasRoomOn(hosts *placement.Hosts) bool {
 	return hosts == nil || slices.ContainsFunc(s.zones(), hosts.HaveRoom)
 }
 
-// Avoiding returns the start without the hosts of the placements.
+// Avoiding returns the same launch, barred from the hosts of the placements.
 func (s Start) Avoiding(tried []autoscaling.Placement) Start {
 	s.accepts = func(h *autoscaling.Host) bool {
 		return !slices.ContainsFunc(tried, func(p autoscaling.Placement) bool { return p.Host == h.ID })
@@ -52,7 +58,7 @@ func (s Start) demand() placement.Demand {
 	return demand
 }
 
-// hostsBeside returns the hosts on which the launch fits without relaxing its rule, or nil if the provider has no hosts.
+// hostsBeside returns the hosts on which the launch fits beside what s.beside counts, or nil if the provider has no hosts.
 func (s Start) hostsBeside() *placement.Hosts {
 	if !s.hasHosts() {
 		return nil
@@ -80,6 +86,7 @@ func (s Start) hasHosts() bool {
 	return len(t.HostSelector) > 0 || s.r.TakesHosts(t.Provider) || s.r.HostGroup(t.Provider) != nil || s.pin().Volume != ""
 }
 
+// pin returns the hosts that the volumes of the launch allow.
 func (s Start) pin() volumes.Decision {
 	if s.job != nil {
 		return decideJobVolumes(s.r, s.g, s.v, s.job)
@@ -100,7 +107,9 @@ func (s Start) eligibleHosts() (hosts []*autoscaling.Host) {
 	return hosts
 }
 
-// host returns the host as the launch sees it.
+// host returns the host's room as it counts for this launch. Growth must also leave the second place, the room in which a deploy
+// starts its new instance first. A hook's job may use the room of the stopped instance that waits for it. A host on which
+// launches keep failing gets one at a time.
 func (s Start) host(room *Room, h *autoscaling.Host) placement.Host {
 	host := room.host(h)
 	if s.beside == placement.BesideAll {

@@ -10,7 +10,12 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// Obstacle returns why no host takes the launch, and what is done about that; nil if one does, or the provider has none.
+// This file tells the user why no host takes a launch, and tells the caller whether room is on its way. It is on its way if other
+// instances leave for the launch (ByFreedRoom), or a host group rents a host (ByComingHost). Both count only for a launch that
+// could then begin: its quota has room, and it is a job or its group is active. Otherwise the obstacle is ByFullHosts, or
+// ByVolume if a volume restricts the hosts.
+
+// Obstacle returns why no host takes the launch; nil if a host does, or the provider has no hosts.
 func (s Start) Obstacle() *assess.Obstacle {
 	full := s.DescribeLack()
 	if full == "" {
@@ -34,7 +39,7 @@ func (s Start) Obstacle() *assess.Obstacle {
 	}
 }
 
-// LackOfRoom returns the quota or the hosts as an obstacle, without what is done about it; or nil.
+// LackOfRoom returns the reached quota or the full hosts as an obstacle, even if room is on its way; or nil.
 func (s Start) LackOfRoom() *assess.Obstacle {
 	if o := reachedQuota(s.r, s.g, s.now); o != nil {
 		return o
@@ -59,8 +64,8 @@ func LackOfHosts(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *asse
 	return NextStart(r, g, now).Obstacle()
 }
 
-// IsOutOfRoom reports whether the group lacks capacity for which no host has room, or will. Nothing else of the group
-// waits for that capacity.
+// IsOutOfRoom reports whether the group is below its desired capacity, the hosts are full, and no room is on its way. That may
+// last, so the group's deploys and replacements do not wait for the missing capacity.
 func IsOutOfRoom(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool {
 	return assess.RecordedCapacity(r, g.UID) < g.Desired && LackOfHosts(r, g, now).Is(assess.ByFullHosts)
 }
@@ -100,12 +105,14 @@ func (s Start) DescribeLack() note.Note {
 	}
 }
 
-// describeShortHost returns why a host does not take the launch, whose limits fit.
+// describeShortHost returns why a host does not take the launch although its resource limits fit. Either memory is really
+// missing, or the room is reserved: for a deploy's extra instance, for a launch to which others gave way, or for a group's
+// restart.
 func (s Start) describeShortHost(room *Room, h *autoscaling.Host, host placement.Host) note.Note {
 	demand := s.demand()
 	demand.Place(&host)
 	fitsKept := host.Capacity.Hold(host.Load.Total(host.Taken, placement.BesideNeeds))
-	host.Load.Kept = placement.Size{}
+	host.Load.Kept = placement.Size{} // reserved room is not missing memory
 	missing := host.Load.MissingMiB(host.Capacity, host.Taken, min(s.beside, placement.BesideNeeds))
 	switch keeper := room.loadOn(h).keeper; {
 	case missing > 0:

@@ -12,7 +12,10 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// This file chooses the victims of a scale-in: the instances that are removed.
+// This file chooses the victims of a scale-in: the instances that are removed. placement.PickVictims ranks them; the rules here
+// say which are spared. These are instances that must not be disrupted now, and pairs of an old instance and its replacement,
+// which count as one. A canary is such a replacement: it serves beside the old instance while a refresh (a deploy) tries a new
+// version. Surplus is capacity above the desired one.
 
 // StayingCanaries returns the canaries that a scale-in does not take, each with the instance that it replaces. The two
 // count as one, or only the untried version might be left. A canary stays while it is protected. It also stays while the
@@ -39,9 +42,9 @@ func StayingCanaries(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 	}
 }
 
-// PickVictims picks instances that add up to at most a.ToRemove of capacity. If the service
-// itself removes surplus, replacements that are starting and the instances that they
-// replace are spared.
+// PickVictims picks instances that add up to at most a.ToRemove of capacity. If a rule has found that the instances of its last
+// scale-out fail more than the others (NewestFail), the newest go. If AS itself removes surplus (TriggerSystem), all replacements
+// and the instances that they replace are spared. Any other scale-in spares only the canaries that have to stay.
 func PickVictims(r fsm.Reader, platform assess.Platform, g *autoscaling.Group,
 	a *autoscaling.Activity, now autoscaling.Time, o Occupancy) []placement.Choice {
 	isHeld := outlastsScaleIn(r, g, now)
@@ -83,7 +86,7 @@ func outlastsScaleIn(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) f
 func removableSurplus(r fsm.Reader, g *autoscaling.Group) (live []*autoscaling.Instance, spared map[autoscaling.InstanceID]bool) {
 	replaced := assess.BeingReplaced(r, g.UID)
 	spared = map[autoscaling.InstanceID]bool{}
-	needsNoSuccessor := g.Desired == 0 && g.Refresh.Is(autoscaling.RefreshCanary) // or it would outlast the canary's wait
+	needsNoSuccessor := g.Desired == 0 && g.Refresh.Is(autoscaling.RefreshCanary) // or old instances stay for the canary
 	for i := range r.Instances(g.UID) {
 		if replaced[i.ID] && !needsNoSuccessor {
 			continue
@@ -96,8 +99,7 @@ func removableSurplus(r fsm.Reader, g *autoscaling.Group) (live []*autoscaling.I
 	return live, spared
 }
 
-// SurplusCapacity returns how much of n of surplus can leave. Launches that have not
-// begun can always be cancelled.
+// SurplusCapacity returns how much of a surplus of n can leave now. Launches that have not begun can always be cancelled.
 func SurplusCapacity(r fsm.Reader, g *autoscaling.Group, n int32, now autoscaling.Time, o Occupancy) int32 {
 	found := min(n, r.Counts(g.UID).ToLaunch)
 	if n -= found; n == 0 {

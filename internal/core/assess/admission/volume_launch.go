@@ -8,14 +8,16 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// This file has the checks for a launch that is tied to a host by its volume.
+// A volume is on one host, and an instance that mounts it must run there. Before the machine starts, AS may find the volume on
+// another host than the launch was given. This file says whether the launch can move to that host, and when it stops waiting.
 
 // Reaches reports whether the group's zones and the version's selector and image allow the host.
 func Reaches(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, h *autoscaling.Host) bool {
 	return isInZones(r, g, h) && g.MayRunOn(v, h)
 }
 
-// ObstacleToMove returns why a launch cannot follow its volume to another host; "": it can. A mere cordon is no obstacle.
+// ObstacleToMove returns why the launch of i cannot follow its volume to h; "": it can. A cordon, which closes a host to new
+// instances, is no obstacle: where an instance may stay with its volume, its successor may start.
 func ObstacleToMove(r fsm.Reader, i *autoscaling.Instance, h *autoscaling.Host, now autoscaling.Time) note.Note {
 	g, v := r.Group(i.Group), r.ConfigurationVersion(i.Configuration, i.Version)
 	if !isInZones(r, g, h) {
@@ -34,7 +36,8 @@ func ObstacleToMove(r fsm.Reader, i *autoscaling.Instance, h *autoscaling.Host, 
 	return obstacleOnHost(r, &uncordoned, g, v, now)
 }
 
-// IsSuperseded reports whether the group's next launch would have another version or zone than this one.
+// IsSuperseded reports whether the group has changed its version, or dropped the zone, since the launch of i was recorded. Such a
+// launch gives up its wait, which may have no timeout, so that a launch with the new settings can take its place.
 func IsSuperseded(r fsm.Reader, i *autoscaling.Instance) bool {
 	g := r.Group(i.Group)
 	if i.ID.IsJob() || g.Refresh.Runs() {

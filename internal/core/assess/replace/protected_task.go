@@ -9,11 +9,14 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// A worker guards a task by asking for a protection with an expiry, which AS never breaks by itself. An instance that has
-// to go is refused its next protection instead. This file decides when.
+// A worker guards each task by asking AS for a protection with an expiry. Deploys and replacements for age wait for it to end.
+// A worker with a backlog is unprotected only for a moment between two tasks, which a pass would miss, so it would never be
+// replaced. Therefore an instance that has to go is refused the protection for its next task. This file says which instances.
 
-// IsNextToLeave reports whether only a protection could keep the instance from being replaced now. A worker with a
-// backlog is unprotected for a moment between two tasks, which a pass would miss.
+// IsNextToLeave reports whether only a protection could keep the instance from being replaced now. That holds in three cases:
+//   - Its end is decided: it has a removal deadline, or a refresh (a deploy) has launched it and no longer wants it.
+//   - A refresh waits for protected instances, and has to replace this one. It skips those whose protection has no expiry.
+//   - It has reached its maximum lifetime, the group is complete and launches nothing, and its replacement could begin.
 func IsNextToLeave(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) bool {
 	if i.WithdrawTime() != 0 || i.RemovalDeadline() != nil || IsLeftoverCanary(g, i) {
 		return true
@@ -34,7 +37,8 @@ func IsNextToLeave(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, 
 }
 
 // ReplacedDespiteProtection returns the instances that leave when their replacements serve, even if they get a
-// protection with an expiry meanwhile. A worker must not start a job on the promise of such a protection.
+// protection with an expiry meanwhile. A worker must not start a task on the promise of such a protection. A rebalance does not
+// count, since it leaves a protected instance alone.
 func ReplacedDespiteProtection(r fsm.Reader, group autoscaling.UID) map[autoscaling.InstanceID]bool {
 	replaced := map[autoscaling.InstanceID]bool{}
 	for i := range r.ReplacingInstances(group) {
@@ -50,7 +54,7 @@ func ReplacedDespiteProtection(r fsm.Reader, group autoscaling.UID) map[autoscal
 	return replaced
 }
 
-// IsLeftoverCanary reports whether the instance is a canary of a refresh that has ended or turned back.
+// IsLeftoverCanary reports whether the instance was launched to try the version of a refresh that has ended or turned back.
 func IsLeftoverCanary(g *autoscaling.Group, i *autoscaling.Instance) bool {
 	if !i.Canary {
 		return false
@@ -64,7 +68,8 @@ func StopsForVolumes(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance
 	return assess.IsStoppedByBackup(r, i) || assess.AwaitsMove(r, g)
 }
 
-// CanStepAside reports whether the instance can enter standby. In an exclusive group, nothing could serve meanwhile.
+// CanStepAside reports whether an instance that a refresh no longer wants can finish its task on standby, out of service. In an
+// exclusive group, which runs one instance at most, nothing could serve meanwhile.
 func CanStepAside(g *autoscaling.Group, i *autoscaling.Instance) bool {
 	return i.State == autoscaling.InService && !g.Exclusive
 }

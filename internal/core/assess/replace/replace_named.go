@@ -8,9 +8,12 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// This file decides about requests to replace particular instances, which the caller names.
+// `asctl instance remove` names instances (its victims), and by default keeps the desired capacity. In a group that launches
+// replacements first, that must not cost capacity that serves: a victim leaves at once only if it is dispensable, and otherwise
+// waits for its replacement. The surge, by which the group may exceed its size, bounds how many replacements start at a time.
+// The request is refused if it could begin with none of its victims.
 
-// ObstacleToReplace returns why ReplaceNamed could start with none of the instances; "": it can.
+// ObstacleToReplace returns why a request to replace the instances is refused; "": it can begin.
 func ObstacleToReplace(r fsm.Reader, g *autoscaling.Group, instances []*autoscaling.Instance, now autoscaling.Time) (why note.Note) {
 	for _, i := range instances {
 		if IsDispensable(r, g, i) {
@@ -46,13 +49,13 @@ func DescribeRefusal(v Verdict) note.Note {
 	case v.Order != Wait:
 		return ""
 	case v.Obstacle == surgeInUse, v.Obstacle.Is(assess.ByRemovals):
-		return note.SurgeInUse() // it tells the caller what to do
+		return note.SurgeInUse() // unlike the obstacle's own note, this one tells the user what to do
 	}
 	return v.Obstacle.Why
 }
 
 // IsDispensable reports whether the instance can leave without a loss of capacity that serves: it does not serve, it is
-// surplus, it is a canary or has one beside it.
+// itself the replacement of an instance that is still there, its own replacement serves, or the group has enough without it.
 func IsDispensable(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bool {
 	if !assess.IsServing(i) || i.Replacing() && assess.BeingReplaced(r, g.UID)[i.Replaces] {
 		return true
