@@ -20,9 +20,11 @@ type verdict struct {
 	ready bool
 	// isLate reports that the wait has used up its time.
 	isLate bool
-	// hasGrace reports that a doubt may last only for a grace time. isTroubled reports that such a doubt then becomes a
-	// failure. All do but HOST_LATE, a host's overdue confirmation that its instances run, which becomes a warning.
-	hasGrace, isTroubled bool
+	// hasGrace reports that a doubt may last only for a grace time.
+	hasGrace bool
+	// isTroubled reports that a doubt becomes a failure after its grace time. HOST_LATE, a host's overdue confirmation that its
+	// instances run, only becomes a warning.
+	isTroubled bool
 	// reason is what the group waits for, apart from launches. It may be empty.
 	reason string
 	// launch says why missing instances do not come, and failure why the group will not be ready. Both may be nil.
@@ -49,7 +51,7 @@ func verdictOf(answer *pb.Readiness, excused string) verdict {
 			v.warnings = append(v.warnings, d.Reason)
 		case slices.Contains(launchCodes, d.Code):
 			v.launch = d
-		case d.Code != "SHORT" && d.Code != "UNTRIED":
+		case d.Code != "SHORT" && d.Code != "UNTRIED": // these say only that instances are missing, which the counts show
 			v.reason = cmp.Or(v.reason, d.Reason)
 		}
 		if d.GraceTime != nil {
@@ -96,7 +98,8 @@ func hasCapacity(g *pb.Group) bool {
 	if c == nil || healthy(c) >= g.GetDesiredCapacity() {
 		return true
 	}
-	// Only the counted capacity has the instances' weights.
+	// An instance may count as several, and only Counted has those weights. It includes instances that do not serve yet, so
+	// it proves the capacity only if none is launching or unhealthy.
 	return c.GetCounted() >= g.GetDesiredCapacity() && c.GetInitial()+c.GetPending()+c.GetWaiting() == 0 && healthy(c) == c.GetInService()
 }
 

@@ -7,8 +7,11 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 )
 
-// How long a step of a removal may take before the instance goes on or is overdue.
-// The steps of a launch share launch_timeout.
+// An instance is launched and removed in steps, such as create, start, drain and stop. This file says how long a step may take,
+// when it is retried, and which health checks end a launch.
+
+// How long a step of a removal may take. After DeregisterPatience the instance goes on without the pool's confirmation. After
+// the others it is overdue, and the step is tried again. The steps of a launch share launch_timeout.
 const (
 	DeregisterPatience = 30 * time.Second
 	StopPatience       = 60 * time.Second // beyond stop_timeout
@@ -16,7 +19,7 @@ const (
 )
 
 // LeavesAlive reports whether the instance's machine runs on after the instance leaves:
-// it is detached, or it was attached and not entrusted.
+// it is detached, or it was attached without --entrusted, which would allow AS to delete it.
 func LeavesAlive(i *autoscaling.Instance) bool {
 	return i.State == autoscaling.Detaching || i.Origin == autoscaling.OriginAttached && !i.Entrusted
 }

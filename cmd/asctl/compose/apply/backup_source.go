@@ -13,7 +13,8 @@ import (
 //
 // Several clusters may have written to one repository, such as a lost cluster and another that only rehearsed a restore. If so,
 // the user must name one with --from-cluster. A volume gets the newest backup of the named cluster. If that cluster never saved
-// the volume, it gets the newest backup of the only cluster that did, provided that this precedes all backups of the named one.
+// the volume, it gets the newest backup of the only cluster that did, provided that this precedes all backups of the named one:
+// the named cluster then continued from that data.
 
 // chooseBackup adds to the plan the backup that a missing volume will get, or a refusal if there is none to pick. missing is a
 // backup that identifies the volume.
@@ -29,16 +30,17 @@ func (c BackupCheck) chooseBackup(p *BackupPlan, missing *pb.Backup) {
 	}
 	cluster, err := volumes.ChooseCluster(v, summariesOf(ofVolume), summariesOf(ofNamespace), named)
 	// An inner volume is one that AS keeps for a VOLUME of the image, at a path within a named volume that is restored too. The
-	// server restores the named volume even if it must leave out the inner one. So once the user has chosen a cluster, a
-	// problem with the inner volume is only a warning.
-	switch isInner := named != "" && c.liesInRestored(missing); {
-	case err != nil && isInner:
+	// server restores the named volume even if it must leave out the inner one, whose service then does not start. So once the
+	// user has chosen a cluster, a problem with the inner volume does not refuse the whole apply.
+	mayBeLeftOut := named != "" && c.liesInRestored(missing)
+	switch {
+	case err != nil && mayBeLeftOut:
 		p.warn("the groups of %s wait for another apply --restore: %v", v, err)
 		return
 	case err != nil:
 		p.refuse("%v", err)
 		return
-	case isInner && cluster != named:
+	case mayBeLeftOut && cluster != named: // an older inner volume would hide the files that the named cluster wrote at that path
 		p.warn("if cluster %s had removed %s, its groups wait for another apply with --from-cluster %s", named, v, cluster)
 	}
 	if newest := ofVolume[len(ofVolume)-1]; newest.Cluster != cluster {
