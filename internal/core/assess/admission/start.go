@@ -40,7 +40,7 @@ const (
 // The rows, from the least urgent, and the launches that they are for:
 //   - growth: a scale-out, a warm instance, or a replacement, outside a deploy, above the floor of a group without a pool.
 //   - optionalMove: a move that can be left undone, to balance zones or to give a rented host back.
-//   - amongEquals: a launch that adds nothing for good, but has no priority over other groups, such as the successor of an
+//   - amongEquals: a launch that adds no lasting capacity, but has no priority over other groups, such as the successor of an
 //     instance that has left first. The hosts that a host group launches normally have this row too.
 //   - withinFloor: a launch that is not growth, or a replacement in a group that has a pool or is not above its floor.
 //   - mustStart: a job, or the launch without which a deploy cannot continue.
