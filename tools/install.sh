@@ -10,6 +10,16 @@ aws_clients=${AS_CLIENTS:-/opt/aws-clients}
 guest_kernel=${XDG_CACHE_HOME:-$HOME/.cache}/as-guest-kernel
 pebble_release=v2.10.3 # that of Debian 12 has neither renewal information nor short lifetimes
 
+# Tests build earlier releases in network namespaces of their own, where Go cannot fetch the modules of those.
+download_release_modules() (
+	module=$(mktemp -d)
+	trap 'rm -r "$module"' EXIT
+	for commit in $(git grep -ohE '"[0-9a-f]{40}"' -- 'test/*_test.go' | tr -d '"' | sort -u); do
+		git archive "$commit" go.mod go.sum | tar -x -C "$module"
+		go -C "$module" mod download || exit
+	done
+)
+
 is_installed() {
 	case $1 in
 	aws-clients) [ -x "$aws_clients/bin/ansible" ] ;;
@@ -28,6 +38,7 @@ is_installed() {
 	postgres) ls /usr/lib/postgresql/*/bin/postgres ;;
 	python3-*) [ -d "/usr/lib/python3/dist-packages/${1#python3-}" ] ;;
 	rclone | restic) [ -x "/opt/$1/bin/$1" ] && command -v "$1" ;;
+	release-modules) (export GOPROXY=off && download_release_modules) ;;
 	tomcat) [ -d /usr/share/tomcat10/etc ] ;;
 	*) command -v "$1" ;;
 	esac >/dev/null 2>&1
@@ -53,6 +64,7 @@ other_source() {
 	# In Debian 12, rclone cannot serve S3, and restic cannot read from a command.
 	rclone | restic) echo "$1 from conda-forge, with micromamba, into /opt/$1 and /usr/local/bin" ;;
 	redis-8) echo "Redis 8 from conda-forge, with micromamba, into /opt/$1 and /usr/local/bin" ;;
+	release-modules) echo "the Go modules of earlier releases, into the cache of modules" ;;
 	valkey-server) echo "Valkey 9 from conda-forge, with micromamba, into /opt/$1 and /usr/local/bin" ;;
 	esac
 }
@@ -181,6 +193,7 @@ install_other() {
 		micromamba create -y -q -p "/opt/$1" -c conda-forge redis-server=8
 		ln -sf "/opt/$1/bin/redis-server" "/usr/local/bin/$1"
 		;;
+	release-modules) download_release_modules ;;
 	restic) install_conda restic restic=0.18.1 ;;
 	valkey-server)
 		install_conda valkey-server valkey-server=9

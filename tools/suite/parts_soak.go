@@ -141,14 +141,14 @@ func engineParts() []part {
 			{name: "the newest engine", command: newest, period: 6, tiers: words("real docker"), packages: provider, flags: twoAtATime},
 		}},
 		partOf("containerd-clusters", clustersWithStore, forProvider, "docker-buildx").watching(dockerProvider, buildCode),
-		marked("containers", engines, "postgres redis-server").inHalves().atATime(3).watching(dockerProvider, "internal/core/plan"),
-		marked("projects", lxd, queues, "sidekiq", "python3", "ruby", "chromium certutil node console-modules").inHalves().atATime(3).
+		marked("containers", engines, releases, "postgres redis-server").inHalves().atATime(3).watching(dockerProvider, "internal/core/plan"),
+		marked("projects", lxd, queues, releases, "sidekiq python3 ruby chromium certutil node console-modules").inHalves().atATime(3).
 			watching(composeCode, backupCode, "console"),
 		marked("builds", engines, "docker-buildx").inHalves().with("-p=2").watching(buildCode),
-		marked("backups", rig, databases, "postgres-17 pgvector redis-8 valkey-server").inHalves().atATime(3).
+		marked("backups", rig, releases, databases, "postgres-17 pgvector redis-8 valkey-server").inHalves().atATime(3).
 			watching(backupCode, "docs/operate/postgresql.md"),
 		marked("repository", rig, databases), // its tests judge by the clock, so they run alone
-		marked("backup-faults", rig, databases, queues, "sidekiq").watching(backupCode, dockerProvider),
+		marked("backup-faults", rig, releases, databases, queues, "sidekiq").watching(backupCode, dockerProvider),
 		marked("compose-files", engines).atATime(6).with("-v").watching(composeCode),
 	}
 }
@@ -167,7 +167,7 @@ func serverParts() []part {
 func hostParts() []part {
 	const stack = rig + " " + django + " " + queues + " nginx mmdebstrap"
 	return []part{
-		marked("setup", stack).inHalves().watching(setupCode, "docs/guide/production.md"),
+		marked("setup", stack, releases).inHalves().watching(setupCode, "docs/guide/production.md"),
 		marked("lost-hosts", stack, "python3-aiosmtpd").inHalves().
 			watching(setupCode, "internal/explain/alerting docs/operate/host-failures.md"),
 		marked("recipes", stack, lxd).inHalves().watching("examples docs/guide"),
@@ -181,7 +181,7 @@ func hostParts() []part {
 			{name: "mixed stores", command: words("tools/newest_docker.sh --containerd-store"), tiers: words("mixed-stores"), flags: twoAtATime},
 		}},
 		marked("front-door", rig, "mmdebstrap").inHalves().watching(setupCode, "docs/setup/front-door.md"),
-		marked("debian13", stack, lxd).inHalves().watching(setupCode),
+		marked("debian13", stack, releases, lxd).inHalves().watching(setupCode),
 		marked("kernel", rig, "mmdebstrap qemu-system-x86_64 mkfs.ext4").watching("internal/providers/hostinit"),
 		marked("packages", packaging, "mmdebstrap postgres prometheus").inHalves().watching("deploy docs/setup/by-hand.md"),
 		marked("demos", lxd, guests, "make postgres prometheus").inHalves().watching("internal/providers/compute/libvirt"),

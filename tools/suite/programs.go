@@ -20,6 +20,7 @@ const (
 	lxd       = engines + " lxd guest-cloud-init dnsmasq systemctl"
 	guests    = "libvirtd virsh qemu-system-x86_64 qemu-img dnsmasq tini ip guest-kernel busybox syslinux mcopy mkfs.vfat"
 	packaging = rig + " rpm man"
+	releases  = "release-modules"
 	disks     = "ip nft mkfs.ext4"
 	// besideNodes is what the clusters of test/cluster drive.
 	besideNodes = engines + " " + django + " curl mkfs.ext4 prometheus"
