@@ -17,7 +17,7 @@ import (
 // None does unless the launch then fits, and no more than it needs. Instances of a warm pool give way to any launch. Others do
 // so only for an urgent launch (startRule.displaces), if their group has no balancer and is neither exclusive nor a host group,
 // and only from its spare capacity: what it has above its floor (min_size, and at least 1). The host with the smallest loss is
-// chosen. Instances that are leaving anyway cost least, so the next pass chooses the same host and removes nobody else.
+// chosen. Instances that have just begun to leave cost least, so the next pass chooses the same host and removes nobody else.
 
 // Yield is the instances that give way.
 type Yield struct {
@@ -35,6 +35,9 @@ func (s Start) Displaces() bool { return s.displaces }
 
 // Yield returns who gives way so that up to n of the launches fit. answers are the results of busy checks, by which idle
 // instances go before busy ones; nil: all count as idle.
+//
+// If no removal makes the launch fit beside the measured memory, a launch that may start anyway needs only room within the
+// containers' limits. Only one launch at a time gets that exception.
 func (s Start) Yield(n int32, answers disruption.Answers) Yield {
 	n = min(n, assess.InstancesFor(s.r, s.g, s.capacity), MaxReplacements)
 	if !s.yieldBeside(1, nil).isFound() {
@@ -47,10 +50,11 @@ func (s Start) Yield(n int32, answers disruption.Answers) Yield {
 	if y := s.yieldBeside(n, answers); y.isFound() || answers == nil {
 		return y
 	}
-	return s.yieldBeside(n, nil) // the idle ones have used up what their groups can spare
+	// Choosing the idle instances first has used up what their groups can spare, and freed too little. Another choice may suffice.
+	return s.yieldBeside(n, nil)
 }
 
-// yieldBeside returns who gives way so that up to n launches fit by the start's rule, which it does not relax.
+// yieldBeside returns who gives way so that up to n launches fit beside what the start's rule counts as taken.
 func (s Start) yieldBeside(n int32, answers disruption.Answers) (found Yield) {
 	y := s.newYielders(answers)
 	if len(y.byHost) == 0 {

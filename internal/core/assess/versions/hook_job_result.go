@@ -11,6 +11,7 @@ import (
 // into the hook's result. After a success, the instance continues. A launch hook whose command ran and failed abandons the
 // launch, except after a stop for a backup, or in the repair of an exclusive group (isRepairedWithout). Any other hook continues
 // after a failed command. If the command never ran, or its outcome is unknown, the hook's default result applies.
+// That repair goes on after any end of its job but an accident, so also after a timeout.
 
 // JobVerdict is how an instance's wait for the job of a lifecycle hook ends.
 type JobVerdict struct {
@@ -26,13 +27,15 @@ func JudgeJobWait(r fsm.Reader, i *autoscaling.Instance) JobVerdict {
 	w := &i.Waits[assess.NextJobWait(i)]
 	j := assess.JobOfWait(r, w)
 	switch {
-	case j != nil && j.Job.Result != "" && j.State != autoscaling.InService: // after a restore, the command runs on
+	// A restore of the cluster's state gives a job its result while the command may still run. The wait lasts until that ends.
+	case j != nil && j.Job.Result != "" && j.State != autoscaling.InService:
 		verdict := judgeEndedJob(w, j)
 		if !verdict.IsAccident && isRepairedWithout(r, i, w.Hook) {
 			verdict.Result = autoscaling.ResultContinue
 		}
 		return verdict
-	case j != nil && assess.JobMayHaveStarted(j) && i.Stopped: // wait: the command may have stopped the machine, and succeed
+	case j != nil && assess.JobMayHaveStarted(j) && i.Stopped:
+		// The wait goes on: the command itself may have stopped the machine, and can still be reported as a success.
 	case w.Job.InInstance && !assess.IsReachable(i):
 		return JobVerdict{Result: w.DefaultResult, Why: note.HookMachineIsDown(), IsAccident: true}
 	case j == nil && w.Job.Spec == nil:

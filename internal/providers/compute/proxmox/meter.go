@@ -12,8 +12,8 @@ import (
 
 // Scaling rules get the CPU use and network rates of Proxmox machines from an overview: one response with the statistics of all
 // machines. It does not say when they were taken, and repeats old ones for minutes if a node falls silent. Only a changed
-// uptime proves that they are new. So readings are dated by the machine's sighting, which has the earliest time that its
-// statistics can be from, and old ones are left out.
+// uptime proves that they are new. So the provider keeps a sighting of each machine: its statistics, with the earliest time that
+// they can be from, which moves only when the uptime changes. Readings have that time, and old ones are left out.
 
 // statisticsAge is how long ago the averages in an overview of the cluster may have begun. Proxmox averages over ten seconds,
 // and then shows that value for ten more.
@@ -22,8 +22,8 @@ const statisticsAge = 20 * time.Second
 // maxAverageAge limits how long ago an average may have begun and still be reported as a current reading.
 const maxAverageAge = time.Minute
 
-// maxTrafficInterval is the longest time over which a network rate is averaged. The lowest requests-per-hour allows a call
-// of Measure only every 90 s.
+// maxTrafficInterval is the longest time over which a network rate is averaged. With the lowest value of the setting
+// requests-per-hour, Measure is called only every 90 s, and a rate needs two calls that have seen new statistics.
 const maxTrafficInterval = 4 * time.Minute
 
 // traffic has the last two different statistics of a machine that Measure has seen.
