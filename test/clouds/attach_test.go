@@ -42,7 +42,7 @@ func (r *rig) onlyInstance(machine string) (id string) {
 
 func TestIncusAttachAndDetachOutliveTheirLeaders(t *testing.T) {
 	tier.Soak(t, "clouds")
-	s, f := newLXD(t, 7)
+	s, f := newLXD(t, newNetwork())
 	f.Provider = strings.Replace(f.Provider, "{", "{attach: {names: [web-*]}, ", 1)
 	lxc(t, s, "launch tiny web-1")
 	describe := func() string {

@@ -79,7 +79,7 @@ func (r faultyLXC) awaitOtherStore() {
 func TestCommandsSurviveFaultsInEachCallAndAnotherAccount(t *testing.T) {
 	tier.Soak(t, "clouds")
 	t.Parallel()
-	ours, theirs := lxdtest.New(t, 23), lxdtest.New(t, 24)
+	ours, theirs := lxdtest.New(t, newNetwork()), lxdtest.New(t, newNetwork())
 	r := faultyLXC{rig: &rig{T: t}, directory: t.TempDir()}
 	check(t, os.Mkdir(r.path("faults"), 0o700))
 	r.logInTo(ours)

@@ -23,7 +23,7 @@ func lxcEnv(s *lxdtest.Server) map[string]string {
 func TestCommandsOfLXCKeepTheContract(t *testing.T) {
 	tier.Soak(t, "clouds")
 	t.Parallel()
-	s := lxdtest.New(t, 21)
+	s := lxdtest.New(t, newNetwork())
 	open := func(t *testing.T) *cloud.Provider { return openCommands(t, commandsFile(t, "lxc"), lxcEnv(s)) }
 	contracttest.Cloud(t, func(t *testing.T) contracttest.ComputeFixture {
 		t.Cleanup(func() {
@@ -70,7 +70,7 @@ func TestCommandsOfLXCKeepTheContract(t *testing.T) {
 func TestCommandsOfLXCConform(t *testing.T) {
 	tier.Soak(t, "clouds")
 	t.Parallel()
-	s := lxdtest.New(t, 22)
+	s := lxdtest.New(t, newNetwork())
 	lxc(t, s, "init tiny other")
 	const script = `"$0" example commands/lxc >lxc.yaml && "$0" provider conform --commands lxc.yaml --image tiny --env LXD_CONF=$1 --secret LXD_DIR`
 	c := exec.CommandContext(t.Context(), "sh", "-c", script, binaries.Path(t, "asctl"), s.Path("client"))

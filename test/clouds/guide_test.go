@@ -25,7 +25,6 @@ import (
 )
 
 const (
-	guideNumber = 32 // of its LXD
 	// commandTimeout bounds a command of the guide, such as a deploy.
 	commandTimeout = 10 * time.Minute
 )
@@ -93,9 +92,10 @@ func TestGuideToMachines(t *testing.T) {
 }
 
 func newGuide(t *testing.T) *guide {
-	s, f := newLXD(t, guideNumber)
+	network := newNetwork()
+	s, f := newLXD(t, network)
 	g := &guide{lxd: s, directory: t.TempDir()}
-	database := g.startPostgreSQL(t, fmt.Sprintf("198.19.%d.1", guideNumber))
+	database := g.startPostgreSQL(t, fmt.Sprintf("198.19.%d.1", network))
 	g.startHAProxy(t)
 	g.page = strings.NewReplacer(
 		"/var/lib/lxd/unix.socket", s.Socket(), "/run/haproxy/", g.directory+"/", "db.dsn", g.directory+"/db.dsn",

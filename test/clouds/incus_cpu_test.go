@@ -25,7 +25,7 @@ spec:
 
 func TestIncusGroupFollowsABusyLoop(t *testing.T) {
 	tier.Soak(t, "clouds")
-	s, f := newLXD(t, 9)
+	s, f := newLXD(t, newNetwork())
 	r := start(t, f)
 	out, err := r.try(cpuManifest, "apply", "-f", "-")
 	if err != nil || strings.Contains(out, "no data") {

@@ -21,7 +21,7 @@ func (r *rig) awaitOutput(words string, args ...string) {
 
 func TestIncusKeepsAMachineThatIsStopped(t *testing.T) {
 	tier.Soak(t, "clouds")
-	s, f := newLXD(t, 31)
+	s, f := newLXD(t, newNetwork())
 	f.Provider = strings.Replace(f.Provider, "{", "{attach: {names: [web-*]}, ", 1)
 	f.Others = fmt.Sprintf("  balancer:\n    edge: {type: target-files, directory: %s, format: nginx, pools: {web: {port: 8080}}}", s.Path("pools"))
 	f.Group = "balancers: [{provider: edge, pool: web}]"

@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/asctl/as/internal/providers/contracttest"
@@ -22,6 +23,11 @@ func lxc(t *testing.T, s *lxdtest.Server, words string) string {
 	check(t, err)
 	return out
 }
+
+var networks atomic.Int32
+
+// newNetwork returns the number of a network 198.19.N.0 that no other test has. The tests share one network namespace.
+func newNetwork() int { return 100 + int(networks.Add(1)) }
 
 func newLXD(t *testing.T, number int) (*lxdtest.Server, fixture) {
 	t.Parallel()
@@ -49,14 +55,14 @@ func newLXD(t *testing.T, number int) (*lxdtest.Server, fixture) {
 
 func TestIncusSurvivesFaults(t *testing.T) {
 	tier.Soak(t, "clouds")
-	s, f := newLXD(t, 1)
+	s, f := newLXD(t, newNetwork())
 	lxc(t, s, "launch tiny as-other -c user.label.as.instance=other -c user.label.as.cluster=another")
 	survivesFaults(t, f)
 }
 
 func TestIncusExplainsErrors(t *testing.T) {
 	tier.Soak(t, "clouds")
-	s, f := newLXD(t, 2)
+	s, f := newLXD(t, newNetwork())
 	r := start(t, f)
 	r.explainsError("image", "image: nope", `has no image "nope"`)
 	lxc(t, s, "profile device add default eth1 nic nictype=macvlan parent=nope")
@@ -68,7 +74,7 @@ func TestIncusExplainsErrors(t *testing.T) {
 
 func TestIncusExample(t *testing.T) {
 	tier.Soak(t, "clouds")
-	s, f := newLXD(t, 3)
+	s, f := newLXD(t, newNetwork())
 	cert, key := contracttest.Certificate(t)
 	lxc(t, s, "config set core.https_address "+s.Address+":8443")
 	check(t, s.Trust(cert))

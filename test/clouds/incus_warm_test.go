@@ -54,7 +54,7 @@ func (r *rig) awaitOnly(state string) (machine string) {
 
 func TestIncusWarmPoolLosesItsLeader(t *testing.T) {
 	tier.Soak(t, "clouds")
-	s, f := newLXD(t, 41)
+	s, f := newLXD(t, newNetwork())
 	f.Others = warmEdge
 	r := start(t, f)
 	const pool = "warmPool: {size: 1, mode: STOPPED, reuse: true}"
@@ -124,7 +124,7 @@ func TestIncusWarmScaleOutTakesAThirdOfAColdOne(t *testing.T) {
 	if !*measuresWarmPool {
 		t.Skip("needs -warm-pool")
 	}
-	_, f := newLXD(t, 42)
+	_, f := newLXD(t, newNetwork())
 	f.Others = warmEdge
 	r := start(t, f)
 	check(t, r.applyDocuments(slowFirstBoot, warmGroup(warmBalancer)))

@@ -24,8 +24,8 @@ type joinRig struct {
 	providers.HostJoiner
 }
 
-func newJoinRig(t *testing.T, number int) joinRig {
-	s, _ := newLXD(t, number)
+func newJoinRig(t *testing.T) joinRig {
+	s, _ := newLXD(t, newNetwork())
 	public, private, _ := ed25519.GenerateKey(nil)
 	key, _ := ssh.NewPublicKey(public)
 	c := autoscaling.Cluster{SSHKey: &autoscaling.SSHKey{Public: strings.TrimSpace(string(ssh.MarshalAuthorizedKey(key)))}}
@@ -76,7 +76,7 @@ func (r joinRig) mustJoin(name string) providers.Listing {
 
 func TestOnlyTheRightMachineJoinsAfterCloudInit(t *testing.T) {
 	tier.Soak(t, "clouds")
-	r := newJoinRig(t, 11)
+	r := newJoinRig(t)
 	r.boot("good", lxdtest.Debian, "#!/bin/sh\nsleep 1; echo grüß >/root/done")
 	r.boot("bad", lxdtest.Docker, "#!/bin/sh\nexit 3")
 	r.mustJoin("good")
@@ -96,7 +96,7 @@ func TestOnlyTheRightMachineJoinsAfterCloudInit(t *testing.T) {
 
 func TestHostsJoinWithAnyUserDataAndFromSnapshots(t *testing.T) {
 	tier.Soak(t, "clouds")
-	r := newJoinRig(t, 12)
+	r := newJoinRig(t)
 	for name, own := range map[string]string{
 		"jinja": "## template: jinja\n#!/bin/sh\ntouch /root/{{ 'do' + 'ne' }}",
 		"mime": "Content-Type: multipart/mixed; boundary=b\nMIME-Version: 1.0\n\n--b\nContent-Type: text/cloud-config\n\n" +

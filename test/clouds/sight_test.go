@@ -43,7 +43,7 @@ spec:
 
 func TestIncusFailedLaunchQuotesItsConsole(t *testing.T) {
 	tier.Soak(t, "clouds")
-	_, f := newLXD(t, 21)
+	_, f := newLXD(t, newNetwork())
 	f.Group = "launchTimeout: 40s, healthCheck: {types: [PROBE], probe: {port: 8080}}"
 	r := start(t, f)
 	r.apply("web", 1, `image: debian, stopTimeout: 20s, userData: "#!/bin/sh\necho starting\nnosuchcommand\n"`)
@@ -55,7 +55,7 @@ func TestIncusFailedLaunchQuotesItsConsole(t *testing.T) {
 
 func TestIncusGroupFollowsItsMemoryAndNotItsCachedFiles(t *testing.T) {
 	tier.Soak(t, "clouds")
-	s, f := newLXD(t, 22)
+	s, f := newLXD(t, newNetwork())
 	r := start(t, f)
 	r.apply("web", 1, f.Configuration+", memoryMib: 100")
 	machine := r.inService("web", 1)[0]

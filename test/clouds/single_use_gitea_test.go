@@ -18,6 +18,7 @@ import (
 )
 
 const (
+	giteaNetwork  = 24 // below those of newNetwork
 	giteaURL      = "http://198.19.24.1:3000"
 	giteaPassword = "only-for-this-test"
 	giteaSettings = `RUN_USER = nobody
@@ -102,7 +103,7 @@ func TestSingleUseRecipeForGitea(t *testing.T) {
 	tier.Soak(t, "clouds")
 	contracttest.NeedProgram(t, "gitea", "gitea")
 	contracttest.NeedProgram(t, "python3", "python3")
-	r := start(t, newDocker(t, 24).withProcesses())
+	r := start(t, newDocker(t, giteaNetwork).withProcesses())
 	for id, value := range r.startGitea() {
 		r.Credentials = append(r.Credentials, value)
 		_, err := r.try(value, "secret", "set", id)
@@ -110,7 +111,7 @@ func TestSingleUseRecipeForGitea(t *testing.T) {
 	}
 	var running atomic.Int32
 	statuses := make(chan int, 9) // each lets a job end; an error makes its runner crash
-	r.applyGiteaRecipe(serve(t, 24, func(w http.ResponseWriter, _ *http.Request) {
+	r.applyGiteaRecipe(serve(t, giteaNetwork, func(w http.ResponseWriter, _ *http.Request) {
 		running.Add(1)
 		w.WriteHeader(<-statuses)
 	}))

@@ -135,8 +135,9 @@ func runAtBoot(t *testing.T, s *lxdtest.Server, command string) {
 
 func TestSingleUseOnDocker(t *testing.T) {
 	tier.Soak(t, "clouds")
-	f := newDocker(t, 21)
-	q := newQueue(t, 21, &f)
+	network := newNetwork()
+	f := newDocker(t, network)
+	q := newQueue(t, network, &f)
 	f.Configuration = fmt.Sprintf(`image: tiny, command: [/busybox, wget, -qO-, "%s/task"]`, q.url)
 	start(t, f).doTwentyTasks(q)
 }
@@ -163,8 +164,9 @@ spec: {transition: TERMINATING, jobGroup: tools, job: {command: [sh, -c, 'echo $
 
 func TestSingleUseOnIncus(t *testing.T) {
 	tier.Soak(t, "clouds")
-	s, f := newLXD(t, 22)
-	q := newQueue(t, 22, &f)
+	network := newNetwork()
+	s, f := newLXD(t, network)
+	q := newQueue(t, network, &f)
 	runAtBoot(t, s, "busybox wget -qO- "+q.url+"/task")
 	r := start(t, f.withProcesses())
 	file := filepath.Join(t.TempDir(), "signed-off")
@@ -183,11 +185,12 @@ func TestSingleUseOnIncus(t *testing.T) {
 // The machines of one group power off at once. Those of the other enter service first, so only the backlog tells.
 func TestSingleUseMachinesThatPowerOffStayWithinTheLimit(t *testing.T) {
 	tier.Soak(t, "clouds")
-	s, f := newLXD(t, 23)
+	network := newNetwork()
+	s, f := newLXD(t, network)
 	f.Provider = strings.TrimSuffix(f.Provider, "}") + ", prices: {default: 0.01}, currency: EUR, billing-period: 1h}"
-	q := newQueue(t, 23, &f)
+	q := newQueue(t, network, &f)
 	var boots atomic.Int32
-	booted := serve(t, 23, func(_ http.ResponseWriter, r *http.Request) {
+	booted := serve(t, network, func(_ http.ResponseWriter, r *http.Request) {
 		boots.Add(1)
 		if group, _ := s.LXC("config", "get", r.URL.Path[1:], "user.label.as.group"); group == "futile" {
 			time.Sleep(10 * time.Second)
