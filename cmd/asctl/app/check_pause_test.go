@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"google.golang.org/grpc"
 
+	"github.com/asctl/as/internal/sys/bubble"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
 
@@ -41,7 +41,7 @@ func TestPauseEndsWhenTheGroupGetsItsCapacity(t *testing.T) {
 		{name: "before, by counts that the server doubts", want: checkPause},
 		{name: "in an outage", full: 90 * time.Millisecond, err: errors.New("no leader"), want: checkPause},
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) {
 			start := time.Now()
 			err := pauseUntilCapacity(t.Context(), fillingGroup{full: start.Add(test.full), err: test.err}, "web", test.waited)
 			if took := time.Since(start); err != nil || took != test.want {
@@ -52,7 +52,7 @@ func TestPauseEndsWhenTheGroupGetsItsCapacity(t *testing.T) {
 }
 
 func TestPauseIsWholeWhileAGroupWaitsForMoreThanInstances(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		a := &App{Now: time.Now}
 		var groups []*Readiness
 		for _, code := range []string{"SHORT", "STARTING"} {
