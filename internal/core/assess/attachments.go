@@ -61,6 +61,7 @@ func FollowsAccessLists(s autoscaling.InstanceState) bool {
 	switch s {
 	case autoscaling.PendingWait, autoscaling.PendingProceed, autoscaling.Standby, autoscaling.TerminatingWait:
 		return true
+	default:
+		return false
 	}
-	return false
 }
