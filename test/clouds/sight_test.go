@@ -56,10 +56,11 @@ func TestIncusFailedLaunchQuotesItsConsole(t *testing.T) {
 func TestIncusGroupFollowsItsMemoryAndNotItsCachedFiles(t *testing.T) {
 	tier.Soak(t, "clouds")
 	s, f := newLXD(t, newNetwork())
+	f.Group = "defaultWarmup: 1s" // an instance keeps the warm-up with which it entered service
 	r := start(t, f)
 	r.apply("web", 1, f.Configuration+", memoryMib: 100")
 	machine := r.inService("web", 1)[0]
-	r.asctl("group", "update", "web", "--max=2", "--warmup=1s")
+	r.asctl("group", "update", "web", "--max=2")
 	r.refuses(`provider "cloud" of group web does not measure cpu_pressure`, ruleOn("cpu_pressure", 40), "apply -f -")
 	lxc(t, s, "exec "+machine+" -- busybox dd if=/dev/zero of=/cached bs=1M count=70 conv=fsync")
 	_, err := r.try(ruleOn("memory_utilization", 40), "apply", "-f", "-")
