@@ -14,7 +14,7 @@ import (
 // metricsAge is how old the values in /metrics may be, since the Incus server caches them.
 const metricsAge = 15 * time.Second
 
-var memoryMetric = regexp.MustCompile(`(?m)^(?:lxd|incus)_memory_Mem(Total|Available)_bytes\{.*\bname="([^"]+)".*\} (\S+)$`)
+var memoryMetric = regexp.MustCompile(`(?m)^(?:lxd|incus)_memory_(\w+)_bytes\{.*\bname="([^"]+)".*\btype="([^"]+)".*\} (\S+)$`)
 
 // addMemory adds memory use to the readings, from the /metrics of each cluster member that runs a machine. The usage in a
 // machine's state is no substitute: it includes cached files, so it would only rise. If a member fails, its machines lack
@@ -42,17 +42,31 @@ func (p *platform) addMemory(ctx context.Context, all []instance, readings map[s
 }
 
 func memoryPercents(metrics string) map[string]float64 {
-	bytes := map[string]map[string]float64{"Total": {}, "Available": {}}
+	type machine struct{ name, kind string }
+	machines := map[machine]map[string]float64{}
 	for _, match := range memoryMetric.FindAllStringSubmatch(metrics, -1) {
-		if value, err := strconv.ParseFloat(match[3], 64); err == nil {
-			bytes[match[1]][match[2]] = value
+		value, err := strconv.ParseFloat(match[4], 64)
+		if err != nil {
+			continue
 		}
+		m := machine{name: match[2], kind: match[3]}
+		if machines[m] == nil {
+			machines[m] = map[string]float64{}
+		}
+		machines[m][match[1]] = value
 	}
 	percents := map[string]float64{}
-	for name, available := range bytes["Available"] {
-		if total := bytes["Total"][name]; total > 0 {
-			percents[name] = max(0, 100*(total-available)/total)
+	for m, bytes := range machines {
+		total := bytes["MemTotal"]
+		available, isKnown := bytes["MemAvailable"]
+		if !isKnown || total <= 0 {
+			continue
 		}
+		// The server calls all of a container's cache available. That includes tmpfs and shared memory, which cannot be dropped.
+		if m.kind == "container" && bytes["Shmem"] > 0 {
+			available = min(available, bytes["MemFree"]+bytes["Cached"]-bytes["Shmem"])
+		}
+		percents[m.name] = max(0, 100*(total-available)/total)
 	}
 	return percents
 }

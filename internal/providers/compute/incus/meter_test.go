@@ -91,3 +91,15 @@ incus_memory_MemTotal_bytes{name="unlisted",project="default",type="container"} 
 		}
 	})
 }
+
+func TestSharedMemoryCountsAsUsed(t *testing.T) {
+	for kind, want := range map[string]float64{"container": 70, "virtual-machine": 10} {
+		var metrics string
+		for name, bytes := range map[string]int{"MemTotal": 100, "MemAvailable": 90, "MemFree": 10, "Cached": 80, "Shmem": 60} {
+			metrics += fmt.Sprintf("lxd_memory_%s_bytes{name=\"as-i-1\",project=\"default\",type=%q} %d\n", name, kind, bytes)
+		}
+		if got := memoryPercents(metrics)["as-i-1"]; got != want {
+			t.Errorf("a %s uses %v %%, want %v", kind, got, want)
+		}
+	}
+}
