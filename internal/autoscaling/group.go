@@ -202,7 +202,7 @@ type GroupStatus struct {
 	// EarlierNeeds are those of its other last versions, such as a canary or one that was replaced, newest first.
 	EarlierNeeds []MemoryNeed `cbor:"104,keyasint,omitempty"`
 	// MeasuringSince is when its first growth had been asked for and a machine ran. GrowthMeasured is set once an instance has
-	// had readings for MeasurementTime since then. Both begin anew when a peak lapses.
+	// had readings for MeasurementTime since then. Both begin anew when a peak lapses or a start is starved.
 	MeasuringSince Time `cbor:"105,keyasint,omitempty" time:"since"`
 	GrowthMeasured bool `cbor:"106,keyasint,omitempty"`
 	// SmallEngines are the types of a host group whose engines have less memory than the type says.

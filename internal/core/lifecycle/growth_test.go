@@ -1,6 +1,7 @@
 package lifecycle_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -128,6 +129,59 @@ func TestGrowthWaitsForTheFirstMeasurement(t *testing.T) {
 			tx.PutProviderStore(&autoscaling.ProviderStore{Provider: "small", MeasuresMemory: true})
 		})
 		s.ExecAll("group web min=2 max=9 desired=6 configuration=web zones=a; drive")
+		c.then(s)
+		s.Drive()
+		if got := s.View().Counts(s.Group("web").UID).Serving; got != c.want {
+			t.Errorf("after %s, %d serve, want %d\n%s", c.name, got, c.want, s.Out.String())
+		}
+	}
+}
+
+// starve lets the kernel kill a process in each instance of the group web, whose host has run out of memory.
+func starve(s *story.Story) (killed []*autoscaling.Instance) {
+	killed = slices.Collect(s.View().Instances(s.Group("web").UID))
+	for _, i := range killed {
+		s.Write(func(tx *fsm.Tx) {
+			reports.RecordMemoryKills(tx, reports.MemoryKills{Group: i.Group, Instance: i.ID, Marks: []int64{1}, Final: true})
+		})
+	}
+	return killed
+}
+
+func TestGrowthWaitsAgainAfterAStarvedStart(t *testing.T) {
+	for _, c := range []struct {
+		name     string
+		survives bool // the kernel kills only a child process
+		then     func(*story.Story)
+		want     int32
+	}{
+		{name: "14 s", then: func(s *story.Story) { s.Advance(14 * time.Second) }, want: 1},
+		{name: "15 s", then: func(s *story.Story) { s.Advance(15 * time.Second) }, want: 6},
+		{name: "a measurement", then: func(s *story.Story) { measure(s, 2000) }, want: 5},
+		{name: "a failed launch", then: func(s *story.Story) {
+			change(s, "web", func(g *autoscaling.Group) { g.LaunchFailures = 1 })
+		}, want: 1},
+		{name: "75 s of the survivor", survives: true, then: func(s *story.Story) { s.ExecAll("advance 1m; drive; advance 15s") }, want: 6},
+	} {
+		s := onOneHost("drive")
+		s.Write(func(tx *fsm.Tx) {
+			tx.PutProviderStore(&autoscaling.ProviderStore{Provider: "small", MeasuresMemory: true})
+			reports.ReportHostMemory(tx, &autoscaling.HostMemory{Provider: "small", Host: "h1"})
+		})
+		s.ExecAll("group web max=9 desired=6 configuration=web zones=a; drive; advance 4s")
+		killed := starve(s)
+		s.ExecAll("drive; advance 20s; drive")
+		if queued := s.View().Counts(s.Group("web").UID).ToLaunch; queued != 0 {
+			t.Fatalf("%d launches stay queued for a full host, and would pass the delay of a crash loop", queued)
+		}
+		s.Write(func(tx *fsm.Tx) {
+			tx.PutHost(&autoscaling.Host{Provider: "small", ID: "h2", Zone: "a", Capacity: autoscaling.Resources{MemoryMiB: 10000, Instances: 10}})
+		})
+		s.ExecAll("drive; advance 10s; drive")
+		if !c.survives {
+			s.Gone(killed[0])
+			s.Drive()
+		}
 		c.then(s)
 		s.Drive()
 		if got := s.View().Counts(s.Group("web").UID).Serving; got != c.want {

@@ -15,7 +15,7 @@ import (
 const leastRaiseMiB = 32
 
 // RecordStarvedStart raises the guess after such a kill to a quarter more than the host had left, at most to the host's memory.
-// It ignores jobs, instances with a memory limit, and versions that have served long enough.
+// Growth then waits for a new measurement. It ignores jobs, instances with a memory limit, and versions that have served long enough.
 func RecordStarvedStart(tx *fsm.Tx, i *autoscaling.Instance) {
 	h := tx.Host(i.Provider, i.Host)
 	v := tx.ConfigurationVersion(i.Configuration, i.Version)
@@ -28,10 +28,9 @@ func RecordStarvedStart(tx *fsm.Tx, i *autoscaling.Instance) {
 	left := admission.MemoryLeftFor(tx.Reader, h, i, tx.Now())
 	mib := int32(min(left+max(left/4, leastRaiseMiB), h.UsableMemoryMiB()))
 	tx.ChangeGroup(i.Group, func(g *autoscaling.Group) bool {
-		if mib <= versions.StarvedNeed(g, v) {
-			return false
-		}
-		g.StarvedStart = &autoscaling.StarvedStart{Digest: v.Digest, MiB: mib}
+		g.StarvedStart = &autoscaling.StarvedStart{Digest: v.Digest, MiB: max(mib, versions.StarvedNeed(g, v))}
+		g.MeasuringSince = 0
+		g.GrowthMeasured = false
 		return true
 	})
 }
