@@ -154,12 +154,16 @@ func (t *Tally) Due(r fsm.Reader, load func(autoscaling.InstanceID) (float64, bo
 }
 
 // YieldsTo reports whether the step of a refresh goes first; either may be nil. Replacements for age would take the surge
-// of its next wave, for as long as instances keep expiring.
+// of its next wave, for as long as instances keep expiring. A change of its state takes no surge, but may need the group
+// at rest, so it precedes all maintenance that would end the rest.
 func (p *Maintenance) YieldsTo(step *RefreshStep) bool {
 	if p == nil || step == nil {
 		return false
 	}
-	return p.isForAge && step.kind == stepWave
+	if step.kind == stepWave {
+		return p.isForAge
+	}
+	return p.atRest && step.state != ""
 }
 
 func (p *Maintenance) isDue(g *autoscaling.Group) bool {

@@ -200,6 +200,8 @@ func (d *refreshDecision) canTakeRestart() bool {
 // replace starts the next wave, on the way to the target or back, or what follows the waves.
 func (d *refreshDecision) replace() *RefreshStep {
 	switch {
+	case d.isRestored():
+		return d.endRollback()
 	case d.lacksSource() && d.f.Advances():
 		return &RefreshStep{kind: stepOwe, owed: 1, message: describeWave(d.f)}
 	case d.lacksSource() && d.remaining == 0: // the rollback has nothing to take back
@@ -217,8 +219,7 @@ func (d *refreshDecision) replace() *RefreshStep {
 	case awaitsSuccessor && d.firstEntry == 0: // the old workers have finished, and no successor serves yet
 		return d.blocked()
 	case d.f.State == autoscaling.RefreshRollingBack:
-		warning := cmp.Or(DescribeProtected(d.r, d.g, d.now), describeKeptRenewals(d.f), versions.DescribeUnpinnedSource(d.r, d.g))
-		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshRolledBack, message: warning}
+		return d.endRollback()
 	case d.f.Fast:
 		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshSuccessful}
 	case d.keepsClients: // the bake time would end before they have met the new version
@@ -232,6 +233,19 @@ func (d *refreshDecision) replace() *RefreshStep {
 		most = min(most, (d.capacityAt(next)-d.capacity+weight-1)/weight)
 	}
 	return cmp.Or(d.wave(d.victims, most), d.blocked())
+}
+
+// isRestored reports whether a rollback has nothing left to replace or launch, and the desired capacity serves. Launches that
+// are still under way have other causes, and may follow each other for ever.
+func (d *refreshDecision) isRestored() bool {
+	by := d.r.Counts(d.g.UID)
+	isDone := d.f.Is(autoscaling.RefreshRollingBack) && d.remaining == 0 && isBetweenWaves(d.r, d.g)
+	return isDone && by.Serving-by.Lost >= d.g.Desired
+}
+
+func (d *refreshDecision) endRollback() *RefreshStep {
+	warning := cmp.Or(DescribeProtected(d.r, d.g, d.now), describeKeptRenewals(d.f), versions.DescribeUnpinnedSource(d.r, d.g))
+	return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshRolledBack, message: warning}
 }
 
 // checkpoints returns the highest checkpoint that the new instances have reached, and the one after it; 0: none.

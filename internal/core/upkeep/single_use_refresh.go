@@ -13,7 +13,7 @@ import (
 // A single-use group with a backlog is never idle, and its instances leave by themselves. So its refresh waits only for
 // its own launches, and skips the old instances that may have a task.
 
-// isBetweenWaves reports whether the refresh of a single-use group may start a wave.
+// isBetweenWaves reports whether the refresh has no launches of its own to wait for.
 func isBetweenWaves(r fsm.Reader, g *autoscaling.Group) bool {
 	for a := range r.RunningActivities(g.UID) {
 		if a.Kind == autoscaling.Refresh && a.Launching()+a.ToLaunch > 0 {
