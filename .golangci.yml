@@ -23,7 +23,8 @@ linters:
       default-signifies-exhaustive: true
       # Only Step and InstanceState are checked. RE2 has no negation, so this matches other initials, other lengths
       # and the nested enums of the API.
-      ignore-types: '\.([^IS]\w*|\w{1,3}|\w{5,12}|\w{14,}|\w*_\w*)$'
+      ignore-types:
+        - '\.([^IS]\w*|\w{1,3}|\w{5,12}|\w{14,}|\w*_\w*)$'
     funlen:
       lines: 70
       statements: -1
