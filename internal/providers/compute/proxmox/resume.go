@@ -52,8 +52,10 @@ func (p *platform) endResume(v vm) {
 }
 
 // holdsMemory is false for a machine that has ended or is parked. Reading a VM's configuration clears its known state until the
-// state is read too. Meanwhile the parked label decides.
+// state is read too. A machine with the parked label may be off or resuming, so meanwhile it counts as it did before.
 func (v vm) holdsMemory() bool {
-	mayBeParked := v.server.State == "" && cloud.HasParkedLabel(v.mark.Labels)
-	return v.server.State != cloud.Stopped && !mayBeParked
+	if v.server.State == "" && cloud.HasParkedLabel(v.mark.Labels) {
+		return v.heldMemory
+	}
+	return v.server.State != cloud.Stopped
 }

@@ -22,6 +22,8 @@ type vm struct {
 	readTime time.Time
 	// server is zero unless its state was read after the configuration, and after the last change.
 	server cloud.Server
+	// heldMemory is what holdsMemory said before this read.
+	heldMemory bool
 	// isEnding is set if this node has asked it to stop.
 	isEnding bool
 	// frozenTime is when this node last saw its guest frozen.
@@ -73,7 +75,8 @@ func (p *platform) read(ctx context.Context, r resource) (vm, error) {
 func (p *platform) remember(v vm) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	last := p.known[v.VMID]
+	last, isKnown := p.known[v.VMID]
+	v.heldMemory = isKnown && last.holdsMemory()
 	if last.frozenTime.After(v.frozenTime) {
 		v.frozenTime = last.frozenTime
 	}
