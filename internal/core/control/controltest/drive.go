@@ -1,6 +1,7 @@
 package controltest
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
@@ -60,8 +61,12 @@ func (w *World) reconcile(group autoscaling.UID) {
 		w.Write(portion)
 	}
 	outside := plan.Outside{Load: w.Ops.Platform.Load, ParkModes: w.Ops.Platform.ParkModes, NeedsReadiness: w.Ops.NeedsReadiness}
-	for _, d := range plan.Look(w.View().Reader, group, w.Now, outside).Decisions {
-		w.MustDo(func(tx *fsm.Tx) error { return d.Apply(tx, w.Ops) })
+	for n, d := range plan.Look(w.View().Reader, group, w.Now, outside).Decisions {
+		err := w.Do(func(tx *fsm.Tx) error { return d.Apply(tx, w.Ops) })
+		isOutdated := n > 0 && errors.Is(err, upkeep.ErrNothingChanged) // by an earlier decision; the scheduler makes another pass
+		if err != nil && !isOutdated {
+			panic(err)
+		}
 	}
 }
 
