@@ -40,7 +40,7 @@ func IsOnHosts(r fsm.Reader, g *autoscaling.Group) bool {
 }
 
 // duePlaces returns places for the instances in service: all behind a pool, and otherwise those of the floor. While fewer
-// serve than have a place, the places stay.
+// serve than have a place, the places stay. A warm instance has none: its room would stay kept from the launch that it gives way to.
 func duePlaces(r fsm.Reader, g *autoscaling.Group, were []autoscaling.Reservation) (places []autoscaling.Reservation) {
 	kept := int64(0)
 	for _, p := range were {
@@ -54,11 +54,13 @@ func duePlaces(r fsm.Reader, g *autoscaling.Group, were []autoscaling.Reservatio
 	if left < kept && kept <= most {
 		return were
 	}
+	warm := warmByHost(r, g)
 	for h := range r.HostsOfGroup(g.UID) {
 		if left == 0 {
 			break
 		}
 		_, own := r.HostUse(g.UID, h.Provider, h.ID)
+		own = own.Plus(warm[h], -1)
 		if own.Instances == 0 || !h.IsOpen() {
 			continue
 		}
@@ -70,4 +72,14 @@ func duePlaces(r fsm.Reader, g *autoscaling.Group, were []autoscaling.Reservatio
 		})
 	}
 	return places
+}
+
+// warmByHost returns what the group's warm instances take of each host.
+func warmByHost(r fsm.Reader, g *autoscaling.Group) map[*autoscaling.Host]autoscaling.Resources {
+	taken := map[*autoscaling.Host]autoscaling.Resources{}
+	for i := range r.WarmInstances(g.UID) {
+		h := r.Host(i.Provider, i.Host)
+		taken[h] = taken[h].Plus(i.Taken(), 1)
+	}
+	return taken
 }

@@ -33,3 +33,12 @@ func TestNoHostIsRentedForTheTimeOfAMove(t *testing.T) {
 		"unless more wait":    "web zones=a,b rebalance; 0s; scale api 3; 0s; ? bought 1",
 	})
 }
+
+// The rented host has the one instance of db. That fits on the fixed host once the warm instances there have given way.
+func TestADrainGetsTheRoomOfWarmInstances(t *testing.T) {
+	const ending = "; 1h; ? machines [], db 1/1 warm 0, dips 0, bought 1"
+	playHosts(t, "hosts types=small; db n=1 cpu=2000; 2m; fixed; web n=2; 1m", map[string]string{
+		"of its own group":                   "db warm=1; 1m; ? db 1/1 warm 1" + ending + ", started 5",
+		"before its own pool fills the room": "web warm=2; 1m; db warm=1; 1m; ? web 2/2 warm 2" + ending + ", started 6",
+	})
+}

@@ -355,7 +355,6 @@ func (l *look) decideGroup(outside Outside) {
 		l.try("convergence", func(tx *fsm.Tx, o control.Operations) error { return upkeep.Converge(tx, o.Platform, group, survey) })
 	}
 	l.wakeAt(wake)
-	l.decideWarm(outside)
 	found, wake := l.upkeep.Due(l.r, outside.Load)
 	if found.YieldsTo(step) {
 		found = nil
@@ -369,6 +368,7 @@ func (l *look) decideGroup(outside Outside) {
 		l.decideUnlessHeld(outside.HoldReplacements, "upkeep", func(tx *fsm.Tx) { upkeep.Maintain(tx, group, found) })
 	}
 	l.wakeAt(wake)
+	l.decideWarm(outside) // after the upkeep, or the pool would fill the room that was freed for a replacement
 	l.decideRefresh(outside, step)
 	l.decideRoom(outside)
 }

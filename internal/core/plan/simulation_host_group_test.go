@@ -22,9 +22,10 @@ var tenantGroups = []string{"web", "api", "db"}
 func TestHostSimulation(t *testing.T) {
 	tier.Long(t, "simulations", "reasons")
 	failed := []uint64{
-		80,  // a small container takes the room that a drain had found for a large one
-		279, // rebalancing moves back what a cancelled drain has moved
-		669, // a move between zones briefly takes the capacity that a scale-out waits for
+		80,     // a small container takes the room that a drain had found for a large one
+		279,    // rebalancing moves back what a cancelled drain has moved
+		669,    // a move between zones briefly takes the capacity that a scale-out waits for
+		900017, // a warm instance gives way to a drain, and its room stays reserved
 	}
 	for seed := range seedsOf(seedCounts{fixed: *hostSeedsFlag, new: 50}, failed...) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
