@@ -27,7 +27,7 @@ var deploySeedsFlag = flag.Int("sim.deploys", defaultDeploySeeds, "how many seed
 func TestDeploySimulation(t *testing.T) {
 	tier.Long(t, "simulations", "reasons")
 	seen, ran := map[string]int{}, 0
-	for seed := range seedsOf(seedCounts{fixed: uint64(*deploySeedsFlag), new: 200}, 300049, 600171) {
+	for seed := range seedsOf(seedCounts{fixed: uint64(*deploySeedsFlag), new: 200}, 300049, 600171, 900182) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			d := newDeploys(t, seed, seen)
 			d.populate()
@@ -309,9 +309,11 @@ func (d *deploys) finish() {
 	for len(d.late) > 0 {
 		d.someLate()
 	}
+	// An approval times out after a day. The groups share the clock, and a day of a crash loop in any takes too many ticks.
+	mayCrashLoop := slices.ContainsFunc(d.groups(), d.hasBadVersion)
 	for _, g := range d.groups() {
 		d.liveForEver(nameOf(g))
-		if d.hasBadVersion(g) { // a day of a crash loop takes too many ticks
+		if mayCrashLoop {
 			d.edit(g, "no approvals", func(spec *autoscaling.GroupSpec) {
 				spec.Rollout = new(*spec.Rollout)
 				spec.Rollout.RequireApproval = false
