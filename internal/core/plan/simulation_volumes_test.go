@@ -8,13 +8,16 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess/storage"
+	"github.com/asctl/as/internal/core/lifecycle"
+	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/test/tier"
 )
 
 const defaultVolumeSeeds = 20
 
 // failedVolumeSeeds have found a bug in one of the two simulations of volumes.
-var failedVolumeSeeds = []uint64{860, 1267, 400006, 400033, 1400107}
+var failedVolumeSeeds = []uint64{860, 1267, 400006, 400033, 900031, 900091, 1400107}
 
 var volumeSeedsFlag = flag.Uint64("sim.volumes", defaultVolumeSeeds, "how many seeds TestVolumeSimulation runs")
 
@@ -101,6 +104,7 @@ func (w *volumeWorld) run() {
 	w.act("heal")
 	w.wait(time.Minute)
 	w.checkWaitsAreExplained()
+	w.checkHostnamesSettle()
 	if broken := w.view().CheckInvariants(); len(broken) > 0 {
 		w.fail("broken invariants: %v", broken)
 	}
@@ -123,6 +127,21 @@ func (w *volumeWorld) checkWaitsAreExplained() {
 			if isHeld && i.StatusReason == "" {
 				w.fail("%s waits, and does not say why", i.ID)
 			}
+		}
+	}
+}
+
+// checkHostnamesSettle fails if one group's decision about its host name undoes another's.
+func (w *volumeWorld) checkHostnamesSettle() {
+	for _, g := range w.groups() {
+		w.do(g.ID+": hostname", func(tx *fsm.Tx) error {
+			lifecycle.RecordHostname(tx, g.UID)
+			return nil
+		})
+	}
+	for _, g := range w.groups() {
+		if storage.HostnameDue(w.view().Reader, g) {
+			w.fail("%s records its host name without end", g.ID)
 		}
 	}
 }

@@ -52,6 +52,42 @@ func TestTheHostnameGoesWithTheData(t *testing.T) {
 	}
 }
 
+func TestGroupsDoNotTakeAHostnameFromEachOther(t *testing.T) {
+	const dbLeaves = "1m; DB n=0; 1m; DB at=own; 1m; "
+	const cacheLeaves = "1m; ? cache serves 1; CACHE n=0; 1m; CACHE mount=logs"
+	const alone = "DB mount=data exclusive on=h0; " + dbLeaves + "CACHE mount=data exclusive on=h0; "
+	const shared = "DB mount=data share=data exclusive on=h0; " + dbLeaves + "CACHE mount=data share=data exclusive on=h0; "
+	names := strings.NewReplacer("DB", "default/db", "CACHE", "default/cache")
+	for name, script := range map[string]string{
+		"the successor starts":   alone + "1m; ? cache serves 1",
+		"both have left":         alone + cacheLeaves,
+		"both sharers have left": shared + cacheLeaves,
+		"the first one returns":  alone + "1m; DB rollback; DB n=1; 1m; ? db serves 0",
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newVolumeWorld(t, 1, map[string]int{})
+			w.play(names.Replace("label h0 h0;" + script + "; 1m"))
+			w.checkHostnamesSettle()
+			want := "cache/" + w.hostnameOf("db")
+			if got := w.view().VolumeHome("sim", "data").Hostnames; string(got) != want {
+				t.Errorf("the record has the host names %q, want %q", got, want)
+			}
+		})
+	}
+}
+
+func TestALaunchLeavesTheHostnameOfARivalsVolume(t *testing.T) {
+	w := newVolumeWorld(t, 1, map[string]int{})
+	w.play("label h0 h0; default/db mount=data exclusive on=h0; 1m; default/db n=0; 1m; default/db at=own; 1m")
+	w.play("default/cache mount=data exclusive on=h0; 1m; ? cache serves 1")
+	launch := *w.lastServed("db")
+	launch.State = autoscaling.Pending
+	launch.Served = false
+	for _, home := range storage.RenamedHomes(w.view().Reader, w.view().Group(launch.Group), &launch) {
+		t.Errorf("volume %s gets the host names %q", home.Name, home.Hostnames)
+	}
+}
+
 func TestARemovedVolumeIsMissedBeforeItsLastInstanceHasEnded(t *testing.T) {
 	playVolumes(t, "DB mount=data share=data on=h1; 1m", map[string]string{
 		"a deploy": "rm h1; DB image=v2; 1m; ? was removed from host h1",

@@ -115,11 +115,21 @@ func RenamedHomes(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) (
 	for _, home := range homes {
 		recorded := hostnameIn(r, g, home, home.Hostnames)
 		mayChange := recorded == "" || recorded == name || entersService
-		if mayChange && home.Hostnames.Of(g.ID) != name {
+		if mayChange && home.Hostnames.Of(g.ID) != name && mayClaimHostname(r, g, i, home, name) {
 			changed = append(changed, WithHostname(r, g, home, name))
 		}
 	}
 	return changed
+}
+
+// mayClaimHostname reports whether the instance may record the name as its group's, which takes it from any other group.
+// Only a launch takes a name over, and only on a volume that no rival has. Otherwise two groups would take it from each
+// other without end, and a launch, which waits for the record, would never go on.
+func mayClaimHostname(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance, home *autoscaling.VolumeHome, name string) bool {
+	if i.Served && slices.Contains(home.Hostnames.Names(), name) {
+		return false
+	}
+	return !IsVolumeTaken(r, g, home)
 }
 
 // lastConfiguredHostname returns the host name in the version that has served last, or "".
