@@ -21,7 +21,8 @@ type InstanceSpec struct {
 	TokenKey uint32 `cbor:"60,keyasint,omitempty"`
 	// HeedsCheck makes the platform's own check count for the instance's health.
 	HeedsCheck bool `cbor:"64,keyasint,omitempty"`
-	// Joined is set while an instance of a host group has a host's record.
+	// Joined is set while an instance of a host group has a host's record. After a restore, a launch may have the
+	// record without it, until it joins again or its drain begins.
 	Joined bool `cbor:"85,keyasint,omitempty"`
 	// ParkMode is how the machine is, or was last, parked. It is empty unless the instance has belonged to the warm
 	// pool.

@@ -125,6 +125,30 @@ func RecordResumed(tx *fsm.Tx, group autoscaling.UID, machines []assess.ListedMa
 	}
 }
 
+// RecordStarted takes the launch of a machine that has served as a host to PENDING_PROCEED, where it joins again. A launch
+// that ends in an earlier state is not drained.
+func RecordStarted(tx *fsm.Tx, group autoscaling.UID, m assess.ListedMachine) {
+	i := LiveInstance(tx, group, m.Instance)
+	if i == nil || i.Joined || i.State >= autoscaling.PendingProceed {
+		return
+	}
+	c := *i
+	c.State = max(c.State, autoscaling.Pending) // the steps in between were taken in the time that is lost
+	c.LaunchDeadline = tx.Now().Add(assess.LaunchTimeout(tx.Group(group).For(i)))
+	c.MachineID = m.ID
+	c.MachineCreateTime = m.CreateTime
+	c.MachineRunning = true
+	c.Host = m.Host
+	c.Addresses = m.Addresses
+	c.Published = m.Published
+	c.Check = m.Check
+	c.ChangeSpec(func(s *autoscaling.InstanceSpec) {
+		s.Zone = cmp.Or(m.Zone, s.Zone)
+		s.InstanceType = cmp.Or(m.Type, s.InstanceType)
+	})
+	EnterState(tx, &c, autoscaling.PendingProceed, "")
+}
+
 // RecordOnStandby puts such instances on standby because their machines are off. A restored state cannot tell a crash from a
 // person's work on a machine, so it keeps the disk. Convergence launches others in their place.
 func RecordOnStandby(tx *fsm.Tx, group autoscaling.UID, machines []assess.ListedMachine) {

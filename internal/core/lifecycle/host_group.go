@@ -91,9 +91,16 @@ func (l *launcher) placeSuccessor(host, plannedZone, plannedType string) (zone, 
 	return best.Zone, best.Type
 }
 
+// hasHostToDrain reports whether a host's record has the instance's id. The instance need not be Joined: a restore keeps
+// the hosts, and may set their instances back to before the join.
+func hasHostToDrain(r fsm.Reader, g *autoscaling.Group, i *autoscaling.Instance) bool {
+	return g.HostGroup != nil && r.Host(g.HostGroup.Provider, string(i.ID)).IsBought()
+}
+
 // beginHostDrain closes the host of an instance that begins to leave. upkeep.TendHosts ends the step.
 func beginHostDrain(tx *fsm.Tx, i *autoscaling.Instance) {
 	i.Deadline = tx.Now().Add(HostDrainTimeout)
+	i.ChangeSpec(func(s *autoscaling.InstanceSpec) { s.Joined = true })
 	h := *assess.HostOf(tx.Reader, i)
 	h.BeginLeaving(autoscaling.HostDrain{StartTime: tx.Now(), Deadline: i.Deadline, Reason: "its machine is given back"})
 	h.Bought.Stays = note.HostEmpties()

@@ -63,7 +63,7 @@ func isNeeded(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, s autos
 		if i.State == autoscaling.Pending && !i.Restarts() {
 			return false
 		}
-		return i.Joined || assess.IsBehindBalancer(i) || drainsNames(i)
+		return hasHostToDrain(tx.Reader, g, i) || assess.IsBehindBalancer(i) || drainsNames(i)
 	case autoscaling.StepStop:
 		return i.MachineID != "" && !i.Stopped && !i.HostLost && !assess.LeavesAlive(i)
 	case autoscaling.StepPark:
@@ -97,7 +97,7 @@ func beginStep(tx *fsm.Tx, g *autoscaling.Group, i *autoscaling.Instance, s auto
 		i.Deadline = i.LaunchDeadline
 	case autoscaling.StepDrain:
 		i.Deadline = now.Add(beginDrain(i))
-		if i.Joined {
+		if hasHostToDrain(tx.Reader, g, i) {
 			beginHostDrain(tx, i)
 		}
 	case autoscaling.StepStop:

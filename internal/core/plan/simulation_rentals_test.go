@@ -26,7 +26,7 @@ var uselessImages = []string{"never-joins", "never-starts", "falls-silent", "die
 func TestRentalSimulation(t *testing.T) {
 	tier.Long(t, "simulations", "reasons")
 	judged := 0
-	for seed := range seedsOf(seedCounts{fixed: *rentalSeedsFlag, new: 80}, 700012) {
+	for seed := range seedsOf(seedCounts{fixed: *rentalSeedsFlag, new: 80}, 700012, 900046) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			w := newRentalWorld(t, seed)
 			w.disturb()

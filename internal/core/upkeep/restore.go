@@ -103,6 +103,9 @@ func ConfirmRestore(adopt bool, listed Listed) fsm.Replacement {
 				d.Do(func(tx *fsm.Tx) { c.adopt(tx, hold) })
 			}
 		}
+		if adopt {
+			d.Do(listed.advanceHostLaunches)
+		}
 		for g := range held.Groups("") {
 			d.Do(func(tx *fsm.Tx) {
 				if !adopt {

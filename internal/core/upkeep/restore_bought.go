@@ -38,13 +38,27 @@ func (l *Listed) splitHosts(
 	return hosts, others
 }
 
+// advanceHostLaunches updates the saved launches whose machines have become hosts since. A record proves that, and so does
+// an instance on the host.
+func (l *Listed) advanceHostLaunches(tx *fsm.Tx) {
+	for _, h := range append(slices.Collect(tx.Hosts("")), l.Joined...) {
+		m := l.Machines[autoscaling.InstanceID(h.ID)]
+		taken, _ := tx.HostUse("", h.Provider, h.ID)
+		hasServed := tx.Host(h.Provider, h.ID).IsBought() || taken.Instances > 0
+		if hasServed && m.Running {
+			lifecycle.RecordStarted(tx, h.Bought.Group, m)
+		}
+	}
+}
+
 // adoptHosts makes the records of bought hosts agree with the confirmed instances. A host without an instance may
 // still serve, so it stays as if a caller had added it.
 func (l *Listed) adoptHosts(tx *fsm.Tx, confirmed fsm.View) {
 	for _, was := range append(slices.Collect(tx.Hosts("")), l.Joined...) {
 		h, i := *was, confirmed.Instance(was.Bought.Group, autoscaling.InstanceID(was.ID))
 		taken, _ := confirmed.HostUse("", h.Provider, h.ID)
-		isNew, isUnused := slices.Contains(l.Joined, was), i == nil && taken.Instances == 0
+		isNew := slices.Contains(l.Joined, was)
+		isUnused := taken.Instances == 0 && (i == nil || i.State.Launching()) // a launch records its host itself
 		switch {
 		case !h.IsBought(), isNew && isUnused:
 			continue
