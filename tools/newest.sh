@@ -14,4 +14,4 @@ prefix=${NEWEST_PREFIX:-/opt/as-newest}/$package # readable by the user postgres
 micromamba create -y -q -p "$prefix" --override-channels -c conda-forge "$package"
 ls "$prefix/bin/$program" >/dev/null # without it, the tests would find another one in PATH
 micromamba list -p "$prefix" | awk -v name="$package" '$1 == name {print $1, $2}'
-AS_TEST_POSTGRES=$prefix/bin PATH=$prefix/bin:$PATH exec "$@"
+AS_TEST_PROGRAM=$program AS_TEST_POSTGRES=$prefix/bin PATH=$prefix/bin:$PATH exec "$@"

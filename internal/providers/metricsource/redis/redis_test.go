@@ -1,6 +1,7 @@
 package redis_test
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"encoding/json"
@@ -53,12 +54,9 @@ func freePort(t *testing.T) string {
 	return port
 }
 
-// serve starts Valkey if it is installed, and otherwise Redis. It returns a function that runs commands there.
+// serve starts Redis, or the program that tools/newest.sh has installed. It returns a function that runs commands there.
 func serve(t *testing.T, args ...string) func(commands ...string) {
-	program := "valkey-server"
-	if _, err := exec.LookPath(program); err != nil {
-		program = "redis-server"
-	}
+	program := cmp.Or(os.Getenv("AS_TEST_PROGRAM"), "redis-server")
 	contracttest.NeedProgram(t, program, "redis-server")
 	t.Setenv(password.Env, "se cret@")
 	dir := contracttest.ShortDirectory(t)
