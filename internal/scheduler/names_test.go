@@ -71,22 +71,41 @@ func TestPortIsATargetOnlyAfterItHasAccepted(t *testing.T) {
 func TestInstancesThatAreReadyTogetherJoinInOneWrite(t *testing.T) {
 	tier.Long(t)
 	for lastDial, want := range map[time.Duration][]int{30 * time.Millisecond: {3}, portTimeout: {2, 3}} {
-		testNames(t, func(t *testing.T, f namesFixture) {
-			db, _ := f.withClients(0, nil)
-			f.relays.with(func() { f.relays.dialTimes = []time.Duration{10 * time.Millisecond, 20 * time.Millisecond, lastDial} })
-			changes := f.changesDuring(func() {
-				f.setDesired("db", 3)
-				f.serving(5*time.Second, db, 3)
-			})
-			var targets []int
-			for _, names := range changes["h1"] {
-				targets = append(targets, strings.Count(names, ":5432"))
-			}
-			if !slices.Equal(targets, want) {
-				t.Errorf("with a dial of %s, the writes have %v targets, want %v", lastDial, targets, want)
-			}
-		})
+		var targets []int
+		areTogether := false
+		// The order of goroutines sometimes splits the launch into two calls, whose instances are ready at different times.
+		for attempt := 0; attempt < 10 && !areTogether; attempt++ {
+			targets, areTogether = targetsOfWrites(t, lastDial)
+		}
+		if !areTogether || !slices.Equal(targets, want) {
+			t.Errorf("with a dial of %s, the writes have %v targets, want %v; ready together: %t", lastDial, targets, want, areTogether)
+		}
 	}
+}
+
+// targetsOfWrites launches three instances, and returns the number of targets in each write of their name.
+func targetsOfWrites(t *testing.T, lastDial time.Duration) (targets []int, areReadyTogether bool) {
+	testNames(t, func(t *testing.T, f namesFixture) {
+		db, _ := f.withClients(0, nil)
+		f.relays.with(func() { f.relays.dialTimes = []time.Duration{10 * time.Millisecond, 20 * time.Millisecond, lastDial} })
+		changes := f.changesDuring(func() {
+			f.setDesired("db", 3)
+			f.serving(5*time.Second, db, 3)
+		})
+		for _, names := range changes["h1"] {
+			targets = append(targets, strings.Count(names, ":5432"))
+		}
+		readyTimes := map[autoscaling.Time]bool{}
+		for _, i := range f.instances(db) {
+			for e := range i.Timeline.All() {
+				if e.State == autoscaling.PendingProceed && e.Step == autoscaling.StepNone {
+					readyTimes[e.Time] = true
+				}
+			}
+		}
+		areReadyTogether = len(readyTimes) == 1
+	})
+	return targets, areReadyTogether
 }
 
 func TestPortThatNeverOpensIsTriedRarelyAndReported(t *testing.T) {
