@@ -8,14 +8,15 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
-// This file divides a group's capacity into its floor, which it keeps when hosts are full, and growth, which needs spare
-// room.
+// When hosts are full, not all of a group's capacity has the same claim to room. Two lines divide it. Below Floor, no instance
+// is removed for another group. From GrowthThreshold on, a launch is growth, which waits until there is room to spare. The two
+// differ for a group behind a balancer: its requests cannot wait in a queue, so it may also regain what it has had in service.
 
 // Floor returns the group's min_size, and at least 1 if it wants any instance.
 func Floor(g *autoscaling.Group) int32 { return min(g.Desired, max(g.Min, 1)) }
 
-// GrowthThreshold returns the capacity from which a further launch of the group is growth. Behind a balancer, regaining
-// the capacity that has served is not growth. No launch of a host group is.
+// GrowthThreshold returns the capacity from which a further launch of the group is growth. A host group never reaches it, since
+// its launches add room for the others.
 func GrowthThreshold(r fsm.Reader, g *autoscaling.Group) int32 {
 	switch {
 	case g.HostGroup != nil:
@@ -34,12 +35,12 @@ func WantsToGrow(r fsm.Reader, g *autoscaling.Group) bool {
 	return RecordedCapacity(r, g.UID) < g.Desired && StayingCapacity(r, g) >= GrowthThreshold(r, g) && !CompletesWave(g)
 }
 
-// RecordedCapacity returns the standing capacity without what is still to be launched.
+// RecordedCapacity returns the capacity of the instances that exist, without those that are to be removed or being replaced.
 func RecordedCapacity(r fsm.Reader, group autoscaling.UID) int32 {
 	return StandingCapacity(r, group) - r.Counts(group).ToLaunch
 }
 
-// StayingCapacity returns the part of the recorded capacity that counts towards the floor.
+// StayingCapacity returns the recorded capacity without the instances on silent or drained hosts. It counts towards the floor.
 func StayingCapacity(r fsm.Reader, g *autoscaling.Group) int32 {
 	staying := RecordedCapacity(r, g.UID)
 	if !HasInstanceOn(r, g, isVacated) {
@@ -72,7 +73,8 @@ func SpareCapacity(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) int
 	return max(0, spare)
 }
 
-// isVacated reports whether a group cannot count on its instances on the host, which may be nil.
+// isVacated reports whether a group cannot count on its instances on the host, which may be nil. A host that is only being
+// emptied keeps each instance until its successor serves.
 func isVacated(h *autoscaling.Host) bool {
 	return h != nil && (h.IsSilent() || h.Drain != nil && !IsBeingEmptied(h))
 }

@@ -15,7 +15,7 @@ import (
 const leastRaiseMiB = 32
 
 // RecordStarvedStart raises the guess after such a kill to a quarter more than the host had left, at most to the host's memory.
-// Growth then waits for a new measurement. It ignores jobs, instances with a memory limit, and versions that have served long enough.
+// It ignores jobs, instances with a memory limit, and versions that have served long enough. Growth then waits for a measurement.
 func RecordStarvedStart(tx *fsm.Tx, i *autoscaling.Instance) {
 	h := tx.Host(i.Provider, i.Host)
 	v := tx.ConfigurationVersion(i.Configuration, i.Version)

@@ -15,8 +15,8 @@ import (
 
 // This file decides which instances give way to a launch that fits on no host: they are removed so that it gets their room.
 // None does unless the launch then fits, and no more than it needs. Instances of a warm pool give way to any launch. Others do
-// so only for an urgent launch (startRule.displaces), if their group has no balancer and is neither exclusive nor a host group,
-// and only from its spare capacity: what it has above its floor (min_size, and at least 1). The host with the smallest loss is
+// so only for an urgent launch, such as a job or one below its group's floor (min_size, and at least 1). They must be above their
+// own floor, in a group that has no balancer and is neither exclusive nor a host group. The host with the smallest loss is
 // chosen. Instances that have just begun to leave cost least, so the next pass chooses the same host and removes nobody else.
 
 // Yield is the instances that give way.

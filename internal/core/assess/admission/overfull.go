@@ -20,9 +20,9 @@ func IsUnderPressure(r fsm.Reader, g *autoscaling.Group) bool {
 	return assess.HasInstanceOn(r, g, func(h *autoscaling.Host) bool { return h.MemoryPressure })
 }
 
-// YieldToPressure returns the group's instances that leave hosts under memory pressure. The group's own instances count
-// with their estimated need, and those of other groups with their actual use. Instances leave until that sum fits, so that
-// one memory leak does not evict everybody.
+// YieldToPressure returns the group's instances that leave hosts under memory pressure. Its own instances count with the higher
+// of their need and their use, and those of other groups with their use. Instances leave until that sum fits. So a group never
+// loses an instance for memory that another group is only expected to use.
 func YieldToPressure(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, answers disruption.Answers) (found Yield) {
 	room := RoomFor(r, g, now)
 	y := newYielders(room, answers)
