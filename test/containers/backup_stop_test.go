@@ -32,7 +32,7 @@ services:
         backup: {cron: 0 0 29 2 *}
   cache:
     image: cache
-    entrypoint: [redis-server, --save, "", --dir, /data]
+    entrypoint: [redis-server, --dir, /data]
     volumes: [cache:/data]
 volumes: {data: null, cache: null}
 `
@@ -76,9 +76,9 @@ func TestAStopKeepsTheContainer(t *testing.T) {
 	w := startBackups(t, backupOptions{})
 	web, cache := w.prepareStopped()
 	web.apply()
-	cache.wantOutput("redis-cli set key kept", "OK")
-	cache.backUp()
-	cache.wantOutput("redis-cli get key", "kept")
+	cache.wantOutput("redis-cli set key kept; ls /data", "OK")
+	cache.backUp() // Redis writes its first file when it stops
+	cache.wantOutput("redis-cli get key; ls /data", "kept dump.rdb")
 
 	web.wantOutput("echo kept >/other", "")
 	web.longestWait()
