@@ -1,7 +1,9 @@
 package docker
 
 import (
-	"maps"
+	"fmt"
+	"os"
+	"regexp"
 	"slices"
 	"testing"
 
@@ -60,11 +62,20 @@ func confinesContainers(r *volumeRig, pg string) {
 	m := launch(r.T, r.p, spec)
 	e := r.p.engines[testHost]
 	c := orPanic(e.inspect(r.Context(), m.ID))
-	h := c.HostConfig
-	isConfined := h.ReadonlyRootfs && slices.Equal(h.CapDrop, []string{"ALL"}) && len(h.CapAdd) == 1 &&
-		slices.Contains(h.SecurityOpt, "no-new-privileges")
-	if !c.State.Running || !isConfined || !maps.Equal(h.Tmpfs, map[string]string{"/tmp": "size=1m"}) {
-		r.Errorf("the container is %s, with %+v", c.State.Status, h)
+	// Each engine describes these settings in its own way, so the kernel is asked.
+	for file, patterns := range map[string][]string{
+		"status": {`CapBnd:\s+0+1\n`, `NoNewPrivs:\s+1\n`}, // the first bit is CHOWN
+		"mounts": {` / \S+ ro,`, ` /tmp tmpfs \S*size=1024k`},
+	} {
+		text := orPanic(os.ReadFile(fmt.Sprintf("/proc/%d/%s", c.State.Pid, file)))
+		for _, pattern := range patterns {
+			if !regexp.MustCompile(pattern).Match(text) {
+				r.Errorf("%s does not match %q:\n%s", file, pattern, text)
+			}
+		}
+	}
+	if _, isHidden := c.HostConfig.Tmpfs["/data/pg"]; isHidden {
+		r.Error("a tmpfs hides the volume")
 	}
 	root := &rootFS{engine: e, container: m.ID, stats: map[string]container.PathStat{}}
 	if got := root.read(r.Context(), "/"+tokenFile) + root.read(r.Context(), "/"+warmFile); got != "asi_1\ntrue\n" {
