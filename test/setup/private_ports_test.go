@@ -214,7 +214,7 @@ const rentedStranger = `services:
     mem_limit: 1g
     init: true
     command: sh -c 'while sleep 0.1; do redis-cli -u redis://${TARGET} get owner 2>&1; redis-cli -h redis get owner; done'
-    x-as: {group: {minSize: 0, maxSize: 1}}`
+    x-as: {disposablePaths: [/data], group: {minSize: 0, maxSize: 1}}`
 
 func TestPrivatePortsStayClosedWhileAHostIsRented(t *testing.T) {
 	tier.Soak(t, "debian13")
