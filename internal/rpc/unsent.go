@@ -51,8 +51,16 @@ func (s *Server) chargeLarge(ctx context.Context, a *arrival, answer any, size i
 	if !s.awaitRoom(ctx, a.from, size) {
 		return nil, unread(repeatable)
 	}
-	release := a.from.hold(a.all, size)
-	return s.track(answer, func() { release(); a.from.unsent.Release(size) })
+	releaseHeld := a.from.hold(a.all, size)
+	release := func() {
+		releaseHeld()
+		a.from.unsent.Release(size)
+	}
+	if a.from.conn.IsClosed() { // nothing is charged to it any more, so nothing is encoded for it
+		release()
+		return nil, unread(repeatable)
+	}
+	return s.track(answer, release)
 }
 
 // sizeOf returns the size of a message when it is encoded.

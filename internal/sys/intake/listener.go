@@ -184,6 +184,9 @@ func (c *Conn) Close() error {
 	return err
 }
 
+// IsClosed reports whether the connection, which may be nil, has been closed.
+func (c *Conn) IsClosed() bool { return c != nil && c.closed.Load() }
+
 // tcpConn keeps the methods of a TCP connection: splicing and half-closing.
 type tcpConn struct {
 	*net.TCPConn
