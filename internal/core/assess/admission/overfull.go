@@ -21,8 +21,8 @@ func IsUnderPressure(r fsm.Reader, g *autoscaling.Group) bool {
 }
 
 // YieldToPressure returns the group's instances that leave hosts under memory pressure. Its own instances count with the higher
-// of their need and their use, and those of other groups with their use. Instances leave until that sum fits. So a group never
-// loses an instance for memory that another group is only expected to use.
+// of their need and their use, and those of other groups with their use. Instances leave until that sum fits. So a group loses
+// no instance for memory that another group's container is measured not to use. One without a reading counts with its need.
 func YieldToPressure(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, answers disruption.Answers) (found Yield) {
 	room := RoomFor(r, g, now)
 	y := newYielders(room, answers)
