@@ -24,6 +24,8 @@ type WaitTest struct {
 type Limit struct {
 	Requests int           // 0: no test has ended within SlowTest, so the tests say nothing about this target
 	Lowest   time.Duration // the time of the fastest test: what the network and the server take without any wait
+
+	wasOutlasted bool // the last test waited longer than Tolerance, and no request ended meanwhile
 }
 
 // After returns the limit that follows from a test. Requests that outlasted the test did not keep it from a worker, so
@@ -40,9 +42,16 @@ func (l Limit) After(test WaitTest) Limit {
 		return l
 	}
 	wait := max(test.Took-l.Lowest, time.Millisecond)
-	ended := max(test.Open-test.StillOpen+test.Overtaking, 1)
-	inTolerance := int(time.Duration(ended) * Tolerance / wait)
+	ended := test.Open - test.StillOpen + test.Overtaking
+	inTolerance := int(time.Duration(max(ended, 1)) * Tolerance / wait)
 	l.Requests = min(2*max(test.Open, l.Requests), test.StillOpen+1+inTolerance)
+
+	// In a saturated event loop, short requests outlast one test too. So it takes two in a row to add a place.
+	isOutlasted := ended == 0 && wait > Tolerance
+	if isOutlasted && !l.wasOutlasted {
+		l.Requests = test.Open
+	}
+	l.wasOutlasted = isOutlasted
 	return l
 }
 

@@ -7,23 +7,27 @@ import (
 
 const ms = time.Millisecond
 
+func limitOf(requests int, lowest time.Duration) Limit {
+	return Limit{Requests: requests, Lowest: lowest}
+}
+
 func TestTheLimitFollowsTheWaitInsideTheInstance(t *testing.T) {
 	for name, c := range map[string]struct {
 		before Limit
 		test   WaitTest
 		want   Limit
 	}{
-		"the first test starts at 1":        {Limit{}, WaitTest{Took: ms}, Limit{1, ms}},
-		"the first test keeps long polls":   {Limit{}, WaitTest{500, 500, ms, 0}, Limit{500, ms}},
+		"the first test starts at 1":        {Limit{}, WaitTest{Took: ms}, limitOf(1, ms)},
+		"the first test keeps long polls":   {Limit{}, WaitTest{500, 500, ms, 0}, limitOf(500, ms)},
 		"a server that never closes":        {Limit{}, WaitTest{Took: 2 * time.Second}, Limit{}},
-		"an asynchronous server":            {Limit{8, ms}, WaitTest{8, 8, ms, 0}, Limit{16, ms}},
-		"one that takes 120 ms to close":    {Limit{8, 120 * ms}, WaitTest{8, 8, 121 * ms, 0}, Limit{16, 120 * ms}},
-		"one worker":                        {Limit{2, ms}, WaitTest{2, 0, 400 * ms, 0}, Limit{1, ms}},
-		"four workers":                      {Limit{8, ms}, WaitTest{8, 3, 1001 * ms, 0}, Limit{4, ms}},
-		"four fast workers":                 {Limit{64, ms}, WaitTest{64, 3, 151 * ms, 0}, Limit{44, ms}},
-		"one that prefers open connections": {Limit{12, ms}, WaitTest{12, 0, 1001 * ms, 68}, Limit{9, ms}},
-		"an idle target":                    {Limit{4, 9 * ms}, WaitTest{Took: ms}, Limit{4, ms}},
-		"requests that ended meanwhile":     {Limit{8, ms}, WaitTest{1, 0, ms, 0}, Limit{16, ms}},
+		"an asynchronous server":            {limitOf(8, ms), WaitTest{8, 8, ms, 0}, limitOf(16, ms)},
+		"one that takes 120 ms to close":    {limitOf(8, 120 * ms), WaitTest{8, 8, 121 * ms, 0}, limitOf(16, 120 * ms)},
+		"one worker":                        {limitOf(2, ms), WaitTest{2, 0, 400 * ms, 0}, limitOf(1, ms)},
+		"four workers":                      {limitOf(8, ms), WaitTest{8, 3, 1001 * ms, 0}, limitOf(4, ms)},
+		"four fast workers":                 {limitOf(64, ms), WaitTest{64, 3, 151 * ms, 0}, limitOf(44, ms)},
+		"one that prefers open connections": {limitOf(12, ms), WaitTest{12, 0, 1001 * ms, 68}, limitOf(9, ms)},
+		"an idle target":                    {limitOf(4, 9 * ms), WaitTest{Took: ms}, limitOf(4, ms)},
+		"requests that ended meanwhile":     {limitOf(8, ms), WaitTest{1, 0, ms, 0}, limitOf(16, ms)},
 	} {
 		if got := c.before.After(c.test); got != c.want {
 			t.Errorf("%s: %+v, want %+v", name, got, c.want)
@@ -31,8 +35,30 @@ func TestTheLimitFollowsTheWaitInsideTheInstance(t *testing.T) {
 	}
 }
 
+// A request takes more rounds of an event loop than a test does, so it outlasts one test without being a long one.
+func TestASaturatedEventLoopKeepsALowLimit(t *testing.T) {
+	limit := limitOf(1, ms)
+	for range 10 {
+		limit = limit.After(WaitTest{Open: limit.Requests, StillOpen: limit.Requests, Took: 750 * ms})
+		limit = limit.After(WaitTest{Open: limit.Requests, StillOpen: limit.Requests - 1, Took: 600 * ms})
+	}
+	if limit.Requests != 1 {
+		t.Errorf("the limit is %d, want 1", limit.Requests)
+	}
+}
+
+func TestLongPollsLeaveAPlaceOnASaturatedInstance(t *testing.T) {
+	limit := limitOf(50, ms)
+	for n, want := range []int{50, 51, 52} {
+		limit = limit.After(WaitTest{Open: limit.Requests, StillOpen: limit.Requests, Took: 750 * ms})
+		if limit.Requests != want {
+			t.Errorf("after test %d the limit is %d, want %d", n+1, limit.Requests, want)
+		}
+	}
+}
+
 func TestAStalledTestLowersOnlyALimitThatExists(t *testing.T) {
-	if got := (Limit{40, ms}).Stalled(); got != (Limit{1, ms}) {
+	if got := (limitOf(40, ms)).Stalled(); got != (limitOf(1, ms)) {
 		t.Errorf("a limit of 40 became %+v", got)
 	}
 	if got := (Limit{}).Stalled(); got != (Limit{}) {
