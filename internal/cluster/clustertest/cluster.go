@@ -7,6 +7,7 @@ import (
 	"os"
 	"runtime"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -36,6 +37,9 @@ type Cluster struct {
 	opts    Options
 	Network *Network // nil over TCP
 	Members []*Member
+
+	// first is the last run of the first member. Joining nodes read it while the test restarts members.
+	first atomic.Pointer[cluster.Node]
 }
 
 // Member is one node over all its runs. The embedded Node is of the last run.
@@ -136,6 +140,9 @@ func (c *Cluster) Start(m *Member) {
 	m.pace = time.Duration(max(1, cfg.Pace))
 	ctx, cancel := context.WithCancel(context.Background())
 	m.Node, m.cancel, m.done, m.err, m.killed = node, cancel, make(chan struct{}), nil, false
+	if m == c.Members[0] {
+		c.first.Store(node)
+	}
 	done := m.done
 	go func() {
 		m.err = node.Run(ctx)

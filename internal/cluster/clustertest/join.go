@@ -27,7 +27,7 @@ func (c *Cluster) Join(storage *cluster.Storage) *Member {
 // addresses returns the Raft addresses of the nodes, as the first member knows them.
 func (c *Cluster) addresses(context.Context) (map[string]string, error) {
 	nodes := map[string]string{}
-	for _, row := range c.Members[0].Status().Nodes {
+	for _, row := range c.first.Load().Status().Nodes {
 		nodes[row.ID] = row.RaftAddress
 	}
 	if len(nodes) == 0 {
