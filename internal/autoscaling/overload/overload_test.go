@@ -21,12 +21,12 @@ func TestTheLimitFollowsTheWaitInsideTheInstance(t *testing.T) {
 		"the first test keeps long polls":   {Limit{}, WaitTest{500, 500, ms, 0}, limitOf(500, ms)},
 		"a server that never closes":        {Limit{}, WaitTest{Took: 2 * time.Second}, Limit{}},
 		"an asynchronous server":            {limitOf(8, ms), WaitTest{8, 8, ms, 0}, limitOf(16, ms)},
-		"one that takes 120 ms to close":    {limitOf(8, 120 * ms), WaitTest{8, 8, 121 * ms, 0}, limitOf(16, 120 * ms)},
+		"one that takes 120 ms to close":    {limitOf(8, 120*ms), WaitTest{8, 8, 121 * ms, 0}, limitOf(16, 120*ms)},
 		"one worker":                        {limitOf(2, ms), WaitTest{2, 0, 400 * ms, 0}, limitOf(1, ms)},
 		"four workers":                      {limitOf(8, ms), WaitTest{8, 3, 1001 * ms, 0}, limitOf(4, ms)},
 		"four fast workers":                 {limitOf(64, ms), WaitTest{64, 3, 151 * ms, 0}, limitOf(44, ms)},
 		"one that prefers open connections": {limitOf(12, ms), WaitTest{12, 0, 1001 * ms, 68}, limitOf(9, ms)},
-		"an idle target":                    {limitOf(4, 9 * ms), WaitTest{Took: ms}, limitOf(4, ms)},
+		"an idle target":                    {limitOf(4, 9*ms), WaitTest{Took: ms}, limitOf(4, ms)},
 		"requests that ended meanwhile":     {limitOf(8, ms), WaitTest{1, 0, ms, 0}, limitOf(16, ms)},
 	} {
 		if got := c.before.After(c.test); got != c.want {
