@@ -41,13 +41,17 @@ func (p probed) holds(current facts) bool {
 }
 
 // correctDefaults bounds the logs of a new container and raises its limit of open files, as far as its engine needs
-// that. It never fails: what a probe cannot find out stays as the engine has it.
-func (e *engine) correctDefaults(ctx context.Context, host *container.HostConfig) {
-	c := e.corrections(ctx)
+// that. It fails only if the engine does not name its log driver, since a container's logs cannot be bounded later.
+func (e *engine) correctDefaults(ctx context.Context, host *container.HostConfig) error {
+	c, err := e.corrections(ctx)
+	if err != nil {
+		return err
+	}
 	if c.boundsLogs {
 		host.LogConfig.Config = map[string]string{"max-size": logFileSize, "max-file": logFiles}
 	}
 	host.Ulimits = c.completeUlimits(host.Ulimits)
+	return nil
 }
 
 // completeUlimits returns the limits to create a container with, given those of its configuration.
@@ -70,9 +74,9 @@ func (c corrections) completeUlimits(limits []*container.Ulimit) []*container.Ul
 }
 
 // corrections probes the engine, unless it has neither restarted nor changed since the last probe.
-func (e *engine) corrections(ctx context.Context) corrections {
+func (e *engine) corrections(ctx context.Context) (corrections, error) {
 	if _, err := e.measure(ctx); err != nil {
-		return corrections{}
+		return corrections{}, err
 	}
 	found, _, _ := e.probes.Do("", func() (any, error) {
 		e.mu.Lock()
@@ -95,7 +99,7 @@ func (e *engine) corrections(ctx context.Context) corrections {
 		e.probed = next
 		return next.corrections, nil
 	})
-	return found.(corrections)
+	return found.(corrections), nil
 }
 
 func (e *engine) warnOfProbe(err error) {

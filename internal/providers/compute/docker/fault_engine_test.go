@@ -20,14 +20,22 @@ import (
 
 // stubborn is an engine without a network, whose calls hang if their path ends with a suffix. Its containers have failed.
 type stubborn struct {
-	suffix string
-	hung   atomic.Int32
+	suffix  string
+	failing string // the suffix of calls that get an internal error
+	hung    atomic.Int32
+	changes atomic.Int32
 }
 
 func (s *stubborn) RoundTrip(r *http.Request) (*http.Response, error) {
 	w := httptest.NewRecorder()
 	w.Header().Set("Content-Type", "application/json")
+	if r.Method == http.MethodPost || r.Method == http.MethodDelete {
+		s.changes.Add(1)
+	}
 	switch path := r.URL.Path; {
+	case s.failing != "" && strings.HasSuffix(path, s.failing):
+		w.WriteHeader(http.StatusInternalServerError)
+		io.WriteString(w, `{"message": "out of order"}`)
 	case strings.HasSuffix(path, s.suffix):
 		s.hung.Add(1)
 		<-r.Context().Done()
@@ -96,6 +104,18 @@ func TestLogsThatHangDoNotFailAListing(t *testing.T) {
 			t.Errorf("later listed with %q", got)
 		}
 	})
+}
+
+// Its logs would stay unbounded for as long as the container lives.
+func TestNoContainerIsMadeWhileTheLogDriverIsUnknown(t *testing.T) {
+	s := &stubborn{suffix: "/none", failing: "/info"}
+	e := s.engine(t)
+	e.changes = make(providers.Semaphore, 1)
+	e.relayImage = "haproxy"
+	_, err := e.recreateRelay(t.Context(), relay{name: "db"})
+	if err == nil || !strings.Contains(err.Error(), "out of order") || s.changes.Load() > 0 {
+		t.Errorf("%d changes, error %v", s.changes.Load(), err)
+	}
 }
 
 // Proxies for the engine's socket allow only some parts of its API.

@@ -109,7 +109,9 @@ func (e *engine) createFrom(ctx context.Context, fence providers.Fence, spec pro
 	if spec.Job != nil {
 		configureJob(options)
 	}
-	e.correctDefaults(ctx, options.HostConfig)
+	if err := e.correctDefaults(ctx, options.HostConfig); err != nil {
+		return err
+	}
 	if err := e.clearEntrypoint(ctx, options.Config, spec); err != nil {
 		return err
 	}

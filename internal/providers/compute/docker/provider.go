@@ -140,7 +140,7 @@ func (p *Provider) Watch(ctx context.Context, host string, changed func()) error
 // Prepare implements providers.Preparer.
 func (p *Provider) Prepare(ctx context.Context, host string, spec providers.MachineSpec) error {
 	return p.change(host, func(e *engine) error {
-		e.corrections(ctx) // so that no launch waits for the probe
+		_, _ = e.corrections(ctx) // so that no launch waits for the probe; the launch reports an error
 		err := e.prepare(ctx, spec)
 		if err != nil || spec.Names == nil {
 			return err

@@ -196,7 +196,9 @@ func (e *engine) recreateRelay(ctx context.Context, r relay) (id string, _ error
 		}
 	}
 	options := r.createOptions(e.relayImage)
-	e.correctDefaults(ctx, options.HostConfig)
+	if err := e.correctDefaults(ctx, options.HostConfig); err != nil {
+		return "", err
+	}
 	err := e.changes.Do(ctx, e.host, func() error {
 		created, err := e.client().ContainerCreate(ctx, options)
 		if err != nil {

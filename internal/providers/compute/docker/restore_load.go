@@ -109,7 +109,9 @@ func (l loader) create(ctx context.Context, fence providers.Fence) error {
 		options.HostConfig.CPUShares = trialCPUShares
 		options.HostConfig.OomScoreAdj = trialOOMScore
 	}
-	e.correctDefaults(ctx, options.HostConfig)
+	if err := e.correctDefaults(ctx, options.HostConfig); err != nil {
+		return err
+	}
 	if _, err := e.client().ContainerCreate(ctx, options); err != nil {
 		return e.startFailed(err, "the server that loads volume "+l.volume.Name)
 	}
