@@ -105,7 +105,10 @@ func nodeParts() []part {
 		marked("crashes", besideNodes, queues, guests, "mariadbd").atATime(4).watching("internal/scheduler", engineCode),
 		// The detector makes whole nodes many times slower, so their tests take turns.
 		{name: "raced-nodes", programs: programs(besideNodes, queues, guests, "gcc mariadbd"), paths: words("internal/server"), steps: []step{
-			{name: "processes", race: true, period: 8, tiers: words("unit real crashes"), packages: words("test/cluster"), flags: twoAtATime},
+			{
+				name: "processes", race: true, period: 8, tiers: words("unit real crashes"), packages: words("test/cluster"),
+				flags: slices.Concat(twoAtATime, words("-timeout=90m")), // all turns may exceed the usual limit
+			},
 			{
 				name: "virtual time", env: fast, race: true, period: 4, tiers: words("unit long"),
 				packages: words(raftCode + " test/cluster/virtual"), flags: words("-short"),
