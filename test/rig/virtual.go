@@ -18,8 +18,8 @@ var virtualScript string
 const (
 	// VirtualLogin is the virtual machine as an argument of "asctl cluster up".
 	VirtualLogin = "root@127.0.0.1"
-	// VirtualTimeout is Timeout for a machine whose CPU is emulated.
-	VirtualTimeout = 6 * time.Minute
+	// VirtualTimeout is Timeout for a machine whose CPU is emulated. Its speed varies by more than a factor of two.
+	VirtualTimeout = 12 * time.Minute
 
 	consoleFile = "/root/console"
 	// With norandmaps, a library has the same address in each process, so QEMU translates its code only once.
