@@ -81,7 +81,6 @@ func (e *engine) create(ctx context.Context, fence providers.Fence, spec provide
 }
 
 func (e *engine) createFrom(ctx context.Context, fence providers.Fence, spec providers.MachineSpec, chosen chosenImage) error {
-	pulled := false
 	options := createOptions(fence, spec, e.network)
 	chosen.applyTo(options.Config, spec)
 	spec.Image = chosen.name
@@ -115,6 +114,14 @@ func (e *engine) createFrom(ctx context.Context, fence providers.Fence, spec pro
 	if err := e.clearEntrypoint(ctx, options.Config, spec); err != nil {
 		return err
 	}
+	return e.createWith(ctx, options, spec, chosen)
+}
+
+// createWith sends the request to the engine. It allows for another call that creates the container, and for a pruned image.
+func (e *engine) createWith(
+	ctx context.Context, options client.ContainerCreateOptions, spec providers.MachineSpec, chosen chosenImage,
+) error {
+	pulled := false
 	for { // ends when the container exists, at the latest with the context
 		err := e.changes.Do(ctx, e.host, func() error {
 			_, err := e.client().ContainerCreate(ctx, options)
