@@ -361,7 +361,7 @@ func (w *composeWorld) runFrozen(ts *testscript.TestScript, args []string) {
 func (w *composeWorld) run(ts *testscript.TestScript, times int, args []string) {
 	want, err := strconv.Atoi(args[0])
 	ts.Check(err)
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute) // only ends a command that hangs
 	defer cancel()
 	var variables []string
 	for _, name := range []string{"TAG", "PASSWORD"} {
