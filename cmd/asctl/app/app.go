@@ -43,6 +43,8 @@ type App struct {
 	ChangesOlderNodes bool
 	// OmitsWrites reports that the command sums up what it creates and updates, so Done prints only other changes.
 	OmitsWrites bool
+	// CompletesLine reports that a shell asks for the completions of a line. It is set before the commands are built.
+	CompletesLine bool
 
 	conn *client.Cluster
 	// dryRunShown reports that the output says that nothing was changed.

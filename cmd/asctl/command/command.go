@@ -46,6 +46,7 @@ const examples = `  asctl apply -f web.yaml            create or update what the
 // Run executes a command line and returns the exit code.
 func Run(ctx context.Context, a *app.App, args []string) int {
 	defer a.Close()
+	a.CompletesLine = asksForCompletions(args)
 	root := New(a)
 	root.SetArgs(expandFileFlags(root, protectNegatives(root, args)))
 	root.SetIn(a.In)
@@ -72,9 +73,9 @@ func New(a *app.App) *cobra.Command {
 	}
 	a.Flags.Register(root.PersistentFlags(), a.Env)
 	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages", ".FlagUsagesWrapped 120"))
-	formats := cobra.FixedCompletions(output.Formats, cobra.ShellCompDirectiveNoFileComp)
-	_ = root.RegisterFlagCompletionFunc("output", formats)
-	(&call{App: a, command: root}).completeFlag("context", completeContexts)
+	global := &call{App: a, command: root}
+	global.completeChoices("output", output.Formats)
+	global.completeFlag("context", completeContexts)
 	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
 		var invalid *pflag.InvalidValueError
 		if errors.As(err, &invalid) {

@@ -3,6 +3,9 @@ package command
 import (
 	"context"
 	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
 )
 
 func completionVerb() verb {
@@ -38,5 +41,30 @@ func completionVerb() verb {
 			}
 			return root.GenFishCompletion(c.Out, true)
 		},
+	}
+}
+
+// asksForCompletions reports whether a completion script has written the arguments. An alias may put flags before its word.
+func asksForCompletions(args []string) bool {
+	return slices.Contains(args, cobra.ShellCompRequestCmd) || slices.Contains(args, cobra.ShellCompNoDescRequestCmd)
+}
+
+func (c *call) completeChoices(flag string, choices []string) {
+	c.registerCompletion(flag, cobra.FixedCompletions(choices, cobra.ShellCompDirectiveNoFileComp))
+}
+
+func (c *call) completeFlag(flag string, complete completer) {
+	c.registerCompletion(flag, func(cmd *cobra.Command, words []string, typed string) ([]string, cobra.ShellCompDirective) {
+		_ = c.Flags.Read(cmd.Flags()) // again, with the flags of the line that is completed
+		completions, partial := complete(cmd.Context(), c, words, typed)
+		return completions, directive(partial)
+	})
+}
+
+// registerCompletion gives cobra the completion only if it is needed. cobra never forgets one, so all commands and their
+// connection would stay in the memory of a process that calls Run again and again.
+func (c *call) registerCompletion(flag string, completion cobra.CompletionFunc) {
+	if c.CompletesLine {
+		_ = c.command.RegisterFlagCompletionFunc(flag, completion)
 	}
 }

@@ -10,7 +10,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/spf13/cobra"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
@@ -68,8 +67,7 @@ func (f *eventFilter) addFlags(c *call) {
 	flags.StringSliceVar(&f.types, "type", nil,
 		"show only events of a `type`, such as ACTIVITY_ENDED; may be repeated")
 	c.completeFlag("group", completeNames(resource.Groups))
-	types := resource.EnumValues(pb.Event_Type(0).Descriptor())
-	_ = c.command.RegisterFlagCompletionFunc("type", cobra.FixedCompletions(types, cobra.ShellCompDirectiveNoFileComp))
+	c.completeChoices("type", resource.EnumValues(pb.Event_Type(0).Descriptor()))
 }
 
 func (f *eventFilter) checkWatch(c *call) error {

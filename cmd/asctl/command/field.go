@@ -5,8 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spf13/cobra"
-
 	"github.com/asctl/as/cmd/asctl/resource"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -32,22 +30,12 @@ func (c *call) addFields(fields []resource.Field) {
 			if len(choices) <= choicesInHelp {
 				flag.Usage += ": " + strings.Join(choices, ", ")
 			}
-			completion := cobra.FixedCompletions(choices, cobra.ShellCompDirectiveNoFileComp)
-			_ = c.command.RegisterFlagCompletionFunc(field.Flag, completion)
+			c.completeChoices(field.Flag, choices)
 		}
 		if field.Of != nil {
 			c.completeFlag(field.Flag, completeNames(field.Of))
 		}
 	}
-}
-
-func (c *call) completeFlag(flag string, complete completer) {
-	completion := func(cmd *cobra.Command, words []string, typed string) ([]string, cobra.ShellCompDirective) {
-		_ = c.Flags.Read(cmd.Flags()) // again, with the flags of the line that is completed
-		completions, partial := complete(cmd.Context(), c, words, typed)
-		return completions, directive(partial)
-	}
-	_ = c.command.RegisterFlagCompletionFunc(flag, completion)
 }
 
 // paths returns the paths of the fields that flags set.
