@@ -30,6 +30,9 @@ var states = map[hcloud.ServerStatus]cloud.State{
 	hcloud.ServerStatusStarting: cloud.Starting, hcloud.ServerStatusDeleting: cloud.Deleting,
 }
 
+// Lag implements cloud.EventuallyConsistent.
+func (*platform) Lag() time.Duration { return 10 * time.Second }
+
 func (p *platform) List(ctx context.Context, cluster string) ([]cloud.Server, error) {
 	ours := hcloud.ListOpts{LabelSelector: cloud.ClusterLabel + "=" + cluster}
 	return p.list(ctx, hcloud.ServerListOpts{ListOpts: ours, Sort: []string{"id:asc"}})

@@ -43,6 +43,9 @@ func (p *platform) ValidateSpec(spec providers.MachineSpec) error {
 	return err
 }
 
+// Lag implements cloud.EventuallyConsistent.
+func (*platform) Lag() time.Duration { return 10 * time.Second }
+
 func (p *platform) Store(ctx context.Context) (string, error) {
 	s, err := p.sessions.get(ctx, "", sessionAge, p.login)
 	return s.store, err
