@@ -12,6 +12,11 @@ import (
 
 func deploymentWithAlarm(t *testing.T) deployment {
 	d := newDeployment(t, "desired=2", nil)
+	d.addAlarm()
+	return d
+}
+
+func (d deployment) addAlarm() {
 	d.MustDo(func(tx *fsm.Tx) error {
 		a := autoscaling.DefaultAlarmTask()
 		a.Metric.Name = "faults"
@@ -23,7 +28,6 @@ func deploymentWithAlarm(t *testing.T) deployment {
 		})
 		return err
 	})
-	return d
 }
 
 // alarmedDeployment has rolled v2 back for an alarm that still stands.

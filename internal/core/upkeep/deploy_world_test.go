@@ -1,0 +1,367 @@
+package upkeep_test
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/control/controltest"
+	"github.com/asctl/as/internal/core/outcome"
+	"github.com/asctl/as/internal/core/plan"
+	"github.com/asctl/as/internal/core/upkeep"
+	"github.com/asctl/as/internal/fsm"
+)
+
+// behaviour is what the instances of one image do.
+type behaviour struct {
+	fails, refuses float64 // the shares of 5xx or failed tasks, and of 4xx
+	latency        time.Duration
+	hangs          bool // no request ends
+	isSilent       bool // the busy check has no answer
+	isFrozen       bool // no listing shows the machine
+	isMissing      bool // no host gets the image
+}
+
+// witness says who counts the work of the group.
+type witness int
+
+const (
+	builtIn witness = iota
+	haproxy
+	tcpPool
+	busyCheck
+	ruleCounters
+	watchedGroup
+)
+
+// deployWorld has the group web, its work, and a leader that looks every 2 s. It writes down each change of the refresh.
+type deployWorld struct {
+	deployment
+	random    *rand.Rand
+	witness   witness
+	perSecond float64
+	images    map[string]behaviour
+	isBlind   bool // the rule's counters cannot be read
+
+	leader leaderMemory
+	totals map[autoscaling.InstanceID]outcome.Counts
+	tasks  outcome.Counts
+
+	start autoscaling.Time
+	text  strings.Builder
+	last  string
+}
+
+// leaderMemory is lost with the leader.
+type leaderMemory struct {
+	since     autoscaling.Time
+	series    map[autoscaling.InstanceID]outcome.Series
+	requests  []servedRequest
+	responses []upkeep.ResponseSample
+	tasks     upkeep.TaskHistory
+}
+
+type servedRequest struct {
+	time            autoscaling.Time
+	image           string
+	failed, refused bool
+}
+
+func newDeployWorld(t *testing.T, seed uint64, by witness, group string) *deployWorld {
+	w := &deployWorld{
+		deployment: newDeployment(t, group, nil), random: rand.New(rand.NewPCG(seed, 1)), witness: by, perSecond: 5,
+		images: map[string]behaviour{}, totals: map[autoscaling.InstanceID]outcome.Counts{},
+	}
+	w.changeLeader()
+	switch by {
+	case busyCheck:
+		w.edit(func(g *autoscaling.GroupSpec) {
+			g.Balancers = nil
+			g.BusyCheck = &autoscaling.BusyCheck{Command: []string{"busy"}, MaxBusyTime: time.Minute}
+		})
+	case ruleCounters:
+		w.edit(func(g *autoscaling.GroupSpec) { g.Balancers = nil })
+		w.addCountingRule()
+	case watchedGroup:
+		w.edit(func(g *autoscaling.GroupSpec) { g.Balancers = nil })
+		w.run("group proxy max=1 configuration=web pools=edge/web")
+		w.editRollout(func(r *autoscaling.Rollout) { r.Watch = []string{"proxy"} })
+	}
+	w.Drive()
+	w.start = w.Now
+	return w
+}
+
+func (w *deployWorld) addCountingRule() {
+	w.Write(func(tx *fsm.Tx) {
+		load := &autoscaling.LoadRule{Metric: autoscaling.Metric{Source: "queue"}, PerInstance: 1, Failed: "f", Ended: "e"}
+		rule := &autoscaling.Rule{Group: w.Group("web").UID, Load: load}
+		rule.Namespace = "default"
+		rule.ID = "queue"
+		rule.UID = tx.NewUID()
+		tx.PutRule(rule)
+	})
+}
+
+func (w *deployWorld) changeLeader() {
+	w.leader = leaderMemory{since: w.Now, series: map[autoscaling.InstanceID]outcome.Series{}}
+}
+
+func (w *deployWorld) behaviourOf(i *autoscaling.Instance) behaviour { return w.images[w.image(i)] }
+
+func (w *deployWorld) inService() []*autoscaling.Instance {
+	all := slices.Collect(w.View().Instances(w.Group("web").UID))
+	return slices.DeleteFunc(all, func(i *autoscaling.Instance) bool { return i.State != autoscaling.InService })
+}
+
+// work deals the requests or tasks of 2 s to the instances in service, and lets the leader read the counts.
+func (w *deployWorld) work() {
+	serving := w.inService()
+	more := map[autoscaling.InstanceID]outcome.Counts{}
+	var sum outcome.Counts
+	for n := int(2*w.perSecond + w.random.Float64()); n > 0 && len(serving) > 0; n-- {
+		i := serving[w.random.IntN(len(serving))]
+		b := w.behaviourOf(i)
+		request := servedRequest{w.Now, w.image(i), w.random.Float64() < b.fails, w.random.Float64() < b.refuses}
+		w.leader.requests = append(w.leader.requests, request)
+		one := outcome.Counts{Ended: 1}
+		if request.failed {
+			one.Failed = 1
+		}
+		if !b.hangs {
+			more[i.ID] = more[i.ID].Plus(one)
+			sum = sum.Plus(one)
+		}
+	}
+	for _, i := range serving {
+		w.totals[i.ID] = w.totals[i.ID].Plus(more[i.ID])
+		if _, wasRead := w.leader.series[i.ID]; !wasRead {
+			more[i.ID] = w.totals[i.ID]
+		}
+		if !w.behaviourOf(i).isSilent {
+			s := w.leader.series[i.ID].With(i, more[i.ID], w.Now)
+			s.IsAwaited = w.witness == haproxy && w.behaviourOf(i).hangs
+			w.leader.series[i.ID] = s
+		}
+	}
+	w.tasks = w.tasks.Plus(sum)
+	if !w.isBlind {
+		reading := autoscaling.CounterReading{CountersID: 1, Totals: w.tasks}
+		w.leader.tasks = w.leader.tasks.With(reading, w.Now, w.Group("web").Refresh)
+	}
+	w.leader.responses = append(w.leader.responses, upkeep.ResponseSample{Time: w.Now, Requests: sum.Ended, Errors: sum.Failed})
+}
+
+// cohort returns what the built-in balancer has seen of the new or the old instances since a time.
+func (w *deployWorld) cohort(isNew bool, since autoscaling.Time) (c autoscaling.CohortTraffic, s upkeep.Shares, stalled time.Duration) {
+	f := w.Group("web").Refresh
+	target := w.View().ConfigurationVersion(f.Target.Configuration, f.Target.Version).Template.Image
+	var counts upkeep.Shares
+	for _, r := range slices.Backward(w.leader.requests) {
+		if r.time <= max(since, f.StartTime) {
+			break
+		}
+		if isNew != (r.image == target) {
+			continue
+		}
+		c.Requests++
+		c.LatencyP90 = cmp.Or(w.images[r.image].latency, 10*time.Millisecond)
+		switch {
+		case w.images[r.image].hangs:
+			counts[upkeep.OutcomeStalled]++
+			counts[upkeep.OutcomeUnanswered]++
+			stalled = w.Now.Sub(r.time)
+		case r.failed:
+			c.Errors++
+			counts[upkeep.OutcomeError]++
+		case r.refused:
+			counts[upkeep.OutcomeClientError]++
+		}
+	}
+	for n, count := range counts {
+		s[n] = count / float64(max(c.Requests, 1))
+	}
+	return c, s, stalled
+}
+
+func (w *deployWorld) traffic(_, _ string, warmFor time.Duration) (t upkeep.Traffic) {
+	since := w.Now.Add(-autoscaling.RefreshWindow)
+	t.New, t.NewShares, t.StalledFor = w.cohort(true, since)
+	t.Old, t.OldShares, _ = w.cohort(false, since)
+	t.Warm, _, _ = w.cohort(true, max(since, w.Now.Add(-warmFor)))
+	t.HasOldShares = t.Old.Requests > 0
+	return t
+}
+
+func (w *deployWorld) answer(i *autoscaling.Instance) autoscaling.BusyAnswer {
+	if w.behaviourOf(i).isSilent {
+		return autoscaling.BusyAnswer{State: autoscaling.BusyUnknown, Time: w.Now, AskTime: w.Now, Since: i.StateTime, Message: "exit status 2"}
+	}
+	return autoscaling.BusyAnswer{State: autoscaling.Idle, Time: w.Now, AskTime: w.Now, Since: i.StateTime}
+}
+
+func (w *deployWorld) sighting(i *autoscaling.Instance) upkeep.Sighting {
+	if w.behaviourOf(i).isFrozen {
+		return upkeep.Sighting{}
+	}
+	return upkeep.Sighting{Until: w.Now}
+}
+
+func (w *deployWorld) imageStatus(_ *autoscaling.Instance, v *autoscaling.ConfigurationVersion) upkeep.ImageStatus {
+	if w.images[v.Template.Image].isMissing {
+		return upkeep.ImageStatus{Refused: true, Problem: "no such image"}
+	}
+	return upkeep.ImageStatus{Present: true}
+}
+
+// outside returns what the leader knows besides the state.
+func (w *deployWorld) outside() plan.Outside {
+	o := plan.Outside{Images: w.imageStatus, IsTCP: func(autoscaling.BalancerRef) bool { return w.witness == tcpPool }}
+	o.Contact = upkeep.Contact{Since: w.leader.since, Sighting: w.sighting, PassesCheck: func(*autoscaling.Instance) bool { return false }}
+	series := func(autoscaling.UID, outcome.Kind) (all []outcome.Series) {
+		for _, id := range slices.Sorted(maps.Keys(w.leader.series)) {
+			all = append(all, w.leader.series[id])
+		}
+		return all
+	}
+	switch w.witness {
+	case builtIn:
+		o.Outcomes = series
+		o.Traffic = w.traffic
+	case haproxy, tcpPool:
+		o.Outcomes = series
+	case busyCheck:
+		o.Outcomes = series
+		o.Answers = w.answer
+		o.AskForTasks = w.answer
+	case ruleCounters:
+		o.Counters = func(autoscaling.UID) upkeep.TaskHistory { return w.leader.tasks }
+	case watchedGroup:
+		o.Responses = func(*autoscaling.Group, autoscaling.Time) upkeep.ResponseHistory {
+			return upkeep.ResponseHistory{Samples: w.leader.responses, ResumeTime: w.leader.since}
+		}
+	}
+	return o
+}
+
+// tick lets 2 s pass. Each launch and removal that can end does.
+func (w *deployWorld) tick() {
+	w.Advance(autoscaling.RefreshInterval)
+	w.work()
+	for range 20 {
+		_, before := w.View().LogPosition()
+		view := w.View()
+		w.pass()
+		w.answerAll()
+		if _, after := w.View().LogPosition(); after == before && view.LastEvent() == w.View().LastEvent() {
+			return
+		}
+	}
+}
+
+func (w *deployWorld) pass() {
+	group := w.Group("web").UID
+	for _, portion := range upkeep.Portions(w.View().Reader, w.Platform, group, w.Now, nil) {
+		w.Write(portion)
+	}
+	for _, decision := range plan.Look(w.View().Reader, group, w.Now, w.outside()).Decisions {
+		w.Do(func(tx *fsm.Tx) error { return decision.Apply(tx, w.Ops) }) // an outdated one is refused
+		w.note()
+	}
+}
+
+// answerAll lets each instance that launches or leaves take one step.
+func (w *deployWorld) answerAll() {
+	for i := range w.View().Instances(w.Group("web").UID) {
+		if i.State == autoscaling.InService || i.State == autoscaling.Initial {
+			continue
+		}
+		if i.Step == autoscaling.StepCreate && w.LaunchFails != nil && w.LaunchFails(i) != "" {
+			w.Step()
+			return
+		}
+		w.Write(func(tx *fsm.Tx) { controltest.Answer(tx, w.Ops, i) })
+	}
+}
+
+// note writes down the refresh if its state or its message has changed.
+func (w *deployWorld) note() {
+	f := w.Group("web").Refresh
+	if f == nil {
+		return
+	}
+	line := fmt.Sprintf("%d %s: %s", f.ID, f.State, f.Message())
+	if f.WatchWarning != "" {
+		line += " (" + f.WatchWarning.String() + ")"
+	}
+	if line != w.last {
+		w.last = line
+		w.tell(line)
+	}
+}
+
+func (w *deployWorld) tell(line string) {
+	line = strings.ReplaceAll(line, "i-000000000000000", "i-")
+	fmt.Fprintf(&w.text, "%8s  %-12s %s\n", w.Now.Sub(w.start), w.describeInstances(), strings.TrimRight(line, ": "))
+}
+
+func (w *deployWorld) describeInstances() string {
+	counts := map[string]int{}
+	for _, i := range w.inService() {
+		counts[w.image(i)]++
+	}
+	var parts []string
+	for _, image := range slices.Sorted(maps.Keys(counts)) {
+		parts = append(parts, fmt.Sprintf("%d×%s", counts[image], image))
+	}
+	return strings.Join(parts, " ")
+}
+
+// wait lets the time pass.
+func (w *deployWorld) wait(d time.Duration) {
+	for end := w.Now.Add(d); w.Now < end; {
+		w.tick()
+	}
+}
+
+// skip lets a long time pass in one step.
+func (w *deployWorld) skip(d time.Duration) {
+	w.Advance(d)
+	w.tick()
+}
+
+// do runs commands of a story.
+func (w *deployWorld) do(script string) {
+	w.t.Helper()
+	w.tell("> " + script)
+	if out := w.ExecAll(script); strings.Contains(out, "! ") {
+		w.t.Fatalf("%s: %s", script, out)
+	}
+	w.note()
+}
+
+// release names a version with the image, after the leader has seen half a minute of work.
+func (w *deployWorld) release(image string, b behaviour) {
+	w.images[image] = b
+	if w.Group("web").Refresh == nil {
+		w.wait(30 * time.Second)
+		w.start = w.Now
+	}
+	w.do("update-configuration web ports=80 image=" + image)
+}
+
+// finish lets the refresh end, and returns its state and message.
+func (w *deployWorld) finish() string {
+	for end := w.Now.Add(30 * time.Minute); w.Group("web").Refresh.Runs() && w.Now < end; {
+		w.tick()
+	}
+	w.tick()
+	w.note()
+	return w.last
+}
