@@ -306,10 +306,10 @@ func TestGroupsThatShareAHostNameKeepTheirWeights(t *testing.T) {
 	})
 	b := s.numbered(0.9)
 	got := map[string]int{}
-	for range 16 {
+	for range 80 {
 		got[b.open("/").body]++
 	}
-	if got["v1"] != 8 || got["v3"] != 8 {
+	if got["v1"]+got["v3"] != 80 || got["v1"] < 36 || got["v3"] < 36 { // each node may start within a round
 		t.Errorf("the pages are %v", got)
 	}
 }

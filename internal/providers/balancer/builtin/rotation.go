@@ -1,35 +1,18 @@
 package builtin
 
-import (
-	"cmp"
-	"slices"
-)
+import "slices"
 
 // maxSlots bounds a rotation; weights beyond it are rounded.
 const maxSlots = 1 << 16
 
 // rotation is a weighted round robin that is laid out in advance, so that a pick is one atomic step. Each target has as
-// many slots as its weight, evenly spread.
+// many slots as its weight, and each round visits all slots in an order of its own.
 type rotation []*target
 
 func newRotation(targets []*target, weights []int32) rotation {
-	slots := slotCounts(weights)
-	type slot struct {
-		at     float64 // position in the round, from 0 to 1
-		target int
-	}
-	var round []slot
-	for i, count := range slots {
-		for k := range count {
-			round = append(round, slot{(float64(k) + 0.5) / float64(count), i})
-		}
-	}
-	slices.SortFunc(round, func(a, b slot) int {
-		return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.target, b.target))
-	})
-	r := make(rotation, len(round))
-	for i, s := range round {
-		r[i] = targets[s.target]
+	var r rotation
+	for i, count := range slotCounts(weights) {
+		r = append(r, slices.Repeat(targets[i:i+1], count)...)
 	}
 	return r
 }
@@ -65,13 +48,13 @@ func gcd(a, b int) int {
 const noLimits = -1
 
 // pick returns the first target at or after the cursor that has the best rank of those not tried and is below its limit,
-// and the number of slots before it. Unhealthy targets have a rank too, because this node's view of the targets must not
+// and the number of turns before it. Unhealthy targets have a rank too, because this node's view of the targets must not
 // stop all traffic. busy means that there would be a target without the limits. limit is the pool's; 0: it has none.
 func (r rotation) pick(cursor uint64, tried []*target, limit int) (found *target, passed int, busy bool) {
 	best := rankUnreachable + 1
 	var full *target // the first of the best rank that serves its requests and has no place
-	for i := range r {
-		t := r[(cursor+uint64(i))%uint64(len(r))]
+	for i, slot := range turnsFrom(cursor, uint64(len(r))) {
+		t := r[slot]
 		if slices.Contains(tried, t) {
 			continue
 		}

@@ -40,7 +40,8 @@ func wantShares(t *testing.T, s *Server, want map[string]int) {
 	for _, n := range want {
 		total += n
 	}
-	if got := shares(t, s, total); !maps.Equal(got, want) {
+	isNear := func(got, want int) bool { return got >= want-1 && got <= want+1 } // the requests may start within a round
+	if got := shares(t, s, total); !maps.EqualFunc(got, want, isNear) {
 		t.Errorf("requests went to %v, want %v", got, want)
 	}
 }
