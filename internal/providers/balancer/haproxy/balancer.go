@@ -122,8 +122,11 @@ func (b *Balancer) Traffic(ctx context.Context, name string) ([]providers.Traffi
 			all[n] = providers.Traffic{Process: process.socket, Silent: true}
 			return err
 		}
+		outcomes := p.copies[n].tallies.add(r)
 		all[n] = r.traffic(p.readLeftover(ctx, process, r))
 		all[n].Process = process.socket
+		all[n].Outcomes = outcomes
+		all[n].IsSticky = r.bindsRequests(p.copies[n].section.Load())
 		return nil
 	})
 	if slices.ContainsFunc(all, func(t providers.Traffic) bool { return !t.Silent }) {

@@ -48,9 +48,9 @@ func (w *work) see(process string, r reading, now time.Time) {
 		}
 		w.instances[instance].openTime = now
 	}
-	for instance, counts := range r.outcomes() {
+	for instance, good := range r.answered() {
 		if i := w.instances[instance]; i != nil {
-			i.good[process] = uint64(counts.Ended - counts.Failed)
+			i.good[process] = good
 		}
 	}
 }

@@ -27,7 +27,7 @@ func (p *pool) check(ctx context.Context, n int, process *process) error {
 			return err
 		}
 	}
-	s, err := p.readSection(ctx, process)
+	s, err := p.readSection(ctx, n, process)
 	if err != nil {
 		return err
 	}

@@ -22,8 +22,8 @@ type section struct {
 }
 
 // readSection returns the backend's section of config-files. Without that setting, a process with a Unix socket runs on
-// this host and is asked for its files. The section is empty if the files are unknown.
-func (p *pool) readSection(ctx context.Context, process *process) (section, error) {
+// this host and is asked for its files. The section is empty if the files are unknown. The pool's copy n keeps it.
+func (p *pool) readSection(ctx context.Context, n int, process *process) (section, error) {
 	files := p.configFiles
 	if len(files) == 0 && process.network != "unix" {
 		return section{}, nil
@@ -58,6 +58,9 @@ func (p *pool) readSection(ctx context.Context, process *process) (section, erro
 	s, found := parseSection(all.String(), p.Backend, env)
 	if !found && len(p.configFiles) > 0 {
 		return s, providers.Errorf(providers.InvalidConfiguration, "pool %s: config-files have no backend %s", p.name, p.Backend)
+	}
+	if found {
+		p.copies[n].section.Store(&s)
 	}
 	return s, nil
 }

@@ -38,6 +38,8 @@ type poolCopy struct {
 	trial   atomic.Value  // the last server that the process has accepted on trial
 
 	accepted atomic.Pointer[acceptance]
+	section  atomic.Pointer[section] // as it was last read; nil: the files are unknown
+	tallies  tallies
 	warned   sync.Map // the warnings that were logged
 }
 
@@ -115,7 +117,7 @@ func (p *pool) converge(ctx context.Context, n int, process *process) (reading, 
 	served := p.copies[n].version == version // so that what is missing now was lost
 	cookies := cookies{backend: p.Backend, key: p.cookieKey}
 	p.mu.Unlock()
-	s, err := p.readSection(ctx, process)
+	s, err := p.readSection(ctx, n, process)
 	if err != nil {
 		return reading{}, err
 	}

@@ -16,7 +16,7 @@ type reading struct {
 	backend   row               // statistics of the backend
 	rows      []row             // statistics of its servers
 	variables map[string]string
-	binds     bool // see bindsRequests
+	tables    []string // the names of all stick tables
 }
 
 func (r reading) isTCP() bool { return r.backend.text("mode") == "tcp" }
@@ -52,7 +52,10 @@ func (p *pool) read(ctx context.Context, process *process) (reading, error) {
 		"pool %s: haproxy at %s has no backend %s", p.name, process.socket, p.Backend)
 }
 
-var variableLine = regexp.MustCompile(`(?m)^(proc\.\w+): type=str value=<(.*)>`)
+var (
+	variableLine   = regexp.MustCompile(`(?m)^(proc\.\w+): type=str value=<(.*)>`)
+	stickTableLine = regexp.MustCompile(`# table: ([^,]+),`)
+)
 
 // parseReading returns false if the statistics lack the backend.
 func (p Pool) parseReading(reply string) (r reading, found bool, err error) {
@@ -60,6 +63,9 @@ func (p Pool) parseReading(reply string) (r reading, found bool, err error) {
 	r = reading{servers: parseServers(state), variables: map[string]string{}}
 	for _, match := range variableLine.FindAllStringSubmatch(state, -1) {
 		r.variables[match[1]] = match[2]
+	}
+	for _, match := range stickTableLine.FindAllStringSubmatch(state, -1) {
+		r.tables = append(r.tables, match[1])
 	}
 	r.mark = parseMark(r.variables[p.markVariable()])
 	if strings.Contains(reply, "No such proxy") { // a number is taken for an id
@@ -75,6 +81,5 @@ func (p Pool) parseReading(reply string) (r reading, found bool, err error) {
 			r.rows = append(r.rows, row)
 		}
 	}
-	r.binds = r.bindsRequests(state)
 	return r, found, err
 }

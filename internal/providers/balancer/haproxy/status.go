@@ -107,9 +107,7 @@ func (r reading) statuses(set map[target]server, old leftover) (statuses []targe
 func (r reading) traffic(old leftover) providers.Traffic {
 	b := r.backend
 	t := providers.Traffic{Requests: b.number("req_tot"), Errors: b.number("hrsp_5xx"), Open: int64(b.number("scur"))}
-	t.Outcomes = r.outcomes()
 	t.Awaited = r.awaited()
-	t.IsSticky = r.binds
 	t.IsTCP = r.isTCP()
 	if r.isTCP() {
 		t.Requests, t.Errors = b.number("stot"), b.number("econ")
