@@ -15,6 +15,7 @@ if [ ! -x "$binary" ] && command -v micromamba >/dev/null; then
 	micromamba create -y -q --no-deps -p "$prefix" --override-channels -c conda-forge "$name=$version" >&2 || true
 fi
 if [ ! -x "$binary" ]; then
-	GOBIN="$prefix/bin" GOFLAGS='' go install "$package@v$version" >&2
+	. "$tools/go-env.sh" # the standard library is compiled with these flags already
+	GOBIN="$prefix/bin" GOGC=400 go install "$package@v$version" >&2
 fi
 echo "$prefix"
