@@ -9,7 +9,7 @@ cd "$(dirname -- "$0")/.."
 # Apart from vet, golangci-lint reports only on Go files that this commit does not have.
 baseline=b21bfb9aba04c561fe57e5dd8e38d0797d38ccd8
 # The API stays compatible with the previous release. test/cluster/released_test.go names the same commit.
-released=6ee8e7e219424a4323a4572bcbd691bb7553d867
+released=4a6ed13bf361653a62e76886b2a30f6b1e03818d
 
 for commit in $baseline $released; do
 	if ! git cat-file -e "$commit^{commit}" 2>/dev/null; then

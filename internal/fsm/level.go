@@ -9,7 +9,7 @@ import (
 
 // StateLevel is the level of the states that this version leads. It reads those of lower levels, too. A release that
 // adds kinds of records, fields or stored values raises it by one.
-const StateLevel = 8
+const StateLevel = 9
 
 // onlyLevel is the key of the only record of its kind.
 const onlyLevel = "state"

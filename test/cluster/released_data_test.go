@@ -65,7 +65,7 @@ func (d releasedData) providers(compute string) string {
 func TestDataOfEachReleaseOpens(t *testing.T) {
 	tier.Real(t, "upgrades")
 	t.Parallel()
-	all := []releasedData{{writer: firstRelease}, {writer: fifthRelease, successor: released}}
+	all := []releasedData{{writer: firstRelease}, {writer: fifthRelease, successor: eighthRelease}}
 	for _, r := range rollingReleases {
 		all = append(all, releasedData{writer: r})
 	}

@@ -23,12 +23,13 @@ var (
 	fifthRelease   = &release{commit: "27722063f51c49643cc21685b7024e2537e2d7da", level: 4}
 	sixthRelease   = &release{commit: "8854416fd91be9d9552e6e038049abbe759baf6b", level: 5}
 	seventhRelease = &release{commit: "fcc41308902cf405c1f378c48125796152515e03", level: 6}
+	eighthRelease  = &release{commit: "6ee8e7e219424a4323a4572bcbd691bb7553d867", level: 7}
 	// released is the previous release. tools/lint.sh names the same commit.
-	released = &release{commit: "6ee8e7e219424a4323a4572bcbd691bb7553d867", level: 7}
+	released = &release{commit: "4a6ed13bf361653a62e76886b2a30f6b1e03818d", level: 8}
 
 	// rollingReleases are those from which a cluster upgrades one node at a time.
 	rollingReleases = []*release{
-		secondRelease, thirdRelease, fourthRelease, fifthRelease, sixthRelease, seventhRelease, released,
+		secondRelease, thirdRelease, fourthRelease, fifthRelease, sixthRelease, seventhRelease, eighthRelease, released,
 	}
 )
 

@@ -21,7 +21,7 @@ import (
 )
 
 // released is the previous release. tools/lint.sh names the same commit.
-const released = "6ee8e7e219424a4323a4572bcbd691bb7553d867"
+const released = "4a6ed13bf361653a62e76886b2a30f6b1e03818d"
 
 // upgradedFile has a volume, and a secret for KEY. The page of web shows both.
 const upgradedFile = `

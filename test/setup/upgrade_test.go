@@ -14,7 +14,7 @@ const (
 	// firstWithClusterUp is version 0.4.0.
 	firstWithClusterUp = "0d668c280b6f56221de7672dded201ecf077435b"
 	// released is the previous release. tools/lint.sh names the same commit.
-	released = "6ee8e7e219424a4323a4572bcbd691bb7553d867"
+	released = "4a6ed13bf361653a62e76886b2a30f6b1e03818d"
 )
 
 // install gives your computer the asctl and the asserver in a directory.

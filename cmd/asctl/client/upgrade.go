@@ -11,7 +11,7 @@ import (
 
 // StateLevel is the version of the format of the cluster's state in this release. It is a copy of the server's constant, since
 // importing that would link Raft into asctl. A test keeps the two equal.
-const StateLevel = 8
+const StateLevel = 9
 
 // HowToUpgrade is the advice for a cluster that is older than asctl.
 const HowToUpgrade = `upgrade all nodes with "asctl cluster up", or by hand as docs/operate/upgrade.md describes`

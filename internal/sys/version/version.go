@@ -7,7 +7,7 @@ import (
 )
 
 // Number is the release that this source is, or will become. The Makefile reads it from this line.
-const Number = "0.9.0"
+const Number = "0.10.0"
 
 // release is set when a release is built: -ldflags "-X github.com/asctl/as/internal/sys/version.release=1.2.3".
 var release string
