@@ -25,7 +25,7 @@ func (t *term) keepCatalog(ctx context.Context, provider string, vendor provider
 			continue
 		}
 		if time.Now().After(due) {
-			calling, cancel := context.WithTimeout(ctx, t.Limits.CallTimeout)
+			calling, cancel := context.WithTimeout(ctx, t.callTimeout(t.Compute[provider]))
 			c, err := vendor.Catalog(calling)
 			cancel()
 			if err != nil {

@@ -40,7 +40,7 @@ func (o *observer) removeExtras(ctx context.Context, listing *plan.Listing) {
 
 func (o *observer) removeExtra(ctx context.Context, remover providers.ExtraRemover, m providers.Machine) {
 	defer o.extras.Delete(m.ID)
-	calling, cancel := context.WithTimeout(ctx, o.t.Limits.LaunchTimeout)
+	calling, cancel := context.WithTimeout(ctx, o.t.launchTimeout(o.compute))
 	defer cancel()
 	err := remover.RemoveExtra(calling, o.t.fence, m.ID)
 	if ctx.Err() != nil {

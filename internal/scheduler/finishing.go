@@ -83,7 +83,7 @@ func (l *lane) isSeenRunning(ctx context.Context, i *autoscaling.Instance) bool 
 	if !ok {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, l.t.Limits.CallTimeout)
+	ctx, cancel := context.WithTimeout(ctx, l.t.callTimeout(l.compute))
 	defer cancel()
 	m, err := adopter.Inspect(ctx, i.Host, i.MachineID)
 	return err == nil && m.State == providers.MachineRunning

@@ -25,7 +25,7 @@ func (l *lane) passes(ctx context.Context, check *inspect.LaunchCheck, m plan.Ma
 	if !check.Applies(m) {
 		return true
 	}
-	ctx, cancel := context.WithTimeout(ctx, l.t.Limits.CallTimeout)
+	ctx, cancel := context.WithTimeout(ctx, l.t.callTimeout(l.compute))
 	defer cancel()
 	verdict := check.Judge(m, l.t.engines(ctx, l.compute))
 	if verdict.Warning != nil {
@@ -58,7 +58,7 @@ func (t *term) engines(ctx context.Context, compute providers.Compute) inspect.E
 	}
 	return inspect.Engines{
 		Machines: func(host string) ([]providers.Machine, error) {
-			ctx, cancel := context.WithTimeout(ctx, t.Limits.CallTimeout)
+			ctx, cancel := context.WithTimeout(ctx, t.callTimeout(compute))
 			defer cancel()
 			listing, err := compute.List(ctx, host, t.fence.Cluster)
 			return listing.Machines, err

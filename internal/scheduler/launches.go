@@ -95,7 +95,7 @@ func (l *lane) addressAssignment(m plan.Machine) plan.Fact {
 
 // ensureAll makes machines: several only if the provider takes batches.
 func (l *lane) ensureAll(ctx context.Context, specs []providers.MachineSpec) []providers.Result {
-	ctx, cancel := context.WithTimeout(ctx, l.t.Limits.LaunchTimeout)
+	ctx, cancel := context.WithTimeout(ctx, l.t.launchTimeout(l.compute))
 	defer cancel()
 	if l.batches != nil {
 		return l.batches.EnsureAll(ctx, l.t.fence, specs)
@@ -117,7 +117,7 @@ func (l *lane) start(ctx context.Context, effects []plan.Machine) {
 }
 
 func (l *lane) startAll(ctx context.Context, ids []string) []providers.Result {
-	ctx, cancel := context.WithTimeout(ctx, l.t.Limits.LaunchTimeout)
+	ctx, cancel := context.WithTimeout(ctx, l.t.launchTimeout(l.compute))
 	defer cancel()
 	if l.batches != nil {
 		return l.batches.StartAll(ctx, l.t.fence, l.key.host, ids)

@@ -133,17 +133,26 @@ type lagger interface {
 	ExtraTime() time.Duration
 }
 
-// callTimeout returns the time limit of a call that lists, stops or removes machines.
-func (t *term) callTimeout(compute providers.Compute) time.Duration {
+func extraTime(compute providers.Compute) time.Duration {
 	if slow, ok := compute.(lagger); ok {
-		return t.Limits.CallTimeout + slow.ExtraTime()
+		return slow.ExtraTime()
 	}
-	return t.Limits.CallTimeout
+	return 0
+}
+
+// callTimeout returns the time limit of a call that reads, stops or removes machines, or reads the catalog.
+func (t *term) callTimeout(compute providers.Compute) time.Duration {
+	return t.Limits.CallTimeout + extraTime(compute)
+}
+
+// launchTimeout returns the time limit of a call that may wait for a machine's creation or start.
+func (t *term) launchTimeout(compute providers.Compute) time.Duration {
+	return t.Limits.LaunchTimeout + extraTime(compute)
 }
 
 // call calls the provider about one machine that exists, with a time-out for the action.
 func (l *lane) call(ctx context.Context, v fsm.View, m plan.Machine) (providers.Machine, error) {
-	i, limits := m.Instance, &l.t.Limits
+	i := m.Instance
 	if m.Action == plan.Park {
 		if err := l.checkStillIdle(ctx, v.Reader, i); err != nil {
 			return providers.Machine{}, err
@@ -155,7 +164,7 @@ func (l *lane) call(ctx context.Context, v fsm.View, m plan.Machine) (providers.
 	timeout := l.t.callTimeout(l.compute)
 	switch m.Action {
 	case plan.Adopt, plan.Resume:
-		timeout = limits.LaunchTimeout
+		timeout = l.t.launchTimeout(l.compute)
 	case plan.Stop, plan.Park, plan.Kill:
 		timeout += assess.StopTimeout(i)
 	}

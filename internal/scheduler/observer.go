@@ -145,7 +145,7 @@ func (o *observer) compare(ctx context.Context, answers []answer) {
 	} else {
 		o.t.reporter.all(facts)
 	}
-	asking, cancel := context.WithTimeout(ctx, o.t.Limits.CallTimeout)
+	asking, cancel := context.WithTimeout(ctx, o.t.callTimeout(o.compute))
 	defer cancel()
 	o.t.reporter.all(o.confirmLosses(asking))
 	o.orphans(asking, &listing, strangers)

@@ -38,7 +38,7 @@ func (o *observer) lookAtReleased(ctx context.Context, v fsm.View) {
 		if h := o.hosts[r.Host]; h != nil && h.err != nil {
 			continue // it does not respond
 		}
-		calling, cancel := context.WithTimeout(ctx, o.t.Limits.CallTimeout)
+		calling, cancel := context.WithTimeout(ctx, o.t.callTimeout(o.compute))
 		m, err := adopter.Inspect(calling, r.Host, r.MachineID)
 		cancel()
 		if providers.ClassOf(err) == providers.Throttled {

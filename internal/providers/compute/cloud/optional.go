@@ -63,7 +63,7 @@ type Lagger interface {
 	ExtraTime() time.Duration
 }
 
-// ExtraTime returns what the scheduler adds to the time limit of a listing, a stop or a removal.
+// ExtraTime returns what the scheduler adds to the time limit of a call.
 func (p *Provider) ExtraTime() time.Duration {
 	if lagger, ok := p.platform.(Lagger); ok {
 		return lagger.ExtraTime()
