@@ -68,8 +68,13 @@ func (c call) read(ctx context.Context, name string, v variables) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	value, err := decode(output)
 	command := c.file.commands[name]
+	var value any
+	if command.outputIsText {
+		value = string(output)
+	} else {
+		value, err = decode(output)
+	}
 	if err == nil && value == nil && command.nullIsEmpty {
 		return []any{}, nil
 	}
@@ -121,12 +126,14 @@ func (c call) run(ctx context.Context, command *command, args []string, v variab
 	if err != nil {
 		return nil, err
 	}
-	select {
-	case c.slots <- struct{}{}:
-		defer func() { <-c.slots }()
-	case <-ctx.Done():
+	if command.name == "get" || command.name == "named" {
+		defer acquire(ctx, c.lookups)()
 	}
-	if ctx.Err() != nil {
+	defer acquire(ctx, c.slots)()
+	// A create that is killed early may leave a server, and its launch has to wait until that is known.
+	deadline, hasDeadline := ctx.Deadline()
+	isTooLate := command.name == "create" && hasDeadline && time.Until(deadline) < c.settings.Timeout
+	if ctx.Err() != nil || isTooLate {
 		busy := providers.Errorf(providers.Throttled, "%s waits for earlier runs of %s", command.name, c.file.program)
 		busy.RetryAfter = time.Second
 		return nil, busy
@@ -142,6 +149,16 @@ func (c call) run(ctx context.Context, command *command, args []string, v variab
 	return output, err
 }
 
+// acquire waits until the semaphore has a free place, or ctx ends.
+func acquire(ctx context.Context, semaphore chan struct{}) (release func()) {
+	select {
+	case semaphore <- struct{}{}:
+		return func() { <-semaphore }
+	case <-ctx.Done():
+		return func() {}
+	}
+}
+
 // judge returns the error that the end of a program means, if any.
 func (c call) judge(command *command, ended exit, v variables) error {
 	if ended.code == 0 {
@@ -155,24 +172,40 @@ func (c call) judge(command *command, ended exit, v variables) error {
 		return nil
 	}
 	class := c.file.classOf(ended.code, message, providers.UnknownOutcome)
-	if command.saysNotFound(message, v) {
-		class = providers.NotFound
+	var mismatch error
+	if command.name == "get" {
+		mismatch = command.matchNotFound(message, v["$id"].(string))
+		if mismatch == nil {
+			class = providers.NotFound
+		}
 	}
 	quote := strings.Join(strings.Fields(c.env.mask.Apply(message)), " ")
 	quote = cmp.Or(quote[max(0, len(quote)-maxQuote):], "no message")
 	err := providers.Errorf(class, "%s (%s for %s, exit code %d)", quote, c.file.program, command.name, ended.code)
 	err.Answered = true
+	err.Err = mismatch
 	return err
 }
 
-func (c *command) saysNotFound(message string, v variables) bool {
-	if c.notFound == "" {
-		return false
+// NotFoundMismatch is the cause of an error of Get, and says why the file does not take the answer for "not found". It is not
+// a part of the error's message, since most such failures are not about a missing server.
+type NotFoundMismatch string
+
+func (m NotFoundMismatch) Error() string { return string(m) }
+
+// matchNotFound returns nil if the message says that the server does not exist.
+func (c *command) matchNotFound(message, id string) error {
+	pattern := strings.ReplaceAll(c.notFound, idPlaceholder, regexp.QuoteMeta(id))
+	matches, _ := regexp.MatchString(pattern, message) // the reader has compiled it
+	switch {
+	case c.notFound == "":
+		return NotFoundMismatch("get has no notFound")
+	case !strings.Contains(message, id): // the pattern may have an alternative without the id
+		return NotFoundMismatch("get.notFound counts only for a message that has the id " + id)
+	case !matches:
+		return NotFoundMismatch("the message does not match get.notFound, which is " + pattern)
 	}
-	id := v["$id"].(string)
-	// The pattern may have an alternative without the id.
-	matches, _ := regexp.MatchString(strings.ReplaceAll(c.notFound, idPlaceholder, regexp.QuoteMeta(id)), message)
-	return matches && strings.Contains(message, id)
+	return nil
 }
 
 // arguments returns the lists that args yields, of which there is at least one.

@@ -16,6 +16,9 @@ const (
 	maxEvaluationTime = 10 * time.Second
 )
 
+// maxNesting bounds the brackets of an expression, whose compilation has no timeout.
+const maxNesting = 100
+
 // variables are the values of an expression's variables, by their names with the $. They have the types of decoded JSON.
 type variables = map[string]any
 
@@ -27,6 +30,9 @@ type expression struct {
 }
 
 func compile(place, text string, offered []string, env map[string]string) (*expression, error) {
+	if nesting(text) > maxNesting {
+		return nil, fmt.Errorf("has more than %d levels of brackets", maxNesting)
+	}
 	query, err := gojq.Parse(text)
 	if err != nil {
 		return nil, err
@@ -50,6 +56,20 @@ func compile(place, text string, offered []string, env map[string]string) (*expr
 		return nil, fmt.Errorf("%w (its variables are %s)", err, strings.Join(slices.Concat(offered, []string{"$ENV"}), ", "))
 	}
 	return e, nil
+}
+
+func nesting(text string) (deepest int) {
+	depth := 0
+	for _, character := range text {
+		switch character {
+		case '(', '[', '{':
+			depth++
+		case ')', ']', '}':
+			depth = max(0, depth-1)
+		}
+		deepest = max(deepest, depth)
+	}
+	return deepest
 }
 
 // uses reports whether the expression, which may be nil, has the variable.

@@ -4,16 +4,26 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"io"
 	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"go.yaml.in/yaml/v4"
 
 	"github.com/asctl/as/internal/providers/configfile"
+)
+
+const (
+	// defaultLag allows for EC2, which may deny a new server for that long.
+	defaultLag  = 2 * time.Minute
+	maxLag      = 10 * time.Minute
+	maxFileSize = 256 << 10
 )
 
 // file is a parsed file of commands: YAML that names a cloud's command-line program, and has jq expressions that build the
@@ -22,6 +32,7 @@ type file struct {
 	program  string
 	id       *regexp.Regexp // matches each id of a server
 	server   *expression    // from the program's form of a server to ours
+	lag      time.Duration  // how old the state may be that list, named and get show
 	commands map[string]*command
 	errors   []errorRule
 }
@@ -36,6 +47,10 @@ type command struct {
 	ignore   *regexp.Regexp
 	// nullIsEmpty is for a program that prints null for an empty list, as many that are written in Go do.
 	nullIsEmpty bool
+	// nullIsNotFound is for a program that succeeds without a server if it does not know the id.
+	nullIsNotFound bool
+	// outputIsText gives the output to result as one string, for a program that names its account in no JSON.
+	outputIsText bool
 }
 
 // idPlaceholder stands for the server's id in the pattern notFound.
@@ -52,11 +67,11 @@ type commandForm struct {
 var listKeys = []string{"result", "nullIsEmpty"}
 
 var commandForms = map[string]commandForm{
-	"store":   {keys: []string{"result"}},
+	"store":   {keys: []string{"result", "outputIsText"}},
 	"types":   {keys: listKeys, isOptional: true, isList: true},
 	"list":    {variables: []string{"$cluster"}, keys: listKeys, isList: true},
 	"named":   {variables: []string{"$name"}, keys: listKeys, isList: true},
-	"get":     {variables: []string{"$id"}, keys: []string{"result", "notFound"}},
+	"get":     {variables: []string{"$id"}, keys: []string{"result", "notFound", "nullIsNotFound"}},
 	"create":  {variables: createVariables, keys: []string{"result"}},
 	"start":   {variables: []string{"$id"}, keys: []string{"ignore"}},
 	"stop":    {variables: []string{"$id", "$type", "$force"}, keys: []string{"ignore"}},
@@ -73,7 +88,7 @@ type fileReader struct {
 
 // readFile returns the file at the path, or an error with a line for each mistake. Its expressions have env in $ENV.
 func readFile(path string, env map[string]string) (*file, error) {
-	text, err := os.ReadFile(path)
+	text, err := readBounded(path)
 	if err != nil {
 		return nil, err
 	}
@@ -89,14 +104,28 @@ func readFile(path string, env map[string]string) (*file, error) {
 	return f, configfile.NameInvisible(r.Err(), text)
 }
 
+func readBounded(path string) ([]byte, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	text, err := io.ReadAll(io.LimitReader(f, maxFileSize+1))
+	if len(text) > maxFileSize {
+		return nil, fmt.Errorf("the file is larger than %d KiB", maxFileSize>>10)
+	}
+	return text, err
+}
+
 func (r *fileReader) file(node *yaml.Node) *file {
 	const place = "the file"
 	names := slices.Sorted(maps.Keys(commandForms))
-	values := r.keys(node, place, slices.Concat([]string{"program", "id", "server", "errors"}, names))
+	values := r.keys(node, place, slices.Concat([]string{"program", "id", "server", "lag", "errors"}, names))
 	r.require(node, place, values, "program", "id", "server")
 	f := &file{
 		program:  r.program(values["program"]),
 		server:   r.expression(values["server"], "server", nil),
+		lag:      r.lag(values["lag"]),
 		commands: map[string]*command{},
 		errors:   r.errorRules(values["errors"]),
 	}
@@ -123,6 +152,17 @@ func (r *fileReader) program(node *yaml.Node) string {
 	return program
 }
 
+func (r *fileReader) lag(node *yaml.Node) time.Duration {
+	if node == nil {
+		return defaultLag
+	}
+	lag, err := time.ParseDuration(strings.TrimSpace(node.Value))
+	if err != nil || lag < 0 || lag > maxLag {
+		r.Errorf(node, "lag", "must be a duration from 0s to 10m, such as 45s")
+	}
+	return lag
+}
+
 func (r *fileReader) command(node *yaml.Node, name string, form commandForm) *command {
 	values := r.keys(node, name, slices.Concat([]string{"args", "input"}, form.keys))
 	r.require(node, name, values, "args")
@@ -136,6 +176,10 @@ func (r *fileReader) command(node *yaml.Node, name string, form commandForm) *co
 		input:  r.expression(values["input"], name+".input", inputVariables),
 		result: r.expression(values["result"], name+".result", form.variables),
 		ignore: r.pattern(values["ignore"], name+".ignore"),
+
+		nullIsEmpty:    r.flag(values["nullIsEmpty"], name+".nullIsEmpty"),
+		nullIsNotFound: r.flag(values["nullIsNotFound"], name+".nullIsNotFound"),
+		outputIsText:   r.flag(values["outputIsText"], name+".outputIsText"),
 	}
 	if pattern := r.pattern(values["notFound"], name+".notFound"); pattern != nil {
 		c.notFound = pattern.String()
@@ -143,9 +187,6 @@ func (r *fileReader) command(node *yaml.Node, name string, form commandForm) *co
 			r.Errorf(values["notFound"], name+".notFound", "must contain %s, so that no other failure counts as the loss of a server",
 				idPlaceholder)
 		}
-	}
-	if node := values["nullIsEmpty"]; node != nil && node.Decode(&c.nullIsEmpty) != nil {
-		r.Errorf(node, name+".nullIsEmpty", "must be true or false")
 	}
 	if form.isList && c.result != nil && takesAnythingForAList(c.result) {
 		r.Errorf(values["result"], name+".result", "yields a list even for the output {} or null, so a fault would look like "+
@@ -184,6 +225,17 @@ func (r *fileReader) require(node *yaml.Node, place string, values map[string]*y
 			r.Errorf(node, place, "the key %s is missing", key)
 		}
 	}
+}
+
+// flag returns false for a node that is nil or has a mistake.
+func (r *fileReader) flag(node *yaml.Node, place string) (isSet bool) {
+	if node == nil {
+		return false
+	}
+	if err := node.Decode(&isSet); err != nil {
+		r.Errorf(node, place, "must be true or false")
+	}
+	return isSet
 }
 
 // text returns "" for a node that is nil or has a mistake.

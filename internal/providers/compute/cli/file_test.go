@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/internal/providers/contracttest"
@@ -33,6 +34,12 @@ func TestMistakesInAFileAreNamedWithTheirLine(t *testing.T) {
 		{"exit: 4", "exit: 0", "line 31: errors[2].exit: must be an exit code"},
 		{"named: *all", "named: *all\nnamed: *all", `"named" already defined`},
 		{"errors:", "---\nerrors:", "second document"},
+		{"lag: 0s", "lag: 45", "line 34: lag: must be a duration from 0s to 10m"},
+		{"lag: 0s", "lag: -1s", "line 34: lag: must be a duration"},
+		{"lag: 0s", "lag: 1h", "line 34: lag: must be a duration"},
+		{"get:\n", "get:\n  nullIsNotFound: 3\n", "line 12: get.nullIsNotFound: must be true or false"},
+		{"lag: 0s", "#" + strings.Repeat("-", maxFileSize), "larger than 256 KiB"},
+		{`["store"]`, strings.Repeat("[", 101) + strings.Repeat("]", 101), "line 5: store.args: has more than 100 levels of brackets"},
 		{"  input:", "\tinput:", "line 18 is indented with a tab"},
 	} {
 		err := errors.Join(newCloud(t, test.old, test.new).settings.Validate(1)...)
@@ -71,6 +78,15 @@ func TestTheBuiltInFilesAreValid(t *testing.T) {
 	for _, file := range files {
 		if _, err := readFile(file, nil); err != nil {
 			t.Errorf("%s: %v", file, err)
+		}
+	}
+}
+
+func TestTheLagIsTwoMinutesUnlessTheFileSetsIt(t *testing.T) {
+	t.Parallel()
+	for line, want := range map[string]time.Duration{"": 2 * time.Minute, "lag: 0": 0, "lag: 45s": 45 * time.Second} {
+		if got := newCloud(t, "lag: 0s", line).platform().Lag(); got != want {
+			t.Errorf("%q: %s, want %s", line, got, want)
 		}
 	}
 }

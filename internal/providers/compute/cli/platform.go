@@ -16,6 +16,9 @@ import (
 // maxRuns is the number of programs that run at a time.
 const maxRuns = 4
 
+// runsPerCall is the number of runs in a row that a launch needs: named, store, create, and named or get.
+const runsPerCall = 4
+
 // Platform implements cloud.Platform by running the cloud's program as the file of commands describes.
 type Platform struct {
 	settings      *Settings
@@ -26,6 +29,9 @@ type Platform struct {
 	// These semaphores share maxRuns. Listings have a slot of their own, since a call that waits for a server's state learns it
 	// from them.
 	listSlot, otherSlots chan struct{}
+	// lookups limits the runs of get and named that have or wait for a slot. Each call begins with one, so among many slow calls,
+	// none would reach its change in time if that had to wait for all of them.
+	lookups chan struct{}
 }
 
 // NewPlatform reads the file of commands, and runs nothing.
@@ -36,7 +42,7 @@ func NewPlatform(s *Settings, d providers.Dependencies, gate cloud.Gate) (*Platf
 	}
 	p := &Platform{
 		settings: s, file: f, gate: gate, recordedStore: func() string { return "" },
-		listSlot: make(chan struct{}, 1), otherSlots: make(chan struct{}, maxRuns-1),
+		listSlot: make(chan struct{}, 1), otherSlots: make(chan struct{}, maxRuns-1), lookups: make(chan struct{}, maxRuns-1),
 	}
 	if d.RecordedStore != nil {
 		p.recordedStore = func() string { return d.RecordedStore(d.Name) }
@@ -53,7 +59,7 @@ func (p *Platform) List(ctx context.Context, cluster string) ([]cloud.Server, er
 	if err != nil {
 		return nil, err
 	}
-	servers, err := c.readServers(ctx, "list", variables{"$cluster": cluster})
+	servers, err := c.readServers(ctx, "list", variables{"$cluster": cluster}, func(_, itsCluster any) bool { return itsCluster == cluster })
 	if err == nil {
 		p.known.observe(servers, cluster)
 	}
@@ -73,7 +79,9 @@ func (p *Platform) Named(ctx context.Context, name string) ([]cloud.Server, erro
 }
 
 func (c call) named(ctx context.Context, name string) ([]cloud.Server, error) {
-	servers, err := c.readServers(ctx, "named", variables{"$name": name})
+	servers, err := c.readServers(ctx, "named", variables{"$name": name}, func(itsName, cluster any) bool {
+		return cluster != nil && (itsName == name || itsName == nil)
+	})
 	return slices.DeleteFunc(servers, func(s cloud.Server) bool { return s.Name != name }), err
 }
 
@@ -102,12 +110,26 @@ func (c call) get(ctx context.Context, id string) (cloud.Server, error) {
 	if err != nil {
 		return cloud.Server{}, err
 	}
-	s, err := c.convert(ctx, item)
+	if item == nil && c.file.commands["get"].nullIsNotFound {
+		return cloud.Server{}, providers.Errorf(providers.NotFound, "the cloud does not know server %s", id)
+	}
+	if item == nil {
+		failure := providers.Errorf(providers.UnknownOutcome, "the output of %s for get has no server %s", c.file.program, id)
+		failure.Err = NotFoundMismatch("the result is null, and get does not set nullIsNotFound")
+		return cloud.Server{}, failure
+	}
+	value, err := c.file.server.one(ctx, item, nil)
+	if err != nil {
+		return cloud.Server{}, c.malformed("get", err)
+	}
+	s, err := c.convert(value)
 	switch {
 	case err != nil:
 		return cloud.Server{}, c.malformed("get", err)
 	case s.ID != id:
 		return cloud.Server{}, c.malformed("get", fmt.Errorf("it has server %s, not %s", s.ID, id))
+	case s.State == deleted && s.Message != "":
+		return cloud.Server{}, providers.Errorf(providers.NotFound, "server %s is deleted: %s", id, s.Message)
 	case s.State == deleted:
 		return cloud.Server{}, providers.Errorf(providers.NotFound, "server %s is deleted", id)
 	}
@@ -214,7 +236,10 @@ func (p *Platform) Catalog(ctx context.Context) (catalog autoscaling.Catalog, er
 }
 
 // ExtraTime implements cloud.Lagger, so that the setting timeout ends a slow run, and not the scheduler's limit.
-func (p *Platform) ExtraTime() time.Duration { return p.settings.Timeout }
+func (p *Platform) ExtraTime() time.Duration { return runsPerCall * p.settings.Timeout }
+
+// Lag implements cloud.EventuallyConsistent.
+func (p *Platform) Lag() time.Duration { return p.file.lag }
 
 // Problems implements providers.ProblemReporter.
 func (p *Platform) Problems() []string {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"slices"
@@ -19,16 +20,16 @@ import (
 
 func TestOutputOfAnotherShapeIsNeitherAnEmptyListNorALoss(t *testing.T) {
 	t.Parallel()
-	const id = `"id": "s-12345678"`
+	const id, ours = `"id": "s-12345678"`, `"labels": {"as.cluster": "c1"}`
 	c := newCloud(t)
 	for _, output := range []string{
 		"", "\n", "null", "{}", `""`, "0", "[", `[{` + id, "[] []", "[]]", "Warning: update\n[]", "<html>", `{"error": "down"}`,
 		`[{` + id + `}]`,
-		`[{` + id + `, "labels": {}, "state": "asleep", "created": "2030-01-31T12:00:00Z"}]`,
-		`[{` + id + `, "labels": {}, "state": "running", "created": "yesterday"}]`,
-		`[{` + id + `, "labels": {"a": 1}, "state": "running", "created": "2030-01-31T12:00:00Z"}]`,
-		`[{` + id + `, "labels": {}, "state": "running", "created": "2030-01-31T12:00:00Z", "addresses": ["-x"]}]`,
-		`[{"id": "--all", "labels": {}, "state": "running", "created": "2030-01-31T12:00:00Z"}]`,
+		`[{` + id + `, ` + ours + `, "state": "asleep", "created": "2030-01-31T12:00:00Z"}]`,
+		`[{` + id + `, ` + ours + `, "state": "running", "created": "yesterday"}]`,
+		`[{` + id + `, "labels": {"as.cluster": "c1", "a": 1}, "state": "running", "created": "2030-01-31T12:00:00Z"}]`,
+		`[{` + id + `, ` + ours + `, "state": "running", "created": "2030-01-31T12:00:00Z", "addresses": ["-x"]}]`,
+		`[{"id": "--all", ` + ours + `, "state": "running", "created": "2030-01-31T12:00:00Z"}]`,
 	} {
 		c.write("output", output)
 		for _, verb := range []string{"list", "get", "store"} {
@@ -253,5 +254,74 @@ func TestAServerWhoseLabelsChangeIsNeverPartlyOurs(t *testing.T) {
 		if err != nil || len(s.Labels) != runs-1 || s.Labels[cloud.InstanceLabel] != "i-2" {
 			t.Errorf("after %d runs and another attach: %v, error %v", done, s.Labels, err)
 		}
+	}
+}
+
+func TestOnlyOurOwnUnreadableServerFailsAListing(t *testing.T) {
+	t.Parallel()
+	c := newCloud(t)
+	id := c.launch(specOf("i-1"))
+	for _, odd := range []string{`"id": "--all"`, `"state": "asleep"`, `"addresses": ["-x"]`, `"created": 7`, `"type": []`} {
+		for labels, isSkipped := range map[string]bool{`{"team": "shop"}`: true, `{"as.cluster": "c2"}`: true, `{"as.cluster": "c1"}`: false} {
+			name := map[bool]string{true: "other", false: "as-i-1"}[isSkipped]
+			c.write("ours/odd", fmt.Sprintf(`{"id": "s-12345678", "name": %q, "state": "running", "created": "2030-01-31T12:00:00Z", `+
+				`"labels": %s, %s},`, name, labels, odd))
+			listed, listErr := c.platform().List(t.Context(), "c1")
+			named, namedErr := c.platform().Named(t.Context(), "as-i-1")
+			if (listErr == nil) != isSkipped || (namedErr == nil) != isSkipped {
+				t.Errorf("%s with %s: errors %v and %v", odd, labels, listErr, namedErr)
+			} else if isSkipped && (len(listed) != 1 || len(named) != 1 || listed[0].ID != id) {
+				t.Errorf("%s with %s: %+v and %+v", odd, labels, listed, named)
+			}
+		}
+	}
+}
+
+func TestANullResultIsALossOnlyInOurAccountAndIfTheFileSaysSo(t *testing.T) {
+	t.Parallel()
+	for says, class := range map[string]providers.Class{"true": providers.NotFound, "false": providers.UnknownOutcome} {
+		c := newCloud(t, "get:\n", "get:\n  result: .found\n  nullIsNotFound: "+says+"\n")
+		c.inject("get", `exec echo '{"found": null}'`)
+		p, err := NewPlatform(c.settings, providers.Dependencies{RecordedStore: func(string) string { return "ours" }}, cloud.Gate{})
+		check(t, err)
+		_, err = p.Get(t.Context(), "s-12345678")
+		contracttest.WantError(t, err, class)
+		c.logInTo("theirs")
+		if _, err = p.Get(t.Context(), "s-12345678"); providers.ClassOf(err) == providers.NotFound {
+			t.Errorf("in another account: %v", err)
+		}
+	}
+}
+
+func TestACreateThatMayNotFinishIsNotStarted(t *testing.T) {
+	t.Parallel()
+	c := newCloud(t)
+	ctx, cancel := context.WithTimeout(t.Context(), c.settings.Timeout-time.Second)
+	defer cancel()
+	_, err := c.platform().Create(ctx, "as-i-1", specOf("i-1"))
+	contracttest.WantError(t, err, providers.Throttled)
+	if servers := c.servers("ours"); len(servers) > 0 {
+		t.Errorf("the account has %v", servers)
+	}
+}
+
+func TestAChangeDoesNotWaitForAllLookups(t *testing.T) {
+	t.Parallel()
+	c := newCloud(t)
+	c.inject("get", "until [ -e ../go ]; do sleep 0.05; done")
+	p := c.platform()
+	var calls sync.WaitGroup
+	for range 10 * maxRuns {
+		calls.Go(func() { p.Get(t.Context(), "s-12345678") })
+	}
+	for strings.Count(c.read("runs"), "get") < maxRuns-1 {
+		time.Sleep(10 * time.Millisecond)
+	}
+	calls.Go(func() { p.Delete(t.Context(), cloud.Server{ID: "s-12345678"}) })
+	time.Sleep(200 * time.Millisecond) // it joins the queue
+	c.write("go", "")
+	calls.Wait()
+	if before, _, _ := strings.Cut(c.read("runs"), "delete"); strings.Count(before, "get") > 5*maxRuns {
+		t.Errorf("it has waited for:\n%s", before)
 	}
 }

@@ -21,7 +21,7 @@ import (
 
 // Each cloud's program prints a server in its own JSON. The jq expression "server" in the user's file of commands turns that
 // into the struct server, and this file checks the result and converts it to a cloud.Server. Output that does not fit is an
-// error and is never skipped, since a server that is missing from a listing would seem to be gone.
+// error, since a server that is missing from a listing would seem to be gone. It is skipped only if it is somebody else's.
 
 // deleted is the state of a server that the cloud still shows for a while after its deletion.
 const deleted cloud.State = "deleted"
@@ -47,30 +47,41 @@ type server struct {
 	Message   string            `json:"message"`
 }
 
-// readServers runs a command that lists, and returns the servers that exist. One that cannot be read fails the list.
-func (c call) readServers(ctx context.Context, name string, v variables) (servers []cloud.Server, err error) {
+// concern reports whether a server matters to the caller of a listing, given the JSON values of its name and its cluster label.
+type concern func(name, cluster any) bool
+
+// mayApplyTo is true of a server whose labels cannot be read.
+func (concerns concern) mayApplyTo(value any) bool {
+	fields, _ := value.(map[string]any)
+	labels, hasLabels := fields["labels"].(map[string]any)
+	return !hasLabels || concerns(fields["name"], labels[cloud.ClusterLabel])
+}
+
+// readServers runs a command that lists, and returns the servers that exist. One that cannot be read fails the list if it
+// may concern the caller.
+func (c call) readServers(ctx context.Context, name string, v variables, concerns concern) (servers []cloud.Server, err error) {
 	items, err := c.readList(ctx, name, v)
 	if err != nil {
 		return nil, err
 	}
 	for _, item := range items {
-		s, err := c.convert(ctx, item)
+		value, err := c.file.server.one(ctx, item, nil)
 		if err != nil {
 			return nil, c.malformed(name, err)
 		}
-		if s.State != deleted {
+		s, err := c.convert(value)
+		if err != nil && concerns.mayApplyTo(value) {
+			return nil, c.malformed(name, err)
+		}
+		if err == nil && s.State != deleted {
 			servers = append(servers, s)
 		}
 	}
 	return servers, nil
 }
 
-// convert returns the server that an item of the program's output describes.
-func (c call) convert(ctx context.Context, item any) (cloud.Server, error) {
-	value, err := c.file.server.one(ctx, item, nil)
-	if err != nil {
-		return cloud.Server{}, err
-	}
+// convert returns the server that a value of the expression "server" describes.
+func (c call) convert(value any) (cloud.Server, error) {
 	var raw server
 	if err := reshape(value, &raw); err != nil {
 		return cloud.Server{}, fmt.Errorf("server: %w", err)
@@ -80,13 +91,14 @@ func (c call) convert(ctx context.Context, item any) (cloud.Server, error) {
 		return cloud.Server{}, fmt.Errorf("server: %w", err)
 	}
 	s := cloud.Server{ID: id, Name: raw.Name, State: states[raw.State], Labels: raw.Labels, Type: raw.Type, Zone: raw.Zone}
+	message := c.env.mask.Apply(raw.Message)
 	if s.State == deleted {
+		s.Message = message
 		return s, nil
 	}
 	if err := raw.complete(&s); err != nil {
 		return cloud.Server{}, fmt.Errorf("server %s: %w", id, err)
 	}
-	message := c.env.mask.Apply(raw.Message)
 	if s.State == cloud.Stopped {
 		s.Message = cmp.Or(message, "it is powered off")
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/asctl/as/internal/trust/secret"
 )
 
-// maxTimeout is the time that the scheduler gives a launch.
+// maxTimeout keeps the runs of a launch within the default launch timeout of a group.
 const maxTimeout = 2 * time.Minute
 
 // Settings are the keys of a provider of type "cli". The leader runs a cloud's own program to rent servers.

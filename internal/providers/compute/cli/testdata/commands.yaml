@@ -31,3 +31,4 @@ errors:
   - {class: UNAUTHORIZED, exit: 4}
 start:
   args: '["change", $id, ({state: "running"} | tojson[1:-1])]'
+lag: 0s
