@@ -6,8 +6,11 @@ package conform
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
+	"maps"
+	"strings"
 	"time"
 
 	"github.com/asctl/as/internal/providers"
@@ -16,8 +19,15 @@ import (
 	"github.com/asctl/as/internal/providers/contracttest"
 )
 
-// testTimeout bounds one test, since a call waits for as long as a server has the wrong state.
-const testTimeout = 20 * time.Minute
+const (
+	// testTimeout bounds one test, since a call waits for as long as a server has the wrong state.
+	testTimeout = 20 * time.Minute
+	// lagsPerTest is more than the changes of any test, each of which may take the file's lag.
+	lagsPerTest = 20
+	// testLabel differs for each test. The tests reuse names, and a file may derive an idempotency token from a server's name
+	// and labels, for which the cloud would return the deleted server.
+	testLabel = "conform"
+)
 
 // Suite tests one file with servers of one specification.
 type Suite struct {
@@ -54,14 +64,14 @@ func (s *Suite) Run(ctx context.Context, ended func(contracttest.Outcome)) error
 		return err
 	}
 	for _, test := range contracttest.CloudTests() {
-		rented := &rentals{}
-		testing, cancel := context.WithTimeout(ctx, testTimeout)
-		outcome := test.Run(testing, func(t contracttest.T) contracttest.ComputeFixture { return s.fixture(t, rented) })
+		direct := patient{s.platform, &rentals{}}
+		testing, cancel := context.WithTimeout(ctx, testTimeout+lagsPerTest*s.platform.Lag())
+		outcome := test.Run(testing, func(t contracttest.T) contracttest.ComputeFixture { return s.fixture(t, direct) })
 		cancel()
 		if ctx.Err() == nil {
 			ended(outcome)
 		}
-		err := errors.Join(ctx.Err(), rented.deleteAll(context.WithoutCancel(ctx), s.platform))
+		err := errors.Join(ctx.Err(), direct.deleteAll(context.WithoutCancel(ctx)))
 		if err != nil || len(outcome.Failures) > 0 {
 			return err
 		}
@@ -87,7 +97,11 @@ func (s *Suite) checkAccount(ctx context.Context) error {
 	return err
 }
 
-func (s *Suite) fixture(t contracttest.T, rented *rentals) contracttest.ComputeFixture {
+// fixture changes servers behind the provider's back through direct.
+func (s *Suite) fixture(t contracttest.T, direct patient) contracttest.ComputeFixture {
+	rented := direct.rented
+	labels := map[string]string{testLabel: strings.ToLower(rand.Text())}
+	maps.Copy(labels, s.spec.Labels)
 	must := func(err error) {
 		if err != nil {
 			t.Fatal(err)
@@ -96,13 +110,13 @@ func (s *Suite) fixture(t contracttest.T, rented *rentals) contracttest.ComputeF
 	open := func() providers.Compute {
 		provider, err := cloud.OpenWithGate(s.settings.Common, providers.Dependencies{}, func(gate cloud.Gate) (cloud.Platform, error) {
 			platform, err := cli.NewPlatform(s.settings, providers.Dependencies{}, gate)
-			return recorder{platform, rented}, err
+			return patient{platform, rented}, err
 		})
 		must(err)
 		return provider
 	}
 	get := func(id string) cloud.Server {
-		server, err := s.platform.Get(t.Context(), id)
+		server, err := direct.Get(t.Context(), id)
 		must(err)
 		return server
 	}
@@ -113,13 +127,14 @@ func (s *Suite) fixture(t contracttest.T, rented *rentals) contracttest.ComputeF
 		Spec: func(instance string) providers.MachineSpec {
 			spec := s.spec
 			spec.Instance = instance
+			spec.Labels = labels
 			return spec
 		},
 		Crash: func(instance string) {
-			must(s.platform.Stop(t.Context(), cloud.Server{ID: rented.idOf(cloud.Name(instance))}, true))
+			must(direct.Stop(t.Context(), cloud.Server{ID: rented.idOf(cloud.Name(instance))}, true))
 		},
 		PowerOn: func(instance string) {
-			must(s.platform.Start(t.Context(), cloud.Server{ID: rented.idOf(cloud.Name(instance))}))
+			must(direct.Start(t.Context(), cloud.Server{ID: rented.idOf(cloud.Name(instance))}))
 		},
 		Runs: func(id string) bool { return get(id).State == cloud.Running },
 		Describe: func(id string) string {
