@@ -1,10 +1,12 @@
-# The commands of the provider "cli" for EC2, with the aws CLI.
+# The commands of the provider "cli" for EC2, with the aws CLI 2.
 #
 # Set AWS_REGION in the provider's env. The image is the id of an AMI, and a zone's network is the id of a subnet. The type
 # spot/t3.small is a spot instance. providerConfig may have keyName, instanceProfile and securityGroups, a list of ids.
+# The aws CLI 1 would ignore AWS_REGION, so store and list stop it with "Unknown options: --no-cli-pager".
 # This file has run against moto, which imitates EC2, and not against AWS.
 program: aws
 id: 'i-[0-9a-f]+'
+lag: 2m
 
 server: |
   ((.Tags // []) | map({(.Key): .Value}) | add // {}) as $tags
@@ -17,11 +19,13 @@ server: |
       addresses: [.PrivateIpAddress, .PublicIpAddress],
       created: .LaunchTime,
       type: (if .InstanceLifecycle == "spot" then "spot/" + .InstanceType else .InstanceType end),
-      zone: .Placement.AvailabilityZone
+      zone: .Placement.AvailabilityZone,
+      # A shutdown that somebody has asked for has no message.
+      message: ((.StateReason | select(.Code // "" | endswith("InitiatedShutdown") | not) | .Message) // null)
     }
 
 store:
-  args: '["sts", "get-caller-identity", "--output=json"]'
+  args: '["sts", "get-caller-identity", "--output=json", "--no-cli-pager"]'
   result: '[.Account, ($ENV.AWS_REGION // error("set AWS_REGION in env"))]'
 types:
   args: |
@@ -33,14 +37,16 @@ types:
 list:
   args: |
     ["ec2", "describe-instances", "--filters=Name=tag:as.cluster,Values=\($cluster)",
-     "--query=Reservations[].Instances[]", "--output=json"]
+     "--query=Reservations[].Instances[]", "--output=json", "--no-cli-pager"]
 named:
   args: |
     ["ec2", "describe-instances", "--filters=Name=tag:Name,Values=\($name)",
      "--query=Reservations[].Instances[]", "--output=json"]
 get:
   args: '["ec2", "describe-instances", "--instance-ids", $id, "--output=json"]'
-  result: .Reservations[0].Instances[0]
+  # For a server that has ended long ago, EC2 may succeed without a reservation.
+  result: .Reservations | arrays | .[0].Instances[0]
+  nullIsNotFound: true
   notFound: 'InvalidInstanceID\.(NotFound|Malformed).*$id'
 
 create:
@@ -48,6 +54,8 @@ create:
     ($config | keys - ["keyName", "instanceProfile", "securityGroups"] | .[] | error("providerConfig has the unknown key \(.)")),
     ["ec2", "run-instances", "--output=json", "--count=1", "--user-data=fileb:///dev/stdin",
      "--image-id", $image, "--instance-type", ($type | ltrimstr("spot/")),
+     # EC2 creates one server for all requests with the same token, which may have 64 characters.
+     "--client-token", "\($name)-\([$type, $zone, $labels] | tojson | reduce explode[] as $c (0; (. * 257 + $c) % 1000000000039))",
      "--tag-specifications",
      ([{ResourceType: "instance", Tags: ($labels + {Name: $name} | to_entries | map({Key: .key, Value: .value}))}] | tojson),
      ($type | select(startswith("spot/")) | "--instance-market-options=MarketType=spot"),
@@ -64,7 +72,9 @@ stop:
   # EC2 cannot stop a spot instance, but shuts it down before it terminates it. So "provider conform" needs another type.
   args: |
     if $type // "" | startswith("spot/") then ["ec2", "terminate-instances", "--instance-ids", $id]
-    else ["ec2", "stop-instances", "--instance-ids", $id, (select($force) | "--force")] end
+    else ["ec2", "stop-instances", "--instance-ids", $id] + if $force then ["--force"], ["--force", "--skip-os-shutdown"] else [] end end
+  # With --force alone, EC2 still waits for the shutdown. Older releases of the CLI have only that.
+  ignore: 'Unknown options: --skip-os-shutdown'
 delete:
   args: '["ec2", "terminate-instances", "--instance-ids", $id]'
 label:
@@ -73,10 +83,14 @@ unlabel:
   args: '["ec2", "delete-tags", "--resources", $id, "--tags", ($labels | keys | map({Key: .}) | tojson)]'
 
 errors:
-  - {class: OUT_OF_CAPACITY, message: '\((Insufficient\w*Capacity|InsufficientFreeAddressesInSubnet|SpotMaxPriceTooLow|Unsupported)\)'}
+  - {class: OUT_OF_CAPACITY, message: '\((Insufficient\w*Capacity|InsufficientFreeAddressesInSubnet|UnfulfillableCapacity)\)'}
+  - {class: OUT_OF_CAPACITY, message: '\((SpotMaxPriceTooLow|Unsupported)\)'}
+  - {class: CONFLICT, message: '\(IdempotentParameterMismatch\)'}
+  - {class: FAILED, message: '\(IdempotentInstanceTerminated\)'}
   - {class: THROTTLED, message: '\((RequestLimitExceeded|Throttling|IncorrectInstanceState)\)'}
   - {class: QUOTA_EXCEEDED, message: '\((\w+LimitExceeded|MaxSpotInstanceCountExceeded)\)'}
   - {class: UNAUTHORIZED, message: '\((AuthFailure|UnauthorizedOperation|InvalidClientTokenId|SignatureDoesNotMatch|ExpiredToken)\)'}
   - {class: UNAUTHORIZED, message: Unable to locate credentials}
   - {class: INVALID_CONFIGURATION, message: '\((Invalid(AMIID|Parameter|Subnet|Group|KeyPair|UserData|InstanceType)[\w.]*|MissingInput)\)'}
+  - {class: INVALID_CONFIGURATION, message: 'Unknown options: --no-cli-pager'}
   - {class: INVALID_CONFIGURATION, exit: 252}

@@ -1,9 +1,10 @@
 # The commands of the provider "cli" for LXD, with lxc.
 #
-# They use the default remote and project of lxc. The provider "incus" does more for LXD, and tells a reboot from a shutdown.
+# They use the current remote and project of lxc. The provider "incus" does more for LXD, and tells a reboot from a shutdown.
 # This file has run against LXD 5.0.
 program: lxc
 id: '[A-Za-z0-9-]+'
+lag: 0s
 
 server: |
   {
@@ -18,16 +19,19 @@ server: |
     created: .created_at
   }
 
+# "lxc query" would ignore the current project, so no command uses it.
 store:
-  args: '["query", "/1.0"]'
-  result: '[.environment.certificate_fingerprint, .environment.project]'
+  args: '["info"]'
+  outputIsText: true
+  result: '[capture("\n  \("certificate_fingerprint", "project"): \"?(?<value>[^\"\n]+)").value] | select(length == 2)'
 list: &all
-  args: '["query", "/1.0/instances?recursion=2"]'
+  args: '["list", "--format=json"]'
 named: *all
 get:
-  # The error does not name the machine, but the request that --debug prints does.
-  args: '["query", "--debug", "/1.0/instances/\($id)?recursion=1"]'
-  notFound: '(?s)/1\.0/instances/$id\?.*\nError: .*Instance not found'
+  # With a name, "lxc list" omits a machine if its second request fails.
+  args: '["list", "--format=json"]'
+  result: 'arrays | map(select(.name == $id))[0]'
+  nullIsNotFound: true
 
 create:
   args: |
@@ -42,11 +46,9 @@ start:
   args: '["start", $id]'
   ignore: already running
 stop:
-  # "lxc stop" would wait for the shutdown.
-  args: |
-    if $force then ["stop", "--force", $id]
-    else ["query", "--request=PUT", "--data", ({action: "stop", timeout: -1} | tojson), "/1.0/instances/\($id)/state"] end
-  ignore: already stopped
+  # The shutdown goes on after the timeout.
+  args: '["stop", (if $force then "--force" else "--timeout=1" end), $id]'
+  ignore: already stopped|context deadline exceeded
 delete:
   args: '["delete", "--force", $id]'
 label:

@@ -1,9 +1,10 @@
 # The commands of the provider "cli" for OpenStack, with the client openstack.
 #
 # Set OS_REGION_NAME and the other variables of a login in the provider's env and secrets. providerConfig may have keyName and
-# securityGroups, a list. The provider "openstack" needs no client. This file has run with client 6.0 against Nova 26.
+# securityGroups, a list. The provider "openstack" needs no client. This file has run with clients 6.0 and 10.3 against Nova 26.
 program: openstack
 id: '[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}'
+lag: 10s
 
 server: |
   {
@@ -15,7 +16,7 @@ server: |
             else {BUILD: "building", DELETED: "deleted", SOFT_DELETED: "deleted", SHUTOFF: "stopped", PAUSED: "stopped",
                   SUSPENDED: "stopped", SHELVED: "stopped", SHELVED_OFFLOADED: "stopped"}[.Status] // "unknown" end),
     labels: .Properties,
-    addresses: ([.Networks[][]] | sort_by(contains(":"))),
+    addresses: ([.Networks[]?[]?] | sort_by(contains(":"))),
     created: .["Created At"],
     type: .Flavor,
     zone: .["Availability Zone"],
@@ -29,10 +30,13 @@ types:
   args: '["flavor", "list", "--format=json"]'
   result: 'arrays | map({name: .Name, cpuMillis: (.VCPUs * 1000), memoryMib: .RAM})'
 list: &all
+  # Client 6.0 reads all pages only with --limit=-1. From 6.4 on, it refuses that, and reads all pages only without a limit.
+  ignore: 'argument --limit|--limit expected'
   args: |
-    ["--os-compute-api-version=2.52", "server", "list", "--format=json", "--limit=-1", "--no-name-lookup",
-     ("ID", "Name", "Status", "Task State", "Power State", "Properties", "Networks", "Created At", "Flavor", "Availability Zone"
-      | "--column", .)]
+    (["--limit=-1"], []) as $limit
+    | ["--os-compute-api-version=2.52", "server", "list", "--format=json", $limit[], "--no-name-lookup",
+       ("ID", "Name", "Status", "Task State", "Power State", "Properties", "Networks", "Created At", "Flavor", "Availability Zone"
+        | "--column", .)]
 named: *all
 get:
   # The client says "No server with a name or ID" after any failure of its request. Only --debug shows Nova's own answer.
@@ -73,6 +77,6 @@ unlabel:
 errors:
   - {class: OUT_OF_CAPACITY, message: No valid host|availability zone is not available}
   - {class: QUOTA_EXCEEDED, message: Quota exceeded|Maximum number of}
-  - {class: THROTTLED, message: '\(HTTP 429\)'}
-  - {class: UNAUTHORIZED, message: '\(HTTP 40[13]\)'}
-  - {class: INVALID_CONFIGURATION, message: '\(HTTP 400\)|No (Image|Network|SecurityGroup) found|No flavor with'}
+  - {class: THROTTLED, message: '\(HTTP 429\)|Exception: 429:'}
+  - {class: UNAUTHORIZED, message: '\(HTTP 40[13]\)|Exception: 40[13]:'}
+  - {class: INVALID_CONFIGURATION, message: '\(HTTP 400\)|Exception: 400:|No (Flavor|Image|Network|SecurityGroup) found|No flavor with'}

@@ -85,6 +85,7 @@ type ec2Instance struct {
 	Lifecycle string   `xml:"instanceLifecycle"`
 	TagKeys   []string `xml:"tagSet>item>key"`
 	TagValues []string `xml:"tagSet>item>value"`
+	XML       string   `xml:",innerxml"`
 }
 
 type ec2Response struct {

@@ -86,7 +86,8 @@ func TestCommandsSurviveFaultsInEachCallAndAnotherAccount(t *testing.T) {
 	program, err := filepath.Abs("testdata/faulty-lxc.sh")
 	check(t, err)
 	file := commandsFile(t, "lxc", "program: lxc", "program: "+program,
-		"named: *all", `named: {args: '["query", "/1.0/instances?recursion=2&named"]'}`)
+		"named: *all", `named: {args: '["named"]'}`,
+		`args: '["list", "--format=json"]'`+"\n  result:", `args: '["get"]'`+"\n  result:")
 	r.rig = start(t, fixture{
 		Provider: fmt.Sprintf("{type: cli, commands: %s, requests-per-hour: 7200, env: {LXD_CONF: %s, FAULTS: %s}, secrets: {LXD_DIR: {file: %s}}}",
 			file, ours.Path("client"), r.path("faults"), r.path("account")),

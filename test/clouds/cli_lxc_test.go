@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -20,10 +21,17 @@ func lxcEnv(s *lxdtest.Server) map[string]string {
 	return map[string]string{"LXD_DIR": s.Path("lxd"), "LXD_CONF": s.Path("client")}
 }
 
+// switchProject makes a project with the default images and profile the current one of lxc.
+func switchProject(t *testing.T, s *lxdtest.Server) {
+	lxc(t, s, "project create shop --config=features.images=false --config=features.profiles=false")
+	lxc(t, s, "project switch shop")
+}
+
 func TestCommandsOfLXCKeepTheContract(t *testing.T) {
 	tier.Soak(t, "clouds")
 	t.Parallel()
 	s := lxdtest.New(t, newNetwork())
+	switchProject(t, s)
 	open := func(t *testing.T) *cloud.Provider { return openCommands(t, commandsFile(t, "lxc"), lxcEnv(s)) }
 	contracttest.Cloud(t, func(t *testing.T) contracttest.ComputeFixture {
 		t.Cleanup(func() {
@@ -54,7 +62,7 @@ func TestCommandsOfLXCKeepTheContract(t *testing.T) {
 		_, err := open(t).Ensure(t.Context(), novaFence, spec)
 		check(t, err)
 		var got struct{ Config map[string]string }
-		check(t, json.Unmarshal([]byte(lxc(t, s, "query /1.0/instances/as-i-1")), &got))
+		check(t, json.Unmarshal([]byte(lxc(t, s, "query /1.0/instances/as-i-1?project=shop")), &got))
 		if c := got.Config; c["cloud-init.user-data"] != spec.UserData || c["limits.cpu"] != "2" || c["limits.memory"] != "256MiB" {
 			t.Errorf("the machine has %q", c)
 		}
@@ -84,4 +92,31 @@ func TestCommandsOfLXCConform(t *testing.T) {
 	if left := lxc(t, s, "list --format=csv --columns=n"); left != "other" {
 		t.Errorf("the machines are %q", left)
 	}
+}
+
+func TestCommandsOfLXCServeInAnotherProjectAndNoticeASwitch(t *testing.T) {
+	tier.Soak(t, "clouds")
+	t.Parallel()
+	s := lxdtest.New(t, newNetwork())
+	switchProject(t, s)
+	env, _ := json.Marshal(lxcEnv(s))
+	r := faultyLXC{rig: start(t, fixture{
+		Provider:      fmt.Sprintf("{type: cli, commands: %s, env: %s}", commandsFile(t, "lxc"), env),
+		Configuration: "image: tiny, stopTimeout: 1s",
+		Machines:      func() []string { return strings.Fields(lxc(t, s, "list --all-projects --format=csv --columns=n")) },
+	})}
+	before := r.resize(2)
+	lxc(t, s, "delete --force "+before[0])
+	r.eventually("the deleted machine is replaced", func() (any, bool) {
+		now := r.inService("web", 2)
+		return now, !slices.Contains(now, before[0]) && slices.Contains(now, before[1])
+	})
+	lxc(t, s, "project switch default")
+	r.awaitOtherStore()
+	lxc(t, s, "project switch shop")
+	if now := r.resize(3); !slices.Contains(now, before[1]) {
+		t.Errorf("%s was replaced for the other project", before[1])
+	}
+	r.asctl("group", "delete", "web", "--force", "--yes")
+	r.awaitMachines(nil)
 }

@@ -24,12 +24,22 @@ func commandsFile(t *testing.T, name string, oldAndNew ...string) string {
 	return path
 }
 
-func openCommands(t *testing.T, file string, env map[string]string) *cloud.Provider {
+func commandsSettings(file string, env map[string]string) *cli.Settings {
 	s := &cli.Settings{Commands: file, Env: env}
 	s.SetDefaults()
 	s.RequestsPerHour = 14400
 	s.Timeout = 2 * time.Minute
-	p, err := s.Open(providers.Dependencies{})
+	return s
+}
+
+func openPlatform(t *testing.T, file string, env map[string]string) *cli.Platform {
+	p, err := cli.NewPlatform(commandsSettings(file, env), providers.Dependencies{}, cloud.Gate{})
+	check(t, err)
+	return p
+}
+
+func openCommands(t *testing.T, file string, env map[string]string) *cloud.Provider {
+	p, err := commandsSettings(file, env).Open(providers.Dependencies{})
 	check(t, err)
 	return p.(*cloud.Provider)
 }

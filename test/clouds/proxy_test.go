@@ -39,6 +39,7 @@ type response struct {
 type fault struct {
 	matches func(*http.Request) bool
 	effect  effect
+	answer  func(*http.Request) *response // in place of effect
 	once    bool
 	struck  atomic.Int64
 }
@@ -88,7 +89,12 @@ func (p *proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	r.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil }
 	f := p.faultFor(r)
-	got := f.effect(func() *response { return p.forward(out) })
+	var got *response
+	if f.answer != nil {
+		got = f.answer(r)
+	} else {
+		got = f.effect(func() *response { return p.forward(out) })
+	}
 	f.struck.Add(1)
 	if got == nil {
 		panic(http.ErrAbortHandler)
@@ -144,6 +150,11 @@ func (p *proxy) once(matches func(*http.Request) bool, e effect) *fault {
 // always applies the effect until heal.
 func (p *proxy) always(matches func(*http.Request) bool, e effect) *fault {
 	return p.add(&fault{matches: matches, effect: e})
+}
+
+// answer responds in place of the server until heal.
+func (p *proxy) answer(matches func(*http.Request) bool, answer func(*http.Request) *response) *fault {
+	return p.add(&fault{matches: matches, answer: answer})
 }
 
 func (p *proxy) add(f *fault) *fault {

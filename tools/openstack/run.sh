@@ -14,7 +14,7 @@ fi
 trap 'exit 130' INT TERM # the first process of a namespace ignores signals without a handler
 ip link set lo up
 unset {http,https,all}_proxy {HTTP,HTTPS,ALL}_PROXY
-export OPENSTACK_TEST_URL=http://127.0.0.1:5000/v3
+export OPENSTACK_TEST_URL=http://127.0.0.1:5000/v3 OPENSTACK_TEST_NEWEST_CLIENT=$cache/newest/openstack
 dir=$OPENSTACK_TEST_DIR root=$cache/root keystone=$OPENSTACK_TEST_URL
 cd "$dir"
 mkdir images instances

@@ -1,12 +1,12 @@
 #!/bin/sh
 # Runs lxc. Each file $FAULTS/CALL.FAULT strikes one run of that call.
 case $* in
-"query /1.0") call=store ;;
-*recursion=2) call=list ;;
-*named) call=named ;;
-*recursion=1) call=get ;;
+info) call=store ;;
+named | get)
+	call=$1
+	set -- list --format=json
+	;;
 init*) call=create ;;
-*stop*) call=stop ;;
 config*=) call=unlabel ;;
 config*) call=label ;;
 *) call=$1 ;;

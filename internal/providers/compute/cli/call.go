@@ -20,6 +20,9 @@ import (
 // maxQuote is the number of bytes that an error quotes from the end of the program's message.
 const maxQuote = 600
 
+// errIgnored is the cause of a failure that matches its command's ignore.
+var errIgnored = errors.New("the file ignores this failure")
+
 // call is one operation of the Platform, such as Create, which may run the cloud's program several times. All its runs have
 // the same credentials. slots is a semaphore that limits how many runs are in progress.
 type call struct {
@@ -42,24 +45,31 @@ func (c call) change(ctx context.Context, name string, v variables) error {
 		return err
 	}
 	for _, args := range lists {
-		if _, err := c.run(ctx, command, args, v); err != nil {
+		if _, err := c.run(ctx, command, args, v); err != nil && !errors.Is(err, errIgnored) {
 			return err
 		}
 	}
 	return nil
 }
 
-// once runs a command that must yield one list of arguments, and returns its output.
-func (c call) once(ctx context.Context, name string, v variables) ([]byte, error) {
+// once returns the output of one run. A listing with ignore may yield several lists of arguments, for releases of the program
+// that differ. They are tried in turn.
+func (c call) once(ctx context.Context, name string, v variables) (output []byte, err error) {
 	command := c.file.commands[name]
 	lists, err := command.arguments(ctx, v)
 	if err != nil {
 		return nil, err
 	}
-	if len(lists) > 1 {
+	if len(lists) > 1 && command.ignore == nil {
 		return nil, invalid("%s yields %d lists, and must yield one", command.args.place, len(lists))
 	}
-	return c.run(ctx, command, lists[0], v)
+	for _, args := range lists {
+		output, err = c.run(ctx, command, args, v)
+		if !errors.Is(err, errIgnored) {
+			break
+		}
+	}
+	return output, err
 }
 
 // read runs a command once, and returns its result.
@@ -168,14 +178,15 @@ func (c call) judge(command *command, ended exit, v variables) error {
 	if strings.TrimSpace(message) == "" {
 		message = string(ended.stdout)
 	}
-	if command.ignore != nil && command.ignore.MatchString(message) {
-		return nil
-	}
 	class := c.file.classOf(ended.code, message, providers.UnknownOutcome)
-	var mismatch error
-	if command.name == "get" {
-		mismatch = command.matchNotFound(message, v["$id"].(string))
-		if mismatch == nil {
+	var cause error
+	switch {
+	case command.ignore != nil && command.ignore.MatchString(message):
+		class = providers.Failed // no row of errors may pause other runs for it
+		cause = errIgnored
+	case command.name == "get":
+		cause = command.matchNotFound(message, v["$id"].(string))
+		if cause == nil {
 			class = providers.NotFound
 		}
 	}
@@ -183,7 +194,7 @@ func (c call) judge(command *command, ended exit, v variables) error {
 	quote = cmp.Or(quote[max(0, len(quote)-maxQuote):], "no message")
 	err := providers.Errorf(class, "%s (%s for %s, exit code %d)", quote, c.file.program, command.name, ended.code)
 	err.Answered = true
-	err.Err = mismatch
+	err.Err = cause
 	return err
 }
 

@@ -64,7 +64,7 @@ type commandForm struct {
 	isList     bool // its result is an array
 }
 
-var listKeys = []string{"result", "nullIsEmpty"}
+var listKeys = []string{"result", "nullIsEmpty", "ignore"}
 
 var commandForms = map[string]commandForm{
 	"store":   {keys: []string{"result", "outputIsText"}},

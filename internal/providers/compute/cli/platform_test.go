@@ -325,3 +325,22 @@ func TestAChangeDoesNotWaitForAllLookups(t *testing.T) {
 		t.Errorf("it has waited for:\n%s", before)
 	}
 }
+
+func TestAListingTriesItsNextArgumentsAfterAnIgnoredFailure(t *testing.T) {
+	t.Parallel()
+	c := newCloud(t, `args: '["list"]'`, `args: '["list", "--old"], ["list"]'`+"\n  ignore: unknown option")
+	c.launch(specOf("i-1"))
+	for script, want := range map[string]string{
+		"": "list --old\n1 false",
+		`[ -z "$2" ] || { echo unknown option; exit 2; }`: "list --old\nlist\n1 false",
+		"echo unknown option; exit 2":                     "list --old\nlist\n0 true",
+		"echo down; exit 2":                               "list --old\n0 true",
+	} {
+		c.inject("list", script)
+		c.write("runs", "")
+		servers, err := c.platform().List(t.Context(), "c1")
+		if got := fmt.Sprintf("%s%d %t", c.read("runs"), len(servers), err != nil); got != want {
+			t.Errorf("%s: got %q, error %v; want %q", script, got, err, want)
+		}
+	}
+}
