@@ -48,7 +48,7 @@ start:
 stop:
   # The shutdown goes on after the timeout.
   args: '["stop", (if $force then "--force" else "--timeout=1" end), $id]'
-  ignore: already stopped|context deadline exceeded
+  ignore: already stopped|Failed shutting down instance, status is "Running"
 delete:
   args: '["delete", "--force", $id]'
 label:
