@@ -18,7 +18,6 @@ func TestValidateFailsOnWarningsOnlyIfStrict(t *testing.T) {
 		"second document":  {text: valid + "---\na: b\n", want: "second document", strict: 1},
 		"advertised port":  {text: valid, flags: []string{"--advertise-http-addr=127.0.0.1:74800"}, want: "65535", strict: 1},
 		"backup directory": {text: valid + "backup-directory: missing/too\n", want: "warning: ", strict: 1},
-		"auto-finalize":    {text: valid + "auto-finalize: 1d\n", want: "auto-finalize has no effect", strict: 1},
 		"variable":         {text: valid, variable: "ASSERVER_STRICT", want: "ASSERVER_STRICT is not a setting", strict: 1},
 		"strict as a key":  {text: valid + "strict: true\n", want: "unknown key", plain: 1, strict: 1},
 	} {

@@ -14,7 +14,6 @@ import (
 	"google.golang.org/protobuf/types/known/fieldmaskpb"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/fsm"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
 )
@@ -54,7 +53,7 @@ func (s *Server) checkLeaderKnows(r *route, leader Leader, message *Encoded) err
 	if level >= fsm.StateLevel {
 		return nil
 	}
-	older := olderLeader{level: level, state: s.node.View().Reader}
+	older := olderLeader{level: level}
 	unknown := string(r.descriptor.Name())
 	if older.knows(r.descriptor) {
 		request := r.newRequest()
@@ -85,7 +84,6 @@ func (s *Server) refuseForLeader(c *Call, message *Encoded, refusal error) error
 // olderLeader finds what an earlier release does not know. Its methods return the path of the first such part, or "".
 type olderLeader struct {
 	level int32
-	state fsm.Reader
 }
 
 func (o olderLeader) knows(d protoreflect.Descriptor) bool {
@@ -145,13 +143,10 @@ func (o olderLeader) unknownInValue(name string, f protoreflect.FieldDescriptor,
 
 // unknownAt checks a path of an update mask, and the value there.
 func (o olderLeader) unknownAt(m protoreflect.Message, masked string) string {
-	if c, ok := m.Interface().(*pb.Configuration); ok && masked == "default_version" && o.keepsDefault(c) {
-		return ""
-	}
 	name, rest, nested := strings.Cut(masked, ".")
 	f := fieldNamed(m.Descriptor(), name)
 	switch {
-	case isOutputOnly(f), f.FullName() == "autoscaling.v1.Host.zone":
+	case isOutputOnly(f):
 		return ""
 	case nested && o.knows(f):
 		return within(name, o.unknownAt(m.Get(f).Message(), rest))
@@ -159,32 +154,14 @@ func (o olderLeader) unknownAt(m protoreflect.Message, masked string) string {
 	return o.unknownInField(m, f)
 }
 
-// keepsDefault reports whether default_version stays as it is. Level 1 only shows the field, and callers send it back.
-func (o olderLeader) keepsDefault(c *pb.Configuration) bool {
-	namespace, id, _ := strings.Cut(strings.TrimPrefix(c.GetName(), "namespaces/"), "/configurations/")
-	current := int32(1) // of a configuration that is too new for this node's state
-	name := control.ConfigurationName{Namespace: namespace, ID: id}
-	if found, err := control.FindConfiguration(o.state, name); err == nil {
-		current = found.Default
-	}
-	return c.GetDefaultVersion() == 0 || c.GetDefaultVersion() == current
-}
-
-// mayBeIgnored reports whether a request that succeeds has the same effect without the field.
+// mayBeIgnored reports whether the field only asks a read for more, and the response shows that this is missing. So asctl
+// and the console can read from an older leader.
 func mayBeIgnored(m protoreflect.Message, f protoreflect.FieldDescriptor) bool {
-	switch m := m.Interface().(type) {
-	case *pb.Configuration:
-		return f.Name() == "default_version" // it counts only in a mask
-	case *pb.DeleteConfigurationRequest:
-		return f.Name() == "deferred" // an older leader refuses what it would have to defer
+	switch m.Interface().(type) {
 	case *pb.ExplainGroupRequest:
-		return true // an older leader gives no verdict, and the response shows that
-	case *pb.Host:
-		return f.Name() == "zone" // callers send it back in updates, which never change it
+		return true // an older leader gives no verdict
 	case *pb.ListHostsRequest:
 		return f.Name() == "measure_usage" // any host may lack its usage
-	case *pb.Rule:
-		return f.Name() == "mode" && m.GetMode() == pb.Rule_ACTIVE
 	}
 	return false
 }

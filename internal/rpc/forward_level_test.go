@@ -54,10 +54,6 @@ func TestAFollowerRefusesOnlyWhatTheLeaderWouldIgnore(t *testing.T) {
 
 		{"UpdateGroup", `"group": {"name": "WEB", "refresh": {}, "counts": {"warmed": 0}}`, ""},
 		{"UpdateGroup", `"group": {"name": "WEB", "rollout": {}}, "updateMask": "labels,healthCheck.gracePeriod"`, ""},
-		{"UpdateConfiguration", `"configuration": {"name": "SPARE", "defaultVersion": 2}`, ""},
-		{"UpdateConfiguration", `"configuration": {"name": "SPARE", "defaultVersion": 1}, "updateMask": "defaultVersion"`, ""},
-		{"UpdateRule", `"rule": {"name": "WEB/rules/add-two", "mode": "ACTIVE"}`, ""},
-		{"DeleteConfiguration", `"name": "SPARE", "deferred": true`, ""},
 	} {
 		members := names.Replace(call.members) + `, "validateOnly": true`
 		c.Nodes[1].LeaderLevel.Store(1)

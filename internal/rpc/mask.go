@@ -1,7 +1,6 @@
 package rpc
 
 import (
-	"slices"
 	"strings"
 
 	"go.einride.tech/aip/fieldmask"
@@ -93,9 +92,6 @@ func (m Mask) Names(resource proto.Message, field string) bool {
 	}
 	return false
 }
-
-// Lists reports whether the mask has this very path, and not only one above it.
-func (m Mask) Lists(path string) bool { return slices.Contains(m.paths.GetPaths(), path) }
 
 // Apply writes the masked fields of from into to. from may be shared: it is only
 // read. Both are of the same type.

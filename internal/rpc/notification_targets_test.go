@@ -135,21 +135,28 @@ func TestATargetThatIsNarrowedForgetsItsAlerts(t *testing.T) {
 	}
 }
 
-func TestEarlierClientsEraseNoFieldOfATarget(t *testing.T) {
+func TestAnUpdateOfATargetChangesWhatItsMaskCovers(t *testing.T) {
 	api := startTargetsAPI(t)
 	rpctest.OK[*pb.NotificationTarget](t)(nil, api.create(api.admin, "team", clusterWideTarget("db")))
 	rpctest.OK[*pb.NotificationTarget](t)(nil, api.create(api.admin, "mail", mailTarget(nil)))
-	for _, mask := range [][]string{nil, {"*"}, {"webhook"}, {"webhook.timeout"}} {
-		old := webhookTarget(&pb.Webhook{Timeout: durationpb.New(time.Second)})
-		m := rpctest.OK[*pb.NotificationTarget](t)(api.update(api.admin, "team", old, mask...))
+	for _, mask := range [][]string{nil, {"webhook.timeout"}} {
+		timeout := webhookTarget(&pb.Webhook{Timeout: durationpb.New(time.Second)})
+		m := rpctest.OK[*pb.NotificationTarget](t)(api.update(api.admin, "team", timeout, mask...))
 		if w := m.GetWebhook(); !m.AllNamespaces || m.Findings == 0 || w.UrlSecret != "db" || w.Format != pb.Webhook_SLACK {
 			t.Errorf("%v: %v", mask, m)
 		}
-		rpctest.WantError(t, errorOf(api.update(api.admin, "mail", rpctest.Webhook(), mask...)), codes.InvalidArgument, autoscaling.InvalidArgument)
 	}
-	m := rpctest.OK[*pb.NotificationTarget](t)(api.update(api.admin, "mail", &pb.NotificationTarget{Enabled: new(false)}, "*"))
-	if m.GetMail().GetUser() != "u" || m.GetEnabled() {
-		t.Error(m)
+	m := rpctest.OK[*pb.NotificationTarget](t)(api.update(api.admin, "team", rpctest.Webhook(), "webhook"))
+	if w := m.GetWebhook(); !m.AllNamespaces || w.UrlSecret != "" || w.Format == pb.Webhook_SLACK {
+		t.Errorf("webhook: %v", m)
+	}
+	m = rpctest.OK[*pb.NotificationTarget](t)(api.update(api.admin, "team", rpctest.Webhook(), "*"))
+	if m.AllNamespaces || m.Findings != 0 {
+		t.Errorf("*: %v", m)
+	}
+	for _, mask := range [][]string{nil, {"*"}, {"webhook"}} {
+		err := errorOf(api.update(api.admin, "mail", rpctest.Webhook(), mask...))
+		rpctest.WantError(t, err, codes.InvalidArgument, autoscaling.InvalidArgument)
 	}
 }
 

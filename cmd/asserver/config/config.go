@@ -11,7 +11,6 @@ import (
 	"os"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/pflag"
@@ -29,7 +28,6 @@ type Config struct {
 	File   string // the configuration file; may be empty
 
 	docker              bool
-	autoFinalize        time.Duration
 	logLevel, logFormat string
 	providers, dialects *yaml.Node // as in the file
 	unread              error      // what the file has beyond its first document
@@ -82,7 +80,6 @@ func (c *Config) Register(flags *pflag.FlagSet) {
 	flags.StringVar(&c.join, "join", "",
 		"join the running cluster that serves gRPC at these `addresses`, separated by commas, instead of founding one; ignored once the node has data")
 	flags.BoolVar(&s.AutoJoin, "auto-join", false, "while this node leads, add nodes that ask to join, without \"asctl cluster add-node\"")
-	flags.DurationVar(&c.autoFinalize, "auto-finalize", 0, "accept a `duration` and ignore it, with a warning: an upgrade finalizes itself")
 	flags.StringVar(&s.ClusterName, "cluster-name", s.ClusterName, "use `name` in every ARI of the cluster; fixed at the first start")
 	flags.StringVar(&c.clusterSecret, "cluster-secret", "",
 		"read the secrets that the nodes share from `source`, file:PATH or env:NAME, one a line; a node presents the first and accepts all")
@@ -198,9 +195,6 @@ func readEnvironment(flags *pflag.FlagSet) error {
 // Mistakes returns what is wrong after Load although a node starts with it.
 func (c *Config) Mistakes() []error {
 	mistakes := c.Server.Mistakes()
-	if c.autoFinalize != 0 {
-		mistakes = append(mistakes, errors.New("auto-finalize has no effect, because an upgrade finalizes itself: remove it"))
-	}
 	if c.unread != nil {
 		mistakes = append(mistakes, fmt.Errorf("%s: %w", c.File, c.unread))
 	}

@@ -155,7 +155,8 @@ func (s notificationService) UpdateNotificationTarget(
 		if err != nil {
 			return nil, err
 		}
-		changed := applyToTarget(mask, notificationTargetSpec(was), given)
+		changed := proto.CloneOf(notificationTargetSpec(was)) // the spec shares its maps with the state
+		mask.Apply(changed, given)
 		if err := checkSecretStays(changed.GetWebhook(), was.Webhook); err != nil {
 			return nil, err
 		}
