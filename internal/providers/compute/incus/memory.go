@@ -62,6 +62,10 @@ func memoryPercents(metrics string) map[string]float64 {
 		if !isKnown || total <= 0 {
 			continue
 		}
+		// Without a guest's agent, the server reports the memory of QEMU, which never shrinks, and no cache.
+		if m.kind == "virtual-machine" && bytes["Cached"] == 0 {
+			continue
+		}
 		// The server calls all of a container's cache available. That includes tmpfs and shared memory, which cannot be dropped.
 		if m.kind == "container" && bytes["Shmem"] > 0 {
 			available = min(available, bytes["MemFree"]+bytes["Cached"]-bytes["Shmem"])

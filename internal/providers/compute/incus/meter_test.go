@@ -103,3 +103,13 @@ func TestSharedMemoryCountsAsUsed(t *testing.T) {
 		}
 	}
 }
+
+func TestAVirtualMachineWithoutItsAgentHasNoMemoryReading(t *testing.T) {
+	var metrics string
+	for name, bytes := range map[string]int{"MemTotal": 100, "MemAvailable": 10, "MemFree": 10, "Cached": 0} {
+		metrics += fmt.Sprintf("lxd_memory_%s_bytes{name=\"as-i-1\",project=\"default\",type=\"virtual-machine\"} %d\n", name, bytes)
+	}
+	if got := memoryPercents(metrics); len(got) > 0 {
+		t.Errorf("the readings are %v", got)
+	}
+}
