@@ -270,7 +270,7 @@ func adviseOnProvider(found *Finding, c autoscaling.Condition) {
 		return
 	}
 	found.Advice = fmt.Sprintf("check that provider %s runs and that the nodes reach it; "+
-		"if it refuses the credentials, correct them and restart the nodes; "+
+		"if it refuses the credentials, correct them on each node, which needs no restart for a token or a secret in a file; "+
 		"if its machines are permanently lost, run `%s`", c.Reason, forget)
 }
 
