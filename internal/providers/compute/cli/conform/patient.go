@@ -33,16 +33,17 @@ func (p patient) Create(ctx context.Context, name string, spec providers.Machine
 	if err != nil && providers.ClassOf(err) != providers.UnknownOutcome {
 		r.asked = time.Time{} // no server will appear
 	}
-	if s.ID == "" && !r.asked.IsZero() && p.Platform.Lag() > 0 {
-		found, findErr := p.find(ctx, r)
-		if findErr == nil && len(found) > 0 {
-			s = found[0]
-			r.id = s.ID
-			err = nil
+	if err == nil && s.ID == "" {
+		found, _ := p.find(ctx, r) // the provider looks again, and reports the error
+		for _, named := range found {
+			if named.Labels[cloud.ClusterLabel] == r.cluster {
+				s = named
+			}
 		}
+		r.id = s.ID
 	}
 	p.rented.add(r)
-	if err != nil {
+	if err != nil || s.ID == "" {
 		return s, err
 	}
 	if err := p.await(ctx, s.ID, exists); err != nil {
