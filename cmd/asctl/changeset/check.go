@@ -89,7 +89,7 @@ func (a *Applier) checkStep(ctx context.Context, s *Step, earlier *earlierChange
 	d, spec := s.Document, a.request(s)
 	group, _ := resource.SplitName(s.Name)
 	if parent := earlier.steps[group]; d.Kind.InGroup && parent != nil && parent.Current == nil {
-		return checkLocally(d)
+		return a.checkLocally(ctx, s)
 	}
 	if a.BeforeCheck != nil {
 		a.BeforeCheck(spec)
@@ -134,7 +134,7 @@ func (a *Applier) checkRest(ctx context.Context, s *Step, spec proto.Message) (e
 	}
 	g, isGroup := spec.(*pb.Group)
 	if !isGroup {
-		return checkLocally(s.Document)
+		return a.checkLocally(ctx, s)
 	}
 	g.Configuration, g.DesiredCapacity, g.Hooks = nil, nil, a.checkableHooks(s, g)
 	paths := append(slices.DeleteFunc(slices.Clone(s.Paths), func(path string) bool {
@@ -145,9 +145,12 @@ func (a *Applier) checkRest(ctx context.Context, s *Step, spec proto.Message) (e
 	return err
 }
 
-// checkLocally makes those checks of a rule or a task that need no other resource.
-func checkLocally(d *manifest.Document) error {
-	err := AddToCandidate(&simulate.Candidate{}, d)
+// checkLocally makes those checks of a rule or a task that need no dry run on the server.
+func (a *Applier) checkLocally(ctx context.Context, s *Step) error {
+	if err := a.checkProviderMetrics(ctx, s); err != nil {
+		return err
+	}
+	err := AddToCandidate(&simulate.Candidate{}, s.Document)
 	if refusal, ok := errors.AsType[*autoscaling.Error](err); ok && (refusal.Field == "rule" || refusal.Field == "rules") {
 		return nil
 	}

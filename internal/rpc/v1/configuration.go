@@ -48,10 +48,10 @@ func changeConfiguration[Q any](ctx context.Context, a *api, req rpc.Mutation,
 			if err != nil {
 				return nil, err
 			}
-			return configurationMessage(tx.Reader, c, v), nil
+			return a.configurationMessage(tx.Reader, c, v), nil
 		},
 		Again: func(tx *fsm.Tx, name string) (*pb.Configuration, error) {
-			return readConfiguration(tx.Reader, configurationName(name))
+			return a.readConfiguration(tx.Reader, configurationName(name))
 		},
 	})
 	a.warn(ctx, m)
@@ -75,15 +75,15 @@ func (s configurationService) GetConfiguration(
 	if err := rpc.CallOf(ctx).CheckConfiguration(v.Reader, false); err != nil {
 		return nil, err
 	}
-	return readConfiguration(v.Reader, configurationName(req.GetName()))
+	return s.readConfiguration(v.Reader, configurationName(req.GetName()))
 }
 
-func readConfiguration(r fsm.Reader, name control.ConfigurationName) (*pb.Configuration, error) {
+func (a *api) readConfiguration(r fsm.Reader, name control.ConfigurationName) (*pb.Configuration, error) {
 	c, err := control.FindConfiguration(r, name)
 	if err != nil {
 		return nil, err
 	}
-	return configurationMessage(r, c, r.ConfigurationVersion(c.UID, c.Latest)), nil
+	return a.configurationMessage(r, c, r.ConfigurationVersion(c.UID, c.Latest)), nil
 }
 
 func (s configurationService) ListConfigurations(
@@ -102,7 +102,7 @@ func (s configurationService) ListConfigurations(
 		Visible: rpc.Visible(ctx, func(c *autoscaling.Configuration) string { return "namespaces/" + c.Namespace }),
 		Key:     func(c *autoscaling.Configuration) rpc.Key { return nameKey(&c.Meta) },
 		Message: func(c *autoscaling.Configuration) *pb.Configuration {
-			return configurationMessage(v.Reader, c, v.ConfigurationVersion(c.UID, c.Latest))
+			return s.configurationMessage(v.Reader, c, v.ConfigurationVersion(c.UID, c.Latest))
 		},
 	})
 	return &pb.ListConfigurationsResponse{Configurations: page.Rows, NextPageToken: page.Next, TotalSize: page.Total}, err
@@ -200,7 +200,7 @@ func (s configurationService) ListConfigurationVersions(
 			return rpc.Key{Number: math.MaxUint64 - uint64(v.Version)}
 		},
 		Message: func(version *autoscaling.ConfigurationVersion) *pb.Configuration {
-			return configurationMessage(v.Reader, c, version)
+			return s.configurationMessage(v.Reader, c, version)
 		},
 	})
 	return &pb.ListConfigurationVersionsResponse{Versions: page.Rows, NextPageToken: page.Next, TotalSize: page.Total}, err

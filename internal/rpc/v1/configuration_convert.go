@@ -2,6 +2,7 @@ package v1
 
 import (
 	"encoding/json"
+	"slices"
 
 	"google.golang.org/protobuf/types/known/structpb"
 
@@ -11,7 +12,7 @@ import (
 )
 
 // configurationMessage shows one version of a configuration.
-func configurationMessage(
+func (a *api) configurationMessage(
 	r fsm.Reader, c *autoscaling.Configuration, v *autoscaling.ConfigurationVersion,
 ) *pb.Configuration {
 	m := &pb.Configuration{
@@ -29,12 +30,24 @@ func configurationMessage(
 	}
 	m.Version, m.Digest, m.DialectFields = v.Version, v.Digest, v.DialectFields
 	showTemplate(&v.Template, m)
+	m.LackingMetrics = a.lackingMetrics(v.Template.Provider)
 	m.Labels = c.Labels
 	if v.Version != c.Latest { // as it was made
 		m.Labels = v.Template.Labels
 		m.UpdateTime = timestamp(v.CreateTime)
 	}
 	return m
+}
+
+// lackingMetrics returns the metrics of the source "provider" on which a group of the compute provider can have no new rule.
+func (a *api) lackingMetrics(provider string) []string {
+	all := []string{
+		autoscaling.MetricCPU, autoscaling.MetricMemory, autoscaling.MetricNetworkIn, autoscaling.MetricNetworkOut,
+		autoscaling.MetricCPUPressure, autoscaling.MetricCPUThrottled,
+	}
+	return slices.DeleteFunc(all, func(metric string) bool {
+		return !a.operations.LacksMetric(provider, metric) || slices.Contains(a.operations.ProviderMetrics[provider].Tolerated, metric)
+	})
 }
 
 func showTemplate(t *autoscaling.Template, m *pb.Configuration) {

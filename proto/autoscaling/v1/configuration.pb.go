@@ -97,6 +97,8 @@ type Configuration struct {
 	// The version that groups with `DEFAULT` launch from; at first 1. Create ignores it. An Update changes it only if
 	// `update_mask` names it, and creates no version for that. It may be the version that the same Update creates.
 	DefaultVersion int32 `protobuf:"varint,32,opt,name=default_version,json=defaultVersion,proto3" json:"default_version,omitempty"`
+	// The metrics of the source `provider` that `provider` does not measure. New rules and alarms on them are refused.
+	LackingMetrics []string `protobuf:"bytes,33,rep,name=lacking_metrics,json=lackingMetrics,proto3" json:"lacking_metrics,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -339,6 +341,13 @@ func (x *Configuration) GetDefaultVersion() int32 {
 		return x.DefaultVersion
 	}
 	return 0
+}
+
+func (x *Configuration) GetLackingMetrics() []string {
+	if x != nil {
+		return x.LackingMetrics
+	}
+	return nil
 }
 
 // A type of machine, as the provider names it.
@@ -1623,7 +1632,7 @@ var File_autoscaling_v1_configuration_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_configuration_proto_rawDesc = "" +
 	"\n" +
-	"\"autoscaling/v1/configuration.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xcc\x10\n" +
+	"\"autoscaling/v1/configuration.proto\x12\x0eautoscaling.v1\x1a autoscaling/v1/consistency.proto\x1a\x1fautoscaling/v1/permission.proto\x1a\x1bbuf/validate/validate.proto\x1a\x1cgoogle/api/annotations.proto\x1a\x1fgoogle/api/field_behavior.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bgoogle/protobuf/empty.proto\x1a google/protobuf/field_mask.proto\x1a\x1cgoogle/protobuf/struct.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xfb\x10\n" +
 	"\rConfiguration\x12\x18\n" +
 	"\x04name\x18\x01 \x01(\tB\x04\xe2A\x01\bR\x04name\x12\x16\n" +
 	"\x03ari\x18\x02 \x01(\tB\x04\xe2A\x01\x03R\x03ari\x12\x16\n" +
@@ -1663,7 +1672,8 @@ const file_autoscaling_v1_configuration_proto_rawDesc = "" +
 	"\x05files\x18\x1b \x03(\v2\x14.autoscaling.v1.FileB\b\xbaH\x05\x92\x01\x02\x10 R\x05files\x12\x1e\n" +
 	"\aversion\x18\x1e \x01(\x05B\x04\xe2A\x01\x03R\aversion\x12\x1c\n" +
 	"\x06digest\x18\x1f \x01(\tB\x04\xe2A\x01\x03R\x06digest\x120\n" +
-	"\x0fdefault_version\x18  \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\x0edefaultVersion\x1a@\n" +
+	"\x0fdefault_version\x18  \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\x0edefaultVersion\x12-\n" +
+	"\x0flacking_metrics\x18! \x03(\tB\x04\xe2A\x01\x03R\x0elackingMetrics\x1a@\n" +
 	"\x12ExternalNamesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a9\n" +
