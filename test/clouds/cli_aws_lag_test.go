@@ -88,9 +88,12 @@ func TestCommandsOfAWSRentExactlyTheGroupFromACloudThatLags(t *testing.T) {
 			t.Parallel()
 			m := shared.inAccount(t, 200_000_000_000+int64(n))
 			m.lagBehind(45 * time.Second)
+			m.proxy.answer(isAction("DescribeInstanceTypes"), func(*http.Request) *response { // moto takes long for all types
+				return &response{status: http.StatusOK, body: []byte("<Response><instanceTypeSet/></Response>")}
+			})
 			env, _ := json.Marshal(m.env())
 			r := start(t, fixture{
-				Proxy: m.proxy, Machines: m.ids, Credentials: []string{motoKey},
+				Proxy: m.proxy, Machines: m.ids, Credentials: []string{motoKey}, Timeout: 2 * timeout,
 				Provider:      fmt.Sprintf("{type: cli, commands: %s, env: %s}", m.file, env),
 				Configuration: "image: " + motoImage + ", stopTimeout: 1s, instanceTypes: [{type: t3.small}]",
 			})

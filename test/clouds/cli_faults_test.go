@@ -146,17 +146,8 @@ func TestCommandsSurviveFaultsInEachCallAndAnotherAccount(t *testing.T) {
 func TestAnIdleGroupOf100MachinesCostsTwoRunsAMinute(t *testing.T) {
 	tier.Soak(t, "clouds")
 	t.Parallel()
-	testdata, err := filepath.Abs("../../internal/providers/compute/cli/testdata")
-	check(t, err)
-	directory := t.TempDir()
-	text, err := os.ReadFile(testdata + "/commands.yaml")
-	check(t, err)
-	check(t, os.WriteFile(directory+"/commands.yaml", []byte(strings.Replace(string(text), "cloud.sh", testdata+"/cloud.sh", 1)), 0o600))
-	check(t, os.Mkdir(directory+"/account", 0o700))
-	r := start(t, fixture{
-		Provider:      fmt.Sprintf("{type: cli, commands: %s/commands.yaml, env: {ACCOUNT: %[1]s/account}}", directory),
-		Configuration: "image: debian, instanceTypes: [{type: small}]",
-	})
+	f, directory := scriptedCloud(t, "")
+	r := start(t, f)
 	r.apply("web", 100, "")
 	r.eventually("100 are in service", func() (any, bool) { // they are more than one page
 		count := strings.Count(r.asctl("instance", "list", "web"), "IN_SERVICE")

@@ -98,7 +98,8 @@ func newOpenStackProject(t *testing.T) *openStackProject {
 	member := admin.call("GET", keystone+"/roles?name=member", "").Roles[0].ID
 	admin.call("PUT", keystone+"/projects/"+p.id+"/users/"+p.user+"/roles/"+member, "")
 	for kind, url := range map[string]string{
-		"compute": p.proxy.URL + "/v2.1", "image": strings.TrimSuffix(glance, "/v2"), "network": strings.TrimSuffix(neutron, "/v2.0"),
+		"identity": keystone, // for the newest client
+		"compute":  p.proxy.URL + "/v2.1", "image": strings.TrimSuffix(glance, "/v2"), "network": strings.TrimSuffix(neutron, "/v2.0"),
 	} {
 		admin.call("POST", keystone+"/endpoints", `{"endpoint": {"service_id": %q, "interface": "public", "region": %q, "url": %q}}`,
 			admin.call("GET", keystone+"/services?type="+kind, "").Services[0].ID, p.name, url)

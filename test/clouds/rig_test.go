@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -23,12 +24,16 @@ const timeout = 3 * time.Minute
 // fixture is a platform behind a proxy.
 type fixture struct {
 	Proxy *proxy
+	// Programs is the directory with asserver and asctl, if they are not those of this tree.
+	Programs string
 	// Provider has the settings of the provider "cloud" as one line of YAML, such as "{type: incus, url: ...}".
 	Provider string
 	// Others are further lines below "providers:", as in nodes.Options.
 	Others string
 	// Configuration and Group are further fields of their specs, such as "image: debian, stopTimeout: 1s".
 	Configuration, Group string
+	// Timeout replaces timeout in eventually, for a platform that lags or is slow.
+	Timeout time.Duration
 	// Credentials must be in no log and no output.
 	Credentials []string
 
@@ -68,8 +73,9 @@ type rig struct {
 }
 
 func start(t *testing.T, f fixture) *rig {
+	f.Programs = cmp.Or(f.Programs, binaries.Dir(t))
 	c, err := nodes.New(nodes.Options{
-		Binary: binaries.Path(t, "asserver"), Dir: t.TempDir(), LogLevel: "debug",
+		Binary: filepath.Join(f.Programs, "asserver"), Dir: t.TempDir(), LogLevel: "debug",
 		Providers: fmt.Sprintf("providers:\n  compute:\n    cloud: %s\n%s\n", f.Provider, f.Others),
 	})
 	check(t, err)
@@ -100,7 +106,7 @@ func (r *rig) cleanUp() {
 func (r *rig) try(input string, args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	c := exec.CommandContext(ctx, binaries.Path(r, "asctl"), args...)
+	c := exec.CommandContext(ctx, filepath.Join(r.Programs, "asctl"), args...)
 	c.Env = append(os.Environ(), "AS_ADDR="+strings.Join(r.GRPCAddresses(), ","), "NO_COLOR=1")
 	c.Stdin = strings.NewReader(input)
 	out, err := c.CombinedOutput()
@@ -139,7 +145,7 @@ spec: {configuration: %[1]s, minSize: %[3]d, maxSize: %[3]d, %[4]s}
 // eventually waits until the condition holds. Its other result is shown if it never does.
 func (r *rig) eventually(what string, condition func() (seen any, ok bool)) {
 	r.Helper()
-	for deadline := time.Now().Add(timeout); ; time.Sleep(time.Second / 2) {
+	for deadline := time.Now().Add(cmp.Or(r.Timeout, timeout)); ; time.Sleep(time.Second / 2) {
 		seen, ok := condition()
 		if ok {
 			return
