@@ -214,9 +214,9 @@ func (o *observer) accept(ctx context.Context, answers []answer) (good []answer)
 		}
 		if a.err == nil {
 			took := a.ended.Sub(a.began)
-			h.next = a.ended.Add(max(o.t.Limits.ObserveInterval, listingShare*took))
+			h.next = a.ended.Add(max(o.t.Limits.ObserveInterval, o.pauseAfter(took, listingShare)))
 			h.late = a.began.Add(restInterval * o.t.Limits.ObserveInterval) // hosts that were listed together stay together
-			h.early = a.ended.Add(max(o.t.Limits.ObserveInterval/4, earlyShare*took))
+			h.early = a.ended.Add(max(o.t.Limits.ObserveInterval/4, o.pauseAfter(took, earlyShare)))
 			h.confirm = a.began.Add(o.t.Limits.VisibilityLag)
 			a.err = o.checkStore(ctx, view, h.id, text.Line(a.listing.Store))
 		}

@@ -97,7 +97,7 @@ func (o *observer) run(ctx context.Context) {
 		began := time.Now()
 		o.compare(ctx, answers)
 		o.t.ports.keep(ctx, o.provider)
-		pause := max(o.t.Limits.ObserveInterval, listingShare*time.Since(began))
+		pause := max(o.t.Limits.ObserveInterval, o.pauseAfter(time.Since(began), listingShare))
 		timer := time.NewTimer(pause)
 		select {
 		case <-ctx.Done():

@@ -92,3 +92,15 @@ func (o *observer) pace(a answer) (repeat bool) {
 	}
 	return a.ended.Sub(h.throttled) < throttleTimeout
 }
+
+// maxSlowPause bounds the pause between the listings of a provider that is known to be slow.
+const maxSlowPause = time.Minute
+
+// pauseAfter returns the pause that keeps some work to one in share parts of the time. The time of a slow provider is spent
+// waiting, and a multiple of it would leave a lost machine unnoticed for a quarter of an hour.
+func (o *observer) pauseAfter(took, share time.Duration) time.Duration {
+	if extraTime(o.compute) > 0 {
+		return min(share*took, maxSlowPause)
+	}
+	return share * took
+}
