@@ -85,6 +85,11 @@ var linesByLevel = [][]string{
 		"group create nightly --max 1 --configuration web --maintenance-window @daily --maintenance-duration 2h --memory-reservation-mib 256",
 		"group create silent --max 1 --configuration web --busy-metric tasks --replace-silent",
 	},
+	8: {
+		"group create kept --max 1 --configuration web --keep-failing",
+		"rule create kept/sum --formula a+b --input a=push:jobs --input b=web/group:desired --per-instance 5 --mode OBSERVE",
+		"scheduled-task create kept/later --cron @daily --start-time 2100-01-01T12:00:00Z --run-at-start --desired 1",
+	},
 }
 
 // listsByLevel has the lists of the REST API that came with a state level, beside those below a group.
@@ -95,6 +100,7 @@ var listsByLevel = [][]string{
 	5: {namespace + "/images"},
 	6: {namespace + "/metricSources"},
 	7: {},
+	8: {},
 }
 
 // write lets the releases store their data, and packs it. hasHistory adds a snapshot of Raft, and records the activities.
