@@ -4,7 +4,7 @@ BUILD := $(GO) build
 override export GOFLAGS := $(shell GOFLAGS="$(GOFLAGS)"; export GOFLAGS; . tools/go-env.sh 2>/dev/null; echo "$$GOFLAGS")
 export CGO_ENABLED := 0
 
-EVERYDAY := build run demo test test-long test-real lint generate docs console soak
+EVERYDAY := build install run demo test test-long test-real lint generate docs console soak
 
 .PHONY: help
 help: ## Show the targets.
@@ -23,6 +23,10 @@ build: linux-only ## Build asserver, asctl and the examples into bin/.
 	$(BUILD) -o bin/as-webapp ./examples/webapp
 	$(BUILD) -o bin/as-receiver ./examples/receiver
 	$(BUILD) -o bin/as-provider-shell ./examples/provider-shell
+
+.PHONY: install
+install: linux-only ## Install asserver and asctl where "go install" puts programs. The other targets reuse its compilation.
+	$(GO) install ./cmd/asserver ./cmd/asctl
 
 # The version that released binaries tell.
 RELEASE ?= $(shell sed -n 's/^const Number = "\(.*\)"/\1/p' internal/sys/version/version.go)
