@@ -80,7 +80,7 @@ func TestCommandsInEachPhaseOfAnUpgrade(t *testing.T) {
 		{mixed, "instance set-health web/i-1 healthy", 0, "", 1, 0},
 		{slices.Concat(electing, mixed), change, 4, older, 0, 2},
 		{electing, change, 6, "the cluster has no leader", 0, -1},
-		{migrating, change, 6, "not migrated yet", 0, -1},
+		{migrating, change, 6, "has yet to migrate", 0, -1},
 		{ending, change, 0, "", 1, 4},
 		{behind, change, 0, "", 1, 1},
 		{after, "apply -f -", 0, "", 2, 1},

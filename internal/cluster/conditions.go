@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -27,6 +28,8 @@ const (
 	// after the same log entry. It is a node's if a majority has a state other than
 	// that node's.
 	ConditionStatesDiffer autoscaling.ConditionType = "STATES_DIFFER"
+	// ConditionStateNotSaved: the node cannot save an older state, and so does not migrate it.
+	ConditionStateNotSaved autoscaling.ConditionType = "STATE_NOT_SAVED"
 	// ConditionPool: the node does not serve a pool of its built-in balancer.
 	ConditionPool autoscaling.ConditionType = "POOL_NOT_SERVED"
 	// ConditionBackup: the node cannot write backups.
@@ -73,7 +76,7 @@ func (c *conditions) all() []autoscaling.Condition {
 // ownConditions returns the problems that this node finds with itself. Its pongs
 // carry them to the other nodes.
 func (n *Node) ownConditions() []autoscaling.Condition {
-	all := append(n.conditions.all(), n.stuckConditions()...)
+	all := slices.Concat(n.conditions.all(), n.stuckConditions(), n.saveConditions())
 	what, hanging := n.disk.hanging()
 	reason, since := n.mute.why()
 	switch {

@@ -21,6 +21,7 @@ func (v versions) configure(cfg *cluster.Config) {
 	if cfg.StateLevel > 1 {
 		cfg.Record.Version = "v2"
 	}
+	cfg.SaveOlderState = func(fsm.View, uint64) (string, error) { return "older.snapshot", nil }
 }
 
 func level(c *clustertest.Cluster) int32 { return c.Leader().View().StateLevel().Level }

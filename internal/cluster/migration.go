@@ -97,14 +97,14 @@ func (n *Node) migrate(ctx context.Context, s *session, log hclog.Logger) error 
 	if n.machine.View().StateLevel().Level >= n.cfg.StateLevel {
 		return nil
 	}
-	if err := n.awaitMigration(ctx, log); err != nil {
+	saved, err := n.awaitSavedState(ctx, log)
+	if err != nil {
 		return err
 	}
-	saved := n.saveOlderState(log)
 	if err := n.awaitMigration(ctx, log); err != nil { // saving a large state takes long enough for a voter to fail
 		return err
 	}
-	err := s.writer.do(ctx, requests, func(tx *fsm.Tx) error {
+	err = s.writer.do(ctx, requests, func(tx *fsm.Tx) error {
 		tx.RaiseStateLevel(n.cfg.StateLevel, n.cfg.Record.Version)
 		if c := tx.Cluster(); c != nil {
 			message := note.StateMigrated(n.cfg.StateLevel, n.cfg.Record.Version, saved)
@@ -160,20 +160,4 @@ func (n *Node) retireOthers(ctx context.Context) error {
 		}
 	}
 	return errors.Join(errs...)
-}
-
-// saveOlderState backs the state up, so that a person can return to the older version, and returns the outcome for the
-// migration's event. A cluster that is being bootstrapped has nothing to save.
-func (n *Node) saveOlderState(log hclog.Logger) note.Note {
-	view := n.machine.View()
-	if view.Cluster() == nil {
-		return ""
-	}
-	file, err := n.cfg.SaveOlderState(view, n.AppliedIndex())
-	if err != nil {
-		log.Warn("the state was not saved before its migration", "error", err)
-		return note.OlderStateNotSaved(n.cfg.NodeID, err.Error())
-	}
-	log.Info("the state was saved before its migration", "file", file)
-	return note.OlderStateSaved(n.cfg.NodeID, file)
 }

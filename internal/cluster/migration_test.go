@@ -2,7 +2,6 @@ package cluster_test
 
 import (
 	"context"
-	"errors"
 	"iter"
 	"strings"
 	"sync/atomic"
@@ -120,20 +119,6 @@ func TestAnOldVoterThatCannotWinDoesNotKeepTheClusterLeaderless(t *testing.T) {
 		u.Heal()
 		u.wantLeftBehind(old)
 		u.wantMigratedOnce()
-	})
-}
-
-func TestAStateThatCannotBeSavedIsMigratedAndTheEventSaysSo(t *testing.T) {
-	tier.Long(t)
-	bubble.Test(t, func(t *testing.T) {
-		u := newUpgrading(t, 1, versions{}, func(cfg *cluster.Config) {
-			cfg.SaveOlderState = func(fsm.View, uint64) (string, error) { return "", errors.New("the disk is full") }
-		})
-		u.exchange(u.Leader(), newLevel)
-		u.wantLevel(newLevel)
-		if messages, _ := u.migrations(); len(messages) != 1 || !strings.HasSuffix(messages[0], "could not save the earlier state: the disk is full") {
-			t.Errorf("the events are %q", messages)
-		}
 	})
 }
 

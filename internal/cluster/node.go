@@ -59,6 +59,7 @@ type Node struct {
 	ledAt    atomic.Int64                // the replicated time at which this node last saw a leader accept writes
 	// handingOverSince is when this node first tried to hand an older state over. Seeing a leader accept writes clears it.
 	handingOverSince atomic.Pointer[time.Time]
+	saveFailure      atomic.Pointer[saveFailure]
 
 	raft       atomic.Pointer[raft.Raft]     // nil while it does not run
 	logs       atomic.Pointer[raft.LogStore] // Raft's; set before raft

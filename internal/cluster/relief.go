@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/cluster/peer"
 )
 
@@ -37,7 +36,7 @@ func (h handicap) compare(other handicap) int {
 func handicapOf(s peer.State, ownLacks int) handicap {
 	h := handicap{lacks: *cmp.Or(s.Lacks, &ownLacks)}
 	switch {
-	case slices.ContainsFunc(s.Conditions, func(c autoscaling.Condition) bool { return c.Type == ConditionWriterStuck }):
+	case s.Has(ConditionWriterStuck):
 		h.trouble = writerStuck
 	case !s.Room:
 		h.trouble = runsShort

@@ -25,6 +25,11 @@ var clusterConditions = map[autoscaling.ConditionType]clusterWords{
 		"the operation has changed nothing; the node leads only if no other voter can, and needs a restart",
 		"cluster status",
 	},
+	"STATE_NOT_SAVED": {
+		Error, "the disk of the node's data directory is too full for a snapshot, or the file's name is taken",
+		"the file is the only way back, so the state is migrated only when a voter has saved it; until then only an older node can lead",
+		"cluster status",
+	},
 	"DISK_LOW": {
 		Warning, "", "a node with a full disk leaves the cluster; a leader hands over to a node with space", "cluster status",
 	},

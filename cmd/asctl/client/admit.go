@@ -90,7 +90,7 @@ func checkConclusive(reply any, opts []grpc.CallOption) error {
 	}
 	problem := "there is no leader"
 	if AwaitsMigration(s) {
-		problem = "the cluster's state is not migrated yet"
+		problem = WhyNotMigrated(s)
 	}
 	refusal, err := status.New(codes.Unavailable, problem).WithDetails(&errdetails.ErrorInfo{Reason: reasonNoLeader})
 	if err != nil {

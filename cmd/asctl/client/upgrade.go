@@ -35,6 +35,18 @@ func AwaitsMigration(s *pb.ClusterStatus) bool {
 	return s.GetLeader() != "" && !IsMigrated(s) && !OlderNodeLeads(s)
 }
 
+// WhyNotMigrated says what a cluster that awaits its migration is waiting for.
+func WhyNotMigrated(s *pb.ClusterStatus) string {
+	for _, n := range s.GetNodes() {
+		for _, c := range n.GetConditions() {
+			if c.GetType() == "STATE_NOT_SAVED" {
+				return c.GetMessage()
+			}
+		}
+	}
+	return fmt.Sprintf("node %s has yet to migrate the state, or to hand over to an older node", s.GetLeader())
+}
+
 // OlderNodes names the nodes that are older than asctl, with their versions. It returns "" if there is none.
 func OlderNodes(s *pb.ClusterStatus) string {
 	var names []string

@@ -80,7 +80,7 @@ func finalizeUpgrade(ctx context.Context, c *call) error {
 func migrationObstacles(status *pb.ClusterStatus) []string {
 	switch {
 	case client.AwaitsMigration(status):
-		return []string{fmt.Sprintf("node %s has yet to migrate the state, or to hand over to an older node", status.Leader)}
+		return []string{client.WhyNotMigrated(status)}
 	case status.Leader == "" && !client.IsMigrated(status) && hasUpgradedVoter(status):
 		return []string{"there is no leader"}
 	}

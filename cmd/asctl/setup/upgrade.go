@@ -69,7 +69,7 @@ func (u *up) checkRepositoryIsKnown() error {
 // on the command line, and the summary names it.
 func checkMigrated(status *pb.ClusterStatus) error {
 	if client.AwaitsMigration(status) {
-		return errors.New("the leader has yet to migrate it; see asctl cluster status")
+		return errors.New(client.WhyNotMigrated(status))
 	}
 	return nil
 }

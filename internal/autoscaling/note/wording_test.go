@@ -78,7 +78,9 @@ func literal(t *testing.T, e ast.Expr) string {
 // note had a function of its own.
 func TestNotesHaveTheirValues(t *testing.T) {
 	definitions, used := table(t), map[string]bool{"quoted": true}
-	for _, onlyInOldRecords := range []string{"HostNeedsSize", "LevelRaised", "EndpointsTooEarly", "MemoryAllowsOne", "MoveAwaitsMemory", "CannotComeBack"} {
+	for _, onlyInOldRecords := range []string{
+		"HostNeedsSize", "LevelRaised", "OlderStateNotSaved", "EndpointsTooEarly", "MemoryAllowsOne", "MoveAwaitsMemory", "CannotComeBack",
+	} {
 		used[onlyInOldRecords] = true
 	}
 	set := token.NewFileSet()

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/fxamacker/cbor/v2"
 
@@ -98,6 +99,11 @@ type State struct {
 	Lacks *int `cbor:"33,keyasint,omitempty"`
 	// ReplacedBy is a later incarnation of the cluster that the node has met; empty: none.
 	ReplacedBy autoscaling.UID `cbor:"40,keyasint,omitempty"`
+}
+
+// Has reports whether the node has a condition of the type.
+func (s State) Has(kind autoscaling.ConditionType) bool {
+	return slices.ContainsFunc(s.Conditions, func(c autoscaling.Condition) bool { return c.Type == kind })
 }
 
 // TermEnd is the end of a term that had a leader.
