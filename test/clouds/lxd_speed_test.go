@@ -19,7 +19,7 @@ import (
 
 var earlier = flag.String("earlier", "", "directory with the asserver and the asctl of a release, to compare the times on LXD with")
 
-// lxdTimes has the shortest times of some rounds.
+// lxdTimes has the medians of three rounds. A single repair is quick if a listing happens to follow the deletion.
 type lxdTimes struct{ launch, repair time.Duration }
 
 // TestLXDWaitsForNoLag launches machines and repairs deleted ones. It judges the times only with -earlier.
@@ -73,5 +73,7 @@ func measureLXD(t *testing.T, provider, programs string) lxdTimes {
 		r.awaitMachines(r.inService("web", size))
 	}
 	t.Logf("launches %v, repairs %v", launches, repairs)
-	return lxdTimes{slices.Min(launches), slices.Min(repairs)}
+	slices.Sort(launches)
+	slices.Sort(repairs)
+	return lxdTimes{launches[1], repairs[1]}
 }
