@@ -157,6 +157,10 @@ type GroupStatus struct {
 	WarmFailures  int32     `cbor:"90,keyasint,omitempty"`
 	WarmError     note.Note `cbor:"91,keyasint,omitempty"`
 	WarmRetryTime Time      `cbor:"92,keyasint,omitempty" time:"deadline"`
+	// WarmRemovals counts the requests that have removed new machines of the warm pool.
+	WarmRemovals Waves `cbor:"93,keyasint,omitempty"`
+	// Reclaims has at most one entry for each zone and type. They are forgotten together with the launch failures.
+	Reclaims []Reclaim `cbor:"94,keyasint,omitempty"`
 	// Kept has the versions whose settings differ from the spec. Read them with For.
 	Kept []KeptSettings `cbor:"85,keyasint,omitempty"`
 	// PreDeploys is zero unless the group has had a Rollout.PreDeploy.

@@ -36,6 +36,8 @@ type Trouble struct {
 	RemovalDeadline *RemovalDeadline `cbor:"119,keyasint,omitempty"`
 
 	MachineRemains bool `cbor:"125,keyasint,omitempty"`
+
+	MachineUnlisted bool `cbor:"127,keyasint,omitempty"`
 }
 
 // noTrouble is never written.
@@ -104,6 +106,12 @@ func (i *Instance) Revived() bool { return i.trouble().Revived }
 
 // MachineRemains reports whether the machine of a Stopped instance still exists, and people may look at it or start it.
 func (i *Instance) MachineRemains() bool { return i.trouble().MachineRemains }
+
+// AwaitsListing reports whether the instance's removal waits for a machine that was created, and that the provider has never
+// shown. Until then it counts against the group's bound, since the machine may run.
+func (i *Instance) AwaitsListing() bool {
+	return i.trouble().MachineUnlisted && i.MachineID == "" && !i.IsForcedOut()
+}
 
 // JobsUntil returns until when jobs that run in the instance protect it, or Never.
 func (i *Instance) JobsUntil() Time { return i.trouble().JobsUntil }

@@ -85,6 +85,7 @@ func (f *finder) inGroup(g *autoscaling.Group) {
 	f.hostGroup(g)
 	f.uselessHosts(g)
 	f.waste(g)
+	f.reclaims(g)
 	f.singleUse(g)
 	f.retiredTypes(g)
 	f.mismatches(g)

@@ -57,6 +57,7 @@ func describeOthers(n int, kind string) string {
 	return countOf(n, "more instance") + " " + map[string]string{
 		KindInstanceOverdue:  "past their deadline",
 		KindMachineMissing:   "with a machine that the provider does not list",
+		KindMachineUnlisted:  "with a machine that the provider has never shown",
 		KindUnhealthyKept:    "unhealthy but not replaced",
 		KindStepFailing:      "with a step that keeps failing",
 		KindCheckFailing:     "failing a check",
@@ -68,7 +69,9 @@ func describeOthers(n int, kind string) string {
 func (f *finder) instance(t *explainer, i *autoscaling.Instance, keptBy *assess.Obstacle, add func(Finding)) {
 	g := t.group
 	name := func() string { return autoscaling.InstanceResource(g.Namespace, g.ID, i.ID) } // few instances need it
-	if late, since := t.overdue(i); late {
+	if i.AwaitsListing() {
+		add(unlistedMachine(g, i))
+	} else if late, since := t.overdue(i); late {
 		remedy, _ := platformCause(i.StatusReason.String())
 		add(Finding{
 			Kind: KindInstanceOverdue, Severity: Error, Resource: name(),

@@ -20,6 +20,7 @@ func Group(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, statuses ..
 	t.recentActivities()
 	t.capacity()
 	t.add(Present, t.describeLaterTypes(), 0)
+	t.demotions()
 	t.orders()
 	t.boughtHosts()
 	t.continuousRules(statuses)

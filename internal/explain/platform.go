@@ -14,6 +14,7 @@ import (
 // Kinds of findings about what only the administrator of a platform can repair.
 const (
 	KindLeftDisk           = "LEFT_DISK"
+	KindListingIncomplete  = "LISTING_INCOMPLETE"
 	KindLockedClone        = "LOCKED_CLONE"
 	KindMachineUnreachable = "MACHINE_UNREACHABLE"
 	KindProgramMissing     = "PROGRAM_MISSING"
@@ -22,6 +23,7 @@ const (
 var (
 	lockedClone = phrasePattern(phrase.CloneIsLocked, 1)
 	leftDisk    = phrasePattern(phrase.DiskIsLeft, 2)
+	omitted     = phrasePattern(phrase.ListingsOmit, 1)
 	noProgram   = phrasePattern(phrase.ProgramIsMissing, 1)
 )
 
@@ -44,6 +46,15 @@ var platformRemedies = []struct {
 		pattern: regexp.MustCompile(fmt.Sprintf(phrase.SpreadIsFull, `(\w+Group)`, `.+?`)),
 		advice: "run fewer instances, or name another group in `providerConfig.$1`; " +
 			"a refresh needs a free place in it, unless `maxHealthyPercent` is 100",
+	},
+	{
+		pattern: phrasePattern(phrase.ServerIsUnknown, 1),
+		advice: "look server $1 up at the cloud; the leader's log has the answers that AS gets, " +
+			"and a file of commands needs a `notFound` that matches",
+	},
+	{
+		pattern: omitted,
+		advice:  "check that the provider's listing has all pages, zones and projects, and that server $1 has the label `as.cluster`",
 	},
 	{
 		pattern: phrasePattern(phrase.TokenRefused, 0),
@@ -151,6 +162,10 @@ func PlatformFindings(r fsm.Reader, problems map[string][]string) []Finding {
 			if leftDisk.MatchString(problem) {
 				found.Kind = KindLeftDisk
 				found.Next = "this is shown for a day, also if you delete the disk"
+			}
+			if omitted.MatchString(problem) {
+				found.Kind = KindListingIncomplete
+				found.Next = "such servers keep serving, but AS notices their end late, and finds no stray server that listings omit"
 			}
 			if noProgram.MatchString(problem) {
 				found.Kind = KindProgramMissing

@@ -27,6 +27,9 @@ func wordsWarmPoolShort(reason string) conditionWords {
 		return conditionWords{Warning, "the pool stays empty until it has a mode of the provider; the group launches as without it", ""}
 	case assess.ReasonReadinessUnknown:
 		return conditionWords{Warning, "the pool is not filled until the group has one of these", ""}
+	case assess.ReasonWarmRemoved:
+		return conditionWords{Warning, "the pool is filled after a growing pause; a program must not ask for its removal when it is parked",
+			"activity list GROUP"}
 	case "LAUNCHES_FAIL":
 		return conditionWords{Warning, "one instance at a time is launched for the pool, after a growing pause", "activity list GROUP"}
 	}

@@ -17,6 +17,7 @@ import (
 // memoryCloud is a cloud.Platform whose requests pass the real transport. It knows no state Stopped.
 type memoryCloud struct {
 	client *http.Client
+	around cloud.Platform // what providers get in its place; nil: itself
 
 	mu           sync.Mutex
 	likeNova     bool // it allows equal names, and boots on create

@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -56,7 +57,7 @@ func (f cloudFixture) failOver() {
 	}}
 	connect := func(client *http.Client) (cloud.Platform, error) {
 		f.client = client
-		return f.memoryCloud, nil
+		return cmp.Or[cloud.Platform](f.around, f.memoryCloud), nil
 	}
 	f.scheduler.Compute["sim"], _ = cloud.Open(cloud.Common{RequestsPerHour: 1200}, d, f.memoryCloud, connect)
 	f.lead()

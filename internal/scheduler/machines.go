@@ -172,6 +172,9 @@ func (l *lane) call(ctx context.Context, v fsm.View, m plan.Machine) (providers.
 	defer cancel()
 	switch m.Action {
 	case plan.Stop:
+		if err := l.checkNotReclaimed(ctx, v.Reader, i); err != nil {
+			return providers.Machine{}, err
+		}
 		return providers.StopMachine(ctx, l.compute, l.t.fence, i.Host, string(i.ID), assess.StopTimeout(i))
 	case plan.Signal:
 		return providers.Machine{}, l.signal(ctx, i)

@@ -91,6 +91,7 @@ func (o *observer) listSoon() {
 }
 
 func (o *observer) run(ctx context.Context) {
+	o.t.inherit(o.provider, o.compute)
 	o.reportContact()
 	for ctx.Err() == nil {
 		answers := o.list(ctx)

@@ -14,6 +14,7 @@ var (
 	WarmOtherZone   = define("WARM_OTHER_ZONE", "the group no longer has the zone {zone}")
 	WarmGivesWay    = define("WARM_GIVES_WAY", "a launch needs its capacity on the host or in the quota")
 	WarmFailed      = define("WARM_FAILED", "the warm pool is filled more slowly after a failure: {error}")
+	WarmRemoved     = define("WARM_REMOVED", "{waves} times in a row, a request has removed new machines of the warm pool")
 	WarmStaysOut    = define("WARM_STAYS_OUT", "it belongs to the warm pool")
 	InWarmPool      = define("IN_WARM_POOL", "instance {instance} is {state} in the warm pool, where it can only be removed")
 	ParkModeLacking = define("PARK_MODE_LACKING", "provider {provider} cannot park machines as {mode}[; it has {modes}]")

@@ -59,6 +59,12 @@ const (
 	DiskIsLeft     = "a deletion on node %s has left disk %s behind"
 )
 
+// What is wrong with the answers of a cloud.
+const (
+	ServerIsUnknown = "for five minutes or more, the cloud has not said whether server %s exists"
+	ListingsOmit    = "listings keep omitting server %s, which exists"
+)
+
 // ProgramIsMissing is why a provider cannot run the commands of its file.
 const ProgramIsMissing = "the program %s is not installed, or the node may not run it"
 

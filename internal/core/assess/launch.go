@@ -50,7 +50,8 @@ func IsWorker(g *autoscaling.Group, i *autoscaling.Instance) bool {
 
 // HasFailures reports whether the group remembers failed launches, which lifecycle.ResetLaunchFailures would forget.
 func HasFailures(r fsm.Reader, g *autoscaling.Group) bool {
-	return g.LaunchFailures+g.WarmFailures+g.Uses().FutileWaves > 0 || len(g.Backoffs)+len(g.Mismatches) > 0 || HasWaste(r, g)
+	counted := g.LaunchFailures + g.WarmFailures + g.WarmRemovals.Count + g.Uses().FutileWaves
+	return counted > 0 || len(g.Backoffs)+len(g.Mismatches)+len(g.Reclaims) > 0 || HasWaste(r, g)
 }
 
 // IsFirstLaunch reports whether the instance was launched to serve, and has not served yet.

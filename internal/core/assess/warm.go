@@ -33,6 +33,9 @@ func ProbeOf(g *autoscaling.Group, i *autoscaling.Instance) *autoscaling.Probe {
 // ReasonModeLacking is the reason of the condition WARM_POOL_SHORT while the provider lacks the pool's mode.
 const ReasonModeLacking = "MODE_UNSUPPORTED"
 
+// ReasonWarmRemoved is its reason while requests keep removing the pool's new machines.
+const ReasonWarmRemoved = "MACHINES_REMOVED"
+
 // firstReady returns when the launch of an instance ended, in service or before it was parked.
 func firstReady(line autoscaling.Timeline) (at autoscaling.Time, ok bool) {
 	for e := range line.All() {

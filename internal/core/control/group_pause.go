@@ -52,8 +52,8 @@ func pause(tx *fsm.Tx, g *autoscaling.Group, order *autoscaling.Order, why note.
 
 // ResumeGroup ends a pause. The cooldown is cleared, changes that were made meanwhile
 // take effect, and alarms in ALARM execute their rules again. If the group is not
-// paused, ResumeGroup only clears the cooldown. It also ends a pause after wasted machines, and
-// lets the group try the hosts again that could not run its image.
+// paused, ResumeGroup only clears the cooldown. It also ends a pause after wasted machines and the wait for
+// unlisted ones, and lets the group try the hosts again that could not run its image.
 func (o Operations) ResumeGroup(tx *fsm.Tx, req GroupRequest) (*autoscaling.Group, error) {
 	was, err := changeableGroup(tx, req.Name)
 	if err != nil {
@@ -63,7 +63,9 @@ func (o Operations) ResumeGroup(tx *fsm.Tx, req GroupRequest) (*autoscaling.Grou
 }
 
 func (o Operations) resume(tx *fsm.Tx, was *autoscaling.Group, why note.Note) *autoscaling.Group {
-	isHeldBack := assess.HasWaste(tx.Reader, was) || len(was.Mismatches) > 0 || assess.TakesNoTasks(was)
+	hadUnlisted := lifecycle.GiveUpUnlisted(tx, was.UID)
+	hasEarlyEnds := len(was.Reclaims) > 0 || was.WarmRemovals.Count > 0
+	isHeldBack := hadUnlisted || hasEarlyEnds || assess.HasWaste(tx.Reader, was) || len(was.Mismatches) > 0 || assess.TakesNoTasks(was)
 	if was.State != autoscaling.GroupPaused && was.CooldownUntil <= tx.Now() && !isHeldBack {
 		return was
 	}

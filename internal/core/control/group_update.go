@@ -119,6 +119,7 @@ func (o Operations) writeSpec(tx *fsm.Tx, was *autoscaling.Group, g autoscaling.
 	recordNewCheck(tx, was, &g)
 	if !reflect.DeepEqual(g.WarmPool, was.WarmPool) {
 		g.WarmFailures, g.WarmError, g.WarmRetryTime = 0, "", 0
+		g.WarmRemovals = autoscaling.Waves{}
 	}
 	if g.ZoneRebalance != was.ZoneRebalance || !slices.Equal(g.Zones, was.Zones) {
 		g.RebalanceTime = 0 // the attempt that failed was another one

@@ -57,6 +57,9 @@ func (o Operations) RemoveInstances(tx *fsm.Tx, req RemoveInstancesRequest) (*au
 	}
 	activity := o.removeStaying(tx, g, staying, req, &a)
 	if activity.Status != autoscaling.ActivityRejected {
+		for _, i := range staying {
+			lifecycle.CountWarmRemoval(tx, i)
+		}
 		for _, i := range leaving {
 			lifecycle.ForceOut(tx, i, nil, req.name())
 		}

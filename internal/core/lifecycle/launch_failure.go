@@ -137,6 +137,8 @@ func ResetLaunchFailures(tx *fsm.Tx, g *autoscaling.Group) {
 		g.WasteResetTime = tx.Now()
 	}
 	g.Mismatches = nil
+	g.Reclaims = nil
+	g.WarmRemovals = autoscaling.Waves{}
 	g.ChangeUses(func(u *autoscaling.SingleUseStatus) { u.FutileWaves = 0 })
 	g.RebalanceTime = 0
 	g.WarmFailures, g.WarmError, g.WarmRetryTime = 0, "", 0

@@ -17,6 +17,9 @@ func EndMachine(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID, lo
 		return
 	}
 	if lost {
+		if i := LiveInstance(tx, group, id); i != nil {
+			countLoss(tx, i)
+		}
 		EndMachineFor(tx, group, id, note.MachineLost())
 		return
 	}

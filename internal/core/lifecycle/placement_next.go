@@ -24,8 +24,14 @@ func TryNextPlacement(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) boo
 	here := autoscaling.Placement{Zone: i.Zone, InstanceType: i.InstanceType, Host: i.Host}
 	tried := append(slices.Clone(i.Tried()), here)
 	hosts := admission.StartElsewhere(tx.Reader, i, tx.Now()).Avoiding(tried).Hosts()
-	next, ok := nextPlacement(assess.WithZones(tx.Reader, g), assess.TypesOf(v), here.Zone, tried, hosts,
-		heaviestAllowed(tx, g, v, i), isTiedToZone(tx, i))
+	nextBut := func(skipped []autoscaling.Placement) (autoscaling.Placement, bool) {
+		return nextPlacement(assess.WithZones(tx.Reader, g), assess.TypesOf(v), here.Zone, skipped, hosts,
+			heaviestAllowed(tx, g, v, i), isTiedToZone(tx, i))
+	}
+	next, ok := nextBut(slices.Concat(tried, demotedPlacements(g, tx.Now())))
+	if !ok {
+		next, ok = nextBut(tried)
+	}
 	if !ok {
 		return false
 	}
@@ -51,6 +57,15 @@ func TryNextPlacement(tx *fsm.Tx, i *autoscaling.Instance, reason note.Note) boo
 	PutInstance(tx, &c)
 	tx.Emit(InstanceEvent(tx, &c, autoscaling.EventLaunchFailed, c.StatusReason))
 	return true
+}
+
+func demotedPlacements(g *autoscaling.Group, now autoscaling.Time) (demoted []autoscaling.Placement) {
+	for _, r := range g.Reclaims {
+		if r.Demotes(now) {
+			demoted = append(demoted, autoscaling.Placement{Zone: r.Zone, InstanceType: r.Type})
+		}
+	}
+	return demoted
 }
 
 func describePlacement(p autoscaling.Placement) note.Note {

@@ -52,6 +52,10 @@ func SetDeadlines(tx *fsm.Tx, activity autoscaling.ActivityID, instances []*auto
 // addDeadline records the request. advanceDeadline finds the drain time later, since that depends on which peers have a
 // deadline.
 func addDeadline(tx *fsm.Tx, activity autoscaling.ActivityID, c autoscaling.Instance, req assess.DeadlineRequest) {
+	CountWarmRemoval(tx, &c)
+	if assess.IsStaying(&c) && !c.Warm { // a program may ask whenever it is stopped
+		countReclaim(tx, &c)
+	}
 	end := tx.Now().Add(req.Within)
 	d := autoscaling.RemovalDeadline{Time: end, DrainTime: end, RequestTime: tx.Now(), Activity: activity, Why: req.Why}
 	if req.BySelf {
@@ -142,6 +146,9 @@ func selfRequestsBefore(r fsm.Reader, i *autoscaling.Instance, now autoscaling.T
 	}
 	oldest := served.Add(-selfRequestMemory)
 	count := func(other *autoscaling.Instance) {
+		if admission.IsAvoided(r, r.Group(i.Group), other.Zone, other.InstanceType, now) {
+			return
+		}
 		if d := other.RemovalDeadline(); d != nil && oldest < d.RequestTime && d.RequestTime < served {
 			row = max(row, d.SelfRequests)
 		}
@@ -165,7 +172,7 @@ func backOffAfterSelfRequest(tx *fsm.Tx, i *autoscaling.Instance) {
 	switch {
 	case i.State.Launching() && !i.Served:
 		FailLaunch(tx, i, d.Why)
-	case d.SelfRequests > 1:
+	case d.SelfRequests > 1 && !admission.IsAvoided(tx.Reader, tx.Group(i.Group), i.Zone, i.InstanceType, tx.Now()):
 		tx.ChangeGroup(i.Group, func(g *autoscaling.Group) bool {
 			holdAllPlacements(tx, g, d.SelfRequests-1, note.RemoveThemselves(d.SelfRequests))
 			return true

@@ -51,6 +51,9 @@ func (l *launcher) resume(c autoscaling.Instance) {
 	if c.ParkMode == autoscaling.ParkStopped || !assess.Probes(l.group.For(&c)) {
 		c.ProbeChecked, c.ProbeHealthy = false, false
 	}
+	if assess.RentalTime(&c) >= l.group.WarmRemovals.Time { // it ends the row
+		l.group.WarmRemovals = autoscaling.Waves{}
+	}
 	l.room -= c.Capacity()
 	l.placements.Crowd[c.Zone] += c.Capacity()
 	l.activity.Launches++

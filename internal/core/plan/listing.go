@@ -15,6 +15,9 @@ import (
 // seen compares a listed machine with its instance. It returns nil if they agree.
 func seen(v fsm.Reader, i *autoscaling.Instance, m *providers.Machine) Fact {
 	switch {
+	case i.AwaitsListing():
+		r := machineReport(i, m.Clean())
+		return func(tx *fsm.Tx) { reports.RecordMachineCreated(tx, r) }
 	case m.State == providers.MachineBuilding:
 		return nil
 	case ended(i, m) && assess.HasStopJobs(i): // step PARK keeps the machine

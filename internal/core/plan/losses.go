@@ -2,6 +2,7 @@ package plan
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"time"
 
@@ -11,6 +12,9 @@ import (
 
 // massLossTimeout is how long most machines of a host have to be missing, if nobody can be asked about them.
 const massLossTimeout = time.Minute
+
+// ErrReclaimed is the cause of a failed Stop whose machine had vanished before.
+var ErrReclaimed = errors.New("the machine has vanished")
 
 // Suspect is an instance whose machine would count as lost if listings could be trusted.
 type Suspect struct {

@@ -141,6 +141,8 @@ func actionOf(i *autoscaling.Instance) Action {
 		return 0 // KillOf decides
 	case i.State == autoscaling.TerminatingProceed && i.Step == autoscaling.StepStop:
 		return Stop
+	case i.AwaitsListing():
+		return 0
 	case storage.MissedStop(i):
 		return 0 // a call that waited for the host would kill the machine
 	case i.State == autoscaling.TerminatingProceed && i.Step == autoscaling.StepDelete:

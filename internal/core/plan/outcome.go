@@ -89,6 +89,15 @@ func (m Machine) failed(answer providers.Machine, class providers.Class, err err
 			}
 		}, false
 	}
+	if errors.Is(err, ErrReclaimed) {
+		return gone(i, true, ""), false
+	}
+	if errors.Is(err, providers.ErrUnlisted) {
+		return func(tx *fsm.Tx) {
+			m.Failure(note.Text(err.Error()), 0)(tx)
+			reports.RecordMachineUnlisted(tx, i.Group, i.ID)
+		}, false
+	}
 	if errors.Is(err, providers.ErrStopFailsToo) {
 		r := m.effectFailure(note.Text(err.Error()), RetryAfter(err))
 		r.StopFailsToo = true

@@ -23,3 +23,10 @@ type MachineGone struct {
 func RecordMachineGone(tx *fsm.Tx, r MachineGone) {
 	lifecycle.EndMachine(tx, r.Group, r.Instance, r.Lost, r.Message)
 }
+
+// RecordMachineUnlisted holds the removal of an instance whose machine was created, and has never been shown.
+func RecordMachineUnlisted(tx *fsm.Tx, group autoscaling.UID, id autoscaling.InstanceID) {
+	if i := lifecycle.LiveInstance(tx, group, id); i != nil {
+		lifecycle.SetUnlisted(tx, *i, true)
+	}
+}

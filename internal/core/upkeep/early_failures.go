@@ -56,6 +56,9 @@ func holdAfterEarlyFailures(r fsm.Reader, g *autoscaling.Group, now autoscaling.
 			failures = append(failures, i)
 		}
 	}
+	failures = slices.DeleteFunc(failures, func(i *autoscaling.Instance) bool {
+		return admission.IsAvoided(r, g, i.Zone, i.InstanceType, now)
+	})
 	if int32(len(failures)) <= allowed {
 		return 0, nil
 	}

@@ -314,6 +314,11 @@ func (p *Maintenance) findMoves(r fsm.Reader, g *autoscaling.Group, now autoscal
 	if shouldRebalance(g) && admission.HasFullZone(r, g, now) {
 		p.wakeAt(now.Add(zonesPause))
 	}
+	for _, reclaim := range g.Reclaims {
+		if reclaim.Demotes(now) {
+			p.wakeAt(reclaim.Waves.End())
+		}
+	}
 	reason, message := imbalanceReason(g, now, why, admission.DescribeHeldZone(r, g, now))
 	p.imbalance = &autoscaling.Condition{Type: autoscaling.ConditionZoneImbalance, Reason: reason, Message: note.UnevenBecause(uneven, message)}
 }

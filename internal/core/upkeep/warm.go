@@ -13,6 +13,9 @@ import (
 	"github.com/asctl/as/internal/fsm"
 )
 
+// reportedWarmRemovals is after how many removals in a row the pool gets a condition.
+const reportedWarmRemovals = 3
+
 // Parking tells how compute providers park machines.
 type Parking struct {
 	// Modes returns the provider's modes; see assess.Platform. If it is nil, every provider has all.
@@ -122,6 +125,9 @@ func (p *warmPlan) findUseless(r fsm.Reader, g *autoscaling.Group, now autoscali
 // findMissing decides how many instances to launch for the pool. It comes after everything else that the group launches.
 func (p *warmPlan) findMissing(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) {
 	c, n := r.Counts(g.UID), admission.RoomInWarmPool(r, g)
+	if waves := g.WarmRemovals.At(now); waves >= reportedWarmRemovals {
+		p.hold(assess.ReasonWarmRemoved, note.WarmRemoved(waves), g.WarmRemovals.End())
+	}
 	if g.WarmFailures > 0 && c.ByState[autoscaling.Warmed] < admission.WarmTarget(r, g, g.Desired) {
 		p.hold("LAUNCHES_FAIL", note.WarmFailed(g.WarmError), 0)
 		n = min(n, 1-c.Warming-c.ByState[autoscaling.Parking]) // one at a time, until one is parked

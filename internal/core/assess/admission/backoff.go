@@ -72,6 +72,11 @@ func DescribeHeldZone(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) 
 		if slices.Contains(open, z.Name) {
 			continue
 		}
+		for _, reclaim := range g.Reclaims {
+			if reclaim.Zone == z.Name && reclaim.Demotes(now) {
+				return DescribeDemotion(reclaim)
+			}
+		}
 		for _, b := range g.Backoffs {
 			if b.Zone == z.Name {
 				return note.ZoneHeld(z.Name, b.Until, b.Failures, b.Error)

@@ -100,6 +100,7 @@ func MarketOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (m Marke
 		return Market{Obstacle: problem.Note}
 	}
 	ground := NextStart(r, g, now).Hosts() // virtual machines have hosts, too
+	var demoted []hostplan.Offer
 	for _, z := range ZonesFor(r, g, v) {
 		for _, t := range assess.TypesOf(v) {
 			h := hostOfType(r, g, v, z.Name, t.Type)
@@ -109,9 +110,24 @@ func MarketOf(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (m Marke
 			offer := hostplan.Offer{Shape: ShapeOf(h), Type: t.Type}
 			offer.Site.Type = t.Type
 			m.All = append(m.All, offer)
-			if ground.HaveRoom(z.Name) && !placement.BackoffHolds(g.Backoffs, v.Template.Provider, z.Name, t.Type, now) {
+			if !ground.HaveRoom(z.Name) || placement.BackoffHolds(g.Backoffs, v.Template.Provider, z.Name, t.Type, now) {
+				continue
+			}
+			if assess.IsDemoted(g, z.Name, t.Type, now) {
+				demoted = append(demoted, offer)
+			} else {
 				m.Offers = append(m.Offers, offer)
 			}
+		}
+	}
+	undemoted := m.Offers
+	for _, offer := range demoted {
+		canReplace := func(other hostplan.Offer) bool {
+			isAsLarge := other.Capacity.CPUMillis >= offer.Capacity.CPUMillis && other.Capacity.MemoryMiB >= offer.Capacity.MemoryMiB
+			return isAsLarge && other.Zone == offer.Zone // an instance may need that zone
+		}
+		if !slices.ContainsFunc(undemoted, canReplace) {
+			m.Offers = append(m.Offers, offer)
 		}
 	}
 	if len(m.All) == 0 {

@@ -32,7 +32,8 @@ type Placements struct {
 	Hosts  *placement.Hosts
 }
 
-// OpenPlacements returns the version's placements that are not in backoff. The caller fills in Crowd and Hosts.
+// OpenPlacements returns the version's placements that are not in backoff, and not avoided for a demotion. The caller fills in
+// Crowd and Hosts.
 func OpenPlacements(r fsm.Reader, g *autoscaling.Group, v *autoscaling.ConfigurationVersion, now autoscaling.Time) Placements {
 	p := Placements{policy: g.ZonePolicy, types: map[string][]autoscaling.InstanceType{}}
 	for _, z := range ZonesFor(r, g, v) {
@@ -45,6 +46,7 @@ func OpenPlacements(r fsm.Reader, g *autoscaling.Group, v *autoscaling.Configura
 			p.Zones = append(p.Zones, z.Name)
 		}
 	}
+	p.demote(g, now)
 	return p
 }
 

@@ -129,9 +129,9 @@ func (c call) get(ctx context.Context, id string) (cloud.Server, error) {
 	case s.ID != id:
 		return cloud.Server{}, c.malformed("get", fmt.Errorf("it has server %s, not %s", s.ID, id))
 	case s.State == deleted && s.Message != "":
-		return cloud.Server{}, providers.Errorf(providers.NotFound, "server %s is deleted: %s", id, s.Message)
+		return cloud.Server{}, providers.Errorf(providers.NotFound, "server %s %w: %s", id, cloud.ErrDeleted, s.Message)
 	case s.State == deleted:
-		return cloud.Server{}, providers.Errorf(providers.NotFound, "server %s is deleted", id)
+		return cloud.Server{}, providers.Errorf(providers.NotFound, "server %s %w", id, cloud.ErrDeleted)
 	}
 	return s, nil
 }
@@ -150,7 +150,8 @@ func (p *Platform) Create(ctx context.Context, name string, spec providers.Machi
 		return cloud.Server{}, err
 	}
 	if p.file.commands["create"].result == nil {
-		return c.createAndFind(ctx, name, v)
+		_, err := c.once(ctx, "create", v)
+		return cloud.Server{}, err // the caller finds the server by its name
 	}
 	value, err := c.read(ctx, "create", v)
 	if err != nil {
@@ -161,24 +162,6 @@ func (p *Platform) Create(ctx context.Context, name string, spec providers.Machi
 		return cloud.Server{}, c.malformed("create", err)
 	}
 	return cloud.Server{ID: id, State: cloud.Building}, nil
-}
-
-// createAndFind serves programs that do not print the id as JSON.
-func (c call) createAndFind(ctx context.Context, name string, v variables) (cloud.Server, error) {
-	if _, err := c.once(ctx, "create", v); err != nil {
-		return cloud.Server{}, err
-	}
-	servers, err := c.named(ctx, name)
-	if err != nil { // its class would say that nothing was created
-		return cloud.Server{}, providers.Errorf(providers.UnknownOutcome, "look for the new server %s: %w", name, err)
-	}
-	for _, s := range servers {
-		if s.Labels[cloud.ClusterLabel] == v["$cluster"] {
-			return s, nil
-		}
-	}
-	return cloud.Server{}, providers.Errorf(providers.UnknownOutcome,
-		"create has succeeded, but named shows no server %s with its labels", name)
 }
 
 // Start implements cloud.Platform.

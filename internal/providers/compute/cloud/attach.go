@@ -53,7 +53,7 @@ func (p *Provider) resolve(ctx context.Context, text string) ([]Server, error) {
 // Adopt implements providers.Adopter, but does not know that an instance has ended; see providers.ExtraRemover.
 func (p *Provider) Adopt(ctx context.Context, fence providers.Fence, spec providers.AdoptSpec) (providers.Machine, error) {
 	ctx = withPriority(ctx, providers.PriorityProgress)
-	s, err := p.platform.Get(ctx, spec.MachineID)
+	s, err := p.read(ctx, spec.MachineID)
 	if err == nil {
 		err = s.checkAdoptable(fence, spec)
 	}
@@ -62,12 +62,13 @@ func (p *Provider) Adopt(ctx context.Context, fence providers.Fence, spec provid
 	}
 	if s.Labels[InstanceLabel] == "" || s.IsPartlyLabelled {
 		labels := s.LabelsWith(attachedLabels(fence, spec))
-		if err := p.platform.Relabel(ctx, s, labels); err != nil {
+		if err := p.servers.relabel(ctx, s, labels); err != nil {
 			return providers.Machine{}, err
 		}
 		s.Labels = labels
 		s.IsPartlyLabelled = false
 	}
+	p.servers.noteLabels(s.ID, s.Labels) // an earlier leader may have written them
 	p.remember(spec.Instance, launch{server: s.ID})
 	return s.machine(), nil
 }
@@ -99,7 +100,7 @@ func (p *Provider) Release(ctx context.Context, fence providers.Fence, _, instan
 }
 
 func (p *Provider) release(ctx context.Context, s Server) error {
-	return unlessGone(p.platform.Relabel(ctx, s, s.LabelsWith(nil)))
+	return unlessGone(p.servers.relabel(ctx, s, s.LabelsWith(nil)))
 }
 
 // listedAsAttached returns the id of the server that the last listing has as attached to the instance, or "".

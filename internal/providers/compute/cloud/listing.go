@@ -69,7 +69,7 @@ func (p *Provider) LastSighting(machineID string) providers.Sighting {
 
 // FindMachine implements providers.Finder.
 func (p *Provider) FindMachine(ctx context.Context, _, machineID string) (providers.Machine, error) {
-	s, err := p.platform.Get(ctx, machineID)
+	s, err := p.servers.getUnlisted(ctx, machineID)
 	if s.State == Off {
 		s.Message = "it is powered off"
 	}
@@ -84,7 +84,7 @@ func (p *Provider) list(ctx context.Context, cluster string) (map[string]Server,
 	ctx = withPriority(ctx, providers.PriorityList)
 	found, err := p.platform.List(ctx, cluster)
 	servers := map[string]Server{} // pages may overlap
-	for _, s := range found {
+	for _, s := range p.listed(found, began) {
 		if s.Labels[ClusterLabel] == cluster {
 			servers[s.ID] = s
 		}
@@ -149,7 +149,11 @@ func (p *Provider) await(ctx context.Context, s Server, done func(Server) bool) 
 			}
 			asked = time.Now()
 			var err error
-			if now, err = p.platform.Get(ctx, s.ID); err != nil {
+			now, err = p.servers.get(ctx, s.ID)
+			if isUnconfirmed(err) {
+				continue
+			}
+			if err != nil {
 				return s, err
 			}
 		}

@@ -79,14 +79,6 @@ func (p *Provider) OfferAddresses() providers.AddressOffer {
 	return providers.AddressOffer{}
 }
 
-// Problems implements providers.ProblemReporter.
-func (p *Provider) Problems() []string {
-	if reporter, ok := p.platform.(providers.ProblemReporter); ok {
-		return reporter.Problems()
-	}
-	return nil
-}
-
 // IsUnreachable implements providers.ProblemReporter.
 func (p *Provider) IsUnreachable(machineID string) bool {
 	reporter, ok := p.platform.(providers.ProblemReporter)
@@ -95,7 +87,7 @@ func (p *Provider) IsUnreachable(machineID string) bool {
 
 // Runs implements providers.RunChecker.
 func (p *Provider) Runs(ctx context.Context, machineID string) (bool, error) {
-	s, err := p.platform.Get(ctx, machineID)
+	s, err := p.servers.get(ctx, machineID)
 	isOurs := s.Labels[InstanceLabel] != ""
 	return isOurs && s.State == Running && !s.InDoubt, unlessGone(err)
 }

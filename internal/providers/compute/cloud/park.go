@@ -14,7 +14,7 @@ import (
 // shows the server as ended, and any leader can repeat either call.
 
 // Resumer is implemented by platforms that can have a warm pool. They tell a server that has run from one that has not,
-// and set Server.IsResumable.
+// and set Server.IsResumable. Their reads must not lag.
 type Resumer interface {
 	// Resume starts a server that IsResumable. Once it has succeeded, Get shows the server as Stopped only if its start
 	// has failed, or it has ended again.
@@ -48,7 +48,7 @@ func (p *Provider) Park(
 	if !HasParkedLabel(s.Labels) {
 		labels := maps.Clone(s.Labels)
 		labels[parkedLabel] = "true"
-		if err := p.platform.Relabel(ctx, s, labels); err != nil {
+		if err := p.servers.relabel(ctx, s, labels); err != nil {
 			return s.machine(), err
 		}
 	}
@@ -99,7 +99,7 @@ func (p *Provider) unpark(ctx context.Context, fence providers.Fence, id, instan
 	}
 	labels := maps.Clone(s.Labels)
 	delete(labels, parkedLabel)
-	if err := p.platform.Relabel(ctx, s, labels); err != nil {
+	if err := p.servers.relabel(ctx, s, labels); err != nil {
 		return s.machine(), err
 	}
 	s.Labels = labels

@@ -28,11 +28,12 @@ type Platform interface {
 	List(ctx context.Context, cluster string) ([]Server, error)
 	// Named returns the servers of exactly that name, whoever owns them.
 	Named(ctx context.Context, name string) ([]Server, error)
-	// Get returns NotFound only if the cloud itself says that the server does not exist.
+	// Get returns NotFound only if the cloud itself says that the server does not exist. The cause is ErrDeleted if the
+	// cloud shows it as deleted.
 	Get(ctx context.Context, id string) (Server, error)
 
 	// Create creates a server with spec.Labels, which include those of the service. It may boot the server. It returns
-	// Conflict if the name is taken.
+	// Conflict if the name is taken, and a Server without an ID if the cloud does not tell it.
 	Create(ctx context.Context, name string, spec providers.MachineSpec) (Server, error)
 	Start(ctx context.Context, s Server) error
 	// Stop asks the system to shut down, or with force cuts its power. It succeeds if that is under way or done.

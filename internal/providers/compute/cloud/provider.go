@@ -16,12 +16,13 @@ import (
 // Provider is the compute provider of one project of a cloud. Another node can continue without its memory.
 type Provider struct {
 	platform Platform
+	servers  *tracker // sends all requests whose answers may lag
 	settings Common
 	budget   *providers.Budget
 	recorded func(instance string) (machineID string)
 	last     listings
 	launches sync.Map     // by instance
-	waiting  atomic.Int64 // calls in await
+	waiting  atomic.Int64 // calls in await and confirm
 }
 
 // UsedFields implements providers.FieldUser.
@@ -46,20 +47,20 @@ func (p *Provider) Ensure(ctx context.Context, fence providers.Fence, spec provi
 	ctx = withPriority(ctx, providers.PriorityNew)
 	s, err := p.find(ctx, fence, spec.Instance)
 	if isGone(err) {
-		s, err = p.createUnlessInDoubt(ctx, fence, spec)
+		s, err = p.createOnce(ctx, fence, spec, err)
 	}
 	if err == nil {
-		p.remember(spec.Instance, launch{server: s.ID})
+		p.rememberServer(spec.Instance, s.ID)
 		s, err = p.await(ctx, s, isSettled)
 	}
 	if err == nil && s.State == Unconfigured {
 		s, err = p.configure(ctx, fence, s, spec)
 	}
 	switch {
-	case errors.Is(err, ErrBuilding):
+	case errors.Is(err, ErrBuilding), isUnconfirmed(err):
 		s.State = Building
 	case isGone(err):
-		err = providers.Errorf(providers.Failed, "the server vanished while it was being created: %w", err)
+		err = p.whyMissing(spec.Instance, err)
 	case err == nil && s.State == Failed:
 		err = p.discard(ctx, s)
 	}
@@ -69,31 +70,22 @@ func (p *Provider) Ensure(ctx context.Context, fence providers.Fence, spec provi
 	return s.machine(), err
 }
 
-func (p *Provider) create(ctx context.Context, fence providers.Fence, spec providers.MachineSpec) (Server, error) {
-	spec.Labels = labelsOf(fence, spec)
-	s, refusal := p.platform.Create(ctx, Name(spec.Instance), spec)
-	if providers.ClassOf(refusal) != providers.Conflict {
-		s.Labels = spec.Labels
-		return s, refusal
-	}
-	s, err := p.find(ctx, fence, spec.Instance)
-	if isGone(err) {
-		return s, providers.Errorf(providers.UnknownOutcome, "%w, but no such server is listed yet", refusal)
-	}
-	return s, err
-}
-
-// discard deletes a server that has failed, so that its name is free for another type or zone, and returns the cause.
+// discard deletes a server that has failed, so that its name is free for another type or zone, and returns the cause. It
+// remembers the cause, since the deletion may outlast the call.
 func (p *Provider) discard(ctx context.Context, s Server) (err error) {
 	if s.Err == nil {
-		if s, err = p.platform.Get(ctx, s.ID); err != nil {
+		if s, err = p.read(ctx, s.ID); err != nil {
 			return err
 		}
 	}
+	instance := s.Labels[InstanceLabel]
+	failure := cmp.Or[error](s.Err, p.launchOf(instance).failure, providers.Errorf(providers.Failed, "server %s has failed", s.ID))
+	p.remember(instance, launch{server: s.ID, isCreated: true, failure: failure})
 	if err := p.delete(withPriority(ctx, providers.PriorityDelete), s); err != nil {
 		return err
 	}
-	return cmp.Or[error](s.Err, providers.Errorf(providers.Failed, "server %s has failed", s.ID))
+	p.launches.Delete(instance)
+	return failure
 }
 
 // Start implements providers.Compute. It waits for the machine's address.
@@ -101,7 +93,7 @@ func (p *Provider) Start(ctx context.Context, fence providers.Fence, _, instance
 	ctx = withPriority(ctx, providers.PriorityProgress)
 	s, err := p.find(ctx, fence, instance)
 	if err == nil && s.State == Off {
-		err = p.platform.Start(ctx, s)
+		err = p.servers.start(ctx, s)
 	}
 	if err == nil {
 		s, err = p.await(ctx, s, hasStarted)
@@ -125,7 +117,7 @@ func (p *Provider) StopOrKill(ctx context.Context, fence providers.Fence, _, ins
 	if err != nil || !needsStop(s) {
 		return false, unlessGone(err)
 	}
-	if err := p.platform.Stop(ctx, s, false); err != nil {
+	if err := p.servers.stop(ctx, s, false); err != nil {
 		return false, unlessGone(err)
 	}
 	boot := max(0, time.Until(s.BootEnd))
@@ -146,7 +138,7 @@ func (p *Provider) kill(ctx context.Context, fence providers.Fence, instance str
 	if err != nil || !needsStop(s) {
 		return false, unlessGone(err)
 	}
-	if err = p.platform.Stop(ctx, s, true); err == nil {
+	if err = p.servers.stop(ctx, s, true); err == nil {
 		_, err = p.await(ctx, s, isDown)
 	}
 	return err == nil, unlessGone(err)
@@ -157,18 +149,23 @@ func (p *Provider) Remove(ctx context.Context, fence providers.Fence, _, instanc
 	ctx = withPriority(ctx, providers.PriorityDelete)
 	s, err := p.findFresh(ctx, fence, instance)
 	if isGone(err) {
-		return nil
+		return p.checkNothingLeft(instance)
 	}
 	if err != nil {
 		return err
 	}
-	return p.delete(ctx, s)
+	p.rememberServer(instance, s.ID)
+	if err := p.delete(ctx, s); err != nil {
+		return err
+	}
+	p.launches.Delete(instance)
+	return nil
 }
 
 // RemoveExtra implements providers.ExtraRemover.
 func (p *Provider) RemoveExtra(ctx context.Context, fence providers.Fence, machineID string) error {
 	ctx = withPriority(ctx, providers.PriorityDelete)
-	s, err := p.platform.Get(ctx, machineID)
+	s, err := p.read(ctx, machineID)
 	if err == nil {
 		err = s.checkOwner(fence)
 	}
@@ -180,39 +177,48 @@ func (p *Provider) RemoveExtra(ctx context.Context, fence providers.Fence, machi
 
 // delete returns when the server is gone: a deletion that was accepted may still fail. It only releases a server that
 // is kept.
-func (p *Provider) delete(ctx context.Context, s Server) (err error) {
+func (p *Provider) delete(ctx context.Context, s Server) error {
 	if s.isKept() {
 		return p.release(ctx, s)
 	}
-	if s.State != Deleting {
-		err = p.platform.Delete(ctx, s)
-	}
+	err := p.servers.delete(ctx, s)
 	if err == nil {
 		_, err = p.await(ctx, s, func(Server) bool { return false })
 	}
 	return unlessGone(err)
 }
 
-// find returns the instance's server if the caller may change it: the one it knows, or else the oldest of its name.
+// find returns the instance's server if the caller may change it: the one it knows, or else the oldest of its name. It
+// waits while the answers may be outdated.
 func (p *Provider) find(ctx context.Context, fence providers.Fence, instance string) (Server, error) {
+	return p.confirm(ctx, func() (Server, error) { return p.lookUp(ctx, fence, instance) })
+}
+
+func (p *Provider) lookUp(ctx context.Context, fence providers.Fence, instance string) (Server, error) {
 	if id := p.recorded(instance); id != "" {
 		return p.get(ctx, fence, id, instance)
 	}
-	if id := cmp.Or(p.launchOf(instance).server, p.listedAsAttached(instance)); id != "" {
+	launched := p.launchOf(instance)
+	if id := cmp.Or(launched.server, p.listedAsAttached(instance)); id != "" {
 		if s, err := p.get(ctx, fence, id, instance); !isGone(err) {
 			return s, err
 		}
 	}
+	asked := time.Now()
 	named, err := p.platform.Named(ctx, Name(instance))
 	if err != nil {
 		return Server{}, err
 	}
+	named = p.listed(named, asked)
 	slices.SortFunc(named, func(a, b Server) int { return cmp.Or(a.CreateTime.Compare(b.CreateTime), cmp.Compare(a.ID, b.ID)) })
 	err = providers.Errorf(providers.NotFound, "no server is named %s", Name(instance))
 	for _, s := range named {
 		if err = s.checkInstance(fence, instance); err == nil {
 			return s, nil
 		}
+	}
+	if until := launched.time.Add(p.Lag()); launched.mayExist && isGone(err) && asked.Before(until) {
+		err = unconfirmed(until, err.Error())
 	}
 	return Server{}, err
 }
@@ -228,7 +234,7 @@ func (p *Provider) findFresh(ctx context.Context, fence providers.Fence, instanc
 }
 
 func (p *Provider) get(ctx context.Context, fence providers.Fence, id, instance string) (Server, error) {
-	s, err := p.platform.Get(ctx, id)
+	s, err := p.read(ctx, id)
 	if err != nil {
 		return s, err
 	}

@@ -65,6 +65,7 @@ func Open(c Common, d providers.Dependencies, base http.RoundTripper,
 		return nil, err
 	}
 	p := &Provider{platform: platform, settings: c, budget: budget, recorded: d.RecordedMachine}
+	p.servers = &tracker{platform: platform, lag: LagOf(platform), histories: map[string]*history{}}
 	if p.recorded == nil {
 		p.recorded = func(string) string { return "" }
 	}

@@ -19,7 +19,7 @@ func (g signaller) Signal(ctx context.Context, fence providers.Fence, _, instanc
 	ctx = withPriority(ctx, providers.PriorityDelete)
 	s, err := g.provider.find(ctx, fence, instance)
 	if err == nil && needsStop(s) {
-		err = g.provider.platform.Stop(ctx, s, false)
+		err = g.provider.servers.stop(ctx, s, false)
 	}
 	if unlessGone(err) == nil {
 		return nil

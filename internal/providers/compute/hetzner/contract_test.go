@@ -73,9 +73,14 @@ func TestContract(t *testing.T) {
 		t.Parallel()
 		api, s := hetznertest.New(time.Millisecond), newSettings(t)
 		s.RequestsPerHour = 360000
+		open := func() providers.Compute {
+			p, err := s.OpenWithShortLag(api)
+			check(t, err)
+			return p
+		}
 		return contracttest.ComputeFixture{
-			Provider: open(t, s, api), Spec: newSpec, Machines: 5, AddressAtEnsure: true,
-			Reopen: func() providers.Compute { return open(t, s, api) },
+			Provider: open(), Spec: newSpec, Machines: 5, AddressAtEnsure: true,
+			Reopen: open,
 			Invalid: []providers.MachineSpec{
 				{Image: "debian-13"},
 				{Image: "debian-13", InstanceType: "cx23", Labels: map[string]string{"team": "a b"}},

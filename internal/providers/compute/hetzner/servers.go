@@ -146,6 +146,9 @@ func (p *platform) Delete(ctx context.Context, s cloud.Server) error {
 		return providers.Errorf(providers.Failed,
 			"server %s is protected at Hetzner: `hcloud server disable-protection %[1]s delete rebuild` lets it be deleted", s.ID)
 	}
+	if s.State == cloud.Failed && hcloud.IsError(err, hcloud.ErrorCodeNotFound) {
+		return nil // Hetzner has removed it, and only Get still showed it
+	}
 	return translateChange(result, response, err)
 }
 

@@ -57,13 +57,15 @@ func (s *Settings) Open(d providers.Dependencies) (providers.Compute, error) {
 
 // OpenWith is Open with another transport.
 func (s *Settings) OpenWith(d providers.Dependencies, base http.RoundTripper) (providers.Compute, error) {
-	return cloud.Open(s.Common, d, base, func(c *http.Client) (cloud.Platform, error) {
-		c.Transport = bearer{s.Token, c.Transport}
-		c.CheckRedirect = func(*http.Request, []*http.Request) error { return errors.New("the endpoint redirects") }
-		api := hcloud.NewClient(hcloud.WithEndpoint(s.Endpoint), hcloud.WithHTTPClient(c),
-			hcloud.WithApplication("asserver", ""), hcloud.WithRetryOpts(hcloud.RetryOpts{MaxRetries: 0}))
-		return &platform{settings: *s, api: api, turn: make(chan struct{}, 1)}, nil
-	})
+	return cloud.Open(s.Common, d, base, func(c *http.Client) (cloud.Platform, error) { return s.connect(c), nil })
+}
+
+func (s *Settings) connect(c *http.Client) *platform {
+	c.Transport = bearer{s.Token, c.Transport}
+	c.CheckRedirect = func(*http.Request, []*http.Request) error { return errors.New("the endpoint redirects") }
+	api := hcloud.NewClient(hcloud.WithEndpoint(s.Endpoint), hcloud.WithHTTPClient(c),
+		hcloud.WithApplication("asserver", ""), hcloud.WithRetryOpts(hcloud.RetryOpts{MaxRetries: 0}))
+	return &platform{settings: *s, api: api, turn: make(chan struct{}, 1)}
 }
 
 // bearer adds the current token to requests. Its client must not follow redirects.
