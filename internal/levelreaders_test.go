@@ -12,7 +12,8 @@ var levelSelectors = []string{"StateLevel", "GetStateLevel", "KnownLevel", "Rais
 // levelReaders are the files that use them. None lets a feature depend on a level.
 var levelReaders = map[string][]string{
 	"they decide who leads, votes and migrates": {
-		"internal/cluster/config.go", "internal/cluster/level.go", "internal/cluster/migration.go", "internal/cluster/node.go",
+		"internal/cluster/config.go", "internal/cluster/level.go", "internal/cluster/migration.go", "internal/cluster/migration_save.go",
+		"internal/cluster/node.go",
 	},
 	"they keep a request or a program from a node that is too old for it": {
 		"cmd/asctl/client/upgrade.go", "cmd/asctl/command/upgrade.go", "cmd/asctl/setup/upgrade.go", "internal/rpc/forward_level.go",

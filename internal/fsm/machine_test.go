@@ -40,7 +40,7 @@ func TestEntryThatCannotBeReadStopsTheMachineAndChangesNothing(t *testing.T) {
 			return bytes.Replace(b, []byte{0x83, byte(kindInstance), 1}, []byte{0x83, byte(kindInstance), 9}, 1)
 		}), true},
 		"unknown field": {entry(func(b []byte) []byte {
-			return append(bytes.Replace(b, []byte{1, 0xac}, []byte{1, 0xad}, 1), 0x18, 0x7f, 1)
+			return append(bytes.Replace(b, []byte{1, 0xac}, []byte{1, 0xad}, 1), 0x18, 0xff, 1)
 		}), true},
 		"newer format": {entry(func(b []byte) []byte { b[1] = 2; return b }), true},
 		"cut off":      {entry(func(b []byte) []byte { return b[:at] }), false},
