@@ -64,7 +64,7 @@ func (p *picking) pickOnBought(stage []victim) (others []victim) {
 	})
 	for _, v := range bought {
 		if w := v.Capacity(); w <= p.left {
-			p.picked = append(p.picked, Choice{Instance: v.Instance, Why: note.OnEmptiestHost()})
+			p.picked = append(p.picked, Choice{Instance: v.Instance, Why: cmp.Or(p.rules.whyGoingAnyway(v.Instance), note.OnEmptiestHost())})
 			p.left -= w
 			p.crowd[v.Zone] -= w
 		}

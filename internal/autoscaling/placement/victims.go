@@ -46,8 +46,8 @@ type Choice struct {
 // PickVictims chooses the instances that leave when the capacity of a group goes
 // down by n, in the order in which they leave. Their capacity never exceeds n.
 //
-// Canaries leave first, then instances without a machine, launching ones, and those in
-// service. Within each of these stages the order is: unhealthy instances;
+// Canaries leave first, then the instance that fails alone, those with a removal deadline, those without a machine,
+// launching ones, and those in service. Within the last three stages the order is: unhealthy instances;
 // instances that were not attached, if the group keeps attached ones longest;
 // instances in zones that the group does not have; instances on the emptiest bought host;
 // instances in the fullest zone
@@ -66,6 +66,7 @@ func PickVictims(r VictimRules, live []*autoscaling.Instance, n int32) []Choice 
 		g.TerminationPolicies = []autoscaling.TerminationRule{autoscaling.TerminateNewestInstance}
 		launching.Group = &g
 	}
+	precedenceOf := r.precedenceAmong(live)
 	rulesOf := func(stage int) VictimRules {
 		if stage < firstServingStage {
 			return launching
@@ -77,7 +78,7 @@ func PickVictims(r VictimRules, live []*autoscaling.Instance, n int32) []Choice 
 			crowd[i.Zone] += i.Capacity()
 		}
 		if r.mayChoose(i) {
-			s := r.stage(i)
+			s := r.stage(i, precedenceOf(i))
 			v := rulesOf(s).victim(i)
 			if host := hosts[i.Host]; host != nil {
 				v.host = *host
@@ -123,25 +124,24 @@ func (r VictimRules) Removable(live []*autoscaling.Instance, n int32) (found int
 }
 
 const (
-	firstServingStage = 2 << 3
-	victimStages      = 3 << 3
+	firstServingStage = int(asUsual) + 2<<3
+	victimStages      = int(asUsual) + 3<<3
 )
 
 // stage orders candidates by the criteria that precede zones and policies. Lower
 // stages leave first.
-func (r VictimRules) stage(i *autoscaling.Instance) int {
+func (r VictimRules) stage(i *autoscaling.Instance, p precedence) int {
 	s := 2
 	switch {
-	case i.Canary:
-		return 0
+	case p != asUsual:
+		return int(p)
 	case i.State == autoscaling.Initial:
 		s = 0
 	case i.State.Launching() && !i.Served: // not if it returns from standby or by a ROLLBACK
 		s = 1
 	}
 	s <<= 1
-	isBroken := i.Health == autoscaling.HealthUnhealthy || i.Stopped || r.isUnreachable(i)
-	if !isBroken {
+	if !r.isBroken(i) {
 		s |= 1
 	}
 	s <<= 1
@@ -152,7 +152,11 @@ func (r VictimRules) stage(i *autoscaling.Instance) int {
 	if r.Group.HasZone(i.Zone) {
 		s |= 1
 	}
-	return s
+	return int(asUsual) + s
+}
+
+func (r VictimRules) isBroken(i *autoscaling.Instance) bool {
+	return i.Health == autoscaling.HealthUnhealthy || i.Stopped || r.isUnreachable(i)
 }
 
 func (r VictimRules) isUnreachable(i *autoscaling.Instance) bool {

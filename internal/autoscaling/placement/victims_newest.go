@@ -22,11 +22,14 @@ func ByServiceTime(a, b *autoscaling.Instance) int {
 }
 
 // PickNewest is PickVictims for a scale-out that is undone. Zones and policies would take instances that work.
-// The caller leaves out those that are held.
-func PickNewest(live []*autoscaling.Instance, n int32) (picked []Choice) {
-	for _, i := range slices.Backward(slices.SortedFunc(slices.Values(live), ByServiceTime)) {
-		if i.Counted() && i.Capacity() <= n {
-			picked = append(picked, Choice{Instance: i, Why: note.Newest(i.CreateTime)})
+func PickNewest(r VictimRules, live []*autoscaling.Instance, n int32) (picked []Choice) {
+	precedenceOf := r.precedenceAmong(live)
+	byTurn := func(a, b *autoscaling.Instance) int {
+		return cmp.Or(cmp.Compare(precedenceOf(a), precedenceOf(b)), ByServiceTime(b, a))
+	}
+	for _, i := range slices.SortedFunc(slices.Values(live), byTurn) {
+		if r.mayChoose(i) && i.Capacity() <= n {
+			picked = append(picked, Choice{Instance: i, Why: cmp.Or(r.whyGoingAnyway(i), note.Newest(i.CreateTime))})
 			n -= i.Capacity()
 		}
 	}

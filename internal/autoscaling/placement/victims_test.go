@@ -28,6 +28,12 @@ func member(text string) *autoscaling.Instance {
 			i.Protected = true
 		case word == "unhealthy":
 			i.Health = autoscaling.HealthUnhealthy
+		case word == "canary":
+			i.Canary = true
+		case strings.HasPrefix(word, "until"):
+			d := &autoscaling.RemovalDeadline{}
+			fmt.Sscan(word[len("until"):], (*int64)(&d.DrainTime))
+			i.ChangeTrouble(func(t *autoscaling.Trouble) { t.RemovalDeadline = d })
 		case word == "attached":
 			i.Origin = autoscaling.OriginAttached
 		case strings.HasPrefix(word, "v"):

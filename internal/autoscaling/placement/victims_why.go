@@ -13,7 +13,9 @@ import (
 func (p *picking) why(v victim, byZone map[string][]victim) note.Note {
 	var parts []any
 	add := func(part note.Note) { parts = append(parts, part) }
-	switch {
+	switch anyway := p.rules.whyGoingAnyway(v.Instance); {
+	case anyway != "":
+		return anyway
 	case v.State == autoscaling.Initial:
 		add(note.NotBegun())
 	case v.State.Launching() && !v.Served:

@@ -124,7 +124,8 @@ func removeVictims(tx *fsm.Tx, g *autoscaling.Group, a *autoscaling.Activity, vi
 		if victim.Why != "" {
 			addVictim(a, c.ID, victim.Why)
 		}
-		if why := note.RemovedBy(a.Kind, a.ID, victim.Why); verdict.Action == disruption.Finish || !reuse(tx, g, &c, a, why) {
+		mustEnd := verdict.Action == disruption.Finish || placement.IsGoingAnyway(g, &c)
+		if why := note.RemovedBy(a.Kind, a.ID, victim.Why); mustEnd || !reuse(tx, g, &c, a, why) {
 			BeginRemoval(tx, g, verdict, a, why)
 		}
 		removed += c.Capacity()

@@ -48,14 +48,14 @@ func StayingCanaries(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time,
 func PickVictims(r fsm.Reader, platform assess.Platform, g *autoscaling.Group,
 	a *autoscaling.Activity, now autoscaling.Time, o Occupancy) []placement.Choice {
 	isHeld := outlastsScaleIn(r, g, now)
-	if a.Decision != nil && a.Decision.NewestFail && !g.SingleUse {
-		free := slices.DeleteFunc(slices.Collect(r.Instances(g.UID)), isHeld)
-		return placement.PickNewest(slices.DeleteFunc(free, o.keeps), a.ToRemove)
-	}
 	rules := placement.VictimRules{Group: assess.WithZones(r, g), Load: platform.Load, Clients: platform.Clients, Staying: r.StayingOnHost}
 	rules.Catalog, rules.Now, rules.BoughtUse = r.Catalog, now, assess.BoughtHostUse(r, g)
 	rules.Unreachable = platform.IsUnreachable
 	rules.IsHeld = isHeld
+	if a.Decision != nil && a.Decision.NewestFail && !g.SingleUse {
+		rules.IsHeld = func(i *autoscaling.Instance) bool { return isHeld(i) || o.keeps(i) }
+		return placement.PickNewest(rules, slices.Collect(r.Instances(g.UID)), a.ToRemove)
+	}
 	if a.Trigger.Kind == autoscaling.TriggerSystem {
 		live, spared := removableSurplus(r, g)
 		rules.Spare = spared
@@ -82,13 +82,14 @@ func outlastsScaleIn(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) f
 }
 
 // removableSurplus returns the instances that surplus is picked from, and those of them
-// that are replacements and therefore spared.
+// that are replacements and therefore spared. The instance that fails alone is picked although it has a replacement, which
+// then is the surplus.
 func removableSurplus(r fsm.Reader, g *autoscaling.Group) (live []*autoscaling.Instance, spared map[autoscaling.InstanceID]bool) {
 	replaced := assess.BeingReplaced(r, g.UID)
 	spared = map[autoscaling.InstanceID]bool{}
 	needsNoSuccessor := g.Desired == 0 && g.Refresh.Is(autoscaling.RefreshCanary) // or old instances stay for the canary
 	for i := range r.Instances(g.UID) {
-		if replaced[i.ID] && !needsNoSuccessor {
+		if replaced[i.ID] && !needsNoSuccessor && !g.IsFailing(i) {
 			continue
 		}
 		if i.Replacing() && replaced[i.Replaces] {
