@@ -110,7 +110,7 @@ var balancerClient = &http.Client{Timeout: 5 * time.Second}
 // served returns the instances that respond behind a node's balancer.
 func (w *world) served(n *nodes.Node) []string {
 	found := map[string]bool{}
-	for range 12 { // more than any test has instances; it is a round robin
+	for range 12 { // a whole round of up to six instances
 		response, err := balancerClient.Get("http://" + n.Balancer + "/")
 		if err != nil {
 			found["error: "+err.Error()] = true

@@ -120,7 +120,7 @@ func (s *site) configuration(t *testing.T) []byte {
 func (s *site) checkAllServe() error {
 	for _, n := range s.Nodes {
 		var all visits
-		for range s.program.instances {
+		for range 2 * s.program.instances { // so that they include a whole round
 			all = append(all, s.visit(n.Balancer, patience, get("/?takes=0s")))
 		}
 		if len(all.instances()) != s.program.instances {
