@@ -53,7 +53,9 @@ func (w *deployWorld) request(name string, op func(*fsm.Tx, control.GroupRequest
 
 func (w *deployWorld) requestRefresh(req control.RefreshGroupRequest) {
 	req.Name = webGroup
-	w.request("refresh", func(tx *fsm.Tx, _ control.GroupRequest) (*autoscaling.Group, error) { return w.Ops.RefreshGroup(tx, req) })
+	w.request("refresh", func(tx *fsm.Tx, _ control.GroupRequest) (*autoscaling.Group, error) {
+		return w.Ops.RefreshGroup(tx, req)
+	})
 }
 
 func withAlarm(w *deployWorld) { w.addAlarm() }

@@ -2,6 +2,7 @@ package upkeep_test
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -56,6 +57,9 @@ type deployWorld struct {
 	start autoscaling.Time
 	text  strings.Builder
 	last  string
+	// tellsRecords adds the whole record to each line, and the time of the next pass.
+	tellsRecords bool
+	wake         autoscaling.Time
 }
 
 // leaderMemory is lost with the leader.
@@ -270,7 +274,12 @@ func (w *deployWorld) pass() {
 	for _, portion := range upkeep.Portions(w.View().Reader, w.Platform, group, w.Now, nil) {
 		w.Write(portion)
 	}
-	for _, decision := range plan.Look(w.View().Reader, group, w.Now, w.outside()).Decisions {
+	p := plan.Look(w.View().Reader, group, w.Now, w.outside())
+	w.wake = p.Wake
+	if w.tellsRecords {
+		w.note()
+	}
+	for _, decision := range p.Decisions {
 		w.Do(func(tx *fsm.Tx) error { return decision.Apply(tx, w.Ops) }) // an outdated one is refused
 		w.note()
 	}
@@ -299,6 +308,10 @@ func (w *deployWorld) note() {
 	line := fmt.Sprintf("%d %s: %s", f.ID, f.State, f.Message())
 	if f.WatchWarning != "" {
 		line += " (" + f.WatchWarning.String() + ")"
+	}
+	if w.tellsRecords {
+		record, _ := json.Marshal(f)
+		line += fmt.Sprintf(" %s, next in %s", record, min(max(w.wake.Sub(w.Now), 0), autoscaling.RefreshInterval))
 	}
 	if line != w.last {
 		w.last = line
