@@ -34,7 +34,7 @@ var holdReaders = map[string][]string{
 	},
 	"they count capacity, or judge a version or a change of the group": {
 		"core/assess/comeback.go StaysForOthers", "core/plan/demand_size.go", "core/upkeep/host_demand.go leavesSoon",
-		"core/upkeep/refresh_busy.go", "core/upkeep/refresh_outcomes.go", "core/control/busy_check.go", "core/control/single_use.go hidesTasks",
+		"core/judge/busy.go", "core/judge/outcomes.go", "core/control/busy_check.go", "core/control/single_use.go hidesTasks",
 		"explain/doubts_inherited.go",
 	},
 	"they find the cause of a removal, which then needs its verdict": {

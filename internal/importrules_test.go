@@ -33,7 +33,7 @@ var (
 	readers  = with(holds, "internal/core/assess", assessed+"versions", assessed+"storage", assessed+"admission", assessed+"replace")
 	engine   = with(readers, "internal/core/lifecycle")
 	deciders = []string{
-		"internal/core/outcome", "internal/core/moves", "internal/core/backups", "internal/core/upkeep",
+		"internal/core/outcome", "internal/core/judge", "internal/core/moves", "internal/core/backups", "internal/core/upkeep",
 		"internal/core/ownership", "internal/core/control",
 	}
 	decisions = slices.Concat(engine, deciders, []string{"internal/core/reports", "internal/core/redact"})
@@ -59,7 +59,8 @@ var rules = []rule{
 	{"internal/core/moves", engine, "a volume's move is decided on the state; the keeper calls the hosts"},
 	{"internal/core/backups", with(engine, "internal/core/moves"), "backups are decided on the state and a listing; the keeper runs restic"},
 	{"internal/core/outcome", []string{"internal/autoscaling"}, "a verdict follows from counts alone"},
-	{"internal/core/upkeep", with(engine, "internal/core/outcome", "internal/core/moves"), "what the service decides by itself needs no caller and no report"},
+	{"internal/core/judge", with(readers, "internal/core/outcome"), "a verdict on a version follows from evidence; the refresh acts on it"},
+	{"internal/core/upkeep", with(engine, "internal/core/outcome", "internal/core/judge", "internal/core/moves"), "what the service decides by itself needs no caller and no report"},
 	{"internal/core/reports", engine, "a report records what happened outside; it decides nothing"},
 	{"internal/core/ownership", readers, "who uses what follows from the state; requests and findings ask it"},
 	{"internal/core/control", with(engine, "internal/core/moves", "internal/core/backups", "internal/core/ownership"), "requests are functions over the state; every API and the scheduler call them"},
@@ -193,7 +194,7 @@ func ruleOf(pkg string) (found rule, ok bool) {
 var pure = []string{
 	"internal/autoscaling", "internal/autoscaling/text", "internal/autoscaling/note", "internal/autoscaling/scaling", "internal/autoscaling/placement",
 	"internal/autoscaling/hostplan", "internal/autoscaling/overload", "internal/autoscaling/phrase", "internal/autoscaling/formula", "internal/autoscaling/volumes",
-	"internal/core/outcome", "internal/fsm", "internal/core/disruption", "internal/core/lifecycle", "internal/core/moves", "internal/core/backups", "internal/core/upkeep", "internal/core/reports", "internal/core/ownership",
+	"internal/core/outcome", "internal/core/judge", "internal/fsm", "internal/core/disruption", "internal/core/lifecycle", "internal/core/moves", "internal/core/backups", "internal/core/upkeep", "internal/core/reports", "internal/core/ownership",
 	"internal/core/assess", assessed + "versions", assessed + "storage", assessed + "admission", assessed + "replace",
 	"internal/core/control", "internal/explain", "internal/explain/readiness", "internal/core/plan",
 	"internal/core/redact", "internal/rpc/access", "internal/simulate", "internal/scheduler/acme/renewal", "internal/core/winddown",

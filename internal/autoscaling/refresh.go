@@ -213,6 +213,11 @@ func (g *Group) NeedsApproval() bool {
 	return g.Rollout != nil && g.Rollout.RequireApproval && (g.Refresh.Is(RefreshCanary) || g.Refresh.Is(RefreshCheckpoint))
 }
 
+// IsAtTimedCheckpoint reports whether the group's refresh is at a checkpoint that needs no approval.
+func (g *Group) IsAtTimedCheckpoint() bool {
+	return g.Refresh.Is(RefreshCheckpoint) && !g.NeedsApproval()
+}
+
 // RefreshWaitEnd returns when the present wait of the group's refresh is over; Never if there is none.
 func (g *Group) RefreshWaitEnd() Time {
 	f := g.Refresh

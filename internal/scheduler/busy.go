@@ -8,6 +8,8 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/core/disruption"
+	"github.com/asctl/as/internal/core/judge"
+	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/metrics"
 	"github.com/asctl/as/internal/providers"
 )
@@ -63,6 +65,26 @@ func (a *askedInstance) want(now autoscaling.Time) {
 	a.wantTime = now
 }
 
+// isAging allows for a cluster's time that was set back.
+func (a *askedInstance) isAging(now autoscaling.Time) bool {
+	return now.Sub(a.answer.Time).Abs() >= busyRepeatAge
+}
+
+// read notes that a decision reads the answer, and returns the one that it may use.
+func (a *askedInstance) read(now autoscaling.Time) autoscaling.BusyAnswer {
+	if wasUnread := now.Sub(a.readTime) > busyReadAge; wasUnread && a.isAging(now) {
+		a.awaitedSince = now
+	}
+	a.want(now)
+	a.readTime = now
+	// The check of a frozen worker may hang for longer than a scale-in waits.
+	staysSilent := disruption.IsSilent(a.answer) && !a.hasGap && now.Sub(a.awaitedSince) >= disruption.FirstAnswerTimeout
+	if a.awaitedSince != 0 && !staysSilent {
+		return autoscaling.BusyAnswer{AskTime: a.awaitedSince}
+	}
+	return a.answer
+}
+
 // checkQueue has the instances of a group that are to be asked, in order.
 type checkQueue struct {
 	waiting []autoscaling.InstanceID
@@ -82,20 +104,25 @@ func (b *busyChecks) read(i *autoscaling.Instance) autoscaling.BusyAnswer {
 	now := b.t.Now()
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	wasUnread := now.Sub(b.entry(i, now).readTime) > busyReadAge
-	asked := b.touch(i, now)
-	if now.Sub(asked.answer.Time).Abs() >= busyRepeatAge { // the cluster's time may have been set back
+	asked := b.entry(i, now)
+	answer := asked.read(now)
+	if asked.isAging(now) {
 		b.enqueue(i.ID, asked)
-		if wasUnread {
-			asked.awaitedSince = now
+	}
+	return answer
+}
+
+// peek returns the answers of the group's instances, and asks nobody.
+func (b *busyChecks) peek(r fsm.Reader, group autoscaling.UID, now autoscaling.Time) map[autoscaling.InstanceID]judge.Answers {
+	all := map[autoscaling.InstanceID]judge.Answers{}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for i := range r.Instances(group) {
+		if asked := b.instances[i.ID]; asked != nil {
+			all[i.ID] = judge.Answers{Last: asked.answer, Fresh: new(*asked).read(now)}
 		}
 	}
-	// The check of a frozen worker may hang for longer than a scale-in waits.
-	staysSilent := disruption.IsSilent(asked.answer) && !asked.hasGap && now.Sub(asked.awaitedSince) >= disruption.FirstAnswerTimeout
-	if asked.awaitedSince != 0 && !staysSilent {
-		return autoscaling.BusyAnswer{AskTime: asked.awaitedSince}
-	}
-	return asked.answer
+	return all
 }
 
 // touch is entry for a reader of the answer. The caller holds mu.

@@ -102,20 +102,19 @@ func (a *askedInstance) pause(r fsm.Reader, g *autoscaling.Group, i *autoscaling
 
 // askForTasks asks a worker again and again, unless it has answered without totals. Unlike read, it does not make an aging
 // answer pass for one that a removal has asked for.
-func (b *busyChecks) askForTasks(i *autoscaling.Instance) autoscaling.BusyAnswer {
+func (b *busyChecks) askForTasks(i *autoscaling.Instance) {
 	now := b.t.Now()
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	asked := b.entry(i, now)
 	hasAnswered := asked.answer.State == autoscaling.Busy || asked.answer.State == autoscaling.Idle
 	if hasAnswered && !b.t.outcomes.countsTasks(i.ID) {
-		return asked.answer
+		return
 	}
 	asked.want(now)
-	if now.Sub(asked.answer.Time).Abs() >= busyRepeatAge {
+	if asked.isAging(now) {
 		b.enqueue(i.ID, asked)
 	}
-	return asked.answer
 }
 
 // idlePause returns the time between two checks of a worker that counts its tasks, while there is no load. Short tasks may

@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/upkeep"
+	"github.com/asctl/as/internal/core/judge"
+	"github.com/asctl/as/internal/core/plan"
+	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 )
 
@@ -83,6 +85,12 @@ func increase(was, is providers.CohortCounts) providers.CohortCounts {
 	}
 }
 
+// of returns the recent traffic of the group's refresh, and its totals.
+func (c *cohorts) of(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) (judge.Traffic, autoscaling.RefreshTraffic) {
+	newer, older := plan.Cohorts(g)
+	return c.compare(newer, older, judge.WarmFor(r, g, now)), autoscaling.RefreshTraffic{New: c.totals(newer), Old: c.totals(older)}
+}
+
 // totals returns the sum of a cohort's window, with the requests of unknown age that the first readings had.
 func (c *cohorts) totals(name string) autoscaling.CohortTraffic {
 	c.mu.Lock()
@@ -118,7 +126,7 @@ func trafficOf(c providers.CohortCounts) autoscaling.CohortTraffic {
 
 // compare returns the traffic of two cohorts since the new one has had any. If the old one has had none since, its last
 // window stands in.
-func (c *cohorts) compare(newer, older string, warmFor time.Duration) upkeep.Traffic {
+func (c *cohorts) compare(newer, older string, warmFor time.Duration) judge.Traffic {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	is := c.samples[newer].since(time.Now().Add(-autoscaling.RefreshWindow))
@@ -128,12 +136,12 @@ func (c *cohorts) compare(newer, older string, warmFor time.Duration) upkeep.Tra
 		was = history.since(is[0].at)
 	}
 	newSum, oldSum := is.sum(), was.sum()
-	t := upkeep.Traffic{NewShares: sharesOf(newSum), OldShares: sharesOf(oldSum), StalledFor: is.stalledFor()}
+	t := judge.Traffic{NewShares: sharesOf(newSum), OldShares: sharesOf(oldSum), StalledFor: is.stalledFor()}
 	t.New, t.Old, t.HasOldShares = trafficOf(newSum), trafficOf(oldSum), oldSum.Requests > 0
 	t.Warm = trafficOf(is.since(time.Now().Add(-warmFor)).sum())
 	// Requests move to the new instances over time, so a common outage weighs more in their sum. Each of their samples is
 	// therefore also set against the old instances of its moment.
-	var expected upkeep.Shares
+	var expected judge.Shares
 	for _, s := range is {
 		for outcome, share := range sharesOf(history.latestAt(s.at).sum()) {
 			expected[outcome] += share * float64(s.Requests) / float64(max(newSum.Requests, 1))
@@ -169,11 +177,11 @@ func (all cohortSamples) latestAt(at time.Time) cohortSamples {
 	return all
 }
 
-func sharesOf(c providers.CohortCounts) upkeep.Shares {
+func sharesOf(c providers.CohortCounts) judge.Shares {
 	share := func(n uint64) float64 { return float64(n) / float64(max(c.Requests, n, 1)) }
-	return upkeep.Shares{
-		upkeep.OutcomeError: share(c.Errors), upkeep.OutcomeClientError: share(c.ClientErrors),
-		upkeep.OutcomeStalled: share(c.Stalled), upkeep.OutcomeAbandoned: share(c.Abandoned),
-		upkeep.OutcomeUnanswered: share(max(c.Stalled-min(c.Resumed, c.Stalled), c.Abandoned)),
+	return judge.Shares{
+		judge.OutcomeError: share(c.Errors), judge.OutcomeClientError: share(c.ClientErrors),
+		judge.OutcomeStalled: share(c.Stalled), judge.OutcomeAbandoned: share(c.Abandoned),
+		judge.OutcomeUnanswered: share(max(c.Stalled-min(c.Resumed, c.Stalled), c.Abandoned)),
 	}
 }

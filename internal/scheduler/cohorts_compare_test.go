@@ -11,6 +11,7 @@ import (
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest"
 	"github.com/asctl/as/internal/core/control/controltest/story"
+	"github.com/asctl/as/internal/core/judge"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
@@ -79,7 +80,11 @@ func deployUnderLoad(older, newer program, perTarget int) string {
 		c.add(before, now)
 		before = now
 		for busy := second >= -1; busy; {
-			due := plan.Look(s.View().Reader, group, s.Now, plan.Outside{Traffic: c.compare, Totals: c.totals}).Decisions
+			var seen judge.Observations
+			if g := s.Group("web"); g.Refresh.Advances() {
+				seen.Traffic, seen.Totals = c.of(s.View().Reader, g, s.Now)
+			}
+			due := plan.Look(s.View().Reader, group, s.Now, plan.Outside{Seen: seen}).Decisions
 			busy = len(due) > 0
 			for _, d := range due {
 				s.MustDo(func(tx *fsm.Tx) error { return d.Apply(tx, s.Ops) })

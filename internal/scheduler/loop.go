@@ -213,25 +213,18 @@ func (t *term) look(g *groupState, now autoscaling.Time) (p *plan.Pass, err erro
 	defer recovered(&err)
 	view := t.State.View()
 	p = plan.Look(view.Reader, g.uid, now, plan.Outside{
-		HoldReplacements: t.grace(), Load: t.Operations.Platform.Load, Traffic: t.cohorts.compare,
-		Totals:    t.cohorts.totals,
-		Responses: t.history.of,
-		Counters:  t.queries.tasksOf,
-		Outcomes:  t.outcomes.series,
+		HoldReplacements: t.grace(), Load: t.Operations.Platform.Load,
+		Seen:      t.gatherEvidence(view.Reader, g, now),
 		Outlier:   t.outcomes.report(g.uid).Outlier,
 		ParkModes: t.Operations.Platform.ParkModes,
 		Forecast:  t.rules.forecast,
 		Images:    t.images.status,
 		Answers:   t.answers.read,
 		Workers:   upkeep.Workers{LastAnswer: t.BusyAnswer, Progress: t.Progress},
-		Contact:   t.contact(g, now),
 
 		NeedsReadiness: t.Operations.NeedsReadiness,
-
-		AskForTasks: t.answers.askForTasks,
-		IsTCP:       t.outcomes.isTCP,
 	})
-	t.askForListings(g, p.Unseen, now)
+	t.askForEvidence(g, p.Ask, now)
 	if p.Held {
 		p.Wake = autoscaling.Earliest(p.Wake, now.Add(t.Limits.TakeoverGrace-time.Since(t.began)))
 	}

@@ -190,7 +190,7 @@ func (o *outcomes) sweep(r fsm.Reader, now autoscaling.Time) {
 	}
 }
 
-// series implements outcome.Source.
+// series returns those of a group's instances in any order, also of those that have lately left.
 func (o *outcomes) series(group autoscaling.UID, kind outcome.Kind) []outcome.Series {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -205,11 +205,12 @@ func (o *outcomes) read(group autoscaling.UID, kind outcome.Kind) groupOutcomes 
 	return groupOutcomes{}
 }
 
-// isTCP reports whether the pool was in TCP mode at the last reading.
-func (o *outcomes) isTCP(b autoscaling.BalancerRef) bool {
+// seesOnlyConnections reports whether the group has pools, and all were in TCP mode at the last reading.
+func (o *outcomes) seesOnlyConnections(g *autoscaling.Group) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.tcpPools[poolKey{b.Provider, b.Pool}]
+	isHTTP := func(b autoscaling.BalancerRef) bool { return !o.tcpPools[poolKey{b.Provider, b.Pool}] }
+	return len(g.Balancers) > 0 && !slices.ContainsFunc(g.Balancers, isHTTP)
 }
 
 // countsTasks reports whether the instance's busy check has had totals.

@@ -10,8 +10,8 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/core/assess/versions"
+	"github.com/asctl/as/internal/core/judge"
 	"github.com/asctl/as/internal/core/plan"
-	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/metrics"
 	"github.com/asctl/as/internal/providers"
@@ -27,7 +27,7 @@ type queries struct {
 
 	mu    sync.Mutex
 	known map[query]*inquiry
-	tasks map[autoscaling.UID]upkeep.TaskHistory
+	tasks map[autoscaling.UID]judge.TaskHistory
 }
 
 // maxQueries bounds the queries to one source that are under way.
@@ -69,7 +69,7 @@ type wanted struct {
 }
 
 func newQueries(t *term) *queries {
-	return &queries{t: t, known: map[query]*inquiry{}, tasks: map[autoscaling.UID]upkeep.TaskHistory{}}
+	return &queries{t: t, known: map[query]*inquiry{}, tasks: map[autoscaling.UID]judge.TaskHistory{}}
 }
 
 // run asks the sources until ctx ends. A source that hangs delays no other one.
@@ -90,7 +90,7 @@ func (q *queries) due() map[query]*wanted {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	view := q.t.State.View()
-	maps.DeleteFunc(q.tasks, func(group autoscaling.UID, _ upkeep.TaskHistory) bool { return view.Group(group) == nil })
+	maps.DeleteFunc(q.tasks, func(group autoscaling.UID, _ judge.TaskHistory) bool { return view.Group(group) == nil })
 	slots := map[sourceKey]chan struct{}{}
 	for one, a := range q.known {
 		slots[one.sourceKey] = a.slots

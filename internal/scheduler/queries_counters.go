@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/upkeep"
+	"github.com/asctl/as/internal/core/judge"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -64,8 +64,8 @@ func (q *queries) keepReading(w *wanted, reading autoscaling.CounterReading, at 
 	}
 }
 
-// tasksOf implements upkeep.Counters.
-func (q *queries) tasksOf(group autoscaling.UID) upkeep.TaskHistory {
+// tasksOf returns what the counters of the group's load rule have shown.
+func (q *queries) tasksOf(group autoscaling.UID) judge.TaskHistory {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.tasks[group]

@@ -6,18 +6,24 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/judge"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/core/upkeep"
+	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/internal/providers"
 )
 
-// contact returns what this leader sees of machines.
-func (t *term) contact(g *groupState, now autoscaling.Time) upkeep.Contact {
-	return upkeep.Contact{
-		Since:       now.Add(-time.Since(t.began)),
-		Sighting:    func(i *autoscaling.Instance) upkeep.Sighting { return t.sighting(g, i, now) },
-		PassesCheck: t.passesCheck,
+// sightings returns what this leader sees of the machines of the group's instances in service.
+func (t *term) sightings(r fsm.Reader, g *groupState, now autoscaling.Time) map[autoscaling.InstanceID]judge.Sighting {
+	all := map[autoscaling.InstanceID]judge.Sighting{}
+	for i := range r.Instances(g.uid) {
+		if i.State == autoscaling.InService {
+			seen := t.sighting(g, i, now)
+			seen.PassesCheck = t.passesCheck(i)
+			all[i.ID] = seen
+		}
 	}
+	return all
 }
 
 // passesCheck leaves out the pools whose status cannot be read. The state keeps their last results.
@@ -58,19 +64,19 @@ func (t *term) askForListings(g *groupState, unseen []*autoscaling.Instance, now
 	}
 }
 
-func (t *term) sighting(g *groupState, i *autoscaling.Instance, now autoscaling.Time) upkeep.Sighting {
+func (t *term) sighting(g *groupState, i *autoscaling.Instance, now autoscaling.Time) judge.Sighting {
 	o := t.observed[i.Provider]
 	if o == nil {
-		return upkeep.Sighting{}
+		return judge.Sighting{}
 	}
 	if sighter, ok := o.compute.(providers.Sighter); ok {
 		seen := sighter.LastSighting(i.MachineID)
-		return upkeep.Sighting{Until: clusterTime(seen.Until, now), Since: clusterTime(seen.Since, now)}
+		return judge.Sighting{Until: clusterTime(seen.Until, now), Since: clusterTime(seen.Since, now)}
 	}
 	if h := o.host(i.Host); h.responds() {
-		return upkeep.Sighting{Until: g.listings[laneKey{provider: i.Provider, host: i.Host}].after}
+		return judge.Sighting{Until: g.listings[laneKey{provider: i.Provider, host: i.Host}].after}
 	}
-	return upkeep.Sighting{}
+	return judge.Sighting{}
 }
 
 // clusterTime converts a time of this node's clock. The zero time becomes Never.

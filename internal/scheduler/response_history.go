@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/upkeep"
+	"github.com/asctl/as/internal/core/judge"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -23,22 +23,22 @@ type responseHistory struct {
 	mu          sync.Mutex
 	start, last autoscaling.Time            // of the readings
 	gaps        map[string]autoscaling.Time // when each namespace was last seen in the gap of a deploy
-	samples     map[autoscaling.UID][]upkeep.ResponseSample
+	samples     map[autoscaling.UID][]judge.ResponseSample
 }
 
 // add adds the change between two readings of the pools.
 func (h *responseHistory) add(r fsm.Reader, at autoscaling.Time, before, now map[poolKey]reading) {
 	inGap := map[string]bool{}
-	added := map[*autoscaling.Group]upkeep.ResponseSample{}
+	added := map[*autoscaling.Group]judge.ResponseSample{}
 	for g := range r.LiveGroups() {
 		s := responsesBetween(before, now, g)
-		if s == (upkeep.ResponseSample{}) {
+		if s == (judge.ResponseSample{}) {
 			continue
 		}
 		s.Time = at
 		added[g] = s
 		if _, known := inGap[g.Namespace]; !known {
-			inGap[g.Namespace] = upkeep.HasDeployGap(r, g.Namespace, at)
+			inGap[g.Namespace] = judge.HasDeployGap(r, g.Namespace, at)
 		}
 	}
 
@@ -47,7 +47,7 @@ func (h *responseHistory) add(r fsm.Reader, at autoscaling.Time, before, now map
 	if h.samples == nil || at < h.last { // the cluster's time may be set back
 		h.start = at
 		h.gaps = map[string]autoscaling.Time{}
-		h.samples = map[autoscaling.UID][]upkeep.ResponseSample{}
+		h.samples = map[autoscaling.UID][]judge.ResponseSample{}
 	}
 	h.last = at
 	for g, s := range added {
@@ -63,7 +63,7 @@ func (h *responseHistory) add(r fsm.Reader, at autoscaling.Time, before, now map
 func (h *responseHistory) forgetBefore(limit autoscaling.Time) {
 	maps.DeleteFunc(h.gaps, func(_ string, seen autoscaling.Time) bool { return seen < limit })
 	for group, samples := range h.samples {
-		first := slices.IndexFunc(samples, func(s upkeep.ResponseSample) bool { return s.Time >= limit })
+		first := slices.IndexFunc(samples, func(s judge.ResponseSample) bool { return s.Time >= limit })
 		if first < 0 {
 			delete(h.samples, group)
 		} else {
@@ -72,15 +72,26 @@ func (h *responseHistory) forgetBefore(limit autoscaling.Time) {
 	}
 }
 
-// of implements upkeep.Responses. Samples never change, so the caller shares them.
-func (h *responseHistory) of(g *autoscaling.Group, now autoscaling.Time) upkeep.ResponseHistory {
+// watchedBy returns the histories of the groups that a refresh of g watches, by id.
+func (h *responseHistory) watchedBy(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) map[string]judge.ResponseHistory {
+	all := map[string]judge.ResponseHistory{}
+	for _, id := range g.WatchedGroups() {
+		if watched := r.GroupByID(g.Namespace, id); watched != nil {
+			all[id] = h.of(watched, now)
+		}
+	}
+	return all
+}
+
+// of returns the history of a group. Samples never change, so the caller shares them.
+func (h *responseHistory) of(g *autoscaling.Group, now autoscaling.Time) judge.ResponseHistory {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return upkeep.ResponseHistory{Samples: h.samples[g.UID], ResumeTime: max(cmp.Or(h.start, now), h.gaps[g.Namespace])}
+	return judge.ResponseHistory{Samples: h.samples[g.UID], ResumeTime: max(cmp.Or(h.start, now), h.gaps[g.Namespace])}
 }
 
 // responsesBetween leaves out a process that was silent or has restarted: the time of its requests is unknown.
-func responsesBetween(before, now map[poolKey]reading, g *autoscaling.Group) (s upkeep.ResponseSample) {
+func responsesBetween(before, now map[poolKey]reading, g *autoscaling.Group) (s judge.ResponseSample) {
 	for n, b := range g.Balancers {
 		if slices.ContainsFunc(g.Balancers[:n], b.SamePool) {
 			continue

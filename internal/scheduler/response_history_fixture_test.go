@@ -10,6 +10,7 @@ import (
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest"
 	"github.com/asctl/as/internal/core/control/controltest/story"
+	"github.com/asctl/as/internal/core/judge"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
@@ -127,7 +128,8 @@ func (s *watchedSite) reconcile(id string) {
 		for _, portion := range upkeep.Portions(s.View().Reader, s.Platform, group, s.Now, nil) {
 			s.Write(portion)
 		}
-		due := plan.Look(s.View().Reader, group, s.Now, plan.Outside{Responses: s.history.of, HoldReplacements: inGrace}).Decisions
+		seen := judge.Observations{Responses: s.history.watchedBy(s.View().Reader, s.Group(id), s.Now)}
+		due := plan.Look(s.View().Reader, group, s.Now, plan.Outside{Seen: seen, HoldReplacements: inGrace}).Decisions
 		busy := len(due) > 0
 		for _, d := range due {
 			s.MustDo(func(tx *fsm.Tx) error { return d.Apply(tx, s.Ops) })

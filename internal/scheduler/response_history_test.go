@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/upkeep"
+	"github.com/asctl/as/internal/core/judge"
 	"github.com/asctl/as/internal/providers"
 	"github.com/asctl/as/test/tier"
 )
@@ -151,7 +151,7 @@ func TestOnlyResponsesOfAKnownTimeEnterTheHistory(t *testing.T) {
 	now := map[poolKey]reading{{"edge", "web"}: {processes: map[string]providers.Traffic{
 		"steady": {Requests: 30, Errors: 3, Unanswered: 1}, "restarts": many, "returns": many, "joins": many, "leaves": {Silent: true},
 	}}}
-	if got := responsesBetween(before, now, g); got != (upkeep.ResponseSample{Requests: 20, Errors: 3}) {
+	if got := responsesBetween(before, now, g); got != (judge.ResponseSample{Requests: 20, Errors: 3}) {
 		t.Errorf("got %+v, want only the increase of the steady process", got)
 	}
 }

@@ -19,7 +19,7 @@ const (
 	cloudCode      = "internal/providers/compute/cloud docs/providers"
 	composeCode    = "cmd/asctl/compose"
 	engineCode     = "internal/core/assess internal/core/lifecycle"
-	decisionCode   = engineCode + " internal/core/upkeep internal/core/reports internal/core/control"
+	decisionCode   = engineCode + " internal/core/judge internal/core/upkeep internal/core/reports internal/core/control"
 	raftCode       = "internal/cluster"
 	setupCode      = "cmd/asctl/setup internal/providers/hostinit"
 )
@@ -175,7 +175,7 @@ func hostParts() []part {
 			watching(setupCode, "internal/explain/alerting docs/operate/host-failures.md"),
 		marked("recipes", stack, lxd).inHalves().watching("examples docs/guide"),
 		marked("compose", stack, lxd, "mariadbd").inHalves().watching(composeCode, commandsCode, "docs/guide/compose.md"),
-		marked("proxied", stack).watching("internal/core/upkeep"),
+		marked("proxied", stack).watching("internal/core/judge internal/core/upkeep"),
 		marked("volumes", stack).inHalves().
 			watching(backupCode, setupCode, "docs/guide/backups.md docs/operate/snapshots.md docs/applications/move-volumes.md",
 				"docs/security/offboarding.md"),

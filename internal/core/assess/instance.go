@@ -50,3 +50,9 @@ func IsServing(i *autoscaling.Instance) bool {
 	return i.State == autoscaling.InService && i.Health != autoscaling.HealthUnhealthy && i.MachineRunning && !i.HostLost &&
 		!i.FailsCheck()
 }
+
+// IsHostSilent reports whether the instance has a host that does not respond.
+func IsHostSilent(r fsm.Reader, i *autoscaling.Instance) bool {
+	h := r.Host(i.Provider, i.Host)
+	return h != nil && h.IsSilent()
+}

@@ -46,9 +46,6 @@ type Series struct {
 	samples samples
 }
 
-// Source returns the series of a group's instances in any order, also of those that have lately left.
-type Source func(group autoscaling.UID, kind Kind) []Series
-
 // With returns the series after a reading. The increase of a first reading covers the instance's whole life. With only appends,
 // so earlier copies stay valid if one writer owns the newest.
 func (s Series) With(i *autoscaling.Instance, increase Counts, at autoscaling.Time) Series {

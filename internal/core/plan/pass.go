@@ -1,14 +1,13 @@
 package plan
 
 import (
-	"time"
-
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/disruption"
+	"github.com/asctl/as/internal/core/judge"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/outcome"
 	"github.com/asctl/as/internal/core/upkeep"
@@ -22,20 +21,8 @@ type Outside struct {
 	HoldReplacements bool
 	// Load returns how busy an instance was last seen; see assess.Platform. It may be nil.
 	Load func(autoscaling.InstanceID) (percent float64, known bool)
-	// Traffic returns what the balancers have lately seen of the Cohorts of a refresh. It may be nil.
-	Traffic func(newer, older string, warmFor time.Duration) upkeep.Traffic
-	// Totals returns the traffic of one cohort, with what was counted before a new leader's term. It may be nil.
-	Totals func(cohort string) autoscaling.CohortTraffic
-	// Responses has the traffic of the groups that a refresh watches. It may be nil.
-	Responses upkeep.Responses
-	// Counters has the tasks by which a refresh of workers is judged. It may be nil.
-	Counters upkeep.Counters
-	// Outcomes has the requests and tasks of each instance. It may be nil.
-	Outcomes outcome.Source
-	// AskForTasks keeps those of a worker current. It may be nil.
-	AskForTasks disruption.Answers
-	// IsTCP reports whether a pool sees only connections. It may be nil.
-	IsTCP func(autoscaling.BalancerRef) bool
+	// Seen is what the leader has gathered for the verdict on the group's version.
+	Seen judge.Observations
 	// Outlier is the group's instance that fails alone. It may be nil.
 	Outlier *outcome.Outlier
 	// ParkModes returns the modes in which a provider parks machines. It may be nil.
@@ -50,8 +37,6 @@ type Outside struct {
 	Answers disruption.Answers
 	// Workers tells which workers are silent. It may be zero.
 	Workers upkeep.Workers
-	// Contact tells a refresh which machines are seen to run. It may be zero.
-	Contact upkeep.Contact
 }
 
 // Pass is the result of one look at a group.
@@ -70,8 +55,8 @@ type Pass struct {
 	Shares []Share
 	// Probes are the instances that the service checks itself.
 	Probes []*autoscaling.Instance
-	// Unseen are the instances for whose listing a refresh waits.
-	Unseen []*autoscaling.Instance
+	// Ask is what the leader has to find out for the next verdict on the group's version.
+	Ask judge.Questions
 	// Overdue are the instances past their deadlines, by state.
 	Overdue [autoscaling.StateCount]int32
 	// Wake is the time of the next pass if nothing changes before; 0: never.
@@ -105,7 +90,6 @@ func Look(r fsm.Reader, group autoscaling.UID, now autoscaling.Time, outside Out
 	l.upkeep.Workers = outside.Workers
 	l.survey = upkeep.SurveyWithAnswers(r, g, now, l.answers)
 	l.refresh = upkeep.NewRefreshTally(r, g, now)
-	l.refresh.Contact = outside.Contact
 	if r.Counts(group).Live > 0 { // skips the work for groups without instances
 		l.admission = upkeep.AdmissionOf(r, g, now, l.survey)
 		l.hosts = upkeep.SilentHostsOf(r, group)
@@ -129,7 +113,7 @@ func Look(r fsm.Reader, group autoscaling.UID, now autoscaling.Time, outside Out
 	p.Portions = upkeep.PortionsDue(r, group, now)
 	l.shares.addStandIns(g)
 	p.Shares = l.shares.all()
-	p.Unseen = l.refresh.Unseen
+	p.Ask = l.refresh.Ask
 	return p
 }
 

@@ -2,7 +2,6 @@ package plan
 
 import (
 	"strconv"
-	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/core/control"
@@ -24,36 +23,10 @@ func refreshName(g *autoscaling.Group) string {
 
 // refreshStep returns the next step of the group's refresh, or nil.
 func (l *look) refreshStep(outside Outside) *upkeep.RefreshStep {
-	var traffic upkeep.Traffic
-	if l.g.Refresh.Advances() && outside.Traffic != nil {
-		traffic = outside.refreshTraffic(l.g, l.refresh.WarmFor())
-	}
 	l.refresh.Images = outside.Images
-	l.refresh.Responses = outside.Responses
-	l.refresh.Counters = outside.Counters
-	l.refresh.Outcomes = outside.Outcomes
-	l.refresh.AskForTasks = outside.AskForTasks
-	l.refresh.IsTCP = outside.IsTCP
-	l.refresh.Answers = l.answers
-	step, wake := l.refresh.Due(traffic)
+	step, wake := l.refresh.Due(outside.Seen)
 	l.wakeAt(wake)
 	return step
-}
-
-// refreshTraffic returns the traffic by which the group's refresh is judged. Totals count only if the new instances
-// alone had errors: the cohorts' shares change over time, so a common outage weighs differently in their totals.
-func (o Outside) refreshTraffic(g *autoscaling.Group, warmFor time.Duration) upkeep.Traffic {
-	newer, older := Cohorts(g)
-	traffic := o.Traffic(newer, older, warmFor)
-	if o.Totals != nil {
-		totals := upkeep.Traffic{RefreshTraffic: autoscaling.RefreshTraffic{New: o.Totals(newer), Old: o.Totals(older)}}
-		oldOnesWorked := totals.Old.Requests > 0 && totals.Old.Errors == 0
-		hasEarlierErrors := totals.New.Errors > traffic.New.Errors
-		if oldOnesWorked && hasEarlierErrors && totals.FailsMore(g.RolloutOrDefault()) {
-			return totals
-		}
-	}
-	return traffic
 }
 
 // decideRefresh adds the decisions of the group's refresh. step may be nil.

@@ -232,7 +232,7 @@ func (d *deploys) checkWake(g *autoscaling.Group, wake autoscaling.Time) {
 	} else if wake <= d.now.Add(5*time.Second) {
 		return // it polls
 	}
-	for _, due := range plan.Look(d.view().Reader, g.UID, at, plan.Outside{Traffic: d.traffic(g.UID)}).Decisions {
+	for _, due := range plan.Look(d.view().Reader, g.UID, at, plan.Outside{Seen: d.traffic(g.UID).seen(d.view().Reader, g.UID, at)}).Decisions {
 		waitsToLaunch := slices.Contains([]string{"instances", "convergence"}, due.Name) &&
 			d.view().Counts(g.UID).ByState[autoscaling.Initial] > 0
 		launches := due.Name == "warm pool" || waitsToLaunch

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	evidence "github.com/asctl/as/internal/core/judge"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
@@ -138,10 +139,19 @@ func (d *deploys) onStart(m *providers.Machine, late bool) {
 	}
 }
 
-type trafficSource = func(newer, older string, warmFor time.Duration) upkeep.Traffic
+type trafficSource func(newer, older string, warmFor time.Duration) evidence.Traffic
+
+// seen returns what the leader gathers before a pass. The source may be nil.
+func (source trafficSource) seen(r fsm.Reader, group autoscaling.UID, now autoscaling.Time) (seen evidence.Observations) {
+	if g := r.Group(group); source != nil && g != nil && g.Refresh.Advances() {
+		newer, older := plan.Cohorts(g)
+		seen.Traffic = source(newer, older, evidence.WarmFor(r, g, now))
+	}
+	return seen
+}
 
 func (d *deploys) traffic(group autoscaling.UID) trafficSource {
-	return func(newer, older string, warmFor time.Duration) (t upkeep.Traffic) {
+	return func(newer, older string, warmFor time.Duration) (t evidence.Traffic) {
 		t.New, t.Old = d.cohortTraffic(group)(newer), d.cohortTraffic(group)(older)
 		if warmFor > 0 {
 			t.Warm = t.New

@@ -106,7 +106,7 @@ func (s *simulation) pass(g *autoscaling.Group) {
 func (s *simulation) look(g *autoscaling.Group, traffic trafficSource) *plan.Pass {
 	l := s.leader
 	s.checkReasons(g.UID)
-	p := plan.Look(s.view().Reader, g.UID, s.now, plan.Outside{HoldReplacements: s.now < l.grace, Traffic: traffic})
+	p := plan.Look(s.view().Reader, g.UID, s.now, plan.Outside{HoldReplacements: s.now < l.grace, Seen: traffic.seen(s.view().Reader, g.UID, s.now)})
 	if plan.Rests(s.view().Reader, g.UID) && !p.IsEmpty() {
 		s.fail("%s rests, but a pass finds %+v", g.ID, p)
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/core/control/controltest"
+	"github.com/asctl/as/internal/core/judge"
 	"github.com/asctl/as/internal/core/outcome"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/core/upkeep"
@@ -67,8 +68,8 @@ type leaderMemory struct {
 	since     autoscaling.Time
 	series    map[autoscaling.InstanceID]outcome.Series
 	requests  []servedRequest
-	responses []upkeep.ResponseSample
-	tasks     upkeep.TaskHistory
+	responses []judge.ResponseSample
+	tasks     judge.TaskHistory
 }
 
 type servedRequest struct {
@@ -159,14 +160,14 @@ func (w *deployWorld) work() {
 		reading := autoscaling.CounterReading{CountersID: 1, Totals: w.tasks}
 		w.leader.tasks = w.leader.tasks.With(reading, w.Now, w.Group("web").Refresh)
 	}
-	w.leader.responses = append(w.leader.responses, upkeep.ResponseSample{Time: w.Now, Requests: sum.Ended, Errors: sum.Failed})
+	w.leader.responses = append(w.leader.responses, judge.ResponseSample{Time: w.Now, Requests: sum.Ended, Errors: sum.Failed})
 }
 
 // cohort returns what the built-in balancer has seen of the new or the old instances since a time.
-func (w *deployWorld) cohort(isNew bool, since autoscaling.Time) (c autoscaling.CohortTraffic, s upkeep.Shares, stalled time.Duration) {
+func (w *deployWorld) cohort(isNew bool, since autoscaling.Time) (c autoscaling.CohortTraffic, s judge.Shares, stalled time.Duration) {
 	f := w.Group("web").Refresh
 	target := w.View().ConfigurationVersion(f.Target.Configuration, f.Target.Version).Template.Image
-	var counts upkeep.Shares
+	var counts judge.Shares
 	for _, r := range slices.Backward(w.leader.requests) {
 		if r.time <= max(since, f.StartTime) {
 			break
@@ -178,14 +179,14 @@ func (w *deployWorld) cohort(isNew bool, since autoscaling.Time) (c autoscaling.
 		c.LatencyP90 = cmp.Or(w.images[r.image].latency, 10*time.Millisecond)
 		switch {
 		case w.images[r.image].hangs:
-			counts[upkeep.OutcomeStalled]++
-			counts[upkeep.OutcomeUnanswered]++
+			counts[judge.OutcomeStalled]++
+			counts[judge.OutcomeUnanswered]++
 			stalled = w.Now.Sub(r.time)
 		case r.failed:
 			c.Errors++
-			counts[upkeep.OutcomeError]++
+			counts[judge.OutcomeError]++
 		case r.refused:
-			counts[upkeep.OutcomeClientError]++
+			counts[judge.OutcomeClientError]++
 		}
 	}
 	for n, count := range counts {
@@ -194,7 +195,8 @@ func (w *deployWorld) cohort(isNew bool, since autoscaling.Time) (c autoscaling.
 	return c, s, stalled
 }
 
-func (w *deployWorld) traffic(_, _ string, warmFor time.Duration) (t upkeep.Traffic) {
+func (w *deployWorld) traffic() (t judge.Traffic) {
+	warmFor := judge.WarmFor(w.View().Reader, w.Group("web"), w.Now)
 	since := w.Now.Add(-autoscaling.RefreshWindow)
 	t.New, t.NewShares, t.StalledFor = w.cohort(true, since)
 	t.Old, t.OldShares, _ = w.cohort(false, since)
@@ -210,11 +212,11 @@ func (w *deployWorld) answer(i *autoscaling.Instance) autoscaling.BusyAnswer {
 	return autoscaling.BusyAnswer{State: autoscaling.Idle, Time: w.Now, AskTime: w.Now, Since: i.StateTime}
 }
 
-func (w *deployWorld) sighting(i *autoscaling.Instance) upkeep.Sighting {
+func (w *deployWorld) sighting(i *autoscaling.Instance) judge.Sighting {
 	if w.behaviourOf(i).isFrozen {
-		return upkeep.Sighting{}
+		return judge.Sighting{}
 	}
-	return upkeep.Sighting{Until: w.Now}
+	return judge.Sighting{Until: w.Now}
 }
 
 func (w *deployWorld) imageStatus(_ *autoscaling.Instance, v *autoscaling.ConfigurationVersion) upkeep.ImageStatus {
@@ -226,32 +228,43 @@ func (w *deployWorld) imageStatus(_ *autoscaling.Instance, v *autoscaling.Config
 
 // outside returns what the leader knows besides the state.
 func (w *deployWorld) outside() plan.Outside {
-	o := plan.Outside{Images: w.imageStatus, IsTCP: func(autoscaling.BalancerRef) bool { return w.witness == tcpPool }}
-	o.Contact = upkeep.Contact{Since: w.leader.since, Sighting: w.sighting, PassesCheck: func(*autoscaling.Instance) bool { return false }}
-	series := func(autoscaling.UID, outcome.Kind) (all []outcome.Series) {
-		for _, id := range slices.Sorted(maps.Keys(w.leader.series)) {
-			all = append(all, w.leader.series[id])
-		}
-		return all
+	o := plan.Outside{Images: w.imageStatus}
+	if w.witness == busyCheck {
+		o.Answers = w.answer
+	}
+	if w.Group("web").Refresh != nil {
+		o.Seen = w.observations()
+	}
+	return o
+}
+
+func (w *deployWorld) observations() judge.Observations {
+	seen := judge.Observations{LeaderSince: w.leader.since, SeesOnlyConnections: w.witness == tcpPool}
+	seen.Sightings = map[autoscaling.InstanceID]judge.Sighting{}
+	answers := map[autoscaling.InstanceID]judge.Answers{}
+	for i := range w.View().Instances(w.Group("web").UID) {
+		seen.Sightings[i.ID] = w.sighting(i)
+		answers[i.ID] = judge.Answers{Last: w.answer(i), Fresh: w.answer(i)}
+	}
+	var series []outcome.Series
+	for _, id := range slices.Sorted(maps.Keys(w.leader.series)) {
+		series = append(series, w.leader.series[id])
 	}
 	switch w.witness {
 	case builtIn:
-		o.Outcomes = series
-		o.Traffic = w.traffic
+		seen.Requests = series
+		seen.Traffic = w.traffic()
 	case haproxy, tcpPool:
-		o.Outcomes = series
+		seen.Requests = series
 	case busyCheck:
-		o.Outcomes = series
-		o.Answers = w.answer
-		o.AskForTasks = w.answer
+		seen.Tasks = series
+		seen.Answers = answers
 	case ruleCounters:
-		o.Counters = func(autoscaling.UID) upkeep.TaskHistory { return w.leader.tasks }
+		seen.Counters = &w.leader.tasks
 	case watchedGroup:
-		o.Responses = func(*autoscaling.Group, autoscaling.Time) upkeep.ResponseHistory {
-			return upkeep.ResponseHistory{Samples: w.leader.responses, ResumeTime: w.leader.since}
-		}
+		seen.Responses = map[string]judge.ResponseHistory{"proxy": {Samples: w.leader.responses, ResumeTime: w.leader.since}}
 	}
-	return o
+	return seen
 }
 
 // tick lets 2 s pass. Each launch and removal that can end does.

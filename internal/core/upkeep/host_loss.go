@@ -197,3 +197,14 @@ func (s SilentHosts) Due(r fsm.Reader, i *autoscaling.Instance) bool {
 	}
 	return !storage.FollowsHost(r, s[hostKey{i.Provider, i.Host}], i)
 }
+
+// PassesCheck reports whether a pool or the probe finds the instance healthy. That shows its machine running, whatever
+// its provider can see. A machine that has ended is no longer checked, so its last result says nothing.
+func PassesCheck(r fsm.Reader, platform assess.Platform, i *autoscaling.Instance) bool {
+	g := r.Group(i.Group)
+	if g == nil || !i.MachineRunning {
+		return false
+	}
+	isHealthy, _ := checkedHealth(platform, g, i)
+	return isHealthy
+}

@@ -11,6 +11,7 @@ import (
 	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/core/assess/replace"
 	"github.com/asctl/as/internal/core/assess/versions"
+	"github.com/asctl/as/internal/core/judge"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -21,28 +22,24 @@ const (
 	slowLaunch = 5 * time.Second
 )
 
-// Due returns the next step of the refresh, or nil, and when to check again; 0: when something changes. traffic is what
-// the balancers have seen lately.
-func (t *RefreshTally) Due(traffic Traffic) (*RefreshStep, autoscaling.Time) {
+// Due returns the next step of the refresh, or nil, and when to check again; 0: when something changes.
+func (t *RefreshTally) Due(seen judge.Observations) (*RefreshStep, autoscaling.Time) {
 	if t.f == nil {
 		return nil, 0
 	}
-	if t.f.State == autoscaling.RefreshBaking || traffic.Old.Requests == 0 {
-		traffic.Old = t.f.Traffic.Old
-	}
-	d := refreshDecision{RefreshTally: new(*t), traffic: traffic}
-	d.weighCarried()
-	d.gatherOutcomes()
-	hasOwnTraffic := t.f.Advances() && len(t.g.Balancers) > 0
-	if hasOwnTraffic || t.watches() {
-		d.wakeAt(t.now.Add(autoscaling.RefreshInterval))
-	}
+	d := refreshDecision{RefreshTally: new(*t)}
+	d.evidence = judge.Evidence{State: t.r, Group: t.g, Instances: t.sorted, Observations: seen}
+	d.evidence.IsSteady = t.steady
+	d.evidence.CanReplace = len(t.victims) > 0
+	d.evidence.OnlyTries = d.onlyTries()
+	d.verdict = judge.Judge(d.evidence, t.g.RolloutOrDefault(), t.now)
+	d.wakeAt(d.verdict.Until)
 	step := d.requireTrial(d.next())
 	t.Obstacle = d.obstacle
+	t.Ask = d.verdict.Ask
 	if step != nil {
 		step.tally = d.RefreshTally
-		step.traffic = d.seenTraffic()
-		step.oldTasks = d.tasks.Old
+		step.keep = d.verdict.Keep
 	}
 	return step, d.wake
 }
@@ -50,41 +47,37 @@ func (t *RefreshTally) Due(traffic Traffic) (*RefreshStep, autoscaling.Time) {
 // refreshDecision finds the next step.
 type refreshDecision struct {
 	*RefreshTally
-	traffic Traffic
-	history TaskHistory // as judgeTasks has read it, so that no wait ends by a later reading
-	wake    autoscaling.Time
-	// requests and tasks are by instance. awaitsTotals is set until it is known whether new workers count their tasks.
-	requests, tasks evidence
-	awaitsTotals    bool
+	evidence judge.Evidence
+	verdict  judge.Verdict
+	wake     autoscaling.Time
 	// obstacle is why the wave that is due does not start.
 	obstacle *assess.Obstacle
 }
 
 func (d *refreshDecision) wakeAt(t autoscaling.Time) { d.wake = autoscaling.Earliest(d.wake, t) }
 
+// next obeys the verdict as far as that concerns the whole refresh, and else goes on.
 func (d *refreshDecision) next() *RefreshStep {
-	f := d.f
-	if f.Advances() {
-		if cause := cmp.Or(d.failure(), d.judgeResponses(), d.judgeOutcomes()); cause != "" {
-			return d.fail(cause)
-		}
-	}
-	if step := d.judgeTasks(); step != nil {
-		return step
-	}
-	if len(d.unwanted) > 0 && !assess.Suspends(d.g, autoscaling.ProcessTerminate) {
+	switch v := d.verdict; {
+	case v.Scope == judge.StopsAll && v.State == judge.Bad:
+		return d.fail(v.Why)
+	case v.Keep.Tasks != d.f.Tasks:
+		return &RefreshStep{kind: stepCount, message: d.f.Progress}
+	case len(d.unwanted) > 0 && !assess.Suspends(d.g, autoscaling.ProcessTerminate):
 		return &RefreshStep{kind: stepRemove, instances: d.unwanted}
+	case v.Scope == judge.StopsAll && v.Why == d.f.Progress:
+		return nil
+	case v.Scope == judge.StopsAll:
+		return &RefreshStep{kind: stepHold, message: v.Why}
+	case v.Keep.Watch != d.f.Watch:
+		return &RefreshStep{kind: stepWatch, message: d.f.Progress}
 	}
-	if f.Advances() {
-		if step, decided := d.judgeChecks(); decided {
-			return step
-		}
-	}
-	if step := d.judgeWatched(); step != nil {
-		return step
-	}
+	return d.goOn()
+}
+
+func (d *refreshDecision) goOn() *RefreshStep {
+	f := d.f
 	frozen := describeFreeze(d.g)
-	watchWait := d.describeWatchWait()
 	switch {
 	case !f.Runs():
 		return nil
@@ -102,8 +95,8 @@ func (d *refreshDecision) next() *RefreshStep {
 		return d.update(&RefreshStep{kind: stepBlock, message: admission.DescribePreDeployWait(d.r, d.g)})
 	case RefreshWakes(d.r, d.g):
 		return nil
-	case watchWait != "":
-		return d.update(&RefreshStep{kind: stepWatch, watch: f.Watch, message: watchWait})
+	case d.verdict.Scope == judge.StopsWaves:
+		return d.update(&RefreshStep{kind: stepSay, message: d.verdict.Why})
 	case d.now < d.warmTime:
 		d.wakeAt(d.warmTime)
 		return d.blocked()
@@ -137,6 +130,16 @@ func describeFreeze(g *autoscaling.Group) note.Note {
 		}
 	}
 	return ""
+}
+
+// holdCanary continues or ends the wait before the canary.
+func (d *refreshDecision) holdCanary() *RefreshStep {
+	a, until := versions.HoldingAlarm(d.r, d.g, d.f.EarlierEndTime, d.now)
+	if a == nil {
+		return &RefreshStep{kind: stepStart, message: note.RefreshStarts()}
+	}
+	d.wakeAt(d.now.Add(autoscaling.RefreshInterval))
+	return d.update(&RefreshStep{kind: stepBlock, message: note.RefreshWaitsForAlarm(a.ID, until, d.g.ID, d.g.Namespace)})
 }
 
 // canary launches the canaries, again if they have left, and watches them.
@@ -216,7 +219,7 @@ func (d *refreshDecision) replace() *RefreshStep {
 	case d.remaining > 0 && d.canTakeRestart():
 		return &RefreshStep{kind: stepOwe, owed: 1, message: describeWave(d.f)}
 	case d.remaining > 0:
-	case awaitsSuccessor && d.firstEntry == 0: // the old workers have finished, and no successor serves yet
+	case awaitsSuccessor && d.replaced == 0: // the old workers have finished, and no successor serves yet
 		return d.blocked()
 	case d.f.State == autoscaling.RefreshRollingBack:
 		return d.endRollback()
@@ -269,20 +272,11 @@ func (d *refreshDecision) capacityAt(percent int32) int32 {
 // wait starts, continues or ends the wait of the present state.
 func (d *refreshDecision) wait() *RefreshStep {
 	end := d.g.RefreshWaitEnd()
-	if step, decided := d.judgeWait(end); decided {
-		return step
-	}
 	switch over := end != 0 && d.now >= end; {
-	case over && !d.f.Approved && d.mayExitAtOnce():
-		return nil
-	case over && !d.f.Approved && d.lacksContact():
-		return d.awaitContact()
-	case over && !d.f.Approved && len(d.silentWorkers()) > 0:
-		return d.awaitFirstAnswer(end)
-	case over && !d.f.Approved && d.awaitsSuccess(end):
-		return d.update(&RefreshStep{kind: stepWait, message: note.RefreshAwaitsSuccess(string(d.withoutSuccess().kind))})
-	case over && !d.f.Approved && (d.awaitsCounts(end) || d.awaitsLastTotals(end)):
-		return d.update(&RefreshStep{kind: stepWait, message: note.Text("waiting for the last tasks to be counted")})
+	case d.verdict.State == judge.Bad:
+		return d.fail(d.verdict.Why)
+	case d.verdict.Scope == judge.StopsWait:
+		return d.extendWait()
 	case d.f.Approved, over && !d.g.NeedsApproval():
 		return d.endWait()
 	case over:
@@ -292,21 +286,19 @@ func (d *refreshDecision) wait() *RefreshStep {
 	return d.update(&RefreshStep{kind: stepWait, message: d.describeWait(d.f.State, d.f.Checkpoint)})
 }
 
-// mayExitAtOnce reports whether the bake time has to go on, because new workers have exited right after their start,
-// and the next one has yet to show whether all do.
-func (d *refreshDecision) mayExitAtOnce() bool {
-	if d.f.State != autoscaling.RefreshBaking || d.f.QuickExits == 0 || d.f.Finished > 0 {
-		return false
+// extendWait continues a wait that the verdict holds. A checkpoint that has lost its new instances gets one by a wave, since the
+// group itself replaces them by the source there.
+func (d *refreshDecision) extendWait() *RefreshStep {
+	why := d.verdict.Why
+	if d.verdict.LacksInstance {
+		if d.g.IsAtTimedCheckpoint() && d.launching == nil {
+			if step := d.wave(d.victims, 1); step != nil {
+				return step
+			}
+		}
+		why = cmp.Or(why, d.describeBlock())
 	}
-	if d.firstEntry == 0 {
-		return d.launching != nil || !d.steady
-	}
-	proven := d.firstEntry.Add(versions.BriefService)
-	if d.now >= proven {
-		return false
-	}
-	d.wakeAt(proven)
-	return true
+	return d.update(&RefreshStep{kind: stepWait, message: cmp.Or(why, d.describeWait(d.f.State, d.f.Checkpoint))})
 }
 
 func (d *refreshDecision) enterWait(state autoscaling.RefreshState, checkpoint int32) *RefreshStep {
@@ -331,10 +323,7 @@ func (d *refreshDecision) endWait() *RefreshStep {
 	if !d.isAtLastWait() {
 		return &RefreshStep{kind: stepEndWait, state: autoscaling.RefreshReplacing, instances: d.canaries}
 	}
-	if step, waits := d.awaitAlarms(); waits {
-		return step
-	}
-	return &RefreshStep{kind: stepEndWait, state: autoscaling.RefreshSuccessful, message: d.describeWeakTrial()}
+	return &RefreshStep{kind: stepEndWait, state: autoscaling.RefreshSuccessful, message: d.verdict.Why}
 }
 
 // blocked says why no wave starts, and gives up if that has been so for too long. Launches have their own deadlines.
@@ -394,17 +383,7 @@ func awaitsTasks(progress note.Note) bool {
 }
 
 func (d *refreshDecision) fail(cause note.Note) *RefreshStep {
-	if shortage := d.g.LowConnections(); shortage != "" && mayFollowFromConnections(cause) {
-		cause = note.RefreshLackedConnections(shortage, cause)
-	}
-	if d.oldFailing > 0 && d.oldOnesFail() {
-		cause = note.RefreshFailedInOutage(cause)
-	} else if d.f.State == autoscaling.RefreshBaking {
-		cause = note.RefreshFailedAlone(cause)
-	}
-	if id := versions.ChangedSecret(d.r, d.g, d.now); id != "" {
-		cause = note.RefreshKeepsSecret(cause, id)
-	}
+	cause = judge.WithCircumstances(cause, d.evidence, d.now)
 	if d.f.Advances() && d.g.RolloutOrDefault().AutoRollback {
 		return &RefreshStep{kind: stepFail, state: autoscaling.RefreshRollingBack, message: cause}
 	}

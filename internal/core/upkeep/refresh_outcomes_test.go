@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/judge"
 	"github.com/asctl/as/internal/core/outcome"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/explain"
@@ -96,14 +97,13 @@ func (m *outcomeModel) pass() {
 		s.IsAwaited = hangs
 		m.series[i.ID] = s
 	}
-	m.decide(plan.Outside{
-		Outcomes: func(autoscaling.UID, outcome.Kind) []outcome.Series { return slices.Collect(maps.Values(m.series)) },
-		IsTCP:    func(autoscaling.BalancerRef) bool { return m.isTCP },
-		Outlier:  m.report("").Outlier,
-		AskForTasks: func(*autoscaling.Instance) autoscaling.BusyAnswer {
-			return autoscaling.BusyAnswer{State: autoscaling.Idle, Time: m.Now}
-		},
-	})
+	all := slices.Collect(maps.Values(m.series))
+	seen := judge.Observations{Requests: all, Tasks: all, SeesOnlyConnections: m.isTCP, Answers: map[autoscaling.InstanceID]judge.Answers{}}
+	idle := autoscaling.BusyAnswer{State: autoscaling.Idle, Time: m.Now}
+	for _, i := range serving {
+		seen.Answers[i.ID] = judge.Answers{Last: idle, Fresh: idle}
+	}
+	m.decide(plan.Outside{Seen: seen, Outlier: m.report("").Outlier})
 	if m.LaunchFails != nil {
 		m.Drive()
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/judge"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -14,13 +15,9 @@ type RefreshStep struct {
 	kind             stepKind
 	state            autoscaling.RefreshState // that the refresh enters; "": it stays
 	message          note.Note                // its progress from then on, or the cause of its failure
-	failure          note.Note                // of the instance that a hold is about
 	instances        []autoscaling.InstanceID
 	checkpoint, owed int32
-	traffic          autoscaling.RefreshTraffic
-	oldTasks         autoscaling.TaskCounts
-	watch            *autoscaling.RefreshWatch
-	tasks            autoscaling.RefreshTasks
+	keep             judge.Memory
 
 	tally *RefreshTally // what the step rests on
 }
@@ -39,6 +36,7 @@ const (
 	stepHold    stepKind = "hold"     // enters a phase of comparing health checks
 	stepWatch   stepKind = "watch"    // records what the watched groups show
 	stepCount   stepKind = "count"    // records what the counters of tasks show
+	stepSay     stepKind = "say"      // says what the verdict waits for
 	stepFreeze  stepKind = "freeze"
 	stepResume  stepKind = "resume"
 	stepFail    stepKind = "fail"
@@ -116,11 +114,11 @@ func (s *RefreshStep) change(f *autoscaling.RefreshStatus, rollout autoscaling.R
 		if f.Is(autoscaling.RefreshCanary) && now < f.StartTime.Add(stallTimeout) { // outages may recur for ever
 			stopWaiting(f, now)
 		}
-		f.LastFailure, f.ProgressTime = s.failure, now
+		f.LastFailure, f.ProgressTime = s.keep.LastFailure, now
 	case stepWatch:
-		f.Watch = s.watch
+		f.Watch = s.keep.Watch
 	case stepCount:
-		f.Tasks = s.tasks
+		f.Tasks = s.keep.Tasks
 	case stepOwe:
 		f.Owed = s.owed
 	case stepFreeze:
@@ -152,8 +150,8 @@ func (s *RefreshStep) fail(f *autoscaling.RefreshStatus, now autoscaling.Time) {
 }
 
 func (s *RefreshStep) recordOutcomes(f *autoscaling.RefreshStatus) {
-	f.Traffic = s.traffic
-	f.OldTasks = s.oldTasks
+	f.Traffic = s.keep.Traffic
+	f.OldTasks = s.keep.OldTasks
 }
 
 func stopWaiting(f *autoscaling.RefreshStatus, now autoscaling.Time) {

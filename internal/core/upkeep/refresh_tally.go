@@ -11,7 +11,7 @@ import (
 	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/disruption"
-	"github.com/asctl/as/internal/core/outcome"
+	"github.com/asctl/as/internal/core/judge"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -21,20 +21,10 @@ const maxRefreshVictims = 1000
 // RefreshTally gathers, while a pass goes through a group's instances, what its refresh depends on. New instances are
 // those of the refresh's goal, which in a rollback is its source.
 type RefreshTally struct {
-	// Images, Responses, Counters, Outcomes and Answers may be nil.
-	Images    Images
-	Responses Responses
-	Counters  Counters
-	Outcomes  outcome.Source
-	Answers   disruption.Answers
-	// AskForTasks keeps the totals of a worker current, and returns its last answer. It may be nil.
-	AskForTasks disruption.Answers
-	// IsTCP reports whether a pool sees only connections. It may be nil.
-	IsTCP func(autoscaling.BalancerRef) bool
-	// Contact is set before the first Add.
-	Contact Contact
-	// Unseen are the instances whose machines a listing has to show before the wait can end. Add collects them.
-	Unseen []*autoscaling.Instance
+	// Images may be nil.
+	Images Images
+	// Ask is set by Due: what the leader has to find out for the next verdict.
+	Ask judge.Questions
 	// Obstacle is set by Due: why the wave that is due does not start.
 	Obstacle *assess.Obstacle
 
@@ -47,27 +37,14 @@ type RefreshTally struct {
 	restarts     bool // it is not steady, and a finished worker awaits its successor
 
 	unwanted []autoscaling.InstanceID // leave without a replacement
+	sorted   judge.Instances
 
-	capacity   int32                    // of the new instances
-	canaries   []autoscaling.InstanceID // in service
-	witnesses  []autoscaling.InstanceID // a few of the other new instances in service
-	launching  *autoscaling.Instance    // the new instance that has been launching longest
-	earlier    *autoscaling.Instance    // has had the goal since before the refresh, and could be replaced
-	firstEntry autoscaling.Time         // of the new instances that are in service; 0: none is
-	lastEntry  autoscaling.Time         // of a new instance into service
-	warmTime   autoscaling.Time         // when the refresh's Warmup has ended for the instances in service
-	// sound and failing count the refresh's instances by their checks, except those that are in its Failures.
-	sound, failing int32
-	lastFailing    *autoscaling.Instance
-	unreachable    []autoscaling.InstanceID // of the new instances in service
-	underWatch     int                      // of those, how many run, and have yet to outlast a late watch
-	// carried counts the instances in service that had the target before the refresh, and stay.
-	carried       int
-	carriedUnseen []autoscaling.InstanceID
+	capacity  int32                    // of the new instances
+	canaries  []autoscaling.InstanceID // in service
+	launching *autoscaling.Instance    // the new instance that has been launching longest
+	earlier   *autoscaling.Instance    // has had the goal since before the refresh, and could be replaced
+	warmTime  autoscaling.Time         // when the refresh's Warmup has ended for the instances in service
 
-	newWorkers, oldWorkers []*autoscaling.Instance // are asked for their tasks
-
-	oldSound, oldFailing         int32 // of the remaining instances that are in service
 	replaced, remaining, skipped int32
 	victims                      []*autoscaling.Instance // can be replaced now
 	protected                    []*autoscaling.Instance // are replaced when their protections expire
@@ -132,11 +109,11 @@ func (t *RefreshTally) Add(i *autoscaling.Instance) {
 		t.addOld(i)
 	case t.goal.Matches(i) && !storage.StopsToRedoPreDeploy(t.r, t.g):
 		t.addNew(i)
-		t.addWorker(&t.newWorkers, i)
+		t.sorted.OfGoal = append(t.sorted.OfGoal, i)
 		t.addWarmup(i)
 	default:
 		t.addOld(i)
-		t.addWorker(&t.oldWorkers, i)
+		t.sorted.Others = append(t.sorted.Others, i)
 		t.addWarmup(i)
 	}
 }
@@ -160,7 +137,7 @@ func (t *RefreshTally) addLeaving(i *autoscaling.Instance) {
 		t.keepsClients = true
 	}
 	takesItsTime := i.StopTimeout > autoscaling.DefaultStopTimeout || i.IsFinishing()
-	stopsSlowly := i.Step == autoscaling.StepStop && takesItsTime && !t.isHostSilent(i)
+	stopsSlowly := i.Step == autoscaling.StepStop && takesItsTime && !assess.IsHostSilent(t.r, i)
 	if stopsSlowly || i.State == autoscaling.TerminatingWait {
 		t.lingering = i
 	}
@@ -234,9 +211,10 @@ func (t *RefreshTally) addNew(i *autoscaling.Instance) {
 		if i.State == autoscaling.InService && !t.decide(i, disruption.Deploy).ByProtection() {
 			t.earlier = i
 		}
-		t.addCarried(i)
+		t.sorted.Carried = append(t.sorted.Carried, i)
 		return
 	}
+	t.sorted.New = append(t.sorted.New, i)
 	switch {
 	case i.State != autoscaling.InService:
 		if t.launching == nil || i.CreateTime < t.launching.CreateTime {
@@ -246,31 +224,7 @@ func (t *RefreshTally) addNew(i *autoscaling.Instance) {
 		t.canaries = append(t.canaries, i.ID)
 	default:
 		t.replaced++
-		if len(t.witnesses) < maxWitnesses && t.g.BusyCheck != nil {
-			t.witnesses = append(t.witnesses, i.ID)
-		}
 	}
-	if i.State == autoscaling.InService {
-		t.addContact(i)
-		t.firstEntry = autoscaling.Earliest(t.firstEntry, i.StateTime)
-	}
-	t.lastEntry = max(t.lastEntry, i.StateTime)
-	marked := i.Health == autoscaling.HealthUnhealthy
-	failsPool := i.State == autoscaling.InService && t.now >= i.GraceUntil && i.FailingPool() != nil
-	switch {
-	case i.HostLost, i.Stopped, marked && !i.UnhealthySource().IsFallible():
-	case marked && assess.BeingReplaced(t.r, t.g.UID)[i.ID]:
-	case marked, failsPool && !t.isHostSilent(i):
-		t.failing++
-		t.lastFailing = i
-	default:
-		t.sound++
-	}
-}
-
-func (t *RefreshTally) isHostSilent(i *autoscaling.Instance) bool {
-	h := t.r.Host(i.Provider, i.Host)
-	return h != nil && h.IsSilent()
 }
 
 func (t *RefreshTally) addOld(i *autoscaling.Instance) {
@@ -280,7 +234,7 @@ func (t *RefreshTally) addOld(i *autoscaling.Instance) {
 	if staysProtected && i.State == autoscaling.InService && i.Origin != autoscaling.OriginAttached {
 		t.kept = i
 		t.keptCapacity += i.Capacity()
-		t.addCarried(i)
+		t.sorted.Carried = append(t.sorted.Carried, i)
 	}
 	if i.Origin == autoscaling.OriginAttached || outOfService || staysProtected {
 		t.skipped++
@@ -291,13 +245,7 @@ func (t *RefreshTally) addOld(i *autoscaling.Instance) {
 		return
 	}
 	t.remaining++
-	switch {
-	case i.State != autoscaling.InService:
-	case i.FailsCheck():
-		t.oldFailing++
-	default:
-		t.oldSound++
-	}
+	t.sorted.Old = append(t.sorted.Old, i)
 	switch {
 	case !v.MayGo():
 		if i.State == autoscaling.InService && len(t.protected) < maxRefreshVictims {

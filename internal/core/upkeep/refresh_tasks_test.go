@@ -9,6 +9,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/core/control/controltest"
+	"github.com/asctl/as/internal/core/judge"
 	"github.com/asctl/as/internal/core/plan"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
@@ -29,7 +30,7 @@ type queueModel struct {
 	byWorker        map[autoscaling.InstanceID]autoscaling.TaskCounts
 	all, reported   autoscaling.TaskCounts
 	failures, tenth int // of new versions, and the second of the tenth
-	history         upkeep.TaskHistory
+	history         judge.TaskHistory
 }
 
 func newQueueModel(t *testing.T, seed uint64, workers int) *queueModel {
@@ -95,12 +96,12 @@ func (m *queueModel) passSecond() {
 	m.second++
 	m.Advance(time.Second)
 	if m.isBlind(m.second) {
-		m.history = upkeep.TaskHistory{}
+		m.history = judge.TaskHistory{}
 	} else {
 		m.history = m.history.With(reading, m.Now, m.Group("web").Refresh)
 	}
 	if m.Group("web").Refresh.Runs() {
-		m.decide(plan.Outside{Counters: func(autoscaling.UID) upkeep.TaskHistory { return m.history }})
+		m.decide(plan.Outside{Seen: judge.Observations{Counters: &m.history}})
 	}
 	m.answerAll()
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest"
 	"github.com/asctl/as/internal/core/control/controltest/story"
+	"github.com/asctl/as/internal/core/judge"
 	"github.com/asctl/as/internal/core/plan"
-	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -358,8 +358,8 @@ func TestTrafficIsBadOnlyWithEnoughEvidence(t *testing.T) {
 				}
 			})
 			d.apply("v2")
-			traffic := upkeep.Traffic{RefreshTraffic: autoscaling.RefreshTraffic{New: c.is, Old: c.was}, Warm: c.is}
-			d.decide(plan.Outside{Traffic: func(string, string, time.Duration) upkeep.Traffic { return traffic }})
+			traffic := judge.Traffic{RefreshTraffic: autoscaling.RefreshTraffic{New: c.is, Old: c.was}, Warm: c.is}
+			d.decide(plan.Outside{Seen: judge.Observations{Traffic: traffic}})
 			if f := d.Group("web").Refresh; (f.Cause != "") != (c.bad && isCompared) {
 				t.Errorf("%s, compared %t: %s %q", name, isCompared, f.State, f.Cause)
 			}

@@ -40,30 +40,6 @@ func (d *refreshDecision) onlyTries() bool {
 	return d.f.Is(autoscaling.RefreshCanary) && isNewVersion && isFilled && d.remaining == 0
 }
 
-// addCarried counts an instance from before the refresh that it does not replace, if that has the new version.
-func (t *RefreshTally) addCarried(i *autoscaling.Instance) {
-	target := versions.MatchVersion(t.r, t.f.Target.Digest)
-	isJudged := t.f.Advances() && t.f.Source.Digest != t.f.Target.Digest && t.Contact.Sighting != nil
-	if !isJudged || i.State != autoscaling.InService || !target.Matches(i) {
-		return
-	}
-	t.carried++
-	isVouchedFor := t.isUnseenFor(i, outageTimeout) && t.Contact.PassesCheck(i)
-	if t.Contact.Sighting(i).Until < t.contactWaitStart() && !isVouchedFor {
-		t.carriedUnseen = append(t.carriedUnseen, i.ID)
-		t.needSighting(i)
-	}
-}
-
-// weighCarried lets those instances hold the last wait like new ones, if half of all instances of the version are unseen.
-// They never count in its favor, or they would outvote the few that the refresh has watched.
-func (d *refreshDecision) weighCarried() {
-	unseen := slices.Concat(d.unreachable, d.carriedUnseen)
-	if d.isAtLastWait() && 2*len(unseen) >= d.carried+d.newInService() {
-		d.unreachable = unseen
-	}
-}
-
 // isAtLastWait reports whether the refresh succeeds with its present wait. A canary that only tries then leaves.
 func (d *refreshDecision) isAtLastWait() bool {
 	return d.f.Is(autoscaling.RefreshBaking) || d.onlyTries()
@@ -85,35 +61,6 @@ func (d *refreshDecision) endWithoutOld() *RefreshStep {
 	}
 	success.message = note.Text("no instance was left to replace, so the version was not tried")
 	return success
-}
-
-// describeWeakTrial returns what the refresh could not judge by the end of its last wait, or "".
-func (d *refreshDecision) describeWeakTrial() note.Note {
-	alarms := d.unsettledAlarms()
-	requests := d.seenTraffic().New.Requests
-	oldRequests := d.seenTraffic().Old.Requests
-	failed := d.withoutSuccess()
-	switch {
-	case d.onlyTries():
-		return note.Text("all instances are protected and were skipped, so only a canary has tried the version")
-	case d.firstEntry == 0 && d.f.Finished == 0:
-		return note.Text("no new instance was left to watch at the end of the bake time")
-	case len(alarms) > 0:
-		return note.Text(fmt.Sprintf("alarm task %s is still in %s, so it has not judged the version", alarms[0].ID, alarms[0].State))
-	case failed != nil && failed.New.Ended == 0:
-		return note.RefreshNoResponse()
-	case failed != nil:
-		return note.RefreshOnlyFailed(failed.New.Ended, string(failed.kind), failed.Old.Failed, failed.Old.Ended)
-	case d.tasks.readTime != autoscaling.Never && d.tasks.New.Ended == 0:
-		return note.RefreshNoTask()
-	case d.lacksCounts():
-		return note.Text("the load rule's counters failed and ended could not be read, so failed tasks have not judged the version")
-	case len(d.g.Balancers) > 0 && min(requests, oldRequests) < minCompared:
-		return note.RefreshTooLittleTraffic(requests, oldRequests, minCompared)
-	case d.seesOnlyConnections():
-		return note.RefreshOnlyConnections()
-	}
-	return ""
 }
 
 // DescribeProtected returns the warning of a rollback that skips protected instances of the bad version, or "".

@@ -12,7 +12,7 @@ import (
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/control/controltest"
 	"github.com/asctl/as/internal/core/control/controltest/story"
-	"github.com/asctl/as/internal/core/upkeep"
+	"github.com/asctl/as/internal/core/judge"
 	"github.com/asctl/as/internal/fsm"
 )
 
@@ -53,7 +53,7 @@ func TestAGapLastsUntilTheProgramListensAgain(t *testing.T) {
 			open(c.before)
 			_, err := d.Ops.RefreshGroup(tx, control.RefreshGroupRequest{Name: webGroup, All: true})
 			open(c.after)
-			if got := upkeep.HasDeployGap(tx.Reader, "default", d.Now.Add(c.age)); got != c.want || err != nil {
+			if got := judge.HasDeployGap(tx.Reader, "default", d.Now.Add(c.age)); got != c.want || err != nil {
 				t.Errorf("%s: the gap is %t, error %v", name, got, err)
 			}
 			return errors.New("not to be committed")

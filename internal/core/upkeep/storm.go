@@ -7,6 +7,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/judge"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
 )
@@ -107,7 +108,7 @@ func doubtOfChecks(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) *as
 	switch {
 	case g.StormHeld:
 		return stormHolds
-	case comparesChecks(g.Refresh):
+	case judge.ComparesChecks(g.Refresh):
 		return &assess.Obstacle{Kind: assess.ByRefresh, Why: note.ChecksCompared(g.Refresh.ID)}
 	case g.AllFailSince != 0 && now < g.AllFailSince.Add(briefTrouble):
 		return allFailChecks

@@ -1,4 +1,4 @@
-package upkeep
+package judge
 
 import (
 	"math"
@@ -15,9 +15,6 @@ const baselineRequests = 100
 
 // listenTimeout is how long an instance may be in service without an open port before its errors count.
 const listenTimeout = 90 * time.Second
-
-// Responses returns what the clients of a group have got lately.
-type Responses func(g *autoscaling.Group, now autoscaling.Time) ResponseHistory
 
 // ResponseHistory is what the balancers have counted for a group, outside of the gaps of deploys.
 type ResponseHistory struct {

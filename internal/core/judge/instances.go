@@ -1,4 +1,4 @@
-package upkeep
+package judge
 
 import (
 	"slices"
@@ -18,36 +18,35 @@ const (
 	outageTimeout = 10 * time.Minute
 )
 
-// failure returns which instances or alarm show that the new version is bad; "": none.
-func (t *RefreshTally) failure() note.Note {
-	if cause := t.describeFailed(t.f.Failures); cause != "" {
-		return cause
+func (j *judgment) judgeInstances() *Verdict {
+	if cause := j.describeFailed(j.f.Failures); cause != "" {
+		return fail(cause)
 	}
-	for _, h := range admission.FailingHosts(t.r, t.g, t.now) {
-		i, goal := t.r.Instance(t.g.UID, autoscaling.InstanceID(h.ID)), versions.MatchRefreshGoal(t.r, t.f)
-		if i != nil && i.CreateTime >= t.f.StartTime && goal.Matches(i) {
-			return note.HostDegraded(h.ID, h.LaunchFailures, h.LaunchError)
+	for _, h := range admission.FailingHosts(j.r, j.g, j.now) {
+		i, goal := j.r.Instance(j.g.UID, autoscaling.InstanceID(h.ID)), versions.MatchRefreshGoal(j.r, j.f)
+		if i != nil && i.CreateTime >= j.f.StartTime && goal.Matches(i) {
+			return fail(note.HostDegraded(h.ID, h.LaunchFailures, h.LaunchError))
 		}
 	}
-	return t.alarmFailure()
+	return nil
 }
 
 // describeFailed returns "" unless that many are more than a tenth of the new instances.
-func (t *RefreshTally) describeFailed(failed int32) note.Note {
-	all := t.f.Failures + t.f.Finished + t.failing + t.sound
+func (j *judgment) describeFailed(failed int32) note.Note {
+	all := j.f.Failures + j.f.Finished + j.failing + j.sound
 	switch {
 	case failed*10 <= all:
 		return ""
 	case all == 1:
-		return t.lastFailure()
+		return j.lastFailure()
 	}
-	return note.RefreshInstancesFailed(failed, all, t.lastFailure())
+	return note.RefreshInstancesFailed(failed, all, j.lastFailure())
 }
 
-func (t *RefreshTally) lastFailure() note.Note {
-	switch i := t.lastFailing; {
+func (j *judgment) lastFailure() note.Note {
+	switch i := j.lastFailing; {
 	case i == nil:
-		return t.f.LastFailure
+		return j.f.LastFailure
 	case i.FailingPool() == nil:
 		return note.RefreshInstanceFailed(i.ID, i.UnhealthyReason())
 	default:
@@ -65,45 +64,63 @@ var (
 	phaseRecovery = note.RefreshWaitsForRecovery()
 )
 
-// comparesChecks reports whether the refresh is in one of the phases. No instance is replaced for a failed check then.
-func comparesChecks(f *autoscaling.RefreshStatus) bool {
+// ComparesChecks reports whether the refresh is in one of the phases. No instance is replaced for a failed check then.
+func ComparesChecks(f *autoscaling.RefreshStatus) bool {
 	return f.Advances() && slices.Contains([]note.Note{phaseSuspect, phaseOutage, phaseRecovery}, f.Progress)
 }
 
 // oldOnesFail reports whether at least half of the old instances fail a check, or none of them gets into service.
-func (t *RefreshTally) oldOnesFail() bool { return t.remaining > 0 && t.oldFailing >= t.oldSound }
+func (j *judgment) oldOnesFail() bool { return len(j.Old) > 0 && j.oldFailing >= j.oldSound }
 
-// judgeChecks tells a bad version from an outage that both versions have. It reports false if the refresh may continue.
-func (d *refreshDecision) judgeChecks() (*RefreshStep, bool) {
-	phase, cause := d.f.Progress, d.describeFailed(d.f.Failures+d.failing)
-	hold := func(next note.Note) (*RefreshStep, bool) {
-		return &RefreshStep{kind: stepHold, message: next, failure: d.lastFailure()}, true
+// judgeChecks tells a bad version from an outage that both versions have.
+func (j *judgment) judgeChecks() *Verdict {
+	phase, cause := j.f.Progress, j.describeFailed(j.f.Failures+j.failing)
+	hold := func(next note.Note) *Verdict {
+		j.keep.LastFailure = j.lastFailure()
+		return &Verdict{Scope: StopsAll, Why: next}
 	}
 	timeout := checkSpread
-	if assess.Probes(d.g) {
-		timeout += d.g.HealthCheck.Probe.Interval
+	if assess.Probes(j.g) {
+		timeout += j.g.HealthCheck.Probe.Interval
 	}
 	switch {
-	case phase == phaseSuspect && d.oldOnesFail():
+	case phase == phaseSuspect && j.oldOnesFail():
 		return hold(phaseOutage)
 	case phase == phaseSuspect && cause == "":
-		cause = d.f.LastFailure // a version that fails under load recovers while it gets no requests
+		cause = j.f.LastFailure // a version that fails under load recovers while it gets no requests
 	case cause == "":
-		return nil, false
-	case d.remaining == 0:
-		return d.fail(cause), true
-	case !comparesChecks(d.f):
+		return nil
+	case len(j.Old) == 0:
+		return fail(cause)
+	case !ComparesChecks(j.f):
 		return hold(phaseSuspect)
-	case phase == phaseOutage && !d.oldOnesFail():
+	case phase == phaseOutage && !j.oldOnesFail():
 		return hold(phaseRecovery)
 	case phase == phaseOutage:
 		timeout = outageTimeout
 	}
-	if limit := d.f.ProgressTime.Add(timeout); d.now < limit {
-		d.wakeAt(limit)
-		return nil, true
+	if limit := j.f.ProgressTime.Add(timeout); j.now < limit {
+		j.wakeAt(limit)
+		return hold(phase)
 	}
-	return d.fail(cause), true
+	return fail(cause)
+}
+
+// WithCircumstances adds to the cause of a failed refresh what else may have led to it.
+func WithCircumstances(cause note.Note, e Evidence, now autoscaling.Time) note.Note {
+	g := e.Group
+	if shortage := g.LowConnections(); shortage != "" && mayFollowFromConnections(cause) {
+		cause = note.RefreshLackedConnections(shortage, cause)
+	}
+	if c := takeCensus(e, now); c.oldFailing > 0 && c.oldFailing >= c.oldSound {
+		cause = note.RefreshFailedInOutage(cause)
+	} else if g.Refresh.State == autoscaling.RefreshBaking {
+		cause = note.RefreshFailedAlone(cause)
+	}
+	if id := versions.ChangedSecret(e.State, g, now); id != "" {
+		cause = note.RefreshKeepsSecret(cause, id)
+	}
+	return cause
 }
 
 // connectionSymptoms are the notes of a program that has run, and has exited, failed a check or responded badly.

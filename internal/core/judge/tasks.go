@@ -1,4 +1,4 @@
-package upkeep
+package judge
 
 import (
 	"cmp"
@@ -19,60 +19,60 @@ const (
 	countTimeout = 30 * time.Second
 )
 
-func (t *RefreshTally) judgesTasks() bool {
-	return t.f.Advances() && !t.f.Fast && t.g.RolloutOrDefault().MaxErrorPercent < 100
+func (j *judgment) judgesTasks() bool {
+	return !j.f.Fast && j.limits.MaxErrorPercent < 100
 }
 
 // comparesTasks reports whether counters judge the refresh. They do not if the new workers count for themselves.
-func (d *refreshDecision) comparesTasks() bool {
-	countThemselves := d.tasks.readTime != autoscaling.Never
-	return d.Counters != nil && d.judgesTasks() && !countThemselves && versions.CountingRule(d.r, d.g.UID) != nil
+func (j *judgment) comparesTasks() bool {
+	countThemselves := j.tasks.readTime != autoscaling.Never
+	return j.Counters != nil && j.judgesTasks() && !countThemselves && versions.CountingRule(j.r, j.g.UID) != nil
 }
 
-// judgeTasks returns the step that the newest reading calls for, or nil.
-func (d *refreshDecision) judgeTasks() *RefreshStep {
-	if !d.comparesTasks() {
+// judgeCounters stops the refresh until it has stored the newest reading.
+func (j *judgment) judgeCounters() *Verdict {
+	if !j.comparesTasks() {
 		return nil
 	}
-	d.wakeAt(d.now.Add(autoscaling.RefreshInterval))
-	d.history = d.Counters(d.g.UID)
-	if d.lacksCounts() {
+	j.poll()
+	if j.lacksCounts() {
 		return nil
 	}
-	tasks := d.countTasks()
-	test := taskTest{was: rateOf(tasks.Before), limit: d.g.RolloutOrDefault().MaxErrorPercent / 100}
+	tasks := j.countTasks()
+	test := taskTest{was: rateOf(tasks.Before), limit: j.limits.MaxErrorPercent / 100}
 	is := rateOf(tasks.During)
-	if test.fails(is) && !d.awaitsTotals {
-		return d.fail(note.RefreshTasksFailed(is.errors, is.requests, test.was.errors, test.was.requests))
+	if test.fails(is) && !j.awaitsTotals {
+		return fail(note.RefreshTasksFailed(is.errors, is.requests, test.was.errors, test.was.requests))
 	}
-	hasOtherWorkers := tasks.New != d.f.Tasks.New || tasks.Old != d.f.Tasks.Old
+	hasOtherWorkers := tasks.New != j.f.Tasks.New || tasks.Old != j.f.Tasks.Old
 	if hasOtherWorkers && !test.isSuspect(is) { // the successes of old workers would dilute the failures of the next wave
 		tasks.During = autoscaling.TaskCounts{}
 	}
-	if tasks == d.f.Tasks {
+	if tasks == j.f.Tasks {
 		return nil
 	}
-	return &RefreshStep{kind: stepCount, tasks: tasks, message: d.f.Progress}
+	j.keep.Tasks = tasks
+	return &Verdict{Scope: StopsAll, Why: j.f.Progress}
 }
 
 // countTasks returns the refresh's counts with the newest reading.
-func (d *refreshDecision) countTasks() autoscaling.RefreshTasks {
-	was := d.f.Tasks
+func (j *judgment) countTasks() autoscaling.RefreshTasks {
+	was := j.f.Tasks
 	tasks := was
-	tasks.Last = d.history.Last
-	tasks.Old = d.oldSound + d.oldFailing
-	tasks.New = d.replaced + int32(len(d.canaries))
-	if d.launching != nil && d.launching.HasMachine() { // a worker takes tasks before it is in service
+	tasks.Last = j.Counters.Last
+	tasks.Old = j.oldSound + j.oldFailing
+	tasks.New = int32(len(j.serving))
+	if j.launching != nil && j.launching.HasMachine() { // a worker takes tasks before it is in service
 		tasks.New++
 	}
 	if was.Old > 0 && tasks.Old == 0 {
-		tasks.AloneTime = d.now
+		tasks.AloneTime = j.now
 	}
-	mayBeOld := tasks.Old > 0 || d.now < tasks.AloneTime.Add(countDelay)
-	switch added := d.history.Last.Since(was.Last); {
+	mayBeOld := tasks.Old > 0 || j.now < tasks.AloneTime.Add(countDelay)
+	switch added := j.Counters.Last.Since(was.Last); {
 	case was.Last.CountersID == 0:
-		tasks.Before = cmp.Or(was.Before, d.history.baseline())
-	case was.New+tasks.New+d.f.Finished == 0:
+		tasks.Before = cmp.Or(was.Before, j.Counters.baseline())
+	case was.New+tasks.New+j.f.Finished == 0:
 		tasks.Before = was.Before.Plus(added)
 	case mayBeOld && (taskTest{was: rateOf(was.Before)}).oldOnesMayFail(): // the version may be their fix
 	default:
@@ -81,18 +81,25 @@ func (d *refreshDecision) countTasks() autoscaling.RefreshTasks {
 	return tasks
 }
 
-// awaitsCounts reports whether the last wait has to go on, because tasks from before its end may not be counted yet.
-func (d *refreshDecision) awaitsCounts(end autoscaling.Time) bool {
-	if !d.comparesTasks() || !d.isAtLastWait() {
+func (j *judgment) awaitCounts() *Verdict {
+	if j.isOver() && (j.awaitsReading() || j.awaitsLastTotals()) {
+		return extendWait(note.Text("waiting for the last tasks to be counted"))
+	}
+	return nil
+}
+
+// awaitsReading reports whether the last wait has to go on, because tasks from before its end may not be counted yet.
+func (j *judgment) awaitsReading() bool {
+	if !j.comparesTasks() || !j.isAtLastWait() {
 		return false
 	}
-	due := end.Add(min(countDelay, d.g.RolloutOrDefault().BakeTime))
-	return d.history.ReadTime < due && d.now < due.Add(countTimeout)
+	due := j.end.Add(min(countDelay, j.limits.BakeTime))
+	return j.Counters.ReadTime < due && j.now < due.Add(countTimeout)
 }
 
 // lacksCounts reports whether the counters have not been read lately.
-func (d *refreshDecision) lacksCounts() bool {
-	return d.comparesTasks() && d.now > d.history.ReadTime.Add(countTimeout)
+func (j *judgment) lacksCounts() bool {
+	return j.comparesTasks() && j.now > j.Counters.ReadTime.Add(countTimeout)
 }
 
 func rateOf(c autoscaling.TaskCounts) errorRate { return errorRate{c.Ended, c.Failed}.capped() }

@@ -1,20 +1,14 @@
-package plan
+package judge
 
 import (
 	"testing"
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
-	"github.com/asctl/as/internal/core/upkeep"
-	"github.com/asctl/as/test/tier"
 )
 
 func TestTotalsCountOnlyIfTheNewInstancesAloneFailed(t *testing.T) {
-	tier.Long(t)
 	type counts = autoscaling.CohortTraffic
-	g := &autoscaling.Group{}
-	g.Refresh = &autoscaling.RefreshStatus{}
-	newer, older := Cohorts(g)
 	for name, c := range map[string]struct {
 		is, was counts
 		used    bool
@@ -25,11 +19,9 @@ func TestTotalsCountOnlyIfTheNewInstancesAloneFailed(t *testing.T) {
 		"earlier successes": {counts{Requests: 100_000, Errors: 40}, counts{Requests: 400}, false},
 		"a slow period":     {counts{Requests: 100, Errors: 1, LatencyP90: time.Second}, counts{Requests: 400}, false},
 	} {
-		outside := Outside{
-			Traffic: func(string, string, time.Duration) upkeep.Traffic { return upkeep.Traffic{} },
-			Totals:  func(cohort string) counts { return map[string]counts{newer: c.is, older: c.was}[cohort] },
-		}
-		if got := outside.refreshTraffic(g, 0); (got.New == c.is) != c.used {
+		j := judgment{f: &autoscaling.RefreshStatus{}, limits: autoscaling.DefaultRollout()}
+		j.Totals = autoscaling.RefreshTraffic{New: c.is, Old: c.was}
+		if got := j.chooseTraffic(); (got.New == c.is) != c.used {
 			t.Errorf("%s: judged by %+v", name, got)
 		}
 	}

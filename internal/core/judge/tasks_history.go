@@ -1,13 +1,10 @@
-package upkeep
+package judge
 
 import (
 	"slices"
 
 	"github.com/asctl/as/internal/autoscaling"
 )
-
-// Counters returns what the leader has read from the counters of a group's load rule.
-type Counters func(group autoscaling.UID) TaskHistory
 
 // TaskHistory has the last tasks of a group, however old they are: a group may be idle for days before a deploy.
 type TaskHistory struct {

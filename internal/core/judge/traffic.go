@@ -1,4 +1,4 @@
-package upkeep
+package judge
 
 import (
 	"cmp"
@@ -7,7 +7,9 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/autoscaling/scaling"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/outcome"
+	"github.com/asctl/as/internal/fsm"
 )
 
 const (
@@ -56,25 +58,40 @@ func (t Traffic) describe(as func(...any) note.Note, of int) note.Note {
 	return as(int(100*t.NewShares[of]+0.5), t.New.Requests, int(100*t.OldShares[of]+0.5))
 }
 
-// judgeResponses returns how the responses of the new instances are worse; "": they are not.
-func (d *refreshDecision) judgeResponses() note.Note {
-	t, limits := d.traffic, d.g.RolloutOrDefault()
-	if d.onlyNewOnesRefuse() {
-		return t.describe(note.RefreshClientErrors, OutcomeClientError)
+// chooseTraffic returns the traffic by which the refresh is judged. Totals count only if the new instances alone had errors: the
+// cohorts' shares change over time, so a common outage weighs differently in their totals.
+func (j *judgment) chooseTraffic() Traffic {
+	traffic := j.Traffic
+	totals := Traffic{RefreshTraffic: j.Totals}
+	oldOnesWorked := totals.Old.Requests > 0 && totals.Old.Errors == 0
+	hasEarlierErrors := totals.New.Errors > traffic.New.Errors
+	if oldOnesWorked && hasEarlierErrors && totals.failsMore(j.limits) {
+		traffic = totals
+	}
+	if j.f.State == autoscaling.RefreshBaking || traffic.Old.Requests == 0 {
+		traffic.Old = j.f.Traffic.Old
+	}
+	return traffic
+}
+
+func (j *judgment) judgeResponses() *Verdict {
+	t, limits := j.traffic, j.limits
+	if j.onlyNewOnesRefuse() {
+		return fail(t.describe(note.RefreshClientErrors, OutcomeClientError))
 	}
 	oldP90IsOpen := t.OldShares[OutcomeStalled] >= 0.1 && t.Old.LatencyP90 < time.Second // long polls have not ended
 	switch {
-	case t.FailsMore(limits):
-		return note.RefreshErrors(t.New.Errors, t.New.Requests, t.Old.Errors, t.Old.Requests)
+	case t.failsMore(limits):
+		return fail(note.RefreshErrors(t.New.Errors, t.New.Requests, t.Old.Errors, t.Old.Requests))
 	case !oldP90IsOpen && isSlower(limits, t.Warm, t.Old) && isSlower(limits, t.New, t.Old):
-		return note.RefreshLatency(t.New.LatencyP90.Round(time.Millisecond), t.Old.LatencyP90.Round(time.Millisecond/10))
+		return fail(note.RefreshLatency(t.New.LatencyP90.Round(time.Millisecond), t.Old.LatencyP90.Round(time.Millisecond/10)))
 	}
-	return ""
+	return nil
 }
 
-// FailsMore reports whether the errors of the new instances fail the refresh. Unlike the outcomes of instances, they include
+// failsMore reports whether the errors of the new instances fail the refresh. Unlike the outcomes of instances, they include
 // refused connections, and requests whose clients gave up.
-func (t Traffic) FailsMore(limits autoscaling.Rollout) bool {
+func (t Traffic) failsMore(limits autoscaling.Rollout) bool {
 	oldShare := float64(t.Old.Errors) / float64(max(t.Old.Requests, 1))
 	c := outcome.Comparison{New: outcomesOf(t.New), Old: outcomesOf(t.Old), Usual: min(1, oldShare+t.excusedErrors())}
 	return c.OrAgainst(poorSite).IsWorse(limits.MaxErrorPercent)
@@ -94,18 +111,18 @@ func (t Traffic) excusedErrors() float64 {
 }
 
 // lacksBaseline reports whether the old instances have left with too few requests to show what clients usually ask.
-func (d *refreshDecision) lacksBaseline() bool {
-	return d.remaining == 0 && d.traffic.Old.Requests < minCompared
+func (j *judgment) lacksBaseline() bool {
+	return len(j.Old) == 0 && j.traffic.Old.Requests < minCompared
 }
 
 // onlyNewOnesRefuse reports whether nearly all new responses are 4xx, and clearly fewer of the old ones.
-func (d *refreshDecision) onlyNewOnesRefuse() bool {
-	is, was := d.traffic.NewShares[OutcomeClientError], d.traffic.OldShares[OutcomeClientError]
-	mayBeScanner := d.remaining == 0 && is < 1 // no old instance gets its requests, and other clients are served
-	if mayBeScanner || d.lacksBaseline() {
+func (j *judgment) onlyNewOnesRefuse() bool {
+	is, was := j.traffic.NewShares[OutcomeClientError], j.traffic.OldShares[OutcomeClientError]
+	mayBeScanner := len(j.Old) == 0 && is < 1 // no old instance gets its requests, and other clients are served
+	if mayBeScanner || j.lacksBaseline() {
 		return false
 	}
-	return is >= nearlyAll && was < nearlyAll && d.traffic.exceeds(OutcomeClientError, was, d.g.RolloutOrDefault())
+	return is >= nearlyAll && was < nearlyAll && j.traffic.exceeds(OutcomeClientError, was, j.limits)
 }
 
 // isSilent reports whether only the new instances answer nearly nothing. That counts with few requests, too, since
@@ -117,39 +134,43 @@ func (t Traffic) isSilent(limits autoscaling.Rollout) bool {
 	return compared && !mayBePolls && is >= nearlyAll && was < 0.5
 }
 
-// judgeWait fails or extends a wait for what only time tells: a hang from a long poll, and a slow version from a slow
-// start. It reports false if the traffic gives no reason.
-func (d *refreshDecision) judgeWait(end autoscaling.Time) (*RefreshStep, bool) {
-	if end == autoscaling.Never || d.f.Approved {
-		return nil, false
-	}
-	t, limits := d.traffic, d.g.RolloutOrDefault()
+// judgeOpenRequests fails or extends a wait for what only time tells: a hang from a long poll, and a slow version from a slow
+// start.
+func (j *judgment) judgeOpenRequests() *Verdict {
+	t, limits := j.traffic, j.limits
 	silent, manyWait := t.isSilent(limits), t.exceeds(OutcomeUnanswered, t.OldShares[OutcomeStalled], limits)
-	hangs := silent && manyWait && t.StalledFor >= hangTimeout && !d.lacksBaseline()
+	hangs := silent && manyWait && t.StalledFor >= hangTimeout && !j.lacksBaseline()
 	mayHang := silent || manyWait
 	startsSlowly := isSlower(limits, t.New, t.Old) && t.Warm.Requests < minLatencyRequests
 	switch {
-	case hangs, mayHang && d.now >= end.Add(maxExtension):
-		return d.fail(t.describe(note.RefreshUnanswered, OutcomeUnanswered)), true
-	case d.now < end:
-		return nil, false
+	case hangs, mayHang && j.now >= j.end.Add(maxExtension):
+		return failWait(t.describe(note.RefreshUnanswered, OutcomeUnanswered))
+	case j.now < j.end:
+		return nil
 	case mayHang:
-		return d.update(&RefreshStep{kind: stepWait, message: note.RefreshWaitsForResponses()}), true
-	case startsSlowly && d.now < end.Add(d.warmup()+maxExtension):
-		return d.update(&RefreshStep{kind: stepWait, message: note.RefreshWaitsForWarmup()}), true
+		return extendWait(note.RefreshWaitsForResponses())
+	case startsSlowly && j.now < j.end.Add(warmup(j.g)+maxExtension):
+		return extendWait(note.RefreshWaitsForWarmup())
 	}
-	return nil, false
+	return nil
 }
 
 // warmup returns how long a new instance may be slow. The default for rules, the cooldown, would outlast most refreshes.
-func (t *RefreshTally) warmup() time.Duration {
-	byDefault := min(t.g.RolloutOrDefault().CheckpointDelay, autoscaling.DefaultRollout().CheckpointDelay)
-	return max(cmp.Or(t.g.DefaultWarmup, byDefault), t.g.HealthCheck.GracePeriod)
+func warmup(g *autoscaling.Group) time.Duration {
+	byDefault := min(g.RolloutOrDefault().CheckpointDelay, autoscaling.DefaultRollout().CheckpointDelay)
+	return max(cmp.Or(g.DefaultWarmup, byDefault), g.HealthCheck.GracePeriod)
 }
 
-// WarmFor returns how long all new instances have been warm. It is not positive while one warms up.
-func (t *RefreshTally) WarmFor() time.Duration {
-	return t.now.Sub(max(t.lastEntry, t.f.StartTime)) - t.warmup()
+// WarmFor returns how long all new instances of the group's refresh have been warm. It is not positive while one warms up.
+func WarmFor(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) time.Duration {
+	goal := versions.MatchRefreshGoal(r, g.Refresh)
+	last := g.Refresh.StartTime
+	for i := range r.InstancesSince(g.UID, g.Refresh.StartTime) {
+		if i.Counted() && goal.Matches(i) {
+			last = max(last, i.StateTime)
+		}
+	}
+	return now.Sub(last) - warmup(g)
 }
 
 func isSlower(limits autoscaling.Rollout, is, was autoscaling.CohortTraffic) bool {
