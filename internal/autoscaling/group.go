@@ -201,6 +201,8 @@ type GroupStatus struct {
 	SilentReplacement *SilentReplacement `cbor:"101,keyasint,omitempty"`
 	// FailingInstance is nil until one is found.
 	FailingInstance *FailingInstance `cbor:"117,keyasint,omitempty"`
+	// ProbeBaseline is nil until the leader has probed a version.
+	ProbeBaseline *ProbeBaseline `cbor:"115,keyasint,omitempty"`
 	// MemoryNeed is nil until an instance without a memory limit has been measured. Read it with admission.MemoryNeedOf.
 	MemoryNeed *MemoryNeed `cbor:"113,keyasint,omitempty"`
 	// EarlierNeeds are those of its other last versions, such as a canary or one that was replaced, newest first.

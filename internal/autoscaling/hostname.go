@@ -80,6 +80,16 @@ func (b BalancerRef) CheckHost() string {
 	return host
 }
 
+// CheckPrefix returns the path prefix of the name that CheckHost stands for, or "".
+func (b BalancerRef) CheckPrefix() string {
+	for _, name := range b.Hostnames {
+		if host, prefix := SplitHostname(name); host == b.MainHost() || b.MainHost() == "" {
+			return prefix
+		}
+	}
+	return ""
+}
+
 // ServesHost reports whether requests for the host can come through the entry.
 func (b BalancerRef) ServesHost(host string) bool {
 	return len(b.Hostnames) == 0 || slices.ContainsFunc(b.Hostnames, func(name string) bool { return HostnamesOverlap(name, host) })
@@ -133,10 +143,8 @@ func checkRouting(at string, b BalancerRef, all []BalancerRef) error {
 	if err := checkRedirects(at, b, all); err != nil {
 		return err
 	}
-	if path := b.HealthPath; path != "" {
-		if _, err := url.ParseRequestURI(path); err != nil || path[0] != '/' || strings.ContainsAny(path, " #") {
-			return FieldErrorf(at+".health_path", "must be a path that begins with /, such as /up, not %q", path)
-		}
+	if path := b.HealthPath; path != "" && !isRequestPath(path) {
+		return FieldErrorf(at+".health_path", "must be a path that begins with /, such as /up, not %q", path)
 	}
 	// Targets are told apart by their port, and port 0 could be any.
 	if b.Port == 0 && slices.ContainsFunc(all, func(other BalancerRef) bool {
@@ -167,4 +175,9 @@ func checkHostname(field, name string) error {
 		hint = "; write an international name in its xn-- form"
 	}
 	return FieldErrorf(field, "must be a name such as shop.example.com or *.example.com, not %.300q%s", name, hint)
+}
+
+func isRequestPath(path string) bool {
+	_, err := url.ParseRequestURI(path)
+	return err == nil && path[0] == '/' && !strings.ContainsAny(path, " #")
 }

@@ -89,6 +89,11 @@ type RefreshStatus struct {
 	Tasks RefreshTasks `cbor:"46,keyasint,omitempty"`
 	// OldTasks are those with which the totals of new workers were last compared.
 	OldTasks TaskCounts `cbor:"50,keyasint,omitempty"`
+	// Trial is set only while the refresh is SUCCESSFUL. IsRetrial is set if the first launch of a version on trial has started it.
+	Trial     Trial `cbor:"60,keyasint,omitempty"`
+	IsRetrial bool  `cbor:"61,keyasint,omitempty"`
+	// SkipsTrial is set if the caller wants neither a probe nor a trial.
+	SkipsTrial bool `cbor:"62,keyasint,omitempty"`
 	// HadOpenPorts is set if the group's service names led to a port at the start. A gap then lasts until one is open.
 	HadOpenPorts bool `cbor:"33,keyasint,omitempty"`
 

@@ -18,6 +18,8 @@ type Rollout struct {
 	PreDeploy *JobSpec `cbor:"10,keyasint,omitempty"`
 	// Watch has the ids of groups of the namespace whose responses judge a refresh, too. They need not exist.
 	Watch []string `cbor:"11,keyasint,omitempty"`
+	// ProbePath is what the leader requests from a version without visitors; "": the root of the host name. It may be NoProbePath.
+	ProbePath string `cbor:"12,keyasint,omitempty"`
 }
 
 // DefaultRollout returns the settings of a group that has none.
@@ -48,6 +50,7 @@ func checkRollout(r *Rollout) error {
 		checkRange("rollout.checkpoint_delay", r.CheckpointDelay, 0, maxDuration),
 		checkRange("rollout.bake_time", r.BakeTime, 0, maxDuration),
 		checkWatch(r.Watch),
+		checkProbePath(r.ProbePath),
 	); err != nil {
 		return err
 	}
@@ -69,4 +72,12 @@ func checkRollout(r *Rollout) error {
 			r.MaxLatencyFactor)
 	}
 	return nil
+}
+
+func checkProbePath(path string) error {
+	const field = "rollout.probe_path"
+	if path != "" && path != NoProbePath && !isRequestPath(path) {
+		return FieldErrorf(field, "must be a path that begins with /, such as /login, or %s, not %q", NoProbePath, path)
+	}
+	return checkLength(field, path, 0, 1024)
 }

@@ -92,6 +92,7 @@ func (f *finder) inGroup(g *autoscaling.Group) {
 	f.outdated(g)
 	f.refresh(g)
 	f.leftByRollback(g)
+	f.failingTrial(g)
 	f.failedJobs(g)
 	f.forcedEnds(g)
 	f.memoryGrows(g)

@@ -6,6 +6,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/core/assess"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/disruption"
 )
@@ -15,6 +16,9 @@ const KindRefreshRunning = "REFRESH_RUNNING"
 
 // KindRollbackIncomplete is the finding about an instance that a rollback has skipped.
 const KindRollbackIncomplete = "ROLLBACK_INCOMPLETE"
+
+// KindVersionFailing is the finding about a version on trial that has only failed.
+const KindVersionFailing = "VERSION_FAILING"
 
 // refresh describes the group's newest refresh.
 func (t *explainer) refresh() {
@@ -26,6 +30,9 @@ func (t *explainer) refresh() {
 		t.add(History, withReason(s, f.Message().String()), f.EndTime)
 		if f.WatchWarning != "" {
 			t.add(History, f.WatchWarning.String(), f.EndTime)
+		}
+		if trial := t.describeTrial(); trial != "" {
+			t.add(History, trial, f.EndTime)
 		}
 	default:
 		topic := Present
@@ -41,6 +48,14 @@ func (t *explainer) refresh() {
 		next, command := refreshNext(g)
 		t.add(Next, withReason(next, command), g.RefreshWaitEnd())
 	}
+}
+
+// describeTrial returns what AS does about a version on trial, or "". One that fails has a finding instead.
+func (t *explainer) describeTrial() string {
+	if f := t.group.Refresh; !f.IsOnTrial() || f.Trial == autoscaling.TrialFailing {
+		return ""
+	}
+	return "version " + storage.DescribeTrial(t.Reader, t.group).String()
 }
 
 // watchedGroups says with what the running refresh compares the responses of other groups.
@@ -123,6 +138,22 @@ func (f *finder) refresh(g *autoscaling.Group) {
 		found.Deadline = autoscaling.Never
 	}
 	f.add(found)
+}
+
+// failingTrial adds a version on trial that has had failures, and no success.
+func (f *finder) failingTrial(g *autoscaling.Group) {
+	if !g.Refresh.IsOnTrial() || g.Refresh.Trial != autoscaling.TrialFailing {
+		return
+	}
+	name := autoscaling.GroupResource(g.Namespace, g.ID)
+	f.add(Finding{
+		Kind: KindVersionFailing, Severity: Error, Resource: name, Group: name, Since: g.Refresh.EndTime,
+		Problem: fmt.Sprintf("version %s has failed all its requests or tasks in group %s", g.Refresh.Target, g.ID),
+		Cause:   fmt.Sprintf("refresh %d ended before the version had work", g.Refresh.ID),
+		Next:    "AS does not roll it back by itself",
+		Advice:  fmt.Sprintf("return to %s, or deploy a fix", g.Refresh.Source),
+		Command: asctl(g.Namespace, "group rollback", g.ID),
+	})
 }
 
 // leftByRollback adds the first instances that still serve with the version which was rolled back.

@@ -148,9 +148,14 @@ func deployImage(s *script.Story, image string) {
 	s.ExecAll("update-configuration web image=" + image)
 }
 
-func TestABrokenDeployAtSizeZeroOffersTheRollback(t *testing.T) {
+func TestABrokenDeployAtSizeZeroOffersTheRollbackIfNoneFollowsByItself(t *testing.T) {
 	s := script.After("configuration web; group web max=10 configuration=web")
 	deployImage(s, "broken")
+	s.Write(func(tx *fsm.Tx) {
+		g := *s.Group("web")
+		g.SetTrial(autoscaling.TrialReports) // as in a group with data
+		tx.PutGroup(&g)
+	})
 	s.LaunchFails = func(*autoscaling.Instance) string { return "exit status 1" }
 	s.ExecAll("set-desired web 1; drive")
 	wantFinding(t, s, nil, "asctl group rollback web")

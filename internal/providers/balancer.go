@@ -126,8 +126,8 @@ type Traffic struct {
 	OpenOn map[string]int32
 	// Outcomes has what each instance has ended, where a missing one has ended nothing; nil: not counted.
 	Outcomes map[string]autoscaling.TaskCounts
-	// Awaited are the instances with an open request. A balancer whose Cohorts show hangs leaves it empty.
-	Awaited []string
+	// Awaited has the open requests of the instances with any. A balancer whose Cohorts show hangs leaves it empty.
+	Awaited map[string]int32
 	// IsTCP is set if the pool passes connections on, and so sees no responses.
 	IsTCP bool
 	// IsSticky is set if the balancer's own settings send the same clients or paths to the same instance.

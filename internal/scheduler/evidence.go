@@ -12,10 +12,15 @@ import (
 // gatherEvidence returns what this leader has seen for the verdict on the group's version. It asks nobody.
 func (t *term) gatherEvidence(r fsm.Reader, state *groupState, now autoscaling.Time) (seen judge.Observations) {
 	g := r.Group(state.uid)
-	if g == nil || !g.Refresh.Advances() {
+	if g == nil {
+		return seen
+	}
+	seen.Probes = t.probesOf(r, state, g)
+	if !g.Refresh.Advances() && !g.Refresh.IsOnTrial() {
 		return seen
 	}
 	seen.LeaderSince = now.Add(-time.Since(t.began))
+	seen.CountsRequests = t.outcomes.countsRequests(g)
 	seen.Traffic, seen.Totals = t.cohorts.of(r, g, now)
 	seen.SeesOnlyConnections = t.outcomes.seesOnlyConnections(g)
 	seen.Responses = t.history.watchedBy(r, g, now)
@@ -30,8 +35,11 @@ func (t *term) gatherEvidence(r fsm.Reader, state *groupState, now autoscaling.T
 }
 
 // askForEvidence starts to find out what a verdict has asked for.
-func (t *term) askForEvidence(g *groupState, ask judge.Questions, now autoscaling.Time) {
+func (t *term) askForEvidence(r fsm.Reader, g *groupState, ask judge.Questions, now autoscaling.Time) {
 	t.askForListings(g, ask.Listing, now)
+	for _, i := range ask.Probe {
+		t.startProbe(r, g, i, now)
+	}
 	for _, i := range ask.Tasks {
 		t.answers.askForTasks(i)
 	}

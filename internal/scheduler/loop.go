@@ -48,6 +48,7 @@ type groupState struct {
 	degraded   bool // DEGRADED was reported
 	overdue    [autoscaling.StateCount]int32
 	listings   map[laneKey]askedListing // for its refresh, by provider and host
+	probes     *versionProbes           // nil until the group may be probed
 }
 
 func (t *term) group(uid autoscaling.UID) *groupState {
@@ -224,7 +225,7 @@ func (t *term) look(g *groupState, now autoscaling.Time) (p *plan.Pass, err erro
 
 		NeedsReadiness: t.Operations.NeedsReadiness,
 	})
-	t.askForEvidence(g, p.Ask, now)
+	t.askForEvidence(view.Reader, g, p.Ask, now)
 	if p.Held {
 		p.Wake = autoscaling.Earliest(p.Wake, now.Add(t.Limits.TakeoverGrace-time.Since(t.began)))
 	}

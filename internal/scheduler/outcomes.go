@@ -26,9 +26,11 @@ type outcomes struct {
 	mu         sync.Mutex
 	groups     map[groupKind]*groupOutcomes
 	taskTotals map[autoscaling.InstanceID]outcome.Counts
-	tcpPools   map[poolKey]bool
+	modes      map[poolKey]poolMode // of the pools that have been read
 	sweepTime  autoscaling.Time
 }
+
+type poolMode struct{ isTCP, countsOutcomes bool }
 
 type groupKind struct {
 	group autoscaling.UID
@@ -45,6 +47,7 @@ type groupOutcomes struct {
 func newOutcomes() *outcomes {
 	return &outcomes{
 		requestTotals: map[poolProcess]map[string]outcome.Counts{},
+		modes:         map[poolKey]poolMode{},
 		groups:        map[groupKind]*groupOutcomes{},
 		taskTotals:    map[autoscaling.InstanceID]outcome.Counts{},
 	}
@@ -67,13 +70,15 @@ func (o *outcomes) addRequests(r fsm.Reader, pools map[poolKey]reading, now auto
 	type increases struct {
 		known, first outcome.Counts // by whether the process had been read before
 		isSticky     bool
-		isAwaited    bool
+		awaited      int64
 	}
 	round := map[string]increases{}
-	tcpPools := map[poolKey]bool{}
+	modes := map[poolKey]poolMode{}
 	for key, pool := range pools {
 		for name, process := range pool.processes {
-			tcpPools[key] = tcpPools[key] || process.IsTCP
+			if !process.Silent {
+				modes[key] = poolMode{modes[key].isTCP || process.IsTCP, modes[key].countsOutcomes || process.Outcomes != nil}
+			}
 			if process.Outcomes == nil {
 				continue
 			}
@@ -89,16 +94,16 @@ func (o *outcomes) addRequests(r fsm.Reader, pools map[poolKey]reading, now auto
 				sum.isSticky = sum.isSticky || process.IsSticky
 				round[id] = sum
 			}
-			for _, id := range process.Awaited {
+			for id, open := range process.Awaited {
 				sum := round[id]
-				sum.isAwaited = true
+				sum.awaited += int64(open)
 				round[id] = sum
 			}
 		}
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.tcpPools = tcpPools
+	maps.Copy(o.modes, modes)
 	for id, sum := range round {
 		i := r.FindInstance(autoscaling.InstanceID(id))
 		if i == nil || !i.State.Staying() {
@@ -110,7 +115,7 @@ func (o *outcomes) addRequests(r fsm.Reader, pools map[poolKey]reading, now auto
 		}
 		s := g.add(i, sum.known, now)
 		s.IsSticky = sum.isSticky
-		s.IsAwaited = sum.isAwaited
+		s.Awaited = sum.awaited
 		g.series[i.ID] = s
 	}
 }
@@ -143,28 +148,27 @@ func (g *groupOutcomes) add(i *autoscaling.Instance, more outcome.Counts, now au
 	return g.series[i.ID]
 }
 
-// judge renews the reports of the groups that have lately had a failure, and returns those with an outlier.
-func (o *outcomes) judge(r fsm.Reader, now autoscaling.Time) (withOutlier []autoscaling.UID) {
+// judge renews the reports of the groups that have lately had a failure, and returns those that need a pass: for
+// an outlier that is to be replaced, or for outcomes of a version on trial.
+func (o *outcomes) judge(r fsm.Reader, now autoscaling.Time) (due []autoscaling.UID) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.sweep(r, now)
 	for key, g := range o.groups {
 		g.report = outcome.Report{}
-		if now.Sub(g.failureTime) > outcome.TaskWindow {
+		group := r.Group(key.group)
+		if group == nil {
 			continue
 		}
-		var serving []outcome.Series
-		for id, s := range g.series {
-			if i := r.Instance(key.group, id); i != nil && i.State == autoscaling.InService {
-				serving = append(serving, s)
-			}
+		if now.Sub(g.failureTime) <= outcome.TaskWindow {
+			g.report = upkeep.ReportOutcomes(r, group, maps.Values(g.series), key.kind, now)
 		}
-		g.report = outcome.ReportOf(serving, key.kind, now)
-		if g.report.Outlier != nil {
-			withOutlier = append(withOutlier, key.group)
+		hasNews := group.Refresh.IsOnTrial() && now.Sub(g.endTime) < outcome.Window
+		if hasNews || upkeep.FailingDue(r, group, g.report.Outlier, now) {
+			due = append(due, key.group)
 		}
 	}
-	return withOutlier
+	return due
 }
 
 // sweep drops the series of instances that have ended, except during a refresh of their group, which compares the new instances
@@ -209,8 +213,23 @@ func (o *outcomes) read(group autoscaling.UID, kind outcome.Kind) groupOutcomes 
 func (o *outcomes) seesOnlyConnections(g *autoscaling.Group) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	isHTTP := func(b autoscaling.BalancerRef) bool { return !o.tcpPools[poolKey{b.Provider, b.Pool}] }
+	isHTTP := func(b autoscaling.BalancerRef) bool { return !o.modes[poolKey{b.Provider, b.Pool}].isTCP }
 	return len(g.Balancers) > 0 && !slices.ContainsFunc(g.Balancers, isHTTP)
+}
+
+// countsRequests reports whether an HTTP pool of the group counts the outcomes of each instance.
+func (o *outcomes) countsRequests(g *autoscaling.Group) bool {
+	return slices.ContainsFunc(g.Balancers, func(b autoscaling.BalancerRef) bool {
+		mode, _ := o.modeOf(poolKey{b.Provider, b.Pool})
+		return mode.countsOutcomes && !mode.isTCP
+	})
+}
+
+func (o *outcomes) modeOf(pool poolKey) (mode poolMode, isKnown bool) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	mode, isKnown = o.modes[pool]
+	return mode, isKnown
 }
 
 // countsTasks reports whether the instance's busy check has had totals.
@@ -236,15 +255,13 @@ func (o *outcomes) report(group autoscaling.UID) outcome.Report {
 	return report
 }
 
-// judgeOutcomes takes a reading of all pools, and has a pass made over each group whose outlier is to be replaced.
+// judgeOutcomes takes a reading of all pools, and has a pass made over each group that needs one.
 func (t *term) judgeOutcomes(pools map[poolKey]reading) {
 	r := t.State.View().Reader
 	now := t.Now()
 	t.outcomes.addRequests(r, pools, now)
 	for _, group := range t.outcomes.judge(r, now) {
-		if g := r.Group(group); g != nil && upkeep.FailingDue(r, g, t.outcomes.report(group).Outlier, now) {
-			t.post(func(context.Context) { t.mark(t.group(group)) })
-		}
+		t.post(func(context.Context) { t.mark(t.group(group)) })
 	}
 }
 

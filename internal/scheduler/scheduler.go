@@ -68,6 +68,8 @@ type Config struct {
 	PollSource func(ctx context.Context, r fsm.Reader, s *autoscaling.MetricSource, query string) (float64, []string, error)
 	// Accepts tries a port behind a service name. Nil: probe.Accepts.
 	Accepts func(ctx context.Context, address string, timeout time.Duration) error
+	// ProbeVersion requests a page from an instance. Nil: no version is probed.
+	ProbeVersion ProbeVersion
 	// PoolPorts are those on which this node serves pools. Private ports leave them open.
 	PoolPorts []uint16
 

@@ -44,15 +44,16 @@ type term struct {
 	responses responses
 	calls     sync.WaitGroup // calls to providers
 
-	groups   map[autoscaling.UID]*groupState
-	wakes    wakes
-	busy     map[autoscaling.InstanceID]struct{} // machines with an effect queued or under way
-	lanes    map[laneKey]*lane
-	sets     map[plan.SetKey]*set
-	observed map[string]*observer
-	dirty    []*groupState
-	watchdog watchdog
-	writes   chan struct{} // has a value for each decision that is being written
+	groups     map[autoscaling.UID]*groupState
+	wakes      wakes
+	busy       map[autoscaling.InstanceID]struct{} // machines with an effect queued or under way
+	lanes      map[laneKey]*lane
+	sets       map[plan.SetKey]*set
+	observed   map[string]*observer
+	dirty      []*groupState
+	watchdog   watchdog
+	writes     chan struct{} // has a value for each decision that is being written
+	probeSlots chan struct{} // and for each probe of a version
 }
 
 func newTerm(s *Scheduler, fence providers.Fence) *term {
@@ -66,6 +67,8 @@ func newTerm(s *Scheduler, fence providers.Fence) *term {
 		observed: map[string]*observer{},
 		watchdog: watchdog{meter: s.meter},
 		writes:   make(chan struct{}, maxWrites),
+
+		probeSlots: make(chan struct{}, s.Limits.Probes),
 	}
 	t.reporter = newReporter(t)
 	t.prober = newProber(t)

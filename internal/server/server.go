@@ -191,7 +191,7 @@ func (n *Node) build() error {
 		MetricSources: n.outside.metricSources, Notifier: notify.Sender{Webhooks: n.outside.webhooks}, OpenSecret: n.keys.Open,
 		Checks: n.platform, Samples: store, Measured: n.shipper.PutMeasured, Logger: n.log, Metrics: n.registry,
 		Tracer: n.tracer, Replaced: n.cluster.MeetIncarnation, Peers: n.cluster, PollSource: n.pollSource,
-		PoolPorts: c.Providers.poolPorts(),
+		PoolPorts: c.Providers.poolPorts(), ProbeVersion: n.probeVersion,
 		Backups: keeper.Backups{
 			Location: c.Repository.Location, Settings: c.repositorySettings,
 			WriteState: n.writeState, StateInterval: c.Backup.Interval,

@@ -91,6 +91,7 @@ spec:
     maxErrorPercent: 2
     maxLatencyFactor: 1.5
     watch: [proxy]
+    probePath: /login
     autoRollback: false
     preDeploy:
       command: [./manage.py, migrate]

@@ -53,6 +53,7 @@ func (a *App) WaitForRefresh(ctx context.Context, g *pb.Group, goal pb.Refresh_S
 			if warning := g.Refresh.GetWatchWarning(); warning != "" {
 				a.Note("warning: %s: %s", name, warning)
 			}
+			a.NoteTrial(g)
 			return g, a.withJobOutput(ctx, g, v.outcome(g))
 		}
 		if err := hold.check(waiting, followsVolumes(g)); err != nil {
@@ -73,6 +74,13 @@ func (a *App) WaitForRefresh(ctx context.Context, g *pb.Group, goal pb.Refresh_S
 				name, next.Refresh.Id, resource.RefreshVersions(next.Refresh), follow)
 		}
 		g = next
+	}
+}
+
+// NoteTrial says that the group's version is on trial, if it is.
+func (a *App) NoteTrial(g *pb.Group) {
+	if f := g.GetRefresh(); f.GetOnTrial() {
+		a.Note("%s", output.Line(f.TrialMessage))
 	}
 }
 

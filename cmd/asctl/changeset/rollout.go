@@ -162,6 +162,7 @@ func (r *Rollout) report(g *pb.Group) {
 		r.Note("warning: %v", held)
 	case r.Started(g):
 		r.Note("%s ended %s", name, g.Refresh.State)
+		r.NoteTrial(g)
 	}
 }
 

@@ -114,6 +114,8 @@ var groupFields = []Field{
 		Usage: "factor by which the p90 latency of new instances may exceed that of old ones (default 0: not compared)"},
 	{Flag: "watch-group", Path: "rollout.watch",
 		Usage: "`group` whose error rate judges a refresh of this one, too; may be repeated"},
+	{Flag: "rollout-probe-path", Path: "rollout.probe_path",
+		Usage: "`path` that AS requests from a new version without visitors (default /); none: it sends no requests"},
 	{Flag: "auto-rollback", Path: "rollout.auto_rollback", Usage: "roll back a refresh that fails (default true)"},
 	{Flag: "warm-pool-size", Path: "warm_pool.size",
 		Usage: "instances that are started ahead of time and parked for a scale-out (default 0: no warm pool)"},

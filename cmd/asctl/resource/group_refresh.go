@@ -105,6 +105,7 @@ func describeRefresh(d *output.Description, g *pb.Group, images Images) {
 	d.Fact("  Message", output.Line(f.Message))
 	d.Fact("  Traffic", RefreshTraffic(f))
 	d.Fact("  Warning", output.Line(f.WatchWarning))
+	d.Fact("  Trial", output.Line(f.TrialMessage))
 	d.When("  Started", f.StartTime)
 	d.When("  Wait ends", f.WaitEndTime)
 	d.When("  Ended", f.EndTime)

@@ -98,6 +98,11 @@ export function RefreshSection({ group, refresh: r }: { group: Group; refresh: R
               <Text>{capital(r.message)}</Text>.
             </p>
           )}
+          {r.trialMessage && (
+            <p>
+              <Text>{r.trialMessage}</Text>.
+            </p>
+          )}
         </div>
         {traffic && (
           <Table

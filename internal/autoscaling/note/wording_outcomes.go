@@ -14,3 +14,15 @@ var (
 	FailsMoreThanPeers = define("FAILS_MORE_THAN_PEERS",
 		"{failed} of its last {ended} {outcomes} failed, against {peersFailed} of {peersEnded} of the other instances")
 )
+
+// The probe of a version, and its trial.
+var (
+	ProbeAwaited       = define("PROBE_AWAITED", "waiting for {instance} to respond to the probe of its version")
+	ProbeAwaitsWarmup  = define("PROBE_AWAITS_WARMUP", "{instance} fails its probe ({last}); waiting for the end of its warm-up")
+	ProbeFailed        = define("PROBE_FAILED", "all {count} requests of a probe to {instance} failed ({last}), and none to the old version")
+	RefreshTriesLaunch = define("REFRESH_TRIES_LAUNCH", "trying the version that refresh {id} has left on trial")
+	TrialAwaitsLaunch  = define("TRIAL_AWAITS_LAUNCH",
+		"{target} is on trial: its next launch starts a refresh, which returns to {source} if it fails")
+	TrialReports = define("TRIAL_REPORTS", "{target} is on trial: AS has not seen it work, and reports its failures without a rollback")
+	TrialFailing = define("TRIAL_FAILING", "{target} is on trial, and has failed all its requests or tasks")
+)

@@ -20,7 +20,8 @@ type RefreshGroupRequest struct {
 	All  bool // also instances of that version
 	Fast bool // without canaries and waits
 
-	Warmup time.Duration // see autoscaling.RefreshStatus
+	Warmup    time.Duration // see autoscaling.RefreshStatus
+	SkipTrial bool
 }
 
 // RefreshGroup starts a refresh, and cancels a running one.
@@ -46,6 +47,10 @@ func (o Operations) RefreshGroup(tx *fsm.Tx, req RefreshGroupRequest) (*autoscal
 				g.ID, assess.RefOf(tx.Reader, named))
 		}
 		g.Refresh.Warmup = req.Warmup // the record is new, and not yet shared
+		if req.SkipTrial {
+			g.Refresh.SkipsTrial = true
+			g.Refresh.Trial = autoscaling.NoTrial
+		}
 		return nil
 	})
 }
@@ -91,40 +96,8 @@ func (o Operations) RollbackGroup(tx *fsm.Tx, req GroupRequest) (*autoscaling.Gr
 				"to run an earlier version, name it in the group's configuration", g.ID)
 		}
 		f = new(versions.WithEarlierSource(*f))
-		source := tx.ConfigurationVersion(f.Source.Configuration, f.Source.Version)
-		launch := assess.ConfigurationOf(tx.Reader, g)
-		switch {
-		case f.State == autoscaling.RefreshRollingBack:
-			return autoscaling.Errorf(autoscaling.NoChange, "refresh %d is already rolling back to %s", f.ID, f.Source)
-		case source == nil, !f.Governs() && tx.Configuration(source.Configuration).Deleted:
-			return autoscaling.Errorf(autoscaling.DependencyMissing,
-				"cannot roll back: %s, which ran before refresh %d, was deleted; deploy the version that you want", f.Source, f.ID)
-		case g.NeedsPreDeploy(source.Digest):
-			return autoscaling.Errorf(autoscaling.WrongState,
-				"cannot roll back: %s, which ran before refresh %d, has not passed its preDeploy", f.Source, f.ID)
-		case launch == nil:
-			return assess.MissingDependency("configuration", note.NoConfiguration(g.ID))
-		case !f.Runs() && launch.Digest == source.Digest && versions.MostOutdated(tx.Reader, g, source) == nil &&
-			!versions.ChangesImageByRollback(tx.Reader, g):
-			return autoscaling.Errorf(autoscaling.NoChange, "group %s already runs %s, as before refresh %d", g.ID, f.Source, f.ID)
-		}
-		if err := o.Platform.ValidateTemplate(&source.Template); err != nil {
-			return assess.MissingDependency("configuration", note.VersionUnusable(f.Source.Name, source.Version, err))
-		}
-		if !f.Governs() { // the source's secrets may have been withdrawn since
-			if err := checkAddedSecrets(tx, &source.Template, launch); err != nil {
-				return err
-			}
-			if problem := o.checkSecretsOpen(tx.Reader, g.Namespace, source); problem != nil {
-				return problem
-			}
-		}
-		if !f.Governs() && tx.Rights != nil && !tx.Rights.Operates(g.Namespace) {
-			if err := o.Ownership.CheckCommand(tx, source, launch); err != nil {
-				return err
-			}
-		}
-		if err := o.Ownership.CheckCloud(tx, g.Namespace, source, "roll back"); err != nil && !f.Governs() {
+		source, err := o.rollbackSource(tx, g, f)
+		if err != nil {
 			return err
 		}
 		checkVolumes := o.Ownership.GuardVolumes(tx, g)
@@ -134,6 +107,49 @@ func (o Operations) RollbackGroup(tx *fsm.Tx, req GroupRequest) (*autoscaling.Gr
 		}
 		return checkVolumes(g)
 	})
+}
+
+// rollbackSource returns the version to which the group's refresh f goes back, or why it cannot.
+func (o Operations) rollbackSource(
+	tx *fsm.Tx, g *autoscaling.Group, f *autoscaling.RefreshStatus,
+) (*autoscaling.ConfigurationVersion, error) {
+	source := tx.ConfigurationVersion(f.Source.Configuration, f.Source.Version)
+	launch := assess.ConfigurationOf(tx.Reader, g)
+	switch {
+	case f.State == autoscaling.RefreshRollingBack:
+		return nil, autoscaling.Errorf(autoscaling.NoChange, "refresh %d is already rolling back to %s", f.ID, f.Source)
+	case source == nil, !f.Governs() && tx.Configuration(source.Configuration).Deleted:
+		return nil, autoscaling.Errorf(autoscaling.DependencyMissing,
+			"cannot roll back: %s, which ran before refresh %d, was deleted; deploy the version that you want", f.Source, f.ID)
+	case g.NeedsPreDeploy(source.Digest):
+		return nil, autoscaling.Errorf(autoscaling.WrongState,
+			"cannot roll back: %s, which ran before refresh %d, has not passed its preDeploy", f.Source, f.ID)
+	case launch == nil:
+		return nil, assess.MissingDependency("configuration", note.NoConfiguration(g.ID))
+	case !f.Runs() && launch.Digest == source.Digest && versions.MostOutdated(tx.Reader, g, source) == nil &&
+		!versions.ChangesImageByRollback(tx.Reader, g):
+		return nil, autoscaling.Errorf(autoscaling.NoChange, "group %s already runs %s, as before refresh %d", g.ID, f.Source, f.ID)
+	}
+	if err := o.Platform.ValidateTemplate(&source.Template); err != nil {
+		return nil, assess.MissingDependency("configuration", note.VersionUnusable(f.Source.Name, source.Version, err))
+	}
+	if !f.Governs() { // the source's secrets may have been withdrawn since
+		if err := checkAddedSecrets(tx, &source.Template, launch); err != nil {
+			return nil, err
+		}
+		if problem := o.checkSecretsOpen(tx.Reader, g.Namespace, source); problem != nil {
+			return nil, problem
+		}
+	}
+	if !f.Governs() && tx.Rights != nil && !tx.Rights.Operates(g.Namespace) {
+		if err := o.Ownership.CheckCommand(tx, source, launch); err != nil {
+			return nil, err
+		}
+	}
+	if err := o.Ownership.CheckCloud(tx, g.Namespace, source, "roll back"); err != nil && !f.Governs() {
+		return nil, err
+	}
+	return source, nil
 }
 
 var refreshNeedsWorker = note.Text("a refresh needs a worker to try its version")

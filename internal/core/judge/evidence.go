@@ -9,7 +9,7 @@ import (
 // Evidence is all that a verdict rests on.
 type Evidence struct {
 	State fsm.Reader
-	Group *autoscaling.Group // has a refresh
+	Group *autoscaling.Group
 	Instances
 	Observations
 }
@@ -38,6 +38,8 @@ type Observations struct {
 	Totals  autoscaling.RefreshTraffic
 	// SeesOnlyConnections is set if the group has pools, and all have mode tcp.
 	SeesOnlyConnections bool
+	// CountsRequests is set if an HTTP pool of the group counts the outcomes of each instance.
+	CountsRequests bool
 	// Requests and Tasks have the outcomes of each instance, also of those that have lately left.
 	Requests, Tasks []outcome.Series
 	// Responses has the watched groups, by id.
@@ -50,6 +52,8 @@ type Observations struct {
 	Answers map[autoscaling.InstanceID]Answers
 	// Sightings is needed once a wait is over. With nil, all machines count as seen.
 	Sightings map[autoscaling.InstanceID]Sighting
+	// Probes has the last one of each instance; nil: the leader does not probe the group.
+	Probes map[autoscaling.InstanceID]Probe
 }
 
 // Answers are an instance's answers to its busy check.
@@ -87,7 +91,10 @@ func newJudgment(e Evidence, limits autoscaling.Rollout, now autoscaling.Time) *
 	j.traffic = j.chooseTraffic()
 	j.compareOutcomes()
 	j.countContact()
-	j.keep = Memory{Tasks: j.f.Tasks, Watch: j.f.Watch, Traffic: j.seenTraffic(), OldTasks: j.tasks.Old}
+	j.keep = memoryOf(g)
+	j.keep.Traffic = j.seenTraffic()
+	j.keep.OldTasks = j.tasks.Old
+	j.keep.Trial = j.trialAtEnd()
 	if len(g.Balancers) > 0 || j.watches() {
 		j.poll()
 	}

@@ -129,7 +129,7 @@ var connectionSymptoms = []note.Note{
 	note.ProbesFailed("", ""), note.RefreshFailsPool("", ""), note.RefreshAlarmed("", ""),
 	note.RefreshErrors("", "", "", ""), note.RefreshClientErrors("", "", ""), note.RefreshUnanswered("", "", ""),
 	note.RefreshLatency("", ""), note.WatchErrors("", "", "", "", ""), note.RefreshTasksFailed("", "", "", ""),
-	note.RefreshTaskErrors("", "", "", ""),
+	note.RefreshTaskErrors("", "", "", ""), note.ProbeFailed("", "", ""),
 }
 
 // mayFollowFromConnections reports whether refused connections can lead to this cause of a failed refresh. They cannot

@@ -17,6 +17,7 @@ var standingRules = []rule{
 	(*judgment).judgeCounters,  // the counters of a load rule show more failed tasks than before
 	(*judgment).judgeChecks,    // new instances fail their health checks, and no outage explains that
 	(*judgment).judgeWatched,   // the errors of a watched group have risen, and stay high
+	(*judgment).awaitBaseline,  // of judgeProbes
 }
 
 // waitRules follow them during a wait that no caller has ended. Each may extend the wait, within a bound.
@@ -25,6 +26,7 @@ var waitRules = []rule{
 	(*judgment).awaitLastingWorker,
 	(*judgment).judgeContact,      // no listing shows the new machines, or none of them lasts
 	(*judgment).judgeBusyChecks,   // a new worker does not answer
+	(*judgment).judgeProbes,       // a new instance fails each request of the leader, and an old one none
 	(*judgment).awaitSuccess,      // judgeOutcomes needs fewer failures after that
 	(*judgment).awaitCounts,       // of the last tasks
 	(*judgment).judgeEarlierAlarm, // the alarm of an earlier refresh outlasts the bake time
@@ -70,6 +72,7 @@ type Questions struct {
 	Listing []*autoscaling.Instance // whether its machine runs
 	Answer  []*autoscaling.Instance // for a fresh answer to its busy check
 	Tasks   []*autoscaling.Instance // for its totals of tasks
+	Probe   []*autoscaling.Instance // for a probe of its version
 }
 
 // Memory is what a refresh stores for later verdicts, also under another leader.
@@ -82,13 +85,26 @@ type Memory struct {
 	// Traffic and OldTasks are stored at the end of each wait, and with a failure.
 	Traffic  autoscaling.RefreshTraffic
 	OldTasks autoscaling.TaskCounts
+	// Baseline is the group's. It is stored as soon as it differs.
+	Baseline *autoscaling.ProbeBaseline
+	// Trial is stored when the refresh succeeds, and afterwards as soon as it differs.
+	Trial autoscaling.Trial
 }
 
-// Judge returns the verdict on the version of the group's refresh. A refresh that does not advance gets one that stops nothing.
+func memoryOf(g *autoscaling.Group) Memory {
+	m := Memory{Baseline: g.ProbeBaseline}
+	if f := g.Refresh; f != nil {
+		m.Tasks = f.Tasks
+		m.Watch = f.Watch
+		m.Trial = f.Trial
+	}
+	return m
+}
+
+// Judge returns the verdict on the version of the group's refresh. Unless that advances, the verdict stops nothing.
 func Judge(e Evidence, limits autoscaling.Rollout, now autoscaling.Time) Verdict {
-	f := e.Group.Refresh
-	if !f.Advances() {
-		return Verdict{Keep: Memory{Tasks: f.Tasks, Watch: f.Watch}}
+	if !e.Group.Refresh.Advances() {
+		return followVersion(e, limits, now)
 	}
 	j := newJudgment(e, limits, now)
 	v := j.first(standingRules)

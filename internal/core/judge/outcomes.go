@@ -38,6 +38,8 @@ type compared struct {
 	readTime autoscaling.Time
 	// isAwaited is set if a new instance has an open request.
 	isAwaited bool
+	// newPileUp and oldPileUp are set if such an instance has clearly more open requests than it has ended.
+	newPileUp, oldPileUp bool
 }
 
 // asksForTasks reports whether the totals of busy checks may judge the refresh.
@@ -91,20 +93,26 @@ func (j *judgment) compare(kind outcome.Kind, all []outcome.Series, stored outco
 		case goal.Matches(i):
 			newer = append(newer, s)
 			e.readTime = max(e.readTime, s.ReadTime)
-			e.isAwaited = e.isAwaited || s.IsAwaited && j.now.Sub(s.ReadTime) < countDelay
+			isRecent := j.now.Sub(s.ReadTime) < countDelay
+			e.isAwaited = e.isAwaited || isRecent && s.Awaited > 0
+			e.newPileUp = e.newPileUp || isRecent && pilesUp(s)
 		case j.f.Retries && versions.IsUnproven(j.r, j.f, i):
 		case s.ReadTime > j.f.StartTime, source.Matches(i): // others may be of a bad version that was rolled back
 			older = append(older, s)
+			e.oldPileUp = e.oldPileUp || pilesUp(s)
 		}
 	}
 	e.Comparison = outcome.Compare(newer, older, j.f.StartTime, j.now).OrAgainst(stored)
 	return e
 }
 
+func pilesUp(s outcome.Series) bool { return s.Awaited >= s.Sum().Ended+2 }
+
 func (j *judgment) judgeOutcomes() *Verdict {
 	limit := j.limits.MaxErrorPercent
 	hasWaited := j.end != autoscaling.Never && j.now >= j.end.Add(successTimeout)
-	isWorse := func(c outcome.Comparison) bool { return c.IsWorse(limit) || hasWaited && c.IsWorseAtLast(limit) }
+	isLastChance := hasWaited || j.g.Desired == 0 // no success can come any more
+	isWorse := func(c outcome.Comparison) bool { return c.IsWorse(limit) || isLastChance && c.IsWorseAtLast(limit) }
 	switch r, t := j.requests, j.tasks; {
 	case isWorse(r.OrAgainst(poorSite)):
 		return fail(note.RefreshErrors(r.New.Failed, r.New.Ended, r.Old.Failed, r.Old.Ended))
@@ -128,13 +136,19 @@ func (j *judgment) withoutSuccess() *compared {
 	return nil
 }
 
-// awaitSuccess extends a wait while the new instances have had work, but no success.
+// awaitSuccess extends a wait while the new instances have had work but no success, or while only their requests pile up. One
+// quick request must not let a version pass whose others hang until the balancer's timeout.
 func (j *judgment) awaitSuccess() *Verdict {
-	failed := j.withoutSuccess()
-	if failed == nil || !j.isOver() || j.g.NeedsApproval() || j.now >= j.end.Add(successTimeout) {
+	if !j.isOver() || j.g.NeedsApproval() || j.now >= j.end.Add(successTimeout) || j.g.Desired == 0 {
 		return nil
 	}
-	return extendWait(note.RefreshAwaitsSuccess(string(failed.kind)))
+	if failed := j.withoutSuccess(); failed != nil {
+		return extendWait(note.RefreshAwaitsSuccess(string(failed.kind)))
+	}
+	if j.requests.newPileUp && !j.requests.oldPileUp && j.limits.MaxErrorPercent < 100 {
+		return extendWait(note.RefreshWaitsForResponses())
+	}
+	return nil
 }
 
 // awaitsLastTotals reports whether the last wait goes on, because no new worker has been asked since its end.

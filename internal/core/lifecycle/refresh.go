@@ -54,6 +54,7 @@ func SetRefresh(tx *fsm.Tx, g *autoscaling.Group, f autoscaling.RefreshStatus) {
 func EnterRollback(f autoscaling.RefreshStatus, cause note.Note, now autoscaling.Time) autoscaling.RefreshStatus {
 	f.State, f.Cause, f.Progress = autoscaling.RefreshRollingBack, cause, ""
 	f.CancelAsked = false
+	f.Trial = autoscaling.NoTrial
 	f.Replaced, f.Remaining = 0, f.Replaced
 	f.RollbackTime, f.ProgressTime = now, now
 	f.EndTime, f.WaitTime, f.FrozenTime, f.Owed, f.Approved, f.HoldsBack = 0, 0, 0, 0, false, false

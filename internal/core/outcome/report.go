@@ -54,17 +54,20 @@ func ReportOf(all []Series, kind Kind, now autoscaling.Time) Report {
 
 // outlierOf returns the broken instance with the most failures if it is an outlier, or nil. An instance is broken if nearly all
 // its recent outcomes have failed, and the instances that are not broken are its peers. The peers have to be at least half of
-// all: one accident may hit several instances, but one that hits most is an outage of something that they share.
+// all: one accident may hit several instances, but one that hits most is an outage of something that they share. What
+// an instance fails before its WarmTime makes it no peer, but no outlier either.
 func outlierOf(all []Series, kind Kind, now autoscaling.Time) *Outlier {
 	var worst Series
 	var own samples
 	var peers []Series
 	for _, s := range all {
-		recent := s.samples.recent(now.Add(-Window), enough)
-		switch sum := recent.sum(); {
-		case sum.Failed < minFailures || shareOf(sum) < nearlyAll:
+		if !isBroken(s.samples.recent(now.Add(-Window), enough).sum()) {
 			peers = append(peers, s)
-		case sum.Ended >= enough && sum.Failed > own.sum().Failed:
+			continue
+		}
+		s.samples = s.samples.from(s.WarmTime)
+		recent := s.samples.recent(now.Add(-Window), enough)
+		if sum := recent.sum(); isBroken(sum) && sum.Ended >= enough && sum.Failed > own.sum().Failed {
 			worst = s
 			own = recent
 		}
@@ -83,6 +86,8 @@ func outlierOf(all []Series, kind Kind, now autoscaling.Time) *Outlier {
 	}
 	return &Outlier{Instance: worst.Instance.ID, Kind: kind, Own: own.sum(), Peers: others, IsSticky: worst.IsSticky}
 }
+
+func isBroken(c Counts) bool { return c.Failed >= minFailures && shareOf(c) >= nearlyAll }
 
 // failsSince returns the time of the oldest failed sample from which nearly all have failed.
 func failsSince(all samples) autoscaling.Time {

@@ -40,8 +40,10 @@ type Series struct {
 	ReadTime autoscaling.Time
 	// IsSticky is set if a pool's own settings send the same clients or paths to the same instance.
 	IsSticky bool
-	// IsAwaited is set if the instance had an open request at the last reading, and its balancer cannot tell whether that hangs.
-	IsAwaited bool
+	// Awaited counts the requests that were open at the last reading, if the balancer cannot tell whether they hang.
+	Awaited int64
+	// WarmTime is until when the instance may fail by its group's settings, because it is still loading.
+	WarmTime autoscaling.Time
 
 	samples samples
 }
@@ -57,6 +59,9 @@ func (s Series) With(i *autoscaling.Instance, increase Counts, at autoscaling.Ti
 	}
 	return s
 }
+
+// Sum returns the outcomes that the series has kept.
+func (s Series) Sum() Counts { return s.samples.sum() }
 
 // sample is the increase between two readings.
 type sample struct {

@@ -113,7 +113,7 @@ func Look(r fsm.Reader, group autoscaling.UID, now autoscaling.Time, outside Out
 	p.Portions = upkeep.PortionsDue(r, group, now)
 	l.shares.addStandIns(g)
 	p.Shares = l.shares.all()
-	p.Ask = l.refresh.Ask
+	p.Ask = l.refresh.Verdict.Ask
 	return p
 }
 
@@ -354,5 +354,6 @@ func (l *look) decideGroup(outside Outside) {
 	l.wakeAt(wake)
 	l.decideWarm(outside) // after the upkeep, or the pool would fill the room that was freed for a replacement
 	l.decideRefresh(outside, step)
+	l.decideTrial()
 	l.decideRoom(outside)
 }

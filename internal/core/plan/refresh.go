@@ -4,6 +4,7 @@ import (
 	"strconv"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/fsm"
@@ -37,4 +38,22 @@ func (l *look) decideRefresh(outside Outside, step *upkeep.RefreshStep) {
 	if group := l.g.UID; upkeep.RefreshWakes(l.r, l.g) {
 		l.try("refresh", func(tx *fsm.Tx, o control.Operations) error { o.WakeForRefresh(tx, group); return nil })
 	}
+}
+
+// decideTrial adds the decisions about the stored probe, and about a version on trial.
+func (l *look) decideTrial() {
+	if change := l.refresh.TrialChange(); change != nil {
+		l.decide("trial", func(tx *fsm.Tx) { upkeep.RecordTrial(tx, change) })
+	}
+	if group := l.g.UID; versions.FirstLaunchOnTrial(l.r, l.g) != nil {
+		l.try("trial", func(tx *fsm.Tx, o control.Operations) error {
+			o.TryLaunchedVersion(tx, group)
+			return nil
+		})
+	}
+}
+
+// PoolEntryOf returns the group's entry by which the instance is behind a pool.
+func PoolEntryOf(g *autoscaling.Group, i *autoscaling.Instance, b *autoscaling.BalancerAttachment) autoscaling.BalancerRef {
+	return refOf(g.For(i), b)
 }

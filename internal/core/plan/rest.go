@@ -11,7 +11,7 @@ import (
 func Rests(r fsm.Reader, group autoscaling.UID) bool {
 	g := r.Group(group)
 	if g == nil || g.State != autoscaling.GroupPaused || g.Configuration.ID == "" || len(g.Conditions) > 0 || g.Refresh.Runs() ||
-		r.Counts(group).InstancesAndJobs() > 0 || upkeep.FitDue(g) || g.HostGroup != nil || g.Latency != nil ||
+		g.Refresh.IsOnTrial() || r.Counts(group).InstancesAndJobs() > 0 || upkeep.FitDue(g) || g.HostGroup != nil || g.Latency != nil ||
 		g.DemandSize != nil || g.Growth != nil || len(g.FreedPlaces) > 0 || g.StarvedStart != nil ||
 		upkeep.PortionsDue(r, group, 0) { // a paused group waits for no host, so the time does not matter
 		return false

@@ -191,7 +191,9 @@ func (d *deploys) checkTransition(was fsm.View, old, g *autoscaling.Group) {
 		was.Counts(g.UID).Serving == 0 && (old.Desired > 0 || old.IsAsleep()):
 		d.fail("%s: the refresh is successful without a canary, although the group is to have instances", g.ID)
 	case from.State == autoscaling.RefreshCanary && f.State == autoscaling.RefreshReplacing:
-		if old.NeedsApproval() && !from.Approved {
+		isCanary := func(i *autoscaling.Instance) bool { return i.Canary && i.State == autoscaling.InService }
+		hasNothingToApprove := f.Remaining == 0 && !slices.ContainsFunc(slices.Collect(was.Instances(g.UID)), isCanary)
+		if old.NeedsApproval() && !from.Approved && !hasNothingToApprove {
 			d.fail("%s: the canaries were promoted without an approval", g.ID)
 		}
 		balanced := len(g.Balancers) > 0

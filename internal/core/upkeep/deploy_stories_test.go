@@ -32,6 +32,10 @@ func withRollout(edit func(*autoscaling.Rollout)) func(*deployWorld) {
 	return func(w *deployWorld) { w.editRollout(edit) }
 }
 
+func withoutProbe(w *deployWorld) {
+	w.editRollout(func(r *autoscaling.Rollout) { r.ProbePath = autoscaling.NoProbePath })
+}
+
 func needsApproval(r *autoscaling.Rollout) { r.RequireApproval = true }
 
 // commands runs the script when the time has passed.
@@ -96,7 +100,6 @@ var successes = []deployStory{
 		w.requestRefresh(control.RefreshGroupRequest{All: true})
 	}},
 	{name: "no visitor", before: quiet},
-	{name: "no visitor, and a version that only fails", v2: behaviour{fails: 1}, before: quiet},
 	{name: "size 0", v2: behaviour{fails: 1}, before: commands(0, "set-desired web 0")},
 	{name: "the group shrinks to 0", before: quiet, during: commands(10*time.Second, "set-desired web 0")},
 	{name: "the group shrinks to 0 in the bake time", before: quiet, during: commands(40*time.Second, "set-desired web 0")},
@@ -136,7 +139,7 @@ var failures = []deployStory{
 	}},
 	{name: "all requests fail", v2: behaviour{fails: 1}},
 	{name: "a third of the requests fail behind HAProxy", witness: haproxy, v2: behaviour{fails: 0.33}},
-	{name: "a few requests, which all fail", witness: haproxy, v2: behaviour{fails: 1}, during: func(w *deployWorld) {
+	{name: "a few requests, which all fail", witness: haproxy, v2: behaviour{fails: 1}, before: withoutProbe, during: func(w *deployWorld) {
 		w.wait(4 * time.Second)
 		w.perSecond = 0
 	}},
@@ -197,7 +200,7 @@ func (s deployStory) tell(t *testing.T) string {
 
 // The stories have each way in which a refresh ends. A line has the time, the images in service, and the refresh.
 func TestDeploysEndAsTheirStoriesTell(t *testing.T) {
-	for name, stories := range map[string][]deployStory{"successes": successes, "failures": failures} {
+	for name, stories := range map[string][]deployStory{"successes": successes, "failures": failures, "trials": trials} {
 		var told []string
 		for _, s := range stories {
 			told = append(told, s.tell(t))

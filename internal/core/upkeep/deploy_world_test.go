@@ -24,10 +24,12 @@ import (
 type behaviour struct {
 	fails, refuses float64 // the shares of 5xx or failed tasks, and of 4xx
 	latency        time.Duration
-	hangs          bool // no request ends
-	isSilent       bool // the busy check has no answer
-	isFrozen       bool // no listing shows the machine
-	isMissing      bool // no host gets the image
+	hangs          bool          // no request ends
+	failsProbe     bool          // as it does if all requests fail
+	loadsFor       time.Duration // it fails the probe for that long
+	isSilent       bool          // the busy check has no answer
+	isFrozen       bool          // no listing shows the machine
+	isMissing      bool          // no host gets the image
 }
 
 // witness says who counts the work of the group.
@@ -49,6 +51,7 @@ type deployWorld struct {
 	witness   witness
 	perSecond float64
 	images    map[string]behaviour
+	probed    int  // counts the probes
 	isBlind   bool // the rule's counters cannot be read
 
 	leader leaderMemory
@@ -70,6 +73,7 @@ type leaderMemory struct {
 	requests  []servedRequest
 	responses []judge.ResponseSample
 	tasks     judge.TaskHistory
+	probes    map[autoscaling.InstanceID]judge.Probe
 }
 
 type servedRequest struct {
@@ -116,6 +120,7 @@ func (w *deployWorld) addCountingRule() {
 
 func (w *deployWorld) changeLeader() {
 	w.leader = leaderMemory{since: w.Now, series: map[autoscaling.InstanceID]outcome.Series{}}
+	w.leader.probes = map[autoscaling.InstanceID]judge.Probe{}
 }
 
 func (w *deployWorld) behaviourOf(i *autoscaling.Instance) behaviour { return w.images[w.image(i)] }
@@ -151,7 +156,10 @@ func (w *deployWorld) work() {
 		}
 		if !w.behaviourOf(i).isSilent {
 			s := w.leader.series[i.ID].With(i, more[i.ID], w.Now)
-			s.IsAwaited = w.witness == haproxy && w.behaviourOf(i).hangs
+			s.Awaited = 0
+			if w.witness == haproxy && w.behaviourOf(i).hangs {
+				s.Awaited = 10
+			}
 			w.leader.series[i.ID] = s
 		}
 	}
@@ -228,12 +236,9 @@ func (w *deployWorld) imageStatus(_ *autoscaling.Instance, v *autoscaling.Config
 
 // outside returns what the leader knows besides the state.
 func (w *deployWorld) outside() plan.Outside {
-	o := plan.Outside{Images: w.imageStatus}
+	o := plan.Outside{Images: w.imageStatus, Seen: w.observations()}
 	if w.witness == busyCheck {
 		o.Answers = w.answer
-	}
-	if w.Group("web").Refresh != nil {
-		o.Seen = w.observations()
 	}
 	return o
 }
@@ -250,10 +255,16 @@ func (w *deployWorld) observations() judge.Observations {
 	for _, id := range slices.Sorted(maps.Keys(w.leader.series)) {
 		series = append(series, w.leader.series[id])
 	}
+	if w.witness == builtIn || w.witness == haproxy {
+		seen.CountsRequests = true
+		seen.Probes = w.leader.probes
+	}
 	switch w.witness {
 	case builtIn:
 		seen.Requests = series
-		seen.Traffic = w.traffic()
+		if w.Group("web").Refresh != nil {
+			seen.Traffic = w.traffic()
+		}
 	case haproxy, tcpPool:
 		seen.Requests = series
 	case busyCheck:
@@ -274,9 +285,10 @@ func (w *deployWorld) tick() {
 	for range 20 {
 		_, before := w.View().LogPosition()
 		view := w.View()
+		probed := w.probed
 		w.pass()
 		w.answerAll()
-		if _, after := w.View().LogPosition(); after == before && view.LastEvent() == w.View().LastEvent() {
+		if _, after := w.View().LogPosition(); after == before && probed == w.probed && view.LastEvent() == w.View().LastEvent() {
 			return
 		}
 	}
@@ -289,6 +301,9 @@ func (w *deployWorld) pass() {
 	}
 	p := plan.Look(w.View().Reader, group, w.Now, w.outside())
 	w.wake = p.Wake
+	for _, i := range p.Ask.Probe {
+		w.probe(i)
+	}
 	if w.tellsRecords {
 		w.note()
 	}
@@ -296,6 +311,19 @@ func (w *deployWorld) pass() {
 		w.Do(func(tx *fsm.Tx) error { return decision.Apply(tx, w.Ops) }) // an outdated one is refused
 		w.note()
 	}
+}
+
+func (w *deployWorld) probe(i *autoscaling.Instance) {
+	w.probed++
+	p := judge.Probe{Path: w.Group("web").Rollout.ProbePath, Result: autoscaling.ProbeResponds, StartTime: w.Now, EndTime: w.Now}
+	switch b := w.behaviourOf(i); {
+	case b.hangs:
+		p.Result = autoscaling.ProbeUnclear
+	case b.fails == 1, b.failsProbe, w.Now.Sub(i.StateTime) < b.loadsFor:
+		p.Result = autoscaling.ProbeFails
+		p.Last = "GET /: 500 Internal Server Error"
+	}
+	w.leader.probes[i.ID] = p
 }
 
 // answerAll lets each instance that launches or leaves take one step.
@@ -321,6 +349,9 @@ func (w *deployWorld) note() {
 	line := fmt.Sprintf("%d %s: %s", f.ID, f.State, f.Message())
 	if f.WatchWarning != "" {
 		line += " (" + f.WatchWarning.String() + ")"
+	}
+	if f.IsOnTrial() {
+		line += " [trial " + string(f.Trial) + "]"
 	}
 	if w.tellsRecords {
 		record, _ := json.Marshal(f)

@@ -1,6 +1,7 @@
 package upkeep
 
 import (
+	"iter"
 	"slices"
 	"time"
 
@@ -15,6 +16,21 @@ import (
 
 // failingPause is the least time between two such replacements. If the next instance fails too, the cause is not in the instance.
 const failingPause = time.Hour
+
+// ReportOutcomes judges the series of the group's instances that are in service. Outcomes within the grace period, or within a
+// default_warmup that the group has set, make no outlier.
+func ReportOutcomes(
+	r fsm.Reader, g *autoscaling.Group, all iter.Seq[outcome.Series], kind outcome.Kind, now autoscaling.Time,
+) outcome.Report {
+	var serving []outcome.Series
+	for s := range all {
+		if i := r.Instance(g.UID, s.Instance.ID); i != nil && i.State == autoscaling.InService {
+			s.WarmTime = max(i.GraceUntil, i.StateTime.Add(g.For(i).DefaultWarmup))
+			serving = append(serving, s)
+		}
+	}
+	return outcome.ReportOf(serving, kind, now)
+}
 
 // WhyOutlierStays returns why an instance that fails more than its peers is only reported; "": it is replaced.
 func WhyOutlierStays(r fsm.Reader, g *autoscaling.Group, o *outcome.Outlier, now autoscaling.Time) string {

@@ -44,7 +44,10 @@ func holdRecords(d *fsm.Draft, why note.Note) {
 	d.Do(func(tx *fsm.Tx) {
 		for g := range tx.Groups("") {
 			c := *g
-			if lifecycle.RaiseCondition(tx, &c, autoscaling.ConditionRestored, "HELD", why) {
+			if g.Refresh.IsOnTrial() { // the version may have served for months since
+				c.SetTrial(autoscaling.NoTrial)
+			}
+			if lifecycle.RaiseCondition(tx, &c, autoscaling.ConditionRestored, "HELD", why) || g.Refresh.IsOnTrial() {
 				tx.PutGroup(&c)
 			}
 			lifecycle.DoubtJobs(tx, g.UID)

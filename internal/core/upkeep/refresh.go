@@ -25,21 +25,22 @@ const (
 // Due returns the next step of the refresh, or nil, and when to check again; 0: when something changes.
 func (t *RefreshTally) Due(seen judge.Observations) (*RefreshStep, autoscaling.Time) {
 	if t.f == nil {
-		return nil, 0
+		t.Verdict = judge.Judge(judge.Evidence{State: t.r, Group: t.g, Observations: seen}, t.g.RolloutOrDefault(), t.now)
+		return nil, t.Verdict.Until
 	}
 	d := refreshDecision{RefreshTally: new(*t)}
 	d.evidence = judge.Evidence{State: t.r, Group: t.g, Instances: t.sorted, Observations: seen}
 	d.evidence.IsSteady = t.steady
 	d.evidence.CanReplace = len(t.victims) > 0
 	d.evidence.OnlyTries = d.onlyTries()
-	d.verdict = judge.Judge(d.evidence, t.g.RolloutOrDefault(), t.now)
-	d.wakeAt(d.verdict.Until)
+	d.Verdict = judge.Judge(d.evidence, t.g.RolloutOrDefault(), t.now)
+	d.wakeAt(d.Verdict.Until)
 	step := d.requireTrial(d.next())
 	t.Obstacle = d.obstacle
-	t.Ask = d.verdict.Ask
+	t.Verdict = d.Verdict
 	if step != nil {
 		step.tally = d.RefreshTally
-		step.keep = d.verdict.Keep
+		step.keep = d.Verdict.Keep
 	}
 	return step, d.wake
 }
@@ -48,7 +49,6 @@ func (t *RefreshTally) Due(seen judge.Observations) (*RefreshStep, autoscaling.T
 type refreshDecision struct {
 	*RefreshTally
 	evidence judge.Evidence
-	verdict  judge.Verdict
 	wake     autoscaling.Time
 	// obstacle is why the wave that is due does not start.
 	obstacle *assess.Obstacle
@@ -58,7 +58,7 @@ func (d *refreshDecision) wakeAt(t autoscaling.Time) { d.wake = autoscaling.Earl
 
 // next obeys the verdict as far as that concerns the whole refresh, and else goes on.
 func (d *refreshDecision) next() *RefreshStep {
-	switch v := d.verdict; {
+	switch v := d.Verdict; {
 	case v.Scope == judge.StopsAll && v.State == judge.Bad:
 		return d.fail(v.Why)
 	case v.Keep.Tasks != d.f.Tasks:
@@ -95,8 +95,8 @@ func (d *refreshDecision) goOn() *RefreshStep {
 		return d.update(&RefreshStep{kind: stepBlock, message: admission.DescribePreDeployWait(d.r, d.g)})
 	case RefreshWakes(d.r, d.g):
 		return nil
-	case d.verdict.Scope == judge.StopsWaves:
-		return d.update(&RefreshStep{kind: stepSay, message: d.verdict.Why})
+	case d.Verdict.Scope == judge.StopsWaves:
+		return d.update(&RefreshStep{kind: stepSay, message: d.Verdict.Why})
 	case d.now < d.warmTime:
 		d.wakeAt(d.warmTime)
 		return d.blocked()
@@ -165,13 +165,21 @@ func (d *refreshDecision) canary() *RefreshStep {
 		return &RefreshStep{kind: stepEnter, state: autoscaling.RefreshSuccessful, message: note.RefreshNothingServes()}
 	case d.remaining == 0 && d.launching != nil:
 	case isSettled && d.remaining == 0 && d.replaced > 0: // other launches have left no place for a canary, and stand in for it
-		return d.wait()
+		return d.waitWithoutCanary()
 	case isSettled && d.remaining == 0 && hasRoom:
 		return d.endWithoutOld()
 	case d.lacksSource(), d.capacity == 0 && d.canTakeRestart(): // the canary fills a gap
 		return &RefreshStep{kind: stepOwe, owed: 1, message: describeWave(d.f)}
 	}
 	return d.blocked()
+}
+
+// waitWithoutCanary is the wait of a refresh whose version has all instances already. Nothing is left that an approval could stop.
+func (d *refreshDecision) waitWithoutCanary() *RefreshStep {
+	if d.g.NeedsApproval() {
+		return &RefreshStep{kind: stepSkip, state: autoscaling.RefreshReplacing}
+	}
+	return d.wait()
 }
 
 // launchCanaries returns the wave of the canaries that are missing, or nil. They may start beside protected instances.
@@ -273,9 +281,9 @@ func (d *refreshDecision) capacityAt(percent int32) int32 {
 func (d *refreshDecision) wait() *RefreshStep {
 	end := d.g.RefreshWaitEnd()
 	switch over := end != 0 && d.now >= end; {
-	case d.verdict.State == judge.Bad:
-		return d.fail(d.verdict.Why)
-	case d.verdict.Scope == judge.StopsWait:
+	case d.Verdict.State == judge.Bad:
+		return d.fail(d.Verdict.Why)
+	case d.Verdict.Scope == judge.StopsWait:
 		return d.extendWait()
 	case d.f.Approved, over && !d.g.NeedsApproval():
 		return d.endWait()
@@ -289,8 +297,8 @@ func (d *refreshDecision) wait() *RefreshStep {
 // extendWait continues a wait that the verdict holds. A checkpoint that has lost its new instances gets one by a wave, since the
 // group itself replaces them by the source there.
 func (d *refreshDecision) extendWait() *RefreshStep {
-	why := d.verdict.Why
-	if d.verdict.LacksInstance {
+	why := d.Verdict.Why
+	if d.Verdict.LacksInstance {
 		if d.g.IsAtTimedCheckpoint() && d.launching == nil {
 			if step := d.wave(d.victims, 1); step != nil {
 				return step
@@ -323,7 +331,7 @@ func (d *refreshDecision) endWait() *RefreshStep {
 	if !d.isAtLastWait() {
 		return &RefreshStep{kind: stepEndWait, state: autoscaling.RefreshReplacing, instances: d.canaries}
 	}
-	return &RefreshStep{kind: stepEndWait, state: autoscaling.RefreshSuccessful, message: d.verdict.Why}
+	return &RefreshStep{kind: stepEndWait, state: autoscaling.RefreshSuccessful, message: d.Verdict.Why}
 }
 
 // blocked says why no wave starts, and gives up if that has been so for too long. Launches have their own deadlines.

@@ -14,6 +14,7 @@ import (
 	"github.com/asctl/as/internal/core/judge"
 	"github.com/asctl/as/internal/core/outcome"
 	"github.com/asctl/as/internal/core/plan"
+	"github.com/asctl/as/internal/core/upkeep"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/test/tier"
 )
@@ -94,7 +95,10 @@ func (m *outcomeModel) pass() {
 			more[i.ID] = m.totals[i.ID]
 		}
 		s := m.series[i.ID].With(i, more[i.ID], m.Now)
-		s.IsAwaited = hangs
+		s.Awaited = 0
+		if hangs {
+			s.Awaited = 1
+		}
 		m.series[i.ID] = s
 	}
 	all := slices.Collect(maps.Values(m.series))
@@ -119,7 +123,7 @@ func (m *outcomeModel) report(autoscaling.UID) outcome.Report {
 			all = append(all, s)
 		}
 	}
-	return outcome.ReportOf(all, m.kind, m.Now)
+	return upkeep.ReportOutcomes(m.View().Reader, m.Group("web"), slices.Values(all), m.kind, m.Now)
 }
 
 func (m *outcomeModel) passUntil(second int) {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/autoscaling/note"
+	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/core/judge"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/fsm"
@@ -28,6 +29,7 @@ const (
 	stepStart   stepKind = "start"    // ends the hold by an earlier refresh's alarm
 	stepWave    stepKind = "wave"     // replaces the instances
 	stepEnter   stepKind = "enter"    // enters a state without a wait
+	stepSkip    stepKind = "skip"     // passes the waits of the canary and the checkpoints
 	stepWait    stepKind = "wait"     // starts or continues a wait
 	stepEndWait stepKind = "end wait" // promotes the instances, which are canaries
 	stepPromote stepKind = "promote"  // promotes the instances of a wave, which have warmed up
@@ -98,6 +100,9 @@ func (s *RefreshStep) change(f *autoscaling.RefreshStatus, rollout autoscaling.R
 	case stepBlock, stepEnter:
 		stopWaiting(f, now)
 		f.HoldsBack = s.state == autoscaling.RefreshRolledBack
+	case stepSkip:
+		stopWaiting(f, now)
+		versions.PassCheckpoints(f, rollout)
 	case stepWait:
 		f.WaitTime = cmp.Or(f.WaitTime, now)
 		f.Checkpoint = max(f.Checkpoint, s.checkpoint)
@@ -132,6 +137,9 @@ func (s *RefreshStep) change(f *autoscaling.RefreshStatus, rollout autoscaling.R
 	case stepFail:
 		s.fail(f, now)
 		return
+	}
+	if s.state == autoscaling.RefreshSuccessful {
+		f.Trial = s.keep.Trial
 	}
 	f.State, f.Progress = cmp.Or(s.state, f.State), s.message
 }

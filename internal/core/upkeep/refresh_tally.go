@@ -23,8 +23,8 @@ const maxRefreshVictims = 1000
 type RefreshTally struct {
 	// Images may be nil.
 	Images Images
-	// Ask is set by Due: what the leader has to find out for the next verdict.
-	Ask judge.Questions
+	// Verdict is set by Due.
+	Verdict judge.Verdict
 	// Obstacle is set by Due: why the wave that is due does not start.
 	Obstacle *assess.Obstacle
 

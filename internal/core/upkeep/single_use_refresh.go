@@ -71,8 +71,11 @@ func (d *refreshDecision) singleUseCanary() *RefreshStep {
 			return &RefreshStep{kind: stepOwe, owed: missing, message: describeWave(d.f)}
 		}
 	}
-	if tried > 0 || hasOnlyTarget {
+	if tried > 0 {
 		return d.wait()
+	}
+	if hasOnlyTarget {
+		return d.waitWithoutCanary()
 	}
 	return d.blocked()
 }

@@ -119,6 +119,11 @@ func connect(ctx context.Context, address string) error {
 }
 
 func get(ctx context.Context, address, host, path string, scheme Scheme) (answer, error) {
+	return fetch(ctx, address, host, path, scheme, maxBodyBytes)
+}
+
+// fetch makes a request, and reads at most limit bytes of the body.
+func fetch(ctx context.Context, address, host, path string, scheme Scheme, limit int64) (answer, error) {
 	header := http.Header{"User-Agent": {userAgent}}
 	if scheme != Direct {
 		header.Set("X-Forwarded-Proto", string(scheme))
@@ -138,8 +143,8 @@ func get(ctx context.Context, address, host, path string, scheme Scheme) (answer
 		return answer{}, err
 	}
 	defer response.Body.Close()
-	_, _ = io.CopyN(io.Discard, response.Body, maxBodyBytes) // the status decides
-	return answer{response.StatusCode, response.Status, response.Header.Get("Location")}, nil
+	_, err = io.Copy(io.Discard, io.LimitReader(response.Body, limit))
+	return answer{response.StatusCode, response.Status, response.Header.Get("Location"), err}, nil
 }
 
 // ErrRedirected is the result of a check that passes with a redirect, which says little about the program.
@@ -197,6 +202,7 @@ func (r Request) send(ctx context.Context, address string) error {
 type answer struct {
 	code             int
 	status, location string
+	bodyErr          error // for a health check, only the status decides
 }
 
 func (a answer) redirects() bool { return a.code/100 == 3 }

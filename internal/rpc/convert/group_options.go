@@ -24,6 +24,7 @@ func readRollout(m *pb.Rollout) *autoscaling.Rollout {
 		AutoRollback:     ValueOr(m.AutoRollback, d.AutoRollback),
 		PreDeploy:        JobSpec(m.GetPreDeploy()),
 		Watch:            append([]string(nil), m.GetWatch()...),
+		ProbePath:        m.GetProbePath(),
 	}
 }
 

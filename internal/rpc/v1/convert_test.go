@@ -74,7 +74,7 @@ func TestGroupSpecsComeBackAsTheyWere(t *testing.T) {
 		Maintenance:        autoscaling.Maintenance{MinHealthyPercent: 100, MaxHealthyPercent: 150}, MaxInstanceLifetime: time.Hour, MinUptime: new(time.Second), RebalanceDelay: new(time.Minute),
 		Rollout: &autoscaling.Rollout{
 			OnChange: true, Canaries: 2, Checkpoints: []int32{10, 50}, CheckpointDelay: time.Second, RequireApproval: true,
-			BakeTime: time.Minute, MaxErrorPercent: 0.5, MaxLatencyFactor: 1.5, Watch: []string{"proxy"},
+			BakeTime: time.Minute, MaxErrorPercent: 0.5, MaxLatencyFactor: 1.5, Watch: []string{"proxy"}, ProbePath: "/login",
 			PreDeploy: &autoscaling.JobSpec{
 				Command: []string{"migrate"}, Timeout: time.Minute, InInstance: true, OwnCommand: true, EachChange: true,
 				User: "root", WorkingDir: "/", Env: labels, SecretEnv: labels,

@@ -9,8 +9,10 @@ import (
 	"google.golang.org/protobuf/types/known/structpb"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/assess/admission"
+	"github.com/asctl/as/internal/core/assess/storage"
 	"github.com/asctl/as/internal/core/assess/versions"
 	"github.com/asctl/as/internal/explain"
 	"github.com/asctl/as/internal/fsm"
@@ -30,6 +32,7 @@ type shownGroup struct {
 	counts    fsm.Counts
 	outdated  int32
 	launch    autoscaling.VersionRef
+	trial     note.Note
 	coolsDown bool
 	cost      groupCost
 	need      *autoscaling.MemoryNeed
@@ -43,6 +46,7 @@ func showGroup(r fsm.Reader, now autoscaling.Time, g *autoscaling.Group) shownGr
 	return shownGroup{
 		record: g, cluster: r.ClusterName(), counts: r.Counts(g.UID), outdated: versions.OutdatedCount(r, g),
 		launch: assess.RefOf(r, assess.ConfigurationOf(r, g)), coolsDown: g.CooldownUntil > now,
+		trial:     storage.DescribeTrial(r, g),
 		preDeploy: preDeployMessage(r, g), volumes: volumeHosts(r, g), cost: costOf(r, g),
 		need:  admission.MeasuredNeed(g, assess.ConfigurationOf(r, g)),
 		users: strings.Join(convertAll(explain.UsersOf(r, g), func(user *autoscaling.Group) string { return user.ID }), " "),
@@ -63,7 +67,7 @@ func (s shownGroup) message() *pb.Group {
 	if s.coolsDown {
 		m.CooldownUntil = timestamp(g.CooldownUntil)
 	}
-	m.LaunchConfiguration, m.Refresh = versionReference(s.launch), refreshMessage(g)
+	m.LaunchConfiguration, m.Refresh = versionReference(s.launch), refreshMessage(g, s.trial)
 	m.ImageDigest = g.PinOf(s.launch.Digest).ImageDigest
 	m.PreDeployStatus, m.VolumeHosts = s.preDeploy, valueOr(s.volumes, nil)
 	m.Override = overrideMessage(g)

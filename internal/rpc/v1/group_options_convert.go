@@ -13,7 +13,7 @@ func rolloutMessage(r *autoscaling.Rollout) *pb.Rollout {
 		OnChange: pb.Rollout_NONE, Canaries: new(r.Canaries), Checkpoints: r.Checkpoints,
 		CheckpointDelay: duration(r.CheckpointDelay), RequireApproval: r.RequireApproval, BakeTime: duration(r.BakeTime),
 		MaxErrorPercent: new(r.MaxErrorPercent), MaxLatencyFactor: r.MaxLatencyFactor, AutoRollback: new(r.AutoRollback),
-		PreDeploy: jobSpecMessage(r.PreDeploy), Watch: r.Watch,
+		PreDeploy: jobSpecMessage(r.PreDeploy), Watch: r.Watch, ProbePath: r.ProbePath,
 	}
 	if r.OnChange {
 		m.OnChange = pb.Rollout_REFRESH

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/core/control"
 	"github.com/asctl/as/internal/rpc"
 	pb "github.com/asctl/as/proto/autoscaling/v1"
@@ -12,7 +13,7 @@ import (
 func (s groupService) RefreshGroup(ctx context.Context, req *pb.RefreshGroupRequest) (*pb.Group, error) {
 	m, err := changeVersion(ctx, s.api, req, s.operations.RefreshGroup, control.RefreshGroupRequest{
 		Caller: caller(ctx, req), Name: groupName(req.GetName()), All: req.GetAll(), Fast: req.GetFast(),
-		Warmup: req.GetWarmup().AsDuration(),
+		Warmup: req.GetWarmup().AsDuration(), SkipTrial: req.GetSkipTrial(),
 	})
 	skipsJob := m.GetRollout().GetPreDeploy() != nil && m.GetPreDeployStatus().GetWaitReason() == ""
 	if req.GetAll() && skipsJob {
@@ -39,7 +40,7 @@ func (s groupService) RollbackGroup(ctx context.Context, req *pb.RollbackGroupRe
 	})
 }
 
-func refreshMessage(g *autoscaling.Group) *pb.Refresh {
+func refreshMessage(g *autoscaling.Group, trial note.Note) *pb.Refresh {
 	f := g.Refresh
 	if f == nil {
 		return nil
@@ -50,7 +51,7 @@ func refreshMessage(g *autoscaling.Group) *pb.Refresh {
 		Replaced: new(f.Replaced), Remaining: new(f.Remaining), Skipped: new(f.Skipped), Message: f.Message().String(),
 		StartTime: timestamp(f.StartTime), EndTime: timestamp(f.EndTime),
 		PreDeployJob: string(f.PreDeployJob), CancelRequested: f.CancelAsked, WatchWarning: f.WatchWarning.String(),
-		MessageCode: f.Message().Code(),
+		MessageCode: f.Message().Code(), OnTrial: f.IsOnTrial(), TrialMessage: trial.String(),
 	}
 	if f.FrozenTime == 0 && !f.Approved {
 		m.WaitEndTime = timestamp(g.RefreshWaitEnd())

@@ -3122,7 +3122,9 @@ type RefreshGroupRequest struct {
 	Fast bool `protobuf:"varint,5,opt,name=fast,proto3" json:"fast,omitempty"`
 	// How long a new instance must be in service before it takes the place of an old one, for programs whose start no
 	// health check sees. Up to 24 hours.
-	Warmup        *durationpb.Duration `protobuf:"bytes,6,opt,name=warmup,proto3" json:"warmup,omitempty"`
+	Warmup *durationpb.Duration `protobuf:"bytes,6,opt,name=warmup,proto3" json:"warmup,omitempty"`
+	// AS sends no requests of its own to the new instances, and does not keep the version on trial afterwards.
+	SkipTrial     bool `protobuf:"varint,8,opt,name=skip_trial,json=skipTrial,proto3" json:"skip_trial,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3197,6 +3199,13 @@ func (x *RefreshGroupRequest) GetWarmup() *durationpb.Duration {
 		return x.Warmup
 	}
 	return nil
+}
+
+func (x *RefreshGroupRequest) GetSkipTrial() bool {
+	if x != nil {
+		return x.SkipTrial
+	}
+	return false
 }
 
 type ContinueRefreshRequest struct {
@@ -5016,7 +5025,7 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\tprocesses\x18\x02 \x03(\x0e2\x1d.autoscaling.v1.Group.ProcessB\x19\xe2A\x01\x02\xbaH\x12\x92\x01\x0f\b\x01\x10\x10\x18\x01\"\a\x82\x01\x04\x10\x01 \x00R\tprocesses\x12'\n" +
 	"\n" +
 	"request_id\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly\"\xa3\x02\n" +
+	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly\"\xc2\x02\n" +
 	"\x13RefreshGroupRequest\x12U\n" +
 	"\x04name\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
@@ -5024,7 +5033,9 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\x12\x10\n" +
 	"\x03all\x18\x04 \x01(\bR\x03all\x12\x12\n" +
 	"\x04fast\x18\x05 \x01(\bR\x04fast\x12A\n" +
-	"\x06warmup\x18\x06 \x01(\v2\x19.google.protobuf.DurationB\x0e\xbaH\v\xaa\x01\b\"\x04\b\x80\xa3\x052\x00R\x06warmup\"\xbd\x01\n" +
+	"\x06warmup\x18\x06 \x01(\v2\x19.google.protobuf.DurationB\x0e\xbaH\v\xaa\x01\b\"\x04\b\x80\xa3\x052\x00R\x06warmup\x12\x1d\n" +
+	"\n" +
+	"skip_trial\x18\b \x01(\bR\tskipTrial\"\xbd\x01\n" +
 	"\x16ContinueRefreshRequest\x12U\n" +
 	"\x04name\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +

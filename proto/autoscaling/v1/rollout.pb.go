@@ -180,7 +180,11 @@ type Rollout struct {
 	// Ids of groups of the namespace whose responses judge the refresh, too, such as a proxy in front of this group; at
 	// most 64. The refresh fails if the share of errors of one stays `max_error_percent` above that before the refresh.
 	// A group that does not exist is left out.
-	Watch         []string `protobuf:"bytes,11,rep,name=watch,proto3" json:"watch,omitempty"`
+	Watch []string `protobuf:"bytes,11,rep,name=watch,proto3" json:"watch,omitempty"`
+	// The path that AS itself requests from new instances which have had no successful request. The refresh fails if five
+	// responses have a status from 500 and those of an old instance do not. `none` turns that off. Default: `/`, after the
+	// path prefix of the group's host name.
+	ProbePath     string `protobuf:"bytes,12,opt,name=probe_path,json=probePath,proto3" json:"probe_path,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -290,6 +294,13 @@ func (x *Rollout) GetWatch() []string {
 		return x.Watch
 	}
 	return nil
+}
+
+func (x *Rollout) GetProbePath() string {
+	if x != nil {
+		return x.ProbePath
+	}
+	return ""
 }
 
 type JobSpec struct {
@@ -498,7 +509,12 @@ type Refresh struct {
 	// Why a SUCCESSFUL refresh was not judged by the groups of `rollout.watch`. Empty if it was, or if none is watched.
 	WatchWarning string `protobuf:"bytes,15,opt,name=watch_warning,json=watchWarning,proto3" json:"watch_warning,omitempty"`
 	// The code of `message`, e.g. `REFRESH_NOTHING_SERVES`. Empty for a text from outside.
-	MessageCode   string `protobuf:"bytes,16,opt,name=message_code,json=messageCode,proto3" json:"message_code,omitempty"`
+	MessageCode string `protobuf:"bytes,16,opt,name=message_code,json=messageCode,proto3" json:"message_code,omitempty"`
+	// The refresh is SUCCESSFUL, but its version has not been seen to work. A successful request or task, a restore or another
+	// refresh ends that.
+	OnTrial bool `protobuf:"varint,17,opt,name=on_trial,json=onTrial,proto3" json:"on_trial,omitempty"`
+	// What AS does about a version on trial.
+	TrialMessage  string `protobuf:"bytes,18,opt,name=trial_message,json=trialMessage,proto3" json:"trial_message,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -645,6 +661,20 @@ func (x *Refresh) GetMessageCode() string {
 	return ""
 }
 
+func (x *Refresh) GetOnTrial() bool {
+	if x != nil {
+		return x.OnTrial
+	}
+	return false
+}
+
+func (x *Refresh) GetTrialMessage() string {
+	if x != nil {
+		return x.TrialMessage
+	}
+	return ""
+}
+
 // What the balancers have lately seen of new or of old instances. Only the built-in one gives a latency.
 type Refresh_Cohort struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -763,7 +793,7 @@ var File_autoscaling_v1_rollout_proto protoreflect.FileDescriptor
 
 const file_autoscaling_v1_rollout_proto_rawDesc = "" +
 	"\n" +
-	"\x1cautoscaling/v1/rollout.proto\x12\x0eautoscaling.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xe9\x05\n" +
+	"\x1cautoscaling/v1/rollout.proto\x12\x0eautoscaling.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x92\x06\n" +
 	"\aRollout\x12G\n" +
 	"\ton_change\x18\x01 \x01(\x0e2 .autoscaling.v1.Rollout.OnChangeB\b\xbaH\x05\x82\x01\x02\x10\x01R\bonChange\x12*\n" +
 	"\bcanaries\x18\x02 \x01(\x05B\t\xbaH\x06\x1a\x04\x18\x14(\x01H\x00R\bcanaries\x88\x01\x01\x12*\n" +
@@ -778,7 +808,9 @@ const file_autoscaling_v1_rollout_proto_rawDesc = "" +
 	"\n" +
 	"pre_deploy\x18\n" +
 	" \x01(\v2\x17.autoscaling.v1.JobSpecR\tpreDeploy\x12\x1e\n" +
-	"\x05watch\x18\v \x03(\tB\b\xbaH\x05\x92\x01\x02\x10@R\x05watch\"<\n" +
+	"\x05watch\x18\v \x03(\tB\b\xbaH\x05\x92\x01\x02\x10@R\x05watch\x12'\n" +
+	"\n" +
+	"probe_path\x18\f \x01(\tB\b\xbaH\x05r\x03\x18\x80\bR\tprobePath\"<\n" +
 	"\bOnChange\x12\x19\n" +
 	"\x15ON_CHANGE_UNSPECIFIED\x10\x00\x12\b\n" +
 	"\x04NONE\x10\x01\x12\v\n" +
@@ -809,7 +841,7 @@ const file_autoscaling_v1_rollout_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"@\n" +
 	"\x10VersionReference\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
-	"\aversion\x18\x02 \x01(\x05R\aversion\"\xfb\b\n" +
+	"\aversion\x18\x02 \x01(\x05R\aversion\"\xbb\t\n" +
 	"\aRefresh\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x123\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x1d.autoscaling.v1.Refresh.StateR\x05state\x128\n" +
@@ -828,7 +860,9 @@ const file_autoscaling_v1_rollout_proto_rawDesc = "" +
 	"\x0epre_deploy_job\x18\r \x01(\tR\fpreDeployJob\x12)\n" +
 	"\x10cancel_requested\x18\x0e \x01(\bR\x0fcancelRequested\x12#\n" +
 	"\rwatch_warning\x18\x0f \x01(\tR\fwatchWarning\x12!\n" +
-	"\fmessage_code\x18\x10 \x01(\tR\vmessageCode\x1ax\n" +
+	"\fmessage_code\x18\x10 \x01(\tR\vmessageCode\x12\x19\n" +
+	"\bon_trial\x18\x11 \x01(\bR\aonTrial\x12#\n" +
+	"\rtrial_message\x18\x12 \x01(\tR\ftrialMessage\x1ax\n" +
 	"\x06Cohort\x12\x1a\n" +
 	"\brequests\x18\x01 \x01(\x03R\brequests\x12\x16\n" +
 	"\x06errors\x18\x02 \x01(\x03R\x06errors\x12:\n" +

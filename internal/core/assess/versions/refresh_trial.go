@@ -15,14 +15,34 @@ func WithoutCanary(g *autoscaling.Group, f autoscaling.RefreshStatus) autoscalin
 	if g.Desired == 0 {
 		f.State = autoscaling.RefreshSuccessful
 		f.Progress = note.RefreshNothingServes()
+		f.Trial = g.TrialWithoutInstance(&f)
 		return f
 	}
 	f.State = autoscaling.RefreshReplacing
+	PassCheckpoints(&f, g.RolloutOrDefault())
+	return f
+}
+
+// PassCheckpoints leaves the caller's own copy of a refresh only its bake time to wait for.
+func PassCheckpoints(f *autoscaling.RefreshStatus, rollout autoscaling.Rollout) {
 	f.Promoted = true
-	for _, percent := range g.RolloutOrDefault().Checkpoints {
+	for _, percent := range rollout.Checkpoints {
 		f.Checkpoint = max(f.Checkpoint, percent)
 	}
-	return f
+}
+
+// FirstLaunchOnTrial returns the oldest instance of a version whose trial awaits a launch, or nil.
+func FirstLaunchOnTrial(r fsm.Reader, g *autoscaling.Group) *autoscaling.Instance {
+	if !g.Refresh.IsOnTrial() || g.Refresh.Trial != autoscaling.TrialAwaitsLaunch || g.Desired == 0 {
+		return nil
+	}
+	target := MatchVersion(r, g.Refresh.Target.Digest)
+	for i := range r.InstancesSince(g.UID, g.Refresh.StartTime) {
+		if i.Counted() && target.Matches(i) {
+			return i
+		}
+	}
+	return nil
 }
 
 // AwaitsTasks reports whether the group is empty only until its load rule counts a task. A refresh then launches a worker.

@@ -3,7 +3,6 @@ package haproxy
 import (
 	"fmt"
 	"net/http"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -38,7 +37,7 @@ func TestCheckThatWaitsBehindARequestIsExcused(t *testing.T) {
 	if s := readStatus(t, b)["i-1"]; s.Health == providers.TargetUnhealthy {
 		t.Fatalf("during its request: %+v", s)
 	}
-	if got := trafficOf(t, b, "http").Awaited; !slices.Equal(got, []string{"i-1"}) {
+	if got := trafficOf(t, b, "http").Awaited; len(got) != 1 || got["i-1"] == 0 {
 		t.Errorf("%q are awaited", got)
 	}
 	release()

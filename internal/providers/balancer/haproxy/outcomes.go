@@ -21,14 +21,15 @@ func (r reading) answered() map[string]uint64 {
 	return all
 }
 
-// awaited returns the instances that have an open request. One that hangs ends no request, so its counts alone look idle.
-func (r reading) awaited() (instances []string) {
+// awaited returns the open requests of each instance. One that hangs ends no request, so its counts alone look idle.
+func (r reading) awaited() map[string]int32 {
+	open := map[string]int32{}
 	for _, row := range r.rows {
 		if instance, ours := instanceOf(row.text("svname")); ours && row.open() > 0 && !r.isTCP() {
-			instances = append(instances, instance)
+			open[instance] += row.open()
 		}
 	}
-	return instances
+	return open
 }
 
 func (r row) sum(names ...string) (sum int64) {

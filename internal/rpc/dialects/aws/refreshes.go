@@ -147,6 +147,7 @@ func (in refreshRequest) start(ctx context.Context, c *call, g *pb.Group) (*pb.G
 		return g, err
 	}
 	request := &pb.RefreshGroupRequest{Name: g.GetName(), All: !in.Preferences.SkipMatching, Warmup: in.Preferences.warmup(g)}
+	request.SkipTrial = true
 	_, err := c.Groups.RefreshGroup(ctx, request)
 	if err := dialects.Unless(err, autoscaling.NoChange); err != nil {
 		return g, err
