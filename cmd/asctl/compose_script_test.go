@@ -27,6 +27,7 @@ import (
 	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/control/controltest"
+	evidence "github.com/asctl/as/internal/core/judge"
 	"github.com/asctl/as/internal/core/lifecycle"
 	"github.com/asctl/as/internal/core/moves"
 	"github.com/asctl/as/internal/core/outcome"
@@ -265,7 +266,12 @@ func (w *composeWorld) pass(steps int) {
 // decide lets the server hear the same busy checks as asctl.
 func (w *composeWorld) decide(tx *fsm.Tx) error {
 	for _, g := range slices.Collect(tx.Groups("")) {
-		for _, d := range plan.Look(tx.Reader, g.UID, tx.Now(), plan.Outside{Answers: w.BusyAnswer}).Decisions {
+		seen := evidence.Observations{Answers: map[autoscaling.InstanceID]evidence.Answers{}}
+		for i := range tx.Instances(g.UID) {
+			answer := w.BusyAnswer(i)
+			seen.Answers[i.ID] = evidence.Answers{Last: answer, Fresh: answer}
+		}
+		for _, d := range plan.Look(tx.Reader, g.UID, tx.Now(), plan.Outside{Answers: w.BusyAnswer, Seen: seen}).Decisions {
 			if err := d.Apply(tx, w.Operations()); err != nil {
 				return err
 			}
