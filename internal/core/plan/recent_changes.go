@@ -34,8 +34,8 @@ func mayBeNew(i *autoscaling.Instance, since autoscaling.Time) bool {
 	switch {
 	case i.State == autoscaling.Initial, i.Origin == autoscaling.OriginAttached && !i.Adopted:
 		return false
-	case i.Served:
+	case i.Served && i.State != autoscaling.InService && !i.State.Launching():
 		return assess.ServedAt(i) >= since
 	}
-	return i.State.Launching() || i.StateTime >= since
+	return i.State.Launching() || i.StateTime >= since // also one that returns from standby or the warm pool
 }

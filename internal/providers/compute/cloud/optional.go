@@ -85,11 +85,15 @@ func (p *Provider) IsUnreachable(machineID string) bool {
 	return ok && reporter.IsUnreachable(machineID)
 }
 
-// Runs implements providers.RunChecker.
+// Runs implements providers.RunChecker. A person may just have started the server, and listings may not show that yet.
 func (p *Provider) Runs(ctx context.Context, machineID string) (bool, error) {
 	s, err := p.servers.get(ctx, machineID)
 	isOurs := s.Labels[InstanceLabel] != ""
-	return isOurs && s.State == Running && !s.InDoubt, unlessGone(err)
+	runs := isOurs && s.State == Running && !s.InDoubt
+	if runs {
+		p.servers.noteStart(machineID)
+	}
+	return runs, unlessGone(err)
 }
 
 // Partitioned is implemented by platforms whose listings succeed while they have lost contact with some machines.

@@ -14,7 +14,7 @@ import (
 // shows the server as ended, and any leader can repeat either call.
 
 // Resumer is implemented by platforms that can have a warm pool. They tell a server that has run from one that has not,
-// and set Server.IsResumable. Their reads must not lag.
+// and set Server.IsResumable.
 type Resumer interface {
 	// Resume starts a server that IsResumable. Once it has succeeded, Get shows the server as Stopped only if its start
 	// has failed, or it has ended again.
@@ -41,7 +41,7 @@ func (p *Provider) Park(
 		return providers.Machine{}, providers.Errorf(providers.InvalidConfiguration, "this cloud cannot park machines as %s", mode)
 	}
 	ctx = withPriority(ctx, providers.PriorityProgress)
-	s, err := p.findFresh(ctx, fence, instance)
+	s, err := p.findCurrent(ctx, fence, instance)
 	if err != nil || !needsStop(s) {
 		return s.machine(), err
 	}
@@ -53,6 +53,9 @@ func (p *Provider) Park(
 		}
 	}
 	killed, err := p.StopOrKill(ctx, fence, "", instance, timeout)
+	if err == nil {
+		err = outwait(ctx, s, p.Lag()) // no later read may show the server from before its stop
+	}
 	if err != nil {
 		return s.machine(), err
 	}
@@ -69,12 +72,12 @@ func (p *Provider) Resume(ctx context.Context, fence providers.Fence, _, instanc
 		return providers.Machine{}, providers.Errorf(providers.InvalidConfiguration, "this cloud cannot park machines")
 	}
 	ctx = withPriority(ctx, providers.PriorityProgress)
-	s, err := p.findFresh(ctx, fence, instance)
+	s, err := p.findCurrent(ctx, fence, instance)
 	if err != nil || !HasParkedLabel(s.Labels) {
 		return s.machine(), err
 	}
 	if s.isParked() {
-		if err := resumer.Resume(ctx, s); err != nil {
+		if err := p.servers.start(ctx, s, resumer.Resume); err != nil {
 			return s.machine(), err
 		}
 		s.State = Starting
@@ -104,6 +107,31 @@ func (p *Provider) unpark(ctx context.Context, fence providers.Fence, id, instan
 	}
 	s.Labels = labels
 	return s.machine(), nil
+}
+
+// findCurrent returns the instance's server as its last start and labels have left it. Both decide what parking and
+// resuming still have to do.
+func (p *Provider) findCurrent(ctx context.Context, fence providers.Fence, instance string) (Server, error) {
+	s, err := p.findFresh(ctx, fence, instance)
+	if err != nil {
+		return s, err
+	}
+	left := p.servers.outdatedFor(s.ID)
+	if left <= 0 {
+		return s, nil
+	}
+	if err := outwait(ctx, s, left); err != nil {
+		return s, err
+	}
+	return p.get(ctx, fence, s.ID, instance)
+}
+
+// outwait waits for reads to catch up. If ctx ends before, the error has the call repeated.
+func outwait(ctx context.Context, s Server, lag time.Duration) error {
+	if lag > 0 && providers.Pause(ctx, lag) != nil {
+		return unconfirmed(time.Now().Add(lag), "server "+s.ID+" has changed")
+	}
+	return nil
 }
 
 // HasParkedLabel reports whether AS is about to park the server, has parked it, or has not finished resuming it.

@@ -93,7 +93,7 @@ func (p *Provider) Start(ctx context.Context, fence providers.Fence, _, instance
 	ctx = withPriority(ctx, providers.PriorityProgress)
 	s, err := p.find(ctx, fence, instance)
 	if err == nil && s.State == Off {
-		err = p.servers.start(ctx, s)
+		err = p.servers.start(ctx, s, p.platform.Start)
 	}
 	if err == nil {
 		s, err = p.await(ctx, s, hasStarted)

@@ -87,9 +87,10 @@ func (h *history) current(s Server, asked time.Time, lag time.Duration) Server {
 		s.State = Deleting
 	case s.State == Running && h.mayBeStarted && h.started.IsZero():
 		h.started = h.created
-	case s.State == Off && mayMiss(h.started, asked, lag):
+	case (s.State == Off || s.State == Stopped) && mayMiss(h.started, asked, lag):
 		s.State = Starting
 		s.PoweredOff = false
+		s.IsResumable = false
 	}
 	return s
 }
@@ -210,12 +211,23 @@ func (t *tracker) change(id string, request func() error) error {
 	return err
 }
 
-func (t *tracker) start(ctx context.Context, s Server) error {
-	err := t.change(s.ID, func() error { return t.platform.Start(ctx, s) })
+// start sends a request that starts the server, for the first time or not.
+func (t *tracker) start(ctx context.Context, s Server, request func(context.Context, Server) error) error {
+	err := t.change(s.ID, func() error { return request(ctx, s) })
 	if mayHaveWorked(err) {
-		t.with(s.ID, func(h *history) { h.started = time.Now() })
+		t.noteStart(s.ID)
 	}
 	return err
+}
+
+func (t *tracker) noteStart(id string) {
+	t.with(id, func(h *history) { h.started = time.Now() })
+}
+
+// outdatedFor returns how long reads may still miss the server's last start or labels.
+func (t *tracker) outdatedFor(id string) (left time.Duration) {
+	t.with(id, func(h *history) { left = t.lag - min(time.Since(h.started), time.Since(h.labelled)) })
+	return left
 }
 
 // stop lets Off count as the effect of the request, although it may still be the state from before a start.
