@@ -51,8 +51,10 @@ type deployWorld struct {
 	witness   witness
 	perSecond float64
 	images    map[string]behaviour
-	probed    int  // counts the probes
-	isBlind   bool // the rule's counters cannot be read
+	probed    int // counts the probes
+	// client returns the instance of the next request, and whether that fails in any version. It may be nil.
+	client  func(serving []*autoscaling.Instance) (*autoscaling.Instance, bool)
+	isBlind bool // the rule's counters cannot be read
 
 	leader leaderMemory
 	totals map[autoscaling.InstanceID]outcome.Counts
@@ -137,8 +139,12 @@ func (w *deployWorld) work() {
 	var sum outcome.Counts
 	for n := int(2*w.perSecond + w.random.Float64()); n > 0 && len(serving) > 0; n-- {
 		i := serving[w.random.IntN(len(serving))]
+		failsAnyway := false
+		if w.client != nil {
+			i, failsAnyway = w.client(serving)
+		}
 		b := w.behaviourOf(i)
-		request := servedRequest{w.Now, w.image(i), w.random.Float64() < b.fails, w.random.Float64() < b.refuses}
+		request := servedRequest{w.Now, w.image(i), w.random.Float64() < b.fails || failsAnyway, w.random.Float64() < b.refuses}
 		w.leader.requests = append(w.leader.requests, request)
 		one := outcome.Counts{Ended: 1}
 		if request.failed {
