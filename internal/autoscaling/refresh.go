@@ -45,6 +45,9 @@ type RefreshStatus struct {
 	EarlierEndTime Time `cbor:"47,keyasint,omitempty" time:"since"`
 	// Warmup is how long a new instance is in service before it takes the place of an old one. Until then it is a canary.
 	Warmup time.Duration `cbor:"26,keyasint,omitempty"`
+	// With WaitsForProtected and WaitsForStandby, such old instances are not skipped: the refresh fails if they stay.
+	WaitsForProtected bool `cbor:"55,keyasint,omitempty"`
+	WaitsForStandby   bool `cbor:"56,keyasint,omitempty"`
 	// PreDeployJob runs or ran with Target. With CancelAsked, the refresh is cancelled when the group's job ends.
 	PreDeployJob InstanceID `cbor:"27,keyasint,omitempty"`
 	CancelAsked  bool       `cbor:"28,keyasint,omitempty"`

@@ -22,8 +22,10 @@ var (
 		"waiting for the group to reach its desired capacity with {source}[: {error}; if that no longer starts, use a fast refresh]")
 	RefreshWaitsForProtection = define("REFRESH_WAITS_FOR_PROTECTION",
 		"waiting for the protection of {instance} to expire[: it runs job {job}, which `asctl job cancel` ends]")
-	RefreshWaitsForRoom = define("REFRESH_WAITS_FOR_ROOM", "waiting until a new instance can be launched: {why}")
-	RefreshLacksSurge   = define("REFRESH_LACKS_SURGE",
+	RefreshWaitsForUnprotect = define("REFRESH_WAITS_FOR_UNPROTECT", "waiting for the protection of {instance} to be removed")
+	RefreshWaitsForStandby   = define("REFRESH_WAITS_FOR_STANDBY", "waiting for {instance} to leave standby")
+	RefreshWaitsForRoom      = define("REFRESH_WAITS_FOR_ROOM", "waiting until a new instance can be launched: {why}")
+	RefreshLacksSurge        = define("REFRESH_LACKS_SURGE",
 		"maintenance (min_healthy_percent {min}, max_healthy_percent {max}) and max_size allow none now")
 	RefreshWatchesCanaries   = define("REFRESH_WATCHES_CANARIES", "watching the canaries")
 	RefreshWatchesCheckpoint = define("REFRESH_WATCHES_CHECKPOINT", "watching the new instances at {percent} %")

@@ -22,6 +22,13 @@ type RefreshGroupRequest struct {
 
 	Warmup    time.Duration // see autoscaling.RefreshStatus
 	SkipTrial bool
+
+	WaitForProtected, WaitForStandby bool
+}
+
+func (req RefreshGroupRequest) isLike(f *autoscaling.RefreshStatus) bool {
+	waitsAlike := f.WaitsForProtected == req.WaitForProtected && f.WaitsForStandby == req.WaitForStandby
+	return f.All == req.All && f.Fast == req.Fast && waitsAlike
 }
 
 // RefreshGroup starts a refresh, and cancels a running one.
@@ -35,13 +42,13 @@ func (o Operations) RefreshGroup(tx *fsm.Tx, req RefreshGroupRequest) (*autoscal
 			return problem
 		}
 		if f := g.Refresh; f.Advances() && !f.CancelAsked && !versions.IsPreDeployStale(tx.Reader, g) &&
-			f.Target.Digest == named.Digest && f.All == req.All && f.Fast == req.Fast {
+			f.Target.Digest == named.Digest && req.isLike(f) {
 			return autoscaling.Errorf(autoscaling.NoChange, "refresh %d to %s is running already", f.ID, f.Target)
 		}
 		if g.PreDeploys.Stale {
 			lifecycle.RepeatPreDeploy(tx.Reader, g, named.Digest)
 		}
-		if !startRefresh(tx, g, named, assess.ConfigurationOf(tx.Reader, g), req.All, req.Fast) {
+		if !startRefresh(tx, g, named, assess.ConfigurationOf(tx.Reader, g), req) {
 			return autoscaling.Errorf(autoscaling.NoChange,
 				"all instances of group %s have the content of %s; a refresh with all replaces them nevertheless",
 				g.ID, assess.RefOf(tx.Reader, named))
@@ -198,26 +205,28 @@ func wrongRefreshState(g *autoscaling.Group, problem string) error {
 
 // startRefresh starts a refresh of the caller's own copy of a group, and reports false if there is no reason. launch is
 // what the group has launched until now.
-func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.ConfigurationVersion, all, fast bool) bool {
+func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.ConfigurationVersion, req RefreshGroupRequest) bool {
 	outdated := versions.MostOutdated(tx.Reader, g, target)
 	redoes := lifecycle.ReopenPreDeploy(tx.Reader, g, target, launch)
 	needsJob := redoes || g.NeedsPreDeploy(target.Digest)
 	migrates := versions.RunningPreDeploy(tx.Reader, g) != nil
 	g.PreDeploys.Failure = ""
-	if !all && !needsJob && !migrates && outdated == nil && launch.Digest == target.Digest {
+	if !req.All && !needsJob && !migrates && outdated == nil && launch.Digest == target.Digest {
 		return false
 	}
 	f := autoscaling.RefreshStatus{
-		ID: 1, State: autoscaling.RefreshCanary, All: all, Fast: fast, Promoted: fast, RedoesPreDeploy: redoes,
+		ID: 1, State: autoscaling.RefreshCanary, All: req.All, Fast: req.Fast, Promoted: req.Fast, RedoesPreDeploy: redoes,
 		Source: assess.RefOf(tx.Reader, refreshSource(g, outdated, launch)), Target: assess.RefOf(tx.Reader, target),
 		Progress: note.RefreshStarts(), StartTime: tx.Now(), ProgressTime: tx.Now(),
+		WaitsForProtected: req.WaitForProtected, WaitsForStandby: req.WaitForStandby,
 	}
 	inGap := isInGapOfRefresh(tx.Reader, g)
 	awaitsSuccessor := g.Exclusive && tx.Counts(g.UID).ToLaunch > 0
 	onDemand := servesOnDemand(tx.Reader, g) || inGap || awaitsSuccessor || versions.IsBetweenInstances(tx.Reader, g)
 	awaitsSample := tx.Now() < assess.EmptyFrom(g)
 	isIdle := !onDemand && !awaitsSample && !hidesTasks(tx.Reader, g)
-	needsNoCanary := fast || isIdle
+	awaitsStandby := req.WaitForStandby && tx.Counts(g.UID).ByState[autoscaling.Standby] > 0
+	needsNoCanary := (req.Fast || isIdle) && !awaitsStandby
 	replacesNothing := tx.Counts(g.UID).Serving == 0 && assess.ReturningInstance(tx.Reader, g) == nil && needsNoCanary
 	if before := g.Refresh; before != nil {
 		f.ID = before.ID + 1
@@ -244,7 +253,7 @@ func startRefresh(tx *fsm.Tx, g *autoscaling.Group, target, launch *autoscaling.
 		f.State, f.Fast, f.Promoted = autoscaling.RefreshReplacing, true, true
 	case replacesNothing:
 		f = versions.WithoutCanary(g, f)
-	case fast:
+	case req.Fast:
 		f.State = autoscaling.RefreshReplacing
 	}
 	if f.Runs() {

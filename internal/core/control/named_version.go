@@ -70,7 +70,7 @@ func followNamedVersion(tx *fsm.Tx, g *autoscaling.Group, before groupVersions) 
 	}
 	switch f := g.Refresh; {
 	case !changed && !starts, starts && f.Advances() && f.Target.Digest == named.Digest:
-	case starts && startRefresh(tx, g, named, cmp.Or(before.launch, named), false, rollsBackTo(f, named)):
+	case starts && startRefresh(tx, g, named, cmp.Or(before.launch, named), RefreshGroupRequest{Fast: rollsBackTo(f, named)}):
 	case f.Runs() && (starts || named == nil):
 		cancelRefresh(tx, g, note.RefreshNotNeeded(), false)
 	case f != nil && f.HoldsBack:

@@ -100,6 +100,8 @@ func (d *refreshDecision) goOn() *RefreshStep {
 	case d.now < d.warmTime:
 		d.wakeAt(d.warmTime)
 		return d.blocked()
+	case d.onlyAwaitsSkipped():
+		return d.awaitSkipped()
 	case f.State == autoscaling.RefreshCanary:
 		return d.canary()
 	case len(d.canaries) > 0:

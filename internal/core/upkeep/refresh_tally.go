@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
+	"github.com/asctl/as/internal/autoscaling/note"
 	"github.com/asctl/as/internal/core/assess"
 	"github.com/asctl/as/internal/core/assess/admission"
 	"github.com/asctl/as/internal/core/assess/replace"
@@ -50,6 +51,7 @@ type RefreshTally struct {
 	protected                    []*autoscaling.Instance // are replaced when their protections expire
 	kept                         *autoscaling.Instance   // is in service, and protected without an end
 	keptCapacity                 int32                   // of all such instances
+	awaited                      note.Note               // names a skipped instance that the refresh waits for
 	keepsClients                 bool                    // an old instance drains, and has clients that stay with it
 	lingering                    *autoscaling.Instance   // is out of service, and keeps its room until its task or hook ends
 	working                      []*autoscaling.Instance // are single-use, in service, and skipped
@@ -237,7 +239,7 @@ func (t *RefreshTally) addOld(i *autoscaling.Instance) {
 		t.sorted.Carried = append(t.sorted.Carried, i)
 	}
 	if i.Origin == autoscaling.OriginAttached || outOfService || staysProtected {
-		t.skipped++
+		t.addSkipped(i, staysProtected)
 		return
 	}
 	if v.Action == disruption.Skip {

@@ -35,7 +35,7 @@ func (d *refreshDecision) requireTrial(step *RefreshStep) *RefreshStep {
 // onlyTries reports whether the refresh has nothing to replace, because instances that it skips fill the group. Its
 // canary runs beside a protected one.
 func (d *refreshDecision) onlyTries() bool {
-	isFilled := d.g.Desired > 0 && d.keptCapacity >= d.g.Desired
+	isFilled := d.g.Desired > 0 && d.keptCapacity >= d.g.Desired && d.awaited == ""
 	isNewVersion := d.f.Source.Digest != d.f.Target.Digest
 	return d.f.Is(autoscaling.RefreshCanary) && isNewVersion && isFilled && d.remaining == 0
 }

@@ -14,6 +14,7 @@ func (s groupService) RefreshGroup(ctx context.Context, req *pb.RefreshGroupRequ
 	m, err := changeVersion(ctx, s.api, req, s.operations.RefreshGroup, control.RefreshGroupRequest{
 		Caller: caller(ctx, req), Name: groupName(req.GetName()), All: req.GetAll(), Fast: req.GetFast(),
 		Warmup: req.GetWarmup().AsDuration(), SkipTrial: req.GetSkipTrial(),
+		WaitForProtected: req.GetWaitForProtected(), WaitForStandby: req.GetWaitForStandby(),
 	})
 	skipsJob := m.GetRollout().GetPreDeploy() != nil && m.GetPreDeployStatus().GetWaitReason() == ""
 	if req.GetAll() && skipsJob {

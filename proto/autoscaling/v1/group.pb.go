@@ -3124,9 +3124,14 @@ type RefreshGroupRequest struct {
 	// health check sees. Up to 24 hours.
 	Warmup *durationpb.Duration `protobuf:"bytes,6,opt,name=warmup,proto3" json:"warmup,omitempty"`
 	// AS sends no requests of its own to the new instances, and does not keep the version on trial afterwards.
-	SkipTrial     bool `protobuf:"varint,8,opt,name=skip_trial,json=skipTrial,proto3" json:"skip_trial,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	SkipTrial bool `protobuf:"varint,8,opt,name=skip_trial,json=skipTrial,proto3" json:"skip_trial,omitempty"`
+	// Old instances that are protected without an end are not skipped. Once the others are replaced, the refresh waits an
+	// hour for the protection to be removed, and then fails.
+	WaitForProtected bool `protobuf:"varint,9,opt,name=wait_for_protected,json=waitForProtected,proto3" json:"wait_for_protected,omitempty"`
+	// The same for old instances on standby.
+	WaitForStandby bool `protobuf:"varint,10,opt,name=wait_for_standby,json=waitForStandby,proto3" json:"wait_for_standby,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *RefreshGroupRequest) Reset() {
@@ -3204,6 +3209,20 @@ func (x *RefreshGroupRequest) GetWarmup() *durationpb.Duration {
 func (x *RefreshGroupRequest) GetSkipTrial() bool {
 	if x != nil {
 		return x.SkipTrial
+	}
+	return false
+}
+
+func (x *RefreshGroupRequest) GetWaitForProtected() bool {
+	if x != nil {
+		return x.WaitForProtected
+	}
+	return false
+}
+
+func (x *RefreshGroupRequest) GetWaitForStandby() bool {
+	if x != nil {
+		return x.WaitForStandby
 	}
 	return false
 }
@@ -5025,7 +5044,7 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\tprocesses\x18\x02 \x03(\x0e2\x1d.autoscaling.v1.Group.ProcessB\x19\xe2A\x01\x02\xbaH\x12\x92\x01\x0f\b\x01\x10\x10\x18\x01\"\a\x82\x01\x04\x10\x01 \x00R\tprocesses\x12'\n" +
 	"\n" +
 	"request_id\x18\x03 \x01(\tB\b\xbaH\x05r\x03\x18\x80\x01R\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly\"\xc2\x02\n" +
+	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly\"\x9a\x03\n" +
 	"\x13RefreshGroupRequest\x12U\n" +
 	"\x04name\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +
@@ -5035,7 +5054,10 @@ const file_autoscaling_v1_group_proto_rawDesc = "" +
 	"\x04fast\x18\x05 \x01(\bR\x04fast\x12A\n" +
 	"\x06warmup\x18\x06 \x01(\v2\x19.google.protobuf.DurationB\x0e\xbaH\v\xaa\x01\b\"\x04\b\x80\xa3\x052\x00R\x06warmup\x12\x1d\n" +
 	"\n" +
-	"skip_trial\x18\b \x01(\bR\tskipTrial\"\xbd\x01\n" +
+	"skip_trial\x18\b \x01(\bR\tskipTrial\x12,\n" +
+	"\x12wait_for_protected\x18\t \x01(\bR\x10waitForProtected\x12(\n" +
+	"\x10wait_for_standby\x18\n" +
+	" \x01(\bR\x0ewaitForStandby\"\xbd\x01\n" +
 	"\x16ContinueRefreshRequest\x12U\n" +
 	"\x04name\x18\x01 \x01(\tBA\xe2A\x01\x02\xbaH:\xc8\x01\x01r523^namespaces/[a-z0-9-]{1,63}/groups/[a-z0-9-]{1,63}$R\x04name\x12'\n" +
 	"\n" +

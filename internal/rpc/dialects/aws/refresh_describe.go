@@ -73,7 +73,7 @@ func refreshOf(c *call, g *pb.Group) refreshDescription {
 		if err != nil && after == refreshID(g, f.GetId()-1) { // else asctl has started it
 			c.Recall(g, &d.refreshSettings)
 		}
-		if n := f.GetSkipped(); n > 0 {
+		if n := f.GetSkipped(); n > 0 && f.GetState() == pb.Refresh_SUCCESSFUL {
 			reasons = append(reasons, fmt.Sprintf("%d of the instances were skipped: they are protected, on standby or attached", n))
 		}
 		d.InstanceRefreshId = refreshID(g, f.GetId())

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -52,14 +53,17 @@ type refreshSettings struct {
 	DesiredConfiguration *desiredConfiguration `as:"spelling"`
 }
 
+// skipChoices say what a refresh does about instances that it cannot replace. The default is Wait.
+var skipChoices = []string{"", "Wait", "Ignore"}
+
 func (s refreshSettings) check() error {
 	switch p := s.Preferences; {
 	case cmp.Or(s.Strategy, "Rolling") != "Rolling":
 		return dialects.Refuse("Strategy", "must be Rolling")
-	case cmp.Or(p.ScaleInProtectedInstances, "Ignore") != "Ignore":
-		return dialects.Refuse("Preferences.ScaleInProtectedInstances", "must be Ignore: a refresh skips protected instances")
-	case cmp.Or(p.StandbyInstances, "Ignore") != "Ignore":
-		return dialects.Refuse("Preferences.StandbyInstances", "must be Ignore: a refresh skips instances on standby")
+	case !slices.Contains(skipChoices, p.ScaleInProtectedInstances):
+		return dialects.Refuse("Preferences.ScaleInProtectedInstances", "must be Wait or Ignore: a refresh replaces no protected instance")
+	case !slices.Contains(skipChoices, p.StandbyInstances):
+		return dialects.Refuse("Preferences.StandbyInstances", "must be Wait or Ignore: a refresh replaces no instance on standby")
 	case len(p.CheckpointPercentages) > 0 && p.CheckpointPercentages[len(p.CheckpointPercentages)-1] != 100:
 		return dialects.Refuse("Preferences.CheckpointPercentages", "must end with 100: a refresh does not stop at a part of the group")
 	}
@@ -148,6 +152,8 @@ func (in refreshRequest) start(ctx context.Context, c *call, g *pb.Group) (*pb.G
 	}
 	request := &pb.RefreshGroupRequest{Name: g.GetName(), All: !in.Preferences.SkipMatching, Warmup: in.Preferences.warmup(g)}
 	request.SkipTrial = true
+	request.WaitForProtected = in.Preferences.ScaleInProtectedInstances != "Ignore"
+	request.WaitForStandby = in.Preferences.StandbyInstances != "Ignore"
 	_, err := c.Groups.RefreshGroup(ctx, request)
 	if err := dialects.Unless(err, autoscaling.NoChange); err != nil {
 		return g, err

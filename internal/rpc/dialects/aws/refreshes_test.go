@@ -148,8 +148,20 @@ func TestARefreshWaitsOnlyForAWarmupThatWasSent(t *testing.T) {
 func TestARefreshSaysThatItSkipsProtectedInstances(t *testing.T) {
 	f := policyFixture{newGroupFixture(t)}
 	f.serving("web", 2, "NewInstancesProtectedFromScaleIn=true")
-	f.web("StartInstanceRefresh", "")
+	f.web("StartInstanceRefresh", "Preferences.ScaleInProtectedInstances=Ignore")
 	f.wantParts(f.settledRefresh(), "<Status>Successful<", "2 of the instances were skipped")
+}
+
+func TestARefreshWaitsForProtectedAndStandbyInstancesByDefault(t *testing.T) {
+	for _, members := range []string{"", "Preferences.ScaleInProtectedInstances=Wait Preferences.StandbyInstances=Wait"} {
+		f := policyFixture{newGroupFixture(t)}
+		ids := f.serving("web", 2, "NewInstancesProtectedFromScaleIn=true")
+		f.web("StartInstanceRefresh", members)
+		f.wantParts(f.settledRefresh(), "<Status>InProgress<", "waiting for the protection of")
+		f.web("SetInstanceProtection", "ProtectedFromScaleIn=false InstanceIds.member.1="+ids[0]+" InstanceIds.member.2="+ids[1])
+		f.web("EnterStandby", "ShouldDecrementDesiredCapacity=false InstanceIds.member.1="+ids[0])
+		f.wantParts(f.settledRefresh(), "<Status>InProgress<", "to leave standby")
+	}
 }
 
 func (f policyFixture) settledRefresh() string {
