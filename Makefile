@@ -136,7 +136,7 @@ month: linux-only ## Take a Compose project through random commands, slips and a
 	$(NAMED_TEST) -run TestMonths ./test/month -month.seed=$(or $(SEED),0) -month.steps=$(or $(STEPS),30)
 
 .PHONY: days
-days: ## Simulate three days of a queue and four hours of full hosts, and check the promises of scaling; one seed of a part of soak (SEED).
+days: ## Simulate three days of a queue, four hours of full hosts and the deploys of a quiet site, and check the promises of scaling; one seed of a part of soak (SEED).
 	$(NAMED_TEST) -run TestNewSeeds ./test/days -days.seed=$(or $(SEED),0)
 
 .PHONY: test-openstack

@@ -43,10 +43,10 @@ func TestNewSeedsKeepThePromises(t *testing.T) {
 	runNewSeeds(func(seed uint64) { runSeed(t, seed, *runLength) })
 }
 
-// runNewSeeds takes half of the time, since there are two searches.
+// runNewSeeds takes a third of the time, since there are three searches.
 func runNewSeeds(run func(seed uint64)) {
 	first := cmp.Or(*firstSeed, tier.FirstNewSeed())
-	end := time.Now().Add(*soakTime / 2)
+	end := time.Now().Add(*soakTime / 3)
 	for seed := first; seed < first+*seedCount || isAhead(end); seed++ {
 		run(seed)
 	}

@@ -45,7 +45,7 @@
 //   - The user's order: a schedule that only lowers minSize leaves the desired capacity as it is.
 //
 // No time counts while no node leads, and a scale-in window starts again with a new leader. A hung launch or a failed
-// dependency may fail a good version. A bad one may be deployed to a group of size 0, or to one that scales
+// dependency may fail a good version. A bad one may be deployed to a group of workers of size 0, or to one that scales
 // to 0 before its refresh has ended. A refresh skips instances on standby. Of two instances that fail their checks for
 // over a minute, one may be replaced. As the lifecycle says, a launch that ends before it is through its launch hooks
 // passes no terminating hook of a worker. A cleanup job may miss its hook's heartbeatTimeout while the provider refuses all calls.
@@ -101,6 +101,16 @@
 // A wait is too long after five minutes. It does not count for ten minutes after the kernel has killed
 // an instance of its group. The drain of a group that launches first may wait for thirty, if that instance was new.
 // A loop is a third return between two steps, or between two kills of a leak.
+//
+// # Quiet sites
+//
+// A third search, in the files site_*.go, judges G4 for a site with the default settings of a deploy. A seed draws its size, whether it has
+// data or sleeps, whether its front page fails in all versions, and its visitors: mostly none. It then deploys eight versions, of which half
+// answer each request with 500. They come while the site serves, at size 0, or just before it shrinks to 0, and leaders are killed meanwhile.
+//
+// A good version is deployed. A bad one is rolled back at its canary, or when the site returns from size 0. It may stay only if the front
+// page always fails and visitors are rare, or if the site has data and its deploy has ended. Then no refresh follows, and doctor names
+// the rollback once visitors fail. A rollback returns to the version before, also if that was applied at size 0 and is bad too.
 //
 // # Failures
 //

@@ -63,3 +63,19 @@ func TestKnownSeedsKeepThePromiseOfRoom(t *testing.T) {
 		runRoomSeed(t, known.seed, time.Duration(known.minutes)*time.Minute)
 	}
 }
+
+// knownSiteSeeds have each found a fault. They end with the deploy at which it showed.
+var knownSiteSeeds = []struct {
+	seed    uint64
+	deploys int
+}{
+	{1, 1}, // a bad version is applied at size 0
+	{4, 1}, // no visitor meets a bad version
+}
+
+func TestKnownSeedsKeepThePromiseOfDeploysOnQuietSites(t *testing.T) {
+	tier.Long(t)
+	for _, known := range knownSiteSeeds {
+		runSiteSeed(t, known.seed, known.deploys)
+	}
+}
