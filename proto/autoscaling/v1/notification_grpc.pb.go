@@ -50,9 +50,7 @@ type NotificationServiceClient interface {
 	CreateNotificationTarget(ctx context.Context, in *CreateNotificationTargetRequest, opts ...grpc.CallOption) (*NotificationTarget, error)
 	GetNotificationTarget(ctx context.Context, in *GetNotificationTargetRequest, opts ...grpc.CallOption) (*NotificationTarget, error)
 	ListNotificationTargets(ctx context.Context, in *ListNotificationTargetsRequest, opts ...grpc.CallOption) (*ListNotificationTargetsResponse, error)
-	// A webhook cannot become a mail target, nor the reverse. `findings`, `all_namespaces`, `heartbeat`, `webhook.format`,
-	// `webhook.url_secret` and `webhook.signing_secret` are cleared only by a mask that names them, so clients that do not
-	// know them leave them alone.
+	// A webhook cannot become a mail target, nor the reverse.
 	// Errors: `ETAG_MISMATCH`; `INVALID_ARGUMENT` for a new `webhook.secret`: use RotateNotificationTargetSecret.
 	UpdateNotificationTarget(ctx context.Context, in *UpdateNotificationTargetRequest, opts ...grpc.CallOption) (*NotificationTarget, error)
 	// Deletes the target and its undelivered events. Errors: `IN_USE` while a hook or a notification names the target.
@@ -252,9 +250,7 @@ type NotificationServiceServer interface {
 	CreateNotificationTarget(context.Context, *CreateNotificationTargetRequest) (*NotificationTarget, error)
 	GetNotificationTarget(context.Context, *GetNotificationTargetRequest) (*NotificationTarget, error)
 	ListNotificationTargets(context.Context, *ListNotificationTargetsRequest) (*ListNotificationTargetsResponse, error)
-	// A webhook cannot become a mail target, nor the reverse. `findings`, `all_namespaces`, `heartbeat`, `webhook.format`,
-	// `webhook.url_secret` and `webhook.signing_secret` are cleared only by a mask that names them, so clients that do not
-	// know them leave them alone.
+	// A webhook cannot become a mail target, nor the reverse.
 	// Errors: `ETAG_MISMATCH`; `INVALID_ARGUMENT` for a new `webhook.secret`: use RotateNotificationTargetSecret.
 	UpdateNotificationTarget(context.Context, *UpdateNotificationTargetRequest) (*NotificationTarget, error)
 	// Deletes the target and its undelivered events. Errors: `IN_USE` while a hook or a notification names the target.
