@@ -134,6 +134,24 @@ func TestCloudThatTakesAllTypesBackIsAFinding(t *testing.T) {
 	})
 }
 
+func TestServerThatVanishedDuringAPauseIsReplacedAtTheResume(t *testing.T) {
+	tier.Long(t)
+	onCloud(t, &memoryCloud{}, 1, func(_ *testing.T, f cloudFixture) {
+		f.settles(time.Minute, 1)
+		f.must(func(tx *fsm.Tx) error {
+			_, err := f.ops.PauseGroup(tx, control.GroupRequest{Name: webName})
+			return err
+		})
+		f.dropServer(f.instances(f.web)[0])
+		f.eventually(10*time.Minute, "the loss is known", func() bool { return f.instances(f.web)[0].Stopped })
+		f.must(func(tx *fsm.Tx) error {
+			_, err := f.ops.ResumeGroup(tx, control.GroupRequest{Name: webName})
+			return err
+		})
+		f.settles(time.Minute, 1)
+	})
+}
+
 func TestWarmPoolWhoseMachinesAreRemovedIsFilledEverMoreSlowly(t *testing.T) {
 	tier.Long(t)
 	for name, bySelf := range map[string]bool{"by themselves": true, "by an operator": false} {

@@ -21,10 +21,12 @@ func ComebackEnd(g *autoscaling.Group) autoscaling.Time {
 	return g.ResumeTime.Add(LaunchTimeout(g))
 }
 
-// MayComeBack returns the obstacle to the replacement of such an instance, or nil. A caller's verdict does not wait.
+// MayComeBack returns the obstacle to the replacement of such an instance, or nil. A caller's verdict does not wait, and
+// neither does a machine that is gone.
 func MayComeBack(g *autoscaling.Group, i *autoscaling.Instance, now autoscaling.Time) *Obstacle {
 	source := i.UnhealthySource()
-	if i.StateTime > g.ResumeTime || source == autoscaling.SourceReport {
+	isGone := i.Stopped && !i.MachineRemains()
+	if i.StateTime > g.ResumeTime || source == autoscaling.SourceReport || isGone {
 		return nil
 	}
 	isByCheck := source == autoscaling.SourceBalancer || source == autoscaling.SourceProbe
