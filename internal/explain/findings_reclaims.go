@@ -25,11 +25,12 @@ func (f *finder) reclaims(g *autoscaling.Group) {
 	}
 }
 
-// demotions names the zones and types that go last.
-func (t *explainer) demotions() {
+// describeDemotions names the zones and types that go last.
+func (t *explainer) describeDemotions() (sentences []string) {
 	for _, r := range t.group.Reclaims {
 		if r.Demotes(t.now) {
-			t.add(Present, admission.DescribeDemotion(r).String(), 0)
+			sentences = append(sentences, admission.DescribeDemotion(r).String())
 		}
 	}
+	return sentences
 }

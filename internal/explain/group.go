@@ -20,7 +20,9 @@ func Group(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time, statuses ..
 	t.recentActivities()
 	t.capacity()
 	t.add(Present, t.describeLaterTypes(), 0)
-	t.demotions()
+	for _, demotion := range t.describeDemotions() {
+		t.add(Present, demotion, 0)
+	}
 	t.orders()
 	t.boughtHosts()
 	t.continuousRules(statuses)

@@ -133,6 +133,7 @@ func (t *explainer) overviewParts(statuses []autoscaling.RuleStatus) overviewPar
 	}
 	p := overviewParts{serving: t.describeServing(), size: []string{t.describeLoad(statuses), t.describeSize(statuses)}}
 	p.size = append(p.size, describeOverride(t.group), describeTimedPause(t.group.TimedPause), t.describeWindow(), t.describeLaterTypes())
+	p.size = append(p.size, t.describeDemotions()...)
 	p.size = append(p.size, t.describeTrial())
 	if names := t.describeNames(); names != "" {
 		p.size = slices.Insert(p.size, 0, names)
