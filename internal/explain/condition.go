@@ -99,6 +99,9 @@ func wordsZoneImbalance(message note.Note) conditionWords {
 	if mentions(message, note.AwaitsWindow()) {
 		return conditionWords{Notice, "instances are moved when the window opens, or now by the command", "group rebalance GROUP"}
 	}
+	if mentions(message, note.Demoted("", "", "")) {
+		return conditionWords{Warning, "the zone gets launches again at that time, or now by the command", "group resume GROUP"}
+	}
 	if _, hasTasks := message.Find(note.ReplacedMayWork("")); hasTasks {
 		return conditionWords{Warning, "the zones even out as instances finish their tasks", "instance list GROUP"}
 	}

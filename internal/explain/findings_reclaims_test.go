@@ -3,6 +3,7 @@ package explain
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/asctl/as/internal/autoscaling"
 	"github.com/asctl/as/internal/core/control/controltest"
@@ -45,5 +46,22 @@ func TestOverviewNamesADemotedType(t *testing.T) {
 	said := strings.Join(e.Overview, " ")
 	if strings.Count(said, "for type spot goes last until") != 1 {
 		t.Errorf("the overview is %q", said)
+	}
+}
+
+func TestImbalanceByADemotedZoneAdvisesAResume(t *testing.T) {
+	for _, rebalances := range []bool{true, false} {
+		w := newRentingWorld(autoscaling.Catalog{}, spotType)
+		w.Drive()
+		editRenting(w, func(g *autoscaling.Group) {
+			g.Zones = []autoscaling.Zone{{Name: "a"}, {Name: "default"}}
+			g.ZoneRebalance = rebalances
+			g.Reclaims = spotDemoted(w, "a")
+		})
+		w.Advance(15 * time.Minute)
+		w.Drive()
+		if f := findingOfRenting(w, string(autoscaling.ConditionZoneImbalance)); f.Command != "asctl group resume web" {
+			t.Errorf("the finding is %+v", f)
+		}
 	}
 }
