@@ -93,6 +93,14 @@ func TestAServerIsDeletedOrNamedWhateverTheReadsShow(t *testing.T) {
 	}
 }
 
+func TestALagThatIsTooShortIsNamed(t *testing.T) {
+	t.Parallel()
+	r := runSuite(t, map[string]string{"list": "exec echo []"}, "lag: 0s", "lag: 1s", "  result: .\n", "")
+	if said := fmt.Sprint(r.last); !strings.Contains(said, "the file's lag of 1s") || !strings.Contains(said, "set a longer lag") {
+		t.Error(said)
+	}
+}
+
 // lateView makes a verb read a copy of the account that is renewed only after so many of its runs.
 func lateView(verb string, runs int) string {
 	return fmt.Sprintf(`view=../view-%s; mkdir -p $view; exec 9>$view.lock; flock 9

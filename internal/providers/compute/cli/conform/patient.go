@@ -34,7 +34,11 @@ func (p patient) Create(ctx context.Context, name string, spec providers.Machine
 		r.asked = time.Time{} // no server will appear
 	}
 	if err == nil && s.ID == "" {
-		found, _ := p.find(ctx, r) // the provider looks again, and reports the error
+		found, unread := p.find(ctx, r) // the provider looks again, and reports the error
+		if unread == nil && len(found) == 0 {
+			err = providers.Errorf(providers.Failed, "server %s was created, but named does not show it after the file's lag of %s; "+
+				"if the cloud is that slow, set a longer lag", name, p.Platform.Lag())
+		}
 		for _, named := range found {
 			if named.Labels[cloud.ClusterLabel] == r.cluster {
 				s = named
