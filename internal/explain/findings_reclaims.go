@@ -12,7 +12,7 @@ const KindMachinesReclaimed = "MACHINES_RECLAIMED"
 func (f *finder) reclaims(g *autoscaling.Group) {
 	name := autoscaling.GroupResource(g.Namespace, g.ID)
 	for _, r := range g.Reclaims {
-		if !r.Demotes(f.now) || isGoing(g) || admission.IsAvoided(f.Reader, g, r.Zone, r.Type, f.now) {
+		if !r.Demotes(f.now) || isGoing(g) || g.Desired == 0 || admission.IsAvoided(f.Reader, g, r.Zone, r.Type, f.now) {
 			continue
 		}
 		f.add(Finding{

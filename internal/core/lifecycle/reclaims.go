@@ -13,13 +13,13 @@ import (
 func countLoss(tx *fsm.Tx, i *autoscaling.Instance) {
 	wasWanted := assess.IsStaying(i) || i.UnhealthySince() != 0
 	if wasWanted && !i.Stopped && !tx.Group(i.Group).SingleUse && tx.Hold() == nil {
-		countReclaim(tx, i)
+		countReclaim(tx, i, tx.Now())
 	}
 }
 
-// countReclaim counts a machine that its cloud takes back, if that is early.
-func countReclaim(tx *fsm.Tx, i *autoscaling.Instance) {
-	if !assess.IsNewRental(tx.Reader, i, tx.Now()) {
+// countReclaim counts a machine that its cloud takes back at the time end, if that is early.
+func countReclaim(tx *fsm.Tx, i *autoscaling.Instance, end autoscaling.Time) {
+	if !assess.IsNewRental(tx.Reader, i, end) {
 		return
 	}
 	tx.ChangeGroup(i.Group, func(g *autoscaling.Group) bool {

@@ -53,9 +53,6 @@ func SetDeadlines(tx *fsm.Tx, activity autoscaling.ActivityID, instances []*auto
 // deadline.
 func addDeadline(tx *fsm.Tx, activity autoscaling.ActivityID, c autoscaling.Instance, req assess.DeadlineRequest) {
 	CountWarmRemoval(tx, &c)
-	if assess.IsStaying(&c) && !c.Warm { // a program may ask whenever it is stopped
-		countReclaim(tx, &c)
-	}
 	end := tx.Now().Add(req.Within)
 	d := autoscaling.RemovalDeadline{Time: end, DrainTime: end, RequestTime: tx.Now(), Activity: activity, Why: req.Why}
 	if req.BySelf {
@@ -75,6 +72,9 @@ func advanceDeadline(tx *fsm.Tx, c autoscaling.Instance, end autoscaling.Time) {
 	d := *c.RemovalDeadline()
 	if d.Time < end {
 		return
+	}
+	if assess.IsStaying(&c) && !c.Warm { // a program may ask whenever it is stopped
+		countReclaim(tx, &c, end)
 	}
 	d.Time = end
 	d.DrainTime = min(d.DrainTime, drainTime(tx.Reader, &c, tx.Now(), end))

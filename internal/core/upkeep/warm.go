@@ -125,7 +125,7 @@ func (p *warmPlan) findUseless(r fsm.Reader, g *autoscaling.Group, now autoscali
 // findMissing decides how many instances to launch for the pool. It comes after everything else that the group launches.
 func (p *warmPlan) findMissing(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) {
 	c, n := r.Counts(g.UID), admission.RoomInWarmPool(r, g)
-	if waves := g.WarmRemovals.At(now); waves >= reportedWarmRemovals {
+	if waves := g.WarmRemovals.At(now); waves >= reportedWarmRemovals && !p.hasRecovered(r, g, now) {
 		p.hold(assess.ReasonWarmRemoved, note.WarmRemoved(waves), g.WarmRemovals.End())
 	}
 	if g.WarmFailures > 0 && c.ByState[autoscaling.Warmed] < admission.WarmTarget(r, g, g.Desired) {
@@ -152,6 +152,20 @@ func (p *warmPlan) findMissing(r fsm.Reader, g *autoscaling.Group, now autoscali
 		return
 	}
 	p.fill = min(n, assess.Portion)
+}
+
+// hasRecovered reports whether the pool is full of machines that are no longer new. While its new machines keep being removed,
+// it is full for moments too.
+func (p *warmPlan) hasRecovered(r fsm.Reader, g *autoscaling.Group, now autoscaling.Time) bool {
+	missing := admission.WarmTarget(r, g, g.Desired)
+	for i := range r.WarmInstances(g.UID) {
+		if newUntil := assess.RentalTime(i).Add(assess.UsefulService); now < newUntil {
+			p.wakeAt(newUntil)
+		} else if i.State == autoscaling.Warmed {
+			missing--
+		}
+	}
+	return missing <= 0
 }
 
 // isReplacing reports whether the group's refresh is about to launch a wave, or has one under way.
