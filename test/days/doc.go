@@ -104,9 +104,10 @@
 //
 // # Quiet sites
 //
-// A third search, in the files site_*.go, judges G4 for a site with the default settings of a deploy. A seed draws its size, whether it has
-// data or sleeps, whether its front page fails in all versions, and its visitors: mostly none. It then deploys eight versions, of which half
-// answer each request with 500. They come while the site serves, at size 0, or just before it shrinks to 0, and leaders are killed meanwhile.
+// A third search, in the files site_*.go, judges G4 for a site with the default settings of a deploy. A seed draws its size,
+// whether it has data or sleeps, whether its front page fails in all versions, and its visitors: mostly none. It then deploys
+// eight versions, of which half answer each request with 500. They come while the site serves, at size 0, or just before it
+// shrinks to 0, and leaders are killed meanwhile.
 //
 // A good version is deployed. A bad one is rolled back at its canary, or when the site returns from size 0. It may stay only if the front
 // page always fails and visitors are rare, or if the site has data and its deploy has ended. Then no refresh follows, and doctor names
