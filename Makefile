@@ -26,7 +26,7 @@ build: linux-only ## Build asserver, asctl and the examples into bin/.
 
 .PHONY: install
 install: linux-only ## Install asserver and asctl where "go install" puts programs. The other targets reuse its compilation.
-	$(GO) install ./cmd/asserver ./cmd/asctl
+	$(FAST) $(GO) install ./cmd/asserver ./cmd/asctl
 
 # The version that released binaries tell.
 RELEASE ?= $(shell sed -n 's/^const Number = "\(.*\)"/\1/p' internal/sys/version/version.go)
