@@ -122,7 +122,7 @@ var untriedDefaults = []string{
 	"NotificationTarget.webhook.format", "Group.backup.method", "Group.backup.timeZone", "Group.backup.try", "Group.backup.mayShrink",
 	"MetricSource.sql.timeout", "MetricSource.httpJson.timeout", "MetricSource.prometheus.timeout", "Rule.load.period",
 	// The default is another field.
-	"Group.desiredCapacity", "AlarmTask.datapointsToAlarm",
+	"Group.desiredCapacity", "AlarmTask.datapointsToAlarm", "Group.rollout.probePath",
 	// Another field of the example rules the default out.
 	"Group.rollout.onChange", "Rule.maxScaleIn.count", "Rule.maxScaleIn.percent", "Rule.whenBlind.policy",
 	"Rule.whenBlind.capacity", "AlarmTask.evaluationPeriods",
