@@ -17,7 +17,7 @@ var groupFlagSections = []struct{ title, flags string }{
 	{"Health", "health-check grace-period probe-http probe-tcp probe-port probe-interval probe-timeout probe-healthy-threshold " +
 		"probe-unhealthy-threshold storm-threshold keep-failing keep-protected-unhealthy replace-unknown failover"},
 	{"Deploys", "on-change pre-deploy pre-deploy-timeout canaries checkpoint checkpoint-delay require-approval bake-time " +
-		"min-healthy-percent max-healthy-percent auto-rollback max-error-percent max-latency-factor watch-group"},
+		"min-healthy-percent max-healthy-percent auto-rollback max-error-percent max-latency-factor watch-group rollout-probe-path"},
 	{"Workers", "busy-command busy-http busy-port busy-metric max-busy-time replace-silent single-use"},
 	{"Warm pool and scale to zero", "warm-pool-size warm-pool-mode warm-pool-reuse idle-time hold-timeout quiet-path"},
 	{"Zones and hosts", "zone zone-policy zone-rebalance rebalance-delay placement anti-affinity memory-reservation-mib host-namespace"},
