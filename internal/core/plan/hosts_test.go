@@ -66,7 +66,11 @@ func TestHostsAreBought(t *testing.T) {
 			? fixed [4], machines [a/medium b/medium], web 12/12`,
 		"not to balance zones":        "fixed a; hosts zones=a,b; web n=4 zones=a,b rebalance; 20m; ? bought 0",
 		"once for a crashing program": "hosts hasty; web n=8 image=crashes; 2h; ? bought 2",
-		"seldom if none joins":        "hosts image=never-joins; web n=8; 12h; ? bought 9; hosts image=2; 15m; ? web 8/8",
+		"from the earlier image if none joins": `hosts image=never-joins; web n=8; 1h;
+			? hosts refresh ROLLED_BACK, bought 4, web 8/8`,
+	})
+	playHosts(t, "0s", map[string]string{ // the group has no earlier image
+		"seldom if none joins": "hosts image=never-joins; web n=8; 12h; ? bought 9; hosts image=2; 15m; ? web 8/8",
 		"seldom if none works": `fixed; hosts hasty image=runs-nothing; web n=6; 2h; ? bought 2;
 			scale web 4; 1h; ? machines []`,
 	})
