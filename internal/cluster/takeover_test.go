@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/asctl/as/internal/cluster/peer"
+	"github.com/asctl/as/internal/fsm"
 	"github.com/asctl/as/test/tier"
 )
 
@@ -52,7 +53,10 @@ func TestTheIdentityOfAnEarlierVersionIsTakenOver(t *testing.T) {
 	dir := earlier(t)
 	lineage := ""
 	for run := range 2 {
-		n, err := New(Config{NodeID: "n1", DataDir: dir, RaftAddr: "127.0.0.1:0", AdvertiseRaft: earlierAddress})
+		n, err := New(Config{
+			NodeID: "n1", DataDir: dir, RaftAddr: "127.0.0.1:0", AdvertiseRaft: earlierAddress,
+			SaveOlderState: func(fsm.View, uint64) (string, error) { return "older.snapshot", nil },
+		})
 		must(t, err)
 		ctx, cancel := context.WithCancel(context.Background())
 		done := make(chan error, 1)

@@ -68,12 +68,14 @@ func TestUselessHostsAreNotKeptUnseen(t *testing.T) {
 	playHosts(t, "hosts", map[string]string{
 		"all is reserved": "hosts reserved=8000 spare=500; web n=1; 5m; ? bought 0, HOSTS_WITHOUT_CAPACITY, leaves no capacity",
 		"on one type":     "hosts types=small,large; hosts reserved=4000 spare=500; 5m; ? machines [a/large]",
-		"nor as fallback": "hosts types=large,small; sold-out large; hosts reserved=4000 spare=500; 5m; ? bought 0",
 		"reserved later":  "hosts spare=500; 2m; hosts reserved=8000; 15m; ? machines [], bought 1",
 		"an old failure": `web n=1; 2m; failing web; scale web 2; 10s; ? web SCALE_OUT FAILED; scale web 1; failing; fixed; 15m;
 			? machines [], web 1/1`,
 		"a protected one":    "web n=1; 2m; protect web; fixed; 1m; ? HOST_STUCK, (0.05 an hour) stays only, it is protected.",
 		"a failing tenant":   "web n=1 apart; 2m; failing web; scale web 4; 30m; ? !HOST_DEGRADED; 1h; ? hosts [0 1], bought 4",
 		"one that is needed": "web n=1; 2m; protect web; 15m; ? it is protected, !HOST_STUCK",
+	})
+	playHosts(t, "0s", map[string]string{ // the group has no earlier types to return to
+		"nor as fallback": "hosts types=large,small; sold-out large; hosts reserved=4000 spare=500; 5m; ? bought 0",
 	})
 }
