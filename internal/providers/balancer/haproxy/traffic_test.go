@@ -36,6 +36,7 @@ func TestTrafficIsCounted(t *testing.T) {
 		if pool == "http" {
 			want.Errors++
 		}
+		want.Awaited = map[string]int32{}
 		want.Outcomes = map[string]autoscaling.TaskCounts{"i-1": {Ended: 3, Failed: int64(want.Errors - before.Errors)}}
 		eventually(t, fmt.Sprintf("%s has %+v", pool, want), func() bool { // connections end a little later
 			return reflect.DeepEqual(trafficOf(t, b, pool), want)
