@@ -133,7 +133,7 @@ func TestHetznerGroupOf50FollowsItsCPUWithinTheBudget(t *testing.T) {
 				deadline := time.Now().Add(3 * time.Minute)
 				f.reaches(3240, time.Until(deadline), f.serving()+1, 75)
 				f.reaches(3240, time.Until(deadline), 65, 75)
-				f.stays(3240, 5*time.Minute, 65, 75)
+				f.stays(3240, time.Until(began.Add(22*time.Minute)), 65, 75) // the load falls at the start of a slot, in each run
 				f.reaches(2000, 15*time.Minute, 40, 50)
 				f.stays(2000, 5*time.Minute, 40, 50)
 				f.api.With(func(p *hetznertest.Project) {
